@@ -4,6 +4,9 @@
 //! The lanes are samples; for the gradient in A they are neurons. Every number is a sum in the order
 //! of its indices, of products that are rounded, so no vector width changes a bit. Kept for the
 //! backward pass is s = σ(z) of every layer; h is got back by undoing the steps, up to rounding.
+//!
+//! The products, σ and the update are functions of their own, so that each is compiled once and not
+//! again for every pair of a width and an activation.
 
 #![expect(
     clippy::inline_always,
@@ -34,37 +37,59 @@ const TOGETHER: usize = 5;
 /// Lanes of the gradient in A.
 const LANES: usize = 16;
 
-/// out(o) ← out(o) + Σᵢ matrix(o, i) x(i), with the strides of o and i in `matrix`, for W samples at a
-/// time.
-#[inline(always)]
-fn add_product<T: Real, const D: usize, const W: usize>(
+/// out(o) ← out(o) + Σᵢ matrix(o, i) x(i), or the same with matrix(i, o), for W samples at a time.
+#[inline(never)]
+fn add_product<T: Real, const D: usize, const W: usize, const TRANSPOSED: bool>(
     matrix: &[T],
-    [output_stride, input_stride]: [usize; 2],
     x: &Panel<T, D>,
     out: &mut Panel<T, D>,
 ) {
     const { assert!(D.is_multiple_of(TOGETHER) && BATCH.is_multiple_of(W)) };
-    let matrix = &matrix[..D * D];
-    for chunk in 0..BATCH / W {
-        for first in (0..D).step_by(TOGETHER) {
-            let mut sums = [[T::ZERO; W]; TOGETHER];
-            for n in 0..TOGETHER {
-                sums[n] = out[first + n].as_chunks::<W>().0[chunk];
-            }
-            for i in 0..D {
-                let x = &x[i].as_chunks::<W>().0[chunk];
-                for n in 0..TOGETHER {
-                    let weight = matrix[(first + n) * output_stride + i * input_stride];
-                    for lane in 0..W {
-                        sums[n][lane] += weight * x[lane];
+    vectorised_call(
+        #[inline(always)]
+        || {
+            let (matrix, x, out) = (&matrix.as_chunks::<D>().0[..D], x, &mut *out);
+            for chunk in 0..BATCH / W {
+                for group in 0..D / TOGETHER {
+                    let first = group * TOGETHER;
+                    let mut sums = [[T::ZERO; W]; TOGETHER];
+                    for n in 0..TOGETHER {
+                        sums[n] = out[first + n].as_chunks::<W>().0[chunk];
+                    }
+                    for i in 0..D {
+                        let x = x[i].as_chunks::<W>().0[chunk];
+                        for n in 0..TOGETHER {
+                            let o = first + n;
+                            let weight = if TRANSPOSED {
+                                matrix[i][o]
+                            } else {
+                                matrix[o][i]
+                            };
+                            for lane in 0..W {
+                                sums[n][lane] += weight * x[lane];
+                            }
+                        }
+                    }
+                    for n in 0..TOGETHER {
+                        out[first + n].as_chunks_mut::<W>().0[chunk] = sums[n];
                     }
                 }
             }
-            for n in 0..TOGETHER {
-                out[first + n].as_chunks_mut::<W>().0[chunk] = sums[n];
+        },
+    );
+}
+
+/// σ of every number.
+#[inline(never)]
+fn activate<A: Activation, T: Real>(values: &mut [T]) {
+    vectorised_call(
+        #[inline(always)]
+        || {
+            for value in &mut *values {
+                *value = A::value(*value);
             }
-        }
-    }
+        },
+    );
 }
 
 /// s ← σ(h A + b) for a layer's block.
@@ -77,10 +102,8 @@ fn branch<A: Activation, T: Real, const D: usize, const W: usize>(
     for (s, bias) in s.iter_mut().zip(&block[D * D..]) {
         *s = [*bias; BATCH];
     }
-    add_product::<T, D, W>(block, [1, D], h, s);
-    for s in s.as_flattened_mut() {
-        *s = A::value(*s);
-    }
+    add_product::<T, D, W, true>(block, h, s);
+    activate::<A, T>(s.as_flattened_mut());
 }
 
 /// The sum of all lanes, halves added to halves.
@@ -110,7 +133,15 @@ pub fn squared_distance<T: Real, const D: usize>(x: &Panel<T, D>, y: &Panel<T, D
     total(sums)
 }
 
-/// The output for one batch in double precision; `see` is shown the step δₖ σ(zₖ) of every layer.
+/// The output for one batch in double precision.
+pub fn output<A: Activation, const D: usize>(
+    network: &Network<f64, D>,
+    x: &Panel<f64, D>,
+) -> Panel<f64, D> {
+    forward::<A, D>(network, x, |_| ())
+}
+
+/// The same; `see` is shown the step δₖ σ(zₖ) of every layer.
 pub fn forward<A: Activation, const D: usize>(
     network: &Network<f64, D>,
     x: &Panel<f64, D>,
@@ -144,20 +175,23 @@ pub enum Method<T> {
 }
 
 impl<T: Real> Method<T> {
-    #[inline(always)]
+    #[inline(never)]
     fn update(&mut self, offset: usize, parameters: &mut [T], gradient: &[T]) {
-        match self {
-            Self::Adam(adam) => adam.update(offset, parameters, gradient),
-            Self::Descent(step_size) => descend(*step_size, parameters, gradient),
-        }
+        vectorised_call(
+            #[inline(always)]
+            || match self {
+                Self::Adam(adam) => adam.update(offset, parameters, gradient),
+                Self::Descent(step_size) => descend(*step_size, parameters, gradient),
+            },
+        );
     }
 }
 
 /// Room for training networks of width D; P is D up to the next multiple of 16.
 #[derive(Debug)]
+// The arrays come first and are aligned, so that no vector straddles two cache lines.
+#[repr(C, align(64))]
 pub struct Passes<T, const D: usize, const P: usize> {
-    /// σ(z) of every layer.
-    branches: Vec<Panel<T, D>>,
     h: Panel<T, D>,
     /// The gradient in h.
     g: Panel<T, D>,
@@ -165,8 +199,12 @@ pub struct Passes<T, const D: usize, const P: usize> {
     u: Panel<T, D>,
     /// The same, neurons innermost.
     rows: [[T; P]; BATCH],
+    /// The gradient in A, in rows of P numbers.
+    in_matrix: [[T; P]; D],
     /// The gradient in a layer's block.
     gradient: Vec<T>,
+    /// σ(z) of every layer.
+    branches: Vec<Panel<T, D>>,
 }
 
 impl<T: Real, const D: usize, const P: usize> Passes<T, D, P> {
@@ -175,12 +213,13 @@ impl<T: Real, const D: usize, const P: usize> Passes<T, D, P> {
         const { assert!(P >= D && P.is_multiple_of(LANES)) };
         let panel = [[T::ZERO; BATCH]; D];
         Self {
-            branches: vec![panel; depth],
             h: panel,
             g: panel,
             u: panel,
             rows: [[T::ZERO; P]; BATCH],
+            in_matrix: [[T::ZERO; P]; D],
             gradient: vec![T::ZERO; Network::<T, D>::BLOCK],
+            branches: vec![panel; depth],
         }
     }
 
@@ -191,9 +230,21 @@ impl<T: Real, const D: usize, const P: usize> Passes<T, D, P> {
         batch: &[Panel<T, D>; 2],
         method: &mut Method<T>,
     ) -> f64 {
+        self.step_above::<A>(network, batch, method, 0.0)
+    }
+
+    /// The same, but nothing is updated if the error is below `enough`.
+    #[inline(never)]
+    pub fn step_above<A: Activation>(
+        &mut self,
+        network: &mut Network<T, D>,
+        batch: &[Panel<T, D>; 2],
+        method: &mut Method<T>,
+        enough: f64,
+    ) -> f64 {
         vectorised_call(
             #[inline(always)]
-            || self.both::<A>(network, batch, method),
+            || self.both::<A>(network, batch, method, enough),
         )
     }
 
@@ -203,6 +254,7 @@ impl<T: Real, const D: usize, const P: usize> Passes<T, D, P> {
         network: &mut Network<T, D>,
         [x, y]: &[Panel<T, D>; 2],
         method: &mut Method<T>,
+        enough: f64,
     ) -> f64 {
         let (depth, block) = (network.depth(), Network::<T, D>::BLOCK);
         self.h = *x;
@@ -215,6 +267,9 @@ impl<T: Real, const D: usize, const P: usize> Passes<T, D, P> {
         }
         let count = (BATCH * D) as f64;
         let loss = squared_distance(&self.h, y) / count;
+        if loss < enough {
+            return loss;
+        }
 
         let factor = T::from_f64(2.0 / count);
         let ends = self.h.as_flattened().iter().zip(y.as_flattened());
@@ -229,7 +284,7 @@ impl<T: Real, const D: usize, const P: usize> Passes<T, D, P> {
         for layer in (0..depth).rev() {
             let in_scale = self.through_branch::<A>(layer, network.scale(layer));
             self.outer_product();
-            add_product::<T, D, 16>(network.block(layer), [D, 1], &self.u, &mut self.g);
+            add_product::<T, D, 16, false>(network.block(layer), &self.u, &mut self.g);
             let weights = &mut network.weights[layer * block..][..block];
             method.update(layer * block, weights, &self.gradient);
             match network.delta {
@@ -267,23 +322,27 @@ impl<T: Real, const D: usize, const P: usize> Passes<T, D, P> {
     }
 
     /// gradient ← (hᵀ u, column sums of u).
-    #[inline(always)]
+    #[inline(never)]
     fn outer_product(&mut self) {
+        vectorised_call(
+            #[inline(always)]
+            || self.sum_over_samples(),
+        );
+    }
+
+    #[inline(always)]
+    fn sum_over_samples(&mut self) {
         for (sample, row) in self.rows.iter_mut().enumerate() {
             for j in 0..D {
                 row[j] = self.u[j][sample];
             }
         }
         for chunk in 0..P / LANES {
-            let columns = chunk * LANES..D.min((chunk + 1) * LANES);
-            let mut put = |row: usize, sums: &[T; LANES]| {
-                let place = row * D + columns.start;
-                self.gradient[place..place + columns.len()].copy_from_slice(&sums[..columns.len()]);
-            };
-            for first in (0..D).step_by(TOGETHER) {
+            for group in 0..D / TOGETHER {
+                let first = group * TOGETHER;
                 let mut sums = [[T::ZERO; LANES]; TOGETHER];
-                for (sample, row) in self.rows.iter().enumerate() {
-                    let row = &row.as_chunks::<LANES>().0[chunk];
+                for sample in 0..BATCH {
+                    let row = self.rows[sample].as_chunks::<LANES>().0[chunk];
                     for n in 0..TOGETHER {
                         let h = self.h[first + n][sample];
                         for lane in 0..LANES {
@@ -292,17 +351,20 @@ impl<T: Real, const D: usize, const P: usize> Passes<T, D, P> {
                     }
                 }
                 for n in 0..TOGETHER {
-                    put(first + n, &sums[n]);
+                    self.in_matrix[first + n].as_chunks_mut::<LANES>().0[chunk] = sums[n];
                 }
             }
-            let mut sums = [T::ZERO; LANES];
-            for row in &self.rows {
-                let row = &row.as_chunks::<LANES>().0[chunk];
-                for lane in 0..LANES {
-                    sums[lane] += row[lane];
-                }
-            }
-            put(D, &sums);
         }
+        let mut in_biases = [T::ZERO; P];
+        for row in &self.rows {
+            for lane in 0..P {
+                in_biases[lane] += row[lane];
+            }
+        }
+        let gradient = &mut self.gradient.as_chunks_mut::<D>().0[..=D];
+        for i in 0..D {
+            gradient[i].copy_from_slice(&self.in_matrix[i][..D]);
+        }
+        gradient[D].copy_from_slice(&in_biases[..D]);
     }
 }

@@ -7,7 +7,7 @@ use serde::Deserialize;
 
 use crate::data::Samples;
 use crate::network::{Activation, Delta, Identity, Network, Smoothing};
-use crate::passes::{BATCH, Method, Panel, Passes, forward, squared_distance};
+use crate::passes::{BATCH, Method, Panel, Passes, forward, output, squared_distance};
 
 /// The optimiser, and how its step size depends on the depth L.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
@@ -157,13 +157,13 @@ impl Readings {
             samples.gather(&rows, &mut batch);
             let [x, y] = &batch;
             path.before = None;
-            let output = forward::<A, D>(network, x, |step| path.take(step));
+            let own = forward::<A, D>(network, x, |step| path.take(step));
             target += squared_distance(x, y);
-            loss += squared_distance(&output, y);
-            to_linear += squared_distance(&output, &forward::<Identity, D>(network, x, |_| ()));
-            to_neural += squared_distance(&output, &forward::<A, D>(&neural, x, |_| ()));
+            loss += squared_distance(&own, y);
+            to_linear += squared_distance(&own, &output::<Identity, D>(network, x));
+            to_neural += squared_distance(&own, &output::<A, D>(&neural, x));
             for (sum, trend) in trend_losses.iter_mut().zip(&trends) {
-                *sum += squared_distance(&forward::<A, D>(trend, x, |_| ()), y);
+                *sum += squared_distance(&output::<A, D>(trend, x), y);
             }
         }
         let [steps, turns] = path.sums.map(|lanes| lanes.iter().sum::<f64>());

@@ -18,7 +18,8 @@ pub static PAPER: Paper = Paper {
     slug: "swalp",
     manifest: include_str!("../paper.toml"),
     experiments: &[
-        Runner::on::<regression::Chains, regression::LeastSquares>("least-squares"),
+        Runner::on::<regression::Chains<false>, regression::LeastSquares>("least-squares")
+            .sharing::<regression::Chains<true>>(),
         Runner::on::<quadratic::Chains, quadratic::RareAverages>("rare-averages"),
         Runner::on::<exact::StepScan, exact::NoiseBalls>("noise-balls"),
         Runner::on::<logistic::Chains, logistic::Digits>("digits"),

@@ -88,10 +88,11 @@ enum Read {
     CoarseAverage,
 }
 
-/// Two chains of single-sample SGD with weights of `word-length` bits.
+/// Two chains of single-sample SGD with weights of `word-length` bits. The coarse average costs as
+/// much as the chain itself, so it stays at 0 unless `COARSE` asks for it.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) struct Chains {
+pub(crate) struct Chains<const COARSE: bool> {
     rows: AtLeastOne,
     dimension: Whole<1, 1000>,
     word_length: Whole<2, 32>,
@@ -105,7 +106,7 @@ pub(crate) struct Chains {
 /// iterate and coarse average.
 type RegressionCurves = (f64, Vec<(u64, [f64; 3])>);
 
-impl Shared for Chains {
+impl<const COARSE: bool> Shared for Chains<COARSE> {
     const STREAMS: &'static [&'static str] = &["instance", "order", "rounding"];
     type Made = RegressionCurves;
 
@@ -155,11 +156,14 @@ impl Shared for Chains {
                     *mark - done,
                     #[inline(always)]
                     |weights| {
-                        let share = 1.0 / average.add(weights);
-                        for (coarse, weight) in coarse.iter_mut().zip(weights) {
-                            *coarse += share * (weight - *coarse);
+                        let count = average.add(weights);
+                        if COARSE {
+                            let share = 1.0 / count;
+                            for (coarse, weight) in coarse.iter_mut().zip(weights) {
+                                *coarse += share * (weight - *coarse);
+                            }
+                            rounder.onto_grid(&grid, &mut coarse);
                         }
-                        rounder.onto_grid(&grid, &mut coarse);
                     },
                 );
                 done = *mark;
@@ -187,7 +191,10 @@ pub(crate) struct LeastSquares {
 
 impl Experiment for LeastSquares {
     fn run(&self, cell: &Running<'_>) -> Ended {
-        let made = cell.shared::<Chains>()?;
+        let made = match self.estimate {
+            Read::CoarseAverage => cell.shared::<Chains<true>>()?,
+            Read::Average | Read::Iterate => cell.shared::<Chains<false>>()?,
+        };
         let (grid_point, curves) = &*made;
         for (mark, distances) in curves {
             let distance = distances[self.estimate as usize];

@@ -76,6 +76,17 @@ impl<S: Step> Run<S> {
         }
     }
 
+    #[inline(always)]
+    fn advance(&mut self) {
+        let excess = self.method.step();
+        self.excess = if excess.is_nan() {
+            f64::INFINITY
+        } else {
+            excess
+        };
+        self.index += 1;
+    }
+
     /// Goes on to the first state whose excess is at most `target`, and tells its index; `None` if
     /// none of the states up to index `most` is one, or the excess is no number any more.
     pub fn until(&mut self, target: f64, most: u64) -> Option<u64> {
@@ -86,13 +97,7 @@ impl<S: Step> Run<S> {
                     if self.index >= most || self.excess.is_infinite() {
                         return None;
                     }
-                    let excess = self.method.step();
-                    self.excess = if excess.is_nan() {
-                        f64::INFINITY
-                    } else {
-                        excess
-                    };
-                    self.index += 1;
+                    self.advance();
                 }
                 (self.index <= most).then_some(self.index)
             },
@@ -103,6 +108,33 @@ impl<S: Step> Run<S> {
     pub fn until_share(&mut self, share: f64, most: u64) -> Option<u64> {
         self.until(share * self.first, most)
     }
+}
+
+/// [`Run::until`] for new runs side by side: the first to arrive ends all. In few dimensions a step
+/// mostly waits for its roots and divisions, and the steps of several runs overlap.
+pub fn race<S: Step>(runs: &mut [Run<S>], target: f64, most: u64) -> Option<u64> {
+    vectorised_call(
+        #[inline(always)]
+        || {
+            for index in 0..=most {
+                let mut least = f64::INFINITY;
+                for run in runs.iter_mut().filter(|run| run.excess.is_finite()) {
+                    if index > 0 {
+                        run.advance();
+                    }
+                    least = if run.excess < least {
+                        run.excess
+                    } else {
+                        least
+                    };
+                }
+                if least <= target || least.is_infinite() {
+                    return least.is_finite().then_some(index);
+                }
+            }
+            None
+        },
+    )
 }
 
 /// Batch normalisation before a trained scale: the model a·xᵀw/σ(w), σ² = wᵀHw, without a floor in

@@ -87,6 +87,10 @@ impl Student {
                 training.rate = rate / squares.sqrt();
             }
             self.descend(&training, gradient, &mut parameters);
+            // The last parameter is added to an output: once it is no number, the loss stays none.
+            if parameters.last().is_some_and(|last| !last.is_finite()) {
+                break;
+            }
         }
         let workspace = &mut batches.workspace;
         self.network.forward(&parameters, &self.inputs, workspace);
@@ -120,14 +124,16 @@ impl Student {
 
 /// Gives every column the length that it has in `first`.
 fn hold_columns(weights: &mut [f64], first: &[f64], columns: usize) {
-    for column in 0..columns {
-        let square = |entries: &[f64]| -> f64 {
-            let entries = entries.iter().skip(column).step_by(columns);
-            entries.map(|weight| weight * weight).sum()
-        };
-        let factor = (square(first) / square(weights)).sqrt();
-        for weight in weights.iter_mut().skip(column).step_by(columns) {
-            *weight *= factor;
+    let squares = |matrix: &[f64]| {
+        let mut sums = vec![0.0; columns];
+        for row in matrix.chunks_exact(columns) {
+            sums.iter_mut().zip(row).for_each(|(sum, w)| *sum += w * w);
         }
+        sums
+    };
+    let pairs = squares(first).into_iter().zip(squares(weights));
+    let factors: Vec<f64> = pairs.map(|(first, now)| (first / now).sqrt()).collect();
+    for row in weights.chunks_exact_mut(columns) {
+        row.iter_mut().zip(&factors).for_each(|(w, by)| *w *= by);
     }
 }

@@ -10,7 +10,7 @@ use libm::{ceil, log, log10, pow};
 use rand::Rng;
 use serde::Deserialize;
 
-use crate::descent::{Adaptive, Plain, Product, Run, fastest, tuned};
+use crate::descent::{Adaptive, Plain, Product, Run, race, tuned};
 use crate::digits::{Student, Training};
 use crate::experiments::{Dimension, Method, above_one, grid, steps_or_infinite};
 use crate::problem::{Problem, window_formula};
@@ -39,25 +39,26 @@ impl Experiment for Gain {
         let problem = &problem;
         let target = 0.5e-12 * problem.product(&problem.target, &problem.target);
         let plain = tuned(problem, target);
-        let mut rates = grid(-1.0, 5.0, 20);
-        // From the middle, so that the hopeless ones are given up early.
-        rates.sort_by(|a, b| log(*a).abs().total_cmp(&log(*b).abs()));
-        let steps = fastest(rates, 100 * plain.unwrap_or(0), |rate, most| {
-            if self.method == Method::Product {
-                let rate = 2.0 * rate / problem.largest();
-                return Run::new(Product::new(problem, rate)).until(target, most);
-            }
-            let mut run = self.method.normalised(problem, *self.start_scale, rate);
-            run.until(target, most)
-        });
+        let normalised = |rates: &[f64]| -> Vec<_> {
+            let run = |rate: &f64| self.method.normalised(problem, *self.start_scale, *rate);
+            rates.iter().map(run).collect()
+        };
+        let (rates, most) = (grid(-1.0, 5.0, 20), 100 * plain.unwrap_or(0));
+        let steps = if self.method == Method::Product {
+            let run = |rate: &f64| Run::new(Product::new(problem, 2.0 * rate / problem.largest()));
+            race(&mut rates.iter().map(run).collect::<Vec<_>>(), target, most)
+        } else {
+            race(&mut normalised(&rates), target, most)
+        };
         let [least, largest] = problem.projected_ends();
         let per_step = |condition: f64| log((condition - 1.0) / (condition + 1.0));
         let predicted = per_step(largest / least) / per_step(problem.condition());
         let speed_up = steps_or_infinite(plain) / steps_or_infinite(steps);
-        let ceiling = grid(-3.0, 5.0, 10).into_iter().map(|rate| {
-            let mut run = self.method.normalised(problem, *self.start_scale, rate);
-            run.until(0.0, 1000);
-            problem.effective_rate(problem.rate(rate), run.method.squared_norm())
+        let rates = grid(-3.0, 5.0, 10);
+        let mut runs = normalised(&rates);
+        race(&mut runs, f64::NEG_INFINITY, 1000);
+        let ceiling = rates.iter().zip(&runs).map(|(rate, run)| {
+            problem.effective_rate(problem.rate(*rate), run.method.squared_norm())
         });
         let ceiling = ceiling.fold(0.0, f64::max);
         let ceiling = (0.5 * largest * ceiling).min(1.0);

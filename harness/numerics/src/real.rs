@@ -10,6 +10,7 @@ use std::ops::{Add, AddAssign, Div, Mul, MulAssign, Neg, Sub, SubAssign};
 
 use crate::elementary;
 use crate::kernels::vectorised_call;
+use crate::products::{View, tiles};
 
 /// `f32` or `f64`: arithmetic, and functions that have the same bits in every loop and on every
 /// CPU.
@@ -55,6 +56,20 @@ pub trait Real:
     #[must_use]
     fn ln(self) -> Self;
 
+    /// What [`add_product`](crate::products::add_product) computes; `f32` and `f64` do it in vector
+    /// registers.
+    #[doc(hidden)]
+    fn add_product(left: View<'_, Self>, right: &[Self], columns: usize, out: &mut [Self]) {
+        for (i, sums) in out.chunks_exact_mut(columns).enumerate() {
+            for (k, entries) in right.chunks_exact(columns).enumerate() {
+                let factor = left.entries[i * left.row_stride + k * left.column_stride];
+                for (sum, entry) in sums.iter_mut().zip(entries) {
+                    *sum += factor * *entry;
+                }
+            }
+        }
+    }
+
     /// [`Real::tanh`] of every element, at the CPU's widest vectors.
     fn tanh_in_place(values: &mut [Self]) {
         vectorised_call(
@@ -83,6 +98,12 @@ pub trait Real:
 impl Real for f64 {
     const ZERO: Self = 0.0;
     const ONE: Self = 1.0;
+
+    // Not inlined, so that it is compiled here and not in every paper.
+    #[inline(never)]
+    fn add_product(left: View<'_, Self>, right: &[Self], columns: usize, out: &mut [Self]) {
+        tiles::add_product(left, right, columns, out);
+    }
 
     #[inline(always)]
     fn from_f64(value: f64) -> Self {
@@ -123,6 +144,12 @@ impl Real for f64 {
 impl Real for f32 {
     const ZERO: Self = 0.0;
     const ONE: Self = 1.0;
+
+    // Not inlined, so that it is compiled here and not in every paper.
+    #[inline(never)]
+    fn add_product(left: View<'_, Self>, right: &[Self], columns: usize, out: &mut [Self]) {
+        tiles::add_product(left, right, columns, out);
+    }
 
     #[inline(always)]
     fn from_f64(value: f64) -> Self {

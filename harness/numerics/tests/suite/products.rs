@@ -11,7 +11,9 @@ fn numbers<T: Real>(count: usize, seed: u64) -> Vec<T> {
 }
 
 fn check<T: Real>() {
-    for (rows, inner, columns) in [(1, 1, 1), (4, 7, 16), (9, 5, 35), (6, 0, 3), (5, 64, 10)] {
+    // Every way to cut a row into tiles, for vectors of up to eight numbers.
+    let shapes = (1..=100).flat_map(|columns| [(1, 1, columns), (6, 0, columns), (9, 5, columns)]);
+    for (rows, inner, columns) in shapes {
         let left: Vec<T> = numbers(rows * inner, 1);
         let right: Vec<T> = numbers(inner * columns, 2);
         let start: Vec<T> = numbers(rows * columns, 3);
@@ -23,7 +25,17 @@ fn check<T: Real>() {
             .flat_map(|k| (0..rows).map(move |i| i * inner + k))
             .map(|place| left[place])
             .collect();
-        for view in [View::rows(&left, inner), View::transposed(&flipped, rows)] {
+        let doubled: Vec<T> = left.iter().flat_map(|entry| [*entry, T::ONE]).collect();
+        let spread = View {
+            entries: &doubled,
+            row_stride: 2 * inner,
+            column_stride: 2,
+        };
+        for view in [
+            View::rows(&left, inner),
+            View::transposed(&flipped, rows),
+            spread,
+        ] {
             let mut out = start.clone();
             add_product(view, &right, inner, columns, &mut out);
             for i in 0..rows {

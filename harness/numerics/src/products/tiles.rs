@@ -1,0 +1,219 @@
+//! The matrix product in vector registers, compiled once for each precision.
+
+#![expect(
+    clippy::inline_always,
+    reason = "must be inlined into code that is compiled for wider vectors"
+)]
+
+use std::array::from_fn;
+
+use pulp::bytemuck::{Pod, Zeroable, cast_slice, cast_slice_mut};
+use pulp::{Arch, Scalar, Simd, WithSimd};
+
+use super::View;
+
+/// Rows of a tile. With two vectors in each, eight sums are under way at a time.
+const TILE_ROWS: usize = 4;
+
+/// A precision with its vector instructions.
+pub(crate) trait Vectors: Pod {
+    type Vector<S: Simd>: Pod;
+    fn splat<S: Simd>(self, simd: S) -> Self::Vector<S>;
+    /// sum + a · b, rounded twice.
+    fn add_product<S: Simd>(simd: S, sum_a_b: [Self::Vector<S>; 3]) -> Self::Vector<S>;
+}
+
+/// Numbers in a vector.
+const fn lanes<T: Vectors, S: Simd>() -> usize {
+    size_of::<T::Vector<S>>() / size_of::<T>()
+}
+
+macro_rules! vectors {
+    ($number:ty: $vector:ident, $splat:ident, $add:ident, $mul:ident) => {
+        impl Vectors for $number {
+            type Vector<S: Simd> = S::$vector;
+
+            #[inline(always)]
+            fn splat<S: Simd>(self, simd: S) -> S::$vector {
+                simd.$splat(self)
+            }
+
+            #[inline(always)]
+            fn add_product<S: Simd>(simd: S, [sum, a, b]: [S::$vector; 3]) -> S::$vector {
+                simd.$add(sum, simd.$mul(a, b))
+            }
+        }
+    };
+}
+
+vectors!(f32: f32s, splat_f32s, add_f32s, mul_f32s);
+vectors!(f64: f64s, splat_f64s, add_f64s, mul_f64s);
+
+/// out ← out + left · right for row-major `right` and `out` of so many columns, at least one.
+pub(crate) fn add_product<T: Vectors>(
+    left: View<'_, T>,
+    right: &[T],
+    columns: usize,
+    out: &mut [T],
+) {
+    struct Call<'a, T>(Factors<'a, T>, &'a mut [T]);
+
+    impl<T: Vectors> WithSimd for Call<'_, T> {
+        type Output = ();
+
+        #[inline(always)]
+        fn with_simd<S: Simd>(self, simd: S) {
+            let Self(factors, out) = self;
+            if factors.columns < lanes::<T, S>() {
+                factors.strips(Scalar::new(), out);
+            } else {
+                factors.strips(simd, out);
+            }
+        }
+    }
+
+    let factors = Factors {
+        left,
+        right,
+        inner: right.len() / columns,
+        columns,
+    };
+    Arch::new().dispatch(Call(factors, out));
+}
+
+#[derive(Clone, Copy)]
+struct Factors<'a, T> {
+    left: View<'a, T>,
+    right: &'a [T],
+    inner: usize,
+    columns: usize,
+}
+
+impl<T: Vectors> Factors<'_, T> {
+    #[inline(always)]
+    fn strips<S: Simd>(self, simd: S, out: &mut [T]) {
+        let mut strips = out.chunks_exact_mut(TILE_ROWS * self.columns);
+        let mut row = 0;
+        for out in &mut strips {
+            self.strip::<S, TILE_ROWS>(simd, row, out);
+            row += TILE_ROWS;
+        }
+        for out in strips.into_remainder().chunks_exact_mut(self.columns) {
+            self.strip::<S, 1>(simd, row, out);
+            row += 1;
+        }
+    }
+
+    /// A few rows of the result. The two usual layouts of `left` need fewer checks of bounds.
+    #[inline(always)]
+    fn strip<S: Simd, const ROWS: usize>(self, simd: S, row: usize, out: &mut [T]) {
+        let (down, across) = (self.left.row_stride, self.left.column_stride);
+        let entries = &self.left.entries[row * down..];
+        if across == 1 {
+            let rows: [&[T]; ROWS] = from_fn(|row| &entries[row * down..][..self.inner]);
+            self.tiles::<S, ROWS>(
+                simd,
+                out,
+                #[inline(always)]
+                |row, k| rows[row][k],
+            );
+        } else if down == 1 {
+            self.tiles::<S, ROWS>(
+                simd,
+                out,
+                #[inline(always)]
+                |row, k| entries[k * across..][..ROWS][row],
+            );
+        } else {
+            self.tiles::<S, ROWS>(
+                simd,
+                out,
+                #[inline(always)]
+                |row, k| entries[row * down + k * across],
+            );
+        }
+    }
+
+    /// Cuts a strip into tiles. Only a strip of one vector has a tile of one, so that a last vector
+    /// that is not full has a neighbour to overlap.
+    #[inline(always)]
+    fn tiles<S: Simd, const ROWS: usize>(
+        self,
+        simd: S,
+        out: &mut [T],
+        left: impl Fn(usize, usize) -> T + Copy,
+    ) {
+        let lanes = lanes::<T, S>();
+        let mut column = 0;
+        while column < self.columns {
+            column += match (self.columns - column).div_ceil(lanes) {
+                1 => self.tile::<S, ROWS, 1>(simd, column, out, left),
+                // Twelve sums and their factors would not fit into sixteen registers.
+                3 if ROWS == TILE_ROWS => {
+                    let (upper, lower) = out.split_at_mut(2 * self.columns);
+                    self.tile::<S, 2, 3>(simd, column, upper, left);
+                    self.tile::<S, 2, 3>(
+                        simd,
+                        column,
+                        lower,
+                        #[inline(always)]
+                        |row, k| left(row + 2, k),
+                    )
+                }
+                3 => self.tile::<S, ROWS, 3>(simd, column, out, left),
+                8 | 10.. if ROWS == 1 => self.tile::<S, ROWS, 8>(simd, column, out, left),
+                4 | 6.. if ROWS == 1 => self.tile::<S, ROWS, 4>(simd, column, out, left),
+                _ => self.tile::<S, ROWS, 2>(simd, column, out, left),
+            };
+        }
+    }
+
+    /// Adds to the tile that begins at a column, and gives its width. Where vectors overlap, both
+    /// compute the same numbers.
+    #[inline(always)]
+    fn tile<S: Simd, const ROWS: usize, const VECTORS: usize>(
+        self,
+        simd: S,
+        column: usize,
+        out: &mut [T],
+        left: impl Fn(usize, usize) -> T,
+    ) -> usize {
+        let (lanes, columns) = (lanes::<T, S>(), self.columns);
+        let last = (column + (VECTORS - 1) * lanes).min(columns - lanes);
+        let start = |vector: usize| {
+            if vector + 1 < VECTORS {
+                column + vector * lanes
+            } else {
+                last
+            }
+        };
+        let mut sums = [[T::Vector::<S>::zeroed(); VECTORS]; ROWS];
+        for (row, sums) in sums.iter_mut().enumerate() {
+            for (vector, sum) in sums.iter_mut().enumerate() {
+                *sum = cast_slice(&out[row * columns + start(vector)..][..lanes])[0];
+            }
+        }
+        // Checked here, so that it need not be in the loop.
+        assert!(column < columns && (VECTORS - 1) * lanes <= columns - column);
+        let mut rest = self.right;
+        for k in 0..self.inner {
+            let entries;
+            (entries, rest) = rest.split_at(columns);
+            let whole: &[T::Vector<S>] = cast_slice(&entries[column..][..(VECTORS - 1) * lanes]);
+            let last: T::Vector<S> = cast_slice(&entries[last..][..lanes])[0];
+            for (row, sums) in sums.iter_mut().enumerate() {
+                let factor = left(row, k).splat(simd);
+                for (vector, sum) in sums.iter_mut().enumerate() {
+                    *sum =
+                        T::add_product(simd, [*sum, factor, *whole.get(vector).unwrap_or(&last)]);
+                }
+            }
+        }
+        for (row, sums) in sums.iter().enumerate() {
+            for (vector, sum) in sums.iter().enumerate() {
+                cast_slice_mut(&mut out[row * columns + start(vector)..][..lanes])[0] = *sum;
+            }
+        }
+        VECTORS * lanes
+    }
+}

@@ -4,6 +4,11 @@
 //!
 //! [`random::standard_normal`]: crate::random::standard_normal
 
+#![expect(
+    clippy::inline_always,
+    reason = "must be inlined into loops that are compiled for wider vectors"
+)]
+
 use rand::Rng;
 
 use crate::elementary;
@@ -14,14 +19,27 @@ use crate::random::uniform;
 /// succeeds with probability π/4.
 pub(crate) fn pair(generator: &mut impl Rng) -> [f64; 2] {
     loop {
-        let x = uniform(generator, -1.0, 1.0);
-        let y = uniform(generator, -1.0, 1.0);
-        let square = x * x + y * y;
-        if square > 0.0 && square < 1.0 {
-            let factor = (-2.0 * elementary::ln(square) / square).sqrt();
-            return [x * factor, y * factor];
+        if let (point, true) = trial(generator) {
+            return stretched(point);
         }
     }
+}
+
+/// A point of the square around 0, and whether it lies in the unit disc without its centre.
+#[inline]
+fn trial(generator: &mut impl Rng) -> ([f64; 2], bool) {
+    let x = uniform(generator, -1.0, 1.0);
+    let y = uniform(generator, -1.0, 1.0);
+    let square = x * x + y * y;
+    ([x, y], square > 0.0 && square < 1.0)
+}
+
+/// From a uniform point of the unit disc to two standard normal numbers.
+#[inline(always)]
+fn stretched([x, y]: [f64; 2]) -> [f64; 2] {
+    let square = x * x + y * y;
+    let factor = (-2.0 * elementary::ln(square) / square).sqrt();
+    [x * factor, y * factor]
 }
 
 /// Standard normal draws, both of each [`pair`].
@@ -44,11 +62,30 @@ impl Paired {
 
 /// Fills with independent N(0, deviation²), pair by pair: the draws of a fresh [`Paired`].
 pub fn fill_paired(generator: &mut impl Rng, deviation: f64, out: &mut [f64]) {
-    for places in out.chunks_mut(2) {
-        for (place, draw) in places.iter_mut().zip(pair(generator)) {
-            *place = deviation * draw;
-        }
+    let (pairs, rest) = out.as_chunks_mut::<2>();
+    // A failed trial is overwritten by the next one, which spares a branch that cannot be predicted.
+    let mut filled = 0;
+    while let Some(place) = pairs.get_mut(filled) {
+        let (point, is_inside) = trial(generator);
+        *place = point;
+        filled += usize::from(is_inside);
     }
+    stretch(pairs, deviation);
+    if let [last] = rest {
+        *last = deviation * pair(generator)[0];
+    }
+}
+
+fn stretch(points: &mut [[f64; 2]], deviation: f64) {
+    vectorised_call(
+        #[inline(always)]
+        || {
+            for point in &mut *points {
+                let [x, y] = stretched(*point);
+                *point = [deviation * x, deviation * y];
+            }
+        },
+    );
 }
 
 /// `count` independent N(0, deviation²) by [`fill_paired`].
@@ -84,41 +121,40 @@ const FAR: f64 = 5.0;
 /// about 1e-16).
 fn invert(centred: &mut [f64]) {
     const BLOCK: usize = 64;
+    let (mut places, mut tails) = ([0; BLOCK], [0.0; BLOCK]);
+    let (mut roots, mut sizes) = ([0.0; BLOCK], [0.0; BLOCK]);
     for block in centred.chunks_mut(BLOCK) {
-        let mut tails = [(0, 0.0); BLOCK];
-        let mut roots = [0.0; BLOCK];
+        // What is in no tail is overwritten by the next number, which spares a branch.
         let mut count = 0;
         for (place, &q) in block.iter().enumerate() {
-            if q.abs() > CENTRE {
-                tails[count] = (place, q);
-                roots[count] = (-libm::log(0.5 - q.abs())).sqrt();
-                count += 1;
-            }
+            (places[count], tails[count]) = (place, q);
+            count += usize::from(q.abs() > CENTRE);
         }
-        let mut sizes = roots;
         vectorised_call(
             #[inline(always)]
             || {
                 for value in block.iter_mut() {
                     *value = central(*value);
                 }
-                for root in &mut sizes[..count] {
-                    *root = tail(*root);
+                // Whole vectors; what they hold beyond `count` is not used.
+                for k in 0..count.next_multiple_of(4).min(BLOCK) {
+                    roots[k] = (-elementary::ln(0.5 - tails[k].abs())).sqrt();
+                    sizes[k] = tail(roots[k]);
                 }
             },
         );
-        for ((&(place, q), &root), &size) in tails.iter().zip(&roots).zip(&sizes[..count]) {
-            let size = if root > FAR { far_tail(root) } else { size };
-            block[place] = size.copysign(q);
+        for k in 0..count {
+            let size = if roots[k] > FAR {
+                far_tail(roots[k])
+            } else {
+                sizes[k]
+            };
+            block[places[k]] = size.copysign(tails[k]);
         }
     }
 }
 
 #[inline(always)]
-#[expect(
-    clippy::inline_always,
-    reason = "compiled for wider vectors by `invert`"
-)]
 fn polynomial<const N: usize>(coefficients: [f64; N], x: f64) -> f64 {
     let mut sum = coefficients[N - 1];
     for &coefficient in coefficients[..N - 1].iter().rev() {
@@ -128,10 +164,6 @@ fn polynomial<const N: usize>(coefficients: [f64; N], x: f64) -> f64 {
 }
 
 #[inline(always)]
-#[expect(
-    clippy::inline_always,
-    reason = "compiled for wider vectors by `invert`"
-)]
 fn central(q: f64) -> f64 {
     let r = 0.180_625 - q * q;
     q * polynomial(
@@ -163,10 +195,6 @@ fn central(q: f64) -> f64 {
 
 /// The quantile's size where √(−ln p) is at most [`FAR`].
 #[inline(always)]
-#[expect(
-    clippy::inline_always,
-    reason = "compiled for wider vectors by `invert`"
-)]
 fn tail(root: f64) -> f64 {
     let r = root - 1.6;
     polynomial(

@@ -111,6 +111,8 @@ pub struct Landscape<'p> {
     point: Vec<f64>,
     workspace: Workspace<f64>,
     tangents: Tangents<f64>,
+    /// Whether both passes at the point are in the workspace, as Hessian products need them.
+    is_prepared: bool,
 }
 
 impl<'p> Landscape<'p> {
@@ -123,6 +125,7 @@ impl<'p> Landscape<'p> {
             point: Vec::new(),
             workspace: Workspace::default(),
             tangents: Tangents::default(),
+            is_prepared: false,
         };
         landscape.visit(&problem.start);
         landscape
@@ -133,6 +136,7 @@ impl<'p> Landscape<'p> {
         let Problem {
             network, images, ..
         } = self.problem;
+        self.is_prepared = false;
         self.point.clear();
         self.point.extend_from_slice(point);
         self.workspace.hold_statistics(false);
@@ -144,6 +148,7 @@ impl<'p> Landscape<'p> {
     /// out ← ∇L.
     pub fn gradient(&mut self, out: &mut [f64]) {
         let problem = self.problem;
+        self.is_prepared = false;
         out.fill(0.0);
         problem.network.add_gradient(
             &self.point,
@@ -157,17 +162,24 @@ impl<'p> Landscape<'p> {
 
     /// out ← ∇²L · direction.
     pub fn multiply(&mut self, direction: &[f64], out: &mut [f64]) {
-        let problem = self.problem;
+        let Problem {
+            network, images, ..
+        } = self.problem;
+        let Self {
+            point,
+            workspace,
+            tangents,
+            ..
+        } = self;
+        let (inputs, targets) = (&images.inputs, Targets::Classes(&images.classes));
+        let factor = 1.0 / images.rows() as f64;
+        if !self.is_prepared {
+            network.prepare_hessian(point, inputs, targets, factor, workspace, tangents);
+            self.is_prepared = true;
+        }
         out.fill(0.0);
-        problem.network.hessian_product(
-            &self.point,
-            direction,
-            &problem.images.inputs,
-            Targets::Classes(&problem.images.classes),
-            1.0 / problem.images.rows() as f64,
-            &mut self.workspace,
-            &mut self.tangents,
-            out,
+        network.prepared_hessian_product(
+            point, direction, inputs, targets, factor, workspace, tangents, out,
         );
     }
 

@@ -2,6 +2,8 @@
 
 use harness_numerics::real::Real;
 
+use crate::entries::each;
+
 /// φ.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Activation<T> {
@@ -22,11 +24,7 @@ impl<T: Real> Activation<T> {
         match self {
             Self::Identity => {}
             Self::Tanh => T::tanh_in_place(values),
-            Self::Relu { .. } => {
-                for value in values {
-                    *value = if *value <= T::ZERO { T::ZERO } else { *value };
-                }
-            }
+            Self::Relu { .. } => each(values, [], |z, []| if z <= T::ZERO { T::ZERO } else { z }),
         }
     }
 
@@ -40,31 +38,28 @@ impl<T: Real> Activation<T> {
     pub fn pull_back(self, values: &[T], arguments: &[T], slopes: &mut [T]) {
         match self {
             Self::Identity => {}
-            Self::Tanh => {
-                for (slope, value) in slopes.iter_mut().zip(values) {
-                    *slope *= T::ONE - *value * *value;
-                }
-            }
+            Self::Tanh => each(slopes, [values], |slope, [value]| {
+                slope * (T::ONE - value * value)
+            }),
             Self::Relu { slope_at_zero } if self.needs_argument() => {
-                for (slope, argument) in slopes.iter_mut().zip(arguments) {
-                    if *argument < T::ZERO {
-                        *slope = T::ZERO;
-                    } else if *argument == T::ZERO {
-                        *slope *= slope_at_zero;
-                    }
-                }
+                each(slopes, [arguments], |slope, [z]| {
+                    let slope = if z == T::ZERO {
+                        slope * slope_at_zero
+                    } else {
+                        slope
+                    };
+                    if z < T::ZERO { T::ZERO } else { slope }
+                });
             }
-            Self::Relu { .. } => {
-                for (slope, value) in slopes.iter_mut().zip(values) {
-                    *slope = if *value <= T::ZERO { T::ZERO } else { *slope };
-                }
-            }
+            Self::Relu { .. } => each(slopes, [values], |slope, [value]| {
+                if value <= T::ZERO { T::ZERO } else { slope }
+            }),
         }
     }
 
     /// tangents ← tangents · φ′(z) + slopes · φ″(z) ż, given φ(z) and its derivative
-    /// φ′(z) ż along a direction: the derivative of [`Activation::pull_back`]. Comes before it,
-    /// since `slopes` are those that it is given.
+    /// φ′(z) ż along a direction: the derivative of [`Activation::pull_back`]. `slopes` are
+    /// those that it is given.
     pub(crate) fn pull_back_tangent(
         self,
         (values, value_tangents): (&[T], &[T]),
@@ -74,11 +69,14 @@ impl<T: Real> Activation<T> {
     ) {
         self.pull_back(values, arguments, tangents);
         if self == Self::Tanh {
-            let both = values.iter().zip(value_tangents).zip(slopes);
-            for (tangent, ((value, value_tangent), slope)) in tangents.iter_mut().zip(both) {
-                let product = *value * *value_tangent;
-                *tangent -= (product + product) * *slope;
-            }
+            each(
+                tangents,
+                [values, value_tangents, slopes],
+                |tangent, [value, change, slope]| {
+                    let product = value * change;
+                    tangent - (product + product) * slope
+                },
+            );
         }
     }
 }

@@ -16,9 +16,12 @@ pub fn affine<T: Real>(
     if bias.is_empty() {
         out.resize(rows * columns, T::ZERO);
     } else {
-        for _ in 0..rows {
-            out.extend_from_slice(bias);
+        // By doubling: a copy for each row takes as long as a narrow layer's product.
+        out.extend_from_slice(bias);
+        while out.len() < rows * columns {
+            out.extend_from_within(..out.len().min(rows * columns - out.len()));
         }
+        out.truncate(rows * columns);
     }
     add_product(View::rows(inputs, width), weights, width, columns, out);
 }
@@ -45,11 +48,13 @@ pub fn add_bias_gradient<T: Real>(slopes: &[T], bias: &mut [T]) {
     if bias.is_empty() {
         return;
     }
-    for slopes in slopes.chunks_exact(bias.len()) {
-        for (bias, slope) in bias.iter_mut().zip(slopes) {
-            *bias += *slope;
-        }
-    }
+    // A product with a row of ones keeps the sums in registers.
+    let ones = View {
+        entries: &[T::ONE],
+        row_stride: 0,
+        column_stride: 0,
+    };
+    add_product(ones, slopes, slopes.len() / bias.len(), bias.len(), bias);
 }
 
 /// out ← out + slopes · weightsᵀ: the slopes of the map's inputs. `transposed` is scratch space.
@@ -60,9 +65,11 @@ pub fn add_input_slopes<T: Real>(
     transposed: &mut Vec<T>,
     out: &mut [T],
 ) {
-    transposed.clear();
-    for column in 0..columns {
-        transposed.extend(weights.iter().skip(column).step_by(columns));
+    transposed.resize(width * columns, T::ZERO);
+    for (column, line) in transposed.chunks_exact_mut(width).enumerate() {
+        for (entry, row) in line.iter_mut().zip(weights.chunks_exact(columns)) {
+            *entry = row[column];
+        }
     }
     add_product(View::rows(slopes, columns), transposed, columns, width, out);
 }

@@ -30,6 +30,7 @@
 mod activation;
 pub mod affine;
 mod curvature;
+mod entries;
 mod initial;
 pub mod loss;
 mod network;

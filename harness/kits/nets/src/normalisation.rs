@@ -5,6 +5,9 @@ mod tangent;
 
 use harness_numerics::real::Real;
 
+use crate::entries::{add_column_sums, each_by_column};
+use crate::workspace::copy;
+
 pub(crate) use tangent::NormalisedTangent;
 
 /// How a layer is normalised.
@@ -26,6 +29,9 @@ pub(crate) struct Normalised<T> {
     /// x.
     values: Vec<T>,
     sums: [Vec<T>; 2],
+    /// A row of each, for layers without γ and β.
+    ones: Vec<T>,
+    zeros: Vec<T>,
 }
 
 /// γ and β, or nothing.
@@ -35,33 +41,38 @@ pub(crate) struct ScaleAndShift<'a, T> {
     pub(crate) shift: &'a [T],
 }
 
-impl<T: Real> ScaleAndShift<'_, T> {
-    fn scale(&self, column: usize) -> T {
-        self.scale.get(column).copied().unwrap_or(T::ONE)
+impl<'a, T> ScaleAndShift<'a, T> {
+    /// γ and β, or these in their place.
+    const fn or(self, scale: &'a [T], shift: &'a [T]) -> [&'a [T]; 2] {
+        if self.scale.is_empty() {
+            [scale, shift]
+        } else {
+            [self.scale, self.shift]
+        }
     }
 }
 
-/// out ← the mean over rows of what `entry` makes of (place, column).
-fn column_means<T: Real>(rows: usize, out: &mut [T], entry: impl Fn(usize, usize) -> T) {
-    let width = out.len();
+/// out ← the mean over rows of what `entry` makes of the tables' entries and of the numbers of their
+/// column.
+fn column_means<T: Real, const N: usize, const M: usize>(
+    out: &mut [T],
+    tables: [&[T]; N],
+    columns: [&[T]; M],
+    entry: impl Fn([T; N], [T; M]) -> T,
+) {
     out.fill(T::ZERO);
-    for row in 0..rows {
-        for (column, sum) in out.iter_mut().enumerate() {
-            *sum += entry(row * width + column, column);
-        }
-    }
-    let count = T::from_f64(rows as f64);
+    add_column_sums(out, tables, columns, entry);
+    let count = T::from_f64((tables[0].len() / out.len()) as f64);
     for sum in out {
         *sum = *sum / count;
     }
 }
 
-/// Changes entry by entry: `entry` is given what stands there, its place and its column.
-fn each<T: Real>(width: usize, values: &mut [T], entry: impl Fn(T, usize, usize) -> T) {
-    for (row, values) in values.chunks_exact_mut(width).enumerate() {
-        for (column, value) in values.iter_mut().enumerate() {
-            *value = entry(*value, row * width + column, column);
-        }
+/// Makes rows of zeros.
+fn reset<T: Real>(rows: &mut [Vec<T>], width: usize) {
+    for row in rows {
+        row.clear();
+        row.resize(width, T::ZERO);
     }
 }
 
@@ -75,41 +86,41 @@ impl<T: Real> Normalised<T> {
         affine: ScaleAndShift<'_, T>,
         columns: &mut [T],
     ) {
-        let rows = columns.len() / width;
+        self.ones.resize(width, T::ONE);
+        self.zeros.resize(width, T::ZERO);
         if !held {
             self.means.resize(width, T::ZERO);
             self.factors.resize(width, T::ZERO);
-            column_means(rows, &mut self.means, |place, _| columns[place]);
-            let means = &self.means;
-            column_means(rows, &mut self.factors, |place, column| {
-                let difference = columns[place] - means[column];
-                difference * difference
-            });
+            column_means(&mut self.means, [columns], [], |[u], []| u);
+            column_means(
+                &mut self.factors,
+                [columns],
+                [&self.means],
+                |[u], [mean]| (u - mean) * (u - mean),
+            );
             for factor in &mut self.factors {
                 *factor = T::ONE / (*factor + floor).sqrt();
             }
         }
-        self.values.clear();
-        self.values.extend_from_slice(columns);
-        let (means, factors) = (&self.means, &self.factors);
-        each(width, &mut self.values, |u, _, column| {
-            (u - means[column]) * factors[column]
-        });
-        let shift = |column: usize| affine.shift.get(column).copied().unwrap_or(T::ZERO);
-        let values = &self.values;
-        each(width, columns, |_, place, column| {
-            affine.scale(column) * values[place] + shift(column)
+        each_by_column(
+            columns,
+            [],
+            [&self.means, &self.factors],
+            |u, [], [mean, factor]| (u - mean) * factor,
+        );
+        copy(columns, &mut self.values);
+        let affine = affine.or(&self.ones, &self.zeros);
+        each_by_column(columns, [], affine, |x, [], [scale, shift]| {
+            scale * x + shift
         });
     }
 
     /// Adds the gradients of γ and β, given the slopes of y.
     pub(crate) fn add_gradient(&self, slopes: &[T], scale: &mut [T], shift: &mut [T]) {
-        if scale.is_empty() {
-            return;
-        }
-        for row in 0..slopes.len() / scale.len() {
-            self.add_row_gradient(row, slopes, scale, shift);
-        }
+        add_column_sums(scale, [slopes, &self.values], [], |[slope, x], []| {
+            slope * x
+        });
+        add_column_sums(shift, [slopes], [], |[slope], []| slope);
     }
 
     /// Adds one row's part of the gradients of γ and β.
@@ -137,23 +148,21 @@ impl<T: Real> Normalised<T> {
         affine: ScaleAndShift<'_, T>,
         slopes: &mut [T],
     ) {
-        let rows = slopes.len() / width;
-        let (values, factors) = (&self.values, &self.factors);
-        each(width, slopes, |slope, _, column| {
-            affine.scale(column) * slope
-        });
+        let [scale, _] = affine.or(&self.ones, &self.zeros);
+        each_by_column(slopes, [], [scale], |slope, [], [scale]| scale * slope);
+        reset(&mut self.sums, width);
         let [plain, along] = &mut self.sums;
-        plain.resize(width, T::ZERO);
-        along.resize(width, T::ZERO);
-        if held {
-            plain.fill(T::ZERO);
-            along.fill(T::ZERO);
-        } else {
-            column_means(rows, plain, |place, _| slopes[place]);
-            column_means(rows, along, |place, _| slopes[place] * values[place]);
+        if !held {
+            column_means(plain, [slopes], [], |[slope], []| slope);
+            column_means(along, [slopes, &self.values], [], |[slope, x], []| {
+                slope * x
+            });
         }
-        each(width, slopes, |slope, place, column| {
-            factors[column] * (slope - plain[column] - values[place] * along[column])
-        });
+        each_by_column(
+            slopes,
+            [&self.values],
+            [&self.factors, plain, along],
+            |slope, [x], [factor, plain, along]| factor * (slope - plain - x * along),
+        );
     }
 }

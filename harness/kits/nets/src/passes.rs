@@ -171,7 +171,7 @@ impl<T: Real> Network<T> {
 
     /// From the slopes of what a layer gives to those of its affine map. `take` is shown the
     /// slopes behind the normalisation, if there is one.
-    fn back_to_affine(
+    pub(crate) fn back_to_affine(
         &self,
         place: usize,
         parameters: &[T],
@@ -202,7 +202,12 @@ impl<T: Real> Network<T> {
     }
 
     /// From the slopes of a layer's affine map to those of its inputs.
-    fn back_to_inputs(&self, place: usize, parameters: &[T], workspace: &mut Workspace<T>) {
+    pub(crate) fn back_to_inputs(
+        &self,
+        place: usize,
+        parameters: &[T],
+        workspace: &mut Workspace<T>,
+    ) {
         let (width, columns) = self.shape(place);
         let Workspace {
             slopes,

@@ -16,10 +16,13 @@ pub struct Labelled {
 impl Labelled {
     /// A data set with its entries divided by `most`; the last column is the class.
     pub fn of(data: &Dataset, most: f64) -> Self {
-        let rows = (0..data.rows).flat_map(|row| data.features(row));
+        let mut inputs = Vec::with_capacity(data.rows * (data.columns - 1));
+        for row in 0..data.rows {
+            inputs.extend(data.features(row).iter().map(|x| x / most));
+        }
         Self {
             width: data.columns - 1,
-            inputs: rows.map(|x| x / most).collect(),
+            inputs,
             classes: (0..data.rows).map(|row| data.label(row) as u32).collect(),
         }
     }
@@ -37,11 +40,11 @@ impl Labelled {
     /// These rows in this order.
     #[must_use]
     pub fn select(&self, rows: &[u32]) -> Self {
-        let inputs = rows.iter().flat_map(|row| self.row(*row as usize));
+        let inputs: Vec<&[f64]> = rows.iter().map(|row| self.row(*row as usize)).collect();
         let classes = rows.iter().map(|row| self.classes[*row as usize]);
         Self {
             width: self.width,
-            inputs: inputs.copied().collect(),
+            inputs: inputs.concat(),
             classes: classes.collect(),
         }
     }

@@ -2,7 +2,9 @@
 
 use harness_numerics::real::Real;
 
-use super::{Normalised, ScaleAndShift, column_means, each};
+use super::{Normalised, ScaleAndShift, column_means, reset};
+use crate::entries::{add_column_sums, each_by_column};
+use crate::workspace::copy;
 
 /// The derivative of the forward pass along a direction.
 #[derive(Clone, Debug, Default)]
@@ -19,43 +21,48 @@ impl<T: Real> NormalisedTangent<T> {
     pub(crate) fn forward(
         &mut self,
         point: &Normalised<T>,
-        width: usize,
         held: bool,
         affine: ScaleAndShift<'_, T>,
         direction: ScaleAndShift<'_, T>,
         columns: &mut [T],
     ) {
-        let rows = columns.len() / width;
         let Normalised {
-            values, factors, ..
+            values,
+            factors,
+            ones,
+            zeros,
+            ..
         } = point;
-        self.values.clear();
-        self.values.extend_from_slice(columns);
-        self.stretches.resize(width, T::ZERO);
-        self.stretches.fill(T::ZERO);
+        copy(zeros, &mut self.stretches);
         if !held {
             let means = &mut self.sums[0];
-            means.resize(width, T::ZERO);
-            column_means(rows, means, |place, _| columns[place]);
-            each(width, &mut self.values, |tangent, _, column| {
-                tangent - means[column]
-            });
-            let centred = &self.values;
-            column_means(rows, &mut self.stretches, |place, _| {
-                values[place] * centred[place]
-            });
+            copy(zeros, means);
+            column_means(means, [columns], [], |[tangent], []| tangent);
+            each_by_column(columns, [], [means], |tangent, [], [mean]| tangent - mean);
+            column_means(
+                &mut self.stretches,
+                [values, columns],
+                [],
+                |[x, centred], []| x * centred,
+            );
         }
-        let stretches = &self.stretches;
-        each(width, &mut self.values, |centred, place, column| {
-            factors[column] * (centred - values[place] * stretches[column])
-        });
-        let entry = |slice: &[T], column: usize| slice.get(column).copied().unwrap_or(T::ZERO);
-        let tangents = &self.values;
-        each(width, columns, |_, place, column| {
-            entry(direction.scale, column) * values[place]
-                + affine.scale(column) * tangents[place]
-                + entry(direction.shift, column)
-        });
+        each_by_column(
+            columns,
+            [values],
+            [factors, &self.stretches],
+            |centred, [x], [factor, stretch]| factor * (centred - x * stretch),
+        );
+        copy(columns, &mut self.values);
+        let [scale, _] = affine.or(ones, zeros);
+        let [scale_change, shift_change] = direction.or(zeros, zeros);
+        each_by_column(
+            columns,
+            [values],
+            [scale, scale_change, shift_change],
+            |change, [x], [scale, scale_change, shift_change]| {
+                scale_change * x + scale * change + shift_change
+            },
+        );
     }
 
     /// Adds the tangents of the gradients of γ and β.
@@ -66,55 +73,59 @@ impl<T: Real> NormalisedTangent<T> {
         scale: &mut [T],
         shift: &mut [T],
     ) {
-        if scale.is_empty() {
-            return;
-        }
-        let width = scale.len();
-        for (place, (slope, tangent)) in slopes.iter().zip(tangents).enumerate() {
-            let column = place % width;
-            scale[column] += *tangent * point.values[place] + *slope * self.values[place];
-            shift[column] += *tangent;
-        }
+        add_column_sums(
+            scale,
+            [tangents, &point.values, slopes, &self.values],
+            [],
+            |[tangent, x, slope, change], []| tangent * x + slope * change,
+        );
+        add_column_sums(shift, [tangents], [], |[tangent], []| tangent);
     }
 
-    /// Replaces the tangents of y's slopes by those of u's slopes, and the slopes of y by those of
-    /// u.
+    /// Replaces the tangents of y's slopes by those of u's slopes, given the slopes of y and of u from
+    /// the point's backward pass.
     pub(crate) fn backward(
         &mut self,
-        point: &mut Normalised<T>,
-        width: usize,
+        point: &Normalised<T>,
         held: bool,
         affine: ScaleAndShift<'_, T>,
         direction: ScaleAndShift<'_, T>,
-        (slopes, tangents): (&mut [T], &mut [T]),
+        [y_slopes, u_slopes]: [&[T]; 2],
+        tangents: &mut [T],
     ) {
-        let rows = slopes.len() / width;
-        let direction = |column: usize| direction.scale.get(column).copied().unwrap_or(T::ZERO);
-        each(width, tangents, |tangent, place, column| {
-            direction(column) * slopes[place] + affine.scale(column) * tangent
-        });
+        let Normalised {
+            values,
+            factors,
+            ones,
+            zeros,
+            ..
+        } = point;
+        let ([scale, _], [scale_change, _]) = (affine.or(ones, zeros), direction.or(zeros, zeros));
+        each_by_column(
+            tangents,
+            [y_slopes],
+            [scale, scale_change],
+            |tangent, [slope], [scale, scale_change]| scale_change * slope + scale * tangent,
+        );
+        reset(&mut self.sums, ones.len());
         let [plain, along] = &mut self.sums;
-        plain.resize(width, T::ZERO);
-        along.resize(width, T::ZERO);
-        plain.fill(T::ZERO);
-        along.fill(T::ZERO);
         if !held {
-            let (values, changes) = (&point.values, &self.values);
-            column_means(rows, plain, |place, _| tangents[place]);
-            column_means(rows, along, |place, column| {
-                tangents[place] * values[place]
-                    + affine.scale(column) * slopes[place] * changes[place]
-            });
+            column_means(plain, [tangents], [], |[tangent], []| tangent);
+            column_means(
+                along,
+                [tangents, values, y_slopes, &self.values],
+                [scale],
+                |[tangent, x, slope, change], [scale]| tangent * x + scale * slope * change,
+            );
         }
-        point.backward(width, held, affine, slopes);
-        let (values, changes, factors) = (&point.values, &self.values, &point.factors);
-        let before = &point.sums[1];
-        each(width, tangents, |tangent, place, column| {
-            let rest = tangent
-                - plain[column]
-                - changes[place] * before[column]
-                - values[place] * along[column];
-            factors[column] * (rest - self.stretches[column] * slopes[place])
-        });
+        each_by_column(
+            tangents,
+            [values, &self.values, u_slopes],
+            [factors, plain, along, &point.sums[1], &self.stretches],
+            |tangent, [x, change, slope], [factor, plain, along, before, stretch]| {
+                let rest = tangent - plain - change * before - x * along;
+                factor * (rest - stretch * slope)
+            },
+        );
     }
 }

@@ -3,6 +3,8 @@
 //! One step, on every node p: acc ← α G^p(v) + ε^p, send s^p = Q(acc), ε^p ← acc − s^p; then
 //! v ← v − (1/P) Σₚ s^p, summed in the order of the nodes. P = 1 is the sequential version.
 
+use std::mem::replace;
+
 use harness_cell::{CellError, Outcome};
 use harness_numerics::{kernels, random};
 use kit_tables::shuffled;
@@ -14,6 +16,11 @@ use crate::compressors::{Compressor, Message, Method, VALUE_BITS, index_bits};
 pub trait Gradients {
     /// out ← out + factor · ((1/|rows|) Σᵢ ∇fᵢ(at) + ∇r(at)). Rows may repeat.
     fn add_gradient(&mut self, at: &[f64], rows: &[u32], factor: f64, out: &mut [f64]);
+
+    /// The same at the point of the call just before: what depends on the point alone is known.
+    fn add_another(&mut self, at: &[f64], rows: &[u32], factor: f64, out: &mut [f64]) {
+        self.add_gradient(at, rows, factor, out);
+    }
 
     /// out ← out + factor · ∇r(at), if [`Gradients::add_gradient`] leaves r out. All nodes know r,
     /// and compute its gradient by turns.
@@ -56,6 +63,13 @@ impl<M: Gradients> Gradients for Clipped<M> {
         self.model.add_gradient(at, rows, 1.0, &mut self.gradient);
         let kept = (self.limit / kernels::norm(&self.gradient)).min(1.0);
         kernels::axpy(factor * kept, &self.gradient, out);
+    }
+
+    fn add_another(&mut self, at: &[f64], rows: &[u32], factor: f64, out: &mut [f64]) {
+        if self.limit.is_infinite() {
+            return self.model.add_another(at, rows, factor, out);
+        }
+        self.add_gradient(at, rows, factor, out);
     }
 
     fn add_regulariser(&mut self, at: &[f64], factor: f64, out: &mut [f64]) {
@@ -236,7 +250,11 @@ impl Cluster {
             } else {
                 (&mut node.residual, step_size)
             };
-            model.add_gradient(&self.parameters, rows, factor, target);
+            if place == 0 {
+                model.add_gradient(&self.parameters, rows, factor, target);
+            } else {
+                model.add_another(&self.parameters, rows, factor, target);
+            }
             if place as u64 == self.steps % count as u64 {
                 model.add_regulariser(&self.parameters, factor * count as f64, target);
             }
@@ -256,6 +274,7 @@ impl Cluster {
     fn apply(&mut self) {
         self.steps += 1;
         let share = 1.0 / self.nodes.len() as f64;
+        let (now, mut longest) = (self.steps, self.longest_wait);
         let (mut support, mut is_sparse) = (0, true);
         for node in &mut self.nodes {
             let Node {
@@ -266,16 +285,16 @@ impl Cluster {
             if !self.method.corrects_errors() {
                 lose(share, residual, &mut self.lost);
             }
+            let (settled, touched) = (&mut node.settled[..], &mut self.touched[..]);
             for index in &message.indices {
                 let index = *index as usize;
-                self.longest_wait = self.longest_wait.max(self.steps - node.settled[index]);
-                node.settled[index] = self.steps;
-                support += u64::from(self.touched[index] != self.steps);
-                self.touched[index] = self.steps;
+                longest = longest.max(now - replace(&mut settled[index], now));
+                support += u64::from(replace(&mut touched[index], now) != now);
             }
             self.bits_sent += message.bits;
             is_sparse &= message.is_sparse();
         }
+        self.longest_wait = longest;
         let everything = VALUE_BITS * self.parameters.len() as u64;
         let some = support * (VALUE_BITS + index_bits(self.parameters.len()));
         self.bits_down += if is_sparse {
@@ -292,13 +311,18 @@ impl Cluster {
 
     /// Notes which coordinates have nothing withheld at a node: they do not wait.
     pub fn note_settled(&mut self) {
-        for node in &mut self.nodes {
-            for (settled, residual) in node.settled.iter_mut().zip(&node.residual) {
-                if residual.abs() <= 0.0 {
-                    *settled = self.steps;
+        let now = self.steps;
+        kernels::vectorised_call(
+            #[inline(always)]
+            || {
+                for node in &mut self.nodes {
+                    for (settled, residual) in node.settled.iter_mut().zip(&node.residual) {
+                        // Written without a branch, which zeros here and there would mislead.
+                        *settled = (*settled).max(now * u64::from(residual.abs() <= 0.0));
+                    }
                 }
-            }
-        }
+            },
+        );
     }
 
     /// The most steps that a coordinate has waited at a node to be sent, those still waiting

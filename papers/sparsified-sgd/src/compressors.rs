@@ -321,7 +321,6 @@ pub struct Quantised {
     levels: u32,
     /// Four bytes for each entry.
     draws: Vec<u8>,
-    rounded: Vec<f64>,
 }
 
 impl Quantised {
@@ -330,29 +329,17 @@ impl Quantised {
         Self {
             levels,
             draws: Vec::new(),
-            rounded: Vec::new(),
         }
     }
+}
 
-    /// The level of every entry whose size in levels is `scale` times its own.
-    fn round(&mut self, input: &[f64], scale: f64, random: &mut ChaCha8Rng) {
-        const STEP: f64 = 1.0 / 4_294_967_296.0;
-        self.draws.resize(4 * input.len(), 0);
-        random.fill_bytes(&mut self.draws);
-        self.rounded.resize(input.len(), 0.0);
-        let Self { draws, rounded, .. } = self;
-        vectorised_call(
-            #[inline(always)]
-            || {
-                let draws = draws.as_chunks::<4>().0;
-                for ((level, value), draw) in rounded.iter_mut().zip(input).zip(draws) {
-                    // Adding a number drawn from [0, 1) rounds up as often as it should.
-                    let draw = f64::from(u32::from_le_bytes(*draw)) * STEP;
-                    *level = (value.abs() * scale + draw).floor();
-                }
-            },
-        );
-    }
+/// The size of an entry in levels, plus a number drawn from [0, 1): its whole part is the size
+/// rounded up as often as it should be.
+#[expect(clippy::inline_always, reason = "compiled for the widest vectors")]
+#[inline(always)]
+fn raised(value: f64, scale: f64, draw: [u8; 4]) -> f64 {
+    const STEP: f64 = 1.0 / 4_294_967_296.0;
+    value.abs() * scale + f64::from(u32::from_le_bytes(draw)) * STEP
 }
 
 impl Compressor for Quantised {
@@ -360,20 +347,28 @@ impl Compressor for Quantised {
         message.start_sparse(0);
         let unit = kernels::norm(input) / f64::from(self.levels);
         let scale = if unit > 0.0 { 1.0 / unit } else { 0.0 };
-        self.round(input, scale, random);
-        // Most levels are 0, and skipped eight at a time.
-        let blocks = self.rounded.chunks(8).zip(input.chunks(8)).enumerate();
-        for (place, (levels, values)) in blocks {
-            if levels.iter().fold(0, |any, level| any | level.to_bits()) == 0 {
-                continue;
-            }
-            for (lane, (level, value)) in levels.iter().zip(values).enumerate() {
-                if *level > 0.0 {
-                    message.indices.push((8 * place + lane) as u32);
-                    message.values.push((unit * level).copysign(*value));
+        self.draws.resize(4 * input.len(), 0);
+        random.fill_bytes(&mut self.draws);
+        let draws = self.draws.as_chunks::<4>().0;
+        vectorised_call(
+            #[inline(always)]
+            || {
+                // Most levels are 0: a word has a bit for each of the others among 64 entries.
+                for (place, (values, draws)) in input.chunks(64).zip(draws.chunks(64)).enumerate() {
+                    let mut word = 0_u64;
+                    for (lane, (value, draw)) in values.iter().zip(draws).enumerate() {
+                        word |= u64::from(raised(*value, scale, *draw) >= 1.0) << lane;
+                    }
+                    while word != 0 {
+                        let lane = word.trailing_zeros() as usize;
+                        let level = raised(values[lane], scale, draws[lane]).floor();
+                        message.indices.push((64 * place + lane) as u32);
+                        message.values.push((unit * level).copysign(values[lane]));
+                        word &= word - 1;
+                    }
                 }
-            }
-        }
+            },
+        );
         let (all, count) = (input.len(), message.indices.len());
         let dense = all as u64 * (1 + index_bits(self.levels as usize + 1));
         let gap = libm::log2(all as f64 / count.max(1) as f64) + std::f64::consts::LOG2_E;
@@ -390,14 +385,24 @@ pub struct OneBit;
 impl Compressor for OneBit {
     fn compress(&mut self, input: &[f64], _random: &mut ChaCha8Rng, message: &mut Message) {
         message.start_dense(input.len() as u64 + 2 * VALUE_BITS);
-        let (mut sums, mut counts) = ([0.0; 2], [0.0_f64; 2]);
-        for value in input {
-            let side = usize::from(*value < 0.0);
-            sums[side] += value;
-            counts[side] += 1.0;
-        }
-        let means = [sums[0] / counts[0].max(1.0), sums[1] / counts[1].max(1.0)];
-        let sent = input.iter().map(|value| means[usize::from(*value < 0.0)]);
-        message.values.extend(sent);
+        message.values.resize(input.len(), 0.0);
+        vectorised_call(
+            #[inline(always)]
+            || {
+                let (mut below, mut above) = (0.0, 0.0);
+                for value in input {
+                    // Adding 0 to the other sum spares a branch that cannot be guessed.
+                    let is_negative = u64::from(*value < 0.0).wrapping_neg();
+                    below += f64::from_bits(value.to_bits() & is_negative);
+                    above += f64::from_bits(value.to_bits() & !is_negative);
+                }
+                let negatives = input.iter().filter(|value| **value < 0.0).count();
+                below /= negatives.max(1) as f64;
+                above /= (input.len() - negatives).max(1) as f64;
+                for (sent, value) in message.values.iter_mut().zip(input) {
+                    *sent = if *value < 0.0 { below } else { above };
+                }
+            },
+        );
     }
 }

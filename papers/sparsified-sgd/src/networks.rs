@@ -22,6 +22,7 @@ pub struct NetworkModel<T> {
     classes: Vec<u32>,
     workspace: Workspace<T>,
     parameters: Vec<T>,
+    /// 0 between calls.
     gradient: Vec<T>,
     batch: Vec<T>,
     batch_classes: Vec<u32>,
@@ -67,11 +68,14 @@ impl<T: Real> NetworkModel<T> {
 
 impl<T: Real> Gradients for NetworkModel<T> {
     fn add_gradient(&mut self, at: &[f64], rows: &[u32], factor: f64, out: &mut [f64]) {
+        round(at, &mut self.parameters);
+        self.add_another(at, rows, factor, out);
+    }
+
+    fn add_another(&mut self, at: &[f64], rows: &[u32], factor: f64, out: &mut [f64]) {
         let width = self.network.inputs();
         gather(&self.inputs, width, rows, &mut self.batch);
         gather(&self.classes, 1, rows, &mut self.batch_classes);
-        round(at, &mut self.parameters);
-        self.gradient.clear();
         self.gradient.resize(at.len(), T::ZERO);
         self.network.add_gradient(
             &self.parameters,
@@ -84,8 +88,9 @@ impl<T: Real> Gradients for NetworkModel<T> {
         vectorised_call(
             #[inline(always)]
             || {
-                for (out, slope) in out.iter_mut().zip(&self.gradient) {
+                for (out, slope) in out.iter_mut().zip(&mut self.gradient) {
                     *out += factor * slope.to_f64();
+                    *slope = T::ZERO;
                 }
             },
         );

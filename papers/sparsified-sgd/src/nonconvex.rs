@@ -2,7 +2,8 @@
 
 use harness_cell::ranges::Whole;
 use harness_cell::{CellError, Dataset, Ended, Experiment, Outcome, Running};
-use harness_numerics::kernels::{self, axpy, squared_norm};
+use harness_numerics::kernels::inlined::{axpy, dot};
+use harness_numerics::kernels::{self, squared_norm, vectorised_call};
 use harness_numerics::{elementary, random, spectrum};
 use kit_optimisers::StepSizes;
 use kit_tables::{View, unit_rows, views};
@@ -23,6 +24,8 @@ pub struct Nonconvex {
     /// The rows y a, one after another.
     matrix: Vec<f64>,
     products: Vec<f64>,
+    /// The slopes of x²/(1 + x²) at the last point.
+    slopes: Vec<f64>,
 }
 
 impl Nonconvex {
@@ -30,6 +33,7 @@ impl Nonconvex {
     pub fn new(matrix: Vec<f64>, dimension: usize) -> Self {
         Self {
             products: vec![0.0; matrix.len() / dimension],
+            slopes: vec![0.0; dimension],
             matrix,
             dimension,
         }
@@ -56,7 +60,7 @@ impl Nonconvex {
         let mut matrix = normals(8 * dimension * dimension);
         unit_rows(&mut matrix, dimension);
         for row in matrix.chunks_exact_mut(dimension) {
-            let chance = elementary::sigmoid(4.0 * kernels::dot(row, &model));
+            let chance = elementary::sigmoid(4.0 * dot(row, &model));
             if random::unit(draws) >= chance {
                 scale(-1.0, row);
             }
@@ -78,28 +82,39 @@ impl Nonconvex {
         kernels::transposed_vector(&self.matrix, &self.products, gradient);
         let share = -1.0 / self.rows() as f64;
         scale(share, gradient);
-        add_regulariser(at, 1.0, gradient);
+        self.set_slopes(at);
+        axpy(WEIGHT, &self.slopes, gradient);
         squared_norm(gradient)
     }
-}
 
-fn add_regulariser(at: &[f64], factor: f64, out: &mut [f64]) {
-    for (out, x) in out.iter_mut().zip(at) {
-        let denominator = 1.0 + x * x;
-        *out += factor * WEIGHT * (2.0 * x / (denominator * denominator));
+    fn set_slopes(&mut self, at: &[f64]) {
+        for (slope, x) in self.slopes.iter_mut().zip(at) {
+            let denominator = 1.0 + x * x;
+            *slope = 2.0 * x / (denominator * denominator);
+        }
     }
 }
 
 impl Gradients for Nonconvex {
     fn add_gradient(&mut self, at: &[f64], rows: &[u32], factor: f64, out: &mut [f64]) {
-        add_regulariser(at, factor, out);
+        self.set_slopes(at);
+        self.add_another(at, rows, factor, out);
+    }
+
+    fn add_another(&mut self, at: &[f64], rows: &[u32], factor: f64, out: &mut [f64]) {
         let share = factor / rows.len() as f64;
-        for row in rows {
-            let start = *row as usize * self.dimension;
-            let row = &self.matrix[start..start + self.dimension];
-            let slope = -elementary::sigmoid(-kernels::dot(row, at));
-            axpy(share * slope, row, out);
-        }
+        vectorised_call(
+            #[inline(always)]
+            || {
+                axpy(factor * WEIGHT, &self.slopes, out);
+                for row in rows {
+                    let start = *row as usize * self.dimension;
+                    let row = &self.matrix[start..start + self.dimension];
+                    let slope = -elementary::sigmoid(-dot(row, at));
+                    axpy(share * slope, row, out);
+                }
+            },
+        );
     }
 }
 

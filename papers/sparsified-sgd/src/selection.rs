@@ -1,6 +1,6 @@
 //! Exact selection of the K entries of largest magnitude.
 
-use harness_numerics::kernels::{Code, vectorised};
+use harness_numerics::kernels::{Code, vectorised, vectorised_call};
 
 /// The bits of a number without its sign: ordered as magnitudes are, infinity and not-a-number
 /// last.
@@ -10,6 +10,8 @@ const SHORT: usize = 4096;
 const SAMPLE: usize = 1024;
 /// Entries whose comparisons fill one word.
 const WORD: usize = 64;
+/// Up to this K · n, K passes cost less than a threshold and the branches of a partition.
+const FEW: usize = 400;
 
 /// Finds the K entries of largest magnitude; of equal ones those with the lowest index.
 ///
@@ -25,6 +27,8 @@ pub struct Selector {
     keys: Vec<u64>,
     ranked: Vec<u64>,
     sample: Vec<u64>,
+    /// The magnitudes of a short vector, and −1 for those that are taken.
+    left: Vec<i64>,
 }
 
 impl Selector {
@@ -42,6 +46,9 @@ impl Selector {
         }
         if kept == 0 {
             return;
+        }
+        if kept * values.len() <= FEW {
+            return self.select_one_by_one(values, kept, chosen);
         }
         self.mark_candidates(values, kept);
         self.collect_candidates(values);
@@ -68,6 +75,33 @@ impl Selector {
         if are_many || self.threshold == 0 {
             self.threshold = magnitude(0.7 * f64::from_bits(smallest));
         }
+    }
+
+    /// Takes out the first of the largest entries, `kept` times.
+    fn select_one_by_one(&mut self, values: &[f64], kept: usize, chosen: &mut Vec<u32>) {
+        self.left.resize(values.len(), 0);
+        vectorised_call(
+            #[inline(always)]
+            || {
+                for (key, value) in self.left.iter_mut().zip(values) {
+                    *key = magnitude(*value) as i64;
+                }
+                for _ in 0..kept {
+                    let largest = self.left.iter().fold(0, |most, key| most.max(*key));
+                    let mut first = u32::MAX;
+                    for (index, key) in self.left.iter().enumerate() {
+                        first = first.min(if *key == largest {
+                            index as u32
+                        } else {
+                            u32::MAX
+                        });
+                    }
+                    self.left[first as usize] = -1;
+                    chosen.push(first);
+                }
+            },
+        );
+        chosen.sort_unstable();
     }
 
     /// Marks at least `kept` entries, the `kept` largest among them.

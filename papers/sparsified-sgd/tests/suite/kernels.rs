@@ -99,6 +99,29 @@ fn bits_on_the_wire() {
 }
 
 #[test]
+fn quantisers_do_what_their_plain_versions_do() {
+    let input = normals(203, 4);
+    let sent = |method: Method| {
+        let (mut message, mut sent) = (Message::default(), vec![0.0; input.len()]);
+        method
+            .compressor(1)
+            .compress(&input, &mut stream(3), &mut message);
+        message.add_to(1.0, &input, &mut sent);
+        sent
+    };
+    let (unit, mut random) = (norm(&input) / 7.0, stream(3));
+    for (sent, value) in sent(Method::Qsgd7).into_iter().zip(&input) {
+        let draw = f64::from(rand::Rng::next_u32(&mut random)) / 4_294_967_296.0;
+        let level = (value.abs() / unit + draw).floor();
+        assert_close(sent, (unit * level).copysign(*value), 1e-14);
+    }
+    for (sent, value) in sent(Method::OnebitEf).into_iter().zip(&input) {
+        let alike = || input.iter().filter(|x| (**x < 0.0) == (*value < 0.0));
+        assert_close(sent, alike().sum::<f64>() / alike().count() as f64, 1e-14);
+    }
+}
+
+#[test]
 fn what_is_sent_at_random_has_no_bias() {
     let input = normals(20, 2);
     for method in [Method::RandkUnbiased, Method::Qsgd1, Method::Qsgd7] {

@@ -1,7 +1,5 @@
 //! Where data points come from: drawn, the colours of a photograph, or a user's own table.
 
-use std::collections::BTreeMap;
-
 use harness_cell::user_file::{self, excerpt};
 use harness_cell::{AxisError, Dataset};
 use kit_files::axis::{Numbers, numbers};
@@ -76,14 +74,16 @@ impl Data {
 /// Red and green of the first pixels, from 0…255 to [0.1, 0.9], in the order of the colours, with
 /// how often each occurs. `None` without pixels.
 pub(crate) fn colours(photograph: &Dataset, pixels: usize) -> Option<(Vec<u32>, Points)> {
-    let mut counts: BTreeMap<[u8; 2], u32> = BTreeMap::new();
+    let mut counts = vec![0_u32; 1 << 16];
     let rows = photograph.values.chunks_exact(photograph.columns);
     for row in rows.take(pixels) {
-        *counts.entry([row[0] as u8, row[1] as u8]).or_default() += 1;
+        counts[usize::from(u16::from_be_bytes([row[0] as u8, row[1] as u8]))] += 1;
     }
-    let scaled = |level: &u8| MARGIN + (1.0 - 2.0 * MARGIN) * (f64::from(*level) / 255.0);
-    let points = Points::new(2, counts.keys().flatten().map(scaled).collect());
-    points.map(|points| (counts.into_values().collect(), points))
+    let seen = (0..=u16::MAX).filter(|colour| counts[usize::from(*colour)] > 0);
+    let scaled = |level: u8| MARGIN + (1.0 - 2.0 * MARGIN) * (f64::from(level) / 255.0);
+    let points = Points::new(2, seen.flat_map(u16::to_be_bytes).map(scaled).collect());
+    counts.retain(|count| *count > 0);
+    points.map(|points| (counts, points))
 }
 
 /// Reads a table of so many rows of numbers. Columns that leave [0.1, 0.9] are scaled to it, which is said

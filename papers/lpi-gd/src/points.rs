@@ -1,8 +1,6 @@
 //! Points of the unit cube.
 
-use std::collections::BTreeMap;
-
-use harness_numerics::kernels::axpy;
+use harness_numerics::kernels::inlined::axpy;
 use harness_numerics::random::uniform;
 use rand::Rng;
 
@@ -73,28 +71,26 @@ impl Points {
         }
     }
 
-    /// A coreset: the points nearest to each node u/m as one, their mean, with their weight.
+    /// A coreset: the points nearest to each node u/m as one, their mean, with their weight,
+    /// which must be positive. Takes memory for (m + 1)ᵈ nodes.
     pub fn merged(&self, weights: &[f64], per_axis: usize) -> (Self, Vec<f64>) {
-        let mut cells = BTreeMap::new();
+        let width = self.dimension;
+        // For every node from 0 on, last axis fastest: the weight, then the weighted sum.
+        let mut cells = vec![0.0; (per_axis + 1).pow(width as u32) * (width + 1)];
         for (x, weight) in self.iter().zip(weights) {
-            let node: Vec<u64> = x
-                .iter()
-                .map(|x| (x * per_axis as f64).round() as u64)
-                .collect();
-            let (total, sums) = cells
-                .entry(node)
-                .or_insert((0.0, vec![0.0; self.dimension]));
-            *total += weight;
-            axpy(*weight, x, sums);
+            let nearest = x.iter().map(|x| (x * per_axis as f64).round() as usize);
+            let node = nearest.fold(0, |node, place| node * (per_axis + 1) + place);
+            let cell = &mut cells[node * (width + 1)..][..=width];
+            cell[0] += weight;
+            axpy(*weight, x, &mut cell[1..]);
         }
-        let (weights, sums): (Vec<f64>, Vec<Vec<f64>>) = cells.into_values().unzip();
-        let means = sums.iter().zip(&weights);
-        let means = means.flat_map(|(sums, weight)| sums.iter().map(move |sum| sum / weight));
+        let filled = || cells.chunks_exact(width + 1).filter(|cell| cell[0] > 0.0);
+        let means = filled().flat_map(|cell| cell[1..].iter().map(|sum| sum / cell[0]));
         let merged = Self {
-            dimension: self.dimension,
+            dimension: width,
             coordinates: means.collect(),
         };
-        (merged, weights)
+        (merged, filled().map(|cell| cell[0]).collect())
     }
 
     /// How many there are.

@@ -6,8 +6,6 @@
     reason = "must be inlined into loops that are compiled for wider vectors"
 )]
 
-use std::ops::Range;
-
 use harness_numerics::kernels::vectorised_call;
 use harness_numerics::real::Real;
 use serde::Deserialize;
@@ -151,36 +149,52 @@ impl TryFrom<f64> for Bits {
     }
 }
 
+/// Inputs that share a mask, and outputs that are summed together, in registers. With fewer, the
+/// loops are unrolled before they are vectorised, and then are not.
+const TOGETHER: usize = 32;
+
 /// What a ReLU leaves of rows, and so of inputs that are not negative. Zeros, about half of it, are
-/// left out: they change no bit of a sum.
+/// passed over: they change no bit of a sum.
 #[derive(Clone, Debug, Default)]
 pub struct Inputs<T> {
-    /// Places within the row, with what stands there.
-    entries: Vec<(u32, T)>,
-    /// Where each row's entries end.
-    ends: Vec<usize>,
+    /// The rows, each filled up with zeros to whole blocks.
+    blocks: Vec<[T; TOGETHER]>,
+    /// For each block, a bit for every entry above 0.
+    masks: Vec<u32>,
+    width: usize,
 }
 
 impl<T: Real> Inputs<T> {
     /// Takes rows of this width in the place of what was there.
     pub fn read(&mut self, rows: &[T], width: usize) {
-        self.entries.resize(rows.len(), (0, T::ZERO));
-        self.ends.clear();
-        let mut count = 0;
-        for row in rows.chunks_exact(width) {
-            for (place, value) in row.iter().enumerate() {
-                // Without a branch: the next entry overwrites what is not above 0.
-                self.entries[count] = (place as u32, *value);
-                count += usize::from(*value > T::ZERO);
-            }
-            self.ends.push(count);
-        }
+        self.width = width;
+        vectorised_call(
+            #[inline(always)]
+            || {
+                self.blocks.clear();
+                if width.is_multiple_of(TOGETHER) {
+                    self.blocks.extend_from_slice(rows.as_chunks().0);
+                } else {
+                    let length = width.next_multiple_of(TOGETHER);
+                    let count = rows.len() / width * length / TOGETHER;
+                    self.blocks.resize(count, [T::ZERO; TOGETHER]);
+                    let filled = self.blocks.as_flattened_mut().chunks_exact_mut(length);
+                    for (filled, row) in filled.zip(rows.chunks_exact(width)) {
+                        filled[..width].copy_from_slice(row);
+                    }
+                }
+                self.masks.clear();
+                for block in &self.blocks {
+                    let mut mask = 0;
+                    for (place, value) in block.iter().enumerate() {
+                        mask |= u32::from(*value > T::ZERO) << place;
+                    }
+                    self.masks.push(mask);
+                }
+            },
+        );
     }
 }
-
-/// Outputs that are summed together, in registers. With fewer, the loops are unrolled before they
-/// are vectorised, and then are not.
-const TOGETHER: usize = 32;
 
 /// out ← inputs · weights + bias: pre-activations, rows × outputs. Weights are inputs × outputs,
 /// row-major; all that is given has been [`kept`](Arithmetic::kept).
@@ -191,73 +205,70 @@ pub fn affine<A: Arithmetic>(
     bias: &[A::Number],
     out: &mut [A::Number],
 ) {
-    let columns = bias.len();
-    // The last outputs, if they are fewer, with zeros beside their weights.
-    let whole = columns - columns % TOGETHER;
-    let mut rest = Vec::new();
-    if whole < columns {
-        for weights in weights.chunks_exact(columns) {
-            rest.extend_from_slice(&weights[whole..]);
-            rest.resize(rest.len().next_multiple_of(TOGETHER), A::Number::ZERO);
-        }
-    }
-    vectorised_call(
-        #[inline(always)]
-        || {
-            for column in (0..whole).step_by(TOGETHER) {
-                let places = column..column + TOGETHER;
-                tiles(
-                    arithmetic,
-                    inputs,
-                    (weights, columns, column),
-                    places,
-                    out,
-                    columns,
-                );
-            }
-            if whole < columns {
-                tiles(
-                    arithmetic,
-                    inputs,
-                    (&rest, TOGETHER, 0),
-                    whole..columns,
-                    out,
-                    columns,
-                );
-            }
-            for row in out.chunks_exact_mut(columns) {
-                for (z, bias) in row.iter_mut().zip(bias) {
-                    *z = arithmetic.kept(*z + *bias);
+    let (columns, blocks) = (bias.len(), inputs.width.div_ceil(TOGETHER));
+    let mut packed = Vec::new();
+    for (start, bias) in (0..).step_by(TOGETHER).zip(bias.chunks(TOGETHER)) {
+        // The weights of these outputs stand side by side, with zeros for outputs that are missing.
+        let weights = if columns == TOGETHER {
+            weights.as_chunks().0
+        } else {
+            let rows = weights.chunks_exact(columns);
+            packed.clear();
+            packed.extend(rows.map(|row| filled_up(&row[start..start + bias.len()])));
+            &packed[..]
+        };
+        let (count, bias) = (bias.len(), filled_up(bias));
+        vectorised_call(
+            #[inline(always)]
+            || {
+                let rows = inputs.blocks.chunks_exact(blocks);
+                let rows = rows.zip(inputs.masks.chunks_exact(blocks));
+                for ((row, masks), out) in rows.zip(out.chunks_exact_mut(columns)) {
+                    let mut sums = sums(arithmetic, row, masks, weights);
+                    for (sum, bias) in sums.iter_mut().zip(&bias) {
+                        *sum = arithmetic.kept(*sum + *bias);
+                    }
+                    match out[start..].first_chunk_mut() {
+                        Some(whole) => *whole = sums,
+                        None => out[start..].copy_from_slice(&sums[..count]),
+                    }
                 }
-            }
-        },
-    );
+            },
+        );
+    }
 }
 
-/// Sums the outputs at some places, row by row. Their weights stand from `start` on in rows of
-/// `stride`.
+/// At most a block of numbers, with zeros behind them.
 #[inline(always)]
-fn tiles<A: Arithmetic>(
+fn filled_up<T: Real>(values: &[T]) -> [T; TOGETHER] {
+    values.first_chunk().copied().unwrap_or_else(|| {
+        let mut block = [T::ZERO; TOGETHER];
+        block[..values.len()].copy_from_slice(values);
+        block
+    })
+}
+
+/// Σ input · weights over the inputs of one row that are above 0, in their order.
+#[inline(always)]
+fn sums<A: Arithmetic>(
     arithmetic: A,
-    inputs: &Inputs<A::Number>,
-    (weights, stride, start): (&[A::Number], usize, usize),
-    places: Range<usize>,
-    out: &mut [A::Number],
-    columns: usize,
-) {
-    let mut first = 0;
-    for (end, out) in inputs.ends.iter().zip(out.chunks_exact_mut(columns)) {
-        let mut sums = [A::Number::ZERO; TOGETHER];
-        for (place, input) in &inputs.entries[first..*end] {
-            let weights = &weights[*place as usize * stride + start..][..TOGETHER];
-            for (sum, weight) in sums.iter_mut().zip(weights) {
-                let product = arithmetic.calculated(*input * *weight);
+    row: &[[A::Number; TOGETHER]],
+    masks: &[u32],
+    weights: &[[A::Number; TOGETHER]],
+) -> [A::Number; TOGETHER] {
+    let mut sums = [A::Number::ZERO; TOGETHER];
+    for ((block, mask), weights) in row.iter().zip(masks).zip(weights.chunks(TOGETHER)) {
+        let mut left = *mask;
+        while left != 0 {
+            let place = left.trailing_zeros() as usize;
+            left &= left - 1;
+            for (sum, weight) in sums.iter_mut().zip(&weights[place]) {
+                let product = arithmetic.calculated(block[place] * *weight);
                 *sum = arithmetic.calculated(*sum + product);
             }
         }
-        out[places.clone()].copy_from_slice(&sums[..places.len()]);
-        first = *end;
     }
+    sums
 }
 
 #[cfg(test)]
@@ -306,8 +317,7 @@ mod tests {
 
     #[test]
     fn a_layer_is_summed_in_its_order() {
-        fn check<A: Arithmetic>(arithmetic: A) {
-            let (rows, width, columns) = (11, 5, 43);
+        fn check<A: Arithmetic>(arithmetic: A, [rows, width, columns]: [usize; 3]) {
             let mut random = ChaCha8Rng::seed_from_u64(2);
             let mut draw = |count| -> Vec<A::Number> {
                 let mut number = || A::Number::from_f64(uniform(&mut random, -1.0, 1.0));
@@ -330,9 +340,11 @@ mod tests {
                 assert!(*seen == arithmetic.kept(sum + bias[column]));
             }
         }
-        check(Double);
-        check(Half);
-        check(FewBits::<f32>::new(Bits(10)));
-        check(FewBits::<f64>::new(Bits(10)));
+        for shape in [[11, 5, 43], [3, 70, 32], [4, 64, 64]] {
+            check(Double, shape);
+            check(Half, shape);
+            check(FewBits::<f32>::new(Bits(10)), shape);
+            check(FewBits::<f64>::new(Bits(10)), shape);
+        }
     }
 }

@@ -1,7 +1,14 @@
 //! A small network of ReLU layers whose backward pass may choose what it sends through a kink.
 
+#![expect(
+    clippy::inline_always,
+    reason = "must be inlined into loops that are compiled for wider vectors"
+)]
+
+use std::iter::repeat;
 use std::mem::swap;
 
+use harness_numerics::kernels::vectorised_call;
 use harness_numerics::normal::paired;
 use harness_numerics::real::Real;
 use kit_nets::affine::{add_bias_gradient, add_input_slopes, add_weights_gradient};
@@ -12,11 +19,11 @@ use rand_chacha::ChaCha8Rng;
 use serde::Deserialize;
 
 use crate::arithmetic::{Arithmetic, Inputs, affine as layer};
-use crate::zeros::Pixels;
+use crate::zeros::{Pixels, count_small};
 
 /// d of the synthetic images.
 const INPUTS: usize = 16;
-/// Width of both hidden layers.
+/// Width of both hidden layers of the small network; those of others are multiples of it.
 pub const HIDDEN: usize = 32;
 const CLASSES: usize = 10;
 /// B.
@@ -38,7 +45,7 @@ pub enum Rule {
 pub struct AtZero<T> {
     /// What is done with s.
     pub rule: Rule,
-    /// s, layer by layer.
+    /// s, layer by layer. In a larger network they repeat.
     pub slopes: [[T; HIDDEN]; 2],
 }
 
@@ -50,10 +57,11 @@ impl<T: Real> AtZero<T> {
     }
 
     /// From the slopes of ReLU's values to those of its arguments.
+    #[inline(always)]
     fn pull_back(&self, layer: usize, arguments: &[T], slopes: &mut [T]) {
-        let rows = slopes.chunks_exact_mut(HIDDEN);
-        for (slopes, arguments) in rows.zip(arguments.chunks_exact(HIDDEN)) {
-            for ((slope, z), s) in slopes.iter_mut().zip(arguments).zip(&self.slopes[layer]) {
+        let (blocks, own) = (slopes.as_chunks_mut::<HIDDEN>().0, self.slopes[layer % 2]);
+        for (slopes, arguments) in blocks.iter_mut().zip(arguments.as_chunks::<HIDDEN>().0) {
+            for ((slope, z), s) in slopes.iter_mut().zip(arguments).zip(&own) {
                 let at_zero = match self.rule {
                     Rule::Chain => *s * *slope,
                     Rule::Published => *s,
@@ -65,7 +73,7 @@ impl<T: Real> AtZero<T> {
     }
 }
 
-/// The network [d, 32, 32, 10]: its forward pass in some arithmetic, its backward pass in the
+/// A network with ten outputs: its forward pass in some arithmetic, its backward pass in the
 /// numbers that this stands in.
 #[derive(Clone, Debug)]
 pub struct Model<A: Arithmetic> {
@@ -77,28 +85,39 @@ pub struct Model<A: Arithmetic> {
     kept: Vec<A::Number>,
     inputs: Inputs<A::Number>,
     /// What each layer is given, and the outputs: rows × units.
-    values: [Vec<A::Number>; 4],
+    values: Vec<Vec<A::Number>>,
     /// What each hidden layer's ReLU was given: z, or the normalised z.
-    pub arguments: [Vec<A::Number>; 2],
-    /// √(variance + 10⁻⁵) of each unit's z.
-    roots: [[A::Number; HIDDEN]; 2],
+    pub arguments: Vec<Vec<A::Number>>,
+    /// √(variance + 10⁻⁵) of each unit's z, layer by layer.
+    roots: Vec<Vec<[A::Number; HIDDEN]>>,
     gradient: Vec<A::Number>,
     /// Room for the backward pass.
     slopes: [Vec<A::Number>; 3],
 }
 
 impl<A: Arithmetic> Model<A> {
-    /// Without parameters, which every pass is given.
+    /// The network [d, 32, 32, 10] without parameters, which every pass is given.
     pub fn new(arithmetic: A, inputs: usize, normalised: bool) -> Self {
+        Self::sized(arithmetic, inputs, normalised, [1, 2])
+    }
+
+    /// The same with `depth` hidden layers of `blocks` times 32 units.
+    pub fn sized(
+        arithmetic: A,
+        inputs: usize,
+        normalised: bool,
+        [blocks, depth]: [usize; 2],
+    ) -> Self {
+        let widths = [vec![inputs], vec![blocks * HIDDEN; depth], vec![CLASSES]].concat();
         Self {
             arithmetic,
             normalised,
-            shape: Network::dense(&[inputs, HIDDEN, HIDDEN, CLASSES], Activation::Identity),
+            shape: Network::dense(&widths, Activation::Identity),
             kept: Vec::new(),
             inputs: Inputs::default(),
-            values: Default::default(),
-            arguments: Default::default(),
-            roots: [[A::Number::ONE; HIDDEN]; 2],
+            values: vec![Vec::new(); depth + 2],
+            arguments: vec![Vec::new(); depth],
+            roots: vec![vec![[A::Number::ONE; HIDDEN]; blocks]; depth],
             gradient: Vec::new(),
             slopes: Default::default(),
         }
@@ -107,34 +126,42 @@ impl<A: Arithmetic> Model<A> {
     /// Computes the outputs of a batch of inputs that have been [`kept`](Arithmetic::kept).
     pub fn forward(&mut self, parameters: &[A::Number], inputs: &[A::Number]) {
         let arithmetic = self.arithmetic;
-        self.kept.clear();
-        let kept = parameters.iter().map(|it| arithmetic.kept(*it));
-        self.kept.extend(kept);
+        map_into(parameters, &mut self.kept, |it| arithmetic.kept(it));
         self.values[0].clear();
         self.values[0].extend_from_slice(inputs);
         let rows = inputs.len() / self.shape.inputs();
         for (place, places) in self.shape.places().iter().enumerate() {
-            let (before, after) = self.values.split_at_mut(place + 1);
             let ranges = [&places.weights, &places.bias];
             let [weights, bias] = ranges.map(|range| &self.kept[range.clone()]);
-            let z = &mut after[0];
+            self.inputs
+                .read(&self.values[place], self.shape.shape(place).0);
+            let after = &mut self.values[place + 1];
+            let z = self.arguments.get_mut(place).unwrap_or(after);
             z.resize(rows * bias.len(), A::Number::ZERO);
-            self.inputs.read(&before[place], self.shape.shape(place).0);
             layer(arithmetic, &self.inputs, weights, bias, z);
-            if let Some(arguments) = self.arguments.get_mut(place) {
+            if let Some(z) = self.arguments.get_mut(place) {
                 if self.normalised {
-                    self.roots[place] = normalise(arithmetic, z.as_chunks_mut().0);
+                    vectorised_call(
+                        #[inline(always)]
+                        || normalise(arithmetic, z.as_chunks_mut().0, &mut self.roots[place]),
+                    );
                 }
-                arguments.clone_from(z);
-                relu(z);
+                map_into(z, &mut self.values[place + 1], positive_part);
             }
         }
     }
 
+    /// Those of the last forward pass.
+    fn outputs(&self) -> &[A::Number] {
+        &self.values[self.values.len() - 1]
+    }
+
     /// The hidden pre-activations that were exactly 0 in the last forward pass.
     pub fn zeros(&self) -> usize {
-        let arguments = self.arguments.iter().flatten();
-        arguments.filter(|z| **z == A::Number::ZERO).count()
+        let layers = self.arguments.iter();
+        layers
+            .map(|z| count_small(z, A::Number::ZERO) as usize)
+            .sum()
     }
 
     /// What backpropagation gives for the gradient of the last batch's mean loss.
@@ -147,16 +174,21 @@ impl<A: Arithmetic> Model<A> {
         self.gradient.clear();
         self.gradient.resize(self.shape.parameters(), zero);
         let [slopes, next, transposed] = &mut self.slopes;
-        slopes.clone_from(&self.values[3]);
+        slopes.clone_from(&self.values[self.values.len() - 1]);
         let share = 1.0 / targets.rows(CLASSES) as f64;
         targets.slopes(slopes, CLASSES, A::Number::from_f64(share));
         for (place, places) in self.shape.places().iter().enumerate().rev() {
             if let Some(arguments) = self.arguments.get(place) {
-                at_zero.pull_back(place, arguments, slopes);
-                if self.normalised {
-                    let slopes = slopes.as_chunks_mut().0;
-                    denormalise(&self.roots[place], arguments.as_chunks().0, slopes);
-                }
+                vectorised_call(
+                    #[inline(always)]
+                    || {
+                        at_zero.pull_back(place, arguments, slopes);
+                        if self.normalised {
+                            let slopes = slopes.as_chunks_mut().0;
+                            denormalise(&self.roots[place], arguments.as_chunks().0, slopes);
+                        }
+                    },
+                );
             }
             let (inputs, shape) = (&self.values[place], self.shape.shape(place));
             let [weights, bias] = [places.weights.clone(), places.bias.clone()];
@@ -178,62 +210,99 @@ impl<A: Arithmetic> Model<A> {
         let Targets::Classes(classes) = examples.targets else {
             return f64::NAN;
         };
-        loss::count_right(&self.values[3], CLASSES, classes) as f64 / classes.len() as f64
+        loss::count_right(self.outputs(), CLASSES, classes) as f64 / classes.len() as f64
     }
+}
+
+/// out ← a function of each value.
+fn map_into<T: Real>(values: &[T], out: &mut Vec<T>, function: impl Fn(T) -> T + Copy) {
+    out.resize(values.len(), T::ZERO);
+    vectorised_call(
+        #[inline(always)]
+        || {
+            let function = function;
+            for (out, value) in out.iter_mut().zip(values) {
+                *out = function(*value);
+            }
+        },
+    );
+}
+
+/// max(z, 0).
+#[inline(always)]
+fn positive_part<T: Real>(value: T) -> T {
+    if value > T::ZERO { value } else { T::ZERO }
 }
 
 /// max(z, 0), in place.
 pub fn relu<T: Real>(values: &mut [T]) {
     for value in values {
-        *value = if *value > T::ZERO { *value } else { T::ZERO };
+        *value = positive_part(*value);
     }
 }
 
-/// z ← R(R(z − R(mean))/√(variance + 10⁻⁵)) for every unit, with R the arithmetic's rounding; the
-/// roots.
+/// z ← R(R(z − R(mean))/√(variance + 10⁻⁵)) for every unit, with R the arithmetic's rounding. A
+/// row of z has as many blocks as `roots`, which are written.
+#[inline(always)]
 fn normalise<A: Arithmetic>(
     arithmetic: A,
-    rows: &mut [[A::Number; HIDDEN]],
-) -> [A::Number; HIDDEN] {
-    let means = column_means(rows.iter().copied());
-    let squares = rows.iter().map(|row| {
-        let differences = each(row, &means, |z, mean| z - mean);
-        differences.map(|difference| difference * difference)
-    });
-    let floor = A::Number::from_f64(1e-5);
-    let roots = column_means(squares).map(|variance| (variance + floor).sqrt());
+    blocks: &mut [[A::Number; HIDDEN]],
+    roots: &mut [[A::Number; HIDDEN]],
+) {
+    let (step, floor) = (roots.len(), A::Number::from_f64(1e-5));
     let kept = |value| arithmetic.kept(value);
-    for row in rows {
-        let centred = each(row, &means, |z, mean| kept(z - kept(mean)));
-        *row = each(&centred, &roots, |z, root| kept(z / root));
+    for (block, out) in roots.iter_mut().enumerate() {
+        let rows = || blocks[block..].iter().step_by(step);
+        let means = column_means(rows(), rows(), |z, _| z);
+        let variances = column_means(rows(), repeat(&means), |z, mean| (z - mean) * (z - mean));
+        let roots = each(&variances, &[floor; HIDDEN], |a, b| (a + b).sqrt());
+        for row in blocks[block..].iter_mut().step_by(step) {
+            let centred = each(row, &means, |z, mean| kept(z - kept(mean)));
+            *row = each(&centred, &roots, |z, root| kept(z / root));
+        }
+        *out = roots;
     }
-    roots
 }
 
 /// From the slopes of the normalised z to those of z.
-fn denormalise<T: Real>(roots: &[T; HIDDEN], rows: &[[T; HIDDEN]], slopes: &mut [[T; HIDDEN]]) {
-    let plain = column_means(slopes.iter().copied());
-    let products = slopes.iter().zip(rows);
-    let along = column_means(products.map(|(slopes, row)| each(slopes, row, |slope, z| slope * z)));
-    for (slopes, row) in slopes.iter_mut().zip(rows) {
-        let parallel = each(row, &along, |z, along| z * along);
-        let rest = each(&each(slopes, &plain, |a, b| a - b), &parallel, |a, b| a - b);
-        *slopes = each(&rest, roots, |slope, root| slope / root);
+#[inline(always)]
+fn denormalise<T: Real>(roots: &[[T; HIDDEN]], z: &[[T; HIDDEN]], slopes: &mut [[T; HIDDEN]]) {
+    let step = roots.len();
+    for (block, roots) in roots.iter().enumerate() {
+        let rows = || z[block..].iter().step_by(step);
+        let before = || slopes[block..].iter().step_by(step);
+        let plain = column_means(before(), rows(), |slope, _| slope);
+        let along = column_means(before(), rows(), |slope, z| slope * z);
+        for (slopes, row) in slopes[block..].iter_mut().step_by(step).zip(rows()) {
+            let parallel = each(row, &along, |z, along| z * along);
+            let rest = each(&each(slopes, &plain, |a, b| a - b), &parallel, |a, b| a - b);
+            *slopes = each(&rest, roots, |slope, root| slope / root);
+        }
     }
 }
 
 /// Entry by entry.
+#[inline(always)]
 fn each<T: Real, const N: usize>(a: &[T; N], b: &[T; N], of: impl Fn(T, T) -> T) -> [T; N] {
     let mut out = *a;
-    out.iter_mut().zip(b).for_each(|(a, b)| *a = of(*a, *b));
+    for (a, b) in out.iter_mut().zip(b) {
+        *a = of(*a, *b);
+    }
     out
 }
 
-/// The means of a matrix's columns.
-fn column_means<T: Real, const N: usize>(rows: impl ExactSizeIterator<Item = [T; N]>) -> [T; N] {
-    let count = T::from_f64(rows.len() as f64);
-    let sums = rows.fold([T::ZERO; N], |sums, row| each(&sums, &row, |a, b| a + b));
-    sums.map(|sum| sum / count)
+/// For each column of two matrices, the mean of a function of their entries.
+#[inline(always)]
+fn column_means<'a, T: Real, const N: usize>(
+    rows: impl ExactSizeIterator<Item = &'a [T; N]>,
+    others: impl Iterator<Item = &'a [T; N]>,
+    of: impl Fn(T, T) -> T + Copy,
+) -> [T; N] {
+    let (count, mut sums) = (T::from_f64(rows.len() as f64), [T::ZERO; N]);
+    for (row, other) in rows.zip(others) {
+        sums = each(&sums, &each(row, other, of), |a, b| a + b);
+    }
+    each(&sums, &[count; N], |sum, count| sum / count)
 }
 
 /// Random images of 16 pixels whose classes come from a random ReLU network.
@@ -252,7 +321,7 @@ pub fn task(samples: usize, pixels: Pixels, random: &mut ChaCha8Rng) -> Labelled
     affine::affine(&hidden, &second, &[], (UNITS, CLASSES), &mut scores);
     // Without their means a few classes would take nearly all images.
     let scores: &[[f64; CLASSES]] = scores.as_chunks().0;
-    let means = column_means(scores.iter().copied());
+    let means = column_means(scores.iter(), scores.iter(), |score, _| score);
     let centred = scores.iter().map(|row| each(row, &means, |a, b| a - b));
     let classes = centred.map(|row| loss::largest(&row) as u32).collect();
     Labelled {
@@ -272,11 +341,11 @@ mod tests {
 
     #[test]
     fn backpropagation_is_the_slope_of_the_loss() {
-        for normalised in [false, true] {
+        for (normalised, size) in [(false, [1, 2]), (true, [1, 2]), (true, [2, 3])] {
             let mut random = ChaCha8Rng::seed_from_u64(3);
             let examples = task(8, Pixels::Grey, &mut random);
             let targets = Targets::Classes(&examples.classes);
-            let mut model = Model::new(Double, INPUTS, normalised);
+            let mut model = Model::sized(Double, INPUTS, normalised, size);
             let parameters = Draw::Fine.parameters(&model.shape, &mut random);
             let at_zero = AtZero::all(Rule::Chain, 0.0);
             model.forward(&parameters, &examples.inputs);
@@ -286,7 +355,7 @@ mod tests {
                     let mut moved = parameters.clone();
                     moved[place] += by;
                     model.forward(&moved, &examples.inputs);
-                    targets.total(&mut model.values[3].clone(), CLASSES) / 8.0
+                    targets.total(&mut model.outputs().to_vec(), CLASSES) / 8.0
                 };
                 let slope = (loss(1e-6) - loss(-1e-6)) / 2e-6;
                 assert!((gradient[place] - slope).abs() < 1e-7, "{place}: {slope}");

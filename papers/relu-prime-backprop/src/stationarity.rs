@@ -5,7 +5,7 @@ use std::array::from_fn;
 
 use harness_cell::ranges::{Positive, Whole};
 use harness_cell::{End, Ended, Experiment, Outcome, Running};
-use harness_numerics::kernels::{axpy, dot, norm};
+use harness_numerics::kernels::{axpy, dot, inlined, norm, vectorised_call};
 use harness_numerics::normal::Paired;
 use harness_numerics::random::{below, uniform, unit};
 use kit_optimisers::descend;
@@ -72,32 +72,42 @@ struct Regression {
 }
 
 impl Regression {
-    /// gradient ← gradient + share · what backpropagation gives for the loss at one point.
-    fn add_gradient(
+    /// What backpropagation gives for the mean loss at some points.
+    fn gradient<const N: usize>(
         &self,
-        point: usize,
+        points: [usize; N],
         parameters: &[f64; PARAMETERS],
-        share: f64,
-        gradient: &mut [f64; PARAMETERS],
-    ) {
-        let [x, y, target] = self.points[point];
-        let part = |part: usize, unit: usize| parameters[part * UNITS + unit];
-        let z: [f64; UNITS] = from_fn(|it| part(0, it) * x + part(1, it) * y + part(2, it));
-        let values = z.map(|z| if z > 0.0 { z } else { 0.0 });
-        let terms: [f64; UNITS] = from_fn(|it| part(3, it) * values[it]);
-        let output = parameters[PARAMETERS - 1] + ((terms[0] + terms[1]) + (terms[2] + terms[3]));
-        let slope = share
-            * by_side(output - target, [-1.0, self.at_zero.residual, 1.0])
-            * by_side(output, [1.0, self.at_zero.output, 1.0]);
-        for unit in 0..UNITS {
-            let back =
-                slope * part(3, unit) * by_side(z[unit], [0.0, self.at_zero.units[unit], 1.0]);
-            gradient[unit] += back * x;
-            gradient[UNITS + unit] += back * y;
-            gradient[2 * UNITS + unit] += back;
-            gradient[3 * UNITS + unit] += slope * values[unit];
-        }
-        gradient[PARAMETERS - 1] += slope;
+    ) -> [f64; PARAMETERS] {
+        vectorised_call(
+            #[inline(always)]
+            || {
+                let part =
+                    |part: usize| -> [f64; UNITS] { from_fn(|it| parameters[part * UNITS + it]) };
+                let (first, second, biases, weights) = (part(0), part(1), part(2), part(3));
+                let (mut parts, mut last) = ([[0.0; UNITS]; 4], 0.0);
+                for point in points {
+                    let [x, y, target] = self.points[point];
+                    let z: [f64; UNITS] = from_fn(|it| first[it] * x + second[it] * y + biases[it]);
+                    let values: [f64; UNITS] = from_fn(|it| if z[it] > 0.0 { z[it] } else { 0.0 });
+                    let terms: [f64; UNITS] = from_fn(|it| weights[it] * values[it]);
+                    let output = parameters[PARAMETERS - 1]
+                        + ((terms[0] + terms[1]) + (terms[2] + terms[3]));
+                    let slope = 1.0 / N as f64
+                        * by_side(output - target, [-1.0, self.at_zero.residual, 1.0])
+                        * by_side(output, [1.0, self.at_zero.output, 1.0]);
+                    let side = |it: usize| by_side(z[it], [0.0, self.at_zero.units[it], 1.0]);
+                    let back: [f64; UNITS] = from_fn(|it| slope * weights[it] * side(it));
+                    inlined::axpy(x, &back, &mut parts[0]);
+                    inlined::axpy(y, &back, &mut parts[1]);
+                    inlined::axpy(1.0, &back, &mut parts[2]);
+                    inlined::axpy(slope, &values, &mut parts[3]);
+                    last += slope;
+                }
+                let mut gradient = [last; PARAMETERS];
+                gradient[..4 * UNITS].copy_from_slice(parts.as_flattened());
+                gradient
+            },
+        )
     }
 
     /// `d_ε`(θ): the shortest vector in the convex hull of 6p gradients within ε of θ. Where 0 is in
@@ -115,9 +125,7 @@ impl Regression {
             let share = libm::pow(unit(random), 1.0 / PARAMETERS as f64);
             let mut moved = *parameters;
             axpy(radius * share / norm(&direction), &direction, &mut moved);
-            for point in 0..POINTS {
-                self.add_gradient(point, &moved, 1.0 / POINTS as f64, gradient);
-            }
+            *gradient = self.gradient::<POINTS>(from_fn(|point| point), &moved);
         }
         shortest(&gradients)
     }
@@ -135,7 +143,7 @@ fn shortest<const N: usize>(vertices: &[[f64; N]]) -> f64 {
     let count = vertices.len();
     let pairs = vertices
         .iter()
-        .flat_map(|a| vertices.iter().map(|b| dot(a, b)));
+        .flat_map(|a| vertices.iter().map(|b| inlined::dot(a, b)));
     let gram: Vec<f64> = pairs.collect();
     // A point in the hull: its weights and its inner products with the vertices.
     let mut weights = vec![0.0; count];
@@ -234,11 +242,8 @@ impl Experiment for Approach {
         cell.follow(
             &mut (0.0, parameters),
             |(done, parameters)| {
-                let mut gradient = [0.0; PARAMETERS];
-                for _ in 0..BATCH {
-                    let point = below(&mut batches, POINTS as u32) as usize;
-                    regression.add_gradient(point, parameters, 1.0 / BATCH as f64, &mut gradient);
-                }
+                let points = [(); BATCH].map(|()| below(&mut batches, POINTS as u32) as usize);
+                let gradient = regression.gradient(points, parameters);
                 descend(self.step_sizes.at(*done), parameters, &gradient);
                 *done += 1.0;
                 let is_lost = parameters.iter().any(|parameter| !parameter.is_finite());
@@ -346,8 +351,7 @@ mod tests {
                     at_zero: program.at_zero(),
                     points,
                 };
-                let mut gradient = [0.0; PARAMETERS];
-                regression.add_gradient(0, &parameters, 1.0, &mut gradient);
+                let gradient = regression.gradient([0], &parameters);
                 program.loss(&parameters.map(|value| tape.next(value)), points[0]);
                 let mut pairs = gradient.iter().zip(tape.sweep(false));
                 let is_same = pairs.all(|(a, b)| (a - b).abs() < 1e-15);

@@ -2,7 +2,7 @@
 
 use harness_cell::ranges::{Finite, Whole};
 use harness_cell::{CellError, Ended, Experiment, Outcome, Running, Setup, Shared};
-use harness_numerics::kernels::{axpy, norm};
+use harness_numerics::kernels::{axpy, norm, vectorised_call};
 use harness_numerics::random::below;
 use harness_numerics::real::Real;
 use kit_nets::Targets;
@@ -44,9 +44,12 @@ impl Other {
 }
 
 /// Do two runs that differ in what ReLU has at 0 stay the same to the last bit? (E4)
+///
+/// With `SHARES` one backward pass serves both where the forward pass met no zero. That they then
+/// agree is what the runs without it test.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
-pub(crate) struct Twins {
+pub(crate) struct Twins<const SHARES: bool> {
     other: Other,
     /// Of the forward pass.
     bits: Bits,
@@ -57,7 +60,7 @@ pub(crate) struct Twins {
     most_steps: Whole<0, 10_000_000>,
 }
 
-impl Twins {
+impl<const SHARES: bool> Twins<SHARES> {
     /// SGD twice with the same start and batches, up to the first step after which a bit differs.
     /// The number of steps, ‖θ − θ′‖, the zeros in the last forward pass, and the first twin's
     /// accuracy on the images that it was trained on.
@@ -89,18 +92,25 @@ impl Twins {
             let mut entries = one.iter().zip(other);
             entries.all(|(a, b)| a.to_f64().to_bits() == b.to_f64().to_bits())
         };
-        while steps < self.most_steps.get() && is_same(&twins) {
+        let (step_size, mut are_same) = (A::Number::from_f64(STEP_SIZE), true);
+        while steps < self.most_steps.get() && are_same {
             cell.check_stop()?;
             batch.gather(examples, batches.draw(&mut random));
             let batch = batch.examples();
             // As long as no bit differs, their forward passes are one.
             model.forward(&twins[0], batch.inputs);
-            for (twin, at_zero) in twins.iter_mut().zip(&rules) {
-                let gradient = model.backward(batch.targets, at_zero);
-                descend(A::Number::from_f64(STEP_SIZE), twin, gradient);
+            (steps, zeros) = (steps + 1, model.zeros());
+            if SHARES && zeros == 0 {
+                let gradient = model.backward(batch.targets, &rules[0]);
+                for twin in &mut twins {
+                    descend(step_size, twin, gradient);
+                }
+            } else {
+                for (twin, at_zero) in twins.iter_mut().zip(&rules) {
+                    descend(step_size, twin, model.backward(batch.targets, at_zero));
+                }
+                are_same = is_same(&twins);
             }
-            steps += 1;
-            zeros = model.zeros();
         }
         let differences = twins[0].iter().zip(&twins[1]);
         let differences = differences.map(|(a, b)| a.to_f64() - b.to_f64());
@@ -110,7 +120,7 @@ impl Twins {
     }
 }
 
-impl Experiment for Twins {
+impl<const SHARES: bool> Experiment for Twins<SHARES> {
     fn run(&self, cell: &Running<'_>) -> Ended {
         let (mut means, share) = ([0.0; 4], 1.0 / self.pairs.get() as f64);
         for pair in 0..self.pairs.get() {
@@ -207,12 +217,17 @@ impl Training {
             let batch = batch.examples();
             model.forward(&parameters, batch.inputs);
             let gradient = model.backward(batch.targets, at_zero);
-            if self.method == Method::Adam {
-                adam.begin();
-                adam.update(0, &mut parameters, gradient);
-            } else {
-                descend(A::Number::from_f64(STEP_SIZE), &mut parameters, gradient);
-            }
+            vectorised_call(
+                #[inline(always)]
+                || {
+                    if self.method == Method::Adam {
+                        adam.begin();
+                        adam.update(0, &mut parameters, gradient);
+                    } else {
+                        descend(A::Number::from_f64(STEP_SIZE), &mut parameters, gradient);
+                    }
+                },
+            );
         }
         let is_finite = parameters.iter().all(|it| it.to_f64().is_finite());
         is_finite.then(|| model.accuracy(&parameters, test))

@@ -1,5 +1,7 @@
 //! How often a pre-activation is exactly 0 where training starts.
 
+use std::array::from_fn;
+
 use harness_cell::ranges::Whole;
 use harness_cell::{AxisError, Ended, Experiment, Outcome, Running};
 use harness_numerics::kernels::vectorised_call;
@@ -79,14 +81,21 @@ impl Pixels {
         for levels in levels.chunks_mut(bytes.len() / 2) {
             let bytes = &mut bytes[..2 * levels.len()];
             random.fill_bytes(bytes);
-            for (level, [one, other]) in levels.iter_mut().zip(bytes.as_chunks::<2>().0) {
-                *level = match self {
-                    Self::Grey => *one,
-                    Self::Binary => 255 * (one & 1),
-                    Self::HandwritingLike if *other < 207 => 0,
-                    Self::HandwritingLike => one | 128,
-                };
-            }
+            vectorised_call(
+                #[inline(always)]
+                || {
+                    for (level, pair) in levels.iter_mut().zip(bytes.as_chunks().0) {
+                        // As one number, so that the loop reads whole vectors.
+                        let pair = u16::from_le_bytes(*pair);
+                        let (one, other) = (pair as u8, pair >> 8);
+                        *level = match self {
+                            Self::Grey => one,
+                            Self::Binary => 255 * (one & 1),
+                            Self::HandwritingLike => (one | 128) * u8::from(other >= 207),
+                        };
+                    }
+                },
+            );
         }
     }
 }
@@ -119,8 +128,7 @@ impl Survey<'_> {
         /// Inputs that go through the network together.
         const BATCH: u64 = 64;
         let kept = |value: f64| arithmetic.kept(A::Number::from_f64(value));
-        let pixel = |level| kept(f64::from(level) / 255.0 * scale);
-        let pixels: Vec<A::Number> = (0..=255_u8).map(pixel).collect();
+        let pixels: [A::Number; 256] = from_fn(|level| kept(level as f64 / 255.0 * scale));
         let mut parameters: Vec<A::Number> = self.parameters.iter().map(|it| kept(*it)).collect();
         for place in self.shape.places().iter().flat_map(|it| it.bias.clone()) {
             parameters[place] = kept(self.parameters[place] * scale);
@@ -128,15 +136,18 @@ impl Survey<'_> {
         let threshold = A::Number::from_f64(threshold);
         let mut counts = vec![0; self.shape.places().len()];
         let mut levels = vec![0; BATCH as usize * self.shape.inputs()];
-        let (mut values, mut inputs, mut done) = (Vec::new(), Inputs::default(), 0);
+        let (mut images, mut values) = (Vec::new(), Vec::new());
+        let (mut inputs, mut done) = (Inputs::default(), 0);
         while done < self.samples && !(self.until_first && counts.iter().any(|it| *it > 0)) {
             let rows = BATCH.min(self.samples - done) as usize;
             let levels = &mut levels[..rows * self.shape.inputs()];
             self.pixels.draw(random, levels);
-            values.clear();
-            values.extend(levels.iter().map(|level| pixels[usize::from(*level)]));
-            for (places, count) in self.shape.places().iter().zip(&mut counts) {
-                inputs.read(&values, values.len() / rows);
+            images.clear();
+            images.extend(levels.iter().map(|level| pixels[usize::from(*level)]));
+            for (layer, (places, count)) in self.shape.places().iter().zip(&mut counts).enumerate()
+            {
+                let before = if layer == 0 { &images } else { &values };
+                inputs.read(before, before.len() / rows);
                 let (weights, bias) = (places.weights.clone(), places.bias.clone());
                 let (weights, bias) = (&parameters[weights], &parameters[bias]);
                 values.resize(rows * bias.len(), A::Number::ZERO);
@@ -150,7 +161,7 @@ impl Survey<'_> {
 }
 
 /// How many |z| are at most the threshold.
-fn count_small<T: Real>(values: &[T], threshold: T) -> u32 {
+pub(crate) fn count_small<T: Real>(values: &[T], threshold: T) -> u32 {
     vectorised_call(
         #[inline(always)]
         || {

@@ -127,11 +127,18 @@ impl Interface {
     /// The best of as many uniform patterns as the greedy search asks norms for.
     pub fn random(&self, random: &mut impl Rng) -> f64 {
         let mut pattern = vec![0.0; self.units()];
-        let norms = (0..self.climbed().asked).map(|_| {
+        let mut gram = vec![0.0; self.left.columns * self.left.columns];
+        (0..self.climbed().asked).fold(0.0, |best: f64, _| {
             pattern.fill_with(|| f64::from(below(random, 2)));
-            self.product(&pattern).norm()
-        });
-        norms.fold(0.0, f64::max)
+            let product = self.product(&pattern);
+            // To see that a norm is smaller costs far less than to compute it.
+            let is_smaller = is_within(&product, best * (1.0 - 1e-9), &mut gram);
+            if is_smaller {
+                best
+            } else {
+                best.max(product.norm())
+            }
+        })
     }
 
     /// From σ ∈ [0, 1]ⁿ: σᵢ ← 1 where (Aᵀu)ᵢ (Bv)ᵢ > 0 for the first singular vectors of the

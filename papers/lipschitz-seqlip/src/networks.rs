@@ -29,11 +29,16 @@ pub fn spiked(outputs: usize, inputs: usize, second: f64, random: &mut impl Rng)
     }
 }
 
+/// Points 2 N(0, I₂), one after another.
+pub(crate) fn smooth_inputs(samples: usize, random: &mut impl Rng) -> Vec<f64> {
+    paired(random, 2.0, 2 * samples)
+}
+
 /// Inputs 2 N(0, I₂), and at each a value of a random function that is nearly a Gaussian process of
 /// length scale 1.
 pub fn smooth_function(samples: usize, random: &mut impl Rng) -> (Vec<f64>, Vec<f64>) {
     const WAVES: usize = 256;
-    let inputs = paired(random, 2.0, 2 * samples);
+    let inputs = smooth_inputs(samples, random);
     let mut wave = || {
         let [amplitude, x, y] = [0; 3].map(|_| standard_normal(random));
         [amplitude, x, y, uniform(random, 0.0, std::f64::consts::TAU)]
@@ -112,7 +117,10 @@ impl Perceptron {
         for _ in 0..steps {
             let gradient = training.gradient(&self.parameters, random);
             adam.begin();
-            adam.update(0, &mut self.parameters, gradient);
+            kernels::vectorised_call(
+                #[inline(always)]
+                || adam.update(0, &mut self.parameters, gradient),
+            );
         }
     }
 
@@ -195,15 +203,17 @@ fn at([x, y, constant]: [f64; 3], point: [f64; 2]) -> f64 {
 
 /// Cuts a convex polygon along a line, if that crosses it: one part stays, the other is returned.
 fn cut(polygon: &mut Vec<[f64; 2]>, line: [f64; 3]) -> Option<Vec<[f64; 2]>> {
-    let sides = [1.0, -1.0];
-    let is_crossed = sides.map(|sign| {
-        let mut corners = polygon.iter();
-        corners.any(|corner| sign * at(line, *corner) > ON_THE_LINE)
-    });
-    if is_crossed != [true; 2] {
+    let (mut is_above, mut is_below) = (false, false);
+    for corner in &*polygon {
+        let value = at(line, *corner);
+        is_above |= value > ON_THE_LINE;
+        is_below |= value < -ON_THE_LINE;
+    }
+    if !(is_above && is_below) {
         return None;
     }
-    let mut parts = [Vec::new(), Vec::new()];
+    let sides = [1.0, -1.0];
+    let mut parts = sides.map(|_| Vec::with_capacity(polygon.len() + 1));
     for (place, corner) in polygon.iter().enumerate() {
         let next = polygon[(place + 1) % polygon.len()];
         let values = [at(line, *corner), at(line, next)];

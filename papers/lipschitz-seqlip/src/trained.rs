@@ -14,7 +14,7 @@ use serde::Deserialize;
 use crate::chain::{Chain, SeqLip};
 use crate::drawn::Bases;
 use crate::interface::Interface;
-use crate::networks::{Perceptron, grid, smooth_function, spiked};
+use crate::networks::{Perceptron, grid, smooth_function, smooth_inputs, spiked};
 
 // ── Trained on a smooth function ─────────────────────────────────────────────────────────────────
 
@@ -55,16 +55,18 @@ impl Shared for Networks {
 
     fn make(&self, setup: &Setup<'_, '_>) -> Result<Bounded, CellError> {
         let mut random = setup.substream("weights", &format!("layers={}", self.layers.get()))?;
-        let (inputs, values) = smooth_function(self.samples.size(), &mut setup.stream("data")?);
+        let (samples, mut data) = (self.samples.size(), setup.stream("data")?);
+        let inputs = smooth_inputs(samples, &mut data.clone());
         let widths = [2, self.width.size(), 1];
         let mut network = Perceptron::new(widths, self.layers.size(), &mut random);
-        if self.weights == Weights::Trained {
-            let data = (&inputs[..], Targets::Values(&values));
-            network.train(data, (0.005, self.training_steps.get()), &mut random);
-        } else {
+        if self.weights == Weights::Independent {
             let maps = network.maps().into_iter();
             let drawn = |map: Matrix| spiked(map.rows, map.columns, 0.01, &mut random).matrix();
             network.set_maps(maps.map(drawn));
+        } else if self.training_steps.get() > 0 {
+            let (inputs, values) = smooth_function(samples, &mut data);
+            let data = (&inputs[..], Targets::Values(&values));
+            network.train(data, (0.005, self.training_steps.get()), &mut random);
         }
         let chain = Chain::new(&network.maps());
         Ok(Bounded::new(network, chain, inputs))

@@ -158,3 +158,14 @@ impl<'a> Recursion<'a> {
             .step(&mut self.residual, &mut self.memory, &self.slopes);
     }
 }
+
+/// Whether a relative error means that the method diverges.
+pub(crate) fn diverges(error: f64) -> bool {
+    error.is_nan() || error > 1e4
+}
+
+/// ‖one − other‖.
+pub(crate) fn distance(one: &[f64], other: &[f64]) -> f64 {
+    let differences: Vec<f64> = one.iter().zip(other).map(|(a, b)| a - b).collect();
+    norm(&differences)
+}

@@ -2,15 +2,21 @@
 #![doc = include_str!("../README.md")]
 
 pub mod descent;
+mod digits;
 mod experiments;
 pub mod network;
 pub mod parameters;
 mod passes;
+mod rates;
+mod setting;
 pub mod start;
 
 use harness_cell::{Paper, Runner};
 
-use crate::experiments::{Bound, Course, Dynamics, Narrow, Rates, Rivals, Setting};
+use crate::digits::{Digits, Regression};
+use crate::experiments::{Bound, Course, Dynamics, Narrow};
+use crate::rates::{Rates, Rivals};
+use crate::setting::Setting;
 
 /// The paper as the harness runs it.
 pub static PAPER: Paper = Paper {
@@ -20,6 +26,7 @@ pub static PAPER: Paper = Paper {
         Runner::on::<Setting, Bound>("bound"),
         Runner::on::<Setting, Narrow>("narrow"),
         Runner::on::<Rivals, Rates>("rates"),
+        Runner::on::<Digits, Regression>("digits"),
         Runner::on::<Setting, Dynamics>("dynamics"),
         Runner::on::<Setting, Course>("course"),
     ],

@@ -1,0 +1,153 @@
+//! Real data: least squares from the pixels of handwritten digits to "is it this digit?".
+
+use harness_cell::ranges::Whole;
+use harness_cell::{AxisError, CellError, Ended, Experiment, Running, Setup, Shared};
+use harness_numerics::dense::{cholesky, solve_lower};
+use harness_numerics::kernels::{dot, norm, transposed_vector};
+use harness_numerics::random::below;
+use serde::Deserialize;
+
+use crate::network::inner_products;
+use crate::parameters::Choice;
+use crate::rates::Race;
+use crate::setting::{Start, check_size, ends};
+use crate::start::{Architecture, Data};
+
+/// A regression on d features, as d examples that have the same gradients as all n.
+struct Condensed {
+    /// The examples, one after another: the columns of R with R Rᵀ = X Xᵀ/σ₁².
+    examples: Vec<f64>,
+    /// Their responses, R⁻¹Xy/σ₁².
+    target: Vec<f64>,
+    /// κ.
+    condition: f64,
+}
+
+impl Condensed {
+    /// From the rows of X, each as long as y.
+    fn new(features: &[f64], responses: &[f64]) -> Result<Self, CellError> {
+        let order = features.len() / responses.len();
+        let mut products = inner_products(features, responses.len());
+        let [smallest, largest] = ends(&products)?;
+        products.iter_mut().for_each(|entry| *entry /= largest);
+        let singular = || CellError::Bug("the features depend on each other".into());
+        let factor = cholesky(&products, order).ok_or_else(singular)?;
+        let rows = features.chunks_exact(responses.len());
+        let mut target: Vec<f64> = rows.map(|row| dot(row, responses) / largest).collect();
+        solve_lower(&factor, &mut target);
+        let columns = (0..order).flat_map(|column| factor[column..].iter().step_by(order));
+        Ok(Self {
+            examples: columns.copied().collect(),
+            target,
+            condition: largest / smallest,
+        })
+    }
+}
+
+/// With mean 0 and length 1; empty if the values are all the same.
+fn standardised(values: impl Iterator<Item = f64>) -> Vec<f64> {
+    let mut values: Vec<f64> = values.collect();
+    let mean = values.iter().sum::<f64>() / values.len() as f64;
+    values.iter_mut().for_each(|value| *value -= mean);
+    let length = norm(&values);
+    values.retain(|_| length > 0.0);
+    values.iter_mut().for_each(|value| *value /= length);
+    values
+}
+
+/// A race on the digits. A replicate draws the digit that is asked for, and the weights.
+#[derive(Debug, Deserialize)]
+pub(crate) struct Digits {
+    architecture: Architecture,
+    /// L.
+    depth: Whole<1, 64>,
+    /// m.
+    width: Whole<1, 4096>,
+}
+
+impl Shared for Digits {
+    const STREAMS: &'static [&'static str] = &["data", "weights"];
+
+    type Made = Race;
+
+    fn validate(&self) -> Result<(), AxisError> {
+        check_size(self.depth.size(), self.width.size())
+    }
+
+    fn datasets(&self) -> Vec<&'static str> {
+        vec!["digits"]
+    }
+
+    fn make(&self, setup: &Setup<'_, '_>) -> Result<Race, CellError> {
+        let images = setup.dataset("digits")?;
+        let digit = below(&mut setup.stream("data")?, 10);
+        let is_it = |row| f64::from(images.label(row) as u32 == digit);
+        let pixel = |place: usize| (0..images.rows).map(move |row| images.features(row)[place]);
+        let pixels = (0..images.columns - 1).flat_map(|place| standardised(pixel(place)));
+        let pixels: Vec<f64> = pixels.collect();
+        let problem = Condensed::new(&pixels, &standardised((0..images.rows).map(is_it)))?;
+        // The network for X = I; its first matrix is then multiplied by R.
+        let inputs = problem.target.len();
+        let unit = Data {
+            inputs,
+            outputs: 1,
+            singular_values: vec![1.0; inputs],
+            target: problem.target,
+        };
+        let (architecture, depth, width) =
+            (self.architecture, self.depth.size(), self.width.size());
+        let mut random = setup.stream("weights")?;
+        let mut network = architecture.network(&unit, depth, width, 1.0, &mut random);
+        let first = network.inputs.clone();
+        let columns = network.inputs.chunks_exact_mut(network.widths[0]);
+        for (example, column) in problem.examples.chunks_exact(inputs).zip(columns) {
+            transposed_vector(&first, example, column);
+        }
+        Start::new(network, architecture, width, problem.condition).map(Race::new)
+    }
+
+    fn bytes(made: &Race) -> usize {
+        made.start.bytes()
+    }
+}
+
+/// How many steps does a method need on real data?
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Regression {
+    method: Choice,
+}
+
+impl Experiment for Regression {
+    fn run(&self, cell: &Running<'_>) -> Ended {
+        let race = cell.shared::<Digits>()?;
+        cell.scalar("condition-number", race.start.known.condition)?;
+        race.run(cell, self.method)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn condensed_examples_have_the_gradient_of_all() {
+        // X Xᵀ = ((2, 1), (1, 2)), with the eigenvalues 1 and 3.
+        let features = [1.0, 1.0, 0.0, 0.0, 1.0, 1.0];
+        let problem = Condensed::new(&features, &[1.0, -2.0, 4.0]).expect("independent");
+        assert!((problem.condition - 3.0).abs() < 1e-9);
+        // At w = (2, −1) the residuals are (1, 3, −5), so the gradient is (4, −2)/3.
+        let examples = problem.examples.chunks(2).zip(&problem.target);
+        let residuals: Vec<f64> = examples.map(|(x, y)| dot(x, &[2.0, -1.0]) - y).collect();
+        let mut gradient = [0.0; 2];
+        transposed_vector(&problem.examples, &residuals, &mut gradient);
+        assert!(norm(&[gradient[0] - 4.0 / 3.0, gradient[1] + 2.0 / 3.0]) < 1e-9);
+    }
+
+    #[test]
+    fn a_constant_pixel_is_left_out() {
+        assert!(standardised([3.0; 5].into_iter()).is_empty());
+        let values = standardised([1.0, 1.0, 5.0, 5.0].into_iter());
+        assert_eq!(values, [-0.5, -0.5, 0.5, 0.5]);
+    }
+}

@@ -1,0 +1,203 @@
+//! Rates of convergence, and steps beside those of tuned gradient descent.
+
+use harness_cell::follow::End;
+use harness_cell::{AxisError, CellError, Ended, Experiment, Outcome, Running, Setup, Shared};
+use harness_numerics::kernels::norm;
+use libm::pow;
+use serde::Deserialize;
+
+use crate::descent::{Method, Training, distance, diverges};
+use crate::parameters::Choice;
+use crate::setting::{Setting, Start, ends};
+
+/// How a method did.
+#[derive(Clone, Copy, Debug)]
+struct Track {
+    /// Steps after which the error stays at or below 0.1/√κ, 1e-5 and 1e-6/√κ.
+    steps: [f64; 3],
+    /// √Σ‖W − W(0)‖² at the end.
+    movement: f64,
+    /// The Gram matrix's smallest eigenvalue at the end over that at the start.
+    kept: f64,
+    /// Why it did not arrive, and when.
+    failure: Option<(End, u64)>,
+}
+
+impl Track {
+    /// Of several methods. One that needs more steps than the best before it is given up.
+    fn all(start: &Start, methods: Vec<Method>) -> Vec<Self> {
+        let mut most = 60.0 * start.known.condition + 200.0;
+        let tracks = methods.into_iter().map(|method| {
+            let track = Self::of(start, method, most);
+            most = most.min(track.steps[2]);
+            track
+        });
+        tracks.collect()
+    }
+
+    fn of(start: &Start, method: Method, most_steps: f64) -> Self {
+        let root = start.known.condition.sqrt();
+        let levels = [0.1 / root, 1e-5, 1e-6 / root];
+        let mut training = Training::new(&start.network, method);
+        let mut steps = [0.0; 3];
+        let mut done = 0;
+        let failure = loop {
+            let error = training.error();
+            if error < 0.99 * levels[2] {
+                break None;
+            }
+            if diverges(error) {
+                break Some((End::Diverged, done));
+            }
+            if done as f64 > most_steps {
+                break Some((End::OutOfBudget, done));
+            }
+            training.step();
+            done += 1;
+            for (steps, level) in steps.iter_mut().zip(levels) {
+                if error > level {
+                    *steps = done as f64;
+                }
+            }
+        };
+        let layers = training.network.weights.iter().zip(&start.network.weights);
+        let movements: Vec<f64> = layers.map(|(end, start)| distance(end, start)).collect();
+        let end = ends(&training.network.gram()).map_or(f64::NAN, |ends| ends[0]);
+        Self {
+            steps: failure.map_or(steps, |_| [f64::INFINITY; 3]),
+            movement: norm(&movements),
+            kept: end / start.known.ends[0],
+            failure,
+        }
+    }
+
+    /// 1 − ρ, over the same stretch of the slowest mode at every κ: it starts as about 1/√κ of the
+    /// residual.
+    fn rate(&self) -> f64 {
+        1.0 - pow(1e-5, 1.0 / (self.steps[2] - self.steps[0]))
+    }
+}
+
+/// A start with what tuned gradient descent does from it.
+pub(crate) struct Race {
+    pub(crate) start: Start,
+    rivals: Vec<Track>,
+}
+
+impl Race {
+    pub(crate) fn new(start: Start) -> Self {
+        let rivals = Track::all(&start, Choice::TunedDescent.methods(&start.known));
+        Self { start, rivals }
+    }
+
+    /// Runs a method, and records how it did.
+    pub(crate) fn run(&self, cell: &Running<'_>, method: Choice) -> Ended {
+        let Self { start, rivals } = self;
+        let tracks = match method {
+            Choice::Descent => rivals[..1].to_vec(),
+            Choice::TunedDescent => rivals.clone(),
+            method => Track::all(start, method.methods(&start.known)),
+        };
+        let fewer = |a: Track, b: Track| if b.steps[2] < a.steps[2] { b } else { a };
+        let track = tracks[1..].iter().copied().fold(tracks[0], fewer);
+        let steps = rivals.iter().map(|rival| rival.steps[1]);
+        let rival = steps.fold(f64::INFINITY, f64::min);
+        cell.scalars(&[
+            ("rate", track.rate()),
+            ("scaled-rate", track.rate() * start.known.condition.sqrt()),
+            ("steps", track.steps[1]),
+            ("long-steps", track.steps[2]),
+            ("gain", rival / track.steps[1]),
+            ("movement", track.movement),
+            ("eigenvalue-kept", track.kept),
+        ])?;
+        Ok(track
+            .failure
+            .map_or(Outcome::Done, |(end, step)| end.at(step)))
+    }
+}
+
+/// A race on random data.
+#[derive(Debug, Deserialize)]
+#[serde(transparent)]
+pub(crate) struct Rivals(Setting);
+
+impl Shared for Rivals {
+    const STREAMS: &'static [&'static str] = Setting::STREAMS;
+
+    type Made = Race;
+
+    fn validate(&self) -> Result<(), AxisError> {
+        self.0.validate()
+    }
+
+    fn make(&self, setup: &Setup<'_, '_>) -> Result<Race, CellError> {
+        Ok(Race::new(self.0.make(setup)?.swap_remove(0)))
+    }
+
+    fn bytes(made: &Race) -> usize {
+        made.start.bytes()
+    }
+}
+
+/// At which rate does a method converge, and how many steps does it save?
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields, rename_all = "kebab-case")]
+pub(crate) struct Rates {
+    method: Choice,
+}
+
+impl Experiment for Rates {
+    fn run(&self, cell: &Running<'_>) -> Ended {
+        cell.shared::<Rivals>()?.run(cell, self.method)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::network::Network;
+    use crate::parameters::Known;
+    use crate::start::Architecture;
+
+    /// One layer whose two modes have eigenvalues 1 and 1/κ and start as 1 and κ^−½.
+    fn two_modes(condition: f64) -> Start {
+        let small = condition.sqrt().recip();
+        let network = Network {
+            widths: vec![2, 1],
+            inputs: vec![1.0, 0.0, 0.0, small],
+            weights: vec![vec![0.0; 2]],
+            readout: vec![1.0],
+            target: vec![1.0, small],
+        };
+        Start {
+            gram: network.gram(),
+            network,
+            architecture: Architecture::FullyConnected,
+            known: Known {
+                condition,
+                nominal: 1.0,
+                ends: [condition.recip(), 1.0],
+            },
+        }
+    }
+
+    #[test]
+    fn two_modes_need_the_steps_that_were_foreseen() {
+        for (condition, fast, slow) in [
+            (10.0, [10.0, 61.0, 80.0], [16.0, 54.0, 71.0]),
+            (30.0, [18.0, 108.0, 115.0], [37.0, 159.0, 224.0]),
+            (100.0, [33.0, 195.0, 212.0], [127.0, 507.0, 761.0]),
+            (300.0, [59.0, 331.0, 368.0], [383.0, 1439.0, 2296.0]),
+        ] {
+            let start = two_modes(condition);
+            let track = |choice: Choice| Track::of(&start, choice.methods(&start.known)[0], 1e5);
+            let (nesterov, descent) = (track(Choice::Nesterov), track(Choice::Descent));
+            assert!(distance(&nesterov.steps, &fast) < 0.5, "{nesterov:?}");
+            assert!(distance(&descent.steps, &slow) < 0.5, "{descent:?}");
+            // The rate of the slow mode.
+            assert!((descent.rate() / (1.8 / condition) - 1.0).abs() < 0.06);
+            assert!((nesterov.kept - 1.0).abs() < 1e-6, "one layer is linear");
+        }
+    }
+}

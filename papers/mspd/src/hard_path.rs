@@ -7,6 +7,7 @@
 
 use std::f64::consts::FRAC_1_SQRT_2;
 
+use harness_numerics::kernels::inlined::axpy;
 use harness_numerics::random::uniform;
 use rand::Rng;
 
@@ -171,6 +172,17 @@ impl LocalFunctions for HardPath {
             *y = old * *y + new * c;
         }
         y[place] = moved;
+    }
+
+    /// Only one coordinate of y moves.
+    #[inline(always)]
+    fn descend(&self, node: usize, x: &mut [f64], size: f64, work: &mut [f64]) {
+        let (x, y) = x.split_at_mut(2 * self.pairs + 1);
+        self.chain_subgradient(node, x, &mut work[..x.len()]);
+        axpy(-size, work, x);
+        if let Some(weight) = self.largest.get(node) {
+            y[first_largest(y).0] -= size * weight;
+        }
     }
 
     fn lipschitz(&self, node: usize) -> f64 {

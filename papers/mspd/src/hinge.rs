@@ -7,7 +7,7 @@
 
 use harness_cell::ranges::Whole;
 use harness_cell::{AxisError, CellError, Dataset, Setup, Shared};
-use harness_numerics::kernels::inlined::{dot, matrix_vector, transposed_vector};
+use harness_numerics::kernels::inlined::{axpy, dot};
 use harness_numerics::kernels::norm;
 use harness_numerics::random::shuffle;
 use kit_tables::{Scaling, View, views};
@@ -16,9 +16,6 @@ use serde::Deserialize;
 
 use crate::network::{Graph, Network};
 use crate::problems::LocalFunctions;
-
-/// No table keeps more.
-const MOST_ROWS: usize = 568;
 
 /// A table with two classes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
@@ -67,7 +64,7 @@ impl Table {
     /// second-order cone solver; the ball's constraint is active.
     const fn kept(self) -> (usize, f64) {
         match self {
-            Self::BreastCancer => (MOST_ROWS, 0.090_931_125_1),
+            Self::BreastCancer => (568, 0.090_931_125_1),
             Self::Digits => (360, 0.011_869_495_1),
         }
     }
@@ -157,15 +154,13 @@ impl LocalFunctions for Hinge {
 
     #[inline(always)]
     fn subgradient(&self, node: usize, x: &[f64], out: &mut [f64]) {
-        let rows = self.rows(node);
-        let mut weights = [0.0; MOST_ROWS];
-        let weights = &mut weights[..rows.len() / self.dimension];
-        matrix_vector(rows, x, weights);
+        out.fill(0.0);
         let factor = -1.0 / self.share();
-        for weight in &mut *weights {
-            *weight = if *weight < 1.0 { factor } else { 0.0 };
+        for row in self.rows(node).chunks_exact(self.dimension) {
+            if dot(row, x) < 1.0 {
+                axpy(factor, row, out);
+            }
         }
-        transposed_vector(rows, weights, out);
     }
 
     fn lipschitz(&self, node: usize) -> f64 {

@@ -114,6 +114,10 @@ pub(crate) fn project(x: &mut [f64], radius: f64) {
     }
 }
 
+/// Nodes that take turns at their inner steps. A step is a chain of results that wait for each other;
+/// those of a few nodes overlap, and their rows stay in the first cache.
+const TOGETHER: usize = 3;
+
 /// Chambolle and Pock's method for `min_Θ max_Λ (1/n) Σ f_i(θ_i) − tr(ΛᵀΘA)`, `AAᵀ` the gossip
 /// matrix, of which only Y = ΛA is stored; its proximal step is replaced by M local subgradient
 /// steps. MSPD with [`Gossip::chebyshev`], the single-step variant with [`Gossip::plain`].
@@ -189,11 +193,11 @@ impl<'a, P: LocalFunctions> PrimalDual<'a, P> {
         self.previous.copy_from_slice(&self.iterates.last);
         self.anchors.copy_from_slice(&self.iterates.last);
         axpy(self.primal, &self.duals, &mut self.anchors);
-        let dimension = self.subgradient.len();
-        let rows = self.iterates.last.chunks_exact_mut(dimension);
-        for (node, (row, anchor)) in rows.zip(self.anchors.chunks_exact(dimension)).enumerate() {
-            self.prox
-                .approach(node, anchor, row, &mut self.subgradient, |_, _| ());
+        let length = TOGETHER * self.subgradient.len();
+        let groups = self.iterates.last.chunks_mut(length);
+        for (group, (rows, anchors)) in groups.zip(self.anchors.chunks(length)).enumerate() {
+            let (first, work) = (TOGETHER * group, &mut self.subgradient);
+            self.prox.approach(first, anchors, rows, work, |_, _| ());
         }
         axpy(1.0, &self.iterates.last, &mut self.iterates.sum);
     }
@@ -243,14 +247,14 @@ struct Prox<'a, P> {
 }
 
 impl<P: LocalFunctions> Prox<'_, P> {
-    /// M projected steps of size 2η/(m + 2) from x, in place; `see` is shown every m and x before the
-    /// step.
+    /// M projected steps of size 2η/(m + 2) from the rows x of the nodes from `first` on, in place;
+    /// `see` is shown every m and x before the step.
     #[inline(always)]
     #[expect(clippy::inline_always, reason = "compiled for wider vectors by `step`")]
     fn approach(
         &self,
-        node: usize,
-        anchor: &[f64],
+        first: usize,
+        anchors: &[f64],
         x: &mut [f64],
         work: &mut [f64],
         mut see: impl FnMut(f64, &[f64]),
@@ -259,9 +263,14 @@ impl<P: LocalFunctions> Prox<'_, P> {
             let m = m as f64;
             see(m, x);
             let weights = [m / (m + 2.0), 2.0 / (m + 2.0)];
-            self.problem
-                .approach(node, x, anchor, weights, self.share, work);
-            project(x, self.problem.radius());
+            let rows = x.chunks_mut(work.len()).zip(anchors.chunks(work.len()));
+            for (node, (x, anchor)) in (first..).zip(rows) {
+                self.problem
+                    .approach(node, x, anchor, weights, self.share, work);
+            }
+            for x in x.chunks_mut(work.len()) {
+                project(x, self.problem.radius());
+            }
         }
     }
 }
@@ -332,15 +341,17 @@ impl<'a, P: LocalFunctions> Descent<'a, P> {
     #[inline(always)]
     #[expect(clippy::inline_always, reason = "compiled for wider vectors by `step`")]
     fn local_steps(&mut self, size: f64) {
-        let dimension = self.subgradient.len();
+        let (dimension, work) = (self.subgradient.len(), &mut self.subgradient);
         let rows = self.iterates.last.chunks_exact_mut(dimension);
         for (node, (row, mixed)) in rows.zip(self.averaged.chunks_exact(dimension)).enumerate() {
             for step in 0..self.local {
-                self.problem.subgradient(node, row, &mut self.subgradient);
                 if step == 0 {
-                    row.copy_from_slice(mixed);
+                    // x ← Qx − αg(x)
+                    self.problem
+                        .approach(node, row, mixed, [0.0, 1.0], size, work);
+                } else {
+                    self.problem.descend(node, row, size, work);
                 }
-                axpy(-size, &self.subgradient, row);
                 project(row, self.problem.radius());
             }
         }

@@ -51,6 +51,13 @@ pub trait LocalFunctions {
         }
     }
 
+    /// x ← x − size g for a subgradient g of `f_i` at x, which may be written to `work`.
+    #[inline(always)]
+    fn descend(&self, node: usize, x: &mut [f64], size: f64, work: &mut [f64]) {
+        self.subgradient(node, x, work);
+        axpy(-size, work, x);
+    }
+
     /// `L_i`, a Lipschitz constant of `f_i`.
     fn lipschitz(&self, node: usize) -> f64;
 
@@ -93,8 +100,8 @@ pub(crate) fn first_largest(x: &[f64]) -> (usize, f64) {
     }
     let most = most.iter().chain(rest).copied();
     let most = most.fold(f64::NEG_INFINITY, larger);
-    // Counted to the end: stopping in a line would take longer.
-    let has_it = |line: &[f64; LANES]| line.iter().filter(|entry| **entry >= most).count() > 0;
+    // Looked through to the end: stopping in a line would take longer.
+    let has_it = |line: &[f64; LANES]| line.iter().fold(false, |has, x| has | (*x >= most));
     let before = LANES * lines.iter().position(has_it).unwrap_or(lines.len());
     let inside = x[before..].iter().position(|entry| *entry >= most);
     (before + inside.unwrap_or(0), most)

@@ -134,6 +134,14 @@ fn assert_consistent(problem: &impl LocalFunctions, scale: f64) {
             let length = harness_numerics::kernels::norm(&subgradient);
             assert!(length <= problem.lipschitz(node) * (1.0 + 1e-12));
             sum += value;
+            // Steps that skip the zeros of a subgradient are the plain ones.
+            let (mut near, mut down, mut work) = (x.clone(), x.clone(), x.clone());
+            problem.approach(node, &mut near, &y, [0.25, 0.75], 0.1, &mut work);
+            problem.descend(node, &mut down, 0.1, &mut work);
+            for (j, g) in subgradient.iter().enumerate() {
+                assert!((near[j] - 0.25 * x[j] - 0.75 * (y[j] - 0.1 * g)).abs() < 1e-12);
+                assert!((down[j] - x[j] + 0.1 * g).abs() < 1e-12);
+            }
         }
         let mean = sum / problem.nodes() as f64;
         assert!((problem.average(&x) - mean).abs() < 1e-12 * (1.0 + mean.abs()));

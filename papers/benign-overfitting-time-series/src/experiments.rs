@@ -15,9 +15,9 @@ use crate::axes::{
     Dimension, Instance, Lengths, Processes, SPIKES, Shortest, lengths, stream_name,
 };
 use crate::dyadic::Dyadic;
-use crate::interpolation::{Interpolator, Tail, deviation, mixed_gram, wishart_factor};
+use crate::interpolation::{Interpolator, Tail, deviation, mixed_gram, wishart_row};
 use crate::matrices::Lower;
-use crate::processes::{Process, alternate, coherence, colour, is_white};
+use crate::processes::{Process, alternate, coherence, colour, is_white, whitening};
 use crate::ridge::Ridge;
 
 pub(crate) const ALL: &[Runner] = &[
@@ -53,7 +53,7 @@ pub(crate) struct Length {
 
 pub(crate) struct Draw {
     /// Of a white tail's Gram matrix.
-    pub(crate) factor: Vec<f64>,
+    pub(crate) factor: Lower,
     tail: Tail,
     /// The spikes before they are coloured: spike after spike, each with all its draws.
     pub(crate) normals: Vec<f64>,
@@ -77,10 +77,11 @@ impl Shared for Design {
                 let name = stream_name(samples, draw);
                 let mut random = setup.substream("tail", &name)?;
                 let variance = 1.0 / dimension as f64;
-                let factor = wishart_factor(samples, dimension, variance, &mut random);
+                let row = |row: &mut [f64]| wishart_row(row, dimension, variance, &mut random);
+                let factor = Lower::by_rows(samples, row);
                 let count = SPIKES * self.spike_draws.size() * samples;
                 Ok(Draw {
-                    tail: Tail::new(&Lower::new(&factor, samples), &white, dimension),
+                    tail: Tail::new(&factor, &white, dimension),
                     factor,
                     normals: paired(&mut setup.substream("spikes", &name)?, 1.0, count),
                 })
@@ -106,10 +107,11 @@ impl Shared for Design {
     }
 
     fn bytes(made: &Drawn) -> usize {
-        let draws = made.lengths.iter().flat_map(|length| &length.draws);
-        draws
-            .map(|d| 8 * (2 * d.factor.len() + d.normals.len()))
-            .sum()
+        let bytes = |length: &Length| {
+            let each = |draw: &Draw| 12 * length.samples * length.samples + 8 * draw.normals.len();
+            length.draws.iter().map(each).sum::<usize>()
+        };
+        made.lengths.iter().map(bytes).sum()
     }
 }
 
@@ -208,24 +210,28 @@ fn risks(
 ) -> Result<Risks, CellError> {
     let samples = length.samples;
     let mut risks = Risks::default();
+    let whitening = match &tail[..] {
+        [one] if !is_white(one) => whitening(one),
+        _ => Vec::new(),
+    };
     for (draw, drawn) in length.draws.iter().enumerate() {
         cell.check_stop()?;
-        let own = match &tail[..] {
+        let inverse = match &tail[..] {
             [one] if is_white(one) => None,
-            [one] => {
-                let factor = Lower::new(&drawn.factor, samples);
-                Some(Tail::new(&factor, one, length.dimension))
-            }
+            [_] => Some(drawn.factor.inverse_gram(&whitening)),
             halves => {
                 let name = stream_name(samples, draw) + " mixed";
                 let mut random = cell.substream("tail", &name)?;
                 let gram = mixed_gram(halves, length.dimension, &mut random);
                 let message = || CellError::Bug("the tail's Gram matrix is singular".into());
-                let factor = Lower::cholesky(&gram, samples).ok_or_else(message)?;
-                let white = Process::White.autocorrelations(samples);
-                Some(Tail::new(&factor, &white, length.dimension))
+                Some(
+                    Lower::cholesky(&gram, samples)
+                        .ok_or_else(message)?
+                        .inverse(),
+                )
             }
         };
+        let own = inverse.map(|inverse| Tail::of_inverse(inverse, length.dimension));
         let tail = own.as_ref().unwrap_or(&drawn.tail);
         risks.add(instance, tail, &drawn.normals, spikes, &noise[0]);
     }

@@ -4,8 +4,9 @@
 //! dimension. Bias and variance are exact expectations over the noise, given the covariates.
 
 use harness_numerics::dense::solve_positive_definite;
-use harness_numerics::kernels::{axpy, dot, inlined, vectorised_call};
+use harness_numerics::kernels::{axpy, dot, matrix_vector};
 use harness_numerics::normal::{fill_inverted, paired};
+use harness_numerics::products::{View, add_product};
 use harness_numerics::random::{standard_normal, unit};
 use libm::{exp, log, pow};
 use rand::Rng;
@@ -35,13 +36,19 @@ pub fn chi_squared(degrees: f64, random: &mut impl Rng) -> f64 {
 pub fn wishart_factor(order: usize, columns: usize, s: f64, random: &mut impl Rng) -> Vec<f64> {
     let mut factor = vec![0.0; order * order];
     for (place, row) in factor.chunks_exact_mut(order).enumerate() {
-        fill_inverted(random, &mut row[..place]);
-        row[place] = chi_squared((columns - place) as f64, random).sqrt();
-        for entry in &mut row[..=place] {
-            *entry *= s.sqrt();
-        }
+        wishart_row(&mut row[..=place], columns, s, random);
     }
     factor
+}
+
+/// A row of [`wishart_factor`] up to the diagonal.
+pub(crate) fn wishart_row(row: &mut [f64], columns: usize, s: f64, random: &mut impl Rng) {
+    let place = row.len() - 1;
+    fill_inverted(random, &mut row[..place]);
+    row[place] = chi_squared((columns - place) as f64, random).sqrt();
+    for entry in row {
+        *entry *= s.sqrt();
+    }
 }
 
 /// The tail's coordinates as the samples see them. Their variances add up to 1.
@@ -64,8 +71,13 @@ impl Tail {
         } else {
             factor.inverse_gram(&whitening(autocorrelations))
         };
+        Self::of_inverse(inverse, dimension)
+    }
+
+    /// From G⁻¹.
+    pub(crate) fn of_inverse(inverse: Vec<f64>, dimension: usize) -> Self {
         Self {
-            lag_sums: lag_sums(&inverse, autocorrelations.len()),
+            lag_sums: lag_sums(&inverse, inverse.len().isqrt()),
             inverse,
             variance: 1.0 / dimension as f64,
         }
@@ -75,44 +87,14 @@ impl Tail {
     pub fn apply(&self, rows: &[f64]) -> Vec<f64> {
         let samples = self.lag_sums.len();
         let mut out = vec![0.0; rows.len()];
-        vectorised_call(
-            #[inline(always)]
-            || {
-                // The inverse is read once, a few of its rows at a time for all x.
-                for (place, block) in self.inverse.chunks(TOGETHER * samples).enumerate() {
-                    let all = rows.chunks_exact(samples);
-                    for (x, out) in all.zip(out.chunks_exact_mut(samples)) {
-                        add_combination(&x[place * TOGETHER..], block, out);
-                    }
-                }
-            },
+        add_product(
+            View::rows(rows, samples),
+            &self.inverse,
+            samples,
+            samples,
+            &mut out,
         );
         out
-    }
-}
-
-/// Rows of a matrix that are added together.
-const TOGETHER: usize = 4;
-
-/// out ← out + the rows times these factors, summed in the order of the rows.
-#[inline(always)]
-#[expect(
-    clippy::inline_always,
-    reason = "must be inlined into code that is compiled for wider vectors"
-)]
-fn add_combination(factors: &[f64], rows: &[f64], out: &mut [f64]) {
-    let samples = out.len();
-    let Some([a, b, c, d]) = factors.first_chunk::<TOGETHER>() else {
-        for (factor, row) in factors.iter().zip(rows.chunks_exact(samples)) {
-            inlined::axpy(*factor, row, out);
-        }
-        return;
-    };
-    let (upper, lower) = rows.split_at(2 * samples);
-    let ((p, q), (r, s)) = (upper.split_at(samples), lower.split_at(samples));
-    let rows = p.iter().zip(q).zip(r.iter().zip(s));
-    for (out, ((p, q), (r, s))) in out.iter_mut().zip(rows) {
-        *out = (((*out + a * p) + b * q) + c * r) + d * s;
     }
 }
 
@@ -188,7 +170,7 @@ impl<'a> Interpolator<'a> {
     /// The excess risk by noise with these autocorrelations: that on the spikes, and that on the
     /// tail.
     pub fn variances(&self, noise: &[f64]) -> [f64; 2] {
-        let filtered: Vec<Vec<f64>> = self.images.iter().map(|x| filter(noise, x)).collect();
+        let filtered: Vec<Vec<f64>> = filter(noise, &self.images);
         // S = HᵀΥH for the images H.
         let product = |image: &&[f64]| filtered.iter().map(|x| dot(image, x)).collect();
         let products: Vec<Vec<f64>> = self.images.iter().map(product).collect();
@@ -204,15 +186,23 @@ impl<'a> Interpolator<'a> {
     }
 }
 
-/// Υx for the autocorrelation matrix Υ.
-pub(crate) fn filter(autocorrelations: &[f64], x: &[f64]) -> Vec<f64> {
+/// Υx for the autocorrelation matrix Υ and every x.
+pub(crate) fn filter(autocorrelations: &[f64], series: &[&[f64]]) -> Vec<Vec<f64>> {
+    let mut filtered: Vec<Vec<f64>> = series.iter().map(|x| x.to_vec()).collect();
     if is_white(autocorrelations) {
-        return x.to_vec();
+        return filtered;
     }
+    let samples = autocorrelations.len();
     let past = autocorrelations[1..].iter().rev();
     let mirrored: Vec<f64> = past.chain(autocorrelations).copied().collect();
-    let rows = (0..x.len()).rev().map(|first| &mirrored[first..]);
-    rows.map(|row| dot(row, x)).collect()
+    let (all, mut entries) = (series.concat(), vec![0.0; series.len()]);
+    for (time, row) in mirrored.windows(samples).rev().enumerate() {
+        matrix_vector(&all, row, &mut entries);
+        for (filtered, entry) in filtered.iter_mut().zip(&entries) {
+            filtered[time] = *entry;
+        }
+    }
+    filtered
 }
 
 /// A direction, uniform on the sphere.

@@ -10,7 +10,7 @@
 
 use std::array;
 
-use harness_numerics::kernels::{dot, vectorised_call};
+use harness_numerics::kernels::{axpy, dot, vectorised_call};
 
 /// Columns of a panel.
 const WIDTH: usize = 8;
@@ -26,13 +26,23 @@ struct Panel {
     rows: Vec<[f64; WIDTH]>,
 }
 
+/// Copies a row of a panel, or as much of it as both have: a whole one without a call.
+#[inline(always)]
+fn copy_row(from: &[f64], to: &mut [f64]) {
+    if let (Some(from), Some(to)) = (from.first_chunk::<WIDTH>(), to.first_chunk_mut()) {
+        *to = *from;
+    } else {
+        let count = from.len().min(to.len());
+        to[..count].copy_from_slice(&from[..count]);
+    }
+}
+
 /// The columns of a matrix with so many; the last panel is filled up with zeros.
 fn panels(matrix: &[f64], columns: usize) -> Vec<Panel> {
     let panel = |first: usize| {
-        let width = WIDTH.min(columns - first);
         let rows = matrix.chunks_exact(columns).map(|row| {
             let mut entries = [0.0; WIDTH];
-            entries[..width].copy_from_slice(&row[first..first + width]);
+            copy_row(&row[first..], &mut entries);
             entries
         });
         let rows = rows.collect();
@@ -104,9 +114,7 @@ fn block(left: &Panel, right: &Panel) -> [[f64; WIDTH]; WIDTH] {
 /// Writes a block into a matrix of this order, as far as it lies within.
 fn write(block: &[[f64; WIDTH]; WIDTH], [row, column]: [usize; 2], out: &mut [f64], order: usize) {
     for (entries, out) in block.iter().zip(out[row * order..].chunks_exact_mut(order)) {
-        for (out, entry) in out[column..].iter_mut().zip(entries) {
-            *out = *entry;
-        }
+        copy_row(entries, &mut out[column..]);
     }
 }
 
@@ -146,26 +154,45 @@ pub struct Lower {
 }
 
 impl Lower {
-    /// Of a matrix of this order. Rows are added to a whole group as in the unit matrix.
+    /// Of a matrix of this order.
     pub fn new(matrix: &[f64], order: usize) -> Self {
+        Self::by_rows(order, |row| {
+            row.copy_from_slice(&matrix[(row.len() - 1) * order..][..row.len()]);
+        })
+    }
+
+    /// From what fills one row after another up to the diagonal. Rows are added to a whole group as
+    /// in the unit matrix.
+    pub fn by_rows(order: usize, mut fill: impl FnMut(&mut [f64])) -> Self {
+        let mut rows: [Vec<f64>; HEIGHT] = Default::default();
         let group = |first: usize| {
-            let mut group = vec![[0.0; HEIGHT]; first + HEIGHT];
-            for place in 0..HEIGHT {
-                let row = first + place;
-                group[row][place] = 1.0;
-                if row < order {
-                    let entries = &matrix[row * order..=row * order + row];
-                    for (factors, entry) in group.iter_mut().zip(entries) {
-                        factors[place] = *entry;
-                    }
+            for (place, row) in (first..).zip(&mut rows) {
+                row.clear();
+                row.resize(first + HEIGHT, 0.0);
+                row[place] = 1.0;
+                if place < order {
+                    fill(&mut row[..=place]);
                 }
             }
-            group
+            let [a, b, c, d] = &rows;
+            let columns = a.iter().zip(b).zip(c.iter().zip(d));
+            columns.map(|((a, b), (c, d))| [*a, *b, *c, *d]).collect()
         };
         Self {
             order,
             groups: (0..order).step_by(HEIGHT).map(group).collect(),
         }
+    }
+
+    /// With its zeros, row after row.
+    pub fn dense(&self) -> Vec<f64> {
+        let mut matrix = vec![0.0; self.order * self.order];
+        for (place, row) in matrix.chunks_exact_mut(self.order).enumerate() {
+            for (entry, column) in row[..=place].iter_mut().zip(&self.groups[place / HEIGHT]) {
+                *entry = column[place % HEIGHT];
+            }
+        }
+        matrix
     }
 
     /// L with L Lᵀ = A for the symmetric A of this order; `None` if it is not positive definite to
@@ -235,9 +262,8 @@ impl Lower {
                     let factors = &factors[top..];
                     let start = place * HEIGHT - top;
                     let (known, rest) = panel.split_at_mut(start);
-                    let count = HEIGHT.min(rest.len());
-                    let mut own = [[0.0; WIDTH]; HEIGHT];
-                    own[..count].copy_from_slice(&rest[..count]);
+                    let mut own: [_; HEIGHT] =
+                        array::from_fn(|row| rest.get(row).copied().unwrap_or_default());
                     add_products(&factors[..start], 0, known, &mut own);
                     for row in 0..HEIGHT {
                         let (known, rest) = own.split_at_mut(row);
@@ -250,7 +276,11 @@ impl Lower {
                             *entry /= -factors[start + row][row];
                         }
                     }
-                    rest[..count].copy_from_slice(&own[..count]);
+                    for (row, own) in own.iter().enumerate() {
+                        if let Some(row) = rest.get_mut(row) {
+                            *row = *own;
+                        }
+                    }
                 }
                 for entry in panel.as_flattened_mut() {
                     *entry = -*entry;
@@ -268,8 +298,7 @@ impl Lower {
             let top = top / HEIGHT * HEIGHT;
             self.solve_panel(top, &mut panel.rows[top..]);
             for (row, entries) in solution.chunks_exact_mut(columns).zip(&panel.rows) {
-                let own = &mut row[first..columns.min(first + WIDTH)];
-                own.copy_from_slice(&entries[..own.len()]);
+                copy_row(entries, &mut row[first..]);
             }
         }
         solution
@@ -301,9 +330,7 @@ impl Lower {
         self.gram_of_solved(|first, rows| {
             let entries = right.chunks_exact(self.order).skip(first);
             for (row, entries) in rows.iter_mut().zip(entries) {
-                for (entry, own) in row.iter_mut().zip(&entries[first..]) {
-                    *entry = *own;
-                }
+                copy_row(&entries[first..], row);
             }
         })
     }
@@ -319,9 +346,7 @@ pub fn lag_sums(matrix: &[f64], order: usize) -> Vec<f64> {
     let mut sums = vec![0.0; order];
     for (place, row) in matrix.chunks_exact(order).enumerate() {
         sums[0] += row[place];
-        for (sum, entry) in sums[1..].iter_mut().zip(&row[place + 1..]) {
-            *sum += 2.0 * entry;
-        }
+        axpy(2.0, &row[place + 1..], &mut sums[1..]);
     }
     sums
 }

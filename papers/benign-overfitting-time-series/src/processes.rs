@@ -2,7 +2,7 @@
 
 use std::str::FromStr;
 
-use harness_numerics::kernels::dot;
+use harness_numerics::kernels::{dot, inlined, vectorised_call};
 
 use crate::matrices::Lower;
 
@@ -110,11 +110,16 @@ fn predict(autocorrelations: &[f64], mut each: impl FnMut(&[f64], f64)) {
         if time + 1 < samples {
             let explained = dot(weights, &autocorrelations[1..=time]);
             let partial = (autocorrelations[time + 1] - explained) / variance;
-            for (weight, mirrored) in weights.iter_mut().zip(&mut reversed) {
-                let old = *weight;
-                *weight -= partial * *mirrored;
-                *mirrored -= partial * old;
-            }
+            vectorised_call(
+                #[inline(always)]
+                || {
+                    for (weight, mirrored) in weights.iter_mut().zip(&mut reversed) {
+                        let old = *weight;
+                        *weight -= partial * *mirrored;
+                        *mirrored -= partial * old;
+                    }
+                },
+            );
             next[samples - time - 1] = partial;
             reversed[time] = partial;
             variance *= 1.0 - partial * partial;
@@ -144,10 +149,15 @@ pub fn colour(autocorrelations: &[f64], series: &mut [f64]) {
         return;
     }
     predict(autocorrelations, |weights, error| {
-        for values in series.chunks_exact_mut(autocorrelations.len()) {
-            let time = weights.len();
-            values[time] = dot(weights, values) + error * values[time];
-        }
+        vectorised_call(
+            #[inline(always)]
+            || {
+                for values in series.chunks_exact_mut(autocorrelations.len()) {
+                    let time = weights.len();
+                    values[time] = inlined::dot(weights, values) + error * values[time];
+                }
+            },
+        );
     });
 }
 

@@ -57,6 +57,18 @@ impl<'a> Covariates<'a> {
             inverse: Lower::cholesky(&whole, samples)?.inverse(),
         })
     }
+
+    /// The excess risk of θ̂ = Xᵀ · weights.
+    fn risk(self, target: &[f64], weights: &[f64]) -> f64 {
+        let mut image = vec![0.0; weights.len()];
+        matrix_vector(self.tail, weights, &mut image);
+        let mut risk = self.tail_variance * dot(weights, &image);
+        for ((spike, variance), target) in self.spikes.iter().zip(self.variances).zip(target) {
+            let missed = dot(spike, weights) - target;
+            risk += variance * missed * missed;
+        }
+        risk
+    }
 }
 
 impl Fit<'_> {
@@ -71,7 +83,7 @@ impl Fit<'_> {
         for ((spike, variance), target) in all.spikes.iter().zip(all.variances).zip(target) {
             let mut image = vec![0.0; samples];
             matrix_vector(&self.inverse, spike, &mut image);
-            let square = dot(&image, &filter(noise, &image));
+            let square = dot(&image, &filter(noise, &[&image])[0]);
             on_spikes += variance * square;
             seen += square;
             axpy(*target, &image, &mut signal);
@@ -109,20 +121,18 @@ impl Fit<'_> {
     /// For these responses: the sum of squared errors on samples that are left out one by one, and
     /// the excess risk.
     pub fn errors(&self, target: &[f64], responses: &[f64]) -> [f64; 2] {
-        let samples = responses.len();
-        let all = &self.covariates;
-        let [mut weights, mut image] = [vec![0.0; samples], vec![0.0; samples]];
+        let (left_out, weights) = self.left_out(responses);
+        [left_out, self.covariates.risk(target, &weights)]
+    }
+
+    /// The first of these, and My.
+    fn left_out(&self, responses: &[f64]) -> (f64, Vec<f64>) {
+        let mut weights = vec![0.0; responses.len()];
         matrix_vector(&self.inverse, responses, &mut weights);
         // Without sample t its error is (My)_t / M_tt.
-        let diagonal = self.inverse.iter().step_by(samples + 1);
-        let left_out = weights.iter().zip(diagonal).map(|(x, own)| x / own);
-        matrix_vector(all.tail, &weights, &mut image);
-        let mut risk = all.tail_variance * dot(&weights, &image);
-        for ((spike, variance), target) in all.spikes.iter().zip(all.variances).zip(target) {
-            let missed = dot(spike, &weights) - target;
-            risk += variance * missed * missed;
-        }
-        [left_out.map(|error| error * error).sum(), risk]
+        let diagonal = self.inverse.iter().step_by(responses.len() + 1);
+        let errors = weights.iter().zip(diagonal).map(|(x, own)| x / own);
+        (errors.map(|error| error * error).sum(), weights)
     }
 }
 
@@ -154,7 +164,7 @@ impl Ridge {
             cell.check_stop()?;
             let name = stream_name(samples, draw);
             let tail = if let [one] = &tail[..] {
-                gram(&colour_columns(one, drawn.factor.clone()), samples)
+                gram(&colour_columns(one, drawn.factor.dense()), samples)
             } else {
                 let mut random = cell.substream("tail", &(name.clone() + " mixed"))?;
                 mixed_gram(&tail, length.dimension, &mut random)
@@ -185,7 +195,7 @@ impl Ridge {
                 spikes: &spikes,
                 variances: &instance.variances,
             };
-            let mut least = [[f64::INFINITY, f64::NAN]; RESPONSES];
+            let mut least = vec![(f64::INFINITY, vec![f64::NAN; samples]); RESPONSES];
             for (sum, penalty) in risks.expected.iter_mut().zip(PENALTIES) {
                 let Some(fit) = covariates.fit(penalty) else {
                     [*sum, risks.exact] = [f64::NAN; 2];
@@ -193,16 +203,19 @@ impl Ridge {
                 };
                 *sum += fit.risk(&instance.target, &noise[0]);
                 for (least, responses) in least.iter_mut().zip(responses.chunks_exact(samples)) {
-                    let own = fit.errors(&instance.target, responses);
+                    let own = fit.left_out(responses);
                     if penalty == 0.0 {
-                        risks.exact += own[1];
+                        risks.exact += covariates.risk(&instance.target, &own.1);
                     }
-                    if own[0] < least[0] {
+                    if own.0 < least.0 {
                         *least = own;
                     }
                 }
             }
-            risks.chosen += least.iter().map(|[_, risk]| risk).sum::<f64>();
+            let chosen = least
+                .iter()
+                .map(|(_, weights)| covariates.risk(&instance.target, weights));
+            risks.chosen += chosen.sum::<f64>();
         }
         Ok(risks)
     }

@@ -126,6 +126,7 @@ fn colouring_undoes_whitening() {
 fn panels_do_what_the_formulae_say() {
     for (order, width) in [(1, 1), (5, 20), (16, 16), (33, 7), (50, 50)] {
         let factor = wishart_factor(order, order + 3, 1.0, &mut random());
+        assert_eq!(Lower::new(&factor, order).dense(), factor);
         let mut right = paired(&mut random(), 1.0, order * width);
         // As in a triangular matrix.
         for row in 0..order.min(width) {

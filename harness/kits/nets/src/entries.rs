@@ -6,6 +6,7 @@
 )]
 
 use std::array::from_fn;
+use std::hint::black_box;
 
 use harness_numerics::kernels::vectorised_call;
 use harness_numerics::real::Real;
@@ -23,12 +24,15 @@ pub(crate) fn each<T: Real, const N: usize>(
     let length = others
         .iter()
         .fold(values.len(), |least, other| least.min(other.len()));
+    // Where a value may stay as it is, the compiler would store under a mask, which is many times slower on
+    // some processors. It cannot know that this factor changes nothing.
+    let one = black_box(T::ONE);
     vectorised_call(
         #[inline(always)]
         || {
             let (values, others) = (&mut values[..length], others.map(|other| &other[..length]));
             for place in 0..length {
-                values[place] = entry(values[place], from_fn(|k| others[k][place]));
+                values[place] = one * entry(values[place], from_fn(|k| others[k][place]));
             }
         },
     );

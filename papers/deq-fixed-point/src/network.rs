@@ -169,7 +169,9 @@ impl<T: Real> Network<T> {
                     let (triples, rest) = row.as_chunks_mut::<3>();
                     for (place, triple) in triples[..c].iter_mut().enumerate() {
                         let near = before.windows(3 * c).step_by(c);
-                        let near = near.map(|near| [0, 1, 2].map(|k| &near[3 * place + k]));
+                        let near = near
+                            .map(|near| &near[3 * place..][..3])
+                            .map(|z| [&z[0], &z[1], &z[2]]);
                         add_products(triple, slopes(), near);
                     }
                     let seen = scratch.iter().zip(frames.texture.iter().zip(&frames.seen));

@@ -295,33 +295,65 @@ impl Descent {
 /// A step of gradient descent on ln Σ e^(−w·xₙ). That is one on the exponential loss, divided by this
 /// loss, so that steps do not shrink as it vanishes. `shares` is room for a number for each row.
 pub fn divided_step(rows: &Rows, step: f64, shares: &mut [f64], weights: &mut [f64]) {
-    for (share, row) in shares.iter_mut().zip(rows.each()) {
-        *share = -dot(row, weights);
-    }
-    let largest = shares.iter().copied().fold(f64::NEG_INFINITY, f64::max);
-    for share in &mut *shares {
-        *share = exp(*share - largest);
-    }
-    let sum: f64 = shares.iter().sum();
-    for (share, row) in shares.iter().zip(rows.each()) {
-        axpy(step * share / sum, row, weights);
-    }
+    vectorised_call(
+        #[inline(always)]
+        || {
+            inlined::matrix_vector(&rows.values, weights, shares);
+            let smallest = shares.iter().copied().fold(f64::INFINITY, f64::min);
+            for share in &mut *shares {
+                *share = exp(smallest - *share);
+            }
+            let sum: f64 = shares.iter().sum();
+            for (share, row) in shares.iter().zip(rows.each()) {
+                inlined::axpy(step * share / sum, row, weights);
+            }
+        },
+    );
 }
 
 /// One epoch on one data set, over rows in a given order.
 pub fn epoch(rows: &Rows, loss: Loss, step: f64, batch: usize, order: &[u32], weights: &mut [f64]) {
-    let mut pushes = vec![0.0; batch];
+    let (values, pushes) = (&rows.values[..], &mut vec![0.0; batch]);
     with_pull!(loss, pull => vectorised_call(
         #[inline(always)]
-        || {
-            for batch in order.chunks_exact(batch) {
-                for (push, row) in pushes.iter_mut().zip(batch) {
-                    *push = step * pull(inlined::dot(rows.row(*row as usize), weights));
-                }
-                for (push, row) in pushes.iter().zip(batch) {
-                    inlined::axpy(*push, rows.row(*row as usize), weights);
-                }
+        // Lengths that the compiler knows keep a single push, and the weights of iris, in registers.
+        || match (<[f64; 4]>::try_from(&*weights), batch) {
+            (Ok(mut four), 1) => {
+                sweep(values, order, step, pull, &mut [0.0], &mut four);
+                weights.copy_from_slice(&four);
             }
+            (Ok(mut four), _) => {
+                sweep(values, order, step, pull, pushes, &mut four);
+                weights.copy_from_slice(&four);
+            }
+            (_, 1) => sweep(values, order, step, pull, &mut [0.0], weights),
+            _ => sweep(values, order, step, pull, pushes, weights),
         },
     ));
+}
+
+/// [`epoch`] with batches as long as `pushes`. The pulls have a loop of their own, which becomes
+/// vector code.
+#[inline(always)]
+fn sweep(
+    rows: &[f64],
+    order: &[u32],
+    step: f64,
+    pull: impl Fn(f64) -> f64,
+    pushes: &mut [f64],
+    weights: &mut [f64],
+) {
+    let dimension = weights.len();
+    let row = |row: &u32| &rows[*row as usize * dimension..][..dimension];
+    for batch in order.chunks_exact(pushes.len()) {
+        for (push, place) in pushes.iter_mut().zip(batch) {
+            *push = inlined::dot(row(place), weights);
+        }
+        for push in &mut *pushes {
+            *push = step * pull(*push);
+        }
+        for (push, place) in pushes.iter().zip(batch) {
+            inlined::axpy(*push, row(place), weights);
+        }
+    }
 }

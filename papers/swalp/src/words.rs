@@ -4,6 +4,8 @@ use rand::Rng;
 
 /// Words that are made together.
 const LANES: usize = 64;
+/// Lanes whose state fits into the registers.
+const PART: usize = 16;
 /// Words that are made in advance, at least.
 const STOCK: usize = 1024;
 
@@ -41,21 +43,29 @@ impl Words {
         self.taken = 0;
         self.stock
             .resize(count.max(STOCK).next_multiple_of(LANES), 0);
-        let [a, b, c, d] = &mut self.lanes;
         harness_numerics::kernels::vectorised_call(
             #[inline(always)]
             || {
-                for words in self.stock.as_chunks_mut::<LANES>().0 {
-                    for lane in 0..LANES {
-                        words[lane] = a[lane].wrapping_add(d[lane]);
-                        let shifted = b[lane] << 9;
-                        c[lane] ^= a[lane];
-                        d[lane] ^= b[lane];
-                        b[lane] ^= c[lane];
-                        a[lane] ^= d[lane];
-                        c[lane] ^= shifted;
-                        d[lane] = d[lane].rotate_left(11);
+                for part in 0..LANES / PART {
+                    let state = self
+                        .lanes
+                        .each_mut()
+                        .map(|all| &mut all.as_chunks_mut::<PART>().0[part]);
+                    let [mut a, mut b, mut c, mut d] = state.each_ref().map(|lanes| **lanes);
+                    for words in self.stock.as_chunks_mut::<LANES>().0 {
+                        let words = &mut words.as_chunks_mut::<PART>().0[part];
+                        for lane in 0..PART {
+                            words[lane] = a[lane].wrapping_add(d[lane]);
+                            let shifted = b[lane] << 9;
+                            c[lane] ^= a[lane];
+                            d[lane] ^= b[lane];
+                            b[lane] ^= c[lane];
+                            a[lane] ^= d[lane];
+                            c[lane] ^= shifted;
+                            d[lane] = d[lane].rotate_left(11);
+                        }
                     }
+                    [*state[0], *state[1], *state[2], *state[3]] = [a, b, c, d];
                 }
             },
         );

@@ -9,7 +9,7 @@
 use std::array::{from_fn, from_mut};
 use std::hint::black_box;
 
-use harness_numerics::kernels::vectorised_call;
+use harness_numerics::kernels::{inlined, vectorised_call};
 
 use crate::descent::{Memory, Method};
 
@@ -22,80 +22,38 @@ const ROWS: usize = 4;
 /// Weights that go backward together.
 const LANES: usize = 8;
 
-/// A function for a number of examples that is known when it is compiled.
-macro_rules! for_examples {
-    ($examples:expr, $function:ident $arguments:tt) => {
-        vectorised_call(
-            #[inline(always)]
-            || match $examples {
-                1 => $function::<1> $arguments,
-                2 => $function::<2> $arguments,
-                3 => $function::<3> $arguments,
-                4 => $function::<4> $arguments,
-                5 => $function::<5> $arguments,
-                MOST_EXAMPLES => $function::<MOST_EXAMPLES> $arguments,
-                more => panic!("{more} examples, not 1 to {MOST_EXAMPLES}"),
-            },
-        )
-    };
-}
-
 /// outputs ← W · inputs, vector after vector; W stands column after column.
 pub(crate) fn forward(examples: usize, weights: &[f64], inputs: &[f64], outputs: &mut [f64]) {
-    for_examples!(examples, forward_all(weights, inputs, outputs));
-}
-
-#[inline(always)]
-fn forward_all<const N: usize>(weights: &[f64], inputs: &[f64], outputs: &mut [f64]) {
-    let (width, columns) = (inputs.len() / N, outputs.len() / N);
+    let (width, columns) = (inputs.len() / examples, outputs.len() / examples);
     outputs.fill(0.0);
-    let whole = width - width % ROWS;
-    for row in (0..whole).step_by(ROWS) {
-        forward_rows::<N, ROWS>(&weights[row * columns..], row, inputs, outputs);
-    }
-    for row in whole..width {
-        forward_rows::<N, 1>(&weights[row * columns..], row, inputs, outputs);
-    }
-}
-
-#[inline(always)]
-fn forward_rows<const N: usize, const R: usize>(
-    weights: &[f64],
-    row: usize,
-    inputs: &[f64],
-    outputs: &mut [f64],
-) {
-    let (width, columns) = (inputs.len() / N, outputs.len() / N);
-    let factors = from_fn(|example| from_fn(|place| inputs[example * width + row + place]));
-    let whole = columns - columns % 8;
-    for column in (0..whole).step_by(8) {
-        forward_tile::<N, R, 8>(weights, &factors, columns, column, outputs);
-    }
-    for column in whole..columns {
-        forward_tile::<N, R, 1>(weights, &factors, columns, column, outputs);
-    }
-}
-
-#[inline(always)]
-fn forward_tile<const N: usize, const R: usize, const C: usize>(
-    weights: &[f64],
-    factors: &[[f64; R]; N],
-    columns: usize,
-    column: usize,
-    outputs: &mut [f64],
-) {
-    for (example, factors) in factors.iter().enumerate() {
-        let start = example * columns + column;
-        let outputs = &mut outputs[start..start + C];
-        let mut sums = [0.0; C];
-        sums.copy_from_slice(outputs);
-        for (row, factor) in factors.iter().enumerate() {
-            let start = row * columns + column;
-            for (sum, weight) in sums.iter_mut().zip(&weights[start..start + C]) {
-                *sum += factor * weight;
+    vectorised_call(
+        #[inline(always)]
+        || {
+            for (block, rows) in weights.chunks(ROWS * columns).enumerate() {
+                for example in 0..examples {
+                    let factors = &inputs[example * width..][block * ROWS..width];
+                    add_rows(factors, rows, &mut outputs[example * columns..][..columns]);
+                }
             }
+        },
+    );
+}
+
+/// out ← out + up to [`ROWS`] rows times these factors, summed in the order of the rows.
+#[inline(always)]
+fn add_rows(factors: &[f64], rows: &[f64], out: &mut [f64]) {
+    let columns = out.len();
+    let Some(&[a, b, c, d]) = factors.first_chunk::<ROWS>() else {
+        for (row, factor) in factors.iter().enumerate() {
+            inlined::axpy(*factor, &rows[row * columns..], out);
         }
-        outputs.copy_from_slice(&sums);
+        return;
+    };
+    let (upper, lower) = rows.split_at(2 * columns);
+    let ((p, q), (r, s)) = (upper.split_at(columns), lower.split_at(columns));
+    let rows = p.iter().zip(q).zip(r.iter().zip(s));
+    for (out, ((p, q), (r, s))) in out.iter_mut().zip(rows) {
+        *out = (((*out + a * p) + b * q) + c * r) + d * s;
     }
 }
 
@@ -117,7 +75,19 @@ pub(crate) fn backward(
     slopes: &[f64],
     next: &mut [f64],
 ) {
-    for_examples!(examples, backward_all(method, layer, slopes, next));
+    // The number of examples is known when each loop is compiled.
+    vectorised_call(
+        #[inline(always)]
+        || match examples {
+            1 => backward_all::<1>(method, layer, slopes, next),
+            2 => backward_all::<2>(method, layer, slopes, next),
+            3 => backward_all::<3>(method, layer, slopes, next),
+            4 => backward_all::<4>(method, layer, slopes, next),
+            5 => backward_all::<5>(method, layer, slopes, next),
+            MOST_EXAMPLES => backward_all::<MOST_EXAMPLES>(method, layer, slopes, next),
+            more => panic!("{more} examples, not 1 to {MOST_EXAMPLES}"),
+        },
+    );
 }
 
 #[inline(always)]
@@ -161,6 +131,12 @@ fn backward_rows<const N: usize>(
             let slopes = from_fn(|example| [slopes[example].1[place]]);
             let (weight, memory) = (from_mut(weight), from_mut(memory));
             backward_tile(method, weight, memory, &slopes, &inputs, &mut rest);
+        }
+        if columns < LANES {
+            for example in 0..N {
+                next[example * width + row] = rest[example][0];
+            }
+            continue;
         }
         // The sums below would else be entangled with the loop above, at several times its cost.
         let sums = black_box(sums);

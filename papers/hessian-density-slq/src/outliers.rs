@@ -63,8 +63,13 @@ impl Experiment for Evolution {
         let held = self.network == Differentiated::Held;
         let mut landscape = Landscape::new(&problem, held);
         let top = Top::at_the_end(cell, &path, &mut landscape, *self.products)?;
-        let [concentration, renewed] = [false, true]
-            .map(|renewed| landscape.concentration(&path.iterates, &top.vectors, renewed));
+        let concentration = landscape.concentration(&path.iterates, &top.vectors, false);
+        // Statistics that are not held are every iterate's own already.
+        let renewed = if held {
+            landscape.concentration(&path.iterates, &top.vectors, true)
+        } else {
+            concentration
+        };
         let negative = top.rule.integral(|l| (-l).max(0.0)) / top.rule.integral(f64::abs);
         cell.scalars(&[
             ("training-loss", top.loss),

@@ -81,7 +81,7 @@ impl<T: Real> Network<T> {
         for (place, kept) in tangents.point.iter_mut().enumerate().rev() {
             copy(&workspace.slopes, &mut kept.values);
             self.back_to_affine(place, parameters, workspace, &mut (), |_, slopes| {
-                copy(slopes, &mut kept.arguments)
+                copy(slopes, &mut kept.arguments);
             });
             copy(&workspace.slopes, &mut kept.affine);
             if place > 0 {

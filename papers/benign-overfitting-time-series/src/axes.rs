@@ -60,8 +60,28 @@ impl Dimension {
     }
 }
 
+/// τ, the sum of the tail's variances for n samples.
+#[derive(Clone, Copy, Debug, Default, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum TailVariance {
+    /// 1: the bias falls as 1/n², and soon counts for nothing.
+    #[default]
+    One,
+    /// 4√n: the bias is about 16/n, beside a variance of 6/n.
+    Root,
+}
+
+impl TailVariance {
+    pub(crate) fn at(self, samples: usize) -> f64 {
+        match self {
+            Self::One => 1.0,
+            Self::Root => 4.0 * (samples as f64).sqrt(),
+        }
+    }
+}
+
 /// A draw of coefficients, variances and families of processes, held over all lengths.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct Instance {
     /// θ* on the spikes.
     pub(crate) target: Vec<f64>,
@@ -93,6 +113,17 @@ impl Instance {
             long: (0..SPIKES + 3)
                 .map(|_| Process::Fractional(uniform(random, 0.35, 0.45)))
                 .collect(),
+        }
+    }
+
+    /// Beside a tail whose variances add up to τ, in units in which they add up to 1: covariates are
+    /// divided by √τ and θ* is multiplied by it, which changes neither responses nor risks.
+    pub(crate) fn beside(&self, tail_variance: f64) -> Self {
+        let target = self.target.iter().map(|x| x * tail_variance.sqrt());
+        Self {
+            target: target.collect(),
+            variances: self.variances.iter().map(|x| x / tail_variance).collect(),
+            ..self.clone()
         }
     }
 }

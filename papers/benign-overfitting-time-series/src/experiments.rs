@@ -12,13 +12,13 @@ use libm::{exp, log};
 use serde::Deserialize;
 
 use crate::axes::{
-    Dimension, Instance, Lengths, Processes, SPIKES, Shortest, lengths, stream_name,
+    Dimension, Instance, Lengths, Processes, SPIKES, Shortest, TailVariance, lengths, stream_name,
 };
 use crate::dyadic::Dyadic;
 use crate::interpolation::{Interpolator, Tail, deviation, mixed_gram, wishart_row};
 use crate::matrices::Lower;
 use crate::processes::{Process, alternate, coherence, colour, is_white, whitening};
-use crate::ridge::Ridge;
+use crate::rivals::Ridge;
 
 pub(crate) const ALL: &[Runner] = &[
     Runner::on::<Design, Spiked>("spiked"),
@@ -33,18 +33,14 @@ pub(crate) struct Design {
     shortest: Shortest,
     lengths: Lengths,
     dimension: Dimension,
+    tail_variance: Option<TailVariance>,
     tail_draws: Whole<1, 64>,
     spike_draws: Whole<1, 100>,
 }
 
-/// A replicate's instance and its draws at every length.
-pub(crate) struct Drawn {
-    pub(crate) instance: Instance,
-    pub(crate) lengths: Vec<Length>,
-}
-
 /// The draws of series of one length.
 pub(crate) struct Length {
+    pub(crate) instance: Instance,
     pub(crate) samples: usize,
     pub(crate) dimension: usize,
     pub(crate) draws: Vec<Draw>,
@@ -61,16 +57,17 @@ pub(crate) struct Draw {
 
 impl Shared for Design {
     const STREAMS: &'static [&'static str] = &["instance", "spikes", "tail"];
-    type Made = Drawn;
+    type Made = Vec<Length>;
 
     fn validate(&self) -> Result<(), AxisError> {
         lengths(self.shortest, self.lengths).map(|_| ())
     }
 
-    fn make(&self, setup: &Setup<'_, '_>) -> Result<Drawn, CellError> {
+    fn make(&self, setup: &Setup<'_, '_>) -> Result<Vec<Length>, CellError> {
         let instance = Instance::new(&mut setup.stream("instance")?);
         let lengths = lengths(self.shortest, self.lengths).unwrap_or_default();
         let length = |samples| -> Result<Length, CellError> {
+            let instance = instance.beside(self.tail_variance.unwrap_or_default().at(samples));
             let dimension = self.dimension.at(samples);
             let white = Process::White.autocorrelations(samples);
             let draw = |draw| -> Result<Draw, CellError> {
@@ -93,25 +90,22 @@ impl Shared for Design {
                 independent.add(&instance, tail, normals, from_ref(&white), &white);
             }
             Ok(Length {
+                instance,
                 samples,
                 dimension,
                 draws,
                 independent,
             })
         };
-        let lengths = lengths.into_iter().map(length);
-        Ok(Drawn {
-            lengths: lengths.collect::<Result<_, _>>()?,
-            instance,
-        })
+        lengths.into_iter().map(length).collect()
     }
 
-    fn bytes(made: &Drawn) -> usize {
+    fn bytes(made: &Vec<Length>) -> usize {
         let bytes = |length: &Length| {
             let each = |draw: &Draw| 12 * length.samples * length.samples + 8 * draw.normals.len();
             length.draws.iter().map(each).sum::<usize>()
         };
-        made.lengths.iter().map(bytes).sum()
+        made.iter().map(bytes).sum()
     }
 }
 
@@ -204,7 +198,6 @@ struct Spiked {
 /// The risks under autocorrelations of the spikes, the tail and the noise.
 fn risks(
     cell: &Running<'_>,
-    instance: &Instance,
     length: &Length,
     [spikes, tail, noise]: &[Vec<Vec<f64>>; 3],
 ) -> Result<Risks, CellError> {
@@ -233,7 +226,7 @@ fn risks(
         };
         let own = inverse.map(|inverse| Tail::of_inverse(inverse, length.dimension));
         let tail = own.as_ref().unwrap_or(&drawn.tail);
-        risks.add(instance, tail, &drawn.normals, spikes, &noise[0]);
+        risks.add(&length.instance, tail, &drawn.normals, spikes, &noise[0]);
     }
     Ok(risks)
 }
@@ -242,9 +235,9 @@ impl Experiment for Spiked {
     fn run(&self, cell: &Running<'_>) -> Ended {
         let drawn = cell.shared::<Design>()?;
         let mut series: BTreeMap<&str, Vec<f64>> = BTreeMap::new();
-        for (place, length) in drawn.lengths.iter().enumerate() {
-            let processes = self.processes.at(&drawn.instance, length.samples);
-            let own = risks(cell, &drawn.instance, length, &processes)?;
+        for (place, length) in drawn.iter().enumerate() {
+            let processes = self.processes.at(&length.instance, length.samples);
+            let own = risks(cell, length, &processes)?;
             let rival = &length.independent;
             let [spikes, _, noise] = &processes;
             let share = SPIKES as f64 / spikes.len() as f64;
@@ -266,7 +259,11 @@ impl Experiment for Spiked {
                 ("relative-bias", relative_bias),
             ];
             cell.at(place as u64 + 1, &curves)?;
+            let whole = rival.bias + rival.variance;
             let others = [
+                ("bias-share", own.bias / (own.bias + own.variance)),
+                ("bias-rise", (own.bias - rival.bias) / whole),
+                ("variance-rise", (own.variance - rival.variance) / whole),
                 ("relative-risk", own.risk() / rival.risk()),
                 ("deviation", own.deviation / rival.deviation),
                 ("spikes", own.on_spikes / own.draws / coherence(&sizes)),
@@ -297,11 +294,16 @@ impl Experiment for Spiked {
             ("bias-ratio", bias),
             ("first-bias-ratio", series["relative-bias"][0]),
             ("bias-over-variance", bias / variance),
+            ("bias-gap", (bias - 1.0).abs()),
+            ("variance-gap", (variance - 1.0).abs()),
+            ("bias-share", last("bias-share")),
+            ("bias-rise", last("bias-rise")),
+            ("variance-rise", last("variance-rise")),
         ])?;
         // A point for the figure of rates.
-        let beyond = self.processes.memory(&drawn.instance) - 0.5;
+        let beyond = self.processes.memory(&drawn[0].instance) - 0.5;
         let point = [("memory", beyond), ("rate-change", excess)];
-        cell.at(drawn.lengths.len() as u64, &point)?;
+        cell.at(drawn.len() as u64, &point)?;
         Ok(Outcome::Done)
     }
 }

@@ -14,6 +14,9 @@ use rand::Rng;
 use crate::matrices::{Lower, gram, lag_sums};
 use crate::processes::{colour_columns, is_white, whitening};
 
+/// Rows of G⁻¹ that are applied together.
+const BAND: usize = 16;
+
 /// A χ² number for any ν > 0, by the method of Marsaglia and Tsang (2000) for ν + 2 and a power of
 /// a uniform number.
 pub fn chi_squared(degrees: f64, random: &mut impl Rng) -> f64 {
@@ -87,13 +90,11 @@ impl Tail {
     pub fn apply(&self, rows: &[f64]) -> Vec<f64> {
         let samples = self.lag_sums.len();
         let mut out = vec![0.0; rows.len()];
-        add_product(
-            View::rows(rows, samples),
-            &self.inverse,
-            samples,
-            samples,
-            &mut out,
-        );
+        // In bands of the inverse that the fastest caches hold; the order of the sums stays.
+        for (first, band) in (0..).step_by(BAND).zip(self.inverse.chunks(BAND * samples)) {
+            let left = View::rows(rows.get(first..).unwrap_or_default(), samples);
+            add_product(left, band, band.len() / samples, samples, &mut out);
+        }
         out
     }
 }

@@ -8,6 +8,7 @@ pub mod interpolation;
 pub mod matrices;
 pub mod processes;
 pub mod ridge;
+mod rivals;
 
 use harness_cell::Paper;
 

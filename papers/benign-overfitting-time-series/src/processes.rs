@@ -3,11 +3,13 @@
 use std::str::FromStr;
 
 use harness_numerics::kernels::{dot, inlined, vectorised_call};
+use serde::Deserialize;
 
 use crate::matrices::Lower;
 
 /// A process, by its autocorrelation at lag h.
-#[derive(Clone, Copy, Debug, PartialEq)]
+#[derive(Clone, Copy, Debug, PartialEq, Deserialize)]
+#[serde(try_from = "String")]
 pub enum Process {
     /// Independent in time.
     White,
@@ -35,6 +37,14 @@ impl FromStr for Process {
                  FI:d with |d| < ½"
             )),
         }
+    }
+}
+
+impl TryFrom<String> for Process {
+    type Error = String;
+
+    fn try_from(word: String) -> Result<Self, String> {
+        word.parse()
     }
 }
 

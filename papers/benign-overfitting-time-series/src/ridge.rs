@@ -1,21 +1,13 @@
-//! The strongest simple rival: ridge regression.
+//! Ridge regression, with its penalty given or chosen from the data.
 
-use harness_cell::{CellError, Ended, Experiment, Outcome, Running};
 use harness_numerics::kernels::{axpy, dot, matrix_vector};
-use harness_numerics::normal::paired;
-use serde::Deserialize;
 
-use crate::axes::{Processes, SPIKES, stream_name};
-use crate::experiments::{Design, Length, coloured};
-use crate::interpolation::{filter, mixed_gram};
+use crate::interpolation::filter;
 use crate::matrices::{Lower, gram, lag_sums};
-use crate::processes::{colour, colour_columns, is_white};
+use crate::processes::is_white;
 
 /// What is added to the Gram matrix; 0 fits exactly. The weak coordinates alone add about 1.
-const PENALTIES: [f64; 7] = [0.0, 1.0, 4.0, 16.0, 64.0, 256.0, 1024.0];
-
-/// Responses that are drawn for the same covariates, each with noise of its own.
-const RESPONSES: usize = 16;
+pub(crate) const PENALTIES: [f64; 7] = [0.0, 1.0, 4.0, 16.0, 64.0, 256.0, 1024.0];
 
 /// Covariates of one draw.
 #[derive(Clone, Copy, Debug)]
@@ -56,6 +48,32 @@ impl<'a> Covariates<'a> {
             penalty,
             inverse: Lower::cholesky(&whole, samples)?.inverse(),
         })
+    }
+
+    /// The mean excess risk over series of responses, each with the penalty that leave-one-out
+    /// chooses for it. `each` sees the fit with every penalty, and its place.
+    pub(crate) fn chosen_risk(
+        self,
+        target: &[f64],
+        responses: &[f64],
+        mut each: impl FnMut(usize, Option<&Fit<'_>>),
+    ) -> f64 {
+        let samples = self.tail.len().isqrt();
+        let all = responses.chunks_exact(samples);
+        let mut least = vec![(f64::INFINITY, vec![f64::NAN; samples]); all.len()];
+        for (place, penalty) in PENALTIES.into_iter().enumerate() {
+            let fit = self.fit(penalty);
+            each(place, fit.as_ref());
+            let Some(fit) = fit else { continue };
+            for (least, responses) in least.iter_mut().zip(all.clone()) {
+                let own = fit.left_out(responses);
+                if own.0 < least.0 {
+                    *least = own;
+                }
+            }
+        }
+        let risks = least.iter().map(|(_, weights)| self.risk(target, weights));
+        risks.sum::<f64>() / all.len() as f64
     }
 
     /// The excess risk of θ̂ = Xᵀ · weights.
@@ -133,118 +151,5 @@ impl Fit<'_> {
         let diagonal = self.inverse.iter().step_by(responses.len() + 1);
         let errors = weights.iter().zip(diagonal).map(|(x, own)| x / own);
         (errors.map(|error| error * error).sum(), weights)
-    }
-}
-
-/// Would a penalty do better than an exact fit?
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub(crate) struct Ridge {
-    processes: Processes,
-}
-
-/// Sums over the draws of one length.
-#[derive(Default)]
-struct Risks {
-    /// The expected risk for each penalty.
-    expected: [f64; PENALTIES.len()],
-    /// The risk of exact fits on the responses that were drawn,
-    exact: f64,
-    /// and that with the penalty that leave-one-out chooses for each of them.
-    chosen: f64,
-}
-
-impl Ridge {
-    fn risks(&self, cell: &Running<'_>, length: &Length) -> Result<Risks, CellError> {
-        let instance = &cell.shared::<Design>()?.instance;
-        let samples = length.samples;
-        let [spikes, tail, noise] = self.processes.at(instance, samples);
-        let mut risks = Risks::default();
-        for (draw, drawn) in length.draws.iter().enumerate() {
-            cell.check_stop()?;
-            let name = stream_name(samples, draw);
-            let tail = if let [one] = &tail[..] {
-                gram(&colour_columns(one, drawn.factor.dense()), samples)
-            } else {
-                let mut random = cell.substream("tail", &(name.clone() + " mixed"))?;
-                mixed_gram(&tail, length.dimension, &mut random)
-            };
-            let mut rows = coloured(&drawn.normals, &spikes);
-            let share = rows.len() / SPIKES;
-            for (own, variance) in rows.chunks_exact_mut(share).zip(&instance.variances) {
-                for entry in own {
-                    *entry *= variance.sqrt();
-                }
-            }
-            // The first draw of every spike.
-            let spikes: Vec<&[f64]> = rows
-                .chunks_exact(share)
-                .map(|own| &own[..samples])
-                .collect();
-            let mut random = cell.substream("noise", &name)?;
-            let mut responses = paired(&mut random, 1.0, RESPONSES * samples);
-            colour(&noise[0], &mut responses);
-            for responses in responses.chunks_exact_mut(samples) {
-                for (spike, target) in spikes.iter().zip(&instance.target) {
-                    axpy(*target, spike, responses);
-                }
-            }
-            let covariates = Covariates {
-                tail: &tail,
-                tail_variance: 1.0 / length.dimension as f64,
-                spikes: &spikes,
-                variances: &instance.variances,
-            };
-            let mut least = vec![(f64::INFINITY, vec![f64::NAN; samples]); RESPONSES];
-            for (sum, penalty) in risks.expected.iter_mut().zip(PENALTIES) {
-                let Some(fit) = covariates.fit(penalty) else {
-                    [*sum, risks.exact] = [f64::NAN; 2];
-                    continue;
-                };
-                *sum += fit.risk(&instance.target, &noise[0]);
-                for (least, responses) in least.iter_mut().zip(responses.chunks_exact(samples)) {
-                    let own = fit.left_out(responses);
-                    if penalty == 0.0 {
-                        risks.exact += covariates.risk(&instance.target, &own.1);
-                    }
-                    if own.0 < least.0 {
-                        *least = own;
-                    }
-                }
-            }
-            let chosen = least
-                .iter()
-                .map(|(_, weights)| covariates.risk(&instance.target, weights));
-            risks.chosen += chosen.sum::<f64>();
-        }
-        Ok(risks)
-    }
-}
-
-impl Experiment for Ridge {
-    fn run(&self, cell: &Running<'_>) -> Ended {
-        let drawn = cell.shared::<Design>()?;
-        let mut last = [f64::NAN; 3];
-        for (place, length) in drawn.lengths.iter().enumerate() {
-            let risks = self.risks(cell, length)?;
-            let draws = length.draws.len() as f64;
-            let pairs = risks.expected.iter().map(|sum| sum / draws).zip(PENALTIES);
-            let best = pairs.reduce(|best, other| if other.0 < best.0 { other } else { best });
-            let (ridge, penalty) = best.unwrap_or((f64::NAN, f64::NAN));
-            let exact = risks.expected[0] / draws;
-            let values = [
-                ("samples", length.samples as f64),
-                ("risk", exact),
-                ("ridge-risk", ridge),
-            ];
-            cell.at(place as u64 + 1, &values)?;
-            last = [exact / ridge, penalty, risks.exact / risks.chosen];
-        }
-        cell.scalars(&[
-            ("over-ridge", last[0]),
-            ("penalty", last[1]),
-            ("over-chosen", last[2]),
-        ])?;
-        Ok(Outcome::Done)
     }
 }

@@ -1,0 +1,226 @@
+//! Exact fits beside the strongest simple rivals: ridge regression, plain and weighted by the
+//! correlations of the noise (generalised least squares).
+
+use harness_cell::{CellError, Ended, Experiment, Outcome, Running};
+use harness_numerics::kernels::axpy;
+use harness_numerics::normal::paired;
+use serde::Deserialize;
+
+use crate::axes::{Instance, Processes, SPIKES, stream_name};
+use crate::experiments::{Design, Length, coloured};
+use crate::interpolation::mixed_gram;
+use crate::matrices::{Lower, gram};
+use crate::processes::{Process, colour, colour_columns, is_white, toeplitz};
+use crate::ridge::{Covariates, Fit, PENALTIES};
+
+/// Responses that are drawn for the same covariates, each with noise of its own.
+const RESPONSES: usize = 16;
+
+/// What an estimator is given.
+struct Observed {
+    /// The Gram matrix of the tail.
+    tail: Vec<f64>,
+    /// The spikes' series, one after another.
+    spikes: Vec<f64>,
+    /// Series of responses, one after another.
+    responses: Vec<f64>,
+}
+
+impl Observed {
+    /// Every series multiplied by L⁻¹, for the autocorrelation matrix Υ = L Lᵀ of this process.
+    /// Ridge regression on these is θ̂ = Xᵀ(XXᵀ + κΥ)⁻¹y on the first ones.
+    fn whitened(&self, process: &[f64]) -> Option<Self> {
+        let samples = process.len();
+        let root = Lower::cholesky(&toeplitz(process), samples)?;
+        let whiten = |rows: &[f64]| {
+            let count = rows.len() / samples;
+            transposed(&root.solve(&transposed(rows, samples), count), count)
+        };
+        Some(Self {
+            tail: root.solve(&whiten(&self.tail), samples),
+            spikes: whiten(&self.spikes),
+            responses: whiten(&self.responses),
+        })
+    }
+
+    /// [`Covariates::chosen_risk`] for a tail of this dimension.
+    fn chosen_risk(
+        &self,
+        instance: &Instance,
+        dimension: usize,
+        each: impl FnMut(usize, Option<&Fit<'_>>),
+    ) -> f64 {
+        let spikes: Vec<&[f64]> = self.spikes.chunks_exact(self.tail.len().isqrt()).collect();
+        let covariates = Covariates {
+            tail: &self.tail,
+            tail_variance: 1.0 / dimension as f64,
+            spikes: &spikes,
+            variances: &instance.variances,
+        };
+        covariates.chosen_risk(&instance.target, &self.responses, each)
+    }
+}
+
+/// Of a matrix with so many columns.
+fn transposed(matrix: &[f64], columns: usize) -> Vec<f64> {
+    let column = |first: usize| matrix[first..].iter().step_by(columns);
+    (0..columns).flat_map(column).copied().collect()
+}
+
+/// Would a penalty, or weights as well, do better than an exact fit?
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Ridge {
+    processes: Processes,
+    /// The process that weighted ridge regression takes the noise for; the true one if left out.
+    assumed: Option<Process>,
+}
+
+/// Sums over the draws of one length.
+#[derive(Default)]
+struct Risks {
+    /// The expected risk for each penalty.
+    expected: [f64; PENALTIES.len()],
+    /// The risk of exact fits on the responses that were drawn,
+    exact: f64,
+    /// that with the penalty that leave-one-out chooses for each of them,
+    chosen: f64,
+    /// and the same for weighted ridge regression.
+    weighted: f64,
+}
+
+impl Ridge {
+    fn risks(&self, cell: &Running<'_>, length: &Length) -> Result<Risks, CellError> {
+        let (instance, samples) = (&length.instance, length.samples);
+        let [spikes, tail, noise] = self.processes.at(instance, samples);
+        let assumed = self
+            .assumed
+            .map(|process| process.autocorrelations(samples));
+        let (noise, assumed) = (&noise[0], assumed.as_ref().unwrap_or(&noise[0]));
+        let mut risks = Risks::default();
+        for (draw, drawn) in length.draws.iter().enumerate() {
+            cell.check_stop()?;
+            let name = stream_name(samples, draw);
+            let tail = if let [one] = &tail[..] {
+                gram(&colour_columns(one, drawn.factor.dense()), samples)
+            } else {
+                let mut random = cell.substream("tail", &(name.clone() + " mixed"))?;
+                mixed_gram(&tail, length.dimension, &mut random)
+            };
+            // The first draw of every spike.
+            let rows = coloured(&drawn.normals, &spikes);
+            let rows = rows
+                .chunks_exact(rows.len() / SPIKES)
+                .zip(&instance.variances);
+            let scaled =
+                rows.flat_map(|(own, variance)| own[..samples].iter().map(|x| x * variance.sqrt()));
+            let spikes: Vec<f64> = scaled.collect();
+            let mut responses = paired(
+                &mut cell.substream("noise", &name)?,
+                1.0,
+                RESPONSES * samples,
+            );
+            colour(noise, &mut responses);
+            for responses in responses.chunks_exact_mut(samples) {
+                for (spike, target) in spikes.chunks_exact(samples).zip(&instance.target) {
+                    axpy(*target, spike, responses);
+                }
+            }
+            let observed = Observed {
+                tail,
+                spikes,
+                responses,
+            };
+            let chosen = observed.chosen_risk(instance, length.dimension, |place, fit| {
+                let Some(fit) = fit else {
+                    [risks.expected[place], risks.exact] = [f64::NAN; 2];
+                    return;
+                };
+                risks.expected[place] += fit.risk(&instance.target, noise);
+                if place == 0 {
+                    for responses in observed.responses.chunks_exact(samples) {
+                        risks.exact +=
+                            fit.errors(&instance.target, responses)[1] / RESPONSES as f64;
+                    }
+                }
+            });
+            risks.chosen += chosen;
+            risks.weighted += if is_white(assumed) {
+                chosen
+            } else {
+                let risk = |own: Observed| own.chosen_risk(instance, length.dimension, |_, _| ());
+                observed.whitened(assumed).map_or(f64::NAN, risk)
+            };
+        }
+        Ok(risks)
+    }
+}
+
+impl Experiment for Ridge {
+    fn run(&self, cell: &Running<'_>) -> Ended {
+        let mut last = Vec::new();
+        for (place, length) in cell.shared::<Design>()?.iter().enumerate() {
+            let risks = self.risks(cell, length)?;
+            let draws = length.draws.len() as f64;
+            let pairs = risks.expected.iter().map(|sum| sum / draws).zip(PENALTIES);
+            let best = pairs.reduce(|best, other| if other.0 < best.0 { other } else { best });
+            let (ridge, penalty) = best.unwrap_or((f64::NAN, f64::NAN));
+            let exact = risks.expected[0] / draws;
+            let values = [
+                ("samples", length.samples as f64),
+                ("risk", exact),
+                ("ridge-risk", ridge),
+                ("weighted-risk", risks.weighted / draws),
+            ];
+            cell.at(place as u64 + 1, &values)?;
+            last = vec![
+                ("over-ridge", exact / ridge),
+                ("penalty", penalty),
+                ("over-chosen", risks.exact / risks.chosen),
+                ("over-weighted", risks.exact / risks.weighted),
+            ];
+        }
+        cell.scalars(&last)?;
+        Ok(Outcome::Done)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use harness_numerics::dense::solve_positive_definite;
+    use harness_numerics::kernels::dot;
+    use rand::SeedableRng;
+    use rand_chacha::ChaCha8Rng;
+
+    use super::*;
+
+    #[test]
+    fn ridge_on_whitened_series_is_generalised_least_squares() {
+        let (samples, weak, penalty) = (11, 30, 3.0);
+        let mut random = ChaCha8Rng::seed_from_u64(7);
+        let noise = Process::Fractional(0.4).autocorrelations(samples);
+        let plain = Observed {
+            tail: gram(&paired(&mut random, 0.2, samples * weak), weak),
+            spikes: paired(&mut random, 1.0, samples),
+            responses: paired(&mut random, 1.0, samples),
+        };
+        // The risk, from the weights (XXᵀ + κΥ)⁻¹y.
+        let mut whole = gram(&plain.spikes, 1);
+        axpy(1.0, &plain.tail, &mut whole);
+        axpy(penalty, &toeplitz(&noise), &mut whole);
+        let mut weights = plain.responses.clone();
+        assert!(solve_positive_definite(&whole, &mut weights));
+        let missed = dot(&plain.spikes, &weights) - 0.4;
+        let expected = 2.0 * missed * missed + 0.04 * dot(&plain.tail, &gram(&weights, 1));
+        let whitened = plain.whitened(&noise).expect("regular");
+        let covariates = Covariates {
+            tail: &whitened.tail,
+            tail_variance: 0.04,
+            spikes: &[&whitened.spikes],
+            variances: &[2.0],
+        };
+        let fit = covariates.fit(penalty).expect("regular");
+        let [_, risk] = fit.errors(&[0.4], &whitened.responses);
+        assert!((risk / expected - 1.0).abs() < 1e-10, "{risk} {expected}");
+    }
+}

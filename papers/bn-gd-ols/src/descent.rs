@@ -365,7 +365,13 @@ pub fn tuned(problem: &Problem, target: f64) -> Option<u64> {
     let percent = (70..=99).rev();
     let rates = percent.map(|x| f64::from(x) / 50.0 / problem.largest());
     let most = (100.0 * problem.condition()) as u64;
-    fastest(rates, most, |rate, most| {
-        Run::new(Plain::new(problem, rate)).until(target, most)
-    })
+    let mut best = None;
+    for rate in rates {
+        match Run::new(Plain::new(problem, rate)).until(target, best.unwrap_or(most)) {
+            // The excess after some steps is convex in the rate, so all smaller rates are slower too.
+            None if best.is_some() => break,
+            steps => best = steps,
+        }
+    }
+    best
 }

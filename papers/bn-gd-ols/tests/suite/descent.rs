@@ -1,6 +1,6 @@
 //! Closed forms, printed reference values, and a second implementation by the formulae.
 
-use bn_gd_ols::descent::{Adaptive, Normalised, Plain, Run, Step, tuned};
+use bn_gd_ols::descent::{Adaptive, Normalised, Plain, Run, Step, fastest, race, tuned};
 use bn_gd_ols::problem::{Problem, contraction, dot, log_spaced, scaled, window_formula};
 use harness_numerics::spectrum::symmetric_eigenvalues;
 
@@ -267,4 +267,27 @@ fn special_spectra_have_closed_forms() {
     let before = run.excess;
     let rate = round.effective_rate(round.rate(0.3), run.method.squared_norm());
     near((run.method.step() / before).sqrt(), 1.0 - rate, 1e-6);
+}
+
+#[test]
+fn a_race_ends_when_the_fastest_run_alone_would() {
+    let problem = reference(10, 100.0);
+    let rates = [0.1, 1.0, 100.0, 1e300];
+    let runs = || rates.map(|rate| run(&problem, rate));
+    let target = 1e-10 * runs()[0].first;
+    let alone = runs().map(|mut run| run.until(target, 10_000));
+    let least = alone.into_iter().flatten().min().expect("one arrives");
+    assert_eq!(race(&mut runs(), target, least), Some(least));
+    assert_eq!(race(&mut runs(), target, least - 1), None);
+    assert_eq!(race(&mut runs()[3..], target, 10_000), None);
+}
+
+#[test]
+fn tuning_finds_the_fastest_of_all_thirty_rates() {
+    for condition in [1.5, 3.0, 10.0, 30.0, 1000.0] {
+        let problem = reference(10, condition);
+        let rates = (70..=99).map(|x| f64::from(x) / 50.0 / problem.largest());
+        let steps = |rate, most| Run::new(Plain::new(&problem, rate)).until(1e-10, most);
+        assert_eq!(tuned(&problem, 1e-10), fastest(rates, 100_000, steps));
+    }
 }

@@ -196,6 +196,11 @@ impl<T: Real> Inputs<T> {
     }
 }
 
+/// The weights of one input in outputs that are summed together, with zeros for outputs that are
+/// missing. No vector of them lies across two lines of the cache.
+#[repr(align(32))]
+struct Weights<T>([T; TOGETHER]);
+
 /// out ← inputs · weights + bias: pre-activations, rows × outputs. Weights are inputs × outputs,
 /// row-major; all that is given has been [`kept`](Arithmetic::kept).
 pub fn affine<A: Arithmetic>(
@@ -208,15 +213,9 @@ pub fn affine<A: Arithmetic>(
     let (columns, blocks) = (bias.len(), inputs.width.div_ceil(TOGETHER));
     let mut packed = Vec::new();
     for (start, bias) in (0..).step_by(TOGETHER).zip(bias.chunks(TOGETHER)) {
-        // The weights of these outputs stand side by side, with zeros for outputs that are missing.
-        let weights = if columns == TOGETHER {
-            weights.as_chunks().0
-        } else {
-            let rows = weights.chunks_exact(columns);
-            packed.clear();
-            packed.extend(rows.map(|row| filled_up(&row[start..start + bias.len()])));
-            &packed[..]
-        };
+        let rows = weights.chunks_exact(columns);
+        packed.clear();
+        packed.extend(rows.map(|row| Weights(filled_up(&row[start..start + bias.len()]))));
         let (count, bias) = (bias.len(), filled_up(bias));
         vectorised_call(
             #[inline(always)]
@@ -224,7 +223,7 @@ pub fn affine<A: Arithmetic>(
                 let rows = inputs.blocks.chunks_exact(blocks);
                 let rows = rows.zip(inputs.masks.chunks_exact(blocks));
                 for ((row, masks), out) in rows.zip(out.chunks_exact_mut(columns)) {
-                    let mut sums = sums(arithmetic, row, masks, weights);
+                    let mut sums = sums(arithmetic, row, masks, &packed);
                     for (sum, bias) in sums.iter_mut().zip(&bias) {
                         *sum = arithmetic.kept(*sum + *bias);
                     }
@@ -254,7 +253,7 @@ fn sums<A: Arithmetic>(
     arithmetic: A,
     row: &[[A::Number; TOGETHER]],
     masks: &[u32],
-    weights: &[[A::Number; TOGETHER]],
+    weights: &[Weights<A::Number>],
 ) -> [A::Number; TOGETHER] {
     let mut sums = [A::Number::ZERO; TOGETHER];
     for ((block, mask), weights) in row.iter().zip(masks).zip(weights.chunks(TOGETHER)) {
@@ -262,7 +261,7 @@ fn sums<A: Arithmetic>(
         while left != 0 {
             let place = left.trailing_zeros() as usize;
             left &= left - 1;
-            for (sum, weight) in sums.iter_mut().zip(&weights[place]) {
+            for (sum, weight) in sums.iter_mut().zip(&weights[place].0) {
                 let product = arithmetic.calculated(block[place] * *weight);
                 *sum = arithmetic.calculated(*sum + product);
             }

@@ -2,6 +2,7 @@
 #![doc = include_str!("../README.md")]
 #![expect(clippy::doc_markdown, reason = "ReLU and ResNet are names, not code")]
 
+mod accuracy;
 pub mod arithmetic;
 pub mod network;
 mod paths;
@@ -24,7 +25,7 @@ pub static PAPER: Paper = Paper {
         Runner::of::<training::Twins<false>>("twins"),
         Runner::of::<training::Twins<true>>("separation"),
         Runner::of::<zeros::Zeros>("zeros"),
-        Runner::on::<training::Training, training::Accuracy>("accuracy"),
+        Runner::on::<accuracy::Training, accuracy::Accuracy>("accuracy"),
         Runner::of::<training::OneZero>("one-zero"),
     ],
     checks: &[],
@@ -43,6 +44,7 @@ mod tests {
             ("radius", &[0.0, -1.0]),
             ("slope-at-zero", &[f64::INFINITY]),
             ("spacing", &[0.0, -1.0]),
+            ("step-factor", &[0.0, -1.0]),
         ];
         let counts = "activations count examples halvings hidden-layers loops most-steps networks \
                       pairs runs segments steps width";

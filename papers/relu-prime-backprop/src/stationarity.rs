@@ -84,7 +84,7 @@ impl Regression {
                 let part =
                     |part: usize| -> [f64; UNITS] { from_fn(|it| parameters[part * UNITS + it]) };
                 let (first, second, biases, weights) = (part(0), part(1), part(2), part(3));
-                let (mut parts, mut last) = ([[0.0; UNITS]; 4], 0.0);
+                let (mut parts, mut last, at_zero) = ([[0.0; UNITS]; 4], 0.0, self.at_zero);
                 for point in points {
                     let [x, y, target] = self.points[point];
                     let z: [f64; UNITS] = from_fn(|it| first[it] * x + second[it] * y + biases[it]);
@@ -92,10 +92,16 @@ impl Regression {
                     let terms: [f64; UNITS] = from_fn(|it| weights[it] * values[it]);
                     let output = parameters[PARAMETERS - 1]
                         + ((terms[0] + terms[1]) + (terms[2] + terms[3]));
+                    // Only the tests for 0 are branches, and these are foreseen.
+                    let or_at_zero =
+                        |value: f64, slope, at_zero| if value == 0.0 { at_zero } else { slope };
+                    let error = output - target;
                     let slope = 1.0 / N as f64
-                        * by_side(output - target, [-1.0, self.at_zero.residual, 1.0])
-                        * by_side(output, [1.0, self.at_zero.output, 1.0]);
-                    let side = |it: usize| by_side(z[it], [0.0, self.at_zero.units[it], 1.0]);
+                        * or_at_zero(error, 1.0_f64.copysign(error), at_zero.residual)
+                        * or_at_zero(output, 1.0, at_zero.output);
+                    let side = |it: usize| {
+                        f64::from(z[it] > 0.0) + f64::from(z[it] == 0.0) * at_zero.units[it]
+                    };
                     let back: [f64; UNITS] = from_fn(|it| slope * weights[it] * side(it));
                     inlined::axpy(x, &back, &mut parts[0]);
                     inlined::axpy(y, &back, &mut parts[1]);
@@ -129,12 +135,6 @@ impl Regression {
         }
         shortest(&gradients)
     }
-}
-
-/// What stands for numbers below 0, for 0 and for those above.
-fn by_side(value: f64, [below, at_zero, above]: [f64; 3]) -> f64 {
-    let positive = if value > 0.0 { above } else { at_zero };
-    if value < 0.0 { below } else { positive }
 }
 
 /// The norm of the shortest vector in the convex hull of these, to a thousandth, by Frank–Wolfe

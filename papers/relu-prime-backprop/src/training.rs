@@ -1,14 +1,13 @@
-//! Does training feel ReLU′(0)? Twins that differ in it alone, and accuracies.
+//! Does training feel ReLU′(0)? Twins that differ in it alone, and a single zero.
 
-use harness_cell::ranges::{Finite, Whole};
-use harness_cell::{CellError, Ended, Experiment, Outcome, Running, Setup, Shared};
-use harness_numerics::kernels::{axpy, norm, vectorised_call};
+use harness_cell::ranges::Whole;
+use harness_cell::{CellError, Ended, Experiment, Outcome, Running};
+use harness_numerics::kernels::{axpy, norm};
 use harness_numerics::random::below;
 use harness_numerics::real::Real;
 use kit_nets::Targets;
-use kit_optimisers::{Adam, Memories, descend};
-use kit_tables::Labelled;
-use kit_training::{Batch, Batches, Examples, digits};
+use kit_optimisers::descend;
+use kit_training::{Batch, Batches, Examples};
 use rand_chacha::ChaCha8Rng;
 use serde::Deserialize;
 
@@ -17,7 +16,8 @@ use crate::network::{AtZero, BATCH, HIDDEN, Model, Rule, task};
 use crate::programs::{Dual, relu2, relu3};
 use crate::zeros::{Draw, Pixels};
 
-const STEP_SIZE: f64 = 0.1;
+/// Of SGD.
+pub(crate) const STEP_SIZE: f64 = 0.1;
 
 /// What the second twin has in its units; the first has relu with s = 0.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
@@ -138,155 +138,6 @@ impl<const SHARES: bool> Experiment for Twins<SHARES> {
             ("doublings", libm::log2(steps * (2 * HIDDEN * BATCH) as f64)),
             ("zeros", zeros),
         ])?;
-        Ok(Outcome::Done)
-    }
-}
-
-// ── Accuracies (E8) ──────────────────────────────────────────────────────────────────────────────
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-enum Method {
-    Sgd,
-    Adam,
-    /// SGD with batch normalisation before each ReLU.
-    BatchNorm,
-}
-
-/// How a network is trained on images of digits.
-#[derive(Clone, Copy, Debug, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub(crate) struct Training {
-    method: Method,
-    /// Of the forward pass.
-    bits: Bits,
-    steps: Whole<0, 10_000_000>,
-}
-
-/// What all trainings by one method have in common.
-pub(crate) struct Prepared {
-    training: Training,
-    /// To train on, and to test with.
-    images: [Labelled; 2],
-    /// The accuracy with s = 0, where both rules agree; none if the parameters became infinite.
-    best: Option<f64>,
-}
-
-impl Training {
-    /// The accuracy on images that were not trained on, if the parameters stay finite.
-    fn accuracy(
-        self,
-        images: &[Labelled; 2],
-        streams: [ChaCha8Rng; 2],
-        (rule, slope): (Rule, f64),
-    ) -> Option<f64> {
-        match self.bits {
-            Bits::DOUBLE => self.accuracy_in(Double, images, streams, &AtZero::all(rule, slope)),
-            Bits(..=11) => {
-                let few = FewBits::<f32>::new(self.bits);
-                self.accuracy_in(few, images, streams, &AtZero::all(rule, slope))
-            }
-            Bits(_) => {
-                let few = FewBits::<f64>::new(self.bits);
-                self.accuracy_in(few, images, streams, &AtZero::all(rule, slope))
-            }
-        }
-    }
-
-    fn accuracy_in<A: Arithmetic>(
-        self,
-        arithmetic: A,
-        images: &[Labelled; 2],
-        [mut start, mut random]: [ChaCha8Rng; 2],
-        at_zero: &AtZero<A::Number>,
-    ) -> Option<f64> {
-        let inputs = images.each_ref().map(|it| arithmetic.kept_all(&it.inputs));
-        let [trained, test] = [0, 1].map(|part: usize| Examples {
-            width: images[part].width,
-            inputs: &inputs[part],
-            targets: Targets::Classes(&images[part].classes),
-        });
-        let mut model = Model::new(arithmetic, trained.width, self.method == Method::BatchNorm);
-        let parameters = Draw::Fine.parameters(&model.shape, &mut start);
-        let mut parameters: Vec<_> = parameters.into_iter().map(A::Number::from_f64).collect();
-        let mut adam = Adam::new(parameters.len(), 0.003, Memories::USUAL, 1e-8);
-        let mut batches = Batches::with_replacement(trained.rows(), BATCH);
-        let mut batch = Batch::default();
-        for _ in 0..self.steps.get() {
-            batch.gather(trained, batches.draw(&mut random));
-            let batch = batch.examples();
-            model.forward(&parameters, batch.inputs);
-            let gradient = model.backward(batch.targets, at_zero);
-            vectorised_call(
-                #[inline(always)]
-                || {
-                    if self.method == Method::Adam {
-                        adam.begin();
-                        adam.update(0, &mut parameters, gradient);
-                    } else {
-                        descend(A::Number::from_f64(STEP_SIZE), &mut parameters, gradient);
-                    }
-                },
-            );
-        }
-        let is_finite = parameters.iter().all(|it| it.to_f64().is_finite());
-        is_finite.then(|| model.accuracy(&parameters, test))
-    }
-}
-
-impl Shared for Training {
-    const STREAMS: &'static [&'static str] = &["data", "start", "batches"];
-
-    type Made = Prepared;
-
-    fn datasets(&self) -> Vec<&'static str> {
-        vec!["digits"]
-    }
-
-    fn make(&self, setup: &Setup<'_, '_>) -> Result<Prepared, CellError> {
-        const TRAINED_ON: usize = 1000;
-        let images = setup.dataset("digits")?;
-        let images = digits(images, TRAINED_ON, &mut setup.stream("data")?);
-        let streams = [setup.stream("start")?, setup.stream("batches")?];
-        Ok(Prepared {
-            training: *self,
-            best: self.accuracy(&images, streams, (Rule::Chain, 0.0)),
-            images,
-        })
-    }
-
-    fn bytes(made: &Prepared) -> usize {
-        made.images.iter().map(|it| 8 * it.inputs.len()).sum()
-    }
-}
-
-/// What does another s than 0 cost, by either rule?
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields, rename_all = "kebab-case")]
-pub(crate) struct Accuracy {
-    rule: Rule,
-    slope_at_zero: Finite,
-}
-
-impl Experiment for Accuracy {
-    fn run(&self, cell: &Running<'_>) -> Ended {
-        let made = cell.shared::<Training>()?;
-        let Prepared {
-            training,
-            images,
-            best,
-        } = &*made;
-        let accuracy = if *self.slope_at_zero == 0.0 {
-            *best
-        } else {
-            let streams = [cell.stream("start")?, cell.stream("batches")?];
-            training.accuracy(images, streams, (self.rule, *self.slope_at_zero))
-        };
-        let (Some(best), Some(accuracy)) = (*best, accuracy) else {
-            let step = training.steps.get();
-            return Ok(Outcome::Diverged { step });
-        };
-        cell.scalars(&[("accuracy", accuracy), ("drop", best - accuracy)])?;
         Ok(Outcome::Done)
     }
 }

@@ -1,0 +1,231 @@
+//! What another ReLU′(0) than 0 costs a network that learns handwritten digits (E8).
+
+use harness_cell::ranges::{Finite, Positive, Whole};
+use harness_cell::{CellError, Ended, Experiment, Outcome, Running, Setup, Shared};
+use harness_numerics::kernels::vectorised_call;
+use harness_numerics::real::Real;
+use kit_nets::Targets;
+use kit_optimisers::{Adam, Memories, descend};
+use kit_tables::{Labelled, shuffled};
+use kit_training::{Batch, Batches, Examples};
+use rand_chacha::ChaCha8Rng;
+use serde::Deserialize;
+
+use crate::arithmetic::{Arithmetic, Bits, Double, FewBits};
+use crate::network::{AtZero, BATCH, Model, Rule};
+use crate::training::STEP_SIZE;
+use crate::zeros::Draw;
+
+const ADAM_STEP_SIZE: f64 = 0.003;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+enum Method {
+    Sgd,
+    Adam,
+    /// SGD with batch normalisation before each ReLU.
+    BatchNorm,
+}
+
+/// The hidden layers.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+enum Hidden {
+    /// Two of 32 units.
+    #[default]
+    Small,
+    /// Three of 96.
+    Medium,
+    /// Three of 256, as in the authors' network.
+    Large,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+enum Images {
+    #[default]
+    Digits,
+    #[serde(rename = "mnist-10k")]
+    Mnist,
+}
+
+impl Images {
+    /// The data set, its largest entry, and how many images are trained on.
+    const fn facts(self) -> (&'static str, f64, usize) {
+        match self {
+            Self::Digits => ("digits", 16.0, 1000),
+            Self::Mnist => ("mnist-10k", 1.0, 8000),
+        }
+    }
+}
+
+/// How a network is trained on images of digits.
+#[derive(Clone, Copy, Debug, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) struct Training {
+    method: Method,
+    /// Of the forward pass.
+    bits: Bits,
+    steps: Whole<0, 10_000_000>,
+    #[serde(default)]
+    hidden: Hidden,
+    #[serde(default)]
+    images: Images,
+    /// What the usual step size is multiplied by: 0.003 for Adam, else 0.1.
+    step_factor: Option<Positive>,
+}
+
+/// What is seen of a training whose parameters stay finite.
+#[derive(Clone, Copy, Debug)]
+struct Trained {
+    /// On images that were not trained on.
+    accuracy: f64,
+    /// In all forward passes of the training.
+    zeros: usize,
+}
+
+/// What all trainings by one method have in common.
+pub(crate) struct Prepared {
+    training: Training,
+    /// To train on, and to test with.
+    images: [Labelled; 2],
+    /// With s = 0, where both rules agree.
+    plain: Option<Trained>,
+}
+
+impl Training {
+    fn train(
+        self,
+        images: &[Labelled; 2],
+        streams: [ChaCha8Rng; 2],
+        (rule, slope): (Rule, f64),
+    ) -> Option<Trained> {
+        match self.bits {
+            Bits::DOUBLE => self.train_in(Double, images, streams, &AtZero::all(rule, slope)),
+            Bits(..=11) => {
+                let few = FewBits::<f32>::new(self.bits);
+                self.train_in(few, images, streams, &AtZero::all(rule, slope))
+            }
+            Bits(_) => {
+                let few = FewBits::<f64>::new(self.bits);
+                self.train_in(few, images, streams, &AtZero::all(rule, slope))
+            }
+        }
+    }
+
+    fn train_in<A: Arithmetic>(
+        self,
+        arithmetic: A,
+        images: &[Labelled; 2],
+        [mut start, mut random]: [ChaCha8Rng; 2],
+        at_zero: &AtZero<A::Number>,
+    ) -> Option<Trained> {
+        let inputs = images.each_ref().map(|it| arithmetic.kept_all(&it.inputs));
+        let [trained, test] = [0, 1].map(|part: usize| Examples {
+            width: images[part].width,
+            inputs: &inputs[part],
+            targets: Targets::Classes(&images[part].classes),
+        });
+        let size = match self.hidden {
+            Hidden::Small => [1, 2],
+            Hidden::Medium => [3, 3],
+            Hidden::Large => [8, 3],
+        };
+        let normalised = self.method == Method::BatchNorm;
+        let mut model = Model::sized(arithmetic, trained.width, normalised, size);
+        let parameters = Draw::Fine.parameters(&model.shape, &mut start);
+        let mut parameters: Vec<_> = parameters.into_iter().map(A::Number::from_f64).collect();
+        let factor = self.step_factor.map_or(1.0, Positive::get);
+        let step_size = A::Number::from_f64(factor * STEP_SIZE);
+        let mut adam = Adam::new(
+            parameters.len(),
+            factor * ADAM_STEP_SIZE,
+            Memories::USUAL,
+            1e-8,
+        );
+        let mut batches = Batches::with_replacement(trained.rows(), BATCH);
+        let (mut batch, mut zeros) = (Batch::default(), 0);
+        for _ in 0..self.steps.get() {
+            batch.gather(trained, batches.draw(&mut random));
+            let batch = batch.examples();
+            model.forward(&parameters, batch.inputs);
+            zeros += model.zeros();
+            let gradient = model.backward(batch.targets, at_zero);
+            vectorised_call(
+                #[inline(always)]
+                || {
+                    if self.method == Method::Adam {
+                        adam.begin();
+                        adam.update(0, &mut parameters, gradient);
+                    } else {
+                        descend(step_size, &mut parameters, gradient);
+                    }
+                },
+            );
+        }
+        let is_finite = parameters.iter().all(|it| it.to_f64().is_finite());
+        is_finite.then(|| Trained {
+            accuracy: model.accuracy(&parameters, test),
+            zeros,
+        })
+    }
+}
+
+impl Shared for Training {
+    const STREAMS: &'static [&'static str] = &["data", "start", "batches"];
+
+    type Made = Prepared;
+
+    fn datasets(&self) -> Vec<&'static str> {
+        vec![self.images.facts().0]
+    }
+
+    fn make(&self, setup: &Setup<'_, '_>) -> Result<Prepared, CellError> {
+        let (name, white, trained_on) = self.images.facts();
+        let all = Labelled::of(setup.dataset(name)?, white);
+        let order = shuffled(all.rows(), &mut setup.stream("data")?);
+        let (first, others) = order.split_at(trained_on);
+        let images = [first, others].map(|rows| all.select(rows));
+        let streams = [setup.stream("start")?, setup.stream("batches")?];
+        Ok(Prepared {
+            training: *self,
+            plain: self.train(&images, streams, (Rule::Chain, 0.0)),
+            images,
+        })
+    }
+
+    fn bytes(made: &Prepared) -> usize {
+        made.images.iter().map(|it| 8 * it.inputs.len()).sum()
+    }
+}
+
+/// What does another s than 0 cost, by either rule?
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields, rename_all = "kebab-case")]
+pub(crate) struct Accuracy {
+    rule: Rule,
+    slope_at_zero: Finite,
+}
+
+impl Experiment for Accuracy {
+    fn run(&self, cell: &Running<'_>) -> Ended {
+        let made = cell.shared::<Training>()?;
+        let own = if *self.slope_at_zero == 0.0 {
+            made.plain
+        } else {
+            let streams = [cell.stream("start")?, cell.stream("batches")?];
+            let at_zero = (self.rule, *self.slope_at_zero);
+            made.training.train(&made.images, streams, at_zero)
+        };
+        let (Some(plain), Some(own)) = (made.plain, own) else {
+            let step = made.training.steps.get();
+            return Ok(Outcome::Diverged { step });
+        };
+        cell.scalars(&[
+            ("accuracy", own.accuracy),
+            ("drop", plain.accuracy - own.accuracy),
+            ("zeros", own.zeros as f64),
+        ])?;
+        Ok(Outcome::Done)
+    }
+}

@@ -109,6 +109,28 @@ impl Chain {
         pairs.collect()
     }
 
+    /// With at most so many singular values in each layer, the largest: the authors' heuristic for
+    /// wide layers. What is computed from it is no bound any more.
+    #[must_use]
+    pub fn truncated(&self, most: usize) -> Self {
+        let layers = self.layers.iter().map(|layer| {
+            let kept: Vec<usize> = (0..most.min(layer.values.len())).collect();
+            Svd {
+                values: layer.values[..kept.len()].to_vec(),
+                left: layer.left.select(&kept),
+                right: layer.right.select(&kept),
+            }
+        });
+        Self {
+            layers: layers.collect(),
+        }
+    }
+
+    /// SL as the greedy search finds it, which may be too small.
+    pub fn greedy(&self) -> f64 {
+        self.interfaces().iter().map(Interface::greedy).product()
+    }
+
     /// The aligned twin: the inputs of each layer are reflected so that its first right singular
     /// vector is the first left one of the layer before. All singular values stay, and σ = 1 attains
     /// AL, so that SL = AL.

@@ -1,8 +1,8 @@
-//! The norm of a layer by the power method, and convolutions with wrap-around, whose exact norm is
-//! known.
+//! The norm of a layer by the power method and by Lanczos's, and convolutions with wrap-around,
+//! whose exact norm is known.
 
 use harness_numerics::kernels::{axpy, norm, vectorised_call};
-use kit_spectra::{Matrix, convolution_norm, normalise};
+use kit_spectra::{Lanczos, Matrix, convolution_norm, normalise};
 
 /// Side of the kernels.
 const KERNEL: usize = 3;
@@ -177,5 +177,42 @@ impl<'m> PowerMethod<'m> {
         self.map.apply(&self.direction, &mut self.image);
         axpy(-1.0, &self.direction, &mut self.next);
         norm(&self.next)
+    }
+}
+
+/// Lanczos's method on `AᵀA`: the best of all combinations of the vectors that the power method has
+/// made in as many rounds.
+pub struct LanczosMethod<'m> {
+    map: &'m mut dyn Linear,
+    lanczos: Lanczos,
+    image: Vec<f64>,
+}
+
+impl<'m> LanczosMethod<'m> {
+    /// From any start but 0, for a map with so many outputs.
+    pub fn new(map: &'m mut dyn Linear, start: &[f64], outputs: usize) -> Self {
+        let mut method = Self {
+            map,
+            // Copies of the largest value do it no harm.
+            lanczos: Lanczos::new(start, false),
+            image: vec![0.0; outputs],
+        };
+        method.step();
+        method
+    }
+
+    /// The root of the largest Ritz value, never above the norm.
+    pub fn value(&self) -> f64 {
+        let values = self.lanczos.matrix.eigenvalues(&mut []);
+        values.last().map_or(0.0, |square| square.sqrt())
+    }
+
+    /// One round: one application and one reverse pass. No value needs the last reverse pass, so
+    /// that a value costs what the power method's does after as many rounds.
+    pub fn step(&mut self) {
+        self.lanczos.step(|direction, out| {
+            self.map.apply(direction, &mut self.image);
+            self.map.pull_back(&self.image, out);
+        });
     }
 }

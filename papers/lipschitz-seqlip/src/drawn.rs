@@ -11,7 +11,7 @@ use libm::{exp, log, pow};
 use serde::Deserialize;
 
 use crate::chain::{Chain, autolip, largest_partial_sum, mean_partial_sum};
-use crate::convolution::{Convolution, Linear, OneLarger, PowerMethod};
+use crate::convolution::{Convolution, LanczosMethod, Linear, OneLarger, PowerMethod};
 use crate::networks::{grid, spiked};
 
 /// How the singular vectors of neighbouring layers lie.
@@ -172,7 +172,42 @@ impl Experiment for Independent {
 
 // ── The norm of a convolution ────────────────────────────────────────────────────────────────────
 
-/// How many rounds does the power method need? (H5)
+#[derive(Clone, Copy, Debug, Default, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+enum Method {
+    #[default]
+    Power,
+    Lanczos,
+}
+
+impl Method {
+    /// For rounds 0, 1, …: the value, and by how much the power method's v has moved.
+    fn rounds(self, map: &mut dyn Linear, start: Vec<f64>, count: usize) -> Vec<[f64; 2]> {
+        let outputs = start.len();
+        match self {
+            Self::Power => {
+                let mut method = PowerMethod::new(map, start, outputs);
+                let mut rounds = vec![[method.value(), f64::NAN]];
+                for _ in 0..count {
+                    let movement = method.step();
+                    rounds.push([method.value(), movement]);
+                }
+                rounds
+            }
+            Self::Lanczos => {
+                let mut method = LanczosMethod::new(map, &start, outputs);
+                let mut rounds = vec![[method.value(), f64::NAN]];
+                for _ in 0..count {
+                    method.step();
+                    rounds.push([method.value(), f64::NAN]);
+                }
+                rounds
+            }
+        }
+    }
+}
+
+/// How many rounds does the power method need, and how many Lanczos's? (H5, F5)
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Convolutions {
@@ -184,6 +219,8 @@ pub(crate) struct Convolutions {
     /// others.
     #[serde(default)]
     one_larger: bool,
+    #[serde(default)]
+    method: Method,
 }
 
 impl Experiment for Convolutions {
@@ -216,15 +253,13 @@ impl Experiment for Convolutions {
             } else {
                 (convolution.norm(), &mut convolution)
             };
-            let outputs = start.len();
-            let (mut method, mut movement) = (PowerMethod::new(map, start, outputs), f64::NAN);
+            let seen = self.method.rounds(map, start, means.len() - 1);
             let mut rounds = None;
-            for (round, means) in means.iter_mut().enumerate() {
-                let error = 1.0 - method.value() / norm;
+            for (round, (means, [value, movement])) in means.iter_mut().zip(seen).enumerate() {
+                let error = 1.0 - value / norm;
                 rounds = rounds.or((error <= 0.01).then_some(round));
                 means[0] += error / count;
                 means[1] += movement / count;
-                movement = method.step();
             }
             needed += rounds.map_or(cell.last_step() as f64, |rounds| rounds as f64) / count;
         }

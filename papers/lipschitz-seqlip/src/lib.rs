@@ -4,6 +4,7 @@
 
 pub mod chain;
 pub mod convolution;
+mod digits;
 mod drawn;
 pub mod interface;
 pub mod networks;
@@ -19,7 +20,8 @@ pub static PAPER: Paper = Paper {
         Runner::of::<drawn::TwoLayers>("two-layers"),
         Runner::on::<drawn::Growing, drawn::Independent>("independent-bases"),
         Runner::on::<trained::Networks, trained::SmoothFunction>("smooth-function"),
-        Runner::on::<trained::DigitNetworks, trained::Digits>("digits"),
+        Runner::on::<digits::Narrow, digits::Digits>("digits"),
+        Runner::on::<digits::Wide, digits::WideDigits>("wide-digits"),
         Runner::of::<drawn::Convolutions>("convolutions"),
         Runner::of::<trained::Certificates>("certificates"),
         Runner::of::<drawn::Branches>("branches"),

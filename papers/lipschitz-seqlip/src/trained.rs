@@ -1,12 +1,11 @@
-//! Questions about trained networks: one struct for each, and one for what several cells need of a
-//! network.
+//! Questions about networks that are trained on a smooth function: one struct for each, and one for
+//! what several cells need of a network.
 
 use harness_cell::ranges::{AtLeastOne, Whole};
 use harness_cell::{AxisError, CellError, Ended, Experiment, Outcome, Running, Setup, Shared};
 use harness_numerics::random::shuffle;
-use kit_nets::{Targets, Workspace};
+use kit_nets::Targets;
 use kit_spectra::{Matrix, Svd};
-use kit_training::{Examples, digits};
 use libm::log;
 use rand::Rng;
 use serde::Deserialize;
@@ -182,74 +181,6 @@ impl Experiment for SmoothFunction {
         let loss = network.seqlip.loss(|it| self.search.norm(it, &mut random));
         cell.scalars(&network.bounds)?;
         cell.scalar("search-loss", loss)?;
-        Ok(Outcome::Done)
-    }
-}
-
-// ── Trained on digits ────────────────────────────────────────────────────────────────────────────
-
-/// A network for 8×8 digits, and its share of right answers on the images left out.
-#[derive(Debug, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub(crate) struct DigitNetworks {
-    layers: Whole<2, 32>,
-    width: Whole<1, 24>,
-    training_steps: Whole<0, 1_000_000>,
-}
-
-impl Shared for DigitNetworks {
-    const STREAMS: &'static [&'static str] = &["data", "weights"];
-    type Made = (SeqLip, f64);
-
-    fn datasets(&self) -> Vec<&'static str> {
-        vec!["digits"]
-    }
-
-    fn make(&self, setup: &Setup<'_, '_>) -> Result<(SeqLip, f64), CellError> {
-        let [seen, left_out] = digits(setup.dataset("digits")?, 1400, &mut setup.stream("data")?);
-        let mut random = setup.substream("weights", &format!("layers={}", self.layers.get()))?;
-        let widths = [seen.width, self.width.size(), 10];
-        let mut network = Perceptron::new(widths, self.layers.size(), &mut random);
-        let data = (&seen.inputs[..], Targets::Classes(&seen.classes));
-        network.train(data, (0.002, self.training_steps.get()), &mut random);
-        let (examples, mut workspace) = (Examples::from(&left_out), Workspace::default());
-        let shape = &network.network;
-        shape.forward(&network.parameters, examples.inputs, &mut workspace);
-        let seqlip = SeqLip::new(Chain::new(&network.maps()));
-        Ok((seqlip, examples.accuracy(&workspace)))
-    }
-
-    fn bytes((seqlip, _): &(SeqLip, f64)) -> usize {
-        let entries = |layer: &Svd| layer.left.entries.len() + layer.right.entries.len();
-        // The interfaces have about as many.
-        16 * seqlip.chain.layers.iter().map(entries).sum::<usize>()
-    }
-}
-
-/// What does SeqLip gain on digits, and does the greedy search find it? (H6)
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields, rename_all = "kebab-case")]
-pub(crate) struct Digits {
-    bases: Bases,
-    /// Whether patterns are searched, or all units are on.
-    is_searched: bool,
-}
-
-impl Experiment for Digits {
-    fn run(&self, cell: &Running<'_>) -> Ended {
-        let (own, accuracy) = &*cell.shared::<DigitNetworks>()?;
-        let twin = (self.bases == Bases::Aligned).then(|| SeqLip::new(own.chain.aligned()));
-        let seqlip = twin.as_ref().unwrap_or(own);
-        let loss = if self.is_searched {
-            seqlip.loss(Interface::greedy)
-        } else {
-            seqlip.loss(|it| it.product(&vec![1.0; it.units()]).norm())
-        };
-        cell.scalars(&[
-            ("gain", seqlip.gain()),
-            ("search-loss", loss),
-            ("accuracy", *accuracy),
-        ])?;
         Ok(Outcome::Done)
     }
 }

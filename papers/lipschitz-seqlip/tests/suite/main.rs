@@ -7,7 +7,7 @@ use harness_testkit::one::refuses_nonsense;
 use kit_spectra::Matrix;
 use lipschitz_seqlip::PAPER;
 use lipschitz_seqlip::chain::{Chain, autolip, interface, largest_partial_sum, mean_partial_sum};
-use lipschitz_seqlip::convolution::{Convolution, Linear, OneLarger, PowerMethod};
+use lipschitz_seqlip::convolution::{Convolution, LanczosMethod, Linear, OneLarger, PowerMethod};
 use lipschitz_seqlip::interface::Interface;
 use lipschitz_seqlip::networks::{Perceptron, spiked};
 use rand::SeedableRng;
@@ -67,6 +67,22 @@ fn one_larger_value_is_found_as_slowly_as_the_closed_form_says() {
     let others = libm::pow(0.9, 120.0) * (dot(&start, &start) - first);
     let expected = (first + 0.81 * others) / (first + others);
     near(method.value(), expected.sqrt(), 1e-12);
+}
+
+#[test]
+fn lanczos_stands_between_the_power_method_and_the_norm() {
+    let mut map = Convolution::new(gaussian(1, 36, 4).entries, 2, 5);
+    let (mut same, norm) = (map.clone(), map.norm());
+    let start = gaussian(1, 50, 9).entries;
+    let mut lanczos = LanczosMethod::new(&mut map, &start, 50);
+    let mut power = PowerMethod::new(&mut same, start, 50);
+    near(lanczos.value(), power.value(), 1e-12);
+    for _ in 0..30 {
+        lanczos.step();
+        power.step();
+        assert!(power.value() < lanczos.value() && lanczos.value() < norm * (1.0 + 1e-12));
+    }
+    near(lanczos.value(), norm, 1e-9);
 }
 
 // ── Patterns ─────────────────────────────────────────────────────────────────────────────────────
@@ -240,6 +256,14 @@ fn bounds_keep_their_order_and_their_invariances() {
 }
 
 #[test]
+fn one_singular_value_leaves_the_largest_partial_sums() {
+    let chain = Chain::new(&[40, 41, 42].map(|seed| gaussian(7, 7, seed)));
+    let sums: f64 = chain.theorem().iter().map(|terms| terms[1]).product();
+    near(seqlip(&chain.truncated(1)), sums * chain.autolip(), 1e-11);
+    near(chain.truncated(100).greedy(), chain.greedy(), 0.0);
+}
+
+#[test]
 fn partial_sums_have_the_mean_of_the_closed_form() {
     near(mean_partial_sum(3.0), 0.625, 1e-14);
     near(mean_partial_sum(1e9), std::f64::consts::FRAC_1_PI, 1e-4);
@@ -310,6 +334,7 @@ fn axes_refuse_what_makes_no_sense() {
             ("side", &[2.0, 1e4]),
             ("kernels", &[0.0, 101.0]),
             ("rounds", counts),
+            ("kept-values", counts),
             ("graphs", counts),
             ("dimension", &[1.0, 2.5]),
             ("pairs", counts),

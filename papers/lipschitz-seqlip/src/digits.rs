@@ -1,0 +1,142 @@
+//! Questions about networks that classify 8×8 digits: narrow ones, whose maxima are exact, and wide
+//! ones, which only a search reaches.
+
+use harness_cell::ranges::Whole;
+use harness_cell::{CellError, Ended, Experiment, Outcome, Running, Setup, Shared};
+use kit_nets::{Targets, Workspace};
+use kit_spectra::Svd;
+use kit_training::{Examples, digits};
+use serde::Deserialize;
+
+use crate::chain::{Chain, SeqLip};
+use crate::drawn::Bases;
+use crate::interface::Interface;
+use crate::networks::Perceptron;
+
+/// A network of at most `WIDEST` units a layer, and its share of right answers on the images left
+/// out.
+#[derive(Debug, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) struct Networks<const WIDEST: u64> {
+    layers: Whole<2, 32>,
+    width: Whole<1, WIDEST>,
+    training_steps: Whole<0, 1_000_000>,
+}
+
+impl<const WIDEST: u64> Networks<WIDEST> {
+    fn trained(&self, setup: &Setup<'_, '_>) -> Result<(Chain, f64), CellError> {
+        let [seen, left_out] = digits(setup.dataset("digits")?, 1400, &mut setup.stream("data")?);
+        let mut random = setup.substream("weights", &format!("layers={}", self.layers.get()))?;
+        let widths = [seen.width, self.width.size(), 10];
+        let mut network = Perceptron::new(widths, self.layers.size(), &mut random);
+        let data = (&seen.inputs[..], Targets::Classes(&seen.classes));
+        network.train(data, (0.002, self.training_steps.get()), &mut random);
+        let (examples, mut workspace) = (Examples::from(&left_out), Workspace::default());
+        let shape = &network.network;
+        shape.forward(&network.parameters, examples.inputs, &mut workspace);
+        Ok((Chain::new(&network.maps()), examples.accuracy(&workspace)))
+    }
+}
+
+fn bytes(chain: &Chain) -> usize {
+    let entries = |layer: &Svd| layer.left.entries.len() + layer.right.entries.len();
+    8 * chain.layers.iter().map(entries).sum::<usize>()
+}
+
+pub(crate) type Narrow = Networks<24>;
+
+impl Shared for Narrow {
+    const STREAMS: &'static [&'static str] = &["data", "weights"];
+    type Made = (SeqLip, f64);
+
+    fn datasets(&self) -> Vec<&'static str> {
+        vec!["digits"]
+    }
+
+    fn make(&self, setup: &Setup<'_, '_>) -> Result<(SeqLip, f64), CellError> {
+        let (chain, accuracy) = self.trained(setup)?;
+        Ok((SeqLip::new(chain), accuracy))
+    }
+
+    fn bytes((seqlip, _): &(SeqLip, f64)) -> usize {
+        // The interfaces have about as many as the layers.
+        2 * bytes(&seqlip.chain)
+    }
+}
+
+pub(crate) type Wide = Networks<1024>;
+
+impl Shared for Wide {
+    const STREAMS: &'static [&'static str] = &["data", "weights"];
+    type Made = (Chain, f64);
+
+    fn datasets(&self) -> Vec<&'static str> {
+        vec!["digits"]
+    }
+
+    fn make(&self, setup: &Setup<'_, '_>) -> Result<(Chain, f64), CellError> {
+        self.trained(setup)
+    }
+
+    fn bytes((chain, _): &(Chain, f64)) -> usize {
+        bytes(chain)
+    }
+}
+
+/// What does SeqLip gain on digits, and does the greedy search find it? (H6, F4)
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields, rename_all = "kebab-case")]
+pub(crate) struct Digits {
+    bases: Bases,
+    /// Whether patterns are searched, or all units are on.
+    is_searched: bool,
+}
+
+impl Experiment for Digits {
+    fn run(&self, cell: &Running<'_>) -> Ended {
+        let (own, accuracy) = &*cell.shared::<Narrow>()?;
+        let twin = (self.bases == Bases::Aligned).then(|| SeqLip::new(own.chain.aligned()));
+        let seqlip = twin.as_ref().unwrap_or(own);
+        let loss = if self.is_searched {
+            seqlip.loss(Interface::greedy)
+        } else {
+            seqlip.loss(|it| it.product(&vec![1.0; it.units()]).norm())
+        };
+        cell.scalars(&[
+            ("gain", seqlip.gain()),
+            ("search-loss", loss),
+            (
+                "searchless-over-seqlip",
+                seqlip.chain.searchless() / seqlip.bound(),
+            ),
+            ("accuracy", *accuracy),
+        ])?;
+        Ok(Outcome::Done)
+    }
+}
+
+/// What do the heuristics gain on wide networks, and what does a bound without search? (H7, F4)
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields, rename_all = "kebab-case")]
+pub(crate) struct WideDigits {
+    bases: Bases,
+    /// Singular values of each layer that the truncation keeps.
+    kept_values: Whole<1, 1024>,
+}
+
+impl Experiment for WideDigits {
+    fn run(&self, cell: &Running<'_>) -> Ended {
+        let (own, accuracy) = &*cell.shared::<Wide>()?;
+        let chain = self.bases.of(own.clone());
+        let (greedy, searchless) = (chain.greedy(), chain.searchless());
+        let truncated = chain.truncated(self.kept_values.size()).greedy();
+        cell.scalars(&[
+            ("gain", chain.autolip() / greedy),
+            ("searchless-gain", chain.autolip() / searchless),
+            ("searchless-over-seqlip", searchless / greedy),
+            ("truncation-loss", 1.0 - truncated / greedy),
+            ("accuracy", *accuracy),
+        ])?;
+        Ok(Outcome::Done)
+    }
+}

@@ -1,9 +1,15 @@
 //! A small network on images of digits.
 
+#![expect(
+    clippy::inline_always,
+    reason = "must be inlined into loops that are compiled for wider vectors"
+)]
+
 use harness_cell::ranges::{AtLeastOne, Positive, Whole};
-use harness_cell::{Ended, Experiment, Outcome, Running};
-use harness_numerics::kernels::squared_norm;
+use harness_cell::{CellError, Ended, Experiment, Outcome, Running, Setup, Shared};
+use harness_numerics::kernels::{squared_norm, vectorised_call};
 use kit_nets::{Activation, Network};
+use kit_tables::Labelled;
 use kit_training::{Batches, Examples, Training, digits};
 use serde::Deserialize;
 
@@ -14,6 +20,7 @@ const CLASSES: usize = 10;
 
 /// Writes what the authors' released code adds to the sum of every parameter: to those of all
 /// weights into a unit their squared length, to that of its bias the bias's own square as well.
+#[inline(always)]
 pub fn squares_of_units(network: &Network<f64>, gradient: &[f64], out: &mut [f64]) {
     for (layer, places) in network.places().iter().enumerate() {
         let units = network.shape(layer).1;
@@ -32,6 +39,28 @@ pub fn squares_of_units(network: &Network<f64>, gradient: &[f64], out: &mut [f64
     }
 }
 
+/// The images of a replicate: 1400 for training, the others for the test.
+#[derive(Debug, Deserialize)]
+pub(crate) struct Split {}
+
+impl Shared for Split {
+    const STREAMS: &'static [&'static str] = &["instance"];
+    type Made = [Labelled; 2];
+
+    fn datasets(&self) -> Vec<&'static str> {
+        vec!["digits"]
+    }
+
+    fn make(&self, setup: &Setup<'_, '_>) -> Result<[Labelled; 2], CellError> {
+        let random = &mut setup.stream("instance")?;
+        Ok(digits(setup.dataset("digits")?, 1400, random))
+    }
+
+    fn bytes(made: &[Labelled; 2]) -> usize {
+        made.iter().map(|part| size_of_val(&part.inputs[..])).sum()
+    }
+}
+
 /// Which η and b₀ train the network?
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
@@ -45,13 +74,9 @@ pub(crate) struct Digits {
 }
 
 impl Experiment for Digits {
-    fn datasets(&self) -> Vec<&'static str> {
-        vec!["digits"]
-    }
-
     fn run(&self, cell: &Running<'_>) -> Ended {
-        let [samples, test] = digits(cell.dataset("digits")?, 1400, &mut cell.stream("instance")?);
-        let [samples, test] = [&samples, &test].map(Examples::from);
+        let split = cell.shared::<Split>()?;
+        let [samples, test] = split.each_ref().map(Examples::from);
         let widths = [samples.width, self.hidden.size(), CLASSES];
         let network = Network::dense(&widths, Activation::Tanh);
         let mut parameters = network.normal(1.0, &mut cell.stream("weights")?);
@@ -62,12 +87,17 @@ impl Experiment for Digits {
         let mut squares = parameters.clone();
         for _ in 0..*self.steps {
             let gradient = training.gradient(&parameters, &mut random);
-            if self.method == Method::Unit {
-                squares_of_units(&network, gradient, &mut squares);
-                descent.step_each(&mut parameters, gradient, squares.iter().copied());
-            } else {
-                descent.step(&mut parameters, gradient, squared_norm(gradient));
-            }
+            vectorised_call(
+                #[inline(always)]
+                || {
+                    if self.method == Method::Unit {
+                        squares_of_units(&network, gradient, &mut squares);
+                        descent.step_each(&mut parameters, gradient, squares.iter().copied());
+                    } else {
+                        descent.step(&mut parameters, gradient, squared_norm(gradient));
+                    }
+                },
+            );
         }
         let workspace = &mut training.workspace;
         network.forward(&parameters, test.inputs, workspace);

@@ -10,7 +10,7 @@ use std::f64::consts::{FRAC_1_PI, PI};
 
 use harness_cell::CellError;
 use harness_numerics::elementary::{exp_of_nonpositive, ln};
-use harness_numerics::kernels::inlined::{axpy, dot};
+use harness_numerics::kernels::inlined::{axpy, dot, matrix_vector};
 use harness_numerics::kernels::{norm, squared_norm, vectorised_call};
 use harness_numerics::normal::fill_inverted;
 use harness_numerics::products::{View, add_product};
@@ -322,6 +322,11 @@ impl Robust {
         })
     }
 
+    /// About how many bytes it holds.
+    pub(crate) fn bytes(&self) -> usize {
+        size_of_val(&self.rows[..])
+    }
+
     /// out ← the gradient of the penalty; gives its value.
     #[inline(always)]
     fn penalty(&self, point: &[f64], out: &mut [f64]) -> f64 {
@@ -334,26 +339,30 @@ impl Robust {
         0.1 * value / self.smoothness
     }
 
-    /// out ← out + weight · the gradient of one row's loss; gives its value.
+    /// The slope of a row's loss at a residual and its value, both times a weight.
     #[inline(always)]
-    fn add_row(&self, row: usize, weight: f64, point: &[f64], out: &mut [f64]) -> f64 {
-        let entries = &self.rows[row * self.width..][..self.width];
-        let residual = dot(entries, point) - self.targets[row];
+    fn loss(&self, residual: f64, weight: f64) -> [f64; 2] {
         let inner = 1.0 + 0.5 * residual * residual;
         let weight = weight / self.smoothness;
-        axpy(weight * residual / inner, entries, out);
-        weight * ln(inner)
+        [weight * residual / inner, weight * ln(inner)]
     }
 
     /// F(x) and ‖∇F(x)‖².
+    #[inline(always)]
     pub fn exact(&self, point: &[f64]) -> [f64; 2] {
-        let mut full = vec![0.0; self.width];
-        let mut value = self.penalty(point, &mut full);
         let count = self.targets.len();
-        for row in 0..count {
-            value += self.add_row(row, 1.0 / count as f64, point, &mut full);
+        let (mut slopes, mut values) = (vec![0.0; count], vec![0.0; count]);
+        matrix_vector(&self.rows, point, &mut slopes);
+        for ((slope, value), target) in slopes.iter_mut().zip(&mut values).zip(&self.targets) {
+            [*slope, *value] = self.loss(*slope - target, 1.0 / count as f64);
         }
-        [value, squared_norm(&full)]
+        let mut full = vec![0.0; self.width];
+        let penalty = self.penalty(point, &mut full);
+        for (slope, row) in slopes.iter().zip(self.rows.chunks_exact(self.width)) {
+            axpy(*slope, row, &mut full);
+        }
+        let value = values.iter().fold(penalty, |sum, value| sum + value);
+        [value, dot(&full, &full)]
     }
 }
 
@@ -367,10 +376,12 @@ impl Problem for Robust {
     fn sample(&mut self, step: u64, point: &[f64], gradient: &mut [f64]) -> Seen {
         let first = 1 << (step + 1).ilog2();
         let told = (step + 1 - first).is_multiple_of((first / 32).max(1));
-        let exact = told.then(|| self.exact(point));
+        let exact = if told { Some(self.exact(point)) } else { None };
         let row = below(&mut self.random, self.targets.len() as u32) as usize;
         self.penalty(point, gradient);
-        self.add_row(row, 1.0, point, gradient);
+        let entries = &self.rows[row * self.width..][..self.width];
+        let [slope, _] = self.loss(dot(entries, point) - self.targets[row], 1.0);
+        axpy(slope, entries, gradient);
         Seen {
             square: dot(gradient, gradient),
             exact,

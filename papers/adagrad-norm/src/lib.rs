@@ -1,6 +1,7 @@
 //! `AdaGrad` with one step size for all coordinates.
 #![doc = include_str!("../README.md")]
 
+mod adaptation;
 pub mod digits;
 pub mod landscapes;
 pub mod methods;
@@ -15,14 +16,14 @@ pub static PAPER: Paper = Paper {
     slug: "adagrad-norm",
     manifest: include_str!("../paper.toml"),
     experiments: &[
-        Runner::of::<noisy::OnRipple>("ripple"),
+        Runner::on::<noisy::Drawn, noisy::OnRipple>("ripple"),
         Runner::of::<noisy::OnRobust>("robust"),
         Runner::of::<noisy::OnTail>("tail"),
-        Runner::on::<noisy::Tuned, noisy::Adaptation>("adaptation"),
+        Runner::on::<adaptation::Tuned, adaptation::Adaptation>("adaptation"),
         Runner::of::<noisy::Scaling>("scaling"),
         Runner::on::<quadratics::Instance, quadratics::Regression>("regression"),
         Runner::of::<quadratics::Axes>("axes"),
-        Runner::of::<digits::Digits>("digits"),
+        Runner::on::<digits::Split, digits::Digits>("digits"),
     ],
     checks: statistics::ALL,
 };

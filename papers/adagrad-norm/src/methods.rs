@@ -234,6 +234,16 @@ impl Run {
         let sum = self.blocks.iter().map(|block| block.sum).sum();
         if self.diverged { f64::INFINITY } else { sum }
     }
+
+    /// Σ ‖∇F‖² over all steps of a run of whole blocks, from the level of each; infinite after a
+    /// divergence.
+    pub fn estimated_sum(&self) -> f64 {
+        let blocks = self.blocks.iter().enumerate();
+        let sum = blocks
+            .map(|(k, block)| block.level() * libm::exp2(k as f64))
+            .sum();
+        if self.diverged { f64::INFINITY } else { sum }
+    }
 }
 
 /// What bounds need to know of a function.

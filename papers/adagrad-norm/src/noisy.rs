@@ -19,16 +19,16 @@ pub(crate) fn refuse(method: Method, impossible: &[Method]) -> Result<(), AxisEr
 }
 
 /// k of the last block: a run has 2ᵏ⁺¹ − 1 steps.
-type Doublings = Whole<1, 40>;
+pub(crate) type Doublings = Whole<1, 40>;
 
 /// The steps of all blocks up to the k-th.
-const fn steps(doublings: u64) -> u64 {
+pub(crate) const fn steps(doublings: u64) -> u64 {
     (2 << doublings) - 1
 }
 
 /// Where ‖∇F‖² is below this share of what it was, there is nothing left to sum: of exact
 /// gradients only.
-const NOTHING: f64 = 1e-40;
+pub(crate) const NOTHING: f64 = 1e-40;
 
 /// Records the blocks, with laws to compare them with, and what else is said of every run.
 fn record<const N: usize>(
@@ -61,6 +61,31 @@ pub(crate) fn proven(facts: Facts, run: &Run) -> [(&'static str, f64); 2] {
     ]
 }
 
+/// One [`Ripple`] with the noise of all steps, which is drawn once for all methods.
+#[derive(Debug, Deserialize)]
+pub(crate) struct Drawn {
+    doublings: Doublings,
+}
+
+/// Longer runs draw their noise as they go: that of so many steps takes up to 42 MB.
+const MOST_KEPT: u64 = 1 << 17;
+
+impl Shared for Drawn {
+    const STREAMS: &'static [&'static str] = &["instance", "noise"];
+    type Made = (Ripple, Option<Vec<f64>>);
+
+    fn make(&self, setup: &Setup<'_, '_>) -> Result<Self::Made, CellError> {
+        let ripple = Ripple::draw(&mut setup.stream("instance")?);
+        let (steps, random) = (steps(*self.doublings), setup.stream("noise")?);
+        let noise = (steps <= MOST_KEPT).then(|| ripple.noise(steps, random));
+        Ok((ripple, noise))
+    }
+
+    fn bytes((_, noise): &Self::Made) -> usize {
+        noise.as_deref().map_or(0, size_of_val)
+    }
+}
+
 /// How small do gradients become on [`Ripple`]?
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
@@ -86,7 +111,7 @@ impl Experiment for OnRipple {
     }
 
     fn run(&self, cell: &Running<'_>) -> Ended {
-        let ripple = Ripple::draw(&mut cell.stream("instance")?);
+        let (ripple, drawn) = &*cell.shared::<Drawn>()?;
         let factor = self.factor.map_or(1.0, Positive::get);
         let (mut step_size, mut start) = (*self.step_size, *self.start);
         *(if self.on_start {
@@ -98,29 +123,23 @@ impl Experiment for OnRipple {
         let steps = steps(*self.doublings);
         let share = if noise > 0.0 { 0.0 } else { NOTHING };
         let random = cell.stream("noise")?;
-        let descent = |start: f64| Descent::new(self.method, step_size, start);
-        let run = if self.tuned {
-            let drawn = ripple.noise(steps, random);
-            let attempt = |start: f64| {
-                let mut problem = ripple.with_noise(noise, &drawn);
-                Run::new(&mut problem, descent(start), share, steps)
+        let attempt = |start: f64| {
+            let mut problem = match drawn {
+                Some(drawn) => ripple.with_noise(noise, drawn),
+                None => ripple.noisy(noise, random.clone()),
             };
-            (4..=10).fold(attempt(start), |best, doublings| {
-                let other = attempt(step_size * exp2(f64::from(doublings)));
-                if other.level() < best.level() {
-                    other
-                } else {
-                    best
-                }
-            })
-        } else {
-            Run::new(
-                &mut ripple.noisy(noise, random),
-                descent(start),
-                share,
-                steps,
-            )
+            let descent = Descent::new(self.method, step_size, start);
+            Run::new(&mut problem, descent, share, steps)
         };
+        let mut run = attempt(start);
+        if self.tuned {
+            for doublings in 4..=10 {
+                let other = attempt(step_size * exp2(f64::from(doublings)));
+                if other.level() < run.level() {
+                    run = other;
+                }
+            }
+        }
         let square = ripple.largest_square() + noise * noise;
         let facts = ripple.facts();
         let bound = |steps| facts.stochastic_bound((step_size, start), noise, square, steps);
@@ -196,148 +215,6 @@ impl Experiment for OnTail {
         cell.scalars(&proven(facts, &run))?;
         let bound = facts.batch_bound(step_size, start);
         record(cell, &run, |steps| [("bound", bound / (2.0 * steps - 1.0))])
-    }
-}
-
-/// σ over L.
-const NOISES: [f64; 4] = [0.0, 0.1, 1.0, 10.0];
-/// log₂ L.
-const SMOOTHNESS: [i32; 4] = [-4, 2, 8, 14];
-/// log₂ of a constant step times L; the first of decaying ones is four times as long.
-const EXPONENTS: [i32; 21] = [
-    -12, -11, -10, -9, -8, -7, -6, -5, -4, -3, -2, -1, 0, 1, 2, 3, 5, 8, 11, 14, 17,
-];
-
-/// `A_N` of gradient descent for every σ and step on one [`Ripple`].
-#[derive(Debug, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub(crate) struct Tuned {
-    doublings: Doublings,
-}
-
-/// What [`Tuned`] makes.
-pub(crate) struct Tables {
-    ripple: Ripple,
-    steps: u64,
-    /// What every run sees.
-    noise: Vec<f64>,
-    constant: [[f64; EXPONENTS.len()]; NOISES.len()],
-    decaying: [[f64; EXPONENTS.len()]; NOISES.len()],
-    /// The least of both, for every σ.
-    best: [f64; NOISES.len()],
-}
-
-/// `A_N` of a method, given the noise of all steps.
-fn mean(ripple: &Ripple, (deviation, noise): (f64, &[f64]), of: Descent, steps: u64) -> f64 {
-    let share = if deviation > 0.0 { 0.0 } else { NOTHING };
-    let run = Run::new(&mut ripple.with_noise(deviation, noise), of, share, steps);
-    run.sum() / steps as f64
-}
-
-impl Shared for Tuned {
-    const STREAMS: &'static [&'static str] = &["instance", "noise"];
-    type Made = Tables;
-
-    fn make(&self, setup: &Setup<'_, '_>) -> Result<Tables, CellError> {
-        let ripple = Ripple::draw(&mut setup.stream("instance")?);
-        let steps = steps(*self.doublings);
-        let noise = ripple.noise(steps, setup.stream("noise")?);
-        let table = |method: Method, more: i32| {
-            NOISES.map(|deviation| {
-                EXPONENTS.map(|exponent| {
-                    let step = exp2(f64::from(exponent + more));
-                    let descent = Descent::new(method, step, 1.0);
-                    mean(&ripple, (deviation, &noise), descent, steps)
-                })
-            })
-        };
-        let constant = table(Method::Constant, 0);
-        let decaying = table(Method::Decaying, 2);
-        let least = |row: &[f64]| row.iter().copied().fold(f64::INFINITY, f64::min);
-        let best = std::array::from_fn(|row| least(&constant[row]).min(least(&decaying[row])));
-        Ok(Tables {
-            ripple,
-            steps,
-            noise,
-            constant,
-            decaying,
-            best,
-        })
-    }
-
-    fn bytes(made: &Tables) -> usize {
-        size_of_val(&made.noise[..]) + size_of::<Tables>()
-    }
-}
-
-/// How far is one choice of parameters from the best step for every smoothness and noise?
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields, rename_all = "kebab-case")]
-pub(crate) struct Adaptation {
-    method: Method,
-    /// η of AdaGrad-Norm; the others take the best that there is.
-    step_size: Positive,
-    start: Positive,
-    /// Whether one step times L is chosen, in place of one step.
-    #[serde(default)]
-    known: bool,
-}
-
-impl Adaptation {
-    /// The worst ratio to the best of a table's entries over all σ and L, for the best step.
-    fn single(&self, table: &[[f64; EXPONENTS.len()]], more: i32, best: &[f64]) -> f64 {
-        let worst = |exponent: i32| {
-            let entry = |smoothness: &i32| {
-                let wanted = exponent - more + if self.known { 0 } else { *smoothness };
-                let distance = |place: &usize| EXPONENTS[*place].abs_diff(wanted);
-                let place = (0..EXPONENTS.len()).min_by_key(distance).unwrap_or(0);
-                let ratios = table.iter().zip(best).map(|(row, best)| row[place] / best);
-                ratios.fold(0.0, f64::max)
-            };
-            SMOOTHNESS.iter().map(entry).fold(0.0, f64::max)
-        };
-        (-26..=9).map(worst).fold(f64::INFINITY, f64::min)
-    }
-}
-
-impl Experiment for Adaptation {
-    fn validate(&self) -> Result<(), AxisError> {
-        refuse(
-            self.method,
-            &[Method::Unit, Method::Coordinate, Method::Late],
-        )
-    }
-
-    fn run(&self, cell: &Running<'_>) -> Ended {
-        let tables = cell.shared::<Tuned>()?;
-        let worst = |step_size: f64, start: f64| {
-            let ratio = |(deviation, best): (&f64, &f64)| {
-                let descent = Descent::new(self.method, step_size, start);
-                let noise = (*deviation, &tables.noise[..]);
-                mean(&tables.ripple, noise, descent, tables.steps) / best
-            };
-            NOISES
-                .iter()
-                .zip(&tables.best)
-                .map(ratio)
-                .fold(0.0, f64::max)
-        };
-        let ratio = match self.method {
-            Method::Constant => self.single(&tables.constant, 0, &tables.best),
-            Method::Decaying => self.single(&tables.decaying, 2, &tables.best),
-            Method::Normalised => {
-                let ratios = [-4.0, -2.0, 0.0, 2.0, 4.0].map(|e| worst(exp2(e), 1.0));
-                ratios.into_iter().fold(f64::INFINITY, f64::min)
-            }
-            // F and G multiplied by L are as b₀ divided by L.
-            _ => {
-                let starts = SMOOTHNESS.map(|l| *self.start / exp2(f64::from(l)));
-                let ratios = starts.map(|start| worst(*self.step_size, start));
-                ratios.into_iter().fold(0.0, f64::max)
-            }
-        };
-        cell.scalar("worst-ratio", ratio)?;
-        Ok(Outcome::Done)
     }
 }
 

@@ -220,6 +220,19 @@ fn outliers_have_the_slope_of_their_value() {
 }
 
 #[test]
+fn a_few_looks_in_each_block_estimate_the_sum() {
+    let robust = Robust::draw(30, &mut random(5), random(6)).expect("a spectrum");
+    // Steps too short to move: every one of them sees the first gradient.
+    let descent = Descent::new(Method::Constant, 1e-30, 1.0);
+    let run = Run::new(&mut robust.clone(), descent, 0.0, 1023);
+    near(
+        run.estimated_sum(),
+        1023.0 * robust.exact(&robust.start())[1],
+        1e-12,
+    );
+}
+
+#[test]
 fn the_tail_has_its_printed_numbers() {
     let mut tail = Tail {
         power: 0.25,

@@ -1,0 +1,195 @@
+//! One choice of parameters against gradient descent that is tuned for every smoothness and noise.
+
+use harness_cell::ranges::{Positive, Whole};
+use harness_cell::{AxisError, CellError, Ended, Experiment, Outcome, Running, Setup, Shared};
+use libm::exp2;
+use serde::Deserialize;
+
+use crate::landscapes::{Ripple, Robust};
+use crate::methods::{Descent, Method, Run};
+use crate::noisy::{Doublings, NOTHING, refuse, steps};
+
+/// σ over L on the rippled valleys.
+const NOISES: [f64; 4] = [0.0, 0.1, 1.0, 10.0];
+/// log₂ L.
+const SMOOTHNESS: [i32; 4] = [-4, 2, 8, 14];
+/// log₂ of a constant step times L; the first of decaying ones is four times as long.
+const EXPONENTS: [i32; 21] = [
+    -12, -11, -10, -9, -8, -7, -6, -5, -4, -3, -2, -1, 0, 1, 2, 3, 5, 8, 11, 14, 17,
+];
+
+/// The families of functions with noise.
+#[derive(Clone, Copy, Debug, Default, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+enum Family {
+    /// [`Ripple`], with every σ of [`NOISES`].
+    #[default]
+    Ripple,
+    /// [`Robust`], with the noise of one row.
+    Robust,
+}
+
+/// One function with the noise that every run on it sees.
+enum Landscape {
+    Ripple(Ripple, Vec<f64>),
+    Robust(Box<Robust>),
+}
+
+impl Landscape {
+    /// `A_N` of a method for every level of noise.
+    fn means(&self, of: &Descent, steps: u64) -> Vec<f64> {
+        let sums = match self {
+            Self::Ripple(ripple, noise) => Vec::from(NOISES.map(|deviation| {
+                let share = if deviation > 0.0 { 0.0 } else { NOTHING };
+                let mut problem = ripple.with_noise(deviation, noise);
+                Run::new(&mut problem, of.clone(), share, steps).sum()
+            })),
+            Self::Robust(robust) => {
+                let run = Run::new(&mut Robust::clone(robust), of.clone(), 0.0, steps);
+                vec![run.estimated_sum()]
+            }
+        };
+        sums.iter().map(|sum| sum / steps as f64).collect()
+    }
+}
+
+/// `A_N` of gradient descent for every step and level of noise on one function.
+#[derive(Debug, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) struct Tuned {
+    #[serde(default)]
+    family: Family,
+    /// m of [`Robust`]; 256 if left out.
+    rows: Option<Whole<20, 1_000_000>>,
+    doublings: Doublings,
+}
+
+/// `A_N` by step, then by level of noise.
+type Table = [Vec<f64>; EXPONENTS.len()];
+
+/// What [`Tuned`] makes.
+pub(crate) struct Tables {
+    landscape: Landscape,
+    steps: u64,
+    constant: Table,
+    decaying: Table,
+    /// The least of both, for every level of noise.
+    best: Vec<f64>,
+}
+
+impl Tables {
+    /// The largest ratio of `A_N` to the best one, over the levels of noise.
+    fn worst(&self, means: &[f64]) -> f64 {
+        let ratios = means.iter().zip(&self.best).map(|(mean, best)| mean / best);
+        ratios.fold(0.0, f64::max)
+    }
+}
+
+impl Shared for Tuned {
+    const STREAMS: &'static [&'static str] = &["instance", "noise"];
+    type Made = Tables;
+
+    fn make(&self, setup: &Setup<'_, '_>) -> Result<Tables, CellError> {
+        let (instance, noise) = (&mut setup.stream("instance")?, setup.stream("noise")?);
+        let steps = steps(*self.doublings);
+        let landscape = match self.family {
+            Family::Ripple => {
+                let ripple = Ripple::draw(instance);
+                let noise = ripple.noise(steps, noise);
+                Landscape::Ripple(ripple, noise)
+            }
+            Family::Robust => {
+                let rows = self.rows.map_or(256, Whole::size);
+                Landscape::Robust(Box::new(Robust::draw(rows, instance, noise)?))
+            }
+        };
+        let table = |method: Method, more: i32| {
+            EXPONENTS.map(|exponent| {
+                let step = exp2(f64::from(exponent + more));
+                landscape.means(&Descent::new(method, step, 1.0), steps)
+            })
+        };
+        let constant = table(Method::Constant, 0);
+        let decaying = table(Method::Decaying, 2);
+        let least = |level: usize| {
+            let means = constant.iter().chain(&decaying).map(|row| row[level]);
+            means.fold(f64::INFINITY, f64::min)
+        };
+        Ok(Tables {
+            best: (0..constant[0].len()).map(least).collect(),
+            landscape,
+            steps,
+            constant,
+            decaying,
+        })
+    }
+
+    fn bytes(made: &Tables) -> usize {
+        match &made.landscape {
+            Landscape::Ripple(_, noise) => size_of_val(&noise[..]),
+            Landscape::Robust(robust) => robust.bytes(),
+        }
+    }
+}
+
+/// How far is one choice of parameters from the best step for every smoothness and noise?
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields, rename_all = "kebab-case")]
+pub(crate) struct Adaptation {
+    method: Method,
+    /// η of AdaGrad-Norm; the others take the best that there is.
+    step_size: Positive,
+    start: Positive,
+    /// Whether one step times L is chosen, in place of one step.
+    #[serde(default)]
+    known: bool,
+}
+
+impl Adaptation {
+    /// The worst ratio to the best of a table's entries over all σ and L, for the best step.
+    fn single(&self, tables: &Tables, table: &Table, more: i32) -> f64 {
+        let worst = |exponent: i32| {
+            let entry = |smoothness: &i32| {
+                let wanted = exponent - more + if self.known { 0 } else { *smoothness };
+                let distance = |place: &usize| EXPONENTS[*place].abs_diff(wanted);
+                let place = (0..EXPONENTS.len()).min_by_key(distance).unwrap_or(0);
+                tables.worst(&table[place])
+            };
+            SMOOTHNESS.iter().map(entry).fold(0.0, f64::max)
+        };
+        (-26..=9).map(worst).fold(f64::INFINITY, f64::min)
+    }
+}
+
+impl Experiment for Adaptation {
+    fn validate(&self) -> Result<(), AxisError> {
+        refuse(
+            self.method,
+            &[Method::Unit, Method::Coordinate, Method::Late],
+        )
+    }
+
+    fn run(&self, cell: &Running<'_>) -> Ended {
+        let tables = cell.shared::<Tuned>()?;
+        let worst = |step_size: f64, start: f64| {
+            let descent = Descent::new(self.method, step_size, start);
+            tables.worst(&tables.landscape.means(&descent, tables.steps))
+        };
+        let ratio = match self.method {
+            Method::Constant => self.single(&tables, &tables.constant, 0),
+            Method::Decaying => self.single(&tables, &tables.decaying, 2),
+            Method::Normalised => {
+                let ratios = [-4.0, -2.0, 0.0, 2.0, 4.0].map(|e| worst(exp2(e), 1.0));
+                ratios.into_iter().fold(f64::INFINITY, f64::min)
+            }
+            // F and G multiplied by L are as b₀ divided by L.
+            _ => {
+                let starts = SMOOTHNESS.map(|l| *self.start / exp2(f64::from(l)));
+                let ratios = starts.map(|start| worst(*self.step_size, start));
+                ratios.into_iter().fold(0.0, f64::max)
+            }
+        };
+        cell.scalar("worst-ratio", ratio)?;
+        Ok(Outcome::Done)
+    }
+}

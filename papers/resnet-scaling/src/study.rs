@@ -15,7 +15,7 @@ use crate::network::{
     Activation, Delta, Identity, Network, Norms, Relu, Smoothing, Softplus, Tanh,
 };
 use crate::passes::Passes;
-use crate::training::{Course, Readings, Steps, train};
+use crate::training::{Course, Readings, Steps, Stop, train};
 
 /// What is learnt, and in which width.
 #[derive(Clone, Copy, Debug, Deserialize)]
@@ -23,6 +23,8 @@ use crate::training::{Course, Readings, Steps, train};
 enum Data {
     /// 1,024 samples of the paper's generator, of width 10.
     Synthetic,
+    /// The same generator in the width and number of the digits.
+    Wide,
     /// 1,792 embedded digits, of width 25.
     Digits,
     /// 2,048 embedded images of MNIST, of width 25.
@@ -30,6 +32,9 @@ enum Data {
 }
 
 const MNIST: &str = "mnist-10k";
+
+/// The digits that fill whole batches.
+const DIGITS: usize = 1792;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
@@ -50,6 +55,7 @@ pub(crate) struct Study {
     activation: Sigma,
     delta: Delta,
     steps: Steps,
+    stop: Option<Stop>,
     tolerance: Positive,
     max_epochs: Whole<0, 1_000_000>,
     depth_ratio: Within<1, 1_000>,
@@ -100,7 +106,7 @@ impl Shared for Study {
 
     fn datasets(&self) -> Vec<&'static str> {
         match self.data {
-            Data::Synthetic => Vec::new(),
+            Data::Synthetic | Data::Wide => Vec::new(),
             Data::Digits => vec!["digits"],
             Data::Mnist => vec![MNIST],
         }
@@ -113,9 +119,13 @@ impl Shared for Study {
                 let samples = Samples::synthetic(1024, &mut random);
                 self.of_samples::<10, 16>(&samples, setup)
             }
+            Data::Wide => {
+                let samples = Samples::synthetic(DIGITS, &mut random);
+                self.of_samples::<25, 32>(&samples, setup)
+            }
             Data::Digits => {
                 let images = setup.dataset("digits")?;
-                let samples = Samples::embedded(images, 1792, &[[4, 1]], &mut random);
+                let samples = Samples::embedded(images, DIGITS, &[[4, 1]], &mut random);
                 self.of_samples::<25, 32>(&samples, setup)
             }
             Data::Mnist => {
@@ -165,7 +175,8 @@ impl Study {
     ) -> Result<Row, CellError> {
         let name = format!("depth={depth}");
         let mut network = Network::draw(self.delta, depth, &mut setup.substream("init", &name)?);
-        let plan = (self.steps, *self.tolerance, *self.max_epochs);
+        let stop = self.stop.unwrap_or_default();
+        let plan = (self.steps, stop, *self.tolerance, *self.max_epochs);
         let mut random = setup.substream("order", &name)?;
         let course = train::<A, D, P>(passes, &mut network, samples, plan, &mut random);
         let network = network.widened();
@@ -242,6 +253,7 @@ impl Experiment for Exponents {
                 ("trend-ratio", trend(row)),
                 ("training-loss", row.course.loss),
                 ("epochs", row.course.epochs as f64),
+                ("updates", row.course.updates as f64),
             ];
             cell.at(row.depth as u64, &values)?;
         }
@@ -297,6 +309,11 @@ impl Experiment for Exponents {
             ("deepest-bend", deepest(|all| all.bend)),
             ("own-trend", typical(&trend)),
             ("own-trend-by-sign", typical(&by_sign)),
+            (
+                "neural-over-linear-of-all",
+                all.last()
+                    .map_or(f64::NAN, |row| row.readings.neural / row.readings.linear),
+            ),
             ("alpha-of-all", -slope(all.iter(), |row| row.scale)),
             ("beta-of-all", -slope(all.iter(), size)),
             ("increment-slope-of-all", slope(all.iter(), increment)),

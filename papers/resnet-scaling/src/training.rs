@@ -37,24 +37,38 @@ impl Steps {
     }
 }
 
+/// Which loss has to come below the tolerance.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Stop {
+    /// The mean of an epoch, as released.
+    #[default]
+    Epoch,
+    /// That of one batch, whose step is then not taken.
+    Batch,
+}
+
 /// How a training went.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Course {
     /// Mean of the last epoch's batch losses, each before its step; infinite without an epoch.
+    /// Where one batch has ended the training, its loss.
     pub loss: f64,
-    /// Epochs trained.
+    /// Epochs begun.
     pub epochs: u64,
-    /// Whether the mean loss came below the tolerance.
+    /// Steps taken.
+    pub updates: u64,
+    /// Whether the loss came below the tolerance.
     pub converged: bool,
 }
 
-/// Trains until an epoch's mean loss is below the tolerance, five epochs in a row have not improved it
+/// Trains until the loss is below the tolerance, five epochs in a row have not improved their mean
 /// by 1 %, or the epochs are used up. Samples are shuffled for every epoch.
 pub fn train<A: Activation, const D: usize, const P: usize>(
     passes: &mut Passes<f32, D, P>,
     network: &mut Network<f32, D>,
     samples: &Samples<D>,
-    (steps, tolerance, most_epochs): (Steps, f64, u64),
+    (steps, stop, tolerance, most_epochs): (Steps, Stop, f64, u64),
     random: &mut impl Rng,
 ) -> Course {
     let mut method = steps.method(network);
@@ -64,18 +78,28 @@ pub fn train<A: Activation, const D: usize, const P: usize>(
     let mut course = Course {
         loss: f64::INFINITY,
         epochs: 0,
+        updates: 0,
         converged: false,
     };
+    let enough = if stop == Stop::Batch { tolerance } else { 0.0 };
     while course.epochs < most_epochs && idle < 5 && !course.converged {
         shuffle(random, &mut order);
-        let batches = order.chunks_exact(BATCH);
-        let count = batches.len() as f64;
-        let losses = batches.map(|rows| {
-            samples.gather(rows, &mut batch);
-            passes.step::<A>(network, &batch, &mut method)
-        });
-        course.loss = losses.sum::<f64>() / count;
         course.epochs += 1;
+        let mut sum = 0.0;
+        for rows in order.chunks_exact(BATCH) {
+            samples.gather(rows, &mut batch);
+            let loss = passes.step_above::<A>(network, &batch, &mut method, enough);
+            if loss < enough {
+                return Course {
+                    loss,
+                    converged: true,
+                    ..course
+                };
+            }
+            sum += loss;
+            course.updates += 1;
+        }
+        course.loss = sum / (order.len() / BATCH) as f64;
         course.converged = course.loss < tolerance;
         if course.loss < 0.99 * best {
             (best, idle) = (course.loss, 0);

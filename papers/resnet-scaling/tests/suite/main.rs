@@ -15,7 +15,7 @@ use resnet_scaling::network::{
 };
 use resnet_scaling::passes::{BATCH, Method, Panel, Passes};
 use resnet_scaling::study::depths;
-use resnet_scaling::training::Readings;
+use resnet_scaling::training::{Readings, Steps, Stop, train};
 
 fn random(seed: u64) -> ChaCha8Rng {
     ChaCha8Rng::seed_from_u64(seed)
@@ -429,4 +429,22 @@ fn one_depth_above_the_target_leaves_no_numbers() {
     assert!(scalars["alpha"].is_nan() && scalars["neural-over-linear"].is_nan());
     near(scalars["unconverged"], 2.0, 0.0);
     assert!(run.records.curves["max-norm"].values[0] > 0.0);
+}
+
+#[test]
+fn a_training_that_ends_at_a_batch_does_not_take_its_step() {
+    let samples = Samples::<10>::synthetic(1024, &mut random(10));
+    let start = Network::<f32, 10>::draw(Delta::Shared, 64, &mut random(11));
+    let trained = |stop: Stop, tolerance: f64| {
+        let (mut passes, mut network) = (Passes::new(64), start.clone());
+        let plan = (Steps::Released, stop, tolerance, 20);
+        let course =
+            train::<Tanh, 10, 16>(&mut passes, &mut network, &samples, plan, &mut random(12));
+        assert!(course.converged && course.loss < tolerance, "{course:?}");
+        (course.updates, network)
+    };
+    // Vectors of unit length have a loss of at most 4/10.
+    assert_eq!(trained(Stop::Batch, 0.5), (0, start.clone()));
+    assert_eq!(trained(Stop::Epoch, 0.5).0, 32);
+    assert!((1..trained(Stop::Epoch, 0.01).0).contains(&trained(Stop::Batch, 0.01).0));
 }

@@ -30,7 +30,7 @@ pub static PAPER: Paper = Paper {
         Runner::on::<Sets, plane::LateAdam>("late-adam"),
         Runner::on::<Sets, flow::LogTime>("log-time"),
         Runner::on::<Sets, single::Inequalities>("inequalities"),
-        Runner::of::<single::RealData>("real-data"),
+        Runner::on::<single::Separated, single::RealData>("real-data"),
         Runner::of::<network::Digits>("network"),
     ],
     checks: &[],

@@ -1,12 +1,12 @@
 //! One data set at a time: real data, and the inequalities of the convergence proof.
 
 use harness_cell::ranges::{AtLeastOne, Positive, Whole};
-use harness_cell::{AxisError, CellError, Ended, Experiment, Outcome, Running};
+use harness_cell::{AxisError, CellError, End, Ended, Experiment, Outcome, Running, Setup, Shared};
 use harness_numerics::elementary::exp;
 use harness_numerics::kernels::squared_norm;
 use harness_numerics::random::{shuffle, uniform};
-use kit_tables::View;
 use kit_tables::views::{DIGITS_ZERO_ONE, IRIS_SETOSA};
+use kit_tables::{Scaling, View};
 use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
 use serde::Deserialize;
@@ -15,9 +15,9 @@ use crate::data::{Change, Instance, Sets, normals};
 use crate::descent::{Order, Sampler, divided_step, epoch};
 use crate::losses::Loss;
 use crate::separator::Rows;
-use crate::theory::{StepUnit, limit};
+use crate::theory::{Schedule, StepUnit, limit};
 
-/// Shipped data sets that can be separated.
+/// Real data sets that can be separated.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum Table {
@@ -25,6 +25,8 @@ enum Table {
     Iris,
     /// Digits: 0 against 1.
     Digits,
+    /// MNIST: 0 against 1, among its first 10,000 images.
+    Mnist,
 }
 
 impl Table {
@@ -32,11 +34,58 @@ impl Table {
         match self {
             Self::Iris => ("iris", IRIS_SETOSA),
             Self::Digits => ("digits", DIGITS_ZERO_ONE),
+            Self::Mnist => ("mnist-10k", MNIST_ZERO_ONE),
+        }
+    }
+
+    const fn rows(self) -> u64 {
+        match self {
+            Self::Iris => 150,
+            Self::Digits => 360,
+            Self::Mnist => 2128,
         }
     }
 }
 
-/// Descent on real data with the practical step.
+/// Its pixels lie in [0, 1] already.
+const MNIST_ZERO_ONE: View = View {
+    scaling: Scaling::Raw,
+    ..DIGITS_ZERO_ONE
+};
+
+/// A real data set with its separator, which is found once for all cells.
+#[derive(Clone, Copy, Debug, Deserialize)]
+pub(crate) struct Separated {
+    data: Table,
+}
+
+impl Shared for Separated {
+    const STREAMS: &'static [&'static str] = &[];
+
+    type Made = Instance;
+
+    fn datasets(&self) -> Vec<&'static str> {
+        vec![self.data.name_and_view().0]
+    }
+
+    fn make(&self, setup: &Setup<'_, '_>) -> Result<Instance, CellError> {
+        let (name, view) = self.data.name_and_view();
+        let classes = view.of(setup.dataset(name)?);
+        let rows = Rows {
+            dimension: classes.width,
+            values: classes.absorbed(),
+        };
+        // Nothing is changed, so nothing is drawn.
+        let unused = &mut ChaCha8Rng::seed_from_u64(0);
+        Instance::new(rows, Change::None, unused).map_err(CellError::Bug)
+    }
+
+    fn bytes(made: &Instance) -> usize {
+        size_of_val(&made.rows.values[..])
+    }
+}
+
+/// Descent on real data with a multiple of the practical step.
 #[derive(Clone, Copy, Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct RealData {
@@ -45,6 +94,10 @@ pub(crate) struct RealData {
     loss: Loss,
     sampler: Order,
     batch: AtLeastOne,
+    /// Multiplies the step; 1 if left out.
+    step_factor: Option<Positive>,
+    #[serde(default)]
+    schedule: Schedule,
     /// Whether every step takes all rows and is divided by the loss, which is then the exponential
     /// one.
     #[serde(default)]
@@ -58,53 +111,50 @@ impl Experiment for RealData {
             let message = "such steps take all rows: the sampler must be `full-batch`";
             return Err(AxisError::invalid("divided", message));
         }
-        let rows = if self.data == Table::Iris { 150 } else { 360 };
-        if self.sampler == Order::FullBatch || rows % *self.batch == 0 {
+        let rows = self.data.rows();
+        if self.sampler == Order::FullBatch || rows.is_multiple_of(*self.batch) {
             return Ok(());
         }
         let message = format!("{} does not divide the {rows} rows", *self.batch);
         Err(AxisError::invalid("batch", message))
     }
 
-    fn datasets(&self) -> Vec<&'static str> {
-        vec![self.data.name_and_view().0]
-    }
-
     fn run(&self, cell: &Running<'_>) -> Ended {
-        let (name, view) = self.data.name_and_view();
-        let classes = view.of(cell.dataset(name)?);
-        let rows = Rows {
-            dimension: classes.width,
-            values: classes.absorbed(),
-        };
-        // Nothing is changed, so nothing is drawn.
-        let unused = &mut ChaCha8Rng::seed_from_u64(0);
-        let set = Instance::new(rows, Change::None, unused).map_err(CellError::Bug)?;
+        let set = cell.shared::<Separated>()?;
         let (rows, margin) = (&set.rows, set.separator.margin);
         let batch = self.sampler.batch(self.batch.size(), rows.count());
-        let step = StepUnit::Practical.step(&set, self.loss, self.sampler, batch);
-        // ln Σ e^(−w·xₙ) has a Hessian of at most max ‖xₙ‖².
-        let longest = rows.each().map(squared_norm).fold(0.0, f64::max);
+        let unit = if self.divided {
+            // ln Σ e^(−w·xₙ) has a Hessian of at most max ‖xₙ‖².
+            1.0 / rows.each().map(squared_norm).fold(0.0, f64::max)
+        } else {
+            StepUnit::Practical.step(&set, self.loss, self.sampler, batch)
+        };
+        let step = self.step_factor.map_or(1.0, Positive::get) * unit;
         let mut shares = vec![0.0; rows.count()];
         let sampler = Sampler::new(self.sampler, rows.count(), batch, cell.stream("order")?);
-        let mut state = (vec![0.0; rows.dimension], sampler);
+        let mut state = (vec![0.0; rows.dimension], sampler, 0);
         let ended = cell.follow_kept(
             &mut state,
-            |(weights, sampler)| {
+            |(weights, sampler, epochs)| {
+                let step = self.schedule.step(step, *epochs);
+                *epochs += 1;
                 if self.divided {
-                    divided_step(rows, 1.0 / longest, &mut shares, weights);
+                    divided_step(rows, step, &mut shares, weights);
                 } else {
                     epoch(rows, self.loss, step, batch, sampler.next_epoch(), weights);
                 }
+                (!squared_norm(weights).is_finite()).then_some(End::Diverged)
             },
-            |(weights, _), epochs| {
+            |(weights, ..), epochs| {
                 let margins = rows.margins(weights).into_iter();
                 let loss: f64 = margins.map(|u| self.loss.value(u)).sum();
                 let constant = step * epochs as f64 * loss * margin * margin;
+                let shortfall = set.place(weights).margin_gap / margin;
                 [
                     ("loss", loss),
                     ("loss-constant", constant),
-                    ("margin-share", 1.0 - set.place(weights).margin_gap / margin),
+                    ("margin-share", 1.0 - shortfall),
+                    ("margin-shortfall", shortfall),
                 ]
             },
         )?;

@@ -10,7 +10,7 @@ use crate::data::{Eight, Instance, SETS, Sets, normals};
 use crate::descent::{Descent, Order, Sampler};
 use crate::losses::Loss;
 use crate::pool::{Pool, Reading, error, pooled, typical};
-use crate::theory::{StepUnit, apart, distance, limit};
+use crate::theory::{Schedule, StepUnit, apart, distance, limit};
 
 /// Steps between looking up for interruptions and snapshots.
 const PATIENCE: u64 = 1 << 20;
@@ -51,6 +51,9 @@ pub(crate) struct Stochastic<const BESIDE: bool> {
     scaling: Scaling,
     step_unit: StepUnit,
     step_factor: Positive,
+    /// What the theory predicts is always that of the first step, held fixed.
+    #[serde(default)]
+    schedule: Schedule,
     /// γ‖w₀‖ of a start in a random direction; 0 if left out.
     start: Option<NonNegative>,
     /// Where the record goes by T = sEγ² of the slowest data set, the same for every step size, it is
@@ -214,11 +217,15 @@ impl<const BESIDE: bool> Experiment for Stochastic<BESIDE> {
             };
             while state.epochs < end {
                 cell.check_stop()?;
-                let epochs = (PATIENCE / count as u64).clamp(1, end - state.epochs);
+                let epochs = match self.schedule {
+                    Schedule::Constant => (PATIENCE / count as u64).clamp(1, end - state.epochs),
+                    Schedule::Decaying => 1,
+                };
+                let now = |first: Eight| first.map(|step| self.schedule.step(step, state.epochs));
                 let (descent, sampler) = &mut state.run;
-                descent.advance(sampler, self.loss, &steps, epochs);
+                descent.advance(sampler, self.loss, &now(steps), epochs);
                 if let Some((descent, sampler)) = &mut state.beside {
-                    descent.advance(sampler, self.loss, &whole, epochs);
+                    descent.advance(sampler, self.loss, &now(whole), epochs);
                 }
                 state.epochs += epochs;
                 cell.snapshot(&state)?;

@@ -35,6 +35,27 @@ impl StepUnit {
     }
 }
 
+/// How the step changes from epoch to epoch.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Schedule {
+    /// Not at all, as in the paper.
+    #[default]
+    Constant,
+    /// s/√E in epoch E = 1, 2, …: the usual remedy for noise.
+    Decaying,
+}
+
+impl Schedule {
+    /// The step after so many epochs, given the first.
+    pub(crate) fn step(self, first: f64, epochs: u64) -> f64 {
+        match self {
+            Self::Constant => first,
+            Self::Decaying => first / (epochs as f64 + 1.0).sqrt(),
+        }
+    }
+}
+
 /// The largest step per sample with which the loss provably vanishes, K steps being an epoch:
 /// 2/(βσ²) for gradient descent, 2γ²/(βσ⁴) with replacement, and in any order without
 /// min{1/(2Kβσ²), γ/(2βσ³(K + σ/γ))}.

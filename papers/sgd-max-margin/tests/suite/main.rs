@@ -139,3 +139,20 @@ fn a_network_fits_what_can_be_fitted() {
     let least = 20.0 * std::f64::consts::LN_2;
     assert!(loss("0") < least && loss("10") >= least);
 }
+
+/// Late in a run the loss is 1/γ² over the sum of all steps, which is about 2s√E for decaying ones.
+#[test]
+fn a_decaying_step_costs_the_root_of_the_epochs() {
+    let loss = |schedule: &str| {
+        let axes = [
+            ("data", "planted"),
+            ("rows", "8"),
+            ("epochs", "40000"),
+            ("step-factor", "10"),
+            ("schedule", schedule),
+        ];
+        let run = run(&PAPER, "decaying-steps", &axes);
+        *run.records.curves["loss"].values.last().expect("recorded")
+    };
+    assert!(close(loss("decaying") / loss("constant"), 100.0, 0.2));
+}

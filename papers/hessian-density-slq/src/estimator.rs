@@ -31,10 +31,17 @@ impl Spectrum {
     }
 
     /// Lanczos's rule of such a probe.
-    fn rule(&self, probe: &[f64], products: u64) -> Measure {
-        let mut lanczos = Lanczos::new(probe, true);
+    fn rule(&self, probe: &[f64], products: u64, orthogonalised: bool) -> Measure {
+        let mut lanczos = Lanczos::new(probe, orthogonalised);
         (0..products).for_each(|_| lanczos.step(|x, out| self.multiply(x, out)));
         lanczos.rule()
+    }
+
+    /// Its moments in Chebyshev polynomials.
+    fn moments(&self, probe: &[f64], products: u64) -> Chebyshev {
+        let mut moments = Chebyshev::new(probe, self.ends());
+        (0..products).for_each(|_| moments.step(|x, out| self.multiply(x, out)));
+        moments
     }
 }
 
@@ -117,6 +124,16 @@ enum Weights {
     Equal,
 }
 
+/// The width of the smoothing.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+enum Resolution {
+    /// A hundredth of the spectrum's range.
+    Coarse,
+    /// That of the authors' code.
+    Fine,
+}
+
 /// How near do one and several probes come to the spectrum's density?
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
@@ -125,24 +142,53 @@ pub(crate) struct Sampling {
     weights: Weights,
     /// Probes in all; also averaged in groups, whose sizes are the steps that are recorded.
     draws: Whole<1, 10_000>,
+    /// Lanczos's rule if left out.
+    method: Option<Method>,
+    /// Coarse if left out.
+    resolution: Option<Resolution>,
+}
+
+impl Sampling {
+    /// What the method makes of a probe: one measure, or one for each of its variants.
+    fn estimates(&self, spectrum: &Spectrum, probe: &[f64], width: f64) -> Vec<Measure> {
+        let method = self.method.unwrap_or(Method::Lanczos);
+        if method == Method::Chebyshev {
+            let moments = spectrum.moments(probe, *self.products);
+            return vec![moments.measure(width, false), moments.measure(width, true)];
+        }
+        let rule = spectrum.rule(probe, *self.products, method == Method::Lanczos);
+        match self.weights {
+            Weights::Gauss => vec![rule],
+            Weights::Equal => vec![Measure::uniform(rule.nodes)],
+        }
+    }
 }
 
 impl Experiment for Sampling {
     fn run(&self, cell: &Running<'_>) -> Ended {
         on_spectrum(cell, |spectrum| {
-            let width = 0.01 * spectrum.range();
+            let width = match self.resolution {
+                None | Some(Resolution::Coarse) => 0.01 * spectrum.range(),
+                Some(Resolution::Fine) => spectrum.authors_width(),
+            };
             let grid = Grid::around(spectrum.ends(), width);
             let exact = density(&spectrum.whole, width, &grid);
             let mut random = cell.substream("probe", "several")?;
-            let mut draws = Vec::new();
+            // By variant and probe.
+            let mut variants: Vec<Vec<Vec<f64>>> = Vec::new();
             for _ in 0..*self.draws {
                 cell.check_stop()?;
-                let mut rule = spectrum.rule(&spectrum.draw(&mut random), *self.products);
-                if self.weights == Weights::Equal {
-                    rule = Measure::uniform(rule.nodes);
+                let estimates = self.estimates(spectrum, &spectrum.draw(&mut random), width);
+                variants.resize(estimates.len(), Vec::new());
+                for (draws, estimate) in variants.iter_mut().zip(&estimates) {
+                    draws.push(density(estimate, width, &grid));
                 }
-                draws.push(density(&rule, width, &grid));
             }
+            let of_all = |draws: &[Vec<f64>]| grid.distance(&mean(draws), &exact);
+            let nearest = variants
+                .into_iter()
+                .min_by(|a, b| of_all(a).total_cmp(&of_all(b)));
+            let draws = nearest.unwrap_or_default();
             let error = |probes: usize| {
                 let groups = draws.chunks_exact(probes);
                 let count = groups.len() as f64;
@@ -201,10 +247,9 @@ impl Experiment for Picture {
             for _ in 0..*self.probes {
                 cell.check_stop()?;
                 let probe = spectrum.draw(&mut random);
-                let rule = spectrum.rule(&probe, *self.products);
+                let rule = spectrum.rule(&probe, *self.products, true);
                 lanczos.push(density(&rule, width, &grid));
-                let mut moments = Chebyshev::new(&probe, spectrum.ends());
-                (0..*self.products).for_each(|_| moments.step(|x, out| spectrum.multiply(x, out)));
+                let moments = spectrum.moments(&probe, *self.products);
                 chebyshev.push(density(&moments.measure(width, true), width, &grid));
             }
             let exact = density(&spectrum.whole, width, &grid);

@@ -7,7 +7,7 @@ use harness_engine::Datasets;
 use harness_numerics::kernels::{dot, norm};
 use harness_numerics::normal::paired;
 use harness_testkit::conformance::datasets_folder;
-use harness_testkit::one::refuses_nonsense;
+use harness_testkit::one::{refuses_nonsense, run};
 use hessian_density_slq::PAPER;
 use hessian_density_slq::density::{Chebyshev, Grid, density, expected_distance};
 use hessian_density_slq::training::{
@@ -324,4 +324,19 @@ fn a_batch_of_all_examples_goes_down_the_whole_gradient() {
             }
         }
     }
+}
+
+#[test]
+fn with_enough_products_all_methods_have_the_error_of_their_probes() {
+    let error = |method: &str| {
+        let axes = [
+            ("method", method),
+            ("network", "plain"),
+            ("products", "400"),
+        ];
+        run(&PAPER, "sampling", &axes).records.scalars["error-of-all"]
+    };
+    let exact = error("lanczos");
+    near(error("chebyshev"), exact, 1e-6);
+    near(error("unorthogonalised"), exact, 1e-6);
 }

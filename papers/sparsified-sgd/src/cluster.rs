@@ -9,81 +9,27 @@ use harness_cell::{CellError, Outcome};
 use harness_numerics::{kernels, random};
 use kit_tables::shuffled;
 use rand_chacha::ChaCha8Rng;
+use serde::Deserialize;
 
 use crate::compressors::{Compressor, Message, Method, VALUE_BITS, index_bits};
+pub use crate::gradients::{Clipped, Gradients};
 
-/// Gradients of an objective that is a mean over rows, with a regulariser.
-pub trait Gradients {
-    /// out ← out + factor · ((1/|rows|) Σᵢ ∇fᵢ(at) + ∇r(at)). Rows may repeat.
-    fn add_gradient(&mut self, at: &[f64], rows: &[u32], factor: f64, out: &mut [f64]);
-
-    /// The same at the point of the call just before: what depends on the point alone is known.
-    fn add_another(&mut self, at: &[f64], rows: &[u32], factor: f64, out: &mut [f64]) {
-        self.add_gradient(at, rows, factor, out);
-    }
-
-    /// out ← out + factor · ∇r(at), if [`Gradients::add_gradient`] leaves r out. All nodes know r,
-    /// and compute its gradient by turns.
-    fn add_regulariser(&mut self, _at: &[f64], _factor: f64, _out: &mut [f64]) {}
-
-    /// Whether the mean over batches of equal size is the gradient over all their rows.
-    fn averages(&self) -> bool {
-        true
-    }
-}
-
-/// Gradients of at most some length: longer ones are shortened.
-#[derive(Clone, Debug)]
-pub struct Clipped<M> {
-    /// What is clipped.
-    pub model: M,
-    /// The length; infinite for none.
-    pub limit: f64,
-    gradient: Vec<f64>,
-}
-
-impl<M> Clipped<M> {
-    /// Gradients of `model`, at most `limit` long.
-    pub const fn new(model: M, limit: f64) -> Self {
-        Self {
-            model,
-            limit,
-            gradient: Vec::new(),
-        }
-    }
-}
-
-impl<M: Gradients> Gradients for Clipped<M> {
-    fn add_gradient(&mut self, at: &[f64], rows: &[u32], factor: f64, out: &mut [f64]) {
-        if self.limit.is_infinite() {
-            return self.model.add_gradient(at, rows, factor, out);
-        }
-        self.gradient.clear();
-        self.gradient.resize(at.len(), 0.0);
-        self.model.add_gradient(at, rows, 1.0, &mut self.gradient);
-        let kept = (self.limit / kernels::norm(&self.gradient)).min(1.0);
-        kernels::axpy(factor * kept, &self.gradient, out);
-    }
-
-    fn add_another(&mut self, at: &[f64], rows: &[u32], factor: f64, out: &mut [f64]) {
-        if self.limit.is_infinite() {
-            return self.model.add_another(at, rows, factor, out);
-        }
-        self.add_gradient(at, rows, factor, out);
-    }
-
-    fn add_regulariser(&mut self, at: &[f64], factor: f64, out: &mut [f64]) {
-        self.model.add_regulariser(at, factor, out);
-    }
-
-    fn averages(&self) -> bool {
-        self.limit.is_infinite() && self.model.averages()
-    }
+/// How a node draws rows from its part.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Draws {
+    /// Independently, with replacement, as the analysis assumes.
+    #[default]
+    Independent,
+    /// Every row once in an epoch, each time in a new order.
+    Reshuffled,
 }
 
 /// One node.
 pub struct Node {
     part: Vec<u32>,
+    /// Rows that are still to come in a reshuffled epoch.
+    left: usize,
     /// Which rows are drawn: the same for all methods.
     batch_random: ChaCha8Rng,
     /// What a random compressor does.
@@ -100,11 +46,24 @@ pub struct Node {
 }
 
 impl Node {
-    /// Adds so many rows of its part, drawn with replacement.
-    fn draw(&mut self, count: usize, rows: &mut Vec<u32>) {
-        let all = self.part.len() as u32;
-        let draws = (0..count).map(|_| random::below(&mut self.batch_random, all));
-        rows.extend(draws.map(|place| self.part[place as usize]));
+    /// Adds so many rows of its part.
+    fn draw(&mut self, count: usize, draws: Draws, rows: &mut Vec<u32>) {
+        for _ in 0..count {
+            let place = match draws {
+                Draws::Independent => {
+                    random::below(&mut self.batch_random, self.part.len() as u32) as usize
+                }
+                Draws::Reshuffled => {
+                    if self.left == 0 {
+                        random::shuffle(&mut self.batch_random, &mut self.part);
+                        self.left = self.part.len();
+                    }
+                    self.left -= 1;
+                    self.left
+                }
+            };
+            rows.push(self.part[place]);
+        }
     }
 }
 
@@ -116,8 +75,10 @@ pub struct Cluster {
     pub nodes: Vec<Node>,
     /// Steps made.
     pub steps: u64,
-    /// Rows that a node draws from its part in a step, with replacement; 0 for the whole part.
+    /// Rows that a node draws from its part in a step; 0 for the whole part.
     pub batch: usize,
+    /// How it draws them.
+    pub draws: Draws,
     /// How much of its velocity a node keeps; it sends the velocity in the place of the gradient.
     pub momentum: f64,
     /// Bits that one node has received: a server sends the mean, whose support fills in.
@@ -164,6 +125,7 @@ impl Cluster {
             let name = format!("node={place}");
             Ok(Node {
                 part: part.clone(),
+                left: 0,
                 batch_random: streams("batch", &name)?,
                 compressor_random: streams("compressor", &name)?,
                 compressor: method.compressor(kept),
@@ -179,6 +141,7 @@ impl Cluster {
             parameters: start,
             steps: 0,
             batch: 1,
+            draws: Draws::default(),
             momentum: 0.0,
             bits_down: 0,
             method,
@@ -205,7 +168,7 @@ impl Cluster {
     fn plain_step(&mut self, model: &mut impl Gradients, step_size: f64) {
         self.rows.clear();
         for node in &mut self.nodes {
-            node.draw(self.batch, &mut self.rows);
+            node.draw(self.batch, self.draws, &mut self.rows);
         }
         self.gradient.clear();
         self.gradient.resize(self.parameters.len(), 0.0);
@@ -235,7 +198,7 @@ impl Cluster {
         let share = 1.0 / count as f64;
         for (place, node) in self.nodes.iter_mut().enumerate() {
             self.rows.clear();
-            node.draw(self.batch, &mut self.rows);
+            node.draw(self.batch, self.draws, &mut self.rows);
             let rows = if self.batch > 0 {
                 &self.rows
             } else {

@@ -335,7 +335,6 @@ impl Quantised {
 
 /// The size of an entry in levels, plus a number drawn from [0, 1): its whole part is the size
 /// rounded up as often as it should be.
-#[expect(clippy::inline_always, reason = "compiled for the widest vectors")]
 #[inline(always)]
 fn raised(value: f64, scale: f64, draw: [u8; 4]) -> f64 {
     const STEP: f64 = 1.0 / 4_294_967_296.0;

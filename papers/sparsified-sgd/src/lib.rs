@@ -1,11 +1,13 @@
 //! The convergence of sparsified gradient methods: P nodes run SGD together, each sends only the K
 //! largest entries of its gradient and keeps the rest for its next one.
 
+mod classifier;
 pub mod cluster;
 pub mod compressors;
 mod convex;
 pub mod documents;
 pub mod exact;
+mod gradients;
 pub mod logistic;
 pub mod networks;
 pub mod nonconvex;
@@ -25,6 +27,7 @@ pub static PAPER: Paper = Paper {
         Runner::on::<text::Text, text::TextMethods>("text-methods").sharing::<text::DenseRun>(),
         Runner::on::<text::Text, text::TextWithheld>("text-withheld"),
         Runner::of::<networks::Race>("digits-methods").sharing::<networks::DenseLoss>(),
+        Runner::of::<networks::Arrival>("arrival").sharing::<networks::DenseLoss>(),
         Runner::of::<networks::Training>("training"),
         Runner::of::<networks::Withheld>("digits-withheld"),
         Runner::on::<convex::Plain, convex::Withheld>("regression-withheld"),

@@ -1,114 +1,16 @@
-//! Networks with one hidden layer on images.
+//! Experiments that train a network on images.
 
 use harness_cell::ranges::{OpenShare, Positive, Whole};
 use harness_cell::{CellError, Dataset, Ended, Experiment, Running, Setup, Shared};
 use harness_numerics::elementary;
-use harness_numerics::kernels::vectorised_call;
-use harness_numerics::real::Real;
-use kit_nets::{Activation, Network, Targets, Workspace, gather, loss};
 use kit_optimisers::StepSizes;
 use kit_tables::{Labelled, every_nth};
 use serde::Deserialize;
 
-use crate::cluster::{Clipped, Cluster, Gradients, Streams, dealt};
+pub use crate::classifier::NetworkModel;
+use crate::cluster::{Clipped, Cluster, Streams, dealt};
 use crate::compressors::{Method, Percent, TopK, kept};
 use crate::watch::{Watch, Watched};
-
-/// Mean cross-entropy of a classifier over rows, computed in the precision `T`.
-#[derive(Clone, Debug)]
-pub struct NetworkModel<T> {
-    network: Network<T>,
-    inputs: Vec<T>,
-    classes: Vec<u32>,
-    workspace: Workspace<T>,
-    parameters: Vec<T>,
-    /// 0 between calls.
-    gradient: Vec<T>,
-    batch: Vec<T>,
-    batch_classes: Vec<u32>,
-}
-
-impl<T: Real> NetworkModel<T> {
-    /// inputs – hidden – 10 classes with rectified linear units and softmax.
-    pub fn new(rows: &Labelled, hidden: usize) -> Self {
-        let relu = Activation::Relu {
-            slope_at_zero: T::ZERO,
-        };
-        let inputs = rows.inputs.iter().map(|input| T::from_f64(*input));
-        Self {
-            network: Network::dense(&[rows.width, hidden, 10], relu),
-            inputs: inputs.collect(),
-            classes: rows.classes.clone(),
-            workspace: Workspace::default(),
-            parameters: Vec::new(),
-            gradient: Vec::new(),
-            batch: Vec::new(),
-            batch_classes: Vec::new(),
-        }
-    }
-
-    /// The mean loss, and the share of rows whose class gets the largest output.
-    pub fn measure(&mut self, at: &[f64]) -> (f64, f64) {
-        /// Rows that a forward pass takes at a time.
-        const CHUNK: usize = 64;
-        let (mut total, mut right) = (0.0, 0);
-        round(at, &mut self.parameters);
-        let rows = self.inputs.chunks(CHUNK * self.network.inputs());
-        for (inputs, classes) in rows.zip(self.classes.chunks(CHUNK)) {
-            self.network
-                .forward(&self.parameters, inputs, &mut self.workspace);
-            right += loss::count_right(self.workspace.outputs(), 10, classes);
-            let loss = self.workspace.total_loss(Targets::Classes(classes), 10);
-            total += loss.to_f64();
-        }
-        let count = self.classes.len() as f64;
-        (total / count, right as f64 / count)
-    }
-}
-
-impl<T: Real> Gradients for NetworkModel<T> {
-    fn add_gradient(&mut self, at: &[f64], rows: &[u32], factor: f64, out: &mut [f64]) {
-        round(at, &mut self.parameters);
-        self.add_another(at, rows, factor, out);
-    }
-
-    fn add_another(&mut self, at: &[f64], rows: &[u32], factor: f64, out: &mut [f64]) {
-        let width = self.network.inputs();
-        gather(&self.inputs, width, rows, &mut self.batch);
-        gather(&self.classes, 1, rows, &mut self.batch_classes);
-        self.gradient.resize(at.len(), T::ZERO);
-        self.network.add_gradient(
-            &self.parameters,
-            &self.batch,
-            Targets::Classes(&self.batch_classes),
-            T::from_f64(1.0 / rows.len() as f64),
-            &mut self.workspace,
-            &mut self.gradient,
-        );
-        vectorised_call(
-            #[inline(always)]
-            || {
-                for (out, slope) in out.iter_mut().zip(&mut self.gradient) {
-                    *out += factor * slope.to_f64();
-                    *slope = T::ZERO;
-                }
-            },
-        );
-    }
-}
-
-/// to ← from in the precision `T`.
-fn round<T: Real>(from: &[f64], to: &mut Vec<T>) {
-    to.resize(from.len(), T::ZERO);
-    vectorised_call(
-        #[inline(always)]
-        || {
-            for (to, from) in to.iter_mut().zip(from) {
-                *to = T::from_f64(*from);
-            }
-        },
-    );
-}
 
 /// Step sizes by name.
 #[derive(Clone, Copy, Debug, Deserialize)]
@@ -247,20 +149,12 @@ impl Training {
             let parameters = &run.cluster.parameters;
             let (loss, _) = run.model.model.measure(parameters);
             let (_, accuracy) = run.testing.measure(parameters);
+            crossing.follow(loss, &run.cluster);
             let up = 1e-6 * run.cluster.bits_up();
-            crossing.follow(loss, [up, up + 1e-6 * run.cluster.bits_down as f64]);
             let values = [("loss", loss), ("accuracy", accuracy), ("megabits", up)];
             cell.at(epoch, &values)?;
         }
-        cell.scalars(&[
-            (
-                "bits-per-step",
-                run.cluster.bits_up() / run.cluster.steps as f64,
-            ),
-            ("megabits-up", crossing.bits[0]),
-            ("megabits-both", crossing.bits[1]),
-        ])?;
-        Ok(run.cluster.outcome())
+        crossing.record(&run.cluster, cell)
     }
 }
 
@@ -282,7 +176,9 @@ impl Crossing {
         }
     }
 
-    fn follow(&mut self, loss: f64, bits: [f64; 2]) {
+    fn follow(&mut self, loss: f64, cluster: &Cluster) {
+        let up = 1e-6 * cluster.bits_up();
+        let bits = [up, up + 1e-6 * cluster.bits_down as f64];
         if loss <= self.target && self.bits[0].is_infinite() {
             let (last, sent) = self.before;
             let way = elementary::ln(last / self.target) / elementary::ln(last / loss);
@@ -291,6 +187,15 @@ impl Crossing {
             self.bits = [0, 1].map(|side| sent[side] + way * (bits[side] - sent[side]));
         }
         self.before = (loss, bits);
+    }
+
+    fn record(&self, cluster: &Cluster, cell: &Running<'_>) -> Ended {
+        cell.scalars(&[
+            ("bits-per-step", cluster.bits_up() / cluster.steps as f64),
+            ("megabits-up", self.bits[0]),
+            ("megabits-both", self.bits[1]),
+        ])?;
+        Ok(cluster.outcome())
     }
 }
 
@@ -332,6 +237,33 @@ impl Experiment for Race {
 
     fn run(&self, cell: &Running<'_>) -> Ended {
         self.0.train(2.0 * *cell.shared::<DenseLoss>()?, cell)
+    }
+}
+
+/// The bits alone: the loss is looked at after every tenth of the epochs, and the run ends once it
+/// is low enough.
+#[derive(Debug, Deserialize)]
+#[serde(transparent)]
+pub(crate) struct Arrival(Training);
+
+impl Experiment for Arrival {
+    fn datasets(&self) -> Vec<&'static str> {
+        self.0.datasets()
+    }
+
+    fn run(&self, cell: &Running<'_>) -> Ended {
+        let streams: Streams<'_> = &|label, name| cell.substream(label, name);
+        let mut run = self.0.start(cell.dataset(self.0.images().0)?, streams)?;
+        let mut crossing = Crossing::new(2.0 * *cell.shared::<DenseLoss>()?);
+        for tenths in 0..=10 {
+            run.until((tenths * *self.0.epochs).div_ceil(10), || cell.check_stop())?;
+            let (loss, _) = run.model.model.measure(&run.cluster.parameters);
+            crossing.follow(loss, &run.cluster);
+            if tenths > 0 && crossing.bits[0].is_finite() {
+                break;
+            }
+        }
+        crossing.record(&run.cluster, cell)
     }
 }
 

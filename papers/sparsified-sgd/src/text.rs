@@ -5,7 +5,7 @@ use harness_cell::{AxisError, CellError, Ended, Experiment, Running, Setup, Shar
 use kit_optimisers::StepSizes;
 use serde::Deserialize;
 
-use crate::cluster::{Cluster, Streams, dealt, dealt_sorted};
+use crate::cluster::{Cluster, Draws, Streams, dealt, dealt_sorted};
 use crate::compressors::{Method, Percent, VALUE_BITS, index_bits, kept};
 use crate::documents::{news, read, text_like};
 use crate::logistic::SparseLogistic;
@@ -155,6 +155,8 @@ pub(crate) struct DenseRun {
     documents: Whole<8, 10_000_000>,
     length: Within<1, 500>,
     split: Split,
+    #[serde(default)]
+    draws: Draws,
     steps: AtLeastOne,
 }
 
@@ -174,6 +176,7 @@ impl Shared for DenseRun {
         let streams: Streams<'_> = &|label, name| setup.substream(label, name);
         let start = vec![0.0; model.features.columns];
         let mut cluster = cluster(&model, start, self.split, Method::Dense, 1, streams)?;
+        cluster.draws = self.draws;
         let sizes = step_sizes(*self.steps);
         let value = |point| {
             while cluster.steps < point * *self.steps / POINTS {
@@ -196,6 +199,8 @@ pub(crate) struct TextMethods {
     method: Method,
     percent: Percent,
     split: Split,
+    #[serde(default)]
+    draws: Draws,
 }
 
 impl Experiment for TextMethods {
@@ -207,8 +212,9 @@ impl Experiment for TextMethods {
         let kept = kept(*self.percent, model.features.columns);
         let start = vec![0.0; minimiser.len()];
         let mut run = cluster(model, start, self.split, self.method, kept, streams)?;
+        run.draws = self.draws;
         let sizes = step_sizes(steps);
-        let (mut late, mut dense_late) = (0.0, 0.0);
+        let (mut late, mut dense_late, mut records) = (0.0, 0.0, 0.0);
         cell.follow(
             &mut run,
             |run| run.step(&mut &*model, sizes.at(run.steps)),
@@ -218,6 +224,7 @@ impl Experiment for TextMethods {
                 if step > steps / 5 * 4 {
                     late += reached;
                     dense_late += beside;
+                    records += 1.0;
                 }
                 [
                     ("suboptimality", reached),
@@ -230,6 +237,8 @@ impl Experiment for TextMethods {
         let entry = VALUE_BITS + index_bits(model.features.columns);
         cell.scalars(&[
             ("over-dense", late / dense_late),
+            ("late", late / records),
+            ("dense-late", dense_late / records),
             ("bits-per-step", run.bits_up() / steps as f64),
             ("row-bits", row * entry as f64),
         ])?;

@@ -3,6 +3,7 @@
 use harness_numerics::kernels::{axpy, norm};
 use harness_testkit::proptest::prelude::*;
 use kit_tables::Labelled;
+use rand::Rng;
 use sparsified_sgd::cluster::{Clipped, Gradients};
 use sparsified_sgd::compressors::{Compressor, Message, Method, TopK};
 use sparsified_sgd::documents::text_like;
@@ -111,7 +112,7 @@ fn quantisers_do_what_their_plain_versions_do() {
     };
     let (unit, mut random) = (norm(&input) / 7.0, stream(3));
     for (sent, value) in sent(Method::Qsgd7).into_iter().zip(&input) {
-        let draw = f64::from(rand::Rng::next_u32(&mut random)) / 4_294_967_296.0;
+        let draw = f64::from(random.next_u32()) / 4_294_967_296.0;
         let level = (value.abs() / unit + draw).floor();
         assert_close(sent, (unit * level).copysign(*value), 1e-14);
     }

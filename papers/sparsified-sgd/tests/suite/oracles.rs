@@ -6,7 +6,7 @@ use harness_testkit::near;
 use harness_testkit::one::run;
 use rand_chacha::ChaCha8Rng;
 use sparsified_sgd::PAPER;
-use sparsified_sgd::cluster::{Cluster, Gradients, Streams, dealt, dealt_sorted};
+use sparsified_sgd::cluster::{Cluster, Draws, Gradients, Streams, dealt, dealt_sorted};
 use sparsified_sgd::compressors::Method;
 use sparsified_sgd::documents::text_like;
 use sparsified_sgd::logistic::SparseLogistic;
@@ -80,6 +80,31 @@ fn plain_sgd_is_topk_that_keeps_everything() {
         cluster.parameters
     };
     near(&end(Method::Dense), &end(Method::TopkEf), 1e-12);
+}
+
+/// Notes the rows that it is asked for.
+struct Rows(Vec<u32>);
+
+impl Gradients for Rows {
+    fn add_gradient(&mut self, _at: &[f64], rows: &[u32], _factor: f64, _out: &mut [f64]) {
+        self.0.extend(rows);
+    }
+}
+
+#[test]
+fn a_reshuffled_epoch_has_every_row_once() {
+    let parts = dealt(60, 3, &mut stream(9));
+    for method in [Method::Dense, Method::TopkEf] {
+        let mut cluster = Cluster::new(vec![0.0; 4], &parts, method, 1, STREAMS).expect("streams");
+        cluster.draws = Draws::Reshuffled;
+        let mut rows = Rows(Vec::new());
+        (0..40).for_each(|_| cluster.step(&mut rows, 1.0));
+        assert_ne!(rows.0[..60], rows.0[60..]);
+        for epoch in rows.0.chunks_mut(60) {
+            epoch.sort_unstable();
+            assert!(epoch.iter().copied().eq(0..60));
+        }
+    }
 }
 
 /// Gradients that are independent standard normal numbers.

@@ -1,0 +1,104 @@
+//! A network with one hidden layer as an objective.
+
+use harness_numerics::kernels::vectorised_call;
+use harness_numerics::real::Real;
+use kit_nets::{Activation, Network, Targets, Workspace, gather, loss};
+use kit_tables::Labelled;
+
+use crate::cluster::Gradients;
+
+/// Mean cross-entropy of a classifier over rows, computed in the precision `T`.
+#[derive(Clone, Debug)]
+pub struct NetworkModel<T> {
+    pub(crate) network: Network<T>,
+    inputs: Vec<T>,
+    classes: Vec<u32>,
+    workspace: Workspace<T>,
+    parameters: Vec<T>,
+    /// 0 between calls.
+    gradient: Vec<T>,
+    batch: Vec<T>,
+    batch_classes: Vec<u32>,
+}
+
+impl<T: Real> NetworkModel<T> {
+    /// inputs – hidden – 10 classes with rectified linear units and softmax.
+    pub fn new(rows: &Labelled, hidden: usize) -> Self {
+        let relu = Activation::Relu {
+            slope_at_zero: T::ZERO,
+        };
+        let inputs = rows.inputs.iter().map(|input| T::from_f64(*input));
+        Self {
+            network: Network::dense(&[rows.width, hidden, 10], relu),
+            inputs: inputs.collect(),
+            classes: rows.classes.clone(),
+            workspace: Workspace::default(),
+            parameters: Vec::new(),
+            gradient: Vec::new(),
+            batch: Vec::new(),
+            batch_classes: Vec::new(),
+        }
+    }
+
+    /// The mean loss, and the share of rows whose class gets the largest output.
+    pub fn measure(&mut self, at: &[f64]) -> (f64, f64) {
+        /// Rows that a forward pass takes at a time.
+        const CHUNK: usize = 64;
+        let (mut total, mut right) = (0.0, 0);
+        round(at, &mut self.parameters);
+        let rows = self.inputs.chunks(CHUNK * self.network.inputs());
+        for (inputs, classes) in rows.zip(self.classes.chunks(CHUNK)) {
+            self.network
+                .forward(&self.parameters, inputs, &mut self.workspace);
+            right += loss::count_right(self.workspace.outputs(), 10, classes);
+            let loss = self.workspace.total_loss(Targets::Classes(classes), 10);
+            total += loss.to_f64();
+        }
+        let count = self.classes.len() as f64;
+        (total / count, right as f64 / count)
+    }
+}
+
+impl<T: Real> Gradients for NetworkModel<T> {
+    fn add_gradient(&mut self, at: &[f64], rows: &[u32], factor: f64, out: &mut [f64]) {
+        round(at, &mut self.parameters);
+        self.add_another(at, rows, factor, out);
+    }
+
+    fn add_another(&mut self, at: &[f64], rows: &[u32], factor: f64, out: &mut [f64]) {
+        let width = self.network.inputs();
+        gather(&self.inputs, width, rows, &mut self.batch);
+        gather(&self.classes, 1, rows, &mut self.batch_classes);
+        self.gradient.resize(at.len(), T::ZERO);
+        self.network.add_gradient(
+            &self.parameters,
+            &self.batch,
+            Targets::Classes(&self.batch_classes),
+            T::from_f64(1.0 / rows.len() as f64),
+            &mut self.workspace,
+            &mut self.gradient,
+        );
+        vectorised_call(
+            #[inline(always)]
+            || {
+                for (out, slope) in out.iter_mut().zip(&mut self.gradient) {
+                    *out += factor * slope.to_f64();
+                    *slope = T::ZERO;
+                }
+            },
+        );
+    }
+}
+
+/// to ← from in the precision `T`.
+fn round<T: Real>(from: &[f64], to: &mut Vec<T>) {
+    to.resize(from.len(), T::ZERO);
+    vectorised_call(
+        #[inline(always)]
+        || {
+            for (to, from) in to.iter_mut().zip(from) {
+                *to = T::from_f64(*from);
+            }
+        },
+    );
+}

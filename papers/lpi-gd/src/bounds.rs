@@ -122,7 +122,8 @@ impl Experiment for Bounds {
         let instance = &*cell.shared::<Setting>()?;
         let (size, dimension) = (self.per_axis.size(), instance.points.dimension());
         let grid = grid("per-axis", size, dimension, self.degree).map_err(bug)?;
-        let (sum, _) = instance.surrogate(&grid.nodes(), &instance.interpolated(&grid));
+        let weights = grid.mean_weights(&instance.points, &instance.weights);
+        let (sum, _) = instance.surrogate(&grid.nodes(), &weights);
         let [smoothness, convexity] = instance.loss.constants();
         let condition = smoothness / convexity;
         let start = norm(&instance.mean.minimiser);

@@ -17,11 +17,11 @@ use crate::bug;
 use crate::data::{Data, colours, read};
 use crate::field::Field;
 use crate::grids::Smoothed;
-use crate::interpolation::Grid;
 use crate::logistic::{Label, Logistic, Mean, Sum};
 use crate::methods::{Method, Pursuit, Rule, until_next_test};
 use crate::points::{MARGIN, Points};
 use crate::stochastic::{ITERATES, Sgd, Svrg, Terms, checkpoints};
+use crate::weights::Weights;
 
 /// n; some 400 bytes are kept of each.
 pub(crate) type Samples = Whole<2, 2_000_000>;
@@ -158,7 +158,7 @@ impl Shared for Setting {
             runs: rules.map(|rule| Mutex::new(Pursuit::new(method(rule)))),
             svrg: Mutex::new(svrg.into_iter().map(Pursuit::new).collect()),
             sgd: Mutex::new(vec![sgd.collect::<Result<_, _>>()?]),
-            interpolated: Mutex::default(),
+            interpolated: Weights::default(),
             budget: self.budget.map_or(100_000, |budget| *budget),
             terms: Terms { rows, order },
             points,
@@ -185,13 +185,14 @@ pub(crate) struct Instance {
     /// Δ₀ = F(0) − F*.
     pub(crate) first: f64,
     terms: Terms,
-    budget: u64,
+    /// Calls that SGD may make.
+    pub(crate) budget: u64,
     runs: [Mutex<Pursuit<Method>>; 3],
     svrg: Mutex<Vec<Pursuit<Svrg>>>,
     /// At the start and at every checkpoint so far.
     sgd: Mutex<Vec<Vec<Sgd>>>,
-    /// The weights of the nodes of the grids so far.
-    interpolated: Mutex<Vec<(Grid, Vec<f64>)>>,
+    /// The weights of the nodes, where the data are drawn.
+    pub(crate) interpolated: Weights,
 }
 
 /// Runs of SGD over which gaps are averaged.
@@ -323,15 +324,11 @@ impl Instance {
         (sum, floor)
     }
 
-    /// The weights ω of the nodes of a grid.
-    pub(crate) fn interpolated(&self, grid: &Grid) -> Vec<f64> {
-        let known = &mut *lock(&self.interpolated);
-        let place = known.iter().position(|(other, _)| other == grid);
-        let place = place.unwrap_or_else(|| {
-            known.push((*grid, grid.mean_weights(&self.points, &self.weights)));
-            known.len() - 1
-        });
-        known[place].1.clone()
+    /// Whether that floor is at most this, which seldom takes a pass over the data.
+    pub(crate) fn is_floor_within(&self, gap: f64, points: &Points, weights: &[f64]) -> bool {
+        let mut sum = self.loss.sum(&self.loss.rows(points), weights);
+        let limit = minimise(&mut sum, self.mean.minimiser.clone());
+        limit.is_some_and(|theta| self.mean.is_within(gap, &theta))
     }
 
     /// So many data points, drawn with replacement, with the weights of their mean.

@@ -16,6 +16,7 @@ pub mod quadratic;
 mod race;
 pub mod stochastic;
 pub mod tasks;
+mod weights;
 
 use harness_cell::{CellError, Paper, Runner};
 
@@ -27,7 +28,7 @@ pub static PAPER: Paper = Paper {
     slug: "lpi-gd",
     manifest: include_str!("../paper.toml"),
     experiments: &[
-        Runner::on::<Setting, race::Race>("race"),
+        Runner::on::<Setting, race::Race>("race").sharing::<weights::Given>(),
         Runner::on::<Setting, race::Stochastic>("stochastic"),
         Runner::on::<Setting, grids::Floors<Setting>>("labels"),
         Runner::on::<Family, grids::Floors<Family>>("nodes"),

@@ -1,5 +1,7 @@
 //! How many oracle calls each method needs.
 
+use std::iter::successors;
+
 use harness_cell::ranges::Positive;
 use harness_cell::{AxisError, CellError, Ended, Experiment, Outcome, Running};
 use libm::{ceil, pow};
@@ -11,7 +13,9 @@ use crate::grids::{Degree, grid};
 use crate::instance::{Condition, Instance, Loss, Samples, Setting, dimension};
 use crate::interpolation::Grid;
 use crate::methods::{Method, Pursuit, Rule};
-use crate::stochastic::UNTUNED;
+use crate::points::Points;
+use crate::stochastic::{UNTUNED, checkpoints};
+use crate::weights::Given;
 
 /// The methods. `lpi-`: with interpolated gradients; `subset-`: on as many random points; `coreset-`:
 /// on the means of the data around the nodes.
@@ -56,6 +60,18 @@ impl Name {
     }
 }
 
+/// How m is chosen.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+enum Choice {
+    /// From ε alone: m = ⌈κ ε^(−⅛)⌉.
+    #[default]
+    Rule,
+    /// In hindsight, as the step sizes of the rivals are: the coarsest grid up to that of the rule
+    /// whose floor is at most ε/2. Each has a seventh more nodes along an axis than the one before.
+    Tuned,
+}
+
 /// Oracle calls of one method to one accuracy.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
@@ -71,6 +87,8 @@ pub(crate) struct Race {
     relative: bool,
     /// κ of m = ⌈κ ε^(−⅛)⌉.
     grid_factor: Positive,
+    #[serde(default)]
+    grid: Choice,
     degree: Degree,
     /// The σ that momentum is made for, if it is another.
     momentum_for: Option<Condition>,
@@ -83,23 +101,70 @@ impl Race {
         grid("grid-factor", per_axis, dimension, self.degree)
     }
 
-    /// Calls on the nodes of the grid, or on at most as many other points; the number of these, and
-    /// the gap that they leave.
+    /// The nodes of the grid with m of them along an axis, or at most as many other points, with
+    /// their weights.
+    fn terms(
+        &self,
+        (terms, per_axis): (Terms, usize),
+        instance: &Instance,
+        cell: &Running<'_>,
+    ) -> Result<(Points, Vec<f64>), CellError> {
+        let grid = || Grid::new(per_axis, instance.points.dimension(), self.degree.size());
+        Ok(match terms {
+            Terms::Nodes => {
+                let grid = grid().map_err(bug)?;
+                let given = cell.shared::<Given>()?;
+                let known = match self.data {
+                    Data::Uniform | Data::Clusters => &instance.interpolated,
+                    Data::Photograph(_) | Data::File(_) => &*given,
+                };
+                (
+                    grid.nodes(),
+                    known.of(&grid, &instance.points, &instance.weights),
+                )
+            }
+            Terms::Subset => {
+                let mut random = cell.substream("draws", "subset")?;
+                instance.subset(grid().map_err(bug)?.nodes().count(), &mut random)
+            }
+            Terms::Coreset => instance.points.merged(&instance.weights, per_axis),
+        })
+    }
+
+    /// The terms on the grid that the axis `grid` asks for.
+    fn chosen(
+        &self,
+        terms: Terms,
+        (instance, target): (&Instance, f64),
+        cell: &Running<'_>,
+    ) -> Result<(Points, Vec<f64>), CellError> {
+        let finest = self.grid().map_err(bug)?.per_axis;
+        if self.grid == Choice::Tuned {
+            let coarsest = match terms {
+                Terms::Coreset => 1,
+                Terms::Nodes | Terms::Subset => self.degree.size() + 2,
+            };
+            let sizes = successors(Some(1), |size| Some(size + (size / 7).max(1)));
+            let sizes = sizes.skip_while(|size| *size < coarsest);
+            for size in sizes.take_while(|size| *size < finest) {
+                cell.check_stop()?;
+                let (points, weights) = self.terms((terms, size), instance, cell)?;
+                if instance.is_floor_within(0.5 * target, &points, &weights) {
+                    return Ok((points, weights));
+                }
+            }
+        }
+        self.terms((terms, finest), instance, cell)
+    }
+
+    /// Calls on fewer terms than there are data; the number of these, and the gap that they leave.
     fn on_fewer(
         &self,
         (rule, terms): (Rule, Terms),
         (instance, target): (&Instance, f64),
         cell: &Running<'_>,
     ) -> Result<(Option<u64>, u64, f64), CellError> {
-        let grid = self.grid().map_err(bug)?;
-        let (points, weights) = match terms {
-            Terms::Nodes => (grid.nodes(), instance.interpolated(&grid)),
-            Terms::Subset => {
-                let mut random = cell.substream("draws", "subset")?;
-                instance.subset(grid.nodes().count(), &mut random)
-            }
-            Terms::Coreset => instance.points.merged(&instance.weights, grid.per_axis),
-        };
+        let (points, weights) = self.chosen(terms, (instance, target), cell)?;
         let (sum, floor) = instance.surrogate(&points, &weights);
         let terms = points.count() as u64;
         // A run may pass below ε on its way to a floor above it.
@@ -135,9 +200,15 @@ impl Experiment for Race {
             (_, Name::Stm) => (instance.exact(Rule::Stm, target, cell)?, all, 0.0),
             _ => (instance.exact(Rule::Gd, target, cell)?, all, 0.0),
         };
-        let calls = calls.map_or(f64::INFINITY, |calls| calls as f64);
+        // SGD that has not arrived needs more calls than it was given.
+        let given = checkpoints(instance.budget).last().unwrap_or(0);
+        let spent = calls.or((self.method == Name::Sgd).then_some(given));
+        let [calls, spent] =
+            [calls, spent].map(|calls| calls.map_or(f64::INFINITY, |calls| calls as f64));
         cell.scalars(&[
             ("calls", calls),
+            ("spent", spent),
+            ("points", terms as f64),
             ("iterations", calls / terms as f64),
             ("floor", floor / target),
         ])?;

@@ -106,3 +106,26 @@ fn a_users_table_is_used_whole_or_not_at_all() {
         assert!((scalar("calls") / scalar("iterations") - 361.0).abs() < 1e-9);
     }
 }
+
+#[test]
+fn a_tuned_grid_is_coarser_than_the_rules_and_still_fine_enough() {
+    for method in ["lpi-agd", "coreset-agd"] {
+        let [rule, tuned] = ["rule", "tuned"].map(|grid| {
+            let axes = [("method", method), ("grid", grid), ("target", "1e-4")];
+            run(&PAPER, "tuned-line", &axes).records.scalars
+        });
+        assert!(tuned["points"] < rule["points"], "{method}");
+        assert!(
+            tuned["floor"] <= 0.5 && tuned["calls"].is_finite(),
+            "{method}"
+        );
+    }
+}
+
+#[test]
+fn sgd_that_does_not_arrive_has_spent_its_budget() {
+    let axes = [("method", "sgd"), ("target", "1e-9"), ("budget", "1000")];
+    let scalars = run(&PAPER, "race", &axes).records.scalars;
+    assert!(scalars["calls"].is_infinite());
+    assert!((scalars["spent"] - 1000.0).abs() < 0.5);
+}

@@ -215,12 +215,11 @@ impl<A: Arithmetic> Model<A> {
 }
 
 /// out ← a function of each value.
-fn map_into<T: Real>(values: &[T], out: &mut Vec<T>, function: impl Fn(T) -> T + Copy) {
+fn map_into<T: Real>(values: &[T], out: &mut Vec<T>, function: impl Fn(T) -> T) {
     out.resize(values.len(), T::ZERO);
     vectorised_call(
         #[inline(always)]
-        || {
-            let function = function;
+        move || {
             for (out, value) in out.iter_mut().zip(values) {
                 *out = function(*value);
             }

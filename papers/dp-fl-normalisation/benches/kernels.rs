@@ -2,7 +2,7 @@
 
 use dp_fl_normalisation::digits::Logistic;
 use dp_fl_normalisation::quadratics::{Packed, Quadratics};
-use dp_fl_normalisation::server::{Bound, Clients};
+use dp_fl_normalisation::server::{Bound, Clients, Round, TOGETHER};
 use harness_numerics::normal::paired;
 use harness_tools::criterion::{Criterion, Throughput, criterion_group, criterion_main};
 use rand::SeedableRng;
@@ -31,9 +31,11 @@ fn rounds(criterion: &mut Criterion) {
     let examples = paired(random, 0.1, clients * rows * dimension);
     let mut learners = Logistic::new(examples, (rows, dimension), 4.0, 5);
     let weights = paired(random, 1.0, dimension);
-    group.throughput(Throughput::Elements((clients * rows * dimension) as u64));
+    let mut trainings = vec![(Round::exact(Bound::clip(1.0), 0.0), weights); TOGETHER];
+    let elements = TOGETHER * clients * rows * dimension;
+    group.throughput(Throughput::Elements(elements as u64));
     group.bench_function("E=5", |bencher| {
-        bencher.iter(|| learners.mean_message(&weights, Bound::clip(1.0))[0]);
+        bencher.iter(|| learners.rounds(&mut trainings, &[]));
     });
     group.finish();
 }

@@ -1,6 +1,8 @@
 //! Private federated averaging: clients take local steps, bound their messages, and the server adds
 //! noise to the mean.
 
+use std::iter::once;
+
 use harness_numerics::kernels::axpy;
 
 /// How a client bounds its message u before it is sent.
@@ -39,10 +41,20 @@ impl Bound {
     }
 }
 
+/// Trainings that run side by side, so that the data are read once for all of them.
+pub const TOGETHER: usize = 8;
+
 /// Clients with data of their own.
 pub trait Clients {
     /// Each client takes its local steps from w and bounds what it has accumulated: the mean.
     fn mean_message(&mut self, weights: &[f64], bound: Bound) -> &[f64];
+
+    /// A round in each of one to [`TOGETHER`] trainings, which have their own w and the same bound.
+    fn rounds(&mut self, trainings: &mut [(Round, Vec<f64>)], z: &[f64]) {
+        for (round, weights) in trainings {
+            round.apply(self.mean_message(weights, round.bound), weights, z);
+        }
+    }
 }
 
 /// A round of training.
@@ -68,7 +80,11 @@ impl Round {
 
     /// w ← w − β (mean message + σCz) for standard normal z, which is empty if there is no noise.
     pub fn run(&self, clients: &mut impl Clients, weights: &mut [f64], z: &[f64]) {
-        let mean = clients.mean_message(weights, self.bound);
+        self.apply(clients.mean_message(weights, self.bound), weights, z);
+    }
+
+    /// The same, given the mean message.
+    pub fn apply(&self, mean: &[f64], weights: &mut [f64], z: &[f64]) {
         axpy(-self.step_size, mean, weights);
         let noise = self.noise * self.bound.length;
         axpy(-self.step_size * noise, z, weights);
@@ -111,37 +127,51 @@ pub struct Tuned {
 impl<C: Clients> Training<'_, C> {
     /// The last weights of every draw.
     pub fn run(&mut self, step_size: f64) -> Vec<Vec<f64>> {
-        let round = Round {
-            bound: self.bound,
-            step_size,
-            noise: self.noise,
-        };
-        let run = |noise: &Vec<f64>| {
-            let mut weights = self.start.to_vec();
-            for z in noise.chunks_exact(weights.len()) {
-                round.run(&mut self.clients, &mut weights, z);
+        self.run_together(&[step_size]).remove(0)
+    }
+
+    /// The same for each of one to [`TOGETHER`] step sizes.
+    fn run_together(&mut self, step_sizes: &[f64]) -> Vec<Vec<Vec<f64>>> {
+        let (bound, noise) = (self.bound, self.noise);
+        let mut ends = vec![Vec::new(); step_sizes.len()];
+        for draw in self.draws {
+            let begin = |&step_size| {
+                (
+                    Round {
+                        bound,
+                        step_size,
+                        noise,
+                    },
+                    self.start.to_vec(),
+                )
+            };
+            let mut trainings: Vec<_> = step_sizes.iter().map(begin).collect();
+            for z in draw.chunks_exact(self.start.len()) {
+                self.clients.rounds(&mut trainings, z);
             }
-            weights
-        };
-        self.draws.iter().map(run).collect()
+            for (ends, (_, weights)) in ends.iter_mut().zip(trainings) {
+                ends.push(weights);
+            }
+        }
+        ends
     }
 
     /// Chooses γ from a list by the mean loss at the end. A step size that diverges is not chosen.
     pub fn tune(
         &mut self,
-        reaches: impl Iterator<Item = f64>,
+        mut reaches: impl Iterator<Item = f64>,
         loss: impl Fn(&[f64]) -> f64,
     ) -> Option<Tuned> {
-        let run = |reach| {
-            let ends = self.run(reach / self.bound.length);
-            let losses: f64 = ends.iter().map(|end| loss(end)).sum();
-            Tuned {
-                reach,
-                loss: losses / ends.len() as f64,
-                ends,
+        let mut all = Vec::new();
+        while let Some(first) = reaches.next() {
+            let group: Vec<f64> = once(first).chain(&mut reaches).take(TOGETHER).collect();
+            let step_sizes: Vec<f64> = group.iter().map(|it| it / self.bound.length).collect();
+            for (reach, ends) in group.into_iter().zip(self.run_together(&step_sizes)) {
+                let loss = ends.iter().map(|end| loss(end)).sum::<f64>() / ends.len() as f64;
+                all.push(Tuned { reach, loss, ends });
             }
-        };
-        let finite = reaches.map(run).filter(|tuned| tuned.loss.is_finite());
+        }
+        let finite = all.into_iter().filter(|tuned| tuned.loss.is_finite());
         finite.min_by(|one, other| one.loss.total_cmp(&other.loss))
     }
 }

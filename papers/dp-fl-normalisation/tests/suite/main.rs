@@ -202,6 +202,13 @@ fn fast_learners_agree_with_local_steps_written_out() {
     for bound in [Bound::clip(0.8), Bound::normalise(0.8)] {
         let slow = slow_mean(8, gradient, (4.0, 3), &weights, bound);
         near(learners.mean_message(&weights, bound), &slow, 1e-12);
+        // Trainings side by side do not feel each other.
+        let rounds = [0.5, 1.0, 2.0].map(|step_size| Round::exact(bound, step_size));
+        let mut trainings = rounds.map(|round| (round, weights.clone()));
+        (0..3).for_each(|_| learners.rounds(&mut trainings, &[]));
+        for (round, end) in trainings {
+            near(&end, &round.repeat(&mut learners, &weights, 3), 1e-15);
+        }
     }
     let single = slow_mean(8, gradient, (1.0, 1), &weights, Bound::clip(f64::INFINITY));
     for place in 0..7 {

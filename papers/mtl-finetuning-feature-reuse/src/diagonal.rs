@@ -6,6 +6,8 @@
 
 #![expect(clippy::inline_always, reason = "must be inlined into vectorised code")]
 
+use std::hint::black_box;
+
 use harness_numerics::kernels::vectorised_call;
 use harness_numerics::real::Real;
 use libm::sqrt;
@@ -127,6 +129,8 @@ struct Training<T> {
     decay: T,
     /// 2/n.
     factor: T,
+    /// Whether there is a second task: u or a is not 0.
+    is_joint: bool,
     /// For each block of coordinates the rows of X.
     inputs: Vec<[Lanes<T>; GROUPS]>,
     targets: Vec<T>,
@@ -183,6 +187,10 @@ impl<T: Real> Training<T> {
             momentum: T::ZERO,
             decay: T::ZERO,
             factor: T::from_f64(2.0 / n as f64),
+            is_joint: a
+                .iter()
+                .chain(start.iter().flat_map(|weights| &weights[4..]))
+                .any(|x| x.abs() > 0.0),
             inputs: (0..blocks).flat_map(rows).collect(),
             targets: samples.targets.iter().map(|y| T::from_f64(*y)).collect(),
             residuals: vec![T::ZERO; n],
@@ -205,7 +213,13 @@ impl<T: Real> Training<T> {
     fn step(&mut self) -> f64 {
         vectorised_call(
             #[inline(always)]
-            || self.update(),
+            || {
+                if self.is_joint {
+                    self.update::<6>();
+                } else {
+                    self.update::<4>();
+                }
+            },
         );
         let outputs = self.outputs.iter().zip(&self.targets);
         for (residual, (output, target)) in self.residuals.iter_mut().zip(outputs) {
@@ -214,13 +228,17 @@ impl<T: Real> Training<T> {
         sum(self.auxiliary_loss).to_f64()
     }
 
-    /// First the slopes and the step of each block, then Xβ.
+    /// Block by block: the slopes, the step of the first so many kinds of weights, and the share in Xβ.
     #[inline(always)]
-    fn update(&mut self) {
+    fn update<const KINDS: usize>(&mut self) {
         let (step_size, momentum) = (self.step_size, self.momentum);
         let (decay, factor, two) = (self.decay, self.factor, T::ONE + T::ONE);
         let count = self.targets.len();
+        // The second task's part counts only if its readouts are trained.
+        let both = |first: T, second: T| if KINDS == 6 { first + second } else { first };
         let mut auxiliary_loss: Lanes<T> = Lanes::default();
+        let outputs = &mut self.outputs[..];
+        outputs.fill(Lanes::default());
         let blocks = self.coordinates.iter_mut().zip(&mut self.solution);
         for (rows, (block, solution)) in self.inputs.chunks_exact(count).zip(blocks) {
             let mut slopes: [Lanes<T>; GROUPS] = [Lanes::default(); GROUPS];
@@ -229,16 +247,16 @@ impl<T: Real> Training<T> {
                     slopes[k] = lanes(|l| slopes[k][l] + row[k][l] * *residual);
                 }
             }
-            for ((group, slope), solution) in block.iter_mut().zip(slopes).zip(solution) {
+            for ((group, slope), solution) in block.iter_mut().zip(slopes).zip(&mut *solution) {
                 let [wp, wm, vp, vm, up, um] = group.weights;
                 let error = lanes(|l| wp[l] * up[l] - wm[l] * um[l] - group.target[l]);
-                auxiliary_loss = lanes(|l| auxiliary_loss[l] + error[l] * error[l]);
+                auxiliary_loss = lanes(|l| both(auxiliary_loss[l], error[l] * error[l]));
                 // The losses' gradients in β and α, and from them those in the weights.
                 let beta = lanes(|l| factor * slope[l]);
                 let alpha = lanes(|l| two * error[l]);
                 let mut changes = [
-                    lanes(|l| beta[l] * vp[l] + alpha[l] * up[l]),
-                    lanes(|l| -(beta[l] * vm[l] + alpha[l] * um[l])),
+                    lanes(|l| both(beta[l] * vp[l], alpha[l] * up[l])),
+                    lanes(|l| -both(beta[l] * vm[l], alpha[l] * um[l])),
                     lanes(|l| beta[l] * wp[l]),
                     lanes(|l| -(beta[l] * wm[l])),
                     lanes(|l| alpha[l] * wp[l]),
@@ -252,22 +270,20 @@ impl<T: Real> Training<T> {
                     }
                     group.velocities = changes;
                 }
-                for (weight, change) in group.weights.iter_mut().zip(&changes) {
+                for (weight, change) in group.weights.iter_mut().zip(&changes[..KINDS]) {
                     *weight = lanes(|l| weight[l] - step_size * change[l]);
                 }
                 let [wp, wm, vp, vm, _, _] = group.weights;
                 *solution = lanes(|l| wp[l] * vp[l] - wm[l] * vm[l]);
             }
-        }
-        for (row, output) in self.outputs.iter_mut().enumerate() {
-            let mut sums: Lanes<T> = Lanes::default();
-            let blocks = self.inputs.iter().skip(row).step_by(count);
-            for ([p, q, r, s], [a, b, c, d]) in blocks.zip(&self.solution) {
-                sums = lanes(|l| {
+            let [a, b, c, d] = *solution;
+            for (sums, row) in outputs.iter_mut().zip(rows) {
+                // Else the compiler works on several rows at a time, and gathers their entries one by one.
+                let [p, q, r, s] = black_box(row);
+                *sums = lanes(|l| {
                     sums[l] + ((p[l] * a[l] + q[l] * b[l]) + (r[l] * c[l] + s[l] * d[l]))
                 });
             }
-            *output = sums;
         }
         self.auxiliary_loss = auxiliary_loss;
     }

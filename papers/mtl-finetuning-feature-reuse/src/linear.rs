@@ -1,6 +1,7 @@
 //! What is asked of diagonal linear networks: one struct for each question. The fields are the axes.
 
 use std::collections::BTreeMap;
+use std::sync::OnceLock;
 
 use harness_cell::ranges::{NonNegative, Positive, Share, Whole};
 use harness_cell::{
@@ -69,6 +70,8 @@ impl Pair {
 pub(crate) struct Made {
     tasks: Tasks,
     single_task: Trained,
+    /// The same at every strength; found when it is first asked for.
+    least_norm: OnceLock<Vec<f64>>,
 }
 
 impl Shared for Pair {
@@ -94,7 +97,11 @@ impl Shared for Pair {
         let start = vec![[SMALL, SMALL, SMALL, SMALL, 0.0, 0.0]; zero.len()];
         let descent = Descent::new(1.0 / tasks.samples.curvature, TOLERANCE, 200_000);
         let single_task = descent.train::<f32>(&tasks.samples, &start, &zero);
-        Ok(Made { tasks, single_task })
+        Ok(Made {
+            tasks,
+            single_task,
+            least_norm: OnceLock::new(),
+        })
     }
 
     fn bytes(made: &Made) -> usize {
@@ -166,7 +173,10 @@ impl Experiment for Learn {
                 descent.train::<f32>(samples, &start, &zero)
             }
             Method::ReadoutOnly => direct(readout_only(samples, &tasks.auxiliary, SMALL)),
-            Method::LeastNorm => direct(least_joint_norm(samples, &zero)),
+            Method::LeastNorm => {
+                let find = || least_joint_norm(samples, &zero);
+                direct(made.least_norm.get_or_init(find).clone())
+            }
             Method::LeastJointNorm => direct(least_joint_norm(samples, &auxiliary)),
         };
         let known = trained.solution.iter().zip(&auxiliary);

@@ -118,15 +118,15 @@ fn minimise_dual(
     solution
 }
 
-/// `XWXᵀ` for a diagonal W.
+/// `XWXᵀ` for a diagonal W: its lower triangle, which is all that Cholesky's method reads.
 fn gram(samples: &Samples, weights: &[f64]) -> Vec<f64> {
     let (n, d) = (samples.targets.len(), weights.len());
-    let rows = samples.inputs.chunks_exact(d);
-    let weighted = rows.flat_map(|row| row.iter().zip(weights).map(|(x, w)| x * w));
-    let weighted: Vec<f64> = weighted.collect();
-    let mut gram = vec![0.0; n * n];
-    for (row, gram) in weighted.chunks_exact(d).zip(gram.chunks_exact_mut(n)) {
-        matrix_vector(&samples.inputs, row, gram);
+    let (mut gram, mut weighted) = (vec![0.0; n * n], vec![0.0; d]);
+    for (place, row) in samples.inputs.chunks_exact(d).enumerate() {
+        for (weighted, (x, w)) in weighted.iter_mut().zip(row.iter().zip(weights)) {
+            *weighted = x * w;
+        }
+        matrix_vector(&samples.inputs, &weighted, &mut gram[place * n..][..=place]);
     }
     gram
 }

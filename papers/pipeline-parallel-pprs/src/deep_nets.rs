@@ -31,6 +31,10 @@ pub struct DeepNet {
     /// Inputs and labels. Zeros fill the last batch, and change nothing.
     batches: Vec<(Batch, [f32; 5])>,
     samples: f32,
+    /// What every layer received for the last batch.
+    received: Box<[Batch; DEPTH]>,
+    /// Room for a layer's transpose.
+    transposed: Box<Layer>,
 }
 
 impl DeepNet {
@@ -53,17 +57,23 @@ impl DeepNet {
             };
         }
         let (batches, samples) = (inputs.into_iter().zip(labels).collect(), samples as f32);
-        (Self { batches, samples }, weights)
+        let net = Self {
+            batches,
+            samples,
+            received: Box::default(),
+            transposed: Box::default(),
+        };
+        (net, weights)
     }
 
     /// The loss with these weights.
     pub fn loss(&self, point: &[f32]) -> f64 {
-        let mut sum = 0.0;
+        let (mut sum, mut received) = (0.0, [Batch::default(); DEPTH]);
         vectorised_call(
             #[inline(always)]
             || {
                 for (inputs, labels) in &self.batches {
-                    let (_, errors) = forward(layers(point), inputs, labels);
+                    let errors = forward(layers(point), inputs, labels, &mut received);
                     sum += errors.iter().map(|error| error.abs()).sum::<f32>();
                 }
             },
@@ -79,14 +89,23 @@ impl Objective<f32> for DeepNet {
             #[inline(always)]
             || {
                 for (inputs, labels) in &self.batches {
-                    let (received, errors) = forward(layers(point), inputs, labels);
+                    let errors = forward(layers(point), inputs, labels, &mut self.received);
                     let mut slopes = Batch::default();
                     for (slopes, error) in slopes.iter_mut().zip(errors) {
                         slopes[0] = weight / self.samples * sign(error);
                     }
-                    let passes = layers(point).iter().zip(&received).zip(&mut *gradients);
-                    for ((layer, received), gradient) in passes.rev() {
-                        backward(layer, received, &mut slopes, gradient);
+                    for place in (0..DEPTH).rev() {
+                        let received = &self.received[place];
+                        add_gradient(received, &slopes, &mut gradients[place]);
+                        if place > 0 {
+                            transpose(&layers(point)[place], &mut self.transposed);
+                            let sums = product(&slopes, &self.transposed);
+                            let units = sums.as_flattened().iter().zip(received.as_flattened());
+                            for (slope, (sum, x)) in slopes.as_flattened_mut().iter_mut().zip(units)
+                            {
+                                *slope = if *x > 0.0 { *sum } else { 0.0 };
+                            }
+                        }
                     }
                 }
             },
@@ -98,41 +117,49 @@ fn layers(point: &[f32]) -> &[Layer] {
     point.as_chunks().0.as_chunks().0
 }
 
-/// What every layer receives, and the outputs less the labels.
+/// The outputs less the labels; what every layer receives is left in `received`.
 #[inline(always)]
-fn forward(layers: &[Layer], inputs: &Batch, labels: &[f32; 5]) -> ([Batch; DEPTH], [f32; 5]) {
-    let mut received = [*inputs; DEPTH];
+fn forward(
+    layers: &[Layer],
+    inputs: &Batch,
+    labels: &[f32; 5],
+    received: &mut [Batch; DEPTH],
+) -> [f32; 5] {
+    received[0] = *inputs;
     for place in 1..DEPTH {
-        received[place] = product(&received[place - 1], &layers[place - 1]);
-        for x in received[place].as_flattened_mut() {
-            *x = if *x < 0.0 { 0.0 } else { *x };
+        let sums = product(&received[place - 1], &layers[place - 1]);
+        for (x, sum) in received[place]
+            .as_flattened_mut()
+            .iter_mut()
+            .zip(sums.as_flattened())
+        {
+            *x = if *sum < 0.0 { 0.0 } else { *sum };
         }
     }
     let outputs = product(&received[DEPTH - 1], &layers[DEPTH - 1]);
-    let errors = std::array::from_fn(|sample| outputs[sample][0] - labels[sample]);
-    (received, errors)
+    std::array::from_fn(|sample| outputs[sample][0] - labels[sample])
 }
 
-/// Adds a layer's gradient, and goes from the slopes of what it gives to those of what it received.
+/// Adds a layer's gradient, given the slopes of what it gives.
 #[inline(always)]
-fn backward(layer: &Layer, received: &Batch, slopes: &mut Batch, gradient: &mut Layer) {
-    for (place, sums) in gradient.iter_mut().enumerate() {
-        for (received, slopes) in received.iter().zip(&*slopes) {
+fn add_gradient(received: &Batch, slopes: &Batch, gradient: &mut Layer) {
+    for (place, row) in gradient.iter_mut().enumerate() {
+        let mut sums = *row;
+        for (received, slopes) in received.iter().zip(slopes) {
             for (sum, slope) in sums.iter_mut().zip(slopes) {
                 *sum += received[place] * slope;
             }
         }
+        *row = sums;
     }
-    let mut transposed = Layer::default();
+}
+
+#[inline(always)]
+fn transpose(layer: &Layer, transposed: &mut Layer) {
     for (row, weights) in layer.iter().enumerate() {
         for (column, weight) in weights.iter().enumerate() {
             transposed[column][row] = *weight;
         }
-    }
-    *slopes = product(slopes, &transposed);
-    let values = received.as_flattened();
-    for (slope, x) in slopes.as_flattened_mut().iter_mut().zip(values) {
-        *slope = if *x > 0.0 { *slope } else { 0.0 };
     }
 }
 

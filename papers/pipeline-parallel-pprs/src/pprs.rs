@@ -5,6 +5,8 @@
 //! A function is split by layer over Δ stages. A stage handles one example, forward or backward, in
 //! one tick, and a new example can enter at every tick.
 
+use std::array::from_fn;
+
 use harness_cell::ranges::Whole;
 use harness_cell::{Ended, Experiment, Outcome, Running};
 use harness_numerics::kernels::vectorised_call;
@@ -20,23 +22,35 @@ pub trait Objective<T = f64> {
 
 /// The place of the largest value, the first of equal ones.
 pub(crate) fn first_largest(values: &[f64]) -> usize {
-    let mut largest = [f64::NEG_INFINITY; 8];
-    let (blocks, rest) = values.as_chunks::<8>();
+    // Not `max`, which takes longer since it looks for what is no number.
+    let larger = |largest: f64, value: &f64| if *value > largest { *value } else { largest };
+    let (blocks, rest) = values.as_chunks::<16>();
     vectorised_call(
         #[inline(always)]
         || {
+            let mut largest = [f64::NEG_INFINITY; 16];
             for block in blocks {
                 for (largest, value) in largest.iter_mut().zip(block) {
-                    // Not `max`, which takes longer since it looks for what is no number.
-                    *largest = if value > largest { *value } else { *largest };
+                    *largest = larger(*largest, value);
                 }
             }
+            let largest: [f64; 4] = from_fn(|k| {
+                larger(
+                    larger(largest[k], &largest[k + 4]),
+                    &larger(largest[k + 8], &largest[k + 12]),
+                )
+            });
+            let largest = rest
+                .iter()
+                .fold(largest.iter().fold(f64::NEG_INFINITY, larger), larger);
+            // Whole blocks are passed over without a branch for each value.
+            let is_smaller =
+                |block: &&[f64; 16]| block.iter().filter(|value| **value >= largest).count() == 0;
+            let start = 16 * blocks.iter().take_while(is_smaller).count();
+            let place = values[start..].iter().position(|value| *value >= largest);
+            place.map_or(0, |place| start + place)
         },
-    );
-    let all = largest.iter().chain(rest).copied();
-    let largest = all.fold(f64::NEG_INFINITY, f64::max);
-    let place = values.iter().position(|value| *value >= largest);
-    place.unwrap_or(0)
+    )
 }
 
 /// The subgradient of |x| that the problems here use: −1, 0 or 1.

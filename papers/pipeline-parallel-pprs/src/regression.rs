@@ -1,8 +1,12 @@
 //! Linear regression with the largest or the mean absolute error, at equal simulated time.
 
+use std::array::from_fn;
+
 use harness_cell::ranges::{Positive, Whole};
 use harness_cell::{AxisError, CellError, Ended, Experiment, Outcome, Running};
-use harness_numerics::kernels::{axpy, matrix_vector, norm, squared_norm, transposed_vector};
+use harness_numerics::kernels::{
+    axpy, matrix_vector, norm, squared_norm, transposed_vector, vectorised_call,
+};
 use harness_numerics::normal::paired;
 use harness_numerics::products::{View, add_product};
 use harness_numerics::spectrum::symmetric_eigenvalues;
@@ -22,17 +26,24 @@ pub enum Error {
     Mean,
 }
 
+/// A number for each of 16 rows that are worked on together.
+type Lanes = [f64; 16];
+
 /// Rows of unit length in random directions, and b = Aθ* with ‖θ*‖ = 1: the minimum is 0.
 #[derive(Clone, Debug)]
 pub struct Regression {
     error: Error,
     /// A.
     matrix: Vec<f64>,
+    /// A again: for each 16 rows their columns, eight by eight, filled up with zeros.
+    blocks: Vec<[Lanes; 8]>,
+    /// θ, filled up likewise.
+    point: Vec<[f64; 8]>,
     /// b.
     targets: Vec<f64>,
     /// θ*.
     pub solution: Vec<f64>,
-    /// Aθ − b.
+    /// Aθ − b, filled up likewise.
     residuals: Vec<f64>,
     /// |Aθ − b|.
     sizes: Vec<f64>,
@@ -53,12 +64,20 @@ impl Regression {
         }
         let mut targets = vec![0.0; rows];
         matrix_vector(&matrix, &solution, &mut targets);
+        let across = columns.div_ceil(8);
+        let mut blocks = vec![[Lanes::default(); 8]; rows.div_ceil(16) * across];
+        for (place, entry) in matrix.iter().enumerate() {
+            let (row, column) = (place / columns, place % columns);
+            blocks[row / 16 * across + column / 8][column % 8][row % 16] = *entry;
+        }
         Self {
             error,
             matrix,
+            blocks,
+            point: vec![[0.0; 8]; across],
             targets,
             solution,
-            residuals: vec![0.0; rows],
+            residuals: vec![0.0; rows.next_multiple_of(16)],
             sizes: vec![0.0; rows],
             product: vec![0.0; columns],
         }
@@ -79,12 +98,21 @@ impl Regression {
     }
 
     fn evaluate(&mut self, point: &[f64]) {
-        matrix_vector(&self.matrix, point, &mut self.residuals);
-        let targets = self.targets.iter().zip(&mut self.sizes);
-        for (residual, (target, size)) in self.residuals.iter_mut().zip(targets) {
-            *residual -= target;
-            *size = residual.abs();
-        }
+        self.point.as_flattened_mut()[..point.len()].copy_from_slice(point);
+        vectorised_call(
+            #[inline(always)]
+            || {
+                let blocks = self.blocks.chunks_exact(self.point.len());
+                for (products, blocks) in self.residuals.as_chunks_mut().0.iter_mut().zip(blocks) {
+                    *products = dots(blocks, &self.point);
+                }
+                let targets = self.targets.iter().zip(&mut self.sizes);
+                for (residual, (target, size)) in self.residuals.iter_mut().zip(targets) {
+                    *residual -= target;
+                    *size = residual.abs();
+                }
+            },
+        );
     }
 
     /// f.
@@ -95,22 +123,44 @@ impl Regression {
             Error::Mean => self.sizes.iter().sum::<f64>() / self.sizes.len() as f64,
         }
     }
+
+    /// sum ← sum + weight · g at the point that was evaluated last.
+    fn add_last_subgradient(&mut self, weight: f64, sum: &mut [f64]) {
+        if self.error == Error::Largest {
+            let worst = first_largest(&self.sizes);
+            let row = &self.matrix[worst * sum.len()..][..sum.len()];
+            axpy(weight * sign(self.residuals[worst]), row, sum);
+        } else {
+            let signs = &mut self.residuals[..self.sizes.len()];
+            for residual in &mut *signs {
+                *residual = sign(*residual);
+            }
+            transposed_vector(&self.matrix, signs, &mut self.product);
+            axpy(weight / self.sizes.len() as f64, &self.product, sum);
+        }
+    }
+}
+
+/// The products of 16 rows with θ, each in eight partial sums like those of `matrix_vector`.
+#[expect(clippy::inline_always, reason = "must be inlined into vectorised code")]
+#[inline(always)]
+fn dots(blocks: &[[Lanes; 8]], point: &[[f64; 8]]) -> Lanes {
+    let mut pairs = [Lanes::default(); 4];
+    for (k, pair) in pairs.iter_mut().enumerate() {
+        let [mut even, mut odd] = [Lanes::default(); 2];
+        for (block, x) in blocks.iter().zip(point) {
+            even = from_fn(|row| even[row] + block[2 * k][row] * x[2 * k]);
+            odd = from_fn(|row| odd[row] + block[2 * k + 1][row] * x[2 * k + 1]);
+        }
+        *pair = from_fn(|row| even[row] + odd[row]);
+    }
+    from_fn(|row| (pairs[0][row] + pairs[1][row]) + (pairs[2][row] + pairs[3][row]))
 }
 
 impl Objective for Regression {
     fn add_subgradient(&mut self, point: &[f64], weight: f64, sum: &mut [f64]) {
         self.evaluate(point);
-        if self.error == Error::Largest {
-            let worst = first_largest(&self.sizes);
-            let row = &self.matrix[worst * point.len()..][..point.len()];
-            axpy(weight * sign(self.residuals[worst]), row, sum);
-        } else {
-            for residual in &mut self.residuals {
-                *residual = sign(*residual);
-            }
-            transposed_vector(&self.matrix, &self.residuals, &mut self.product);
-            axpy(weight / self.sizes.len() as f64, &self.product, sum);
-        }
+        self.add_last_subgradient(weight, sum);
     }
 }
 
@@ -219,7 +269,7 @@ fn polyak(f: &mut Regression, sweeps: u64, cell: &Running<'_>) -> Result<f64, Ce
         let value = f.value(&point);
         least = least.min(value);
         gradient.fill(0.0);
-        f.add_subgradient(&point, 1.0, &mut gradient);
+        f.add_last_subgradient(1.0, &mut gradient);
         // At the minimum both are 0.
         let step_size = value / squared_norm(&gradient).max(f64::MIN_POSITIVE);
         axpy(-step_size, &gradient, &mut point);

@@ -67,6 +67,15 @@ fn without_noise_it_is_nesterovs_method() {
     }
 }
 
+/// The targets come from the plain product, the errors from the one in blocks.
+#[test]
+fn no_error_is_left_at_the_solution() {
+    for (rows, columns) in [(1, 1), (16, 8), (37, 21)] {
+        let mut f = Regression::draw(Error::Largest, rows, columns, &mut random(1));
+        near(f.value(&f.solution.clone()), 0.0, 0.0);
+    }
+}
+
 /// Far from its minimum the only error of a regression is a linear function.
 #[test]
 fn noise_does_not_change_the_gradient_of_a_linear_function() {

@@ -6,6 +6,7 @@
 )]
 
 use std::array::from_fn;
+use std::hint::black_box;
 
 use harness_numerics::elementary::exp_of_nonpositive;
 use harness_numerics::kernels::vectorised_call;
@@ -145,13 +146,16 @@ impl<const C: usize> Network<C> {
             let hidden = &mut self.hidden[place * groups..][..groups];
             let input = examples.input(*example);
             let outputs = forward(&self.incoming, &self.outgoing, input, hidden);
-            let outputs = outputs.map(|output| self.logit_factor * output);
-            if !outputs.iter().all(|output| output.is_finite()) {
+            self.errors[place] = outputs.map(|output| self.logit_factor * output);
+        }
+        // In a loop of their own, the exponentials of several examples are under way at a time.
+        for (error, example) in self.errors.iter_mut().zip(batch) {
+            if !error.iter().all(|output| output.is_finite()) {
                 return false;
             }
-            let mut error = softmax(outputs);
-            error[examples.classes[*example]] -= 1.0;
-            self.errors[place] = error.map(|error| self.logit_factor * error);
+            let (shares, own) = (softmax(*error), examples.classes[*example]);
+            let target = |class| f32::from(u8::from(class == own));
+            *error = from_fn(|class| self.logit_factor * (shares[class] - target(class)));
         }
         let [hidden_rate, output_rate] = rates;
         let weights = self.incoming.chunks_exact_mut(self.inputs);
@@ -216,23 +220,25 @@ fn forward<const C: usize>(
     input: &[f32],
     hidden: &mut [Lanes],
 ) -> [f32; C] {
-    for (group, hidden) in incoming.chunks_exact(input.len()).zip(&mut *hidden) {
+    let mut sums = [Lanes::default(); C];
+    for (place, (hidden, outgoing)) in hidden.iter_mut().zip(outgoing).enumerate() {
         let mut sum = Lanes::default();
-        for (row, input) in group.iter().zip(input) {
+        for (row, input) in incoming[place * input.len()..][..input.len()]
+            .iter()
+            .zip(input)
+        {
             sum = lanes(|k| sum[k] + input * row[k]);
         }
         // What is not a number stays so, unlike in `f32::max`.
-        *hidden = lanes(|k| if sum[k] < 0.0 { 0.0 } else { sum[k] });
-    }
-    let mut outputs = [0.0; C];
-    for (class, output) in outputs.iter_mut().enumerate() {
-        let mut sum = Lanes::default();
-        for (group, hidden) in outgoing.iter().zip(&*hidden) {
-            sum = lanes(|k| sum[k] + hidden[k] * group[class][k]);
+        let active = lanes(|k| if sum[k] < 0.0 { 0.0 } else { sum[k] });
+        *hidden = active;
+        for (sum, row) in sums.iter_mut().zip(outgoing) {
+            *sum = lanes(|k| sum[k] + active[k] * row[k]);
         }
-        *output = total(sum);
     }
-    outputs
+    // Else the compiler shapes the loop after the totals, and works on two units at a time.
+    let sums = black_box(sums);
+    from_fn(|class| total(sums[class]))
 }
 
 /// By halves, as vector instructions add.
@@ -244,9 +250,11 @@ fn total(sum: Lanes) -> f32 {
 }
 
 #[inline(always)]
-fn softmax<const C: usize>(outputs: [f32; C]) -> [f32; C] {
+fn softmax<const C: usize>(mut outputs: [f32; C]) -> [f32; C] {
     let largest = outputs.iter().copied().fold(f32::MIN, f32::max);
-    let powers = outputs.map(|output| exp_of_nonpositive((output - largest).into()) as f32);
-    let sum: f32 = powers.iter().sum();
-    powers.map(|power| power / sum)
+    for output in &mut outputs {
+        *output = exp_of_nonpositive((*output - largest).into()) as f32;
+    }
+    let sum: f32 = outputs.iter().sum();
+    outputs.map(|power| power / sum)
 }

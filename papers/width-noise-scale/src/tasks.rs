@@ -1,6 +1,6 @@
 //! Two artificial tasks without label noise.
 
-use harness_numerics::kernels::{dot, matrix_vector};
+use harness_numerics::kernels::inlined::dot;
 use harness_numerics::normal::fill_inverted;
 use rand::Rng;
 use serde::Deserialize;
@@ -112,13 +112,11 @@ impl Teacher {
     }
 
     fn outputs(&self, input: &[f64]) -> [f64; CLASSES] {
-        let (mut hidden, mut outputs) = ([0.0; UNITS], [0.0; CLASSES]);
-        matrix_vector(&self.incoming, input, &mut hidden);
-        let hidden = hidden.map(|sum| sum.max(0.0));
-        matrix_vector(&self.outgoing, &hidden, &mut outputs);
+        let row = |unit: usize| &self.incoming[unit * input.len()..][..input.len()];
+        let hidden: [f64; UNITS] = std::array::from_fn(|unit| dot(row(unit), input).max(0.0));
         std::array::from_fn(|class| {
             let [mean, deviation] = self.moments[class];
-            (outputs[class] - mean) / deviation
+            (dot(&self.outgoing[class * UNITS..][..UNITS], &hidden) - mean) / deviation
         })
     }
 }

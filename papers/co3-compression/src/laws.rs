@@ -67,8 +67,11 @@ impl Family {
         if !entries.iter().any(|x| (x - first).abs() > 0.0) {
             return None;
         }
-        let count = entries.iter().filter(|x| x.abs() > 0.0).count() as f64;
-        let magnitude = entries.iter().map(|x| x.abs()).sum::<f64>() / count;
+        let (count, sum) = entries.iter().fold((0_u64, 0.0), |(count, sum), x| {
+            (count + u64::from(x.abs() > 0.0), sum + x.abs())
+        });
+        let count = count as f64;
+        let magnitude = sum / count;
         let deviation = (squared_norm(entries) / count).sqrt();
         let ratio = log(magnitude / deviation);
         let inverse = root(self.inverse_powers(), |inverse| {

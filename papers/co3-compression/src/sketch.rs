@@ -48,7 +48,10 @@ impl Sketch {
 
 /// The middle one.
 fn median([a, b, c, d, e]: [f64; ROWS]) -> f64 {
-    let low = a.min(b).max(c.min(d));
-    let high = a.max(b).min(c.max(d));
-    low.min(high).max(low.max(high).min(e))
+    // Not `f64::min` and `f64::max`, which take longer since they look for what is no number.
+    let min = |x: f64, y: f64| if x < y { x } else { y };
+    let max = |x: f64, y: f64| if x > y { x } else { y };
+    let low = max(min(a, b), min(c, d));
+    let high = min(max(a, b), max(c, d));
+    max(min(low, high), min(max(low, high), e))
 }

@@ -151,11 +151,11 @@ impl<'a> Federation<'a> {
 
     fn step(&mut self, step_size: f64) {
         let size = self.mean.len();
-        let rows = self.gradients.chunks_exact_mut(size);
-        for (client, gradient) in self.clients.iter_mut().zip(rows) {
-            gradient.copy_from_slice(client.gradient(&self.parameters, &mut self.order));
-        }
         if let Channel::Rounded(co3) = &mut self.channel {
+            let rows = self.gradients.chunks_exact_mut(size);
+            for (client, gradient) in self.clients.iter_mut().zip(rows) {
+                gradient.copy_from_slice(client.gradient(&self.parameters, &mut self.order));
+            }
             co3.exchange(&self.gradients, &mut self.mean);
             if self.steps.is_multiple_of(MEASURED) {
                 self.lengths.push(co3.code_length());
@@ -165,8 +165,10 @@ impl<'a> Federation<'a> {
             }
         } else {
             self.mean.fill(0.0);
-            for gradient in self.gradients.chunks_exact(size) {
-                axpy(1.0 / self.clients.len() as f64, gradient, &mut self.mean);
+            let share = 1.0 / self.clients.len() as f64;
+            for client in &mut self.clients {
+                let gradient = client.gradient(&self.parameters, &mut self.order);
+                axpy(share, gradient, &mut self.mean);
             }
         }
         let mut factor = step_size;

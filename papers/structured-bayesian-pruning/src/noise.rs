@@ -58,11 +58,19 @@ impl Factors {
 
     /// Multiplies the outgoing weights of every unit by its factor.
     pub fn scale(&self, weights: &mut [f64]) {
-        for (outgoing, factor) in self.outgoing.iter().zip(&self.values) {
-            for weight in &mut weights[outgoing.clone()] {
-                *weight *= factor;
-            }
-        }
+        vectorised_call(
+            #[inline(always)]
+            || {
+                // Without random noise most factors are 1.
+                let units = self.outgoing.iter().zip(&self.values);
+                for (outgoing, factor) in units.filter(|unit| unit.1.to_bits() != 1.0_f64.to_bits())
+                {
+                    for weight in &mut weights[outgoing.clone()] {
+                        *weight *= factor;
+                    }
+                }
+            },
+        );
     }
 
     /// For every unit, the sum of products of its outgoing entries.

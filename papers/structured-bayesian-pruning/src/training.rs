@@ -4,6 +4,7 @@ use std::ops::RangeInclusive;
 
 use harness_numerics::kernels::vectorised_call;
 use harness_numerics::random::{below, unit};
+use harness_numerics::real::Real;
 use kit_nets::{Network, Targets};
 use kit_optimisers::{Adam, Memories};
 use kit_tables::Labelled;
@@ -113,21 +114,28 @@ impl Task {
         let order = Batches::of_epochs(examples.rows(), BATCH);
         let mut training = Training::new(&network, examples, order);
         let (mut noisy, mut gradient) = (weights.to_vec(), weights.to_vec());
-        let mut rounded = vec![0.0; weights.len()];
+        let mut rounded = vec![0.0_f32; weights.len()];
         for step in steps {
             let left = (self.steps - step + 1) as f64 / (self.steps / 2 + 1) as f64;
             let fade = if step <= self.steps / 2 { 1.0 } else { left };
             noisy.copy_from_slice(weights);
             noise.add_to(&mut noisy, draws);
-            for (rounded, weight) in rounded.iter_mut().zip(&noisy) {
-                *rounded = *weight as f32;
-            }
-            let slopes = training.gradient(&rounded, batches);
-            for (gradient, slope) in gradient.iter_mut().zip(slopes) {
-                *gradient = f64::from(*slope);
-            }
+            convert(&noisy, &mut rounded);
+            convert(training.gradient(&rounded, batches), &mut gradient);
             noise.learn(weights, &noisy, &mut gradient, fade);
             optimiser.step(fade, weights, &gradient);
         }
     }
+}
+
+/// From one precision to the other.
+fn convert<S: Real, T: Real>(from: &[S], to: &mut [T]) {
+    vectorised_call(
+        #[inline(always)]
+        || {
+            for (to, from) in to.iter_mut().zip(from) {
+                *to = T::from_f64(from.to_f64());
+            }
+        },
+    );
 }

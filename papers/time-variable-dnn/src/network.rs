@@ -66,8 +66,11 @@ impl Map {
     fn apply<T: Real>(&self, parameters: &[T], values: &[Vec<T>], out: &mut Vec<T>) {
         let (width, columns) = self.shape;
         out.clear();
-        for _ in 0..values[self.sources.start].len() / width {
-            out.extend_from_slice(&parameters[self.bias()]);
+        // The bias in every row, by doubling.
+        let size = values[self.sources.start].len() / width * columns;
+        out.extend_from_slice(&parameters[self.bias()][..columns.min(size)]);
+        while out.len() < size {
+            out.extend_from_within(..out.len().min(size - out.len()));
         }
         for source in self.sources.clone() {
             let weights = &parameters[self.weights(source)];
@@ -185,18 +188,19 @@ impl<T: Real> Network<T> {
             self.maps[layer + 1].apply(&self.parameters, values, h);
             self.activation.apply(h);
             let own = &mut factors[layer];
-            match self.kind {
-                Kind::Fractional => own.set(&self.steps[..=layer], self.order),
-                Kind::Resnet | Kind::Densenet => own.layer = self.steps[layer],
-            }
-            let (earlier, later) = changes.split_at_mut(layer);
-            let change = &mut later[0];
-            set_multiple(own.layer, h, change);
-            for (past, earlier_change) in own.past.iter().zip(earlier) {
-                add_multiple(-past, earlier_change, change);
-            }
             let (before, after) = values.split_at_mut(layer + 2);
-            after[0].clone_from(change);
+            if self.kind == Kind::Fractional {
+                own.set(&self.steps[..=layer], self.order);
+                let (earlier, later) = changes.split_at_mut(layer);
+                let change = &mut later[0];
+                set_multiple(own.layer, h, change);
+                for (past, earlier_change) in own.past.iter().zip(earlier) {
+                    add_multiple(-past, earlier_change, change);
+                }
+                after[0].clone_from(change);
+            } else {
+                set_multiple(self.steps[layer], h, &mut after[0]);
+            }
             if self.kind != Kind::Densenet {
                 add_multiple(1.0, &before[layer + 1], &mut after[0]);
             }
@@ -236,6 +240,11 @@ impl<T: Real> Network<T> {
         if self.kind != Kind::Densenet {
             add_multiple(1.0, &after[0], &mut before[layer + 1]);
         }
+        if self.kind != Kind::Fractional {
+            set_multiple(self.steps[layer], &after[0], h_slopes);
+            passes.step_slopes[layer] = inner_product(&after[0], &passes.layers[layer]);
+            return;
+        }
         // Later changes contain d_l, too.
         let (changes, later_changes) = passes.change_slopes.split_at_mut(layer + 1);
         let change = &mut changes[layer];
@@ -248,10 +257,6 @@ impl<T: Real> Network<T> {
         let own = &passes.factors[layer];
         set_multiple(own.layer, change, h_slopes);
         let in_factor = inner_product(change, &passes.layers[layer]);
-        if self.kind != Kind::Fractional {
-            passes.step_slopes[layer] = in_factor;
-            return;
-        }
         let earlier = passes.changes[..layer].iter();
         let in_past = earlier.map(|earlier| -inner_product(change, earlier));
         passes.factor_slopes.layer = in_factor;
@@ -295,7 +300,7 @@ pub struct Passes<T> {
     values: Vec<Vec<T>>,
     /// `h_l`.
     layers: Vec<Vec<T>>,
-    /// What each layer adds: `d_l`.
+    /// What each layer of a [`Kind::Fractional`] adds: `d_l`.
     changes: Vec<Vec<T>>,
     factors: Vec<Factors>,
     /// What the network gives: rows × outputs.
@@ -323,8 +328,15 @@ impl<T: Real> Passes<T> {
 /// to ← factor · from.
 fn set_multiple<T: Real>(factor: f64, from: &[T], to: &mut Vec<T>) {
     let factor = T::from_f64(factor);
-    to.clear();
-    to.extend(from.iter().map(|from| factor * *from));
+    to.resize(from.len(), T::ZERO);
+    vectorised_call(
+        #[inline(always)]
+        || {
+            for (to, from) in to.iter_mut().zip(from) {
+                *to = factor * *from;
+            }
+        },
+    );
 }
 
 /// to ← to + factor · from.

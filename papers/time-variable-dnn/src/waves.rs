@@ -49,18 +49,16 @@ pub fn reflections(permittivities: &[f64; LAYERS]) -> [Complex; FREQUENCIES] {
         let (angle, decay) = (2.0 * THICKNESS * a, exp(-2.0 * THICKNESS * b));
         [decay * cos(angle), decay * sin(angle)]
     });
-    let mut powers = passages;
-    let mut reflections = [[0.0; 2]; FREQUENCIES];
-    for reflection in &mut reflections {
-        *reflection = border(indices[LAYERS], indices[LAYERS + 1]);
-        for layer in (1..=LAYERS).rev() {
-            let inner = product(*reflection, powers[layer]);
-            let outer = border(indices[layer - 1], indices[layer]);
+    // Layer by layer from the back: the frequencies do not wait for each other.
+    let mut reflections = [border(indices[LAYERS], indices[LAYERS + 1]); FREQUENCIES];
+    for layer in (1..=LAYERS).rev() {
+        let outer = border(indices[layer - 1], indices[layer]);
+        let mut power = passages[layer];
+        for reflection in &mut reflections {
+            let inner = product(*reflection, power);
             let [re, im] = product(outer, inner);
             *reflection = quotient([outer[0] + inner[0], outer[1] + inner[1]], [1.0 + re, im]);
-        }
-        for (power, passage) in powers.iter_mut().zip(passages) {
-            *power = product(*power, passage);
+            power = product(power, passages[layer]);
         }
     }
     reflections

@@ -100,7 +100,10 @@ pub(crate) fn first_largest(x: &[f64]) -> (usize, f64) {
     }
     let most = most.iter().chain(rest).copied();
     let most = most.fold(f64::NEG_INFINITY, larger);
-    // Looked through to the end: stopping in a line would take longer.
+    #[expect(
+        clippy::needless_bitwise_bool,
+        reason = "stopping in a line would take longer"
+    )]
     let has_it = |line: &[f64; LANES]| line.iter().fold(false, |has, x| has | (*x >= most));
     let before = LANES * lines.iter().position(has_it).unwrap_or(lines.len());
     let inside = x[before..].iter().position(|entry| *entry >= most);
@@ -112,7 +115,7 @@ pub(crate) fn first_largest(x: &[f64]) -> (usize, f64) {
 pub enum Shape {
     /// ‖θ − c‖, c in the ball.
     Cone(Vec<f64>),
-    /// `max_j θ_j` in so many coordinates D. A span method has an error of at least 1/√D until D
+    /// `max_j θ_j` over the first D coordinates. A span method has an error of at least 1/√D until D
     /// subgradients in sequence are done.
     Largest(usize),
 }
@@ -136,6 +139,17 @@ impl Tilted {
             Shape::Cone(tip) => tip.len(),
             Shape::Largest(dimension) => *dimension,
         };
+        Self::in_dimension(nodes, shape, dimension, strength, random)
+    }
+
+    /// The same in a dimension d, which for the largest coordinate may be above D.
+    pub(crate) fn in_dimension(
+        nodes: usize,
+        shape: Shape,
+        dimension: usize,
+        strength: f64,
+        random: &mut impl Rng,
+    ) -> Self {
         let drawn = (0..nodes / 2).flat_map(|_| unit_vector(random, dimension));
         let mut tilts: Vec<f64> = drawn.collect();
         let opposite: Vec<f64> = tilts.iter().map(|entry| -entry).collect();
@@ -194,9 +208,9 @@ impl LocalFunctions for Tilted {
                     *out = factor * (x - c);
                 }
             }
-            Shape::Largest(_) => {
+            Shape::Largest(count) => {
                 out.fill(0.0);
-                out[first_largest(x).0] = 1.0;
+                out[first_largest(&x[..*count]).0] = 1.0;
             }
         }
         if self.strength > 0.0 {
@@ -215,7 +229,7 @@ impl LocalFunctions for Tilted {
                 let squares = x.iter().zip(tip).map(|(x, c)| (x - c) * (x - c));
                 squares.sum::<f64>().sqrt()
             }
-            Shape::Largest(_) => first_largest(x).1,
+            Shape::Largest(count) => first_largest(&x[..*count]).1,
         }
     }
 

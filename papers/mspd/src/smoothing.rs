@@ -2,7 +2,7 @@
 //! and Wainwright, arXiv:1103.4296) with subgradients at randomly moved points; and its experiments.
 
 use harness_cell::ranges::{NonNegative, Whole};
-use harness_cell::{CellError, Ended, Experiment, Outcome, Running};
+use harness_cell::{AxisError, CellError, Ended, Experiment, Outcome, Running};
 use harness_numerics::kernels::{inlined::axpy, vectorised_call};
 use harness_numerics::normal::fill_inverted;
 use kit_optimisers::StepSizes;
@@ -129,8 +129,11 @@ type Dimension = Whole<1, 100_000>;
 pub(crate) struct Rounds {
     shape: ShapeName,
     dimension: Dimension,
+    /// D, of how many coordinates the largest is taken; all d unless said. ε is 1/(2√D).
+    coordinates: Option<Dimension>,
     method: Method,
-    /// `K_s`; ⌈10d^¼⌉ unless said.
+    /// `K_s`; unless said the theorem's ⌈5/(εd^¼)⌉ for the largest coordinate, which for D = d is
+    /// ⌈10d^¼⌉.
     samples: Option<Whole<1, 10_000>>,
 }
 
@@ -157,8 +160,19 @@ enum Method {
 const NODES: usize = 11;
 
 impl Experiment for Rounds {
+    fn validate(&self) -> Result<(), AxisError> {
+        let message = match (self.shape, self.coordinates) {
+            (ShapeName::Cone, Some(_)) => "a cone has all coordinates",
+            (_, Some(count)) if *count > *self.dimension => "there are more than `dimension`",
+            _ => return Ok(()),
+        };
+        Err(AxisError::invalid("coordinates", message))
+    }
+
     fn run(&self, cell: &Running<'_>) -> Ended {
         let (dimension, root) = (self.dimension.size(), (*self.dimension as f64).sqrt());
+        let count = self.coordinates.unwrap_or(self.dimension).size();
+        let side = (count as f64).sqrt();
         let mut instance = cell.stream("instance")?;
         let (problem, target, most) = match self.shape {
             ShapeName::Cone => {
@@ -166,19 +180,19 @@ impl Experiment for Rounds {
                 (problem, 0.1, 200.0)
             }
             ShapeName::Largest => {
-                let shape = Shape::Largest(dimension);
-                let problem = Tilted::new(NODES, shape, 1.0, &mut instance);
-                (problem, 0.5 / root, 40.0 * root * root.sqrt())
+                let shape = Shape::Largest(count);
+                let problem = Tilted::in_dimension(NODES, shape, dimension, 1.0, &mut instance);
+                (problem, 0.5 / side, 40.0 * side * root.sqrt())
             }
         };
         let samples = match (self.method, self.samples) {
             (Method::Subgradient, _) => 1,
             (_, Some(samples)) => *samples,
-            (_, None) => (10.0 * root.sqrt() - 1e-9).ceil() as u64,
+            (_, None) => (10.0 * side / root.sqrt() - 1e-9).ceil() as u64,
         };
         let mut excess = 0.0_f64;
         let rounds = if self.method == Method::Subgradient {
-            subgradient_rounds(dimension, target, cell)?
+            subgradient_rounds(count, target, cell)?
         } else {
             let radius = match self.method {
                 Method::Drs => 1.0 / root.sqrt(),
@@ -209,6 +223,7 @@ impl Experiment for Rounds {
             ("samples", samples as f64),
             ("rounds-per-dimension", rounds / dimension as f64),
             ("error-over-bound", excess),
+            ("inverse-accuracy", 1.0 / target),
         ])?;
         Ok(Outcome::Done)
     }

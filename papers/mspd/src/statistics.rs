@@ -34,7 +34,15 @@ pub(crate) const ALL: &[Check] = &[
     },
     Check {
         name: "time-in-dimension",
-        evaluate: time_in_dimension,
+        evaluate: |view| {
+            time_over_optimal(view, |run| {
+                read(run, "rounds") / read(run, "rounds-per-dimension")
+            })
+        },
+    },
+    Check {
+        name: "time-in-inverse-accuracy",
+        evaluate: |view| time_over_optimal(view, |run| read(run, "inverse-accuracy")),
     },
     Check {
         name: "network-factor",
@@ -121,16 +129,15 @@ fn price_fall(view: &CheckView<'_>) -> f64 {
     }
 }
 
-/// The largest slope over Δτ = 0, 10, 100 of ln(time/(D + 2√D Δτ)) in ln D, a round taking 2Δτ and
-/// the subgradients of one node.
-fn time_in_dimension(view: &CheckView<'_>) -> f64 {
+/// The largest slope over Δτ = 0, 10, 100 of ln(time/(D + 2√D Δτ)) in ln x, for √D = 1/(2ε), a round
+/// taking 2Δτ and the subgradients of one node.
+fn time_over_optimal(view: &CheckView<'_>, x: fn(&Run) -> f64) -> f64 {
     let slope = |distance: f64| {
         let points = view.runs.iter().map(|(_, run)| {
-            let rounds = read(run, "rounds");
-            let dimension = rounds / read(run, "rounds-per-dimension");
-            let time = rounds * (2.0 * distance + read(run, "samples"));
-            let least = dimension + 2.0 * dimension.sqrt() * distance;
-            (libm::log(dimension), libm::log(time / least))
+            let side = 0.5 * read(run, "inverse-accuracy");
+            let time = read(run, "rounds") * (2.0 * distance + read(run, "samples"));
+            let least = side * side + 2.0 * side * distance;
+            (libm::log(x(run)), libm::log(time / least))
         });
         fit_line(&points.collect::<Vec<_>>()).map_or(f64::NAN, |line| line.slope)
     };

@@ -16,6 +16,7 @@ fn no_axis_takes_nonsense() {
             ("nodes", &[-1.0, 0.0, 1.0, 16.5, 1e300, 10_000_000.0]),
             ("pairs", counts),
             ("dimension", counts),
+            ("coordinates", counts),
             ("iterations", counts),
             ("inner", counts),
             ("walls", counts),
@@ -52,6 +53,26 @@ fn networks_that_cannot_be_are_refused() {
     assert!(message.starts_with("axis `graph`: no/such: "), "{message}");
     let message = refuse("hard", &[("nodes", "10")]);
     assert!(message.contains("multiple of 3"), "{message}");
+}
+
+#[test]
+fn the_largest_coordinate_is_taken_of_those_that_there_are() {
+    let runner = PAPER.runner("smoothing").expect("bound");
+    for experiment in ["accuracy", "dimension"] {
+        let axes = point(&PAPER, experiment, &[("dimension", "16")]).with("coordinates", 17.0);
+        let error = (runner.validate)(&axes, None).expect_err("impossible");
+        assert_eq!(error.axis.as_deref(), Some("coordinates"));
+    }
+    // Coordinates that the function does not feel change nothing for a subgradient method.
+    let rounds = |dimension| {
+        let axes = [
+            ("method", "subgradient"),
+            ("coordinates", "16"),
+            ("dimension", dimension),
+        ];
+        run(&PAPER, "fixed-accuracy", &axes).records.scalars["rounds"] as u64
+    };
+    assert_eq!([rounds("16"), rounds("64")], [16, 16]);
 }
 
 #[test]
@@ -169,12 +190,15 @@ fn statistics_know_the_laws_that_they_look_for() {
         let scalars = [
             ("rounds", dimension),
             ("rounds-per-dimension", 1.0),
+            ("inverse-accuracy", 2.0 * dimension.sqrt()),
             ("samples", 1.0),
         ];
         (Axes::new().with("dimension", dimension), scalars.to_vec())
     };
     let slope = statistic("time-in-dimension", &[16.0, 256.0].map(rounds));
     assert!((slope - 0.479).abs() < 0.001, "{slope}");
+    let twice = statistic("time-in-inverse-accuracy", &[16.0, 256.0].map(rounds));
+    assert!((twice - 2.0 * slope).abs() < 1e-12, "{twice}");
     // What cannot be told from one value is no number, and so meets nothing.
     assert!(statistic("time-in-dimension", &[rounds(16.0)]).is_nan());
     assert!(statistic("price-fall", &runs[..2]).is_nan());

@@ -28,6 +28,24 @@ pub struct Training {
     pub steps: u64,
 }
 
+/// What a trained network is worth.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub struct Scores {
+    /// The mean of ½|output − one-hot|² over the samples, normalised by their own moments.
+    pub loss: f64,
+    /// Wrong answers in per cent on the test images, normalised by the samples' moments; not a
+    /// number if there are none.
+    pub error: f64,
+}
+
+impl Scores {
+    /// Of a run whose loss is no number.
+    pub const DIVERGED: Self = Self {
+        loss: f64::INFINITY,
+        error: f64::INFINITY,
+    };
+}
+
 /// A network with the parameters that it starts from and the samples that it is to fit.
 #[derive(Clone, Debug)]
 pub struct Student {
@@ -35,6 +53,7 @@ pub struct Student {
     start: Vec<f64>,
     inputs: Vec<f64>,
     wanted: Vec<f64>,
+    test: Option<Labelled>,
 }
 
 impl Student {
@@ -59,18 +78,33 @@ impl Student {
             start,
             inputs: samples.inputs.clone(),
             wanted: one_hot(&samples.classes, CLASSES),
+            test: None,
         }
+    }
+
+    /// The same with test images.
+    #[must_use]
+    pub fn tested_on(self, images: Labelled) -> Self {
+        let test = (images.rows() > 0).then_some(images);
+        Self { test, ..self }
     }
 
     /// About how many bytes it holds.
     pub const fn bytes(&self) -> usize {
-        8 * (self.inputs.len() + self.wanted.len() + self.start.len())
+        let test = match &self.test {
+            Some(test) => test.inputs.len(),
+            None => 0,
+        };
+        8 * (test + self.inputs.len() + self.wanted.len() + self.start.len())
     }
 
-    /// Trains from the start with batches that are reshuffled every epoch, and gives the final mean
-    /// loss ½|output − one-hot|² of all samples, normalised by their own moments; infinite where it
-    /// is no number.
+    /// The loss of [`Student::scores`].
     pub fn train(&self, training: &Training, random: &mut impl Rng) -> f64 {
+        self.scores(training, random).loss
+    }
+
+    /// Trains from the start with batches that are reshuffled every epoch.
+    pub fn scores(&self, training: &Training, random: &mut impl Rng) -> Scores {
         let samples = Examples {
             width: self.network.inputs(),
             inputs: &self.inputs,
@@ -89,17 +123,21 @@ impl Student {
             self.descend(&training, gradient, &mut parameters);
             // The last parameter is added to an output: once it is no number, the loss stays none.
             if parameters.last().is_some_and(|last| !last.is_finite()) {
-                break;
+                return Scores::DIVERGED;
             }
         }
         let workspace = &mut batches.workspace;
         self.network.forward(&parameters, &self.inputs, workspace);
         let loss = samples.mean_loss(workspace);
-        if loss.is_finite() {
-            loss
-        } else {
-            f64::INFINITY
+        if !loss.is_finite() {
+            return Scores::DIVERGED;
         }
+        workspace.hold_statistics(true);
+        let error = self.test.as_ref().map_or(f64::NAN, |test| {
+            self.network.forward(&parameters, &test.inputs, workspace);
+            100.0 * (1.0 - Examples::from(test).accuracy(workspace))
+        });
+        Scores { loss, error }
     }
 
     /// One step down the gradient.

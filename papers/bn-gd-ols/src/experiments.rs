@@ -9,6 +9,7 @@ use libm::{ceil, log, log10, pow};
 use serde::Deserialize;
 
 use crate::descent::{Normalised, Plain, Product, Run, Step, tuned};
+use crate::learning_rates::{Digits, PlainDigits};
 use crate::problem::{Problem, contraction, dot};
 use crate::windows;
 
@@ -20,7 +21,7 @@ pub(crate) static ALL: &[Runner] = &[
     Runner::of::<windows::Windows>("windows").sharing::<windows::Rivals>(),
     Runner::of::<Effective>("effective"),
     Runner::of::<Sweep>("sweep"),
-    Runner::of::<windows::Digits>("digits").sharing::<windows::PlainDigits>(),
+    Runner::of::<Digits>("digits").sharing::<PlainDigits>(),
     Runner::of::<Identities>("identities"),
 ];
 

@@ -4,6 +4,7 @@
 pub mod descent;
 pub mod digits;
 mod experiments;
+mod learning_rates;
 pub mod problem;
 mod statistics;
 mod windows;

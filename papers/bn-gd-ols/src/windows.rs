@@ -1,17 +1,14 @@
-//! How wide are the ranges of fast learning rates, and what does over-parameterisation add? On least
-//! squares, and for a network on digits.
+//! How wide are the ranges of fast learning rates, and what does over-parameterisation add?
 
 use std::f64::consts::LN_10;
 
 use harness_cell::ranges::{AtLeastOne, Positive, Share, Whole};
 use harness_cell::{AxisError, CellError, Ended, Experiment, Outcome, Running, Setup, Shared};
-use kit_training::digits;
-use libm::{ceil, log, log10, pow};
+use libm::{ceil, log, log10};
 use rand::Rng;
 use serde::Deserialize;
 
 use crate::descent::{Adaptive, Plain, Product, Run, race, tuned};
-use crate::digits::{Student, Training};
 use crate::experiments::{Dimension, Method, above_one, grid, steps_or_infinite};
 use crate::problem::{Problem, window_formula};
 
@@ -250,151 +247,6 @@ impl Experiment for Windows {
             let step = place as u64 + 1;
             cell.at(step, &[("draw-window", window.width)])?;
             cell.at(step, &[("draw-formula", window.formula)])?;
-        }
-        Ok(Outcome::Done)
-    }
-}
-
-/// The best loss of networks with biases in place of batch normalisation.
-#[derive(Debug, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub(crate) struct PlainDigits {
-    hidden: Whole<1, 4096>,
-    samples: Whole<50, 1797>,
-    steps: AtLeastOne,
-}
-
-/// Samples a step.
-const BATCH: usize = 50;
-
-/// Decimal logarithms of learning rates: from −1.5 to `highest`, and beyond.
-fn exponents(highest: f64, per_decade: u64, beyond: &[f64]) -> Vec<f64> {
-    let places = ((highest + 1.5) * per_decade as f64).round() as u64;
-    let grid = (0..=places).map(|place| place as f64 / per_decade as f64 - 1.5);
-    grid.chain(beyond.iter().copied()).collect()
-}
-
-/// The rival's learning rates, and how many of them make a decade.
-fn plain_exponents() -> (Vec<f64>, u64) {
-    (exponents(0.5, 8, &[1.0]), 8)
-}
-
-/// The networks with normalisation and with biases, and the losses of the latter by learning rate.
-pub(crate) struct Classroom {
-    student: Student,
-    plain: Student,
-    plain_losses: Vec<f64>,
-}
-
-impl Shared for PlainDigits {
-    const STREAMS: &'static [&'static str] = &["samples", "weights", "batches"];
-    type Made = Classroom;
-
-    fn make(&self, setup: &Setup<'_, '_>) -> Result<Classroom, CellError> {
-        let (data, count) = (setup.dataset("digits")?, self.samples.size());
-        let [samples, _] = digits(data, count, &mut setup.stream("samples")?);
-        let hidden = self.hidden.size();
-        let student = |normalised| -> Result<Student, CellError> {
-            let mut weights = setup.stream("weights")?;
-            Ok(Student::new(&samples, hidden, normalised, &mut weights))
-        };
-        let plain = student(false)?;
-        let losses = plain_exponents().0.into_iter().map(|exponent| {
-            let training = training(pow(10.0, exponent), *self.steps);
-            Ok(plain.train(&training, &mut setup.stream("batches")?))
-        });
-        Ok(Classroom {
-            plain_losses: losses.collect::<Result<_, CellError>>()?,
-            plain,
-            student: student(true)?,
-        })
-    }
-
-    fn bytes(made: &Classroom) -> usize {
-        made.student.bytes() + made.plain.bytes()
-    }
-}
-
-/// Training at a learning rate; that of scales and shifts is 0.1.
-const fn training(rate: f64, steps: u64) -> Training {
-    Training {
-        rate,
-        scale_rate: 0.1,
-        held: false,
-        adaptive: false,
-        batch: BATCH,
-        steps,
-    }
-}
-
-/// Which learning rates train a network on digits?
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields, rename_all = "kebab-case")]
-pub(crate) struct Digits {
-    method: Method,
-    #[expect(dead_code, reason = "read by the set-up")]
-    hidden: Whole<1, 4096>,
-    #[expect(dead_code, reason = "read by the set-up")]
-    samples: Whole<50, 1797>,
-    steps: AtLeastOne,
-    per_half_decade: Whole<1, 50>,
-}
-
-impl Experiment for Digits {
-    fn validate(&self) -> Result<(), AxisError> {
-        use Method::{Adaptive, Held, Normalised, OneRate, Plain};
-        self.method
-            .only(&[Normalised, Held, OneRate, Plain, Adaptive])
-    }
-
-    fn datasets(&self) -> Vec<&'static str> {
-        vec!["digits"]
-    }
-
-    fn run(&self, cell: &Running<'_>) -> Ended {
-        let shared = cell.shared::<PlainDigits>()?;
-        let (mut exponents, mut per_decade) = plain_exponents();
-        let mut losses = shared.plain_losses.clone();
-        if self.method != Method::Plain {
-            per_decade = 2 * *self.per_half_decade;
-            exponents = self::exponents(3.0, per_decade, &[4.0, 5.0, 7.0]);
-            losses.clear();
-            for exponent in &exponents {
-                cell.check_stop()?;
-                let mut training = training(pow(10.0, *exponent), *self.steps);
-                training.held = self.method == Method::Held;
-                training.adaptive = self.method == Method::Adaptive;
-                if self.method == Method::OneRate {
-                    training.scale_rate = training.rate;
-                }
-                let student = match self.method {
-                    Method::Adaptive => &shared.plain,
-                    _ => &shared.student,
-                };
-                losses.push(student.train(&training, &mut cell.stream("batches")?));
-            }
-        }
-        let least = |losses: &[f64]| losses.iter().copied().fold(f64::INFINITY, f64::min);
-        let (best, rival) = (least(&losses), least(&shared.plain_losses));
-        let good = exponents.iter().zip(&losses);
-        let good = good.filter(|(exponent, loss)| **exponent <= 3.0 && **loss <= rival);
-        let mut pairs = exponents.iter().zip(&losses);
-        let at_hundred = pairs.find(|(exponent, _)| (**exponent - 2.0).abs() < 1e-9);
-        let at_hundred = at_hundred.map_or(f64::INFINITY, |(_, loss)| *loss);
-        let over_best = at_hundred / best;
-        cell.scalars(&[
-            ("decades", good.count() as f64 / per_decade as f64),
-            ("best", best),
-            ("best-plain", rival),
-            (
-                "loss-at-100",
-                if best > rival { f64::NAN } else { over_best },
-            ),
-            ("worst", losses.iter().copied().fold(0.0, f64::max)),
-        ])?;
-        for (place, (exponent, loss)) in exponents.iter().zip(&losses).enumerate() {
-            let values = [("rate", pow(10.0, *exponent)), ("loss", *loss)];
-            cell.at(place as u64 + 1, &values)?;
         }
         Ok(Outcome::Done)
     }

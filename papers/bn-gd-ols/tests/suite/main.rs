@@ -209,3 +209,30 @@ fn the_network_follows_the_gradient_of_its_loss() {
         assert!((fast / start - 1.0).abs() > 1e-3, "nothing was learnt");
     }
 }
+
+#[test]
+fn test_images_are_normalised_by_the_moments_of_the_samples() {
+    let samples = Labelled::of(&images(), 16.0);
+    let training = Training {
+        rate: 0.5,
+        scale_rate: 0.1,
+        held: false,
+        adaptive: false,
+        batch: ROWS,
+        steps: 20,
+    };
+    let error = |rows: &[u32]| {
+        let mut random = ChaCha8Rng::seed_from_u64(9);
+        let student = Student::new(&samples, HIDDEN, true, &mut random);
+        let student = student.tested_on(samples.select(rows));
+        student.scores(&training, &mut random).error
+    };
+    // Then an answer does not depend on the other test images.
+    let all: Vec<u32> = (0..ROWS as u32).collect();
+    let singly = all.chunks(1).map(error).sum::<f64>() / ROWS as f64;
+    assert!(
+        (error(&all) - singly).abs() < 1e-9 && singly < 80.0,
+        "{singly}"
+    );
+    assert!(error(&[]).is_nan());
+}

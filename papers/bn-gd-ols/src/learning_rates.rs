@@ -1,0 +1,212 @@
+//! Which learning rates train a network on digits, with batch normalisation and without?
+
+use harness_cell::ranges::{AtLeastOne, Whole};
+use harness_cell::{CellError, Ended, Experiment, Outcome, Running, Setup, Shared};
+use kit_tables::Moments;
+use kit_training::digits;
+use libm::pow;
+use rand_chacha::ChaCha8Rng;
+use serde::Deserialize;
+
+use crate::digits::{Scores, Student, Training};
+
+/// Samples a step.
+const BATCH: usize = 50;
+/// Points of test error by which a learning rate may be behind the tuned rival's.
+const LEEWAY: f64 = 1.0;
+
+/// How the network is trained.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+enum Method {
+    /// With batch normalisation; scales and shifts have a learning rate of 0.1.
+    Normalised,
+    /// The same with the lengths of the weights' columns put back after every step.
+    Held,
+    /// The same with the weights' learning rate for scales and shifts as well.
+    OneRate,
+    /// With biases in place of batch normalisation.
+    Plain,
+    /// That with AdaGrad-Norm.
+    Adaptive,
+    /// With biases, on inputs whose mean over the training images is 0.
+    Centred,
+    /// That with AdaGrad-Norm.
+    CentredAdaptive,
+}
+
+/// What a method reaches at each of its learning rates.
+#[derive(Clone, Debug)]
+struct Sweep {
+    /// Decimal logarithms of the rates, with their scores.
+    runs: Vec<(f64, Scores)>,
+    per_decade: u64,
+}
+
+impl Sweep {
+    /// At rates from 10^−1.5 to 10^`highest`, and at some beyond.
+    fn new(
+        student: &Student,
+        method: Method,
+        steps: u64,
+        (highest, per_decade, beyond): (f64, u64, &[f64]),
+        batches: impl Fn() -> Result<ChaCha8Rng, CellError>,
+    ) -> Result<Self, CellError> {
+        let places = ((highest + 1.5) * per_decade as f64).round() as u64;
+        let grid = (0..=places).map(|place| place as f64 / per_decade as f64 - 1.5);
+        let run = |exponent: f64| {
+            let rate = pow(10.0, exponent);
+            let training = Training {
+                rate,
+                scale_rate: if method == Method::OneRate { rate } else { 0.1 },
+                held: method == Method::Held,
+                adaptive: matches!(method, Method::Adaptive | Method::CentredAdaptive),
+                batch: BATCH,
+                steps,
+            };
+            Ok((exponent, student.scores(&training, &mut batches()?)))
+        };
+        let runs = grid.chain(beyond.iter().copied()).map(run);
+        let runs = runs.collect::<Result<_, CellError>>()?;
+        Ok(Self { runs, per_decade })
+    }
+
+    /// The scores at the rate with the lowest training loss.
+    fn tuned(&self) -> Scores {
+        let lower = |a: Scores, b: Scores| if b.loss < a.loss { b } else { a };
+        self.runs
+            .iter()
+            .map(|run| run.1)
+            .fold(Scores::DIVERGED, lower)
+    }
+
+    /// Decades of rates up to 1000 whose scores are good.
+    fn decades(&self, is_good: impl Fn(Scores) -> bool) -> f64 {
+        let good = self
+            .runs
+            .iter()
+            .filter(|run| run.0 <= 3.0 && is_good(run.1));
+        good.count() as f64 / self.per_decade as f64
+    }
+}
+
+/// The images, the first weights, and what plain stochastic gradient descent makes of them.
+#[derive(Debug, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) struct PlainDigits {
+    hidden: Whole<1, 4096>,
+    samples: Whole<50, 1797>,
+    steps: AtLeastOne,
+}
+
+/// The network with normalisation, and those with biases together with their sweeps.
+pub(crate) struct Classroom {
+    normalised: Student,
+    plain: (Student, Sweep),
+    centred: (Student, Sweep),
+}
+
+impl Shared for PlainDigits {
+    const STREAMS: &'static [&'static str] = &["samples", "weights", "batches"];
+    type Made = Classroom;
+
+    fn make(&self, setup: &Setup<'_, '_>) -> Result<Classroom, CellError> {
+        let (data, count) = (setup.dataset("digits")?, self.samples.size());
+        let images = digits(data, count, &mut setup.stream("samples")?);
+        let mut centred = images.clone();
+        let width = images[0].width;
+        let moments = Moments::of(width, images[0].inputs.chunks_exact(width));
+        for part in &mut centred {
+            moments.centre(&mut part.inputs);
+        }
+        let student = |[seen, others]: [_; 2], normalised| -> Result<Student, CellError> {
+            let mut weights = setup.stream("weights")?;
+            Ok(Student::new(&seen, self.hidden.size(), normalised, &mut weights).tested_on(others))
+        };
+        let rival = |images| -> Result<_, CellError> {
+            let (student, rates) = (student(images, false)?, (0.5, 8, &[1.0][..]));
+            let batches = || setup.stream("batches");
+            let sweep = Sweep::new(&student, Method::Plain, *self.steps, rates, batches)?;
+            Ok((student, sweep))
+        };
+        Ok(Classroom {
+            normalised: student(images.clone(), true)?,
+            plain: rival(images)?,
+            centred: rival(centred)?,
+        })
+    }
+
+    fn bytes(made: &Classroom) -> usize {
+        3 * made.normalised.bytes()
+    }
+}
+
+/// Which learning rates train a network on digits?
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields, rename_all = "kebab-case")]
+pub(crate) struct Digits {
+    method: Method,
+    #[expect(dead_code, reason = "read by the set-up")]
+    hidden: Whole<1, 4096>,
+    #[expect(dead_code, reason = "read by the set-up")]
+    samples: Whole<50, 1797>,
+    steps: AtLeastOne,
+    per_half_decade: Whole<1, 50>,
+}
+
+impl Experiment for Digits {
+    fn datasets(&self) -> Vec<&'static str> {
+        vec!["digits"]
+    }
+
+    fn run(&self, cell: &Running<'_>) -> Ended {
+        let shared = cell.shared::<PlainDigits>()?;
+        let wide = |student| {
+            let rates = (3.0, 2 * *self.per_half_decade, &[4.0, 5.0, 7.0][..]);
+            let batches = || cell.check_stop().and_then(|()| cell.stream("batches"));
+            Sweep::new(student, self.method, *self.steps, rates, batches)
+        };
+        let sweep = match self.method {
+            Method::Normalised | Method::Held | Method::OneRate => wide(&shared.normalised)?,
+            Method::Plain => shared.plain.1.clone(),
+            Method::Adaptive => wide(&shared.plain.0)?,
+            Method::Centred => shared.centred.1.clone(),
+            Method::CentredAdaptive => wide(&shared.centred.0)?,
+        };
+        let (best, plain, centred) = (
+            sweep.tuned(),
+            shared.plain.1.tuned(),
+            shared.centred.1.tuned(),
+        );
+        let hundred = sweep.runs.iter().find(|run| (run.0 - 2.0).abs() < 1e-9);
+        let over_best = hundred.map_or(f64::INFINITY, |run| run.1.loss) / best.loss;
+        let losses = sweep.runs.iter().map(|run| run.1.loss);
+        cell.scalars(&[
+            ("decades", sweep.decades(|scores| scores.loss <= plain.loss)),
+            ("best", best.loss),
+            ("best-plain", plain.loss),
+            (
+                "loss-at-100",
+                if best.loss > plain.loss {
+                    f64::NAN
+                } else {
+                    over_best
+                },
+            ),
+            ("worst", losses.fold(0.0, f64::max)),
+            ("tuned-error", best.error),
+            (
+                "accurate-decades",
+                sweep.decades(|scores| scores.error <= centred.error + LEEWAY),
+            ),
+        ])?;
+        for (place, (exponent, scores)) in (1..).zip(&sweep.runs) {
+            let rate = ("rate", pow(10.0, *exponent));
+            cell.at(
+                place,
+                &[rate, ("loss", scores.loss), ("error", scores.error)],
+            )?;
+        }
+        Ok(Outcome::Done)
+    }
+}

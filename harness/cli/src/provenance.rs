@@ -1,5 +1,6 @@
 //! What differs between machines: revision, toolchain, processor, durations.
 
+use std::io::Read;
 use std::path::Path;
 use std::process::{Command, Stdio};
 use std::sync::mpsc;
@@ -96,15 +97,29 @@ fn output(root: &Path, words: &str, more: &[&str]) -> Option<Vec<u8>> {
         .args(words.split(' '))
         .args(more)
         .stdin(Stdio::null())
+        .stdout(Stdio::piped())
         .stderr(Stdio::null());
+    output_in_time(&mut command, PATIENCE)
+}
+
+/// What a program writes to its piped output, if it succeeds. One that takes too long is ended.
+fn output_in_time(command: &mut Command, patience: Duration) -> Option<Vec<u8>> {
+    let mut child = command.spawn().ok()?;
+    let mut pipe = child.stdout.take()?;
     let (sender, receiver) = mpsc::channel();
-    // Nobody may be waiting any more.
-    let ask = move || drop(sender.send(command.output()));
-    std::thread::Builder::new().spawn(ask).ok()?;
-    let mut looks = 0..PATIENCE.as_millis() / LOOK.as_millis();
-    let output = looks.find_map(|_| receiver.recv_timeout(LOOK).ok())?;
-    let output = output.ok().filter(|output| output.status.success());
-    output.map(|output| output.stdout)
+    let read = move || {
+        let mut bytes = Vec::new();
+        // Nobody may be waiting any more.
+        drop(sender.send(pipe.read_to_end(&mut bytes).map(|_| bytes)));
+    };
+    let mut looks = 0..patience.as_millis() / LOOK.as_millis();
+    let reader = std::thread::Builder::new().spawn(read).ok();
+    let output = reader.and_then(|_| looks.find_map(|_| receiver.recv_timeout(LOOK).ok()));
+    if output.is_none() {
+        child.kill().ok()?;
+    }
+    let has_succeeded = child.wait().ok()?.success();
+    output?.ok().filter(|_| has_succeeded)
 }
 
 /// The processor's name, where the system says it.
@@ -117,4 +132,21 @@ pub(crate) fn cpu() -> String {
         name.trim_start_matches([' ', '\t', ':'])
     })
     .to_owned()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_program_that_does_not_answer_is_ended() {
+        let folder = harness_testkit::tempfile::tempdir().expect("a folder");
+        let number = folder.path().join("process");
+        let mut command = Command::new("sh");
+        command.args(["-c", "echo $$ >\"$0\"; exec sleep 600"]);
+        command.arg(&number).stdout(Stdio::piped());
+        assert_eq!(output_in_time(&mut command, 20 * LOOK), None);
+        let number = std::fs::read_to_string(number).expect("written at its start");
+        assert!(!Path::new("/proc").join(number.trim()).exists());
+    }
 }

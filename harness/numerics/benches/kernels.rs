@@ -2,6 +2,7 @@
 
 use std::hint::black_box;
 
+use harness_numerics::products::{View, add_product};
 use harness_numerics::{elementary, kernels};
 use harness_tools::criterion::{Criterion, Throughput, criterion_group, criterion_main};
 
@@ -33,6 +34,20 @@ fn products(criterion: &mut Criterion) {
                     faer::Par::Seq,
                 );
             });
+        });
+    }
+    group.finish();
+}
+
+fn matrix_products(criterion: &mut Criterion) {
+    let mut group = criterion.benchmark_group("numerics/matrix-matrix [2 flop]");
+    for (rows, inner, columns) in [(500, 16, 12), (32, 64, 32), (128, 128, 128)] {
+        let (left, right) = (vec![0.5; rows * inner], vec![0.25; inner * columns]);
+        let mut out = vec![0.0_f64; rows * columns];
+        group.throughput(Throughput::Elements((rows * inner * columns) as u64));
+        group.bench_function(format!("{rows}×{inner}×{columns}"), |bencher| {
+            let left = View::rows(&left, inner);
+            bencher.iter(|| add_product(black_box(left), &right, inner, columns, &mut out));
         });
     }
     group.finish();
@@ -70,5 +85,5 @@ fn functions(criterion: &mut Criterion) {
     group.finish();
 }
 
-criterion_group!(benches, products, functions);
+criterion_group!(benches, products, matrix_products, functions);
 criterion_main!(benches);

@@ -108,3 +108,32 @@ fn the_hessian_of_least_squares_is_the_gram_matrix() {
         0.0,
     );
 }
+
+#[test]
+fn one_preparation_serves_all_directions() {
+    let (inputs, values) = (normals(ROWS * 4, 1), normals(ROWS * 3, 2));
+    for network in networks() {
+        let at = parameters(&network, 3);
+        for targets in targets(&values) {
+            let mut workspace = Workspace::default();
+            let expected = hessian(&network, &at, &inputs, targets, 2.0, &mut workspace);
+            let (mut workspace, mut tangents) = Default::default();
+            network.prepare_hessian(&at, &inputs, targets, 2.0, &mut workspace, &mut tangents);
+            for (place, expected) in expected.chunks_exact(at.len()).enumerate() {
+                let (mut unit, mut row) = (vec![0.0; at.len()], vec![0.0; at.len()]);
+                unit[place] = 1.0;
+                network.prepared_hessian_product(
+                    &at,
+                    &unit,
+                    &inputs,
+                    targets,
+                    2.0,
+                    &workspace,
+                    &mut tangents,
+                    &mut row,
+                );
+                assert_eq!(row, expected);
+            }
+        }
+    }
+}

@@ -7,7 +7,7 @@ use std::fs;
 use std::path::Path;
 
 use harness_core::axes::Axes;
-use harness_core::claims::{Finding, Measured, Measurement, PartState, Verdict, judge};
+use harness_core::claims::{Finding, Measured, Measurement, Part, PartState, Verdict, judge};
 use harness_core::manifest::Manifest;
 use harness_core::size::Size;
 use harness_core::statistics::{Interval, binomial_interval};
@@ -69,8 +69,8 @@ pub struct Flips {
     pub seeds: OtherSeeds,
     /// The 95 % interval of the share of seeds that flip it.
     pub interval: Interval,
-    /// The part that most often did not meet its criterion (or, for a claim that is not
-    /// reproduced, did), and under how many seeds; `None` if all did under every seed.
+    /// The part that most often changed between meeting its criterion and not meeting it where the
+    /// verdict flipped, and under how many seeds; `None` if no part did.
     pub worst: Option<(String, usize)>,
 }
 
@@ -81,9 +81,13 @@ impl Flips {
             .filter(|finding| finding.verdict != committed.verdict)
             .collect();
         let mut astray: BTreeMap<(&str, &Axes), usize> = BTreeMap::new();
-        let wanted = committed.verdict == Verdict::Reproduced;
+        let was_met = |part: &Part| {
+            let same = |own: &&Part| own.test == part.test && own.group == part.group;
+            let own = committed.parts.iter().find(same);
+            own.is_some_and(|own| own.state == PartState::Met)
+        };
         for part in others.iter().flat_map(|finding| &finding.parts) {
-            if (part.state == PartState::Met) != wanted {
+            if (part.state == PartState::Met) != was_met(part) {
                 *astray.entry((&part.test, &part.group)).or_default() += 1;
             }
         }

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use harness_core::claims::{
-    Basis, Claim, Control, Controlled, Finding, Idle, Kind, PartState, Tested, Verdict,
+    Basis, Claim, Control, Controlled, Finding, Idle, Kind, Part, PartState, Tested, Verdict,
 };
 use harness_core::manifest::Manifest;
 use harness_core::size::Size;
@@ -40,8 +40,14 @@ pub(crate) fn claim_view(
     let controls = claim.controls.iter().filter_map(|declared| {
         let control = finding.control(&declared.name)?;
         let part = finding.deciding_under(claim, control).map(|part| {
-            let name = text::part_name(manifest, part, literal);
-            format!("{name}: {}", text::measured(part))
+            // The part's own values of the axes that the control sets were not run.
+            let replaced: Vec<String> = declared.set.names().map(str::to_owned).collect();
+            let part = Part {
+                group: part.group.without(&replaced),
+                ..part.clone()
+            };
+            let name = text::part_name(manifest, &part, literal);
+            format!("{name}: {}", text::measured(&part))
         });
         Some(context! {
             name => prose(&declared.name),

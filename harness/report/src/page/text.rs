@@ -90,8 +90,11 @@ pub(crate) fn measured(part: &Part) -> String {
         _ if n == 0 || part.estimate.is_nan() => "–".to_owned(),
         Estimand::Share { .. } => count("meet it"),
         Estimand::ViolationsAtMost { .. } => count("violate it"),
-        // Runs that diverged stand for the worst value; the finite ones still say something.
-        _ if part.estimate.is_infinite() => format!("{} over n = {n}", range(part)),
+        // "∞" alone would read as the best result where large numbers are good.
+        _ if part.estimate.is_infinite() => {
+            let meaning = "∞ stands for a run that diverged or reached no finite number";
+            format!("{} over n = {n} ({meaning})", range(part))
+        }
         Estimand::Deterministic => value(part),
         Estimand::Surely => {
             let worst = significant(part.estimate, 4);

@@ -68,14 +68,19 @@ pub(crate) fn select(project: &Project, arguments: &RunArguments) -> Result<Sele
     let filtered = each(papers, |paper| filter(paper, arguments, is_changed));
     let mut selected: Vec<Selected> = filtered.into_iter().collect::<Result<_>>()?;
     selected.retain(|paper| !paper.cells.is_empty());
-    if selected.is_empty() {
-        let what = [&arguments.cell, &arguments.claim, &arguments.experiment]
-            .into_iter()
-            .flatten()
-            .next();
+    let is_found = |digits: &&str| {
+        let mut cells = selected.iter().flat_map(|paper| &paper.cells);
+        cells.any(|cell| starts_with(cell, digits))
+    };
+    let mut asked = arguments.cell.iter().flat_map(|cells| cells.split(','));
+    let missing = asked.find(|digits| !is_found(digits));
+    if selected.is_empty() || missing.is_some() {
+        let what = missing
+            .or(arguments.claim.as_deref())
+            .or(arguments.experiment.as_deref());
         return wrong(format!(
             "`{}` is in none of the selected papers at size {size}",
-            what.map_or("", String::as_str)
+            what.unwrap_or_default()
         ));
     }
     Ok(Selection {
@@ -147,7 +152,7 @@ fn filter(loaded: LoadedPaper, arguments: &RunArguments, is_changed: bool) -> Re
         cells = read.collect::<BTreeSet<Cell>>().into_iter().collect();
     }
     if let Some(digits) = &arguments.cell {
-        cells.retain(|cell| cell.id().to_string().starts_with(digits.as_str()));
+        cells.retain(|cell| digits.split(',').any(|digits| starts_with(cell, digits)));
     }
     if is_changed || arguments.experiment.is_some() || arguments.claim.is_some() {
         forget_others(&mut manifest);
@@ -158,4 +163,9 @@ fn filter(loaded: LoadedPaper, arguments: &RunArguments, is_changed: bool) -> Re
         cells,
         is_changed,
     })
+}
+
+/// Whether a cell's identity starts with these digits.
+fn starts_with(cell: &Cell, digits: &str) -> bool {
+    cell.id().to_string().starts_with(digits)
 }

@@ -32,6 +32,7 @@ fn names_on_the_command_line() {
     let twice = run(&["--set", "sampler=cyclic", "--set", "sampler=full-batch"]);
     assert!(twice.contains("`sampler` is set twice"), "{twice}");
     assert!(run(&["--cell", "zzz"]).contains("`zzz`"));
+    assert!(run(&["--cell", "1,zzz"]).contains("`zzz`"));
     assert!(
         world
             .fail(2, &["run", "--size", "huge"])

@@ -68,6 +68,9 @@ fn json_is_one_document() {
     let run = ["run", SLUG, "--size", "smoke", "--json", "--cell", "1"];
     let cells = json(&world.succeed(&run))["cells"].as_array().map(Vec::len);
     assert!(cells > Some(1), "{cells:?} cells begin with 1");
+    let run = ["run", SLUG, "--size", "smoke", "--json", "--cell", "1,2"];
+    let more = json(&world.succeed(&run))["cells"].as_array().map(Vec::len);
+    assert!(more > cells, "{more:?} cells begin with 1 or 2");
     let checked = json(&String::from_utf8_lossy(
         &world.run(&["check", "--json"]).stdout,
     ));

@@ -22,7 +22,7 @@ pub(crate) struct RunArguments {
     /// Only the cells that this claim reads, controls included
     #[arg(long)]
     pub(crate) claim: Option<String>,
-    /// Only the cell whose identity starts with these digits
+    /// Only the cell whose identity starts with these digits; several with commas between
     #[arg(long, conflicts_with = "claim")]
     pub(crate) cell: Option<String>,
     /// Replicates of every cell, instead of the manifest's

@@ -16,7 +16,7 @@ pub static PAPER: Paper = Paper {
     slug: "adagrad-norm",
     manifest: include_str!("../paper.toml"),
     experiments: &[
-        Runner::on::<noisy::Drawn, noisy::OnRipple>("ripple"),
+        Runner::of::<noisy::OnRipple>("ripple"),
         Runner::of::<noisy::OnRobust>("robust"),
         Runner::of::<noisy::OnTail>("tail"),
         Runner::on::<adaptation::Tuned, adaptation::Adaptation>("adaptation"),

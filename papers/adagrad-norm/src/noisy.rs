@@ -1,7 +1,7 @@
 //! Experiments on functions that are not convex; the fields are their axes.
 
 use harness_cell::ranges::{NonNegative, Positive, Whole};
-use harness_cell::{AxisError, CellError, Ended, Experiment, Outcome, Running, Setup, Shared};
+use harness_cell::{AxisError, Ended, Experiment, Outcome, Running};
 use harness_numerics::kernels::norm;
 use libm::exp2;
 use serde::Deserialize;
@@ -61,31 +61,6 @@ pub(crate) fn proven(facts: Facts, run: &Run) -> [(&'static str, f64); 2] {
     ]
 }
 
-/// One [`Ripple`] with the noise of all steps, which is drawn once for all methods.
-#[derive(Debug, Deserialize)]
-pub(crate) struct Drawn {
-    doublings: Doublings,
-}
-
-/// Longer runs draw their noise as they go: that of so many steps takes up to 42 MB.
-const MOST_KEPT: u64 = 1 << 17;
-
-impl Shared for Drawn {
-    const STREAMS: &'static [&'static str] = &["instance", "noise"];
-    type Made = (Ripple, Option<Vec<f64>>);
-
-    fn make(&self, setup: &Setup<'_, '_>) -> Result<Self::Made, CellError> {
-        let ripple = Ripple::draw(&mut setup.stream("instance")?);
-        let (steps, random) = (steps(*self.doublings), setup.stream("noise")?);
-        let noise = (steps <= MOST_KEPT).then(|| ripple.noise(steps, random));
-        Ok((ripple, noise))
-    }
-
-    fn bytes((_, noise): &Self::Made) -> usize {
-        noise.as_deref().map_or(0, size_of_val)
-    }
-}
-
 /// How small do gradients become on [`Ripple`]?
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
@@ -111,7 +86,7 @@ impl Experiment for OnRipple {
     }
 
     fn run(&self, cell: &Running<'_>) -> Ended {
-        let (ripple, drawn) = &*cell.shared::<Drawn>()?;
+        let ripple = Ripple::draw(&mut cell.stream("instance")?);
         let factor = self.factor.map_or(1.0, Positive::get);
         let (mut step_size, mut start) = (*self.step_size, *self.start);
         *(if self.on_start {
@@ -123,8 +98,10 @@ impl Experiment for OnRipple {
         let steps = steps(*self.doublings);
         let share = if noise > 0.0 { 0.0 } else { NOTHING };
         let random = cell.stream("noise")?;
+        // Drawn once where several steps are tried on it.
+        let drawn = self.tuned.then(|| ripple.noise(steps, random.clone()));
         let attempt = |start: f64| {
-            let mut problem = match drawn {
+            let mut problem = match &drawn {
                 Some(drawn) => ripple.with_noise(noise, drawn),
                 None => ripple.noisy(noise, random.clone()),
             };

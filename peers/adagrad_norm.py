@@ -3,7 +3,9 @@
 import numpy as np
 from work import Work
 
-WORK = Work("ripple", "doublings=15 method=norm noise=1 start=0.1 step-size=1", "mean-gradient", within=0.5)
+WORK = Work(
+    "ripple", "doublings=15 method=norm noise=1 start=0.1 step-size=1", "mean-gradient", within=0.5, replicates=4
+)
 
 
 def run(random: np.random.Generator) -> float:

@@ -6,7 +6,9 @@ import numpy as np
 from numpy.typing import NDArray
 from work import Work
 
-WORK = Work("effective", "condition=100 dimension=300 method=normalised small-rate=0.01", "growth", within=0.01)
+WORK = Work(
+    "effective", "condition=100 dimension=300 method=normalised small-rate=0.01", "growth", within=0.01, replicates=5
+)
 Vector = NDArray[np.float64]
 
 

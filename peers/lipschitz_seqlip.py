@@ -4,7 +4,7 @@ import numpy as np
 from numpy.typing import NDArray
 from work import Work
 
-WORK = Work("two-layers", "bases=own networks=20 spectrum=gaussian width=12", "overestimate", within=0.1)
+WORK = Work("two-layers", "bases=own networks=20 spectrum=gaussian width=12", "overestimate", within=0.1, replicates=5)
 Matrix = NDArray[np.float64]
 
 

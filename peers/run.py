@@ -28,6 +28,7 @@ TABLE = ROOT / "reports/performance/peers.csv"
 PROGRAM = ROOT / "target/release/reproduce"
 LIBRARIES = {"NumPy": "", "numba": "compiled."}
 """The packages that peers are written with, and where their modules are."""
+REPEATS = 3
 COLUMNS = ["paper", "experiment", "peer", "seconds", "peer_seconds", "date", "revision", "cpu"]
 
 
@@ -55,12 +56,19 @@ def cells(paper: str, work: Work) -> list[str]:
     return found or sys.exit(f"{paper}/{work.experiment} has no cell `{work.cell}`")
 
 
-def cell_time(paper: str, work: Work, identity: str) -> float:
-    """Runs a cell anew; what the program does beside is measured apart and left out."""
-    with tempfile.TemporaryDirectory() as store:
-        run: list[str | Path] = [PROGRAM, "run", paper, "--cell", identity]
-        run += ["--jobs", "1", "--store", store, "--json"]
-        return -processor_time([*run, "--plan"]) + processor_time(run)
+def cells_time(paper: str, identities: list[str]) -> float:
+    """Runs cells anew; what the program does beside is measured apart and left out.
+
+    Both are the least of some runs: the difference of two single ones can be mostly noise.
+    """
+
+    def once(*more: str) -> float:
+        with tempfile.TemporaryDirectory() as store:
+            run: list[str | Path] = [PROGRAM, "run", paper, "--cell", ",".join(identities)]
+            return processor_time([*run, "--jobs", "1", "--store", store, "--json", *more])
+
+    seconds = min(once() for _ in range(REPEATS)) - min(once("--plan") for _ in range(REPEATS))
+    return seconds if seconds > 0 else sys.exit(f"{paper}: too short to be timed; its WORK needs more replicates")
 
 
 def committed(paper: str, work: Work) -> float:
@@ -81,14 +89,14 @@ def measure(paper: str, library: str, turns: int) -> dict[str, str]:
     expected, identities = committed(paper, work), cells(paper, work)
     here, there, found = [], [], []
     for turn in range(turns):
-        here.append(sum(cell_time(paper, work, identity) for identity in identities))
+        here.append(cells_time(paper, identities))
         start = time.process_time()
         found += [peer.run(np.random.default_rng([turn, replicate])) for replicate in range(len(identities))]
         there.append(time.process_time() - start)
     median = statistics.median(found)
     if not abs(median - expected) <= work.within * abs(expected):
         sys.exit(f"{paper}: `{work.metric}` is {median:.4g} in {library} and {expected:.4g} in the committed report")
-    seconds, peer_seconds = statistics.median(here), statistics.median(there)
+    seconds, peer_seconds = statistics.median(here), min(there)
     print(
         f"{paper}/{work.experiment}: {seconds:.3g} s, {library} {peer_seconds:.3g} s, ratio {peer_seconds / seconds:.3g}"
     )

@@ -11,6 +11,7 @@ WORK = Work(
     "tests=1000 variance=2 width=128",
     "best-accuracy",
     within=0.03,
+    replicates=4,
 )
 
 

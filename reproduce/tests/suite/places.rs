@@ -178,13 +178,14 @@ fn a_damaged_report_of_one_paper_does_not_fail_a_run_of_another() {
     );
 }
 
-/// A line of a manifest whose quick values are those of smoke.
+/// A line of a manifest without its single values for size quick, which then takes those of smoke.
 fn as_smoke(line: &str) -> String {
-    let changed = line.split_once("smoke = ").and_then(|(_, rest)| {
-        let (smoke, rest) = rest.split_once(", quick = ")?;
-        let (_, paper) = rest.split_once(", paper = ")?;
-        let (before, _) = line.split_once("quick = ")?;
-        Some(format!("{before}quick = {smoke}, paper = {paper}"))
-    });
-    changed.unwrap_or_else(|| line.to_owned())
+    // An interval at size quick needs more replicates than smoke has.
+    if line.starts_with("replicates") {
+        return line.to_owned();
+    }
+    let mut parts = line.split(", quick = ");
+    let first = parts.next().unwrap_or_default();
+    let rests = parts.map(|part| part.trim_start_matches(|letter| !matches!(letter, ',' | ' ')));
+    std::iter::once(first).chain(rests).collect()
 }

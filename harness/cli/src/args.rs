@@ -389,7 +389,7 @@ pub(crate) struct StabilityArguments {
 
 #[derive(Clone, Debug, Args)]
 pub(crate) struct ExportArguments {
-    /// The paper; its cells must be stored
+    /// The paper, or the name of a variant (NAME/PAPER if it ran several); its cells must be stored
     pub(crate) paper: String,
     /// A new or an empty folder
     #[arg(value_name = "DIR")]

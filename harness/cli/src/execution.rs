@@ -53,6 +53,15 @@ pub(crate) fn stored(
     command: &str,
 ) -> Result<Option<RunTable>> {
     let engine = program::engine(project.store(common.store.as_deref()), project.datasets())?;
+    stored_in(&engine, work, command)
+}
+
+/// [`stored`] for an engine with data of its own.
+pub(crate) fn stored_in(
+    engine: &Engine,
+    work: &Work<'_>,
+    command: &str,
+) -> Result<Option<RunTable>> {
     let slug = work.paper.slug;
     let mut plan = engine.plan([work.clone()])?;
     let missing = plan.misses().count();
@@ -72,7 +81,7 @@ pub(crate) fn stored(
     }
     let display = Display::new(Mode::Silent);
     let stop = StopGuard::new();
-    let mut execution = execute(&engine, &plan, threads(None), true, &display, stop)?;
+    let mut execution = execute(engine, &plan, threads(None), true, &display, stop)?;
     let is_whole = execution.summary.interrupted == 0;
     let table = execution.tables.remove(slug).unwrap_or_default();
     Ok(is_whole.then_some(table))

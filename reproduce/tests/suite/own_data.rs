@@ -178,3 +178,24 @@ fn a_bad_table_is_refused_before_anything_runs() {
     assert!(world.fail(2, &images).contains("`digits` holds images"));
     assert!(!world.path().join("scratch").exists());
 }
+
+#[test]
+fn a_variant_is_exported_by_its_name() {
+    let world = World::new();
+    let path = world.path().join("mine.csv");
+    fs::write(&path, table(3.0)).expect("written");
+    world.succeed(&[&RUN[..], &["--data", "iris=mine.csv"]].concat());
+    // What was run counts, whatever becomes of the file.
+    fs::remove_file(path).expect("removed");
+    let written = "runs/tables/smoke/variant-mine/sgd-max-margin";
+    let values = |folder: &str| fs::read(world.path().join(folder).join("values.parquet"));
+    for (name, folder) in [("mine", "one"), ("mine/sgd-max-margin", "two")] {
+        world.succeed(&["export", name, folder]);
+        assert!(values(folder).expect("exported") == values(written).expect("written by the run"));
+    }
+    let refused = world.fail(2, &["export", "mine/mspd", "three"]);
+    assert!(
+        refused.contains("allowed: mine/sgd-max-margin"),
+        "{refused}"
+    );
+}

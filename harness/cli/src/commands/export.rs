@@ -7,26 +7,32 @@ use std::time::SystemTime;
 use anyhow::Result;
 use chrono::{DateTime, Utc};
 use harness_core::seeds::ROOT_SEED;
+use harness_core::{RunTable, Size};
 use harness_engine::Work;
-use harness_report::{Files, Format, Results, RoCrate, export as exported, write_export};
+use harness_report::{Context, Files, Format, Results, RoCrate, export as exported, write_export};
 use serde_json::json;
 
-use crate::args::{Common, ExportArguments};
+use crate::args::{Common, ExportArguments, RunArguments};
 use crate::committed::{committed_origin, context};
-use crate::execution::stored;
+use crate::execution::{stored, stored_in};
 use crate::project::{LoadedPaper, Project, wrong};
 use crate::provenance::commit_date;
-use crate::{Status, output, program};
+use crate::selection::{Selected, select};
+use crate::{Status, output, own_data, program, variant};
 
-/// Writes the stored cells of a paper into a folder.
+/// Writes the stored cells of a paper, or of a named variant, into a folder.
 pub(crate) fn export(common: &Common, arguments: &ExportArguments) -> Result<Status> {
     let ExportArguments {
         paper,
-        folder,
         format,
         size,
+        ..
     } = arguments;
     let project = Project::find(common.root.as_deref())?;
+    let store = project.store(common.store.as_deref());
+    if let Some(variant) = named_variant(&store, paper, *size)? {
+        return export_variant(common, &project, arguments, &variant);
+    }
     let loaded = project.load_one(paper)?;
     let work = Work::whole(&loaded.paper, &loaded.manifest, *size, ROOT_SEED);
     // It is read anywhere, without the project around it.
@@ -56,7 +62,81 @@ pub(crate) fn export(common: &Common, arguments: &ExportArguments) -> Result<Sta
         about.files.extend(report);
     }
     let files = exported(&results, &table, *format, &about)?;
-    write_export(folder, &files).or_else(|error| wrong(error.to_string()))?;
+    write(common, &arguments.folder, &files, &table)
+}
+
+/// The last run that was given a name, at this size if there is one; `NAME/PAPER` is one paper of it.
+/// `None` for a paper's name.
+fn named_variant(store: &Path, asked: &str, size: Size) -> Result<Option<RunArguments>> {
+    let name = asked.split('/').next().unwrap_or(asked);
+    if program::papers().iter().any(|paper| paper.slug == name) {
+        return Ok(None);
+    }
+    let written = |record: &Path| record.metadata().and_then(|file| file.modified()).ok();
+    Ok(variant::recorded(store)?
+        .into_iter()
+        .filter(|(_, run)| run.name.as_deref() == Some(name))
+        .max_by_key(|(record, run)| (run.size == size, written(record)))
+        .map(|(_, run)| run))
+}
+
+/// Writes the stored cells of a run with other values or other data.
+fn export_variant(
+    common: &Common,
+    project: &Project,
+    arguments: &ExportArguments,
+    run: &RunArguments,
+) -> Result<Status> {
+    let asked = &arguments.paper;
+    if arguments.format == Format::RoCrate {
+        return wrong(format!(
+            "`{asked}` is a variant, and ro-crate is for a paper's own run; allowed: parquet, csv, json, junit"
+        ));
+    }
+    let selection = select(project, run)?;
+    let (name, slug) = asked.split_once('/').unwrap_or((asked, ""));
+    let is_asked = |selected: &&Selected| slug.is_empty() || selected.paper.slug == slug;
+    let chosen: Vec<&Selected> = selection.papers.iter().filter(is_asked).collect();
+    let [
+        Selected {
+            paper,
+            manifest,
+            cells,
+            is_changed,
+        },
+    ] = chosen[..]
+    else {
+        let all = selection
+            .papers
+            .iter()
+            .map(|own| format!("{name}/{}", own.paper.slug));
+        let all = all.collect::<Vec<_>>().join(", ");
+        return wrong(format!(
+            "`{asked}` is not one paper of that run; allowed: {all}"
+        ));
+    };
+    let work = Work {
+        paper,
+        manifest,
+        cells: cells.clone(),
+        root_seed: selection.root_seed,
+    };
+    let store = project.store(common.store.as_deref());
+    let engine = program::engine(&store, own_data::datasets(project, &store, run)?)?;
+    let Some(table) = stored_in(&engine, &work, &variant::command(paper.slug, run))? else {
+        return Ok(Status::Interrupted);
+    };
+    let context = Context {
+        is_changed_grid: *is_changed,
+        ..Context::default()
+    };
+    let results = Results::of_runs(manifest, paper.checks, run.size, &table, &context);
+    let files = exported(&results, &table, arguments.format, &RoCrate::default())?;
+    write(common, &arguments.folder, &files, &table)
+}
+
+fn write(common: &Common, folder: &Path, files: &Files, table: &RunTable) -> Result<Status> {
+    write_export(folder, files).or_else(|error| wrong(error.to_string()))?;
     let names: Vec<&String> = files.keys().collect();
     let value = json!({ "schema": 1, "folder": folder, "files": names });
     let cells = table.runs().len();

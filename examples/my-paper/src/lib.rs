@@ -2,8 +2,8 @@
 
 pub mod sgd;
 
-use harness_cell::ranges::{OpenShare, Whole};
-use harness_cell::{Ended, Experiment, Paper, Runner, Running};
+use harness_cell::ranges::{BoundedInt, OpenFraction};
+use harness_cell::{CellContext, CellResult, Experiment, Paper, Runner};
 use serde::Deserialize;
 
 use crate::sgd::State;
@@ -20,8 +20,8 @@ pub static PAPER: Paper = Paper {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 struct Rates {
-    dimension: Whole<1, 1_000_000>,
-    step_size: OpenShare,
+    dimension: BoundedInt<1, 1_000_000>,
+    step_size: OpenFraction,
     method: Method,
 }
 
@@ -33,11 +33,11 @@ enum Method {
 }
 
 impl Experiment for Rates {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let mut noise = cell.stream("noise")?;
         let mut state = State::new(self.dimension.size());
         let loss = |x: &[f64]| 0.5 * x.iter().map(|x| x * x).sum::<f64>();
-        cell.follow(
+        cell.run_steps(
             &mut state,
             |state| state.step(*self.step_size, &mut noise),
             |state, _step| match self.method {

@@ -5,16 +5,18 @@ use std::fmt;
 use serde::de::DeserializeOwned;
 
 use crate::axes::{Axes, AxisError, AxisProblem};
+#[expect(deprecated, reason = "released names")]
+pub use crate::compat::Ended;
 use crate::dataset::DatasetError;
 use crate::fill::{AxesDeserializer, Extra, fields_of};
 use crate::ranges::AtLeastOne;
 use crate::record::Outcome;
-use crate::running::Running;
+use crate::running::CellContext;
 use crate::setup::{SetupRunner, Shared};
 use crate::value::Value;
 
 /// How a cell ends: an outcome, or why there is none.
-pub type Ended = Result<Outcome, CellError>;
+pub type CellResult = Result<Outcome, CellError>;
 
 /// An experiment *is* its grid point: the fields of the struct are the axes of the manifest. The
 /// axis that only says when recording ends needs no field.
@@ -37,7 +39,7 @@ pub trait Experiment: DeserializeOwned {
     ///
     /// # Errors
     /// Bugs and interruptions; a method that diverges is an [`Outcome`].
-    fn run(&self, cell: &Running<'_>) -> Ended;
+    fn run(&self, cell: &CellContext<'_>) -> CellResult;
 }
 
 /// Why a cell stopped without an outcome.
@@ -70,7 +72,7 @@ pub struct Runner {
     /// The data sets that a grid point reads.
     pub datasets: fn(&Axes, Option<&str>) -> Vec<&'static str>,
     /// Runs a grid point.
-    pub run: fn(&Axes, &Running<'_>) -> Ended,
+    pub run: fn(&Axes, &CellContext<'_>) -> CellResult,
     /// The set-ups that its cells share.
     pub shares: [Option<SetupRunner>; MOST_SHARED],
 }
@@ -218,7 +220,7 @@ mod tests {
     }
 
     impl Experiment for Descent {
-        fn run(&self, cell: &Running<'_>) -> Ended {
+        fn run(&self, cell: &CellContext<'_>) -> CellResult {
             cell.scalar("loss", *self.step_size * *cell.shared::<Noise>()?)?;
             Ok(Outcome::Done)
         }

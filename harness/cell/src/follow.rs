@@ -3,9 +3,9 @@
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use crate::experiment::{CellError, Ended};
+use crate::experiment::{CellError, CellResult};
 use crate::record::Outcome;
-use crate::running::Running;
+use crate::running::CellContext;
 
 /// Why a method ends before its last step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -47,19 +47,19 @@ impl AfterStep for Option<End> {
     }
 }
 
-impl Running<'_> {
+impl CellContext<'_> {
     /// Runs a method to the last checkpoint. `step` does one step; `measure` gives the metrics at a
     /// checkpoint, `[("loss", loss), …]`. Where a step returns an [`End`], the run ends there
     /// without another record.
     ///
     /// # Errors
     /// An interrupted run, or a metric recorded against the rules.
-    pub fn follow<S, R: AfterStep, M: AsRef<[(&'static str, f64)]>>(
+    pub fn run_steps<S, R: AfterStep, M: AsRef<[(&'static str, f64)]>>(
         &self,
         state: &mut S,
         mut step: impl FnMut(&mut S) -> R,
         mut measure: impl FnMut(&mut S, u64) -> M,
-    ) -> Ended {
+    ) -> CellResult {
         let mut walk = Walk {
             done: 0,
             state,
@@ -73,13 +73,13 @@ impl Running<'_> {
     /// same belongs to the closures.
     ///
     /// # Errors
-    /// As [`Running::follow`], or a state that cannot be written.
-    pub fn follow_kept<S, R: AfterStep, M: AsRef<[(&'static str, f64)]>>(
+    /// As [`CellContext::run_steps`], or a state that cannot be written.
+    pub fn run_steps_resumable<S, R: AfterStep, M: AsRef<[(&'static str, f64)]>>(
         &self,
         state: &mut S,
         mut step: impl FnMut(&mut S) -> R,
         mut measure: impl FnMut(&mut S, u64) -> M,
-    ) -> Ended
+    ) -> CellResult
     where
         S: Serialize + DeserializeOwned,
     {
@@ -102,7 +102,7 @@ impl Running<'_> {
 struct Walk<'w, 'a, S> {
     done: u64,
     state: &'w mut S,
-    cell: &'w Running<'a>,
+    cell: &'w CellContext<'a>,
 }
 
 impl<S> Walk<'_, '_, S> {
@@ -111,7 +111,7 @@ impl<S> Walk<'_, '_, S> {
         mut step: impl FnMut(&mut Self) -> R,
         measure: &mut impl FnMut(&mut S, u64) -> M,
         keep: impl Fn(&Self) -> Result<(), CellError>,
-    ) -> Ended {
+    ) -> CellResult {
         for &checkpoint in self.cell.checkpoints() {
             // What was recorded before the snapshot is in the records already.
             if checkpoint < self.done || (checkpoint == self.done && self.done > 0) {
@@ -149,7 +149,7 @@ mod tests {
     use crate::cell::Cell;
     use crate::record::Records;
     use crate::recorder::Recorder;
-    use crate::running::Surroundings;
+    use crate::running::CellInputs;
     use crate::seeds::Streams;
     use crate::setup::Unshared;
     use crate::snapshots::Snapshots;
@@ -178,14 +178,14 @@ mod tests {
         }
     }
 
-    fn with_cell<T>(keep: &Keep, work: impl FnOnce(&Running<'_>) -> T) -> (T, Records) {
+    fn with_cell<T>(keep: &Keep, work: impl FnOnce(&CellContext<'_>) -> T) -> (T, Records) {
         let cell = Cell {
             paper: "p".into(),
             experiment: "e".into(),
             axes: Axes::new(),
             replicate: 0,
         };
-        let around = Surroundings {
+        let around = CellInputs {
             streams: Streams {
                 root: 1,
                 cell: &cell,
@@ -198,13 +198,13 @@ mod tests {
             sharing: &Unshared,
             shares: &[],
         };
-        let running = Running::new(around, Recorder::new(&keep.stop));
+        let running = CellContext::new(around, Recorder::new(&keep.stop));
         let result = work(&running);
         (result, running.finish())
     }
 
-    fn doubling(cell: &Running<'_>) -> Ended {
-        cell.follow_kept(&mut 1_u64, |x| *x *= 2, |x, _| [("x", *x as f64)])
+    fn doubling(cell: &CellContext<'_>) -> CellResult {
+        cell.run_steps_resumable(&mut 1_u64, |x| *x *= 2, |x, _| [("x", *x as f64)])
     }
 
     #[test]
@@ -212,7 +212,7 @@ mod tests {
         let keep = Keep::default();
         keep.left.set(u32::MAX);
         let (ended, records) = with_cell(&keep, |cell| {
-            cell.follow(&mut 1_u64, |x| *x *= 2, |x, _| [("x", *x as f64)])
+            cell.run_steps(&mut 1_u64, |x| *x *= 2, |x, _| [("x", *x as f64)])
         });
         assert_eq!(ended, Ok(Outcome::Done));
         assert_eq!(records.curves["x"].steps, [0, 1, 3, 7]);
@@ -222,7 +222,7 @@ mod tests {
                 *x *= 2;
                 (*x > 20).then_some(End::Diverged)
             };
-            cell.follow(&mut 1_u64, step, |x, _| [("x", *x as f64)])
+            cell.run_steps(&mut 1_u64, step, |x, _| [("x", *x as f64)])
         });
         assert_eq!(ended, Ok(Outcome::Diverged { step: 5 }));
         assert_eq!(records.curves["x"].steps, [0, 1, 3]);

@@ -5,6 +5,7 @@
 
 pub mod axes;
 pub mod cell;
+mod compat;
 pub mod dataset;
 pub mod experiment;
 mod fill;
@@ -22,11 +23,13 @@ pub mod value;
 
 pub use axes::{Axes, AxisError};
 pub use cell::{Cell, CellId, Name};
+#[expect(deprecated, reason = "released names")]
+pub use compat::{Ended, Running};
 pub use dataset::Dataset;
-pub use experiment::{CellError, Ended, Experiment, Runner};
+pub use experiment::{CellError, CellResult, Experiment, Runner};
 pub use follow::End;
 pub use paper::{Check, CheckView, Paper};
 pub use record::{Outcome, Run};
-pub use running::Running;
+pub use running::CellContext;
 pub use setup::{Setup, Shared};
 pub use value::Value;

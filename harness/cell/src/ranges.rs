@@ -8,6 +8,9 @@ use serde::de::{self, Deserialize, Deserializer};
 
 use crate::value::Value;
 
+#[expect(deprecated, reason = "released names")]
+pub use crate::compat::{OpenShare, Share, Whole};
+
 macro_rules! number {
     ($(#[$doc:meta])* $name:ident, $wanted:literal, $test:expr) => {
         $(#[$doc])*
@@ -94,13 +97,13 @@ number!(
 );
 number!(
     /// A number from 0 to 1, both included.
-    Share,
+    Fraction,
     "a number from 0 to 1",
     |value| (0.0..=1.0).contains(&value)
 );
 number!(
     /// A number between 0 and 1, neither included.
-    OpenShare,
+    OpenFraction,
     "a number between 0 and 1, neither included",
     |value| value > 0.0 && value < 1.0
 );
@@ -141,12 +144,12 @@ impl<'de, const LEAST: i64, const MOST: i64> Deserialize<'de> for Within<LEAST, 
 
 /// A whole number from `LEAST` to `MOST`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Whole<const LEAST: u64, const MOST: u64>(u64);
+pub struct BoundedInt<const LEAST: u64, const MOST: u64>(u64);
 
 /// A count that is at least 1 and small enough to be held in memory or waited for.
-pub type AtLeastOne = Whole<1, 1_000_000_000>;
+pub type AtLeastOne = BoundedInt<1, 1_000_000_000>;
 
-impl<const LEAST: u64, const MOST: u64> Whole<LEAST, MOST> {
+impl<const LEAST: u64, const MOST: u64> BoundedInt<LEAST, MOST> {
     /// The value, if it is in the range.
     pub fn new(value: u64) -> Option<Self> {
         (LEAST..=MOST).contains(&value).then_some(Self(value))
@@ -168,7 +171,7 @@ impl<const LEAST: u64, const MOST: u64> Whole<LEAST, MOST> {
     }
 }
 
-impl<const LEAST: u64, const MOST: u64> Deref for Whole<LEAST, MOST> {
+impl<const LEAST: u64, const MOST: u64> Deref for BoundedInt<LEAST, MOST> {
     type Target = u64;
 
     fn deref(&self) -> &u64 {
@@ -176,7 +179,7 @@ impl<const LEAST: u64, const MOST: u64> Deref for Whole<LEAST, MOST> {
     }
 }
 
-impl<'de, const LEAST: u64, const MOST: u64> Deserialize<'de> for Whole<LEAST, MOST> {
+impl<'de, const LEAST: u64, const MOST: u64> Deserialize<'de> for BoundedInt<LEAST, MOST> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let value = number(deserializer, &Self::range())?;
         // What is no whole number, or too large for an exact one, is out of every range.
@@ -199,7 +202,7 @@ mod tests {
     #[serde(deny_unknown_fields, rename_all = "kebab-case")]
     struct Point {
         step_size: Positive,
-        kept: Share,
+        kept: Fraction,
         rows: AtLeastOne,
         delay: Within<0, 1_000>,
     }

@@ -8,6 +8,8 @@ use rand_chacha::ChaCha8Rng;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
+#[expect(deprecated, reason = "released names")]
+pub use crate::compat::{Running, Surroundings};
 use crate::dataset::Dataset;
 use crate::experiment::CellError;
 use crate::record::Records;
@@ -17,7 +19,7 @@ use crate::setup::{SetupRunner, Sharing};
 use crate::snapshots::Snapshots;
 
 /// What the harness gives to a cell.
-pub struct Surroundings<'a> {
+pub struct CellInputs<'a> {
     /// The cell's random streams.
     pub streams: Streams<'a>,
     /// The axis whose value is the last recorded step; its struct needs no field for it.
@@ -35,14 +37,14 @@ pub struct Surroundings<'a> {
 }
 
 /// A cell at work: everything that it can see besides its own axes, and where it records.
-pub struct Running<'a> {
-    around: Surroundings<'a>,
+pub struct CellContext<'a> {
+    around: CellInputs<'a>,
     recorder: RefCell<Recorder<'a>>,
 }
 
-impl<'a> Running<'a> {
+impl<'a> CellContext<'a> {
     /// A cell about to run.
-    pub fn new(around: Surroundings<'a>, recorder: Recorder<'a>) -> Self {
+    pub fn new(around: CellInputs<'a>, recorder: Recorder<'a>) -> Self {
         Self {
             around,
             recorder: RefCell::new(recorder),
@@ -105,7 +107,7 @@ impl<'a> Running<'a> {
     /// Records several metrics once each.
     ///
     /// # Errors
-    /// As [`Running::scalar`].
+    /// As [`CellContext::scalar`].
     pub fn scalars(&self, values: &[(&str, f64)]) -> Result<(), CellError> {
         self.recorder.borrow_mut().scalars(values)
     }
@@ -119,7 +121,7 @@ impl<'a> Running<'a> {
     }
 
     /// Ends the cell if the run is being interrupted. Recording does this too, and so does every
-    /// step of [`follow`](Running::follow).
+    /// step of [`run_steps`](CellContext::run_steps).
     ///
     /// # Errors
     /// [`CellError::Interrupted`].
@@ -151,7 +153,7 @@ impl<'a> Running<'a> {
         Ok(())
     }
 
-    /// Whether [`Running::snapshot`] would keep a state now: for states that are costly to gather.
+    /// Whether [`CellContext::snapshot`] would keep a state now: for states that are costly to gather.
     pub fn snapshot_is_due(&self) -> bool {
         self.around.snapshots.due()
     }
@@ -179,9 +181,9 @@ impl<'a> Running<'a> {
     }
 }
 
-impl fmt::Debug for Running<'_> {
+impl fmt::Debug for CellContext<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Running")
+        f.debug_struct("CellContext")
             .field("cell", &self.around.streams.cell)
             .finish_non_exhaustive()
     }

@@ -17,7 +17,7 @@ use crate::cell::hash_text;
 use crate::dataset::Dataset;
 use crate::experiment::CellError;
 use crate::fill::fields_of;
-use crate::running::Running;
+use crate::running::CellContext;
 use crate::seeds::Streams;
 
 /// Something expensive that several cells need alike. Its fields are axes of the experiments that
@@ -56,7 +56,7 @@ pub trait Shared: DeserializeOwned + 'static {
 /// What a set-up may ask of the harness.
 #[derive(Debug)]
 pub struct Setup<'r, 'a> {
-    cell: &'r Running<'a>,
+    cell: &'r CellContext<'a>,
     streams: &'static [&'static str],
 }
 
@@ -168,7 +168,7 @@ fn key<S: Shared>(axes: &Axes, streams: &Streams<'_>) -> SetupKey {
     *hasher.finalize().as_bytes()
 }
 
-impl Running<'_> {
+impl CellContext<'_> {
     /// A set-up that this cell shares with others; the experiment's runner must be
     /// [`sharing`](crate::experiment::Runner::sharing) it.
     ///

@@ -9,7 +9,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use anyhow::{Context as _, Result};
 use harness_core::manifest::{self, ExperimentSpec, Manifest};
 use harness_core::{Paper, Size, user_file};
-use harness_engine::{Datasets, each};
+use harness_engine::{Datasets, par_map};
 use harness_report::JudgedSeeds;
 
 use crate::outline::Outline;
@@ -186,7 +186,7 @@ impl Project {
         let datasets = Datasets::new(self.datasets()).names();
         let mut loaded = Vec::new();
         let mut problems = Vec::new();
-        for paper in each(wanted, |paper| self.read(paper, &datasets)) {
+        for paper in par_map(wanted, |paper| self.read(paper, &datasets)) {
             match paper {
                 Ok(paper) => loaded.push(paper),
                 Err(problem) => problems.push(problem),

@@ -7,7 +7,7 @@ use anyhow::Result;
 use harness_core::manifest::{Manifest, leave_untested};
 use harness_core::seeds::ROOT_SEED;
 use harness_core::{Cell, Paper, grid};
-use harness_engine::each;
+use harness_engine::par_map;
 
 use crate::args::RunArguments;
 use crate::project::{LoadedPaper, Project, unknown, wrong};
@@ -65,7 +65,7 @@ pub(crate) fn select(project: &Project, arguments: &RunArguments) -> Result<Sele
             "{asked} cells at size {size} are too many; at most {MOST_CELLS} are planned at once"
         ));
     }
-    let filtered = each(papers, |paper| filter(paper, arguments, is_changed));
+    let filtered = par_map(papers, |paper| filter(paper, arguments, is_changed));
     let mut selected: Vec<Selected> = filtered.into_iter().collect::<Result<_>>()?;
     selected.retain(|paper| !paper.cells.is_empty());
     let is_found = |digits: &&str| {

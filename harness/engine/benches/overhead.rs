@@ -11,7 +11,7 @@ use harness_core::manifest::Declared;
 use harness_core::manifest::{ExperimentSpec, Manifest, PaperInfo, Schedule, Spacing};
 use harness_core::seeds::Scope;
 use harness_core::size::PerSize;
-use harness_core::{Ended, Experiment, Outcome, Paper, Running, Size};
+use harness_core::{CellContext, CellResult, Experiment, Outcome, Paper, Size};
 use harness_engine::{BuildFacts, Engine, Options, PaperFacts, Work};
 use harness_testkit::tempfile::{TempDir, tempdir};
 use harness_tools::criterion::{BatchSize, Criterion, Throughput, criterion_group};
@@ -30,7 +30,7 @@ struct Nothing {
 }
 
 impl Experiment for Nothing {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         for step in cell.checkpoints() {
             cell.at(*step, &[("loss", 1.0), ("norm", 2.0)])?;
         }

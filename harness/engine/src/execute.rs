@@ -11,7 +11,7 @@ use harness_core::{Outcome, RunTable};
 
 use crate::datasets::Datasets;
 use crate::error::StoreError;
-use crate::parallel::{each, on_threads};
+use crate::parallel::{on_threads, par_map};
 use crate::plan::{Job, Plan, Point};
 use crate::progress::{Finished, Progress, Quiet};
 use crate::run_cell::{Attempted, run_cell};
@@ -163,7 +163,7 @@ fn gather(plan: &Plan<'_>, parts: Vec<Part>) -> Execution {
         }
     }
     summary.interrupted = plan.jobs.len() - summary.cached - summary.ran;
-    let tables = each(runs, |(paper, runs)| (paper, RunTable::new(runs)));
+    let tables = par_map(runs, |(paper, runs)| (paper, RunTable::new(runs)));
     Execution {
         tables: tables.into_iter().collect(),
         summary,

@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 
 use blake3::{Hash, Hasher};
 
-use crate::parallel::each;
+use crate::parallel::par_map;
 use crate::snapshots;
 
 /// Digests of contents by path.
@@ -102,7 +102,7 @@ fn files<'a>(places: impl Iterator<Item = &'a PathBuf>) -> Option<Files> {
         };
         Some((path, digest))
     };
-    each(paths, digest).into_iter().collect()
+    par_map(paths, digest).into_iter().collect()
 }
 
 /// Adds a file, or all files below a folder.

@@ -6,6 +6,7 @@
 //! for the pace of snapshots only; nothing of it reaches a result.
 
 mod clock;
+mod compat;
 mod datasets;
 mod engine;
 mod error;
@@ -26,6 +27,8 @@ mod spare;
 mod store;
 mod worker;
 
+#[expect(deprecated, reason = "released names")]
+pub use compat::{both, each};
 pub use datasets::{Archive, DataFile, Datasets, Format, Manager, Meta, Origin, Package};
 pub use engine::Engine;
 pub use error::{EngineError, PlanError, StoreError};
@@ -34,7 +37,7 @@ pub use explain::{AxisDifference, Explanation, Reason};
 pub use fetch::{Clients, FetchError};
 pub use key::{BuildFacts, Component, Key, KeyParts, PaperFacts};
 pub use last_run::LastRun;
-pub use parallel::{both, each};
+pub use parallel::{join, par_map};
 pub use plan::{Estimate, Job, Plan, Work};
 pub use progress::{Finished, Progress, Quiet};
 pub use store::{Cleaned, Damage, Identity, Merged, Store, Stored, dead_link};

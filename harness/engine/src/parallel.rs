@@ -7,7 +7,7 @@ use std::thread::{self, ScopedJoinHandle};
 
 /// Does the task for every item, on as many threads as there are cores and the system gives, begun
 /// in the order of the items; results in the same order. A panic of a task is passed on.
-pub fn each<T: Send, R: Send>(
+pub fn par_map<T: Send, R: Send>(
     items: impl IntoIterator<Item = T>,
     task: impl Fn(T) -> R + Sync,
 ) -> Vec<R> {
@@ -43,7 +43,7 @@ pub(crate) fn on_threads<R: Send>(threads: usize, work: impl Fn() -> R + Sync) -
 
 /// Does two things at once, or one after the other where the system gives no thread. A panic is
 /// passed on.
-pub fn both<A: Send, B>(beside: impl Fn() -> A + Sync, here: impl FnOnce() -> B) -> (A, B) {
+pub fn join<A: Send, B>(beside: impl Fn() -> A + Sync, here: impl FnOnce() -> B) -> (A, B) {
     thread::scope(|scope| {
         let helper = thread::Builder::new().spawn_scoped(scope, &beside);
         let here = here();
@@ -62,13 +62,13 @@ mod tests {
     #[test]
     fn results_stand_in_the_order_of_the_items() {
         let squares: Vec<u64> = (0..100).map(|item| item * item).collect();
-        assert_eq!(each(0..100, |item: u64| item * item), squares);
-        assert!(each([0_u64; 0], |item| item).is_empty());
+        assert_eq!(par_map(0..100, |item: u64| item * item), squares);
+        assert!(par_map([0_u64; 0], |item| item).is_empty());
     }
 
     #[test]
     fn a_panic_is_passed_on() {
-        let run = || each(0..10, |item| assert!(item < 9, "the ninth"));
+        let run = || par_map(0..10, |item| assert!(item < 9, "the ninth"));
         assert!(std::panic::catch_unwind(run).is_err());
     }
 }

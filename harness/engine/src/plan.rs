@@ -14,7 +14,7 @@ pub(crate) use self::point::Point;
 use crate::datasets::Datasets;
 use crate::error::PlanError;
 use crate::key::{BuildFacts, Key, KeyParts};
-use crate::parallel::each;
+use crate::parallel::par_map;
 use crate::store::{Index, Place};
 use crate::worker::Program;
 
@@ -156,7 +156,8 @@ impl<'a> Plan<'a> {
         datasets: &Datasets,
         index: &Index,
     ) -> Result<Self, PlanError> {
-        let mut parts = each(work, |work| Self::of_work(work, build, datasets, index)).into_iter();
+        let mut parts =
+            par_map(work, |work| Self::of_work(work, build, datasets, index)).into_iter();
         // Nothing is copied where there is one paper.
         let mut plan = parts.next().unwrap_or_else(|| Ok(Self::empty()))?;
         for part in parts {

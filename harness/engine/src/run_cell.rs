@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use harness_core::dataset::DatasetError;
 use harness_core::run::Records;
-use harness_core::running::{Running, Surroundings};
+use harness_core::running::{CellContext, CellInputs};
 use harness_core::seeds::Streams;
 use harness_core::setup::Sharing;
 use harness_core::snapshots::NoSnapshots;
@@ -47,7 +47,7 @@ pub(crate) fn run_cell<'a>(
     let mut ending = match datasets.group(&point.datasets) {
         Err(error) => Some((without_data(&error), Records::default())),
         Ok(group) => {
-            let around = Surroundings {
+            let around = CellInputs {
                 streams: Streams {
                     root: point.root_seed,
                     cell: &job.cell,
@@ -98,11 +98,11 @@ fn without_data(error: &DatasetError) -> Outcome {
 fn attempt(
     job: &Job,
     point: &Point<'_>,
-    around: Surroundings<'_>,
+    around: CellInputs<'_>,
     datasets: &Path,
     stop: &AtomicBool,
 ) -> Ending {
-    let running = Running::new(around, Recorder::new(stop));
+    let running = CellContext::new(around, Recorder::new(stop));
     let run = || match &point.program {
         Some(program) => program.run(&job.cell, point, datasets, &running),
         None => (point.runner.run)(&job.cell.axes, &running),

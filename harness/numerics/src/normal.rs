@@ -97,16 +97,16 @@ pub fn paired(generator: &mut impl Rng, deviation: f64, count: usize) -> Vec<f64
 
 /// A uniform number in (−½, ½), never an end: the middle of one of 2⁵² equal intervals.
 #[inline]
-fn centred(random: &mut impl Rng) -> f64 {
+fn centred(rng: &mut impl Rng) -> f64 {
     const STEP: f64 = 1.0 / 4_503_599_627_370_496.0;
-    ((random.next_u64() >> 12) as f64 + 0.5) * STEP - 0.5
+    ((rng.next_u64() >> 12) as f64 + 0.5) * STEP - 0.5
 }
 
 /// Fills `out` with independent standard normal numbers by inversion of their distribution. One
 /// 64-bit word each.
-pub fn fill_inverted(random: &mut impl Rng, out: &mut [f64]) {
+pub fn fill_inverted(rng: &mut impl Rng, out: &mut [f64]) {
     for value in out.iter_mut() {
-        *value = centred(random);
+        *value = centred(rng);
     }
     invert(out);
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use harness_core::manifest::{Manifest, read};
-use harness_core::running::{Running, Surroundings};
+use harness_core::running::{CellContext, CellInputs};
 use harness_core::seeds::{ROOT_SEED, Streams};
 use harness_core::setup::Unshared;
 use harness_core::snapshots::Snapshots;
@@ -82,7 +82,7 @@ pub fn run_stopping(paper: &Paper, experiment: &str, axes: &Axes, stop_after: u3
     loop {
         stop.store(false, Ordering::Relaxed);
         snapshots.saves.set(0);
-        let around = Surroundings {
+        let around = CellInputs {
             streams: Streams {
                 root: ROOT_SEED,
                 cell: &cell,
@@ -95,7 +95,7 @@ pub fn run_stopping(paper: &Paper, experiment: &str, axes: &Axes, stop_after: u3
             sharing: &Unshared,
             shares: &runner.shares,
         };
-        let running = Running::new(around, Recorder::new(&stop));
+        let running = CellContext::new(around, Recorder::new(&stop));
         match (runner.run)(axes, &running) {
             Ok(outcome) => {
                 let records = running.finish();

@@ -1,7 +1,9 @@
 //! One choice of parameters against gradient descent that is tuned for every smoothness and noise.
 
-use harness_cell::ranges::{Positive, Whole};
-use harness_cell::{AxisError, CellError, Ended, Experiment, Outcome, Running, Setup, Shared};
+use harness_cell::ranges::{BoundedInt, Positive};
+use harness_cell::{
+    AxisError, CellContext, CellError, CellResult, Experiment, Outcome, Setup, Shared,
+};
 use libm::exp2;
 use serde::Deserialize;
 
@@ -60,7 +62,7 @@ pub(crate) struct Tuned {
     #[serde(default)]
     family: Family,
     /// m of [`Robust`]; 256 if left out.
-    rows: Option<Whole<20, 1_000_000>>,
+    rows: Option<BoundedInt<20, 1_000_000>>,
     doublings: Doublings,
 }
 
@@ -99,7 +101,7 @@ impl Shared for Tuned {
                 Landscape::Ripple(ripple, noise)
             }
             Family::Robust => {
-                let rows = self.rows.map_or(256, Whole::size);
+                let rows = self.rows.map_or(256, BoundedInt::size);
                 Landscape::Robust(Box::new(Robust::draw(rows, instance, noise)?))
             }
         };
@@ -169,7 +171,7 @@ impl Experiment for Adaptation {
         )
     }
 
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let tables = cell.shared::<Tuned>()?;
         let worst = |step_size: f64, start: f64| {
             let descent = Descent::new(self.method, step_size, start);

@@ -5,8 +5,8 @@
     reason = "must be inlined into loops that are compiled for wider vectors"
 )]
 
-use harness_cell::ranges::{AtLeastOne, Positive, Whole};
-use harness_cell::{CellError, Ended, Experiment, Outcome, Running, Setup, Shared};
+use harness_cell::ranges::{AtLeastOne, BoundedInt, Positive};
+use harness_cell::{CellContext, CellError, CellResult, Experiment, Outcome, Setup, Shared};
 use harness_numerics::kernels::{squared_norm, vectorised_call};
 use kit_nets::{Activation, Network};
 use kit_tables::Labelled;
@@ -52,8 +52,8 @@ impl Shared for Split {
     }
 
     fn make(&self, setup: &Setup<'_, '_>) -> Result<[Labelled; 2], CellError> {
-        let random = &mut setup.stream("instance")?;
-        Ok(digits(setup.dataset("digits")?, 1400, random))
+        let rng = &mut setup.stream("instance")?;
+        Ok(digits(setup.dataset("digits")?, 1400, rng))
     }
 
     fn bytes(made: &[Labelled; 2]) -> usize {
@@ -68,25 +68,25 @@ pub(crate) struct Digits {
     method: Method,
     step_size: Positive,
     start: Positive,
-    hidden: Whole<1, 4096>,
-    batch: Whole<1, 1400>,
+    hidden: BoundedInt<1, 4096>,
+    batch: BoundedInt<1, 1400>,
     steps: AtLeastOne,
 }
 
 impl Experiment for Digits {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let split = cell.shared::<Split>()?;
         let [samples, test] = split.each_ref().map(Examples::from);
         let widths = [samples.width, self.hidden.size(), CLASSES];
         let network = Network::dense(&widths, Activation::Tanh);
         let mut parameters = network.normal(1.0, &mut cell.stream("weights")?);
-        let mut random = cell.stream("noise")?;
+        let mut rng = cell.stream("noise")?;
         let batches = Batches::with_replacement(samples.rows(), self.batch.size());
         let mut training = Training::new(&network, samples, batches);
         let mut descent = Descent::new(self.method, *self.step_size, *self.start);
         let mut squares = parameters.clone();
         for _ in 0..*self.steps {
-            let gradient = training.gradient(&parameters, &mut random);
+            let gradient = training.gradient(&parameters, &mut rng);
             vectorised_call(
                 #[inline(always)]
                 || {

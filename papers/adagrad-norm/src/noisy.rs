@@ -1,7 +1,7 @@
 //! Experiments on functions that are not convex; the fields are their axes.
 
-use harness_cell::ranges::{NonNegative, Positive, Whole};
-use harness_cell::{AxisError, Ended, Experiment, Outcome, Running};
+use harness_cell::ranges::{BoundedInt, NonNegative, Positive};
+use harness_cell::{AxisError, CellContext, CellResult, Experiment, Outcome};
 use harness_numerics::kernels::norm;
 use libm::exp2;
 use serde::Deserialize;
@@ -19,7 +19,7 @@ pub(crate) fn refuse(method: Method, impossible: &[Method]) -> Result<(), AxisEr
 }
 
 /// k of the last block: a run has 2ᵏ⁺¹ − 1 steps.
-pub(crate) type Doublings = Whole<1, 40>;
+pub(crate) type Doublings = BoundedInt<1, 40>;
 
 /// The steps of all blocks up to the k-th.
 pub(crate) const fn steps(doublings: u64) -> u64 {
@@ -32,10 +32,10 @@ pub(crate) const NOTHING: f64 = 1e-40;
 
 /// Records the blocks, with laws to compare them with, and what else is said of every run.
 fn record<const N: usize>(
-    cell: &Running<'_>,
+    cell: &CellContext<'_>,
     run: &Run,
     laws: impl Fn(f64) -> [(&'static str, f64); N],
-) -> Ended {
+) -> CellResult {
     for (k, block) in run.blocks.iter().enumerate() {
         let steps = exp2(k as f64);
         cell.at(k as u64, &[("steps", steps), ("gradient", block.level())])?;
@@ -85,7 +85,7 @@ impl Experiment for OnRipple {
         refuse(self.method, &[Method::Unit])
     }
 
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let ripple = Ripple::draw(&mut cell.stream("instance")?);
         let factor = self.factor.map_or(1.0, Positive::get);
         let (mut step_size, mut start) = (*self.step_size, *self.start);
@@ -97,13 +97,13 @@ impl Experiment for OnRipple {
         let noise = *self.noise;
         let steps = steps(*self.doublings);
         let share = if noise > 0.0 { 0.0 } else { NOTHING };
-        let random = cell.stream("noise")?;
+        let rng = cell.stream("noise")?;
         // Drawn once where several steps are tried on it.
-        let drawn = self.tuned.then(|| ripple.noise(steps, random.clone()));
+        let drawn = self.tuned.then(|| ripple.noise(steps, rng.clone()));
         let attempt = |start: f64| {
             let mut problem = match &drawn {
                 Some(drawn) => ripple.with_noise(noise, drawn),
-                None => ripple.noisy(noise, random.clone()),
+                None => ripple.noisy(noise, rng.clone()),
             };
             let descent = Descent::new(self.method, step_size, start);
             Run::new(&mut problem, descent, share, steps)
@@ -149,7 +149,7 @@ pub(crate) struct OnRobust {
     step_size: Positive,
     start: Positive,
     /// m.
-    rows: Whole<20, 1_000_000>,
+    rows: BoundedInt<20, 1_000_000>,
     doublings: Doublings,
 }
 
@@ -158,7 +158,7 @@ impl Experiment for OnRobust {
         refuse(self.method, &[Method::Unit])
     }
 
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let mut instance = cell.stream("instance")?;
         let order = cell.stream("noise")?;
         let mut problem = Robust::draw(self.rows.size(), &mut instance, order)?;
@@ -183,7 +183,7 @@ impl Experiment for OnTail {
         refuse(self.method, &[Method::Unit])
     }
 
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let mut tail = Tail::draw(&mut cell.stream("instance")?);
         let (step_size, start) = (*self.step_size, *self.start);
         let descent = Descent::new(self.method, step_size, start);
@@ -212,15 +212,15 @@ impl Experiment for Scaling {
         refuse(self.method, &[Method::Unit])
     }
 
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let ripple = Ripple::draw(&mut cell.stream("instance")?);
-        let random = cell.stream("noise")?;
+        let rng = cell.stream("noise")?;
         let end = |factor: f64| {
             let start = *self.start * if self.together { factor } else { 1.0 };
             let descent = Descent::new(self.method, *self.step_size, start);
             let mut multiple = ripple.clone();
             multiply(&mut multiple.weights, factor);
-            let mut problem = multiple.noisy(factor * *self.noise, random.clone());
+            let mut problem = multiple.noisy(factor * *self.noise, rng.clone());
             Run::new(&mut problem, descent, 0.0, 100).point
         };
         let own = end(1.0);

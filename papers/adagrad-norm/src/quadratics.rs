@@ -5,8 +5,10 @@
     reason = "must be inlined into loops that are compiled for wider vectors"
 )]
 
-use harness_cell::ranges::{Positive, Share, Whole};
-use harness_cell::{AxisError, CellError, Ended, Experiment, Outcome, Running, Setup, Shared};
+use harness_cell::ranges::{BoundedInt, Fraction, Positive};
+use harness_cell::{
+    AxisError, CellContext, CellError, CellResult, Experiment, Outcome, Setup, Shared,
+};
 use harness_numerics::kernels::inlined::{axpy, dot, matrix_vector};
 use harness_numerics::kernels::squared_norm;
 use harness_numerics::normal::paired;
@@ -170,9 +172,9 @@ impl Problem for MiniBatch<'_> {
 #[serde(rename_all = "kebab-case")]
 pub(crate) struct Instance {
     /// m.
-    rows: Whole<10, 10_000>,
+    rows: BoundedInt<10, 10_000>,
     /// d.
-    unknowns: Whole<10, 100_000>,
+    unknowns: BoundedInt<10, 100_000>,
 }
 
 /// What [`Instance`] makes.
@@ -295,7 +297,7 @@ pub(crate) struct Regression {
     /// Multiplies b₀.
     factor: Option<Positive>,
     /// Share of ‖∇F(x₀)‖² at which a run ends.
-    tolerance: Share,
+    tolerance: Fraction,
     mini_batch: bool,
 }
 
@@ -304,7 +306,7 @@ impl Experiment for Regression {
         refuse(self.method, &[Method::Unit, Method::Coordinate])
     }
 
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let made = cell.shared::<Instance>()?;
         let facts = made.facts;
         let (step_size, scale) = match self.measure {
@@ -350,7 +352,7 @@ impl Experiment for Regression {
 pub(crate) struct Axes {
     method: Method,
     rotated: bool,
-    dimension: Whole<3, 2000>,
+    dimension: BoundedInt<3, 2000>,
 }
 
 impl Experiment for Axes {
@@ -358,7 +360,7 @@ impl Experiment for Axes {
         refuse(self.method, &[Method::Unit])
     }
 
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let mut problem = Dense::draw(self.dimension.size(), &mut cell.stream("instance")?);
         if self.rotated {
             problem = problem.rotated(&mut cell.stream("noise")?);

@@ -16,25 +16,21 @@ use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
 
 fn setting() -> (Toy, Search, ChaCha8Rng) {
-    let mut random = ChaCha8Rng::seed_from_u64(1);
-    let toy = Toy::new(&[5; 30], 0, &mut random);
+    let mut rng = ChaCha8Rng::seed_from_u64(1);
+    let toy = Toy::new(&[5; 30], 0, &mut rng);
     let distribution = Distribution::new(&[5; 30], 0, None);
-    (
-        toy,
-        Search::new(distribution, Method::Adaptive, 1.0),
-        random,
-    )
+    (toy, Search::new(distribution, Method::Adaptive, 1.0), rng)
 }
 
 #[library_benchmark]
 #[bench::thirty_variables(args = (), setup = setting)]
-fn iterations((mut toy, mut search, mut random): (Toy, Search, ChaCha8Rng)) {
+fn iterations((mut toy, mut search, mut rng): (Toy, Search, ChaCha8Rng)) {
     let mut pair = search.distribution.pair();
     for _ in 0..black_box(100) {
-        search.distribution.draw(&mut pair, &mut random);
-        toy.learn(&pair, &mut random);
-        search.distribution.draw(&mut pair, &mut random);
-        let losses = toy.losses(&pair, &mut random);
+        search.distribution.draw(&mut pair, &mut rng);
+        toy.learn(&pair, &mut rng);
+        search.distribution.draw(&mut pair, &mut rng);
+        let losses = toy.losses(&pair, &mut rng);
         search.learn(&pair, losses);
     }
     black_box(search.step_size());

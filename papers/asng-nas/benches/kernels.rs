@@ -7,14 +7,14 @@ use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
 
 fn steps(criterion: &mut Criterion) {
-    let random = &mut ChaCha8Rng::seed_from_u64(1);
+    let rng = &mut ChaCha8Rng::seed_from_u64(1);
     // Difference, root of the metric, lengths, move, limits and mean direction.
     let mut group = criterion.benchmark_group("asng-nas/learn [20 flop]");
     for variables in [30, 200] {
         let distribution = Distribution::new(&vec![5; variables], 0, None);
         let mut pair = distribution.pair();
         let mut search = Search::new(distribution, Method::Adaptive, 1e-3);
-        search.distribution.draw(&mut pair, random);
+        search.distribution.draw(&mut pair, rng);
         group.throughput(Throughput::Elements(5 * variables as u64));
         let mut sign = 1.0;
         group.bench_function(format!("D={variables}"), |bencher| {

@@ -90,11 +90,11 @@ impl Distribution {
     }
 
     /// Draws two architectures.
-    pub fn draw(&mut self, pair: &mut Pair, random: &mut impl Rng) {
+    pub fn draw(&mut self, pair: &mut Pair, rng: &mut impl Rng) {
         for features in &mut *pair {
             // The middle of one of 2³² intervals, hence below the sum of probabilities, which may miss 1 by
             // rounding.
-            let draw = || (f64::from(random.next_u32()) + 0.5) / 4_294_967_296.0;
+            let draw = || (f64::from(rng.next_u32()) + 0.5) / 4_294_967_296.0;
             self.room.fill_with(draw);
             vectorised_call(
                 #[inline(always)]
@@ -103,11 +103,11 @@ impl Distribution {
         }
         for integer in 0..self.integers {
             let [mean, deviation] = self.normal(integer);
-            let z = standard_normal(random);
+            let z = standard_normal(rng);
             let other = if self.mirrored {
                 -z
             } else {
-                standard_normal(random)
+                standard_normal(rng)
             };
             for (features, z) in pair.iter_mut().zip([z, other]) {
                 let (y, place) = (mean + deviation * z, self.least.len() + integer);

@@ -1,7 +1,7 @@
 //! What is asked: one struct for each question. The fields are the axes.
 
-use harness_cell::ranges::{NonNegative, Positive, Whole};
-use harness_cell::{AxisError, Ended, Experiment, Outcome, Running};
+use harness_cell::ranges::{BoundedInt, NonNegative, Positive};
+use harness_cell::{AxisError, CellContext, CellResult, Experiment, Outcome};
 use harness_numerics::kernels::dot;
 use harness_numerics::random::unit;
 use harness_numerics::statistics::median;
@@ -22,13 +22,13 @@ pub(crate) struct Solve {
     /// δ₀.
     initial_step: Positive,
     /// D.
-    variables: Whole<3, 1000>,
+    variables: BoundedInt<3, 1000>,
     /// Categories of the first variable. Each of the next ones has one more,
-    categories: Whole<2, 100>,
+    categories: BoundedInt<2, 100>,
     /// until so many sizes have been, when it starts again.
-    sizes: Whole<1, 100>,
+    sizes: BoundedInt<1, 100>,
     /// M.
-    integers: Whole<0, 100>,
+    integers: BoundedInt<0, 100>,
     /// How the numbers of a pair of architectures are drawn.
     pairs: Pairs,
     /// Whether probabilities have their usual lower limit; else it is 1e-6.
@@ -38,8 +38,8 @@ pub(crate) struct Solve {
     /// η.
     rate: Positive,
     /// Searches, of whose steps the geometric mean is taken.
-    searches: Whole<1, 10>,
-    most_steps: Whole<1, 10_000_000>,
+    searches: BoundedInt<1, 10>,
+    most_steps: BoundedInt<1, 10_000_000>,
     /// Whether a search stops when it has solved the problem.
     stops: bool,
 }
@@ -61,7 +61,7 @@ impl Experiment for Solve {
         knows.then_some(()).ok_or_else(error)
     }
 
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let sizes =
             (0..self.variables.size()).map(|d| self.categories.size() + d % self.sizes.size());
         let (sizes, integers) = (sizes.collect::<Vec<usize>>(), self.integers.size());
@@ -73,8 +73,8 @@ impl Experiment for Solve {
             } else {
                 ""
             };
-            let random = &mut cell.substream("search", &format!("{search}{again}"))?;
-            let mut toy = Toy::new(&sizes, integers, random);
+            let rng = &mut cell.substream("search", &format!("{search}{again}"))?;
+            let mut toy = Toy::new(&sizes, integers, rng);
             (toy.learning_rate, toy.noise) = (*self.rate, *self.noise);
             let mut distribution = Distribution::new(&sizes, integers, least);
             distribution.mirrored = self.pairs == Pairs::Mirrored;
@@ -83,16 +83,16 @@ impl Experiment for Solve {
             let mut first = None;
             for step in 1..=*self.most_steps {
                 cell.check_stop()?;
-                search.distribution.draw(&mut pair, random);
-                toy.learn(&pair, random);
-                search.distribution.draw(&mut pair, random);
+                search.distribution.draw(&mut pair, rng);
+                toy.learn(&pair, rng);
+                search.distribution.draw(&mut pair, rng);
                 if first.is_none() && toy.is_solved(&pair) {
                     first = Some(step);
                     if self.stops {
                         break;
                     }
                 }
-                let losses = toy.losses(&pair, random);
+                let losses = toy.losses(&pair, rng);
                 search.learn(&pair, losses);
             }
             solved += u64::from(first.is_some());
@@ -117,8 +117,8 @@ impl Experiment for Solve {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct StepSize {
-    variables: Whole<3, 1000>,
-    categories: Whole<2, 100>,
+    variables: BoundedInt<3, 1000>,
+    categories: BoundedInt<2, 100>,
     losses: Losses,
 }
 
@@ -132,8 +132,8 @@ enum Losses {
 }
 
 impl Experiment for StepSize {
-    fn run(&self, cell: &Running<'_>) -> Ended {
-        let random = &mut cell.stream("search")?;
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
+        let rng = &mut cell.stream("search")?;
         let (variables, categories) = (self.variables.size(), self.categories.size());
         let distribution = Distribution::new(&vec![categories; variables], 0, None);
         let parameters = distribution.parameters;
@@ -142,12 +142,12 @@ impl Experiment for StepSize {
         let costs: Vec<f64> = costs.collect();
         let mut pair = distribution.pair();
         let mut search = Search::new(distribution, Method::Adaptive, 1.0);
-        cell.follow(
+        cell.run_steps(
             &mut search,
             |search| {
-                search.distribution.draw(&mut pair, random);
+                search.distribution.draw(&mut pair, rng);
                 let losses = pair.each_ref().map(|features| match self.losses {
-                    Losses::Noise => unit(random),
+                    Losses::Noise => unit(rng),
                     Losses::Exact => dot(features, &costs),
                 });
                 search.learn(&pair, losses);
@@ -166,23 +166,23 @@ impl Experiment for StepSize {
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Ascent {
     /// Random utilities and distributions.
-    draws: Whole<1, 1_000_000>,
+    draws: BoundedInt<1, 1_000_000>,
     /// ε J for steps of θ + ε ∇̃J.
     reach: Positive,
 }
 
 impl Experiment for Ascent {
-    fn run(&self, cell: &Running<'_>) -> Ended {
-        let random = &mut cell.stream("search")?;
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
+        let rng = &mut cell.stream("search")?;
         let mut least = f64::INFINITY;
         for _ in 0..*self.draws {
             // Three variables with three categories, hence 27 architectures.
             let mut theta = [[0.0; 3]; 3];
             for row in &mut theta {
-                let parts = [0.0; 3].map(|_: f64| unit(random) + 1e-3);
+                let parts = [0.0; 3].map(|_: f64| unit(rng) + 1e-3);
                 *row = parts.map(|part| part / parts.iter().sum::<f64>());
             }
-            let utilities = [0.0; 27].map(|_: f64| pow(unit(random), 8.0));
+            let utilities = [0.0; 27].map(|_: f64| pow(unit(rng), 8.0));
             let chosen = |c: usize| [c / 9, c / 3 % 3, c % 3];
             let probability = |theta: &[[f64; 3]; 3], c: usize| {
                 let own = theta.iter().zip(chosen(c));
@@ -237,9 +237,9 @@ enum Choice {
 }
 
 impl Experiment for Choose {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let examples = &*cell.shared::<Images>()?;
-        let random = &mut cell.stream("training")?;
+        let rng = &mut cell.stream("training")?;
         let masks = |own: f64, others: f64| -> Vec<f64> {
             let factor = |block| if block < examples.own { own } else { others };
             (0..examples.blocks).map(factor).collect()
@@ -251,8 +251,8 @@ impl Experiment for Choose {
         let (mask, decay) = match self.choice {
             Choice::Asng => {
                 let mut error = || {
-                    let mask = OneShot::new(examples, random).run(random);
-                    examples.error(&mask, 0.0, random)
+                    let mask = OneShot::new(examples, rng).run(rng);
+                    examples.error(&mask, 0.0, rng)
                 };
                 let error = 0.5 * (error() + error());
                 cell.scalar("error", error)?;
@@ -260,27 +260,27 @@ impl Experiment for Choose {
             }
             Choice::Separate => {
                 let trained = (0..9).map(|_| {
-                    let mask = examples.random_mask(random);
-                    let mut learner = examples.trained(&mask, &TRAINING, 0.0, random);
+                    let mask = examples.random_mask(rng);
+                    let mut learner = examples.trained(&mask, &TRAINING, 0.0, rng);
                     (learner.validation_loss(&mask), mask)
                 });
                 (best(trained.collect()), 0.0)
             }
             Choice::Shared => {
-                let mut search = OneShot::new(examples, random);
-                search.train_all(random);
+                let mut search = OneShot::new(examples, rng);
+                search.train_all(rng);
                 let judged = (0..100).map(|_| {
-                    let mask = examples.random_mask(random);
+                    let mask = examples.random_mask(rng);
                     (search.learner.validation_loss(&mask), mask)
                 });
                 (best(judged.collect()), 0.0)
             }
-            Choice::Random => (examples.random_mask(random), 0.0),
+            Choice::Random => (examples.random_mask(rng), 0.0),
             Choice::All => (masks(1.0, 1.0), 0.0),
             Choice::Rescaled => (masks(1.0, 0.5), 0.01),
             Choice::Own => (masks(1.0, 0.0), 0.0),
         };
-        cell.scalar("error", examples.error(&mask, decay, random))?;
+        cell.scalar("error", examples.error(&mask, decay, rng))?;
         Ok(Outcome::Done)
     }
 }
@@ -291,14 +291,14 @@ impl Experiment for Choose {
 pub(crate) struct Watch {}
 
 impl Experiment for Watch {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let examples = &*cell.shared::<Images>()?;
-        let random = &mut cell.stream("training")?;
+        let rng = &mut cell.stream("training")?;
         let mean = |values: &[f64]| values.iter().sum::<f64>() / values.len() as f64;
-        let mut search = OneShot::new(examples, random);
-        cell.follow(
+        let mut search = OneShot::new(examples, rng);
+        cell.run_steps(
             &mut search,
-            |search| search.step(random),
+            |search| search.step(rng),
             |search, _| {
                 let (own, others) = search.probabilities().split_at(examples.own);
                 [("own-on", mean(own)), ("distractors-on", mean(others))]

@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use harness_cell::ranges::{Positive, Whole};
+use harness_cell::ranges::{BoundedInt, Positive};
 use harness_cell::{CellError, Setup, Shared};
 use harness_numerics::random::below;
 use kit_nets::{Activation, Network};
@@ -23,13 +23,13 @@ pub(crate) struct Images {
     task: Task,
     detail: Detail,
     /// H.
-    hidden: Whole<1, 1000>,
+    hidden: BoundedInt<1, 1000>,
     /// η.
     rate: Positive,
     /// T.
-    search_steps: Whole<1, 100_000>,
+    search_steps: BoundedInt<1, 100_000>,
     /// `T_f`.
-    training_steps: Whole<1, 100_000>,
+    training_steps: BoundedInt<1, 100_000>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
@@ -87,14 +87,14 @@ impl Shared for Images {
     }
 
     fn make(&self, setup: &Setup<'_, '_>) -> Result<Examples, CellError> {
-        let mut random = setup.stream("images")?;
+        let mut rng = setup.stream("images")?;
         let images = Labelled::of(setup.dataset("digits")?, 16.0);
         let count = images.rows();
         if images.width != 64 || count <= BOTH.len() {
             let message = "more than 400 images of 8 × 8 pixels are needed";
             return Err(CellError::Bug(message.to_owned()));
         }
-        let images = images.select(&shuffled(count, &mut random));
+        let images = images.select(&shuffled(count, &mut rng));
         let is_hidden = |block: &usize| self.task == Task::Paint && [5, 6, 9, 10].contains(block);
         let (hidden, seen): (Vec<usize>, Vec<usize>) = (0..16).partition(is_hidden);
         // Blocks stand in rows of four, and pixels in rows of eight.
@@ -112,7 +112,7 @@ impl Shared for Images {
         };
         let (mut inputs, mut pixels) = (Vec::new(), Vec::new());
         for image in 0..count {
-            let mut other = || (image + 1 + below(&mut random, count as u32 - 1) as usize) % count;
+            let mut other = || (image + 1 + below(&mut rng, count as u32 - 1) as usize) % count;
             let shown = [(image, 1.0), (other(), 2.0), (other(), 2.0)];
             for part in 0..parts {
                 for (image, contrast) in shown {

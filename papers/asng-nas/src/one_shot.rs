@@ -4,7 +4,7 @@ use std::iter::repeat_with;
 use std::ops::Range;
 
 use harness_numerics::random::below;
-use kit_nets::loss::count_right;
+use kit_nets::loss::count_correct;
 use kit_nets::{Targets, Workspace, gather};
 use kit_optimisers::{Momentum, StepSizes};
 use rand::Rng;
@@ -31,11 +31,11 @@ pub(crate) struct Learner<'a> {
 }
 
 impl<'a> Learner<'a> {
-    pub(crate) fn new(examples: &'a Examples, decay: f32, random: &mut impl Rng) -> Self {
+    pub(crate) fn new(examples: &'a Examples, decay: f32, rng: &mut impl Rng) -> Self {
         let count = examples.network.parameters();
         Self {
             examples,
-            parameters: examples.network.normal(1.0, random),
+            parameters: examples.network.normal(1.0, rng),
             momentum: Momentum::new(count, 0.9, decay),
             gradient: vec![0.0; count],
             workspace: Workspace::default(),
@@ -58,8 +58,8 @@ impl<'a> Learner<'a> {
     }
 
     /// Takes rows at random.
-    fn draw(&mut self, count: usize, from: &Range<u32>, random: &mut impl Rng) {
-        let row = || from.start + below(random, from.len() as u32);
+    fn draw(&mut self, count: usize, from: &Range<u32>, rng: &mut impl Rng) {
+        let row = || from.start + below(rng, from.len() as u32);
         self.take(repeat_with(row).take(count));
     }
 
@@ -74,8 +74,8 @@ impl<'a> Learner<'a> {
     }
 
     /// One step on random rows: on the mean loss under these masks.
-    fn step(&mut self, masks: &[&[f64]], from: &Range<u32>, rate: f64, random: &mut impl Rng) {
-        self.draw(BATCH, from, random);
+    fn step(&mut self, masks: &[&[f64]], from: &Range<u32>, rate: f64, rng: &mut impl Rng) {
+        self.draw(BATCH, from, rng);
         self.gradient.fill(0.0);
         for mask in masks {
             self.mask(mask);
@@ -116,7 +116,7 @@ impl<'a> Learner<'a> {
         if self.pixels.is_empty() {
             let (outputs, width) = (self.workspace.outputs(), self.examples.network.outputs());
             return 1.0
-                - count_right(outputs, width, &self.classes) as f64 / self.rows.len() as f64;
+                - count_correct(outputs, width, &self.classes) as f64 / self.rows.len() as f64;
         }
         let variance: f64 = self.pixels.iter().map(|x| f64::from(x * x)).sum();
         2.0 * loss / variance
@@ -146,27 +146,25 @@ impl Examples {
         mask: &[f64],
         rows: &Range<u32>,
         decay: f32,
-        random: &mut impl Rng,
+        rng: &mut impl Rng,
     ) -> Learner<'_> {
-        let mut learner = Learner::new(self, decay, random);
+        let mut learner = Learner::new(self, decay, rng);
         let rates = cosine(self.rate, self.training_steps);
         for step in 0..self.training_steps {
-            learner.step(&[mask], rows, rates.at(step), random);
+            learner.step(&[mask], rows, rates.at(step), rng);
         }
         learner
     }
 
     /// The mean test error of two networks trained under a mask.
-    pub(crate) fn error(&self, mask: &[f64], decay: f32, random: &mut impl Rng) -> f64 {
-        let mut error = || self.trained(mask, &BOTH, decay, random).error(mask);
+    pub(crate) fn error(&self, mask: &[f64], decay: f32, rng: &mut impl Rng) -> f64 {
+        let mut error = || self.trained(mask, &BOTH, decay, rng).error(mask);
         0.5 * (error() + error())
     }
 
     /// Every block on with probability ½.
-    pub(crate) fn random_mask(&self, random: &mut impl Rng) -> Vec<f64> {
-        (0..self.blocks)
-            .map(|_| f64::from(below(random, 2)))
-            .collect()
+    pub(crate) fn random_mask(&self, rng: &mut impl Rng) -> Vec<f64> {
+        (0..self.blocks).map(|_| f64::from(below(rng, 2))).collect()
     }
 }
 
@@ -180,10 +178,10 @@ pub(crate) struct OneShot<'a> {
 }
 
 impl<'a> OneShot<'a> {
-    pub(crate) fn new(examples: &'a Examples, random: &mut impl Rng) -> Self {
+    pub(crate) fn new(examples: &'a Examples, rng: &mut impl Rng) -> Self {
         let distribution = Distribution::new(&vec![2; examples.blocks], 0, None);
         Self {
-            learner: Learner::new(examples, 0.0, random),
+            learner: Learner::new(examples, 0.0, rng),
             pair: distribution.pair(),
             search: Search::new(distribution, Method::Adaptive, 1.0),
             rates: cosine(examples.rate, examples.search_steps),
@@ -197,28 +195,28 @@ impl<'a> OneShot<'a> {
     }
 
     /// Trains the weights for the whole time of a search and leaves the distribution as it is.
-    pub(crate) fn train_all(&mut self, random: &mut impl Rng) {
+    pub(crate) fn train_all(&mut self, rng: &mut impl Rng) {
         for _ in 0..self.learner.examples.search_steps {
-            self.train(random);
+            self.train(rng);
         }
     }
 
     /// A step of the weights on two architectures.
-    fn train(&mut self, random: &mut impl Rng) {
-        self.search.distribution.draw(&mut self.pair, random);
+    fn train(&mut self, rng: &mut impl Rng) {
+        self.search.distribution.draw(&mut self.pair, rng);
         let blocks = self.learner.examples.blocks;
         let masks = self.pair.each_ref().map(|features| &features[blocks..]);
         self.learner
-            .step(&masks, &TRAINING, self.rates.at(self.steps), random);
+            .step(&masks, &TRAINING, self.rates.at(self.steps), rng);
         self.steps += 1;
     }
 
     /// The same, then a step of the distribution on two others.
-    pub(crate) fn step(&mut self, random: &mut impl Rng) {
-        self.train(random);
-        self.search.distribution.draw(&mut self.pair, random);
+    pub(crate) fn step(&mut self, rng: &mut impl Rng) {
+        self.train(rng);
+        self.search.distribution.draw(&mut self.pair, rng);
         let blocks = self.learner.examples.blocks;
-        self.learner.draw(VALIDATION_BATCH, &VALIDATION, random);
+        self.learner.draw(VALIDATION_BATCH, &VALIDATION, rng);
         let losses = self
             .pair
             .each_ref()
@@ -227,9 +225,9 @@ impl<'a> OneShot<'a> {
     }
 
     /// The most likely mask after the whole search.
-    pub(crate) fn run(mut self, random: &mut impl Rng) -> Vec<f64> {
+    pub(crate) fn run(mut self, rng: &mut impl Rng) -> Vec<f64> {
         for _ in 0..self.learner.examples.search_steps {
-            self.step(random);
+            self.step(rng);
         }
         let is_on = |on: &f64| f64::from(u8::from(*on > 0.5));
         self.probabilities().iter().map(is_on).collect()

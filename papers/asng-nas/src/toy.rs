@@ -33,7 +33,7 @@ pub struct Toy {
 
 impl Toy {
     /// Random weights and targets. Variables have these numbers of categories.
-    pub fn new(categories: &[usize], integers: usize, random: &mut impl Rng) -> Self {
+    pub fn new(categories: &[usize], integers: usize, rng: &mut impl Rng) -> Self {
         let variables = categories.len();
         let rows = categories.iter().copied().max().unwrap_or_default();
         let scale = 1.0 / rows as f64;
@@ -42,8 +42,8 @@ impl Toy {
             scale * category.saturating_sub(rows) as f64
         };
         let mut weights = vec![0.0; rows * variables];
-        fill_inverted(random, &mut weights);
-        let target = |_| f64::from(below(random, LARGEST as u32 + 1));
+        fill_inverted(rng, &mut weights);
+        let target = |_| f64::from(below(rng, LARGEST as u32 + 1));
         Self {
             targets: (0..integers).map(target).collect(),
             learning_rate: 0.005,
@@ -58,8 +58,8 @@ impl Toy {
     }
 
     /// A step of gradient descent with momentum on the mean loss of two architectures.
-    pub fn learn(&mut self, [one, other]: &Pair, random: &mut impl Rng) {
-        fill_inverted(random, &mut self.normal);
+    pub fn learn(&mut self, [one, other]: &Pair, rng: &mut impl Rng) {
+        fill_inverted(rng, &mut self.normal);
         let variables = self.normal.len() - 2;
         vectorised_call(
             #[inline(always)]
@@ -81,8 +81,8 @@ impl Toy {
     }
 
     /// The losses of two architectures, under the same z.
-    pub fn losses(&mut self, pair: &Pair, random: &mut impl Rng) -> [f64; 2] {
-        fill_inverted(random, &mut self.normal);
+    pub fn losses(&mut self, pair: &Pair, rng: &mut impl Rng) -> [f64; 2] {
+        fill_inverted(rng, &mut self.normal);
         let losses = self.sums(pair, self.scale);
         let noise = &self.normal[self.normal.len() - 2..];
         [0, 1].map(|place| losses[place] + self.noise * noise[place])

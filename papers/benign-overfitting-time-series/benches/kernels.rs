@@ -12,8 +12,8 @@ fn triangles(criterion: &mut Criterion) {
     let name = "benign-overfitting-time-series/triangular product [2 flop]";
     let mut group = criterion.benchmark_group(name);
     for order in [96, 384, 1024] {
-        let mut random = ChaCha8Rng::seed_from_u64(1);
-        let factor = wishart_factor(order, order * order, 1.0, &mut random);
+        let mut rng = ChaCha8Rng::seed_from_u64(1);
+        let factor = wishart_factor(order, order * order, 1.0, &mut rng);
         let coloured = whitening(&Process::Fractional(0.4).autocorrelations(order));
         // A sixth of order³ products and sums, but for the rounding to panels.
         let work = (order * order * order / 6) as u64;

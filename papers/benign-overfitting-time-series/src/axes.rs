@@ -3,7 +3,7 @@
 use std::str::FromStr;
 
 use harness_cell::AxisError;
-use harness_cell::ranges::Whole;
+use harness_cell::ranges::BoundedInt;
 use harness_numerics::random::{uniform, unit};
 use libm::exp2;
 use rand::Rng;
@@ -16,10 +16,10 @@ use crate::processes::{Process, alternate};
 pub(crate) const SPIKES: usize = 5;
 
 /// Samples of the shortest series.
-pub(crate) type Shortest = Whole<8, 1024>;
+pub(crate) type Shortest = BoundedInt<8, 1024>;
 
 /// How many lengths there are, each twice the one before.
-pub(crate) type Lengths = Whole<1, 8>;
+pub(crate) type Lengths = BoundedInt<1, 8>;
 
 /// The lengths of the series; an error if the longest would need too much memory.
 pub(crate) fn lengths(shortest: Shortest, lengths: Lengths) -> Result<Vec<usize>, AxisError> {
@@ -95,12 +95,12 @@ pub(crate) struct Instance {
 }
 
 impl Instance {
-    pub(crate) fn new(random: &mut impl Rng) -> Self {
-        let target = direction(SPIKES, random);
-        let variances = [(); SPIKES].map(|()| exp2(uniform(random, -1.0, 1.0)));
+    pub(crate) fn new(rng: &mut impl Rng) -> Self {
+        let target = direction(SPIKES, rng);
+        let variances = [(); SPIKES].map(|()| exp2(uniform(rng, -1.0, 1.0)));
         let mut short = || {
-            let parameter = uniform(random, -0.7, 0.7);
-            if unit(random) < 0.5 {
+            let parameter = uniform(rng, -0.7, 0.7);
+            if unit(rng) < 0.5 {
                 Process::Autoregressive(parameter)
             } else {
                 Process::MovingAverage(parameter)
@@ -111,7 +111,7 @@ impl Instance {
             variances: variances.to_vec(),
             short: (0..SPIKES + 3).map(|_| short()).collect(),
             long: (0..SPIKES + 3)
-                .map(|_| Process::Fractional(uniform(random, 0.35, 0.45)))
+                .map(|_| Process::Fractional(uniform(rng, 0.35, 0.45)))
                 .collect(),
         }
     }

@@ -2,8 +2,8 @@
 //!
 //! Blocks that are much larger than the sample are replaced by their mean.
 
-use harness_cell::ranges::Whole;
-use harness_cell::{AxisError, Ended, Experiment, Outcome, Running};
+use harness_cell::ranges::BoundedInt;
+use harness_cell::{AxisError, CellContext, CellResult, Experiment, Outcome};
 use harness_numerics::kernels::{axpy, dot, matrix_vector};
 use harness_numerics::normal::paired;
 use libm::exp2;
@@ -78,7 +78,7 @@ impl Covariates {
         spectrum: Spectrum,
         processes: &[Vec<f64>],
         target: &[f64],
-        random: &mut impl Rng,
+        rng: &mut impl Rng,
     ) -> Self {
         let samples = processes[0].len();
         let mut all = Self {
@@ -92,9 +92,9 @@ impl Covariates {
         for block in 0..drawn {
             let width = 1 << block;
             let white = if width < samples {
-                paired(random, 1.0, samples * width)
+                paired(rng, 1.0, samples * width)
             } else {
-                wishart_factor(samples, width, 1.0, random)
+                wishart_factor(samples, width, 1.0, rng)
             };
             let columns = white.len() / samples;
             let series = colour_columns(&processes[(block % turns) as usize], white);
@@ -146,7 +146,7 @@ impl Covariates {
 pub(crate) struct Dyadic {
     shortest: Shortest,
     lengths: Lengths,
-    draws: Whole<1, 1000>,
+    draws: BoundedInt<1, 1000>,
     memory: Memory,
     spectrum: Spectrum,
 }
@@ -177,7 +177,7 @@ impl Experiment for Dyadic {
         lengths(self.shortest, self.lengths).map(|_| ())
     }
 
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let target = direction(3, &mut cell.stream("instance")?);
         let (blocks, noise) = self.memory.processes();
         let lengths = lengths(self.shortest, self.lengths).unwrap_or_default();
@@ -186,8 +186,8 @@ impl Experiment for Dyadic {
             let blocks: Vec<Vec<f64>> = blocks.iter().map(at).collect();
             let mut means = [0.0; 2];
             for draw in 0..self.draws.size() {
-                let mut random = cell.substream("tail", &stream_name(samples, draw))?;
-                let covariates = Covariates::new(self.spectrum, &blocks, &target, &mut random);
+                let mut rng = cell.substream("tail", &stream_name(samples, draw))?;
+                let covariates = Covariates::new(self.spectrum, &blocks, &target, &mut rng);
                 let risks = covariates.risks(&at(&noise)).unwrap_or([f64::NAN; 2]);
                 for (mean, risk) in means.iter_mut().zip(risks) {
                     *mean += risk / self.draws.size() as f64;

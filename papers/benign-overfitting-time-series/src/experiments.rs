@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::slice::from_ref;
 
-use harness_cell::ranges::Whole;
-use harness_cell::{AxisError, CellError, Ended, Experiment, Outcome, Runner, Running};
+use harness_cell::ranges::BoundedInt;
+use harness_cell::{AxisError, CellContext, CellError, CellResult, Experiment, Outcome, Runner};
 use harness_cell::{Setup, Shared};
 use harness_numerics::line::fit_line;
 use harness_numerics::normal::paired;
@@ -34,8 +34,8 @@ pub(crate) struct Design {
     lengths: Lengths,
     dimension: Dimension,
     tail_variance: Option<TailVariance>,
-    tail_draws: Whole<1, 64>,
-    spike_draws: Whole<1, 100>,
+    tail_draws: BoundedInt<1, 64>,
+    spike_draws: BoundedInt<1, 100>,
 }
 
 /// The draws of series of one length.
@@ -72,9 +72,9 @@ impl Shared for Design {
             let white = Process::White.autocorrelations(samples);
             let draw = |draw| -> Result<Draw, CellError> {
                 let name = stream_name(samples, draw);
-                let mut random = setup.substream("tail", &name)?;
+                let mut rng = setup.substream("tail", &name)?;
                 let variance = 1.0 / dimension as f64;
-                let row = |row: &mut [f64]| wishart_row(row, dimension, variance, &mut random);
+                let row = |row: &mut [f64]| wishart_row(row, dimension, variance, &mut rng);
                 let factor = Lower::by_rows(samples, row);
                 let count = SPIKES * self.spike_draws.size() * samples;
                 Ok(Draw {
@@ -197,7 +197,7 @@ struct Spiked {
 
 /// The risks under autocorrelations of the spikes, the tail and the noise.
 fn risks(
-    cell: &Running<'_>,
+    cell: &CellContext<'_>,
     length: &Length,
     [spikes, tail, noise]: &[Vec<Vec<f64>>; 3],
 ) -> Result<Risks, CellError> {
@@ -214,8 +214,8 @@ fn risks(
             [_] => Some(drawn.factor.inverse_gram(&whitening)),
             halves => {
                 let name = stream_name(samples, draw) + " mixed";
-                let mut random = cell.substream("tail", &name)?;
-                let gram = mixed_gram(halves, length.dimension, &mut random);
+                let mut rng = cell.substream("tail", &name)?;
+                let gram = mixed_gram(halves, length.dimension, &mut rng);
                 let message = || CellError::Bug("the tail's Gram matrix is singular".into());
                 Some(
                     Lower::cholesky(&gram, samples)
@@ -232,7 +232,7 @@ fn risks(
 }
 
 impl Experiment for Spiked {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let drawn = cell.shared::<Design>()?;
         let mut series: BTreeMap<&str, Vec<f64>> = BTreeMap::new();
         for (place, length) in drawn.iter().enumerate() {

@@ -19,36 +19,36 @@ const BAND: usize = 16;
 
 /// A χ² number for any ν > 0, by the method of Marsaglia and Tsang (2000) for ν + 2 and a power of
 /// a uniform number.
-pub fn chi_squared(degrees: f64, random: &mut impl Rng) -> f64 {
+pub fn chi_squared(degrees: f64, rng: &mut impl Rng) -> f64 {
     let shape = 0.5 * degrees;
     let scale = shape + 2.0 / 3.0;
     let cube = loop {
-        let normal = standard_normal(random);
+        let normal = standard_normal(rng);
         let root = 1.0 + normal / (9.0 * scale).sqrt();
         let cube = root * root * root;
         let bound = 0.5 * normal * normal + scale * (1.0 - cube + log(cube));
-        if root > 0.0 && log(unit(random)) < bound {
+        if root > 0.0 && log(unit(rng)) < bound {
             break cube;
         }
     };
-    2.0 * scale * cube * pow(1.0 - unit(random), 1.0 / shape)
+    2.0 * scale * cube * pow(1.0 - unit(rng), 1.0 / shape)
 }
 
 /// A lower triangular A of this order for which A Aᵀ has the law of s Z Zᵀ, Z of shape
 /// (order, columns) with standard normal entries (Bartlett's decomposition). Needs columns ≥ order.
-pub fn wishart_factor(order: usize, columns: usize, s: f64, random: &mut impl Rng) -> Vec<f64> {
+pub fn wishart_factor(order: usize, columns: usize, s: f64, rng: &mut impl Rng) -> Vec<f64> {
     let mut factor = vec![0.0; order * order];
     for (place, row) in factor.chunks_exact_mut(order).enumerate() {
-        wishart_row(&mut row[..=place], columns, s, random);
+        wishart_row(&mut row[..=place], columns, s, rng);
     }
     factor
 }
 
 /// A row of [`wishart_factor`] up to the diagonal.
-pub(crate) fn wishart_row(row: &mut [f64], columns: usize, s: f64, random: &mut impl Rng) {
+pub(crate) fn wishart_row(row: &mut [f64], columns: usize, s: f64, rng: &mut impl Rng) {
     let place = row.len() - 1;
-    fill_inverted(random, &mut row[..place]);
-    row[place] = chi_squared((columns - place) as f64, random).sqrt();
+    fill_inverted(rng, &mut row[..place]);
+    row[place] = chi_squared((columns - place) as f64, rng).sqrt();
     for entry in row {
         *entry *= s.sqrt();
     }
@@ -101,10 +101,10 @@ impl Tail {
 
 /// Draws the Gram matrix of p coordinates whose variances add up to 1, in as many groups of the
 /// same size as there are processes.
-pub fn mixed_gram(processes: &[Vec<f64>], dimension: usize, random: &mut impl Rng) -> Vec<f64> {
+pub fn mixed_gram(processes: &[Vec<f64>], dimension: usize, rng: &mut impl Rng) -> Vec<f64> {
     let columns = dimension / processes.len();
     let grams = processes.iter().map(|process| {
-        let white = wishart_factor(process.len(), columns, 1.0 / dimension as f64, random);
+        let white = wishart_factor(process.len(), columns, 1.0 / dimension as f64, rng);
         gram(&colour_columns(process, white), process.len())
     });
     let sum = |mut whole: Vec<f64>, own: Vec<f64>| {
@@ -207,8 +207,8 @@ pub(crate) fn filter(autocorrelations: &[f64], series: &[&[f64]]) -> Vec<Vec<f64
 }
 
 /// A direction, uniform on the sphere.
-pub fn direction(dimension: usize, random: &mut impl Rng) -> Vec<f64> {
-    let mut vector = paired(random, 1.0, dimension);
+pub fn direction(dimension: usize, rng: &mut impl Rng) -> Vec<f64> {
+    let mut vector = paired(rng, 1.0, dimension);
     let length = dot(&vector, &vector).sqrt();
     for entry in &mut vector {
         *entry /= length;

@@ -1,7 +1,7 @@
 //! Exact fits beside the strongest simple rivals: ridge regression, plain and weighted by the
 //! correlations of the noise (generalised least squares).
 
-use harness_cell::{CellError, Ended, Experiment, Outcome, Running};
+use harness_cell::{CellContext, CellError, CellResult, Experiment, Outcome};
 use harness_numerics::kernels::axpy;
 use harness_numerics::normal::paired;
 use serde::Deserialize;
@@ -90,7 +90,7 @@ struct Risks {
 }
 
 impl Ridge {
-    fn risks(&self, cell: &Running<'_>, length: &Length) -> Result<Risks, CellError> {
+    fn risks(&self, cell: &CellContext<'_>, length: &Length) -> Result<Risks, CellError> {
         let (instance, samples) = (&length.instance, length.samples);
         let [spikes, tail, noise] = self.processes.at(instance, samples);
         let assumed = self
@@ -104,8 +104,8 @@ impl Ridge {
             let tail = if let [one] = &tail[..] {
                 gram(&colour_columns(one, drawn.factor.dense()), samples)
             } else {
-                let mut random = cell.substream("tail", &(name.clone() + " mixed"))?;
-                mixed_gram(&tail, length.dimension, &mut random)
+                let mut rng = cell.substream("tail", &(name.clone() + " mixed"))?;
+                mixed_gram(&tail, length.dimension, &mut rng)
             };
             // The first draw of every spike.
             let rows = coloured(&drawn.normals, &spikes);
@@ -157,7 +157,7 @@ impl Ridge {
 }
 
 impl Experiment for Ridge {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let mut last = Vec::new();
         for (place, length) in cell.shared::<Design>()?.iter().enumerate() {
             let risks = self.risks(cell, length)?;
@@ -197,12 +197,12 @@ mod tests {
     #[test]
     fn ridge_on_whitened_series_is_generalised_least_squares() {
         let (samples, weak, penalty) = (11, 30, 3.0);
-        let mut random = ChaCha8Rng::seed_from_u64(7);
+        let mut rng = ChaCha8Rng::seed_from_u64(7);
         let noise = Process::Fractional(0.4).autocorrelations(samples);
         let plain = Observed {
-            tail: gram(&paired(&mut random, 0.2, samples * weak), weak),
-            spikes: paired(&mut random, 1.0, samples),
-            responses: paired(&mut random, 1.0, samples),
+            tail: gram(&paired(&mut rng, 0.2, samples * weak), weak),
+            spikes: paired(&mut rng, 1.0, samples),
+            responses: paired(&mut rng, 1.0, samples),
         };
         // The risk, from the weights (XXᵀ + κΥ)⁻¹y.
         let mut whole = gram(&plain.spikes, 1);

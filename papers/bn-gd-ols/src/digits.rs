@@ -59,7 +59,7 @@ pub struct Student {
 impl Student {
     /// Weights N(0, 2/inputs) in the hidden layer and N(0, 1/hidden) in the last, scales 1, shifts
     /// and biases 0; no floor in the root of the normalisation.
-    pub fn new(samples: &Labelled, hidden: usize, normalised: bool, random: &mut impl Rng) -> Self {
+    pub fn new(samples: &Labelled, hidden: usize, normalised: bool, rng: &mut impl Rng) -> Self {
         let widths = [samples.width, hidden, CLASSES];
         let mut network = Network::dense(&widths, Activation::Relu { slope_at_zero: 0.0 });
         if normalised {
@@ -69,7 +69,7 @@ impl Student {
             };
             network = network.normalised(normalisation, true);
         }
-        let mut start = network.normal(2.0, random);
+        let mut start = network.normal(2.0, rng);
         for weight in &mut start[network.places()[1].weights.clone()] {
             *weight *= 0.5_f64.sqrt();
         }
@@ -99,12 +99,12 @@ impl Student {
     }
 
     /// The loss of [`Student::scores`].
-    pub fn train(&self, training: &Training, random: &mut impl Rng) -> f64 {
-        self.scores(training, random).loss
+    pub fn train(&self, training: &Training, rng: &mut impl Rng) -> f64 {
+        self.scores(training, rng).loss
     }
 
     /// Trains from the start with batches that are reshuffled every epoch.
-    pub fn scores(&self, training: &Training, random: &mut impl Rng) -> Scores {
+    pub fn scores(&self, training: &Training, rng: &mut impl Rng) -> Scores {
         let samples = Examples {
             width: self.network.inputs(),
             inputs: &self.inputs,
@@ -115,7 +115,7 @@ impl Student {
         let mut parameters = self.start.clone();
         let (mut training, rate, mut squares) = (*training, training.rate, 0.0);
         for _ in 0..training.steps {
-            let gradient = batches.gradient(&parameters, random);
+            let gradient = batches.gradient(&parameters, rng);
             if training.adaptive {
                 squares += squared_norm(gradient);
                 training.rate = rate / squares.sqrt();

@@ -2,8 +2,8 @@
 
 use std::f64::consts::LN_10;
 
-use harness_cell::ranges::{Finite, Positive, Whole};
-use harness_cell::{AxisError, CellError, Ended, Experiment, Outcome, Runner, Running};
+use harness_cell::ranges::{BoundedInt, Finite, Positive};
+use harness_cell::{AxisError, CellContext, CellError, CellResult, Experiment, Outcome, Runner};
 use harness_numerics::random::unit;
 use libm::{ceil, log, log10, pow};
 use serde::Deserialize;
@@ -64,7 +64,7 @@ impl Method {
     }
 }
 
-pub(crate) type Dimension = Whole<3, 100_000>;
+pub(crate) type Dimension = BoundedInt<3, 100_000>;
 
 /// Above 1, where tuned gradient descent needs steps at all, and so small that these can be counted.
 pub(crate) fn above_one(condition: Positive) -> Result<(), AxisError> {
@@ -92,7 +92,7 @@ const CONTROL_STEPS: u64 = 20_000;
 
 /// [`Run::until`], which ends early if the whole run is being interrupted.
 fn until(
-    cell: &Running<'_>,
+    cell: &CellContext<'_>,
     run: &mut Run<impl Step>,
     target: f64,
     most: u64,
@@ -114,8 +114,8 @@ struct AnyRate {
     method: Method,
     scale_rate_least: Positive,
     scale_rate_most: Positive,
-    decades_below: Whole<0, 9>,
-    decades_above: Whole<0, 9>,
+    decades_below: BoundedInt<0, 9>,
+    decades_above: BoundedInt<0, 9>,
 }
 
 impl Experiment for AnyRate {
@@ -128,11 +128,11 @@ impl Experiment for AnyRate {
         self.method.only(&[Normalised, Held, OneRate, Plain])
     }
 
-    fn run(&self, cell: &Running<'_>) -> Ended {
-        let mut random = cell.stream("problem")?;
-        let problem = Problem::any(&mut random);
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
+        let mut rng = cell.stream("problem")?;
+        let problem = Problem::any(&mut rng);
         let widening = *self.scale_rate_most / *self.scale_rate_least;
-        let scale_rate = *self.scale_rate_least * pow(widening, unit(&mut random));
+        let scale_rate = *self.scale_rate_least * pow(widening, unit(&mut rng));
         let omega = problem.omega(1.0);
         let (mut worst, mut used) = (f64::NEG_INFINITY, 0.0_f64);
         let (lowest, highest) = (-(*self.decades_below as f64), *self.decades_above as f64);
@@ -159,7 +159,7 @@ impl Experiment for AnyRate {
 }
 
 /// The excess as a share of the first, and the steps, at 1e-8 or at the end of the budget.
-fn end(cell: &Running<'_>, method: impl Step, most: u64) -> Result<(f64, u64), CellError> {
+fn end(cell: &CellContext<'_>, method: impl Step, most: u64) -> Result<(f64, u64), CellError> {
     let mut run = Run::new(method);
     let target = 1e-8 * run.first;
     until(cell, &mut run, target, most)?;
@@ -182,7 +182,7 @@ impl Experiment for Linear {
         self.method.only(&[Method::Normalised, Method::Plain])
     }
 
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let (dimension, condition) = (self.dimension.size(), *self.condition);
         let problem = Problem::balanced(dimension, condition, &mut cell.stream("problem")?);
         let most = 60.0 * problem.steps_scale(*self.rate, problem.omega(1.0));
@@ -207,7 +207,7 @@ impl Experiment for Linear {
 
 /// The mean change of ln √excess a step, from 1e-16 to 1e-26 of the start.
 fn decay(
-    cell: &Running<'_>,
+    cell: &CellContext<'_>,
     run: &mut Run<impl Step>,
     most: u64,
 ) -> Result<Option<f64>, CellError> {
@@ -236,7 +236,7 @@ impl Experiment for Effective {
         self.method.only(&[Method::Normalised, Method::Held])
     }
 
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let (dimension, condition) = (self.dimension.size(), *self.condition);
         let problem = Problem::dense(dimension, condition, &mut cell.stream("problem")?);
         let omega = problem.omega(1.0);
@@ -294,7 +294,7 @@ struct Sweep {
     dimension: Dimension,
     condition: Positive,
     lowest_exponent: Finite,
-    per_decade: Whole<1, 100>,
+    per_decade: BoundedInt<1, 100>,
 }
 
 impl Experiment for Sweep {
@@ -304,7 +304,7 @@ impl Experiment for Sweep {
             .only(&[Method::Normalised, Method::Held, Method::Plain])
     }
 
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let (dimension, condition) = (self.dimension.size(), *self.condition);
         let problem = Problem::dense(dimension, condition, &mut cell.stream("problem")?);
         let omega = problem.omega(1.0);
@@ -365,7 +365,7 @@ impl Experiment for Identities {
         self.method.only(&[Method::Normalised, Method::Product])
     }
 
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let (dimension, condition) = (self.dimension.size(), *self.condition);
         let problem = Problem::dense(dimension, condition, &mut cell.stream("problem")?);
         let scaling = |factor: f64| {

@@ -1,7 +1,7 @@
 //! Which learning rates train a network on digits, with batch normalisation and without?
 
-use harness_cell::ranges::{AtLeastOne, Whole};
-use harness_cell::{CellError, Ended, Experiment, Outcome, Running, Setup, Shared};
+use harness_cell::ranges::{AtLeastOne, BoundedInt};
+use harness_cell::{CellContext, CellError, CellResult, Experiment, Outcome, Setup, Shared};
 use kit_tables::Moments;
 use kit_training::digits;
 use libm::pow;
@@ -94,8 +94,8 @@ impl Sweep {
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) struct PlainDigits {
-    hidden: Whole<1, 4096>,
-    samples: Whole<50, 1797>,
+    hidden: BoundedInt<1, 4096>,
+    samples: BoundedInt<50, 1797>,
     steps: AtLeastOne,
 }
 
@@ -147,11 +147,11 @@ impl Shared for PlainDigits {
 pub(crate) struct Digits {
     method: Method,
     #[expect(dead_code, reason = "read by the set-up")]
-    hidden: Whole<1, 4096>,
+    hidden: BoundedInt<1, 4096>,
     #[expect(dead_code, reason = "read by the set-up")]
-    samples: Whole<50, 1797>,
+    samples: BoundedInt<50, 1797>,
     steps: AtLeastOne,
-    per_half_decade: Whole<1, 50>,
+    per_half_decade: BoundedInt<1, 50>,
 }
 
 impl Experiment for Digits {
@@ -159,7 +159,7 @@ impl Experiment for Digits {
         vec!["digits"]
     }
 
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let shared = cell.shared::<PlainDigits>()?;
         let wide = |student| {
             let rates = (3.0, 2 * *self.per_half_decade, &[4.0, 5.0, 7.0][..]);

@@ -19,8 +19,8 @@ pub struct Problem {
 }
 
 /// A direction, uniform on the sphere.
-pub fn direction(dimension: usize, random: &mut impl Rng) -> Vec<f64> {
-    let drawn = (0..dimension).map(|_| standard_normal(random)).collect();
+pub fn direction(dimension: usize, rng: &mut impl Rng) -> Vec<f64> {
+    let drawn = (0..dimension).map(|_| standard_normal(rng)).collect();
     scaled(drawn, 1.0)
 }
 
@@ -42,49 +42,49 @@ pub fn log_spaced(dimension: usize, condition: f64) -> Vec<f64> {
 
 impl Problem {
     /// L(d, κ): eigenvalues even in the logarithm; u and w₀ random directions.
-    pub fn dense(dimension: usize, condition: f64, random: &mut impl Rng) -> Self {
+    pub fn dense(dimension: usize, condition: f64, rng: &mut impl Rng) -> Self {
         Self {
             eigenvalues: log_spaced(dimension, condition),
-            target: direction(dimension, random),
-            start: direction(dimension, random),
+            target: direction(dimension, rng),
+            start: direction(dimension, rng),
         }
     }
 
     /// O(d, κ, s): all but one eigenvalue even from 1 to 10, one at κ that bears a share s of |u|².
-    pub fn outlier(dimension: usize, condition: f64, share: f64, random: &mut impl Rng) -> Self {
+    pub fn outlier(dimension: usize, condition: f64, share: f64, rng: &mut impl Rng) -> Self {
         let mut eigenvalues = log_spaced(dimension - 1, 10.0);
         eigenvalues.push(condition);
-        let mut target = scaled(direction(dimension - 1, random), (1.0 - share).sqrt());
+        let mut target = scaled(direction(dimension - 1, rng), (1.0 - share).sqrt());
         target.push(share.sqrt());
         Self {
             eigenvalues,
             target,
-            start: direction(dimension, random),
+            start: direction(dimension, rng),
         }
     }
 
     /// A dense problem where no entry of u is far smaller than another.
-    pub fn balanced(dimension: usize, condition: f64, random: &mut impl Rng) -> Self {
-        let mut entry = || (0.5 + unit(random)).copysign(unit(random) - 0.5);
+    pub fn balanced(dimension: usize, condition: f64, rng: &mut impl Rng) -> Self {
+        let mut entry = || (0.5 + unit(rng)).copysign(unit(rng) - 0.5);
         let target = (0..dimension).map(|_| entry()).collect();
         Self {
             eigenvalues: log_spaced(dimension, condition),
             target: scaled(target, 1.0),
-            start: direction(dimension, random),
+            start: direction(dimension, rng),
         }
     }
 
     /// Everything at random: d from 5 to 50, κ from 3 to 100, the spectrum, and |u| and |w₀| from
     /// 0.1 to 10.
-    pub fn any(random: &mut impl Rng) -> Self {
-        let dimension = (5.0 * pow(10.0, unit(random))).round() as usize;
-        let condition = pow(10.0, 0.5 + 1.5 * unit(random));
-        let inner = (2..dimension).map(|_| pow(condition, unit(random)));
+    pub fn any(rng: &mut impl Rng) -> Self {
+        let dimension = (5.0 * pow(10.0, unit(rng))).round() as usize;
+        let condition = pow(10.0, 0.5 + 1.5 * unit(rng));
+        let inner = (2..dimension).map(|_| pow(condition, unit(rng)));
         let mut eigenvalues: Vec<f64> = [1.0, condition].into_iter().chain(inner).collect();
         eigenvalues.sort_by(f64::total_cmp);
         let mut vector = || {
-            let drawn = direction(dimension, random);
-            scaled(drawn, pow(10.0, 2.0 * unit(random) - 1.0))
+            let drawn = direction(dimension, rng);
+            scaled(drawn, pow(10.0, 2.0 * unit(rng) - 1.0))
         };
         Self {
             eigenvalues,

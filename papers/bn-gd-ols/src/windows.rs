@@ -2,8 +2,10 @@
 
 use std::f64::consts::LN_10;
 
-use harness_cell::ranges::{AtLeastOne, Positive, Share, Whole};
-use harness_cell::{AxisError, CellError, Ended, Experiment, Outcome, Running, Setup, Shared};
+use harness_cell::ranges::{AtLeastOne, BoundedInt, Fraction, Positive};
+use harness_cell::{
+    AxisError, CellContext, CellError, CellResult, Experiment, Outcome, Setup, Shared,
+};
 use libm::{ceil, log, log10};
 use rand::Rng;
 use serde::Deserialize;
@@ -19,7 +21,7 @@ pub(crate) struct Gain {
     method: Method,
     dimension: Dimension,
     condition: Positive,
-    outlier_share: Share,
+    outlier_share: Fraction,
     start_scale: Positive,
 }
 
@@ -29,10 +31,10 @@ impl Experiment for Gain {
         self.method.only(&[Method::Normalised, Method::Product])
     }
 
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let (dimension, condition) = (self.dimension.size(), *self.condition);
-        let mut random = cell.stream("problem")?;
-        let problem = Problem::outlier(dimension, condition, *self.outlier_share, &mut random);
+        let mut rng = cell.stream("problem")?;
+        let problem = Problem::outlier(dimension, condition, *self.outlier_share, &mut rng);
         let problem = &problem;
         let target = 0.5e-12 * problem.product(&problem.target, &problem.target);
         let plain = tuned(problem, target);
@@ -96,10 +98,10 @@ const ADAPTIVE_DECADES: f64 = 8.0;
 pub(crate) struct Rivals {
     dimension: Dimension,
     condition: Positive,
-    outlier_share: Share,
+    outlier_share: Fraction,
     start: Start,
     draws: AtLeastOne,
-    per_decade: Whole<1, 100>,
+    per_decade: BoundedInt<1, 100>,
 }
 
 /// A problem with the tuned steps and the window of plain gradient descent.
@@ -110,13 +112,13 @@ pub(crate) struct Rival {
 }
 
 impl Rivals {
-    fn draw(&self, random: &mut impl Rng) -> Rival {
+    fn draw(&self, rng: &mut impl Rng) -> Rival {
         let (dimension, condition) = (self.dimension.size(), *self.condition);
         let share = *self.outlier_share;
         let problem = if share > 0.0 {
-            Problem::outlier(dimension, condition, share, random)
+            Problem::outlier(dimension, condition, share, rng)
         } else {
-            Problem::dense(dimension, condition, random)
+            Problem::dense(dimension, condition, rng)
         };
         let problem = match self.start {
             Start::Random => problem,
@@ -165,10 +167,10 @@ pub(crate) struct Windows {
     start_scale: Positive,
     dimension: Dimension,
     condition: Positive,
-    outlier_share: Share,
+    outlier_share: Fraction,
     start: Start,
     draws: AtLeastOne,
-    per_decade: Whole<1, 100>,
+    per_decade: BoundedInt<1, 100>,
 }
 
 /// What one draw gives.
@@ -218,7 +220,7 @@ impl Experiment for Windows {
             .only(&[Method::Normalised, Method::Held, Method::Adaptive])
     }
 
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let draws = cell.shared::<Rivals>()?;
         let mut windows = Vec::new();
         for rival in draws.iter() {

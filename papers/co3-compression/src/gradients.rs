@@ -1,7 +1,9 @@
 //! Which law do gradients of a network follow, and what is it good for?
 
-use harness_cell::ranges::Whole;
-use harness_cell::{AxisError, CellError, Ended, Experiment, Outcome, Running, Setup, Shared};
+use harness_cell::ranges::BoundedInt;
+use harness_cell::{
+    AxisError, CellContext, CellError, CellResult, Experiment, Outcome, Setup, Shared,
+};
 use harness_numerics::random::{below, unit};
 use kit_nets::{Activation, Network};
 use kit_optimisers::descend;
@@ -21,8 +23,8 @@ use crate::training::TRAINED;
 #[serde(rename_all = "kebab-case")]
 pub(crate) struct Gradients {
     phase: Phase,
-    least_width: Whole<1, 1024>,
-    most_width: Whole<1, 1024>,
+    least_width: BoundedInt<1, 1024>,
+    most_width: BoundedInt<1, 1024>,
 }
 
 /// When they are read.
@@ -64,15 +66,15 @@ impl Shared for Gradients {
         const BATCH: usize = 32;
         const STEP_SIZE: f64 = 0.2;
         const FEWEST_ENTRIES: usize = 100;
-        let mut random = setup.stream("network")?;
-        let [images, _] = digits(setup.dataset("digits")?, TRAINED, &mut random);
+        let mut rng = setup.stream("network")?;
+        let [images, _] = digits(setup.dataset("digits")?, TRAINED, &mut rng);
         let (least, most) = (self.least_width.get() as u32, self.most_width.get() as u32);
-        let hidden = 2 + below(&mut random, 2);
+        let hidden = 2 + below(&mut rng, 2);
         let mut widths = vec![images.width];
-        widths.extend((0..hidden).map(|_| (least + below(&mut random, most - least + 1)) as usize));
+        widths.extend((0..hidden).map(|_| (least + below(&mut rng, most - least + 1)) as usize));
         widths.push(10);
         let network = Network::dense(&widths, Activation::Relu { slope_at_zero: 0.0 });
-        let mut parameters = network.normal(2.0, &mut random);
+        let mut parameters = network.normal(2.0, &mut rng);
         let batches = Batches::with_replacement(images.rows(), BATCH);
         let mut training = Training::new(&network, (&images).into(), batches);
         let mut order = setup.stream("batches")?;
@@ -132,13 +134,13 @@ pub(crate) struct Fit {
 }
 
 impl Experiment for Fit {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let matrices = cell.shared::<Gradients>()?;
-        let mut random = cell.stream("draws")?;
+        let mut rng = cell.stream("draws")?;
         let [distance] = typical(&matrices, |entries| {
             let mut entries = standardised(entries);
             if let Some(family) = self.drawn_from {
-                let mut draws: Vec<f64> = entries.iter().map(|_| unit(&mut random)).collect();
+                let mut draws: Vec<f64> = entries.iter().map(|_| unit(&mut rng)).collect();
                 draws.sort_by(f64::total_cmp);
                 entries = standardised(&family.fit(&entries)?.quantiles(draws));
             }
@@ -156,7 +158,7 @@ impl Experiment for Fit {
 pub(crate) struct Tails {}
 
 impl Experiment for Tails {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         const LAWS: [Family; 3] = [Family::Gennorm, Family::Laplace, Family::Normal];
         let matrices = cell.shared::<Gradients>()?;
         let matrices = matrices.iter().map(|entries| standardised(entries));
@@ -196,7 +198,7 @@ pub(crate) struct Design {
 }
 
 impl Experiment for Design {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let matrices = cell.shared::<Gradients>()?;
         let [error, length] = typical(&matrices, |entries| {
             let law = self.law.fit(entries)?;
@@ -280,13 +282,13 @@ fn lloyd_max(entries: &[f64], count: usize) -> Option<[f64; 2]> {
 pub(crate) struct Quantisers {
     quantiser: Quantiser,
     /// Bits of a Lloyd–Max quantiser; 3 if left out.
-    bits: Option<Whole<1, 6>>,
+    bits: Option<BoundedInt<1, 6>>,
     /// Whether both others have eleven levels and the best of 33 scales.
     eleven_levels: Option<bool>,
 }
 
 impl Experiment for Quantisers {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         /// Eleven multiples that reach as far as the 4-bit numbers.
         const EVEN: [f64; 6] = [0.0, 0.6, 1.2, 1.8, 2.4, 3.0];
         let matrices = cell.shared::<Gradients>()?;
@@ -310,7 +312,7 @@ impl Experiment for Quantisers {
                     Some(rounded(entries, step / scale))
                 }
                 Quantiser::LloydMax => {
-                    lloyd_max(entries, 1 << (self.bits.map_or(3, Whole::get) - 1))
+                    lloyd_max(entries, 1 << (self.bits.map_or(3, BoundedInt::get) - 1))
                 }
             }
         });
@@ -324,11 +326,11 @@ impl Experiment for Quantisers {
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct TradeOff {
     quantiser: Quantiser,
-    steps: Whole<1, 32>,
+    steps: BoundedInt<1, 32>,
 }
 
 impl Experiment for TradeOff {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let matrices = cell.shared::<Gradients>()?;
         for &step in cell.checkpoints() {
             let factor = exp2(0.5 * (step as f64 - 0.5 * self.steps.get() as f64));

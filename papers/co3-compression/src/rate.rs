@@ -1,7 +1,7 @@
 //! How fast do the gradients of a quadratic fall if its noise is skew?
 
-use harness_cell::ranges::{Share, Whole};
-use harness_cell::{CellError, Ended, Experiment, Outcome, Running, Setup, Shared};
+use harness_cell::ranges::{BoundedInt, Fraction};
+use harness_cell::{CellContext, CellError, CellResult, Experiment, Outcome, Setup, Shared};
 use harness_numerics::elementary::ln_in_place;
 use harness_numerics::kernels::{axpy, squared_norm};
 use harness_numerics::normal::paired;
@@ -18,7 +18,7 @@ const EPOCH: usize = 32;
 /// A quadratic and the noise of its gradients, for all methods.
 #[derive(Debug, Deserialize)]
 pub(crate) struct Quadratic {
-    steps: Whole<64, 262_144>,
+    steps: BoundedInt<64, 262_144>,
 }
 
 /// F(x) = ½ Σ hᵢxᵢ².
@@ -35,13 +35,13 @@ impl Shared for Quadratic {
     type Made = Instance;
 
     fn make(&self, setup: &Setup<'_, '_>) -> Result<Instance, CellError> {
-        let mut random = setup.stream("instance")?;
-        let logarithms = (0..ENTRIES).map(|_| uniform(&mut random, libm::log(0.3), 0.0));
+        let mut rng = setup.stream("instance")?;
+        let logarithms = (0..ENTRIES).map(|_| uniform(&mut rng, libm::log(0.3), 0.0));
         let curvatures = logarithms.map(libm::exp).collect();
-        let start = paired(&mut random, 1.0, ENTRIES);
+        let start = paired(&mut rng, 1.0, ENTRIES);
         // −ln(1 − U) − 1 has mean 0 and variance 1.
-        let mut random = setup.stream("noise")?;
-        let draws = (0..ENTRIES * self.steps.size()).map(|_| 1.0 - unit(&mut random));
+        let mut rng = setup.stream("noise")?;
+        let draws = (0..ENTRIES * self.steps.size()).map(|_| 1.0 - unit(&mut rng));
         let mut noise: Vec<f64> = draws.collect();
         ln_in_place(&mut noise);
         for x in &mut noise {
@@ -72,11 +72,11 @@ enum Method {
 pub(crate) struct Rate {
     method: Method,
     /// γ of CO3.
-    memory: Share,
+    memory: Fraction,
 }
 
 impl Experiment for Rate {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let instance = cell.shared::<Quadratic>()?;
         let Instance {
             curvatures,

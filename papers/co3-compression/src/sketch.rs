@@ -17,13 +17,13 @@ pub struct Sketch {
 
 impl Sketch {
     /// For so many entries and as many numbers of 32 bits as make `bits` an entry.
-    pub fn new(entries: usize, bits: f64, random: &mut impl Rng) -> Self {
+    pub fn new(entries: usize, bits: f64, rng: &mut impl Rng) -> Self {
         let width = (entries as f64 * bits / (32 * ROWS) as f64)
             .round()
             .max(1.0) as u32;
         let mut cell = |row: usize| {
-            let sign = if below(random, 2) == 0 { 1.0 } else { -1.0 };
-            (row as u32 * width + below(random, width), sign)
+            let sign = if below(rng, 2) == 0 { 1.0 } else { -1.0 };
+            (row as u32 * width + below(rng, width), sign)
         };
         Self {
             sums: vec![0.0; ROWS * width as usize],

@@ -1,7 +1,7 @@
 //! How well does a network learn from gradients in few bits?
 
-use harness_cell::ranges::{Positive, Share, Whole, Within};
-use harness_cell::{AxisError, CellError, Ended, Experiment, Running, Setup, Shared};
+use harness_cell::ranges::{BoundedInt, Fraction, Positive, Within};
+use harness_cell::{AxisError, CellContext, CellError, CellResult, Experiment, Setup, Shared};
 use harness_numerics::kernels::{axpy, norm};
 use kit_nets::{Activation, Network, Targets, Workspace};
 use kit_tables::Labelled;
@@ -42,8 +42,8 @@ enum Method {
 #[serde(rename_all = "kebab-case")]
 pub(crate) struct Task {
     /// Each is half as wide as the one before.
-    hidden_layers: Whole<1, 4>,
-    hidden_width: Whole<8, 256>,
+    hidden_layers: BoundedInt<1, 4>,
+    hidden_width: BoundedInt<8, 256>,
 }
 
 /// The network with its images and first parameters.
@@ -64,14 +64,14 @@ impl Shared for Task {
     }
 
     fn make(&self, setup: &Setup<'_, '_>) -> Result<Problem, CellError> {
-        let mut random = setup.stream("start")?;
-        let [images, others] = digits(setup.dataset("digits")?, TRAINED, &mut random);
+        let mut rng = setup.stream("start")?;
+        let [images, others] = digits(setup.dataset("digits")?, TRAINED, &mut rng);
         let mut widths = vec![images.width];
         widths.extend((0..self.hidden_layers.get()).map(|layer| self.hidden_width.size() >> layer));
         widths.push(10);
         let network = Network::dense(&widths, Activation::Tanh);
         Ok(Problem {
-            start: network.normal(1.0, &mut random),
+            start: network.normal(1.0, &mut rng),
             network,
             images,
             others,
@@ -87,10 +87,10 @@ impl Shared for Task {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Federated {
-    clients: Whole<1, 350>,
+    clients: BoundedInt<1, 350>,
     method: Method,
     /// γ of the methods that round.
-    memory: Share,
+    memory: Fraction,
     /// Bits an entry of the sketch; 0 for other methods.
     sketch_bits: Within<0, 64>,
     /// η at the start; it falls linearly to 0.
@@ -183,13 +183,17 @@ impl<'a> Federation<'a> {
 }
 
 impl Federated {
-    fn channel(&self, network: &Network<f64>, cell: &Running<'_>) -> Result<Channel, CellError> {
+    fn channel(
+        &self,
+        network: &Network<f64>,
+        cell: &CellContext<'_>,
+    ) -> Result<Channel, CellError> {
         let design = match self.method {
             Method::Sgd => return Ok(Channel::Open),
             Method::ClippedSgd => return Ok(Channel::Clipped),
             Method::Sketch => {
-                let mut random = cell.stream("sketch")?;
-                let sketch = Sketch::new(network.parameters(), *self.sketch_bits, &mut random);
+                let mut rng = cell.stream("sketch")?;
+                let sketch = Sketch::new(network.parameters(), *self.sketch_bits, &mut rng);
                 return Ok(Channel::Sketched(sketch));
             }
             Method::Co3 => Design::Shared,
@@ -211,7 +215,7 @@ impl Experiment for Federated {
         fits.then_some(()).ok_or_else(refused)
     }
 
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let problem = cell.shared::<Task>()?;
         let Problem {
             network,
@@ -224,7 +228,7 @@ impl Experiment for Federated {
         let mut federation = Federation::new(&problem, clients, channel, order);
         let mut workspace = Workspace::default();
         let last = cell.last_step() as f64;
-        let ended = cell.follow(
+        let ended = cell.run_steps(
             &mut federation,
             |federation| federation.step(*self.step_size * (1.0 - federation.steps as f64 / last)),
             |federation, _| {

@@ -18,9 +18,9 @@ use rand_chacha::ChaCha8Rng;
 type Setting = (Problem<f32>, Vec<f32>, Vec<Layer<f32>>, Gradients<f32>);
 
 fn setting() -> Setting {
-    let mut random = ChaCha8Rng::seed_from_u64(1);
-    let problem = Problem::new(16, &paired(&mut random, 0.2, 512), 0.5);
-    let x = paired(&mut random, 1.0, 256).into_iter();
+    let mut rng = ChaCha8Rng::seed_from_u64(1);
+    let problem = Problem::new(16, &paired(&mut rng, 0.2, 512), 0.5);
+    let x = paired(&mut rng, 1.0, 256).into_iter();
     let x: Vec<f32> = x.map(|x| x as f32).collect();
     let layers = vec![Layer::ladmm(&problem, [1.0, 1.0]); 8];
     let gradients = Gradients::new(&problem, &layers, &x);

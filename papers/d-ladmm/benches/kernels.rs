@@ -11,9 +11,9 @@ fn gradients(criterion: &mut Criterion) {
     // Two products on the way there and three on the way back.
     let mut group = criterion.benchmark_group("d-ladmm/gradient [10 flop-f32]");
     for (rows, columns, depth, batch) in [(16, 32, 8, 16), (32, 64, 16, 16), (64, 144, 5, 32)] {
-        let mut random = ChaCha8Rng::seed_from_u64(1);
-        let problem = Problem::new(rows, &paired(&mut random, 0.2, rows * columns), 0.5);
-        let x = paired(&mut random, 1.0, batch * rows);
+        let mut rng = ChaCha8Rng::seed_from_u64(1);
+        let problem = Problem::new(rows, &paired(&mut rng, 0.2, rows * columns), 0.5);
+        let x = paired(&mut rng, 1.0, batch * rows);
         let x: Vec<f32> = x.into_iter().map(|x| x as f32).collect();
         let layers = vec![Layer::ladmm(&problem, [1.0, 1.0]); depth];
         let mut gradients = Gradients::new(&problem, &layers, &x);

@@ -2,8 +2,8 @@
 
 use std::f64::consts::PI;
 
-use harness_cell::ranges::Whole;
-use harness_cell::{CellError, Dataset, Ended, Experiment, Outcome, Running};
+use harness_cell::ranges::BoundedInt;
+use harness_cell::{CellContext, CellError, CellResult, Dataset, Experiment, Outcome};
 use harness_numerics::random::{below, unit};
 use kit_tables::unit_rows;
 use rand::Rng;
@@ -24,14 +24,14 @@ const WEIGHT: f64 = 1.0;
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Photographs {
     /// p, the side of a patch in pixels.
-    side: Whole<2, 100>,
+    side: BoundedInt<2, 100>,
     /// q, the frequencies in each direction.
-    frequencies: Whole<1, 100>,
-    training_steps: Whole<1, 1_000_000>,
+    frequencies: BoundedInt<1, 100>,
+    training_steps: BoundedInt<1, 1_000_000>,
     /// Patches in each of them.
-    batch: Whole<1, 1000>,
+    batch: BoundedInt<1, 1000>,
     /// Patches for tuning, and as many for tests.
-    patches: Whole<1, 100_000>,
+    patches: BoundedInt<1, 100_000>,
     method: Method,
 }
 
@@ -67,19 +67,19 @@ impl Photographs {
         photographs: [&Dataset; 2],
         first_column: usize,
         count: usize,
-        random: &mut impl Rng,
+        rng: &mut impl Rng,
     ) -> Patches {
         let (mut patches, side) = (Patches::default(), self.side.size());
         let wide = side + 2;
         for photograph in photographs.into_iter().cycle().take(count) {
-            let mut start = |places: usize| below(random, (places - wide + 1) as u32) as usize;
+            let mut start = |places: usize| below(rng, (places - wide + 1) as u32) as usize;
             let (top, left) = (start(photograph.rows / WIDTH), start(WIDTH / 2));
             // With one more pixel on each side, for the median filter.
             let window = (0..wide * wide).map(|place| {
                 let (row, column) = (top + place / wide, first_column + left + place % wide);
                 let colours = photograph.row(row * WIDTH + column);
                 let grey = 0.299 * colours[0] + 0.587 * colours[1] + 0.114 * colours[2];
-                let (clean, fate) = ((grey / 255.0) as f32, unit(random));
+                let (clean, fate) = ((grey / 255.0) as f32, unit(rng));
                 let wrong = if fate < 0.05 { 0.0 } else { 1.0 };
                 [clean, if fate < 0.1 { wrong } else { clean }]
             });
@@ -149,12 +149,12 @@ impl Experiment for Photographs {
         vec!["china", "flower"]
     }
 
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let (side, depth) = (self.side.size(), cell.last_step() as usize);
         let photographs = [cell.dataset("china")?, cell.dataset("flower")?];
         let sample = |name, first_column| {
-            let random = &mut cell.substream("patches", name)?;
-            Ok::<_, CellError>(self.draw(photographs, first_column, self.patches.size(), random))
+            let rng = &mut cell.substream("patches", name)?;
+            Ok::<_, CellError>(self.draw(photographs, first_column, self.patches.size(), rng))
         };
         let (tuning, test) = (sample("tuning", 0)?, sample("test", WIDTH / 2)?);
         let dictionary = dictionary(side, self.frequencies.size());
@@ -171,8 +171,8 @@ impl Experiment for Photographs {
             }
             Method::Untrained => solve(&vec![start(); depth]),
             Method::Free | Method::CentredFree => {
-                let random = &mut cell.substream("patches", "training")?;
-                let batch = |_| self.draw(photographs, 0, self.batch.size(), random).x;
+                let rng = &mut cell.substream("patches", "training")?;
+                let batch = |_| self.draw(photographs, 0, self.batch.size(), rng).x;
                 let batches = (0..self.training_steps.size()).map(batch);
                 let kind = (Family::Free, Loss::Objective);
                 solve(&train(&problem, &start(), depth, kind, 0.005, batches))

@@ -1,7 +1,9 @@
 //! Random sparse problems, whose optima are known.
 
-use harness_cell::ranges::Whole;
-use harness_cell::{AxisError, CellError, Ended, Experiment, Outcome, Running, Setup, Shared};
+use harness_cell::ranges::BoundedInt;
+use harness_cell::{
+    AxisError, CellContext, CellError, CellResult, Experiment, Outcome, Setup, Shared,
+};
 use harness_numerics::normal::{Paired, paired};
 use harness_numerics::products::{View, add_product};
 use harness_numerics::random::unit;
@@ -67,15 +69,15 @@ enum Data {
 }
 
 impl Data {
-    fn draw(self, problem: &Problem<f32>, count: usize, random: &mut impl Rng) -> Vec<f32> {
+    fn draw(self, problem: &Problem<f32>, count: usize, rng: &mut impl Rng) -> Vec<f32> {
         let (density, deviation) = match self {
             Self::LikeTraining => (0.1, 1.0),
             Self::Foreign => (0.3, 3.0),
         };
         let mut normal = Paired::default();
         let mut entry = || {
-            let is_drawn = unit(random) < density;
-            let value = if is_drawn { normal.draw(random) } else { 0.0 };
+            let is_drawn = unit(rng) < density;
+            let value = if is_drawn { normal.draw(rng) } else { 0.0 };
             (deviation * value) as f32
         };
         let (m, d) = (problem.rows, problem.columns);
@@ -92,12 +94,12 @@ impl Data {
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) struct Setting {
-    rows: Whole<1, 1000>,
-    columns: Whole<1, 1000>,
-    layers: Whole<2, 1000>,
-    training_steps: Whole<1, 1_000_000>,
+    rows: BoundedInt<1, 1000>,
+    columns: BoundedInt<1, 1000>,
+    layers: BoundedInt<2, 1000>,
+    training_steps: BoundedInt<1, 1_000_000>,
     /// For tuning, and as many for tests.
-    problems: Whole<1, 100_000>,
+    problems: BoundedInt<1, 100_000>,
     method: Method,
 }
 
@@ -115,12 +117,12 @@ impl Shared for Setting {
 
     fn make(&self, setup: &Setup<'_, '_>) -> Result<Network, CellError> {
         let (rows, columns) = (self.rows.size(), self.columns.size());
-        let random = &mut setup.substream("problems", "matrix")?;
-        let mut transposed = paired(random, 1.0, rows * columns);
+        let rng = &mut setup.substream("problems", "matrix")?;
+        let mut transposed = paired(rng, 1.0, rows * columns);
         unit_rows(&mut transposed, rows);
         let problem = Problem::new(rows, &transposed, WEIGHT);
-        let random = &mut setup.substream("problems", "tuning")?;
-        let tuning = Data::LikeTraining.draw(&problem, self.problems.size(), random);
+        let rng = &mut setup.substream("problems", "tuning")?;
+        let tuning = Data::LikeTraining.draw(&problem, self.problems.size(), rng);
         let (all, steps) = (self.layers.size(), self.training_steps.size());
         let (depth, steps) = match self.method {
             Method::HalfDepth => (all / 2, steps),
@@ -130,8 +132,8 @@ impl Shared for Setting {
         let score = |state: &State<f32>| state.objective(&problem);
         let tuned = |e| tuned_ladmm(&problem, &tuning, depth, grid(-1.0, 2.5, e), score);
         let (ladmm, start) = (tuned(&[1.0, 0.75]), tuned(&[1.0]));
-        let random = &mut setup.stream("training")?;
-        let batches = (0..steps).map(|_| Data::LikeTraining.draw(&problem, BATCH, random));
+        let rng = &mut setup.stream("training")?;
+        let batches = (0..steps).map(|_| Data::LikeTraining.draw(&problem, BATCH, rng));
         let train = |family, loss, step_size| {
             train(&problem, &start, depth, (family, loss), step_size, batches)
         };
@@ -204,17 +206,17 @@ impl<'a> Sample<'a> {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Layers {
-    problems: Whole<1, 100_000>,
+    problems: BoundedInt<1, 100_000>,
     method: Method,
 }
 
 impl Experiment for Layers {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let network = cell.shared::<Setting>()?;
         let problem = &network.problem;
         let draw = |name| {
-            let random = &mut cell.substream("problems", name)?;
-            Ok::<_, CellError>(Data::LikeTraining.draw(problem, self.problems.size(), random))
+            let rng = &mut cell.substream("problems", name)?;
+            Ok::<_, CellError>(Data::LikeTraining.draw(problem, self.problems.size(), rng))
         };
         let sample = Sample::new(problem, draw("test")?);
         let states = if self.method == Method::ExactAdmm {
@@ -242,7 +244,7 @@ pub(crate) struct Onward {
     then: Then,
     data: Data,
     /// That are followed so far.
-    few_problems: Whole<1, 100_000>,
+    few_problems: BoundedInt<1, 100_000>,
 }
 
 /// What is repeated.
@@ -260,11 +262,11 @@ impl Experiment for Onward {
         self.method.check_layers()
     }
 
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let network = cell.shared::<Setting>()?;
         let (problem, layers) = (&network.problem, &network.layers);
-        let random = &mut cell.substream("problems", "onward")?;
-        let x = self.data.draw(problem, self.few_problems.size(), random);
+        let rng = &mut cell.substream("problems", "onward")?;
+        let x = self.data.draw(problem, self.few_problems.size(), rng);
         let sample = Sample::new(problem, x);
         let mut repeated = match self.then {
             Then::LastLayer => layers[layers.len() - 1..].to_vec(),
@@ -303,7 +305,7 @@ impl Experiment for Onward {
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Restart {
     method: Method,
-    few_problems: Whole<1, 100_000>,
+    few_problems: BoundedInt<1, 100_000>,
     /// Whether iterations end at the network's own excess, not at 1 %.
     #[serde(default)]
     to_own_excess: bool,
@@ -314,12 +316,12 @@ impl Experiment for Restart {
         self.method.check_layers()
     }
 
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let network = cell.shared::<Setting>()?;
         let problem = &network.problem;
         let sample = |name| {
-            let random = &mut cell.substream("problems", name)?;
-            let x = Data::LikeTraining.draw(problem, self.few_problems.size(), random);
+            let rng = &mut cell.substream("problems", name)?;
+            let x = Data::LikeTraining.draw(problem, self.few_problems.size(), rng);
             Ok::<_, CellError>(Sample::new(problem, x))
         };
         let (tuning, sample) = (sample("long-run")?, sample("onward")?);

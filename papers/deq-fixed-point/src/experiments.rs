@@ -1,8 +1,10 @@
 //! What is asked of trained nets: one struct for each question. What they are trained on is a
 //! [`Setting`]. The fields of both are the axes.
 
-use harness_cell::ranges::{AtLeastOne, Positive, Share, Whole};
-use harness_cell::{AxisError, CellError, Ended, Experiment, Outcome, Running, Setup, Shared};
+use harness_cell::ranges::{AtLeastOne, BoundedInt, Fraction, Positive};
+use harness_cell::{
+    AxisError, CellContext, CellError, CellResult, Experiment, Outcome, Setup, Shared,
+};
 use harness_numerics::statistics::median;
 use rand::Rng;
 use serde::Deserialize;
@@ -18,18 +20,18 @@ use crate::training::{Method, Training};
 #[serde(rename_all = "kebab-case")]
 pub(crate) struct Setting {
     method: Method,
-    pixels: Whole<2, 1000>,
+    pixels: BoundedInt<2, 1000>,
     /// p.
-    texture: Share,
+    texture: Fraction,
     /// ℓ.
     length: Positive,
     /// c.
-    channels: Whole<1, 64>,
+    channels: BoundedInt<1, 64>,
     /// N.
-    iterations: Whole<6, 600>,
+    iterations: BoundedInt<6, 600>,
     /// U.
     updates: AtLeastOne,
-    batch: Whole<1, 8>,
+    batch: BoundedInt<1, 8>,
     step_size: Positive,
 }
 
@@ -65,8 +67,8 @@ impl Shared for Setting {
         let network = Network::random(self.channels.size(), &mut setup.stream("weights")?);
         let updates = method.updates(iterations, self.updates.size());
         let mut training = Training::new(network, pixels, method.gradient(iterations));
-        let random = &mut setup.stream("training")?;
-        training.train(&scenes, self.batch.size(), updates, *self.step_size, random);
+        let rng = &mut setup.stream("training")?;
+        training.train(&scenes, self.batch.size(), updates, *self.step_size, rng);
         Ok(Trained {
             stored_states: training.stored_states(),
             network: training.network,
@@ -87,10 +89,10 @@ type Group = (Frames<f32>, Solver<f32>);
 
 impl Trained {
     /// So many frames in groups of eight.
-    fn groups(&self, rule: Rule, count: usize, random: &mut impl Rng) -> Vec<Group> {
+    fn groups(&self, rule: Rule, count: usize, rng: &mut impl Rng) -> Vec<Group> {
         let length = self.network.state(self.scenes.pixels).len();
         let firsts = (0..count).step_by(LANES);
-        let frames = firsts.map(|first| Frames::draw(&self.scenes, count - first, random));
+        let frames = firsts.map(|first| Frames::draw(&self.scenes, count - first, rng));
         frames
             .map(|frames| (frames, Solver::new(rule, length)))
             .collect()
@@ -122,14 +124,14 @@ impl Trained {
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Test {
     solver: Rule,
-    test_frames: Whole<1, 100_000>,
+    test_frames: BoundedInt<1, 100_000>,
 }
 
 impl Experiment for Test {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let trained = cell.shared::<Setting>()?;
-        let random = &mut cell.stream("test")?;
-        let mut groups = trained.groups(self.solver, self.test_frames.size(), random);
+        let rng = &mut cell.stream("test")?;
+        let mut groups = trained.groups(self.solver, self.test_frames.size(), rng);
         let floor = trained.floor(&groups);
         let (places, trained_for) = (cell.checkpoints(), trained.evaluations as u64);
         let (mut first, mut last) = (f64::NAN, f64::NAN);
@@ -167,7 +169,7 @@ impl Experiment for Test {
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Solve {
     solver: Rule,
-    solved_frames: Whole<1, 100_000>,
+    solved_frames: BoundedInt<1, 100_000>,
     /// The relative residual at which a frame is solved.
     tolerance: Positive,
 }
@@ -176,10 +178,10 @@ pub(crate) struct Solve {
 const EARLY: u64 = 12;
 
 impl Experiment for Solve {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let trained = cell.shared::<Setting>()?;
-        let random = &mut cell.stream("test")?;
-        let mut groups = trained.groups(self.solver, self.solved_frames.size(), random);
+        let rng = &mut cell.stream("test")?;
+        let mut groups = trained.groups(self.solver, self.solved_frames.size(), rng);
         let floor = trained.floor(&groups);
         // Evaluations and error of each frame until it is solved.
         let mut needed = vec![[0.0; 2]; self.solved_frames.size()];
@@ -214,7 +216,7 @@ impl Experiment for Solve {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Video {
-    videos: Whole<1, 100_000>,
+    videos: BoundedInt<1, 100_000>,
     scenes: Change,
     start: Start,
 }
@@ -247,10 +249,10 @@ enum Start {
 const DRIFT: f64 = 0.1;
 
 impl Experiment for Video {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let trained = cell.shared::<Setting>()?;
-        let random = &mut cell.stream("videos")?;
-        let mut groups = trained.groups(Rule::Plain, self.videos.size(), random);
+        let rng = &mut cell.stream("videos")?;
+        let mut groups = trained.groups(Rule::Plain, self.videos.size(), rng);
         let cut = cell.last_step().div_ceil(2);
         let mut totals = [0.0; 2];
         for &place in cell.checkpoints() {
@@ -258,9 +260,9 @@ impl Experiment for Video {
             for (frames, solver) in &mut groups {
                 match self.scenes {
                     _ if place == 0 => {}
-                    Change::Cuts => frames.cut(&trained.scenes, random),
-                    Change::OneCut if place == cut => frames.cut(&trained.scenes, random),
-                    _ => frames.drift(&trained.scenes, DRIFT, random),
+                    Change::Cuts => frames.cut(&trained.scenes, rng),
+                    Change::OneCut if place == cut => frames.cut(&trained.scenes, rng),
+                    _ => frames.drift(&trained.scenes, DRIFT, rng),
                 }
                 let mut solved = solver.clone();
                 solved.restart();
@@ -309,10 +311,10 @@ enum Shown {
 }
 
 impl Experiment for Picture {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let trained = cell.shared::<Setting>()?;
-        let random = &mut cell.stream("test")?;
-        let (frames, solver) = &mut trained.groups(Rule::Plain, LANES, random)[0];
+        let rng = &mut cell.stream("test")?;
+        let (frames, solver) = &mut trained.groups(Rule::Plain, LANES, rng)[0];
         let mut after = |evaluations| {
             trained.evaluate(evaluations, (frames, solver));
             trained.flow(solver.solution())

@@ -52,7 +52,7 @@ pub struct Frames<T> {
 
 impl<T: Real> Frames<T> {
     /// Frames of different scenes.
-    pub fn draw(scenes: &Scenes, count: usize, random: &mut impl Rng) -> Self {
+    pub fn draw(scenes: &Scenes, count: usize, rng: &mut impl Rng) -> Self {
         let empty = vec![Lanes::default(); scenes.pixels];
         let mut frames = Self {
             count: count.min(LANES),
@@ -61,32 +61,32 @@ impl<T: Real> Frames<T> {
             flow: empty,
             normal: vec![0.0; scenes.pixels],
         };
-        frames.cut(scenes, random);
+        frames.cut(scenes, rng);
         frames
     }
 
     /// Puts frames of other scenes in their place.
-    pub fn cut(&mut self, scenes: &Scenes, random: &mut impl Rng) {
+    pub fn cut(&mut self, scenes: &Scenes, rng: &mut impl Rng) {
         for pixel in &mut self.texture {
             for textured in &mut pixel[..self.count] {
-                *textured = T::from_f64(f64::from(unit(random) < scenes.texture));
+                *textured = T::from_f64(f64::from(unit(rng) < scenes.texture));
             }
         }
-        self.drift(scenes, 1.0, random);
+        self.drift(scenes, 1.0, rng);
     }
 
     /// Goes on to the next frames of the same videos: a share of the flow is new, the texture stays.
-    pub fn drift(&mut self, scenes: &Scenes, share: f64, random: &mut impl Rng) {
+    pub fn drift(&mut self, scenes: &Scenes, share: f64, rng: &mut impl Rng) {
         let (r, kept) = (scenes.correlation, (1.0 - share * share).sqrt());
         for frame in 0..self.count {
-            fill_inverted(random, &mut self.normal);
+            fill_inverted(rng, &mut self.normal);
             let (mut new, mut deviation) = (0.0, FLOW);
             for (flow, normal) in self.flow.iter_mut().zip(&self.normal) {
                 new = r * new + deviation * normal;
                 deviation = FLOW * (1.0 - r * r).sqrt();
                 flow[frame] = T::from_f64(kept * flow[frame].to_f64() + share * new);
             }
-            fill_inverted(random, &mut self.normal);
+            fill_inverted(rng, &mut self.normal);
             let truth = self.flow.iter().zip(&self.texture).zip(&self.normal);
             for (seen, ((flow, texture), normal)) in self.seen.iter_mut().zip(truth) {
                 seen[frame] = texture[frame] * (flow[frame] + T::from_f64(NOISE * normal));

@@ -37,10 +37,10 @@ impl<T: Real> Network<T> {
     }
 
     /// A cell before training.
-    pub fn random(channels: usize, random: &mut impl Rng) -> Self {
+    pub fn random(channels: usize, rng: &mut impl Rng) -> Self {
         let mut parameters = Vec::new();
         let mut draw = |count: usize, variance: f64| {
-            let normal = (0..count).map(|_| variance.sqrt() * standard_normal(random));
+            let normal = (0..count).map(|_| variance.sqrt() * standard_normal(rng));
             parameters.extend(normal.map(T::from_f64));
         };
         let c = channels as f64;

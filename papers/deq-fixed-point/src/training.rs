@@ -232,15 +232,15 @@ impl<T: Real> Training<T> {
         batch: usize,
         updates: usize,
         step_size: f64,
-        random: &mut impl Rng,
+        rng: &mut impl Rng,
     ) {
         let count = self.gradient.len();
         let mut adam = Adam::new(count, 1.0, Memories::USUAL, 1e-8);
         let mut change = vec![T::ZERO; count];
-        let mut frames = Frames::draw(scenes, batch, random);
+        let mut frames = Frames::draw(scenes, batch, rng);
         for update in 0..updates {
             self.differentiate(&frames);
-            frames.cut(scenes, random);
+            frames.cut(scenes, rng);
             let slopes = self.gradient.iter().map(|slope| slope.to_f64());
             let norm = slopes.map(|slope| slope * slope).sum::<f64>().sqrt();
             let shrink = T::from_f64(1.0 / norm.max(1.0));

@@ -9,7 +9,7 @@ use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
 
 fn rounds(criterion: &mut Criterion) {
-    let random = &mut ChaCha8Rng::seed_from_u64(1);
+    let rng = &mut ChaCha8Rng::seed_from_u64(1);
     // A gradient is made twice, for its length and for the sum.
     let mut group = criterion.benchmark_group("dp-fl-normalisation/quadratics [5 flop]");
     for (clients, dimension) in [(200, 20), (400, 50)] {
@@ -18,7 +18,7 @@ fn rounds(criterion: &mut Criterion) {
             curvatures: vec![0.5; clients * dimension],
             minimisers: vec![0.0; clients * dimension],
         };
-        let (mut packed, weights) = (Packed::new(&quadratics), paired(random, 1.0, dimension));
+        let (mut packed, weights) = (Packed::new(&quadratics), paired(rng, 1.0, dimension));
         group.throughput(Throughput::Elements((clients * dimension) as u64));
         group.bench_function(format!("n={clients} d={dimension}"), |bencher| {
             bencher.iter(|| packed.mean_message(&weights, Bound::clip(1.0))[0]);
@@ -28,9 +28,9 @@ fn rounds(criterion: &mut Criterion) {
 
     let mut group = criterion.benchmark_group("dp-fl-normalisation/digits [4 flop]");
     let (clients, rows, dimension) = (100, 17, 65);
-    let examples = paired(random, 0.1, clients * rows * dimension);
+    let examples = paired(rng, 0.1, clients * rows * dimension);
     let mut learners = Logistic::new(examples, (rows, dimension), 4.0, 5);
-    let weights = paired(random, 1.0, dimension);
+    let weights = paired(rng, 1.0, dimension);
     let mut trainings = vec![(Round::exact(Bound::clip(1.0), 0.0), weights); TOGETHER];
     let elements = TOGETHER * clients * rows * dimension;
     group.throughput(Throughput::Elements(elements as u64));

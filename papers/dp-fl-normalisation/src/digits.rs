@@ -4,8 +4,8 @@
 
 use std::array::from_fn;
 
-use harness_cell::ranges::{Whole, Within};
-use harness_cell::{AxisError, CellError, Ended, Experiment, Outcome, Running};
+use harness_cell::ranges::{BoundedInt, Within};
+use harness_cell::{AxisError, CellContext, CellError, CellResult, Experiment, Outcome};
 use harness_numerics::elementary::{sigmoid, softplus_in_place};
 use harness_numerics::kernels::inlined::axpy;
 use harness_numerics::kernels::{dot, matrix_vector, vectorised_call};
@@ -252,14 +252,14 @@ impl Clients for Logistic {
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Digits {
     images: Images,
-    clients: Whole<1, 1000>,
-    images_per_client: Whole<1, 1000>,
+    clients: BoundedInt<1, 1000>,
+    images_per_client: BoundedInt<1, 1000>,
     method: Method,
     threshold: Threshold,
     epsilon: Epsilon,
-    local_steps: Whole<1, 1000>,
-    rounds: Whole<1, 10_000>,
-    draws: Whole<1, 10>,
+    local_steps: BoundedInt<1, 1000>,
+    rounds: BoundedInt<1, 10_000>,
+    draws: BoundedInt<1, 10>,
     /// γ is chosen from the powers of 2 from this one
     least_reach: Within<-40, 40>,
     /// to this one; without noise all are as much larger as C is than the median message.
@@ -289,7 +289,7 @@ impl Experiment for Digits {
         vec!["digits"]
     }
 
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let all = Labelled::of(cell.dataset("digits")?, 16.0);
         let (clients, own) = (self.clients.size(), self.images_per_client.size());
         let mut order = shuffled(all.rows(), &mut cell.stream("images")?);

@@ -3,8 +3,8 @@
 
 use std::f64::consts::LN_2;
 
-use harness_cell::ranges::{Positive, Whole, Within};
-use harness_cell::{AxisError, CellError, Ended, Experiment, Outcome, Running};
+use harness_cell::ranges::{BoundedInt, Positive, Within};
+use harness_cell::{AxisError, CellContext, CellError, CellResult, Experiment, Outcome};
 use harness_numerics::normal::paired;
 use libm::{exp2, log, round, sqrt};
 use serde::Deserialize;
@@ -76,12 +76,12 @@ impl Threshold {
 
 /// Standard normal numbers for K rounds in d dimensions, once for each draw. Methods share them.
 pub(crate) fn noise(
-    cell: &Running<'_>,
+    cell: &CellContext<'_>,
     draws: usize,
     numbers: usize,
 ) -> Result<Vec<Vec<f64>>, CellError> {
-    let mut random = cell.stream("noise")?;
-    let draw = |_| paired(&mut random, 1.0, numbers);
+    let mut rng = cell.stream("noise")?;
+    let draw = |_| paired(&mut rng, 1.0, numbers);
     Ok((0..draws).map(draw).collect())
 }
 
@@ -91,7 +91,11 @@ pub(crate) fn power_above_one(ratio: f64) -> f64 {
 }
 
 /// 2^least, 2^(least + 1), … up to 2^most, unless the run is stopped.
-pub(crate) fn doublings(cell: &Running<'_>, least: f64, most: f64) -> impl Iterator<Item = f64> {
+pub(crate) fn doublings(
+    cell: &CellContext<'_>,
+    least: f64,
+    most: f64,
+) -> impl Iterator<Item = f64> {
     (0..=(most - least) as u32)
         .map(move |place| exp2(least + f64::from(place)))
         .take_while(|_| cell.check_stop().is_ok())
@@ -105,9 +109,9 @@ pub(crate) struct Tuned {
     threshold: Threshold,
     epsilon: Epsilon,
     /// K.
-    rounds: Whole<1, 10_000>,
+    rounds: BoundedInt<1, 10_000>,
     /// Draws of the noise, over which losses are averaged.
-    draws: Whole<1, 10>,
+    draws: BoundedInt<1, 10>,
     /// γ is chosen from the powers of 2 from this one, in units of ‖w₀ − w*‖,
     least_reach: Within<-40, 0>,
     /// to this one; for a threshold above the median message, at least to that threshold.
@@ -121,7 +125,7 @@ impl Experiment for Tuned {
         self.threshold.medians(self.method, level, 0.0).map(|_| ())
     }
 
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let drawn = cell.shared::<Problem>()?;
         let (clients, dimension) = (drawn.losses.clients(), drawn.losses.dimension);
         let (mean, messages) = (drawn.losses.mean(), drawn.messages());
@@ -169,7 +173,7 @@ pub(crate) struct Bias {
     threshold: Positive,
     /// in units of the median message where federated averaging ends, with
     unit: Unit,
-    rounds: Whole<1, 100_000>,
+    rounds: BoundedInt<1, 100_000>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
@@ -182,7 +186,7 @@ enum Unit {
 }
 
 impl Experiment for Bias {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let drawn = cell.shared::<Problem>()?;
         let (losses, messages) = (drawn.losses.mean(), drawn.messages());
         let averaging = messages.mean().minimiser;
@@ -215,7 +219,7 @@ fn distance(one: &[f64], other: &[f64]) -> f64 {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Order {
-    fewest_rounds: Whole<1, 10_000>,
+    fewest_rounds: BoundedInt<1, 10_000>,
     steps: Steps,
 }
 
@@ -231,7 +235,7 @@ enum Steps {
 }
 
 impl Experiment for Order {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let drawn = cell.shared::<Problem>()?;
         let (losses, mut clients) = (drawn.losses.mean(), Packed::new(&drawn.messages()));
         let start = moved(&losses.minimiser, &drawn.way);
@@ -271,7 +275,7 @@ const TARGET: f64 = 1e-3;
 const MISS: f64 = 10.0;
 
 impl Experiment for Rounds {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let drawn = cell.shared::<Problem>()?;
         let messages = drawn.messages();
         let mut clients = Packed::new(&messages);
@@ -310,11 +314,11 @@ impl Experiment for Rounds {
 pub(crate) struct Bounds {
     method: Method,
     epsilon: Epsilon,
-    rounds: Whole<1, 10_000>,
+    rounds: BoundedInt<1, 10_000>,
 }
 
 impl Experiment for Bounds {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let drawn = cell.shared::<Problem>()?;
         let messages = drawn.messages();
         let (clients, dimension) = (messages.clients(), messages.dimension);

@@ -1,6 +1,6 @@
 //! Random quadratics, drawn anew for each replicate.
 
-use harness_cell::ranges::{Positive, Whole};
+use harness_cell::ranges::{BoundedInt, Positive};
 use harness_cell::{CellError, Setup, Shared};
 use harness_numerics::normal::paired;
 use harness_numerics::random::{below, standard_normal, uniform};
@@ -19,17 +19,17 @@ pub(crate) struct Problem {
     family: Family,
     minimisers: Minimisers,
     /// κ, the ratio of the largest to the smallest curvature, but for the clients' differences.
-    condition: Whole<1, 1_000_000>,
+    condition: BoundedInt<1, 1_000_000>,
     /// n.
-    clients: Whole<1, 10_000>,
+    clients: BoundedInt<1, 10_000>,
     /// If larger, n is doubled at random up to this.
-    most_clients: Option<Whole<1, 10_000>>,
+    most_clients: Option<BoundedInt<1, 10_000>>,
     /// d.
-    dimension: Whole<1, 1000>,
+    dimension: BoundedInt<1, 1000>,
     /// If larger, d is doubled at random up to this.
-    most_dimension: Option<Whole<1, 1000>>,
+    most_dimension: Option<BoundedInt<1, 1000>>,
     /// E; drawn from 1, 5 and 20 if left out.
-    local_steps: Option<Whole<1, 1000>>,
+    local_steps: Option<BoundedInt<1, 1000>>,
     /// ‖w₀ − w*‖; 1 if left out.
     distance: Option<Positive>,
 }
@@ -87,49 +87,49 @@ pub(crate) fn moved(from: &[f64], way: &[f64]) -> Vec<f64> {
 }
 
 /// A random vector of this length.
-fn direction(length: f64, dimension: usize, random: &mut impl Rng) -> Vec<f64> {
-    let mut vector = paired(random, 1.0, dimension);
+fn direction(length: f64, dimension: usize, rng: &mut impl Rng) -> Vec<f64> {
+    let mut vector = paired(rng, 1.0, dimension);
     unit_rows(&mut vector, dimension);
     vector.iter().map(|x| length * x).collect()
 }
 
 /// `least`, doubled at random while that is at most `most`.
-fn doubled(least: u64, most: Option<u64>, random: &mut impl Rng) -> usize {
+fn doubled(least: u64, most: Option<u64>, rng: &mut impl Rng) -> usize {
     let doublings = (most.unwrap_or(least) / least).max(1).ilog2();
-    (least << below(random, doublings + 1)) as usize
+    (least << below(rng, doublings + 1)) as usize
 }
 
 impl Problem {
     /// `h_ij`, the largest of which is 1.
-    fn curvatures(&self, clients: usize, dimension: usize, random: &mut impl Rng) -> Vec<f64> {
+    fn curvatures(&self, clients: usize, dimension: usize, rng: &mut impl Rng) -> Vec<f64> {
         let (spread, scales) = match self.family {
             Family::Uneven => (1.0, 0.5),
             Family::Even => (0.5, 0.0),
         };
         let condition = *self.condition as f64;
         let spectrum = (0..dimension).map(|place| {
-            let place = place as f64 + uniform(random, 0.0, 1.0);
+            let place = place as f64 + uniform(rng, 0.0, 1.0);
             pow(condition, -place / dimension as f64)
         });
         let spectrum: Vec<f64> = spectrum.collect();
         let mut curvatures = Vec::with_capacity(clients * dimension);
         for _ in 0..clients {
-            let scale = scales * standard_normal(random);
+            let scale = scales * standard_normal(rng);
             let own = spectrum.iter();
-            curvatures.extend(own.map(|h| h * exp(scale + uniform(random, -spread, spread))));
+            curvatures.extend(own.map(|h| h * exp(scale + uniform(rng, -spread, spread))));
         }
         let largest = curvatures.iter().copied().fold(0.0, f64::max);
         curvatures.iter().map(|h| h / largest).collect()
     }
 
     /// `m_ij`.
-    fn minimisers(&self, clients: usize, dimension: usize, random: &mut impl Rng) -> Vec<f64> {
+    fn minimisers(&self, clients: usize, dimension: usize, rng: &mut impl Rng) -> Vec<f64> {
         let (deviation, outlying) = match self.family {
             Family::Uneven => (0.0, 1.0),
             Family::Even => ((1.0 / dimension as f64).sqrt(), 3.0),
         };
-        let outlying = direction(outlying, dimension, random);
-        let mut minimisers = paired(random, deviation, clients * dimension);
+        let outlying = direction(outlying, dimension, rng);
+        let mut minimisers = paired(rng, deviation, clients * dimension);
         for client in minimisers.chunks_exact_mut(dimension).take(clients / 5) {
             client.copy_from_slice(&moved(client, &outlying));
         }
@@ -143,14 +143,14 @@ impl Shared for Problem {
     type Made = Drawn;
 
     fn make(&self, setup: &Setup<'_, '_>) -> Result<Drawn, CellError> {
-        let random = &mut setup.stream("problem")?;
-        let clients = doubled(*self.clients, self.most_clients.map(|n| *n), random);
-        let dimension = doubled(*self.dimension, self.most_dimension.map(|d| *d), random);
-        let drawn_steps = [1, 5, 20][below(random, 3) as usize];
+        let rng = &mut setup.stream("problem")?;
+        let clients = doubled(*self.clients, self.most_clients.map(|n| *n), rng);
+        let dimension = doubled(*self.dimension, self.most_dimension.map(|d| *d), rng);
+        let drawn_steps = [1, 5, 20][below(rng, 3) as usize];
         let distance = self.distance.map_or(1.0, |distance| *distance);
-        let way = direction(distance, dimension, random);
-        let curvatures = self.curvatures(clients, dimension, random);
-        let different = self.minimisers(clients, dimension, random);
+        let way = direction(distance, dimension, rng);
+        let curvatures = self.curvatures(clients, dimension, rng);
+        let different = self.minimisers(clients, dimension, rng);
         let common = vec![0.0; clients * dimension];
         // The threshold's unit is that of the family, also where a control moves the minimisers.
         let (step_size, own) = match self.family {
@@ -164,7 +164,7 @@ impl Shared for Problem {
                 minimisers: own.clone(),
             },
             step_size,
-            local_steps: self.local_steps.map_or(drawn_steps, Whole::size),
+            local_steps: self.local_steps.map_or(drawn_steps, BoundedInt::size),
             way,
             distance,
             median: 0.0,

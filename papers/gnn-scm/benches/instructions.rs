@@ -17,10 +17,10 @@ use rand_chacha::ChaCha8Rng;
 
 fn setting() -> (Model, Truth) {
     let query = Query::new(Shape::Napkin, false, false);
-    let random = &mut ChaCha8Rng::seed_from_u64(1);
-    let truth = Truth::draw(&query, random);
+    let rng = &mut ChaCha8Rng::seed_from_u64(1);
+    let truth = Truth::draw(&query, rng);
     let push = (Quantity::Effect, 1.0);
-    (Model::new(&query, (4, 6), push, 100, random), truth)
+    (Model::new(&query, (4, 6), push, 100, rng), truth)
 }
 
 #[library_benchmark]

@@ -11,10 +11,10 @@ fn steps(criterion: &mut Criterion) {
     let mut group = criterion.benchmark_group("gnn-scm/step [1 tanh]");
     for (covariate, levels) in [(false, 4), (true, 6)] {
         let query = Query::new(Shape::Napkin, false, covariate);
-        let random = &mut ChaCha8Rng::seed_from_u64(1);
-        let truth = Truth::draw(&query, random);
+        let rng = &mut ChaCha8Rng::seed_from_u64(1);
+        let truth = Truth::draw(&query, rng);
         let push = (Quantity::Effect, 1.0);
-        let mut model = Model::new(&query, (levels, 6), push, 1_000_000, random);
+        let mut model = Model::new(&query, (levels, 6), push, 1_000_000, rng);
         let units = model.layers.iter().map(|layer| 6 * layer.rows.len());
         group.throughput(Throughput::Elements(units.sum::<usize>() as u64));
         group.bench_function(format!("napkin K={levels}"), |bencher| {

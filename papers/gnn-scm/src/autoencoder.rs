@@ -79,7 +79,7 @@ impl Decoder {
         (levels, units): (usize, usize),
         push: f64,
         steps: u64,
-        random: &mut impl Rng,
+        rng: &mut impl Rng,
     ) -> Self {
         let parents = &query.graph.parents;
         let half = levels.pow(parents.len() as u32);
@@ -99,7 +99,7 @@ impl Decoder {
             };
             let width = (parents.len() + 1) * units;
             first.push(First {
-                tables: Parameters::new(paired(random, 1.0, levels * width)),
+                tables: Parameters::new(paired(rng, 1.0, levels * width)),
                 heard: (0..2 * half).map(places).collect(),
                 values: vec![0.0; 2 * half * units],
                 slopes: vec![0.0; 2 * half * units],
@@ -112,7 +112,7 @@ impl Decoder {
             });
             let messages: Vec<_> = messages.collect();
             let deviations = [1.0 / (units as f64).sqrt(), 0.3];
-            second.push(Layer::new(&messages, units, deviations, random));
+            second.push(Layer::new(&messages, units, deviations, rng));
             senders.push((0..2 * half).map(heard).collect());
         }
         let law = Law::new(parents.len(), vec![0.0; 1 << parents.len()]);

@@ -241,11 +241,11 @@ impl Truth {
 
     /// P(node = 1) = σ(b + Σ a s) over parents and hidden causes, which are −1 or 1 with equal
     /// probability; |a| is uniform on (1, 2), and b on (−½, ½).
-    pub fn draw(query: &Query, random: &mut impl Rng) -> Self {
+    pub fn draw(query: &Query, rng: &mut impl Rng) -> Self {
         let graph = &query.graph;
         let tables = graph.parents.iter().enumerate().map(|(node, parents)| {
-            let bias = uniform(random, -0.5, 0.5);
-            let mut size = || uniform(random, 1.0, 2.0).copysign(unit(random) - 0.5);
+            let bias = uniform(rng, -0.5, 0.5);
+            let mut size = || uniform(rng, 1.0, 2.0).copysign(unit(rng) - 0.5);
             let mut sizes: Vec<f64> = parents.iter().map(|_| size()).collect();
             let hidden = graph.hidden.iter();
             sizes.extend(hidden.map(|on| if on.contains(&node) { size() } else { 0.0 }));

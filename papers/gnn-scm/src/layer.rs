@@ -92,7 +92,7 @@ impl Layer {
         messages: &[Vec<f64>],
         units: usize,
         deviations: [f64; 2],
-        random: &mut impl Rng,
+        rng: &mut impl Rng,
     ) -> Self {
         let bits = |row: usize| messages[row].iter().map(|value| value.to_bits());
         let (mut rows, mut places) = (Vec::new(), Vec::new());
@@ -104,12 +104,12 @@ impl Layer {
         let widths = [messages[0].len(), units, 1];
         let widths = widths.into_iter().filter(|width| *width > 0);
         let network = Network::dense(&widths.collect::<Vec<_>>(), Activation::Tanh);
-        let mut values = network.normal(1.0, random);
+        let mut values = network.normal(1.0, rng);
         if units > 0 {
             let places = &network.places()[0];
             for (range, deviation) in [&places.weights, &places.bias].into_iter().zip(deviations) {
                 for value in &mut values[range.clone()] {
-                    *value = deviation * standard_normal(random);
+                    *value = deviation * standard_normal(rng);
                 }
             }
         }

@@ -8,8 +8,8 @@ pub mod layer;
 pub mod maxmin;
 pub mod samples;
 
-use harness_cell::ranges::{AtLeastOne, Whole};
-use harness_cell::{Check, CheckView, Ended, Experiment, Outcome, Paper, Runner, Running};
+use harness_cell::ranges::{AtLeastOne, BoundedInt};
+use harness_cell::{CellContext, CellResult, Check, CheckView, Experiment, Outcome, Paper, Runner};
 use harness_numerics::random::uniform;
 use serde::Deserialize;
 
@@ -53,8 +53,8 @@ struct Fits {
     hidden_causes: HiddenCauses,
     /// Whether a seen node acts on all others.
     covariate: bool,
-    levels: Whole<1, 8>,
-    units: Whole<1, 64>,
+    levels: BoundedInt<1, 8>,
+    units: BoundedInt<1, 64>,
     estimate: Estimate,
 }
 
@@ -90,7 +90,7 @@ enum Estimate {
 }
 
 impl Experiment for Fits {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let turned = self.hidden_causes != HiddenCauses::Own;
         let query = Query::new(self.graph, turned, self.covariate);
         let truth = Truth::draw(&query, &mut cell.stream("truth")?);
@@ -107,9 +107,9 @@ impl Experiment for Fits {
         let known = self.hidden_causes == HiddenCauses::Turned;
         let known = Query::new(self.graph, known, self.covariate);
         let (size, steps) = ((self.levels.size(), self.units.size()), cell.last_step());
-        let random = &mut cell.stream("starts")?;
-        let model = |push: &f64| Model::new(&known, size, (Quantity::Effect, *push), steps, random);
-        cell.follow(
+        let rng = &mut cell.stream("starts")?;
+        let model = |push: &f64| Model::new(&known, size, (Quantity::Effect, *push), steps, rng);
+        cell.run_steps(
             &mut pushes.iter().map(model).collect::<Vec<_>>(),
             |models| models.iter_mut().for_each(|model| model.step(law)),
             |models, _| {
@@ -139,24 +139,24 @@ impl Experiment for Fits {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 struct Counterfactuals {
-    levels: Whole<1, 8>,
-    units: Whole<1, 64>,
+    levels: BoundedInt<1, 8>,
+    units: BoundedInt<1, 64>,
     /// What the two fits are compared in; they are pushed apart in the share that is helped.
     compared: Quantity,
 }
 
 impl Experiment for Counterfactuals {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let query = Query::new(Shape::Noisy, false, false);
-        let random = &mut cell.stream("truth")?;
-        let x = uniform(random, 0.3, 0.7);
-        let [without, with] = [0, 1].map(|_| uniform(random, 0.1, 0.9));
+        let rng = &mut cell.stream("truth")?;
+        let x = uniform(rng, 0.3, 0.7);
+        let [without, with] = [0, 1].map(|_| uniform(rng, 0.1, 0.9));
         let truth = Truth::new(&query, &[vec![x; 2], vec![without, without, with, with]]);
         let width = with.min(1.0 - without) - (with - without).max(0.0);
         let (size, steps) = ((self.levels.size(), self.units.size()), cell.last_step());
-        let random = &mut cell.stream("starts")?;
-        let model = |push| Model::new(&query, size, (Quantity::Helped, push), steps, random);
-        cell.follow(
+        let rng = &mut cell.stream("starts")?;
+        let model = |push| Model::new(&query, size, (Quantity::Helped, push), steps, rng);
+        cell.run_steps(
             &mut [1.0, -1.0].map(model),
             |models| models.iter_mut().for_each(|model| model.step(&truth.law)),
             |models, _| {
@@ -175,20 +175,20 @@ impl Experiment for Counterfactuals {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 struct Latent {
-    levels: Whole<1, 8>,
-    units: Whole<1, 64>,
+    levels: BoundedInt<1, 8>,
+    units: BoundedInt<1, 64>,
     /// Whether the data of a randomised trial of X are fitted, too.
     trial: bool,
 }
 
 impl Experiment for Latent {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let query = Query::new(Shape::Backdoor, false, false);
         let truth = Truth::draw(&query, &mut cell.stream("truth")?);
         let (size, steps) = ((self.levels.size(), self.units.size()), cell.last_step());
-        let random = &mut cell.stream("starts")?;
-        let decoder = |push| Decoder::new(&query, size, push, steps, random);
-        cell.follow(
+        let rng = &mut cell.stream("starts")?;
+        let decoder = |push| Decoder::new(&query, size, push, steps, rng);
+        cell.run_steps(
             &mut [1.0, -1.0].map(decoder),
             |fits| fits.iter_mut().for_each(|fit| fit.step(&truth, self.trial)),
             |fits, _| {
@@ -210,26 +210,26 @@ impl Experiment for Latent {
 struct Learning {
     network: Network,
     /// Of a random network; 8 if it is not given.
-    nodes: Option<Whole<2, 12>>,
+    nodes: Option<BoundedInt<2, 12>>,
     /// Of a random network; 5 if it is not given.
-    most_parents: Option<Whole<1, 11>>,
+    most_parents: Option<BoundedInt<1, 11>>,
     samples: AtLeastOne,
     method: Method,
-    units: Whole<1, 64>,
+    units: BoundedInt<1, 64>,
     steps: AtLeastOne,
 }
 
 impl Experiment for Learning {
-    fn run(&self, cell: &Running<'_>) -> Ended {
-        let nodes = self.nodes.map_or(8, Whole::size);
-        let most = self.most_parents.map_or(5, Whole::size);
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
+        let nodes = self.nodes.map_or(8, BoundedInt::size);
+        let most = self.most_parents.map_or(5, BoundedInt::size);
         let scm = self.network.scm(nodes, most, &mut cell.stream("truth")?);
         let counts = scm.sample(*self.samples, &mut cell.stream("samples")?);
         let truth = Method::Gnn.effects(&scm);
-        let random = &mut cell.stream("starts")?;
+        let rng = &mut cell.stream("starts")?;
         let [own, frequencies] = [self.method, Method::Frequencies].map(|method| {
             let size = (self.units.size(), *self.steps);
-            let effects = method.effects(&method.fit(&scm.parents, &counts, size, random));
+            let effects = method.effects(&method.fit(&scm.parents, &counts, size, rng));
             let squares = effects.iter().zip(&truth).map(|(a, b)| (a - b) * (a - b));
             // Over all ordered pairs of nodes.
             let pairs = scm.parents.len() * (scm.parents.len() - 1);

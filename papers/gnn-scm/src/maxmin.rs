@@ -53,7 +53,7 @@ impl Model {
         (levels, units): (usize, usize),
         push: (Quantity, f64),
         steps: u64,
-        random: &mut impl Rng,
+        rng: &mut impl Rng,
     ) -> Self {
         let graph = &query.graph;
         let causes = graph.hidden.len();
@@ -75,7 +75,7 @@ impl Model {
                 message
             };
             let rows: Vec<_> = (0..count << parents.len()).map(message).collect();
-            Layer::new(&rows, units, [1.0; 2], random)
+            Layer::new(&rows, units, [1.0; 2], rng)
         });
         let joint = vec![0.0; count << graph.parents.len()];
         Self {

@@ -38,9 +38,9 @@ pub type Counts = Vec<Vec<[f64; 2]>>;
 
 impl Network {
     /// The network; a random one has so many nodes, each with so many parents at most.
-    pub fn scm(self, nodes: usize, most: usize, random: &mut impl Rng) -> Scm {
+    pub fn scm(self, nodes: usize, most: usize, rng: &mut impl Rng) -> Scm {
         let (nodes, edges, tables) = match self {
-            Self::Additive | Self::Table => return self.draw(nodes, most, random),
+            Self::Additive | Self::Table => return self.draw(nodes, most, rng),
             Self::Asia => (
                 "ASTLBEXD",
                 "AT SL SB TE LE EX ED BD",
@@ -60,25 +60,25 @@ impl Network {
     }
 
     /// Each earlier node is a parent with probability 0.6, and there is one at least.
-    fn draw(self, nodes: usize, most: usize, random: &mut impl Rng) -> Scm {
+    fn draw(self, nodes: usize, most: usize, rng: &mut impl Rng) -> Scm {
         let (mut parents, mut tables) = (Vec::new(), Vec::new());
         let mut normal = Paired::default();
         for node in 0..nodes {
-            let mut own: Vec<usize> = (0..node).filter(|_| unit(random) < 0.6).collect();
+            let mut own: Vec<usize> = (0..node).filter(|_| unit(rng) < 0.6).collect();
             if own.is_empty() && node > 0 {
-                own.push(below(random, node as u32) as usize);
+                own.push(below(rng, node as u32) as usize);
             }
-            select_front(random, &mut own, most);
+            select_front(rng, &mut own, most);
             own.truncate(most);
             own.sort_unstable();
             tables.push(if self == Self::Additive && node > 0 {
                 let deviation = 1.5 / (own.len() as f64).sqrt();
-                let bias = 0.5 * normal.draw(random);
-                let sizes = own.iter().map(|_| deviation * normal.draw(random));
+                let bias = 0.5 * normal.draw(rng);
+                let sizes = own.iter().map(|_| deviation * normal.draw(rng));
                 additive(bias, &sizes.collect::<Vec<_>>())
             } else {
                 let entries = 0..1 << own.len();
-                entries.map(|_| uniform(random, 0.1, 0.9)).collect()
+                entries.map(|_| uniform(rng, 0.1, 0.9)).collect()
             });
             parents.push(own);
         }
@@ -88,7 +88,7 @@ impl Network {
 
 impl Scm {
     /// Counts so many samples.
-    pub fn sample(&self, samples: u64, random: &mut impl Rng) -> Counts {
+    pub fn sample(&self, samples: u64, rng: &mut impl Rng) -> Counts {
         let states = States::new(&self.parents, 1);
         let zeros = self.tables.iter().map(|table| vec![[0.0; 2]; table.len()]);
         let mut counts: Counts = zeros.collect();
@@ -96,7 +96,7 @@ impl Scm {
             let mut state = 0;
             for (node, counts) in counts.iter_mut().enumerate() {
                 let row = states.of_parents[node][state];
-                let value = usize::from(unit(random) < self.tables[node][row]);
+                let value = usize::from(unit(rng) < self.tables[node][row]);
                 counts[row][value] += 1.0;
                 state |= value << (self.parents.len() - 1 - node);
             }
@@ -134,14 +134,14 @@ impl Method {
         parents: &[Vec<usize>],
         counts: &Counts,
         size: (usize, u64),
-        random: &mut impl Rng,
+        rng: &mut impl Rng,
     ) -> Scm {
         let nodes = 0..parents.len();
         let rows: Vec<_> = nodes.map(|node| self.messages(parents, node)).collect();
         let tables = match self {
             Self::Frequencies | Self::NoEffect => frequencies(counts),
             Self::SharedNamed | Self::SharedReceiver | Self::SharedAnonymous => {
-                let mut table = fit(&rows.concat(), &counts.concat(), size, random).into_iter();
+                let mut table = fit(&rows.concat(), &counts.concat(), size, rng).into_iter();
                 let own = |counts: &Vec<_>| table.by_ref().take(counts.len()).collect();
                 counts.iter().map(own).collect()
             }
@@ -149,7 +149,7 @@ impl Method {
                 let own = |(rows, counts): (&Vec<_>, &Vec<_>)| {
                     let is_linear = self == Self::Logistic || rows.len() == 1;
                     let units = if is_linear { 0 } else { size.0 };
-                    fit(rows, counts, (units, size.1), random)
+                    fit(rows, counts, (units, size.1), rng)
                 };
                 rows.iter().zip(counts).map(own).collect()
             }
@@ -209,10 +209,10 @@ fn fit(
     rows: &[Vec<f64>],
     counts: &[[f64; 2]],
     (units, steps): (usize, u64),
-    random: &mut impl Rng,
+    rng: &mut impl Rng,
 ) -> Vec<f64> {
     let deviation = 1.0 / (rows[0].len() as f64 + 1.0).sqrt();
-    let mut layer = Layer::new(rows, units, [deviation; 2], random);
+    let mut layer = Layer::new(rows, units, [deviation; 2], rng);
     let samples: f64 = counts.iter().flatten().sum();
     let mut schedule = Schedule::new(steps);
     for _ in 0..steps {

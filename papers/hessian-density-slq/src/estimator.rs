@@ -1,7 +1,7 @@
 //! How good is the estimate? What Lanczos's rule makes of spectra that are known exactly.
 
-use harness_cell::ranges::Whole;
-use harness_cell::{Ended, Experiment, Outcome, Running};
+use harness_cell::ranges::BoundedInt;
+use harness_cell::{CellContext, CellResult, Experiment, Outcome};
 use harness_numerics::elementary::exp;
 use harness_numerics::normal::paired;
 use harness_numerics::random::below;
@@ -19,8 +19,8 @@ impl Spectrum {
     }
 
     /// A fresh probe in the eigenbasis, where its law is the same and products cost nothing.
-    fn draw(&self, random: &mut ChaCha8Rng) -> Vec<f64> {
-        paired(random, 1.0, self.whole.nodes.len())
+    fn draw(&self, rng: &mut ChaCha8Rng) -> Vec<f64> {
+        paired(rng, 1.0, self.whole.nodes.len())
     }
 
     /// Writes H x in the eigenbasis.
@@ -66,13 +66,13 @@ pub(crate) struct Accuracy {
 }
 
 impl Experiment for Accuracy {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         on_spectrum(cell, |spectrum| self.follow(cell, spectrum))
     }
 }
 
 impl Accuracy {
-    fn follow(&self, cell: &Running<'_>, spectrum: &Spectrum) -> Ended {
+    fn follow(&self, cell: &CellContext<'_>, spectrum: &Spectrum) -> CellResult {
         let width = spectrum.authors_width();
         let grid = Grid::around(spectrum.ends(), width);
         let exact = density(&spectrum.seen, width, &grid);
@@ -89,7 +89,7 @@ impl Accuracy {
         let mut landscape = spectrum.landscape();
         let mut multiply = |x: &[f64], out: &mut [f64]| landscape.multiply(x, out);
         if self.method == Method::Chebyshev {
-            return cell.follow(
+            return cell.run_steps(
                 &mut Chebyshev::new(&spectrum.probe, spectrum.ends()),
                 |moments| moments.step(&mut multiply),
                 |moments, _| {
@@ -102,7 +102,7 @@ impl Accuracy {
         }
         let [_, largest] = spectrum.ends();
         let near = largest - 1e-3 * spectrum.range();
-        cell.follow(
+        cell.run_steps(
             &mut Lanczos::new(&spectrum.probe, self.method == Method::Lanczos),
             |lanczos| lanczos.step(&mut multiply),
             |lanczos, _| {
@@ -138,10 +138,10 @@ enum Resolution {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Sampling {
-    products: Whole<1, 1000>,
+    products: BoundedInt<1, 1000>,
     weights: Weights,
     /// Probes in all; also averaged in groups, whose sizes are the steps that are recorded.
-    draws: Whole<1, 10_000>,
+    draws: BoundedInt<1, 10_000>,
     /// Lanczos's rule if left out.
     method: Option<Method>,
     /// Coarse if left out.
@@ -165,7 +165,7 @@ impl Sampling {
 }
 
 impl Experiment for Sampling {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         on_spectrum(cell, |spectrum| {
             let width = match self.resolution {
                 None | Some(Resolution::Coarse) => 0.01 * spectrum.range(),
@@ -173,12 +173,12 @@ impl Experiment for Sampling {
             };
             let grid = Grid::around(spectrum.ends(), width);
             let exact = density(&spectrum.whole, width, &grid);
-            let mut random = cell.substream("probe", "several")?;
+            let mut rng = cell.substream("probe", "several")?;
             // By variant and probe.
             let mut variants: Vec<Vec<Vec<f64>>> = Vec::new();
             for _ in 0..*self.draws {
                 cell.check_stop()?;
-                let estimates = self.estimates(spectrum, &spectrum.draw(&mut random), width);
+                let estimates = self.estimates(spectrum, &spectrum.draw(&mut rng), width);
                 variants.resize(estimates.len(), Vec::new());
                 for (draws, estimate) in variants.iter_mut().zip(&estimates) {
                     draws.push(density(estimate, width, &grid));
@@ -226,12 +226,12 @@ const FLOOR: f64 = 1e-3;
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Picture {
-    products: Whole<1, 1000>,
-    probes: Whole<1, 1000>,
+    products: BoundedInt<1, 1000>,
+    probes: BoundedInt<1, 1000>,
 }
 
 impl Experiment for Picture {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         on_spectrum(cell, |spectrum| {
             let width = spectrum.authors_width();
             let around = Grid::around(spectrum.ends(), width);
@@ -242,11 +242,11 @@ impl Experiment for Picture {
                 count,
                 ..around
             };
-            let mut random = cell.substream("probe", "several")?;
+            let mut rng = cell.substream("probe", "several")?;
             let (mut lanczos, mut chebyshev) = (Vec::new(), Vec::new());
             for _ in 0..*self.probes {
                 cell.check_stop()?;
-                let probe = spectrum.draw(&mut random);
+                let probe = spectrum.draw(&mut rng);
                 let rule = spectrum.rule(&probe, *self.products, true);
                 lanczos.push(density(&rule, width, &grid));
                 let moments = spectrum.moments(&probe, *self.products);
@@ -283,21 +283,21 @@ enum Probes {
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Identities {
     /// m of Gauss's rule.
-    products: Whole<1, 100>,
+    products: BoundedInt<1, 100>,
     /// The highest degree less 2m − 1.
-    degrees_above: Whole<0, 100>,
+    degrees_above: BoundedInt<0, 100>,
     probes: Probes,
     /// Probes that are held against the bound.
-    draws: Whole<1, 1_000_000>,
+    draws: BoundedInt<1, 1_000_000>,
 }
 
 impl Experiment for Identities {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         on_spectrum(cell, |spectrum| {
-            let mut random = cell.substream("probe", "tail")?;
+            let mut rng = cell.substream("probe", "tail")?;
             cell.scalars(&[
                 ("gauss-gap", self.gauss_gap(spectrum)),
-                ("exceedances", self.exceedances(spectrum, &mut random)),
+                ("exceedances", self.exceedances(spectrum, &mut rng)),
             ])?;
             Ok(Outcome::Done)
         })
@@ -325,7 +325,7 @@ impl Identities {
 
     /// The share of probes whose density at the median eigenvalue is off by more than
     /// 2‖f‖_F √x/n + 2‖f‖x/n for x = 3, f being the kernel of H (Laurent and Massart 2000, Lemma 1).
-    fn exceedances(&self, spectrum: &Spectrum, random: &mut ChaCha8Rng) -> f64 {
+    fn exceedances(&self, spectrum: &Spectrum, rng: &mut ChaCha8Rng) -> f64 {
         const X: f64 = 3.0;
         let values = &spectrum.whole.nodes;
         let (count, width) = (values.len(), 0.01 * spectrum.range());
@@ -340,10 +340,10 @@ impl Identities {
         let exceeds = |_: &u64| {
             let estimate = match self.probes {
                 Probes::Normal => {
-                    let terms = paired(random, 1.0, count).into_iter().zip(&kernel);
+                    let terms = paired(rng, 1.0, count).into_iter().zip(&kernel);
                     terms.map(|(x, f)| x * x * f).sum()
                 }
-                Probes::Eigenvectors => count as f64 * kernel[below(random, count as u32) as usize],
+                Probes::Eigenvectors => count as f64 * kernel[below(rng, count as u32) as usize],
             };
             (estimate - sum).abs() > bound
         };

@@ -1,7 +1,7 @@
 //! Do a few large eigenvalues leave the bulk, does the gradient follow them, and what does it cost?
 
-use harness_cell::ranges::{Positive, Whole};
-use harness_cell::{CellError, End, Ended, Experiment, Outcome, Running};
+use harness_cell::ranges::{BoundedInt, Positive};
+use harness_cell::{CellContext, CellError, CellResult, End, Experiment, Outcome};
 use harness_numerics::kernels::axpy;
 use harness_numerics::normal::paired;
 use kit_spectra::{Lanczos, Measure};
@@ -45,11 +45,11 @@ pub(crate) struct Evolution {
     loss: Positive,
     noise: Noise,
     /// Products of Lanczos's method.
-    products: Whole<20, 1000>,
+    products: BoundedInt<20, 1000>,
 }
 
 impl Experiment for Evolution {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let problem = cell.shared::<Task>()?;
         let order = cell.stream("order")?;
         let descent = Descent::new(&problem, *self.step_size, Statistics::Batch, order);
@@ -101,7 +101,7 @@ struct Top {
 
 impl Top {
     fn at_the_end(
-        cell: &Running<'_>,
+        cell: &CellContext<'_>,
         path: &Path,
         landscape: &mut Landscape<'_>,
         products: u64,
@@ -181,7 +181,7 @@ impl Evolution {
 pub(crate) struct Progress {
     network: Differentiated,
     step_size: Positive,
-    products: Whole<20, 1000>,
+    products: BoundedInt<20, 1000>,
 }
 
 /// The loss at which the last point is taken, as a share of [`FIRST_LOSS`].
@@ -191,7 +191,7 @@ const LAST_SHARE: f64 = 0.2;
 const FIRST_LOSS: f64 = 3.0;
 
 impl Experiment for Progress {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let problem = cell.shared::<Task>()?;
         let is_held = self.network == Differentiated::Held;
         let mut landscape = Landscape::new(&problem, is_held);
@@ -232,13 +232,13 @@ pub(crate) struct Speed {
     /// The loss that is to be reached.
     target: Positive,
     /// How many of 1, 3, 0.3, 0.1 are tried.
-    step_sizes: Whole<1, 4>,
+    step_sizes: BoundedInt<1, 4>,
     /// Steps after which a step size is given up.
-    most_steps: Whole<10, 1_000_000>,
+    most_steps: BoundedInt<10, 1_000_000>,
 }
 
 impl Experiment for Speed {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let problem = cell.shared::<Task>()?;
         let mut fastest = None;
         let mut limit = *self.most_steps;

@@ -1,8 +1,8 @@
 //! What cells share: a network with its examples, and a trained one with the whole spectrum of its
 //! Hessian.
 
-use harness_cell::ranges::{Positive, Whole};
-use harness_cell::{AxisError, CellError, End, Ended, Outcome, Running, Setup, Shared};
+use harness_cell::ranges::{BoundedInt, Positive};
+use harness_cell::{AxisError, CellContext, CellError, CellResult, End, Outcome, Setup, Shared};
 use harness_numerics::kernels::squared_norm;
 use harness_numerics::normal::paired;
 use kit_spectra::{Measure, tridiagonalise};
@@ -31,9 +31,9 @@ pub(crate) fn train(
     }
 }
 
-type Pixels = Whole<4, 64>;
-type Parameters = Whole<1, 10_000>;
-type Samples = Whole<1, 1797>;
+type Pixels = BoundedInt<4, 64>;
+type Parameters = BoundedInt<1, 10_000>;
+type Samples = BoundedInt<1, 1797>;
 
 /// Which digits, and how large a network on them.
 #[derive(Clone, Copy, Debug)]
@@ -248,7 +248,10 @@ impl Shared for Solved {
 }
 
 /// Works on the spectrum that a cell shares, if there is one.
-pub(crate) fn on_spectrum(cell: &Running<'_>, work: impl FnOnce(&Spectrum) -> Ended) -> Ended {
+pub(crate) fn on_spectrum(
+    cell: &CellContext<'_>,
+    work: impl FnOnce(&Spectrum) -> CellResult,
+) -> CellResult {
     match &*cell.shared::<Solved>()? {
         Ok(spectrum) => work(spectrum),
         Err(outcome) => Ok(outcome.clone()),

@@ -16,8 +16,8 @@ use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
 
 fn setting(n: usize) -> Interface {
-    let mut random = ChaCha8Rng::seed_from_u64(1);
-    let mut draw = || Matrix::new(n, paired(&mut random, 1.0, n * n));
+    let mut rng = ChaCha8Rng::seed_from_u64(1);
+    let mut draw = || Matrix::new(n, paired(&mut rng, 1.0, n * n));
     Interface::new(draw(), draw())
 }
 

@@ -1,8 +1,8 @@
 //! Questions about networks that classify 8×8 digits: narrow ones, whose maxima are exact, and wide
 //! ones, which only a search reaches.
 
-use harness_cell::ranges::Whole;
-use harness_cell::{CellError, Ended, Experiment, Outcome, Running, Setup, Shared};
+use harness_cell::ranges::BoundedInt;
+use harness_cell::{CellContext, CellError, CellResult, Experiment, Outcome, Setup, Shared};
 use kit_nets::{Targets, Workspace};
 use kit_spectra::Svd;
 use kit_training::{Examples, digits};
@@ -18,19 +18,19 @@ use crate::networks::Perceptron;
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) struct Networks<const WIDEST: u64> {
-    layers: Whole<2, 32>,
-    width: Whole<1, WIDEST>,
-    training_steps: Whole<0, 1_000_000>,
+    layers: BoundedInt<2, 32>,
+    width: BoundedInt<1, WIDEST>,
+    training_steps: BoundedInt<0, 1_000_000>,
 }
 
 impl<const WIDEST: u64> Networks<WIDEST> {
     fn trained(&self, setup: &Setup<'_, '_>) -> Result<(Chain, f64), CellError> {
         let [seen, left_out] = digits(setup.dataset("digits")?, 1400, &mut setup.stream("data")?);
-        let mut random = setup.substream("weights", &format!("layers={}", self.layers.get()))?;
+        let mut rng = setup.substream("weights", &format!("layers={}", self.layers.get()))?;
         let widths = [seen.width, self.width.size(), 10];
-        let mut network = Perceptron::new(widths, self.layers.size(), &mut random);
+        let mut network = Perceptron::new(widths, self.layers.size(), &mut rng);
         let data = (&seen.inputs[..], Targets::Classes(&seen.classes));
-        network.train(data, (0.002, self.training_steps.get()), &mut random);
+        network.train(data, (0.002, self.training_steps.get()), &mut rng);
         let (examples, mut workspace) = (Examples::from(&left_out), Workspace::default());
         let shape = &network.network;
         shape.forward(&network.parameters, examples.inputs, &mut workspace);
@@ -93,7 +93,7 @@ pub(crate) struct Digits {
 }
 
 impl Experiment for Digits {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let (own, accuracy) = &*cell.shared::<Narrow>()?;
         let twin = (self.bases == Bases::Aligned).then(|| SeqLip::new(own.chain.aligned()));
         let seqlip = twin.as_ref().unwrap_or(own);
@@ -121,11 +121,11 @@ impl Experiment for Digits {
 pub(crate) struct WideDigits {
     bases: Bases,
     /// Singular values of each layer that the truncation keeps.
-    kept_values: Whole<1, 1024>,
+    kept_values: BoundedInt<1, 1024>,
 }
 
 impl Experiment for WideDigits {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let (own, accuracy) = &*cell.shared::<Wide>()?;
         let chain = self.bases.of(own.clone());
         let (greedy, searchless) = (chain.greedy(), chain.searchless());

@@ -2,8 +2,8 @@
 
 use std::f64::consts::{FRAC_1_PI, PI};
 
-use harness_cell::ranges::{AtLeastOne, OpenShare, Share, Whole};
-use harness_cell::{CellError, Ended, Experiment, Outcome, Running, Setup, Shared};
+use harness_cell::ranges::{AtLeastOne, BoundedInt, Fraction, OpenFraction};
+use harness_cell::{CellContext, CellError, CellResult, Experiment, Outcome, Setup, Shared};
 use harness_numerics::kernels::{axpy, dot, norm};
 use harness_numerics::normal::paired;
 use kit_spectra::{Matrix, Svd, orthonormal};
@@ -43,7 +43,7 @@ impl Bases {
 )]
 enum Spectrum {
     /// 1, r, …, r.
-    Spiked(OpenShare),
+    Spiked(OpenFraction),
     /// Those of independent normal entries.
     Entries(Entries),
 }
@@ -58,20 +58,20 @@ enum Entries {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct TwoLayers {
-    width: Whole<2, 24>,
+    width: BoundedInt<2, 24>,
     networks: AtLeastOne,
     spectrum: Spectrum,
     bases: Bases,
 }
 
 impl Experiment for TwoLayers {
-    fn run(&self, cell: &Running<'_>) -> Ended {
-        let mut random = cell.stream("matrices")?;
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
+        let mut rng = cell.stream("matrices")?;
         let n = self.width.size();
         let mut map = || match self.spectrum {
-            Spectrum::Spiked(second) => spiked(n, n, *second, &mut random),
+            Spectrum::Spiked(second) => spiked(n, n, *second, &mut rng),
             Spectrum::Entries(Entries::Gaussian) => {
-                Matrix::new(n, paired(&mut random, 1.0, n * n)).svd()
+                Matrix::new(n, paired(&mut rng, 1.0, n * n)).svd()
             }
         };
         let mut sum = 0.0;
@@ -97,9 +97,9 @@ impl Experiment for TwoLayers {
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) struct Growing {
-    width: Whole<2, 1000>,
-    layers: Whole<2, 32>,
-    second_value: OpenShare,
+    width: BoundedInt<2, 1000>,
+    layers: BoundedInt<2, 32>,
+    second_value: OpenFraction,
     bases: Bases,
 }
 
@@ -110,9 +110,9 @@ impl Shared for Growing {
     type Made = Vec<[f64; 3]>;
 
     fn make(&self, setup: &Setup<'_, '_>) -> Result<Self::Made, CellError> {
-        let mut random = setup.stream("matrices")?;
+        let mut rng = setup.stream("matrices")?;
         let n = self.width.size();
-        let mut map = |outputs, inputs| spiked(outputs, inputs, *self.second_value, &mut random);
+        let mut map = |outputs, inputs| spiked(outputs, inputs, *self.second_value, &mut rng);
         let output = map(1, n);
         let mut layers: Vec<Svd> = Vec::new();
         let (mut inner, mut bounds) = (1.0, vec![[1.0; 3]]);
@@ -140,13 +140,13 @@ impl Shared for Growing {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Independent {
-    width: Whole<2, 1000>,
+    width: BoundedInt<2, 1000>,
     /// Whether the theorem's bound has the terms of the second singular values.
     second_terms: bool,
 }
 
 impl Experiment for Independent {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let law = mean_partial_sum(self.width.get() as f64);
         let mut last = [0.0; 3];
         for (interfaces, bounds) in cell.shared::<Growing>()?.iter().enumerate() {
@@ -211,8 +211,8 @@ impl Method {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Convolutions {
-    side: Whole<3, 256>,
-    kernels: Whole<1, 100>,
+    side: BoundedInt<3, 256>,
+    kernels: BoundedInt<1, 100>,
     /// Whether the norm of the kernel as a matrix is taken instead.
     reshaped_kernel: bool,
     /// Whether the map is none, but one as large whose largest singular value is 2 % above all
@@ -224,7 +224,7 @@ pub(crate) struct Convolutions {
 }
 
 impl Experiment for Convolutions {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         const CHANNELS: usize = 4;
         let (mut kernels, mut starts) = (cell.stream("matrices")?, cell.stream("weights")?);
         let count = self.kernels.get() as f64;
@@ -288,12 +288,12 @@ pub(crate) struct Branches {
 type Block = [([f64; 2], [f64; 2], f64); 8];
 
 impl Experiment for Branches {
-    fn run(&self, cell: &Running<'_>) -> Ended {
-        let mut random = cell.stream("matrices")?;
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
+        let mut rng = cell.stream("matrices")?;
         let mut worst = 0.0_f64;
         for _ in 0..self.networks.get() {
             let mut draw = |deviation| {
-                let pair = paired(&mut random, deviation, 2);
+                let pair = paired(&mut rng, deviation, 2);
                 [pair[0], pair[1]]
             };
             let blocks: [Block; 3] =
@@ -344,19 +344,19 @@ fn stretch(blocks: &[Block], mut point: [f64; 2]) -> f64 {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct PartialSums {
-    dimension: Whole<2, 1_000_000>,
+    dimension: BoundedInt<2, 1_000_000>,
     pairs: AtLeastOne,
-    correlation: Share,
+    correlation: Fraction,
 }
 
 impl Experiment for PartialSums {
-    fn run(&self, cell: &Running<'_>) -> Ended {
-        let mut random = cell.stream("matrices")?;
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
+        let mut rng = cell.stream("matrices")?;
         let n = self.dimension.size();
         let own = (1.0 - *self.correlation * *self.correlation).sqrt();
         let mut sum = 0.0;
         for _ in 0..self.pairs.get() {
-            let [u, other] = [0; 2].map(|_| orthonormal(1, n, &mut random));
+            let [u, other] = [0; 2].map(|_| orthonormal(1, n, &mut rng));
             let mut v = other.scaled(&[own]).entries;
             axpy(*self.correlation, &u.entries, &mut v);
             sum += largest_partial_sum(&u.entries, &v) / norm(&v);

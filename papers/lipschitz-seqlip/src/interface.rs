@@ -125,11 +125,11 @@ impl Interface {
     }
 
     /// The best of as many uniform patterns as the greedy search asks norms for.
-    pub fn random(&self, random: &mut impl Rng) -> f64 {
+    pub fn random(&self, rng: &mut impl Rng) -> f64 {
         let mut pattern = vec![0.0; self.units()];
         let mut gram = vec![0.0; self.left.columns * self.left.columns];
         (0..self.climbed().asked).fold(0.0, |best: f64, _| {
-            pattern.fill_with(|| f64::from(below(random, 2)));
+            pattern.fill_with(|| f64::from(below(rng, 2)));
             let product = self.product(&pattern);
             // To see that a norm is smaller costs far less than to compute it.
             let is_smaller = is_within(&product, best * (1.0 - 1e-9), &mut gram);
@@ -160,8 +160,8 @@ impl Interface {
     }
 
     /// The best of ten runs of [`Interface::by_signs`] from uniform starts.
-    pub fn by_signs_from_ten(&self, random: &mut impl Rng) -> f64 {
-        let mut start = || (0..self.units()).map(|_| unit(random)).collect();
+    pub fn by_signs_from_ten(&self, rng: &mut impl Rng) -> f64 {
+        let mut start = || (0..self.units()).map(|_| unit(rng)).collect();
         (0..10).map(|_| self.by_signs(start())).fold(0.0, f64::max)
     }
 }

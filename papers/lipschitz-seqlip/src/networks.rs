@@ -18,30 +18,30 @@ const HALF_SIDE: f64 = 100.0;
 const ON_THE_LINE: f64 = 1e-9;
 
 /// A map with independent uniform singular vectors and singular values 1, r, …, r.
-pub fn spiked(outputs: usize, inputs: usize, second: f64, random: &mut impl Rng) -> Svd {
+pub fn spiked(outputs: usize, inputs: usize, second: f64, rng: &mut impl Rng) -> Svd {
     let rank = outputs.min(inputs);
     let mut values = vec![second; rank];
     values[0] = 1.0;
     Svd {
         values,
-        left: orthonormal(rank, outputs, random),
-        right: orthonormal(rank, inputs, random),
+        left: orthonormal(rank, outputs, rng),
+        right: orthonormal(rank, inputs, rng),
     }
 }
 
 /// Points 2 N(0, I₂), one after another.
-pub(crate) fn smooth_inputs(samples: usize, random: &mut impl Rng) -> Vec<f64> {
-    paired(random, 2.0, 2 * samples)
+pub(crate) fn smooth_inputs(samples: usize, rng: &mut impl Rng) -> Vec<f64> {
+    paired(rng, 2.0, 2 * samples)
 }
 
 /// Inputs 2 N(0, I₂), and at each a value of a random function that is nearly a Gaussian process of
 /// length scale 1.
-pub fn smooth_function(samples: usize, random: &mut impl Rng) -> (Vec<f64>, Vec<f64>) {
+pub fn smooth_function(samples: usize, rng: &mut impl Rng) -> (Vec<f64>, Vec<f64>) {
     const WAVES: usize = 256;
-    let inputs = smooth_inputs(samples, random);
+    let inputs = smooth_inputs(samples, rng);
     let mut wave = || {
-        let [amplitude, x, y] = [0; 3].map(|_| standard_normal(random));
-        [amplitude, x, y, uniform(random, 0.0, std::f64::consts::TAU)]
+        let [amplitude, x, y] = [0; 3].map(|_| standard_normal(rng));
+        [amplitude, x, y, uniform(rng, 0.0, std::f64::consts::TAU)]
     };
     let waves: Vec<[f64; 4]> = (0..WAVES).map(|_| wave()).collect();
     let value = |point: &[f64]| {
@@ -71,11 +71,11 @@ pub struct Perceptron {
 impl Perceptron {
     /// K layers from He's normal start, with zero biases; `widths` are those of the inputs, of every
     /// hidden layer and of the outputs.
-    pub fn new(widths: [usize; 3], layers: usize, random: &mut impl Rng) -> Self {
+    pub fn new(widths: [usize; 3], layers: usize, rng: &mut impl Rng) -> Self {
         let mut all = vec![widths[1]; layers + 1];
         (all[0], all[layers]) = (widths[0], widths[2]);
         let network = Network::dense(&all, Activation::Relu { slope_at_zero: 0.0 });
-        let parameters = network.normal(2.0, random);
+        let parameters = network.normal(2.0, rng);
         Self {
             network,
             parameters,
@@ -104,7 +104,7 @@ impl Perceptron {
         &mut self,
         (inputs, targets): (&[f64], Targets<'_, f64>),
         (step_size, steps): (f64, u64),
-        random: &mut impl Rng,
+        rng: &mut impl Rng,
     ) {
         let examples = Examples {
             width: self.network.inputs(),
@@ -115,7 +115,7 @@ impl Perceptron {
         let mut training = Training::new(&self.network, examples, batches);
         let mut adam = Adam::new(self.parameters.len(), step_size, Memories::USUAL, 1e-8);
         for _ in 0..steps {
-            let gradient = training.gradient(&self.parameters, random);
+            let gradient = training.gradient(&self.parameters, rng);
             adam.begin();
             kernels::vectorised_call(
                 #[inline(always)]

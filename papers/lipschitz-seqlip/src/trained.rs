@@ -1,8 +1,10 @@
 //! Questions about networks that are trained on a smooth function: one struct for each, and one for
 //! what several cells need of a network.
 
-use harness_cell::ranges::{AtLeastOne, Whole};
-use harness_cell::{AxisError, CellError, Ended, Experiment, Outcome, Running, Setup, Shared};
+use harness_cell::ranges::{AtLeastOne, BoundedInt};
+use harness_cell::{
+    AxisError, CellContext, CellError, CellResult, Experiment, Outcome, Setup, Shared,
+};
 use harness_numerics::random::shuffle;
 use kit_nets::Targets;
 use kit_spectra::{Matrix, Svd};
@@ -32,10 +34,10 @@ enum Weights {
 #[serde(rename_all = "kebab-case")]
 pub(crate) struct Networks {
     weights: Weights,
-    layers: Whole<2, 32>,
-    width: Whole<1, 24>,
+    layers: BoundedInt<2, 32>,
+    width: BoundedInt<1, 24>,
     samples: AtLeastOne,
-    training_steps: Whole<0, 1_000_000>,
+    training_steps: BoundedInt<0, 1_000_000>,
 }
 
 /// A network with all bounds on its Lipschitz constant.
@@ -53,19 +55,19 @@ impl Shared for Networks {
     type Made = Bounded;
 
     fn make(&self, setup: &Setup<'_, '_>) -> Result<Bounded, CellError> {
-        let mut random = setup.substream("weights", &format!("layers={}", self.layers.get()))?;
+        let mut rng = setup.substream("weights", &format!("layers={}", self.layers.get()))?;
         let (samples, mut data) = (self.samples.size(), setup.stream("data")?);
         let inputs = smooth_inputs(samples, &mut data.clone());
         let widths = [2, self.width.size(), 1];
-        let mut network = Perceptron::new(widths, self.layers.size(), &mut random);
+        let mut network = Perceptron::new(widths, self.layers.size(), &mut rng);
         if self.weights == Weights::Independent {
             let maps = network.maps().into_iter();
-            let drawn = |map: Matrix| spiked(map.rows, map.columns, 0.01, &mut random).matrix();
+            let drawn = |map: Matrix| spiked(map.rows, map.columns, 0.01, &mut rng).matrix();
             network.set_maps(maps.map(drawn));
         } else if self.training_steps.get() > 0 {
             let (inputs, values) = smooth_function(samples, &mut data);
             let data = (&inputs[..], Targets::Values(&values));
-            network.train(data, (0.005, self.training_steps.get()), &mut random);
+            network.train(data, (0.005, self.training_steps.get()), &mut rng);
         }
         let chain = Chain::new(&network.maps());
         Ok(Bounded::new(network, chain, inputs))
@@ -151,14 +153,14 @@ enum Search {
 }
 
 impl Search {
-    fn norm(self, interface: &Interface, random: &mut impl Rng) -> f64 {
+    fn norm(self, interface: &Interface, rng: &mut impl Rng) -> f64 {
         let all_on = || vec![1.0; interface.units()];
         match self {
             Self::Greedy => interface.greedy(),
             Self::Sweep => interface.sweep(),
-            Self::Random => interface.random(random),
+            Self::Random => interface.random(rng),
             Self::Signs => interface.by_signs(all_on()),
-            Self::SignsFromTen => interface.by_signs_from_ten(random),
+            Self::SignsFromTen => interface.by_signs_from_ten(rng),
             Self::Nothing => interface.product(&all_on()).norm(),
         }
     }
@@ -173,12 +175,12 @@ pub(crate) struct SmoothFunction {
 }
 
 impl Experiment for SmoothFunction {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let own = &*cell.shared::<Networks>()?;
         let twin = (self.bases == Bases::Aligned).then(|| own.aligned());
         let network = twin.as_ref().unwrap_or(own);
-        let mut random = cell.stream("search")?;
-        let loss = network.seqlip.loss(|it| self.search.norm(it, &mut random));
+        let mut rng = cell.stream("search")?;
+        let loss = network.seqlip.loss(|it| self.search.norm(it, &mut rng));
         cell.scalars(&network.bounds)?;
         cell.scalar("search-loss", loss)?;
         Ok(Outcome::Done)
@@ -203,7 +205,7 @@ enum Patterns {
 pub(crate) struct Certificates {
     patterns: Patterns,
     /// Units, hence nodes of the graphs.
-    width: Whole<4, 24>,
+    width: BoundedInt<4, 24>,
     graphs: AtLeastOne,
 }
 
@@ -215,21 +217,21 @@ impl Experiment for Certificates {
         is_possible.then_some(()).ok_or_else(odd)
     }
 
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let width = self.width.size();
         let mut interfaces = Vec::new();
         if self.patterns == Patterns::MaximumCut {
-            let mut random = cell.stream("matrices")?;
+            let mut rng = cell.stream("matrices")?;
             for _ in 0..self.graphs.get() {
-                let edges = cubic_graph(width, &mut random);
+                let edges = cubic_graph(width, &mut rng);
                 interfaces.push(Interface::maximum_cut(width, &edges));
             }
         } else {
             let (inputs, values) = smooth_function(512, &mut cell.stream("data")?);
-            let mut random = cell.stream("weights")?;
-            let mut network = Perceptron::new([2, width, 1], 10, &mut random);
+            let mut rng = cell.stream("weights")?;
+            let mut network = Perceptron::new([2, width, 1], 10, &mut rng);
             let data = (&inputs[..], Targets::Values(&values));
-            network.train(data, (0.005, 800), &mut random);
+            network.train(data, (0.005, 800), &mut rng);
             interfaces.extend(Chain::new(&network.maps()).interfaces());
         }
         let count = interfaces.len() as f64;
@@ -243,10 +245,10 @@ impl Experiment for Certificates {
 }
 
 /// A uniform simple graph with three edges at each node: half-edges are paired until it is simple.
-fn cubic_graph(nodes: usize, random: &mut impl Rng) -> Vec<[usize; 2]> {
+fn cubic_graph(nodes: usize, rng: &mut impl Rng) -> Vec<[usize; 2]> {
     let mut halves: Vec<usize> = (0..3 * nodes).map(|half| half / 3).collect();
     loop {
-        shuffle(random, &mut halves);
+        shuffle(rng, &mut halves);
         let pairs = halves.chunks_exact(2);
         let mut edges: Vec<[usize; 2]> = pairs.map(|p| [p[0].min(p[1]), p[0].max(p[1])]).collect();
         edges.sort_unstable();

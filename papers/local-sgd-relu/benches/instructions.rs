@@ -16,9 +16,9 @@ use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
 
 fn setting() -> (Points<f32>, Wide<f32>) {
-    let mut random = ChaCha8Rng::seed_from_u64(1);
-    let points = Points::shards(24, 10, &mut random);
-    (points, Wide::random(Unit::Relu, [10, 1, 256], &mut random))
+    let mut rng = ChaCha8Rng::seed_from_u64(1);
+    let points = Points::shards(24, 10, &mut rng);
+    (points, Wide::random(Unit::Relu, [10, 1, 256], &mut rng))
 }
 
 #[library_benchmark]

@@ -13,9 +13,9 @@ fn rounds(criterion: &mut Criterion) {
     // Forward and gradient: two products for each weight and point.
     let mut group = criterion.benchmark_group("local-sgd-relu/round [4 flop-f32]");
     for (count, dimension, width) in [(16, 10, 128), (40, 16, 4096)] {
-        let mut random = ChaCha8Rng::seed_from_u64(1);
-        let points = Points::<f32>::shards(count, dimension, &mut random);
-        let wide = Wide::random(Unit::Relu, [dimension, 1, width], &mut random);
+        let mut rng = ChaCha8Rng::seed_from_u64(1);
+        let points = Points::<f32>::shards(count, dimension, &mut rng);
+        let wide = Wide::random(Unit::Relu, [dimension, 1, width], &mut rng);
         let method = Method::plain(0.1, LOCAL_STEPS);
         let mut training = wide.train(method, points.examples(), 4);
         group.throughput(Throughput::Elements(

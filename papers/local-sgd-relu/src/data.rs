@@ -21,8 +21,8 @@ pub struct Points<T> {
 
 impl<T: Real> Points<T> {
     /// Uniform points, of which the first half is labelled 1 and the other −1.
-    pub fn shards(count: usize, dimension: usize, random: &mut impl Rng) -> Self {
-        let mut inputs = paired(random, 1.0, count * dimension);
+    pub fn shards(count: usize, dimension: usize, rng: &mut impl Rng) -> Self {
+        let mut inputs = paired(rng, 1.0, count * dimension);
         unit_rows(&mut inputs, dimension);
         let label = |place| if 2 * place < count { 1.0 } else { -1.0 };
         Self::new(dimension, &inputs, (0..count).map(label))
@@ -35,11 +35,11 @@ impl<T: Real> Points<T> {
         dimension: usize,
         angle: f64,
         together: bool,
-        random: &mut impl Rng,
+        rng: &mut impl Rng,
     ) -> Self {
         let (sine, cosine) = libm::sincos(0.5 * angle);
         let pair = |_| {
-            let mut vectors = paired(random, 1.0, 2 * dimension);
+            let mut vectors = paired(rng, 1.0, 2 * dimension);
             unit_rows(&mut vectors, dimension);
             let (centre, across) = vectors.split_at_mut(dimension);
             axpy(-dot(centre, across), centre, across);

@@ -1,7 +1,7 @@
 //! A small network on images of digits that are spread over clients.
 
-use harness_cell::ranges::{Positive, Share, Whole};
-use harness_cell::{AxisError, Ended, Experiment, Running};
+use harness_cell::ranges::{BoundedInt, Fraction, Positive};
+use harness_cell::{AxisError, CellContext, CellResult, Experiment};
 use kit_nets::{Activation, Network, Targets};
 use kit_tables::{Labelled, shuffled};
 use kit_training::Examples;
@@ -21,13 +21,13 @@ const WHITE: f64 = 16.0;
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Digits {
     clients: Clients,
-    images: Whole<10, 1797>,
-    hidden: Whole<1, 4096>,
+    images: BoundedInt<10, 1797>,
+    hidden: BoundedInt<1, 4096>,
     /// Of each client and round, in as many batches as there are local steps.
-    images_per_round: Whole<1, 10_000>,
-    local_steps: Whole<1, 1000>,
+    images_per_round: BoundedInt<1, 10_000>,
+    local_steps: BoundedInt<1, 1000>,
     step_size: Positive,
-    momentum: Share,
+    momentum: Fraction,
     #[serde(default)]
     averages: Averages,
 }
@@ -58,7 +58,7 @@ impl Experiment for Digits {
         vec!["digits"]
     }
 
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let all = Labelled::of(cell.dataset("digits")?, WHITE);
         let mut rows = shuffled(all.rows(), &mut cell.stream("images")?);
         rows.truncate(self.images.size());
@@ -90,7 +90,7 @@ impl Experiment for Digits {
         let mut training = LocalSgd::new(method, &network, &weights, clients);
         let batch = self.images_per_round.size() / self.local_steps.size();
         training.draw_batches(batch, cell.stream("batches")?);
-        cell.follow(&mut training, LocalSgd::round, |training, _round| {
+        cell.run_steps(&mut training, LocalSgd::round, |training, _round| {
             let [loss, accuracy] = training.loss_and_accuracy();
             [("loss", loss), ("accuracy", accuracy)]
         })

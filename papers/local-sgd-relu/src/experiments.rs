@@ -1,8 +1,10 @@
 //! What is asked of wide networks: one struct for each question. What they start from is a
 //! [`Setting`]. The fields of both are the axes.
 
-use harness_cell::ranges::{AtLeastOne, Positive, Whole};
-use harness_cell::{AxisError, CellError, Ended, Experiment, Outcome, Running, Setup, Shared};
+use harness_cell::ranges::{AtLeastOne, BoundedInt, Positive};
+use harness_cell::{
+    AxisError, CellContext, CellError, CellResult, Experiment, Outcome, Setup, Shared,
+};
 use libm::{log, pow};
 use serde::Deserialize;
 
@@ -18,9 +20,9 @@ const CLIENTS: usize = 4;
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) struct Setting {
-    points_per_client: Whole<1, 1000>,
+    points_per_client: BoundedInt<1, 1000>,
     /// d.
-    dimension: Whole<2, 1000>,
+    dimension: BoundedInt<2, 1000>,
     /// The angle between points with opposite labels; if left out, all points are independent.
     angle: Option<Positive>,
     /// Where such points are.
@@ -28,15 +30,15 @@ pub(crate) struct Setting {
     /// φ; relu if left out.
     unit: Option<Unit>,
     /// L; 1 if left out.
-    depth: Option<Whole<1, 20>>,
+    depth: Option<BoundedInt<1, 20>>,
     /// m.
-    width: Whole<1, 65_536>,
+    width: BoundedInt<1, 65_536>,
     /// The width from which the step size follows; that of the network if left out.
-    widest: Option<Whole<1, 65_536>>,
+    widest: Option<BoundedInt<1, 65_536>>,
     /// Standard if left out.
     output: Option<Output>,
     /// Draws of points and weights; 1 if left out.
-    draws: Option<Whole<1, 100>>,
+    draws: Option<BoundedInt<1, 100>>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
@@ -73,21 +75,21 @@ impl Setting {
             self.dimension.size(),
         );
         let detail = format!("draw={draw}");
-        let random = &mut setup.substream("points", &detail)?;
+        let rng = &mut setup.substream("points", &detail)?;
         let points = match self.angle {
-            None => Points::shards(count, dimension, random),
+            None => Points::shards(count, dimension, rng),
             Some(angle) => {
                 let together = self.pairs == Some(Pairs::Together);
-                Points::pairs(count / 2, dimension, *angle, together, random)
+                Points::pairs(count / 2, dimension, *angle, together, rng)
             }
         };
-        let network = |width: Whole<1, 65_536>| {
+        let network = |width: BoundedInt<1, 65_536>| {
             let (unit, depth) = (
                 self.unit.unwrap_or(Unit::Relu),
-                self.depth.map_or(1, Whole::size),
+                self.depth.map_or(1, BoundedInt::size),
             );
-            let random = &mut setup.substream("weights", &detail)?;
-            Ok::<_, CellError>(Wide::random(unit, [dimension, depth, width.size()], random))
+            let rng = &mut setup.substream("weights", &detail)?;
+            Ok::<_, CellError>(Wide::random(unit, [dimension, depth, width.size()], rng))
         };
         let mut wide = network(self.width)?;
         let widest = self.widest.map(network).transpose()?;
@@ -121,7 +123,7 @@ impl Shared for Setting {
     }
 
     fn make(&self, setup: &Setup<'_, '_>) -> Result<Vec<Start>, CellError> {
-        let draws = 0..self.draws.map_or(1, Whole::get);
+        let draws = 0..self.draws.map_or(1, BoundedInt::get);
         draws.map(|draw| self.start(setup, draw)).collect()
     }
 
@@ -139,7 +141,7 @@ impl Start {
     /// infinite if that takes more than `most`.
     fn rounds(
         &self,
-        cell: &Running<'_>,
+        cell: &CellContext<'_>,
         methods: &[Method],
         share: f64,
         most: f64,
@@ -165,7 +167,7 @@ impl Start {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Fit {
-    local_steps: Whole<1, 1000>,
+    local_steps: BoundedInt<1, 1000>,
     gradients: Gradients,
     averages: Averages,
 }
@@ -181,7 +183,7 @@ enum Gradients {
 }
 
 impl Experiment for Fit {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let start = &cell.shared::<Setting>()?[0];
         let count = start.points.labels.len();
         let step_size = match self.gradients {
@@ -196,7 +198,7 @@ impl Experiment for Fit {
             training.draw_batches(1, cell.stream("batches")?);
         }
         let mut losses = Vec::new();
-        cell.follow(&mut training, LocalSgd::round, |training, _round| {
+        cell.run_steps(&mut training, LocalSgd::round, |training, _round| {
             losses.push(training.loss());
             let last = losses.len() - 1;
             [
@@ -211,12 +213,12 @@ impl Experiment for Fit {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Separation {
-    local_steps: Whole<1, 1000>,
+    local_steps: BoundedInt<1, 1000>,
     most_rounds: AtLeastOne,
 }
 
 impl Experiment for Separation {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let start = &cell.shared::<Setting>()?[0];
         let method = Method::plain(start.step_size, self.local_steps.size());
         let rounds = start.rounds(cell, &[method], 0.03, *self.most_rounds as f64)?;
@@ -229,7 +231,7 @@ impl Experiment for Separation {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Race {
-    local_steps: Whole<1, 1000>,
+    local_steps: BoundedInt<1, 1000>,
     /// Whether both methods may use momentum.
     momentum: bool,
     /// For synchronous gradient descent.
@@ -239,7 +241,7 @@ pub(crate) struct Race {
 }
 
 impl Experiment for Race {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let start = &cell.shared::<Setting>()?[0];
         // Step sizes, as multiples of one over the largest curvature, and momenta.
         let (synchronous, local): (&[[f64; 2]], &[[f64; 2]]) = if self.momentum {
@@ -280,7 +282,7 @@ impl Experiment for Race {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Widths {
-    local_steps: Whole<1, 1000>,
+    local_steps: BoundedInt<1, 1000>,
     rounds: AtLeastOne,
     /// Whether the flips counted are the most that a move of the same length could cause.
     #[serde(default)]
@@ -288,7 +290,7 @@ pub(crate) struct Widths {
 }
 
 impl Experiment for Widths {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let starts = cell.shared::<Setting>()?;
         let mut rounds = Vec::new();
         let mut distance = 0.0;
@@ -331,12 +333,12 @@ fn mean(values: impl ExactSizeIterator<Item = f64>) -> f64 {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Drift {
-    local_steps: Whole<1, 1000>,
+    local_steps: BoundedInt<1, 1000>,
     rounds: AtLeastOne,
 }
 
 impl Experiment for Drift {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let start = &cell.shared::<Setting>()?[0];
         for &place in cell.checkpoints() {
             let step_size = start.step_size * pow(4.0, place as f64) / 256.0;
@@ -358,14 +360,14 @@ impl Experiment for Drift {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Halving {
-    local_steps: Whole<1, 1000>,
+    local_steps: BoundedInt<1, 1000>,
     /// η λ.
     relative_step: Positive,
     most_rounds: AtLeastOne,
 }
 
 impl Experiment for Halving {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let start = &cell.shared::<Setting>()?[0];
         let step_size = *self.relative_step * start.step_size;
         let mut training = start.train(Method::plain(step_size, self.local_steps.size()));

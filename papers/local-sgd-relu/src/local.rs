@@ -101,9 +101,9 @@ impl<'a, T: Real> LocalSgd<'a, T> {
     }
 
     /// From now on each step takes a few of the client's examples, drawn with replacement.
-    pub fn draw_batches(&mut self, size: usize, random: ChaCha8Rng) {
+    pub fn draw_batches(&mut self, size: usize, rng: ChaCha8Rng) {
         let rows = self.clients[0].examples.rows();
-        self.batches = Some((Batches::with_replacement(rows, size), random));
+        self.batches = Some((Batches::with_replacement(rows, size), rng));
     }
 
     /// τ steps of every client, then one average.
@@ -136,8 +136,8 @@ impl<'a, T: Real> LocalSgd<'a, T> {
         let client = &mut self.clients[place];
         let examples = match &mut self.batches {
             None => client.examples,
-            Some((batches, random)) => {
-                self.batch.gather(client.examples, batches.draw(random));
+            Some((batches, rng)) => {
+                self.batch.gather(client.examples, batches.draw(rng));
                 self.batch.examples()
             }
         };

@@ -39,10 +39,10 @@ pub struct Wide<T> {
 
 impl<T: Real> Wide<T> {
     /// With random weights and signs.
-    pub fn random(unit: Unit, [inputs, depth, width]: [usize; 3], random: &mut impl Rng) -> Self {
-        let signs = (0..width).map(|_| f64::from(below(random, 2)) * 2.0 - 1.0);
+    pub fn random(unit: Unit, [inputs, depth, width]: [usize; 3], rng: &mut impl Rng) -> Self {
+        let signs = (0..width).map(|_| f64::from(below(rng, 2)) * 2.0 - 1.0);
         let mut wide = Self::new(unit, inputs, depth, &signs.collect::<Vec<_>>());
-        let entries = paired(random, 1.0, wide.trained);
+        let entries = paired(rng, 1.0, wide.trained);
         let weights = wide.weights.iter_mut().zip(entries);
         weights.for_each(|(weight, entry)| *weight = T::from_f64(entry));
         wide

@@ -31,9 +31,9 @@ fn weights(criterion: &mut Criterion) {
 /// One interpolated gradient against one exact gradient: calls on the wall clock.
 fn gradients(criterion: &mut Criterion) {
     let mut group = criterion.benchmark_group("lpi-gd/gradient, per oracle call [1 exp]");
-    let mut random = ChaCha8Rng::seed_from_u64(1);
-    let loss = Logistic::even(Field::cosines(&mut random, 10, 1), Label::Fitted, 100.0);
-    let points = Points::draw(&mut random, 10_000, 1, 0);
+    let mut rng = ChaCha8Rng::seed_from_u64(1);
+    let loss = Logistic::even(Field::cosines(&mut rng, 10, 1), Label::Fitted, 100.0);
+    let points = Points::draw(&mut rng, 10_000, 1, 0);
     let nodes = Grid::new(40, 1, 3).expect("a possible grid").nodes();
     let mut gradient = [0.0; 10];
     for (name, points) in [

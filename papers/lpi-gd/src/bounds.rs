@@ -1,7 +1,7 @@
 //! What is proven, held against what is measured: errors of interpolation, and gaps of descent.
 
-use harness_cell::ranges::{OpenShare, Positive};
-use harness_cell::{AxisError, Ended, Experiment, Outcome, Running};
+use harness_cell::ranges::{OpenFraction, Positive};
+use harness_cell::{AxisError, CellContext, CellResult, Experiment, Outcome};
 use harness_numerics::kernels::norm;
 use harness_numerics::random::uniform;
 use libm::pow;
@@ -27,7 +27,7 @@ pub(crate) struct Errors {
     finest: PerAxis,
     samples: Samples,
     /// What points leave free at each end of an axis.
-    margin: OpenShare,
+    margin: OpenFraction,
 }
 
 /// Components of the field.
@@ -56,13 +56,13 @@ impl Experiment for Errors {
         self.grids().map(|_| ())
     }
 
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let (dimension, margin) = (self.dimension.size(), *self.margin);
-        let mut random = cell.stream("loss")?;
-        let field = Field::draw(&mut random, *self.smoothness, COMPONENTS, dimension);
-        random = cell.stream("points")?;
+        let mut rng = cell.stream("loss")?;
+        let field = Field::draw(&mut rng, *self.smoothness, COMPONENTS, dimension);
+        rng = cell.stream("points")?;
         let count = self.samples.size() * dimension;
-        let coordinates = (0..count).map(|_| uniform(&mut random, margin, 1.0 - margin));
+        let coordinates = (0..count).map(|_| uniform(&mut rng, margin, 1.0 - margin));
         let points = Points::new(dimension, coordinates.collect());
         let points = points.ok_or_else(|| bug("they are in the cube"))?;
         let power = |x: &[f64]| pow(x.iter().sum(), *self.degree as f64);
@@ -118,7 +118,7 @@ impl Experiment for Bounds {
     }
 
     /// The largest gap over its bound in the first 10σ steps.
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let instance = &*cell.shared::<Setting>()?;
         let (size, dimension) = (self.per_axis.size(), instance.points.dimension());
         let grid = grid("per-axis", size, dimension, self.degree).map_err(bug)?;

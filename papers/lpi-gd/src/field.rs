@@ -32,20 +32,20 @@ pub enum Field {
 impl Field {
     /// Of order η, with random phases; from 4 on cosines with w ~ N(0, 9I). Fewer components are
     /// the first of more.
-    pub fn draw(random: &mut impl Rng, order: f64, components: usize, dimension: usize) -> Self {
+    pub fn draw(rng: &mut impl Rng, order: f64, components: usize, dimension: usize) -> Self {
         if order >= 4.0 {
-            return Self::cosines(random, components, dimension);
+            return Self::cosines(rng, components, dimension);
         }
-        let phases = (0..components * dimension * TERMS).map(|_| TAU * unit(random));
+        let phases = (0..components * dimension * TERMS).map(|_| TAU * unit(rng));
         Self::weierstrass(order, dimension, &phases.collect::<Vec<f64>>())
     }
 
     /// Cosines with w ~ N(0, 9I) and b uniform.
-    pub fn cosines(random: &mut impl Rng, components: usize, dimension: usize) -> Self {
+    pub fn cosines(rng: &mut impl Rng, components: usize, dimension: usize) -> Self {
         let (mut frequencies, mut phases) = (Vec::new(), Vec::new());
         for _ in 0..components {
-            frequencies.extend((0..dimension).map(|_| 3.0 * standard_normal(random)));
-            phases.push(TAU * unit(random));
+            frequencies.extend((0..dimension).map(|_| 3.0 * standard_normal(rng)));
+            phases.push(TAU * unit(rng));
         }
         Self::Cosines(frequencies, phases)
     }

@@ -2,8 +2,8 @@
 
 use std::marker::PhantomData;
 
-use harness_cell::ranges::{Positive, Whole};
-use harness_cell::{AxisError, Ended, Experiment, Outcome, Running, Shared};
+use harness_cell::ranges::{BoundedInt, Positive};
+use harness_cell::{AxisError, CellContext, CellResult, Experiment, Outcome, Shared};
 use harness_numerics::line::fit_line;
 use harness_numerics::random::below;
 use libm::{exp, log, pow};
@@ -14,11 +14,11 @@ use crate::interpolation::{Grid, MOST_DEGREE};
 use crate::points::Points;
 
 /// l.
-pub(crate) type Degree = Whole<0, { MOST_DEGREE as u64 }>;
+pub(crate) type Degree = BoundedInt<0, { MOST_DEGREE as u64 }>;
 /// m.
-pub(crate) type PerAxis = Whole<2, 100_000>;
+pub(crate) type PerAxis = BoundedInt<2, 100_000>;
 /// d of data that are drawn.
-pub(crate) type Dimension = Whole<1, 3>;
+pub(crate) type Dimension = BoundedInt<1, 3>;
 
 /// A mean over data, and what is lost when other weighted points take their place.
 pub trait Smoothed {
@@ -91,7 +91,7 @@ pub(crate) struct Floors<S> {
     #[serde(default)]
     relative: bool,
     /// Draws of random points to compare with, as many points as nodes.
-    subsets: Option<Whole<1, 1000>>,
+    subsets: Option<BoundedInt<1, 1000>>,
     /// Whether nodes are counted along one axis only.
     #[serde(default)]
     along_one_axis: bool,
@@ -108,14 +108,14 @@ impl<S> Floors<S> {
 
 impl<S: Shared<Made: Smoothed>> Experiment for Floors<S> {
     fn validate(&self) -> Result<(), AxisError> {
-        let dimension = self.dimension.map_or(1, Whole::size);
+        let dimension = self.dimension.map_or(1, BoundedInt::size);
         self.grids(dimension).map(|_| ())
     }
 
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let family = &*cell.shared::<S>()?;
         let (points, weights) = family.data();
-        let mut random = cell.stream("draws")?;
+        let mut rng = cell.stream("draws")?;
         let (mut floors, mut gains) = (Vec::new(), Vec::new());
         for (per_axis, grid) in self.grids(points.dimension()).map_err(bug)? {
             cell.check_stop()?;
@@ -123,12 +123,12 @@ impl<S: Shared<Made: Smoothed>> Experiment for Floors<S> {
             let floor = family.floor(&nodes, &grid.mean_weights(points, weights));
             floors.push((log(per_axis as f64), log(floor)));
             cell.at(per_axis, &[("floor", floor)])?;
-            let draws = self.subsets.map_or(0, Whole::get);
+            let draws = self.subsets.map_or(0, BoundedInt::get);
             let subset = |_| {
                 let share = 1.0 / nodes.count() as f64;
                 let mut weights = vec![0.0; points.count()];
                 for _ in 0..nodes.count() {
-                    weights[below(&mut random, points.count() as u32) as usize] += share;
+                    weights[below(&mut rng, points.count() as u32) as usize] += share;
                 }
                 family.floor(points, &weights)
             };

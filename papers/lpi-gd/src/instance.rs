@@ -4,8 +4,8 @@ use std::f64::consts::TAU;
 use std::iter::repeat_n;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use harness_cell::ranges::{AtLeastOne, Whole, Within};
-use harness_cell::{AxisError, CellError, Running, Setup, Shared};
+use harness_cell::ranges::{AtLeastOne, BoundedInt, Within};
+use harness_cell::{AxisError, CellContext, CellError, Setup, Shared};
 use harness_numerics::elementary::sigmoid;
 use harness_numerics::newton::minimise;
 use harness_numerics::random::{below, shuffle, standard_normal, uniform, unit};
@@ -24,7 +24,7 @@ use crate::stochastic::{ITERATES, Sgd, Svrg, Terms, checkpoints};
 use crate::weights::Weights;
 
 /// n; some 400 bytes are kept of each.
-pub(crate) type Samples = Whole<2, 2_000_000>;
+pub(crate) type Samples = BoundedInt<2, 2_000_000>;
 /// σ = L/μ.
 pub(crate) type Condition = Within<2, 1_000_000>;
 
@@ -73,41 +73,40 @@ pub(crate) fn dimension(loss: Loss, data: &Data, samples: Samples) -> Result<usi
 }
 
 impl Setting {
-    fn draw_points(&self, random: &mut impl Rng) -> Points {
+    fn draw_points(&self, rng: &mut impl Rng) -> Points {
         let clusters = if self.data == Data::Clusters { 8 } else { 0 };
         if self.loss != Loss::Coordinate {
-            return Points::draw(random, self.samples.size(), 1, clusters);
+            return Points::draw(rng, self.samples.size(), 1, clusters);
         }
-        let mut points = Points::draw(random, self.samples.size(), 2, 0);
+        let mut points = Points::draw(rng, self.samples.size(), 2, 0);
         for x in points.coordinates.chunks_exact_mut(2) {
             let mean = sigmoid(2.0 * sin(3.0 * x[0] + 0.5));
-            let label = (mean + 0.3 * standard_normal(random)).clamp(0.0, 1.0);
+            let label = (mean + 0.3 * standard_normal(rng)).clamp(0.0, 1.0);
             x[1] = MARGIN + (1.0 - 2.0 * MARGIN) * label;
         }
         points
     }
 
-    fn draw_loss(&self, random: &mut impl Rng, dimension: usize) -> Logistic {
+    fn draw_loss(&self, rng: &mut impl Rng, dimension: usize) -> Logistic {
         let condition = *self.condition;
         let label = match self.loss {
             Loss::IllConditioned => {
                 let mut waves = [1.0, 2.0, 3.0, 4.0, 5.0];
                 for wave in &mut waves {
-                    *wave = 0.8 * (*wave + uniform(random, -0.25, 0.25));
+                    *wave = 0.8 * (*wave + uniform(rng, -0.25, 0.25));
                 }
-                shuffle(random, &mut waves);
-                let phases = waves.map(|_| TAU * unit(random));
-                let size =
-                    |_| uniform(random, 0.5, 1.0) * [-1.0, 1.0][usize::from(unit(random) < 0.5)];
+                shuffle(rng, &mut waves);
+                let phases = waves.map(|_| TAU * unit(rng));
+                let size = |_| uniform(rng, 0.5, 1.0) * [-1.0, 1.0][usize::from(unit(rng) < 0.5)];
                 return Logistic::spread(&waves, &phases, &waves.map(size), condition);
             }
             Loss::Fitted => Label::Fitted,
-            Loss::Varied => Label::Wave(uniform(random, 9.0, 12.0), TAU * unit(random)),
-            Loss::Rough => Label::Rough(Field::draw(random, 0.5, 1, dimension)),
+            Loss::Varied => Label::Wave(uniform(rng, 9.0, 12.0), TAU * unit(rng)),
+            Loss::Rough => Label::Rough(Field::draw(rng, 0.5, 1, dimension)),
             Loss::Coordinate => Label::Coordinate,
         };
         let seen = dimension - usize::from(self.loss == Loss::Coordinate);
-        Logistic::even(Field::cosines(random, 10, seen), label, condition)
+        Logistic::even(Field::cosines(rng, 10, seen), label, condition)
     }
 }
 
@@ -150,8 +149,8 @@ impl Shared for Setting {
         let rules = [Rule::Gd, Rule::Agd, Rule::Stm];
         let svrg = Svrg::grid(&setup.substream("draws", "svrg")?, &rows, loss.constants());
         let sgd = (0..RUNS).map(|run| -> Result<_, CellError> {
-            let random = setup.substream("draws", &format!("sgd={run}"))?;
-            Ok(Sgd::new(random, loss.constants(), rows.width))
+            let rng = setup.substream("draws", &format!("sgd={run}"))?;
+            Ok(Sgd::new(rng, loss.constants(), rows.width))
         });
         Ok(Instance {
             first: mean.excess(&vec![0.0; rows.width]),
@@ -205,7 +204,7 @@ fn lock<T>(value: &Mutex<T>) -> MutexGuard<'_, T> {
 
 impl Instance {
     /// Calls of a method with exact gradients to a gap.
-    pub(crate) fn exact(&self, rule: Rule, target: f64, cell: &Running<'_>) -> Calls {
+    pub(crate) fn exact(&self, rule: Rule, target: f64, cell: &CellContext<'_>) -> Calls {
         let count = self.weights.len() as u64;
         let run = &mut *lock(&self.runs[rule as usize]);
         self.descend(run, &self.mean.sum, count, target, cell)
@@ -218,7 +217,7 @@ impl Instance {
         sum: &Sum,
         terms: u64,
         target: f64,
-        cell: &Running<'_>,
+        cell: &CellContext<'_>,
     ) -> Calls {
         let most = 100.0 * self.loss.condition + 1000.0;
         run.calls_to((&self.mean, target), terms * most as u64, |method| {
@@ -231,7 +230,7 @@ impl Instance {
     }
 
     /// Calls of the best SVRG, within a hundred passes over the data.
-    pub(crate) fn svrg(&self, target: f64, cell: &Running<'_>) -> Calls {
+    pub(crate) fn svrg(&self, target: f64, cell: &CellContext<'_>) -> Calls {
         let mut best = None;
         for run in &mut *lock(&self.svrg) {
             let most = best.unwrap_or(100 * self.weights.len() as u64);
@@ -248,7 +247,7 @@ impl Instance {
     /// spent.
     pub(crate) fn sgd(
         &self,
-        cell: &Running<'_>,
+        cell: &CellContext<'_>,
         mut is_last: impl FnMut(u64, &[Sgd]) -> Result<bool, CellError>,
     ) -> Result<(), CellError> {
         let seen = &mut *lock(&self.sgd);
@@ -269,7 +268,7 @@ impl Instance {
     }
 
     /// Calls of SGD until the mean gap of one of its schedules is at most this, within the budget.
-    pub(crate) fn sgd_to(&self, target: f64, cell: &Running<'_>) -> Calls {
+    pub(crate) fn sgd_to(&self, target: f64, cell: &CellContext<'_>) -> Calls {
         let mut hit = None;
         self.sgd(cell, |calls, runs| {
             let is_within = |place| {
@@ -332,9 +331,9 @@ impl Instance {
     }
 
     /// So many data points, drawn with replacement, with the weights of their mean.
-    pub(crate) fn subset(&self, count: usize, random: &mut impl Rng) -> (Points, Vec<f64>) {
+    pub(crate) fn subset(&self, count: usize, rng: &mut impl Rng) -> (Points, Vec<f64>) {
         let order = &self.terms.order;
-        let draw = |_| order[below(random, order.len() as u32) as usize] as usize;
+        let draw = |_| order[below(rng, order.len() as u32) as usize] as usize;
         let points = self.points.select((0..count).map(draw));
         let weights = points.equal_weights();
         (points, weights)

@@ -36,12 +36,12 @@ impl Points {
 
     /// `count` points, uniform on [0.1, 0.9]ᵈ or, if there are clusters, in turn near centres that
     /// are uniform on [0.2, 0.8]ᵈ. Fewer points are the first of more.
-    pub fn draw(random: &mut impl Rng, count: usize, dimension: usize, clusters: usize) -> Self {
-        let draws = (0..clusters * dimension).map(|_| uniform(random, 0.2, 0.8));
+    pub fn draw(rng: &mut impl Rng, count: usize, dimension: usize, clusters: usize) -> Self {
+        let draws = (0..clusters * dimension).map(|_| uniform(rng, 0.2, 0.8));
         let centres: Vec<f64> = draws.collect();
         let mut coordinate = |place: usize| match centres.len() {
-            0 => uniform(random, MARGIN, 1.0 - MARGIN),
-            many => centres[place % many] + uniform(random, -CLUSTER, CLUSTER),
+            0 => uniform(rng, MARGIN, 1.0 - MARGIN),
+            many => centres[place % many] + uniform(rng, -CLUSTER, CLUSTER),
         };
         Self {
             dimension,

@@ -1,8 +1,8 @@
 //! Quadratics in one dimension of data, where everything has a closed form: what interpolation and
 //! noise do to descent.
 
-use harness_cell::ranges::{AtLeastOne, OpenShare, Whole};
-use harness_cell::{AxisError, CellError, Ended, Experiment, Outcome, Running};
+use harness_cell::ranges::{AtLeastOne, BoundedInt, OpenFraction};
+use harness_cell::{AxisError, CellContext, CellError, CellResult, Experiment, Outcome};
 use harness_numerics::kernels::norm;
 use harness_numerics::normal::Paired;
 use libm::{ceil, log, log1p, pow};
@@ -72,7 +72,11 @@ struct Drawn {
 }
 
 impl Drawn {
-    fn new(samples: Samples, condition: Condition, cell: &Running<'_>) -> Result<Self, CellError> {
+    fn new(
+        samples: Samples,
+        condition: Condition,
+        cell: &CellContext<'_>,
+    ) -> Result<Self, CellError> {
         let points = Points::draw(&mut cell.stream("points")?, samples.size(), 1, 0);
         let field = Field::cosines(&mut cell.stream("loss")?, PARAMETERS, 1);
         let mean = Quadratic::new(&field, *condition, &points, &points.equal_weights());
@@ -117,12 +121,12 @@ impl Experiment for Descent {
         grid("per-axis", self.per_axis.size(), 1, self.degree).map(|_| ())
     }
 
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let drawn = Drawn::new(self.samples, self.condition, cell)?;
         let (mean, sigma) = (&drawn.mean, *self.condition);
         let grid = grid("per-axis", self.per_axis.size(), 1, self.degree).map_err(bug)?;
         let surrogate = drawn.on(&grid, self.condition);
-        let (mut normal, mut random) = (Paired::default(), cell.stream("draws")?);
+        let (mut normal, mut rng) = (Paired::default(), cell.stream("draws")?);
         let mut advance = |method: &mut Method| -> Result<f64, CellError> {
             cell.check_stop()?;
             method.step(|theta, out| match self.fault {
@@ -130,7 +134,7 @@ impl Experiment for Descent {
                 Fault::Noise => {
                     mean.gradient(theta, out);
                     for entry in out {
-                        *entry += 1e-3 * normal.draw(&mut random);
+                        *entry += 1e-3 * normal.draw(&mut rng);
                     }
                 }
             });
@@ -214,9 +218,9 @@ pub fn amplification(curvatures: &[f64]) -> f64 {
 pub(crate) struct Priori {
     samples: Samples,
     condition: Condition,
-    degree: Whole<1, 4>,
+    degree: BoundedInt<1, 4>,
     /// ε as a share of Δ₀.
-    target: OpenShare,
+    target: OpenFraction,
 }
 
 impl Experiment for Priori {
@@ -225,7 +229,7 @@ impl Experiment for Priori {
         (*self.target >= 1e-12).then_some(()).ok_or_else(refused)
     }
 
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let drawn = Drawn::new(self.samples, self.condition, cell)?;
         let target = *self.target * drawn.mean.excess(&[0.0; PARAMETERS]);
         let Field::Cosines(frequencies, _) = &drawn.field else {

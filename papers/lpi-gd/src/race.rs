@@ -3,7 +3,7 @@
 use std::iter::successors;
 
 use harness_cell::ranges::Positive;
-use harness_cell::{AxisError, CellError, Ended, Experiment, Outcome, Running};
+use harness_cell::{AxisError, CellContext, CellError, CellResult, Experiment, Outcome};
 use libm::{ceil, pow};
 use serde::Deserialize;
 
@@ -107,7 +107,7 @@ impl Race {
         &self,
         (terms, per_axis): (Terms, usize),
         instance: &Instance,
-        cell: &Running<'_>,
+        cell: &CellContext<'_>,
     ) -> Result<(Points, Vec<f64>), CellError> {
         let grid = || Grid::new(per_axis, instance.points.dimension(), self.degree.size());
         Ok(match terms {
@@ -124,8 +124,8 @@ impl Race {
                 )
             }
             Terms::Subset => {
-                let mut random = cell.substream("draws", "subset")?;
-                instance.subset(grid().map_err(bug)?.nodes().count(), &mut random)
+                let mut rng = cell.substream("draws", "subset")?;
+                instance.subset(grid().map_err(bug)?.nodes().count(), &mut rng)
             }
             Terms::Coreset => instance.points.merged(&instance.weights, per_axis),
         })
@@ -136,7 +136,7 @@ impl Race {
         &self,
         terms: Terms,
         (instance, target): (&Instance, f64),
-        cell: &Running<'_>,
+        cell: &CellContext<'_>,
     ) -> Result<(Points, Vec<f64>), CellError> {
         let finest = self.grid().map_err(bug)?.per_axis;
         if self.grid == Choice::Tuned {
@@ -162,7 +162,7 @@ impl Race {
         &self,
         (rule, terms): (Rule, Terms),
         (instance, target): (&Instance, f64),
-        cell: &Running<'_>,
+        cell: &CellContext<'_>,
     ) -> Result<(Option<u64>, u64, f64), CellError> {
         let (points, weights) = self.chosen(terms, (instance, target), cell)?;
         let (sum, floor) = instance.surrogate(&points, &weights);
@@ -188,7 +188,7 @@ impl Experiment for Race {
         self.grid().map(|_| ())
     }
 
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let instance = &*cell.shared::<Setting>()?;
         let target = *self.target * if self.relative { instance.first } else { 1.0 };
         let all = instance.weights.len() as u64;
@@ -226,7 +226,7 @@ pub(crate) struct Stochastic {
 }
 
 impl Experiment for Stochastic {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let instance = &*cell.shared::<Setting>()?;
         instance.sgd(cell, |calls, runs| {
             let gap = if self.untuned {

@@ -1,6 +1,6 @@
 //! Many small losses on the same data, each with a component of a field of known smoothness.
 
-use harness_cell::ranges::{Positive, Whole};
+use harness_cell::ranges::{BoundedInt, Positive};
 use harness_cell::{AxisError, CellError, Setup, Shared};
 use harness_numerics::elementary::{sigmoid, sigmoid_in_place, softplus};
 use harness_numerics::kernels::vectorised_call;
@@ -26,13 +26,13 @@ enum Kind {
 pub(crate) struct Family {
     loss: Kind,
     /// p, even.
-    parameters: Whole<2, 10_000>,
+    parameters: BoundedInt<2, 10_000>,
     condition: Condition,
     /// η; from 4 on smooth to every order.
     smoothness: Positive,
     dimension: Dimension,
     /// 0 for uniform data.
-    clusters: Whole<0, 1000>,
+    clusters: BoundedInt<0, 1000>,
     samples: Samples,
 }
 
@@ -51,9 +51,8 @@ impl Shared for Family {
         let (samples, dimension) = (self.samples.size(), self.dimension.size());
         let clusters = self.clusters.size();
         let points = Points::draw(&mut setup.stream("points")?, samples, dimension, clusters);
-        let mut random = setup.stream("loss")?;
-        let mut field =
-            |components| Field::draw(&mut random, *self.smoothness, components, dimension);
+        let mut rng = setup.stream("loss")?;
+        let mut field = |components| Field::draw(&mut rng, *self.smoothness, components, dimension);
         let (condition, parameters) = (*self.condition, self.parameters.size());
         let tasks = match self.loss {
             Kind::Classifiers => Tasks::classifiers(field(parameters / 2), condition, points),

@@ -17,10 +17,10 @@ use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
 
 fn setting(nodes: usize) -> (HardPath, Gossip) {
-    let mut random = ChaCha8Rng::seed_from_u64(1);
-    let problem = HardPath::random(nodes, 2, false, &mut random);
+    let mut rng = ChaCha8Rng::seed_from_u64(1);
+    let problem = HardPath::random(nodes, 2, false, &mut rng);
     let path = Network::Of(Family::Path);
-    let graph = Graph::new(&path, nodes, &mut random).expect("possible");
+    let graph = Graph::new(&path, nodes, &mut rng).expect("possible");
     (problem, Gossip::chebyshev(&graph))
 }
 

@@ -18,10 +18,10 @@ use rand_chacha::ChaCha8Rng;
 const DIMENSION: usize = 16;
 
 fn setting(family: Family, nodes: usize) -> (Gossip, Median) {
-    let mut random = ChaCha8Rng::seed_from_u64(1);
-    let graph = Graph::new(&Network::Of(family), nodes, &mut random).expect("possible");
+    let mut rng = ChaCha8Rng::seed_from_u64(1);
+    let graph = Graph::new(&Network::Of(family), nodes, &mut rng).expect("possible");
     let heavy: Vec<bool> = (0..nodes).map(|node| node < nodes / 2).collect();
-    let problem = Median::random(&heavy, DIMENSION, &mut random);
+    let problem = Median::random(&heavy, DIMENSION, &mut rng);
     (Gossip::chebyshev(&graph), problem)
 }
 

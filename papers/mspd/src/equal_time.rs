@@ -2,8 +2,8 @@
 
 use std::marker::PhantomData;
 
-use harness_cell::ranges::{Whole, Within};
-use harness_cell::{CellError, Ended, Experiment, Outcome, Running, Shared};
+use harness_cell::ranges::{BoundedInt, Within};
+use harness_cell::{CellContext, CellError, CellResult, Experiment, Outcome, Shared};
 use kit_optimisers::StepSizes;
 use serde::Deserialize;
 
@@ -19,7 +19,7 @@ use crate::problems::LocalFunctions;
 pub(crate) struct EqualTime<S> {
     method: Method,
     delay: Within<0, 1_000_000>,
-    descent_steps: Whole<1, 100_000>,
+    descent_steps: BoundedInt<1, 100_000>,
     #[serde(skip)]
     on: PhantomData<S>,
 }
@@ -38,7 +38,7 @@ enum Method {
 }
 
 impl<P: LocalFunctions, S: Shared<Made = (Graph, P)>> Experiment for EqualTime<S> {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let made = cell.shared::<S>()?;
         let (graph, problem) = &*made;
         let race = Race {
@@ -71,7 +71,7 @@ struct Race<'r, 'a, P> {
     /// τ.
     delay: f64,
     time: f64,
-    cell: &'r Running<'a>,
+    cell: &'r CellContext<'a>,
 }
 
 impl<P: LocalFunctions> Race<'_, '_, P> {

@@ -1,7 +1,9 @@
 //! The accuracies that MSPD reaches over simulated time: one hard instance for each k.
 
 use harness_cell::ranges::Within;
-use harness_cell::{AxisError, CellError, Ended, Experiment, Outcome, Running, Setup, Shared};
+use harness_cell::{
+    AxisError, CellContext, CellError, CellResult, Experiment, Outcome, Setup, Shared,
+};
 use serde::Deserialize;
 
 use crate::gossip::Gossip;
@@ -47,8 +49,8 @@ impl Shared for Needs {
         let graph = Graph::new(&path, nodes, &mut setup.stream("weights")?)?;
         let gossip = Gossip::chebyshev(&graph);
         let need = |pairs| {
-            let mut random = setup.stream("weights")?;
-            let problem = HardPath::random(nodes, pairs, false, &mut random);
+            let mut rng = setup.stream("weights")?;
+            let problem = HardPath::random(nodes, pairs, false, &mut rng);
             let (lipschitz, accuracy) = (problem.local_lipschitz(), problem.accuracy());
             let inner = (lipschitz / accuracy).ceil();
             let (steps, most) = (inner as u64, 4.0 * inner);
@@ -80,7 +82,7 @@ pub(crate) struct Frontier {
 }
 
 impl Experiment for Frontier {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         // A and B of time = A X² + B Xτ/√γ, between those that were fitted in trials.
         let (a, b) = (0.95, 0.85);
         let shared = cell.shared::<Needs>()?;

@@ -61,8 +61,8 @@ impl HardPath {
     }
 
     /// The same with weights from U(0.5, 1.5): w, then v, n draws each.
-    pub fn random(nodes: usize, pairs: usize, alone: bool, random: &mut impl Rng) -> Self {
-        let mut draw = |_| uniform(random, 0.5, 1.5);
+    pub fn random(nodes: usize, pairs: usize, alone: bool, rng: &mut impl Rng) -> Self {
+        let mut draw = |_| uniform(rng, 0.5, 1.5);
         let chain = (0..nodes).map(&mut draw).collect();
         let largest = (0..if alone { 0 } else { nodes }).map(draw).collect();
         Self::new(pairs, chain, largest)

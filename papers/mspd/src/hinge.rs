@@ -5,7 +5,7 @@
     reason = "must be inlined into loops that are compiled for wider vectors"
 )]
 
-use harness_cell::ranges::Whole;
+use harness_cell::ranges::BoundedInt;
 use harness_cell::{AxisError, CellError, Dataset, Setup, Shared};
 use harness_numerics::kernels::inlined::{axpy, dot};
 use harness_numerics::kernels::norm;
@@ -89,13 +89,13 @@ impl Hinge {
         dataset: &Dataset,
         nodes: usize,
         split: Split,
-        random: &mut impl Rng,
+        rng: &mut impl Rng,
     ) -> Self {
         let classes = table.view().of(dataset);
         let (count, optimum) = table.kept();
         let mut order: Vec<usize> = (0..count).collect();
         if split != Split::InOrder {
-            shuffle(random, &mut order);
+            shuffle(rng, &mut order);
         }
         if split == Split::ByClass {
             order.sort_by(|a, b| classes.signs[*a].total_cmp(&classes.signs[*b]));
@@ -178,7 +178,7 @@ impl LocalFunctions for Hinge {
 #[serde(rename_all = "kebab-case")]
 pub(crate) struct RealData {
     graph: Network,
-    nodes: Whole<2, 360>,
+    nodes: BoundedInt<2, 360>,
     table: Table,
     split: Split,
 }
@@ -200,8 +200,8 @@ impl Shared for RealData {
         let nodes = self.nodes.size();
         let graph = Graph::new(&self.graph, nodes, &mut setup.stream("network")?)?;
         let data = setup.dataset(self.table.dataset())?;
-        let mut random = setup.stream("instance")?;
-        let problem = Hinge::new(self.table, data, nodes, self.split, &mut random);
+        let mut rng = setup.stream("instance")?;
+        let problem = Hinge::new(self.table, data, nodes, self.split, &mut rng);
         Ok((graph, problem))
     }
 

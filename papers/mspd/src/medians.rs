@@ -1,7 +1,9 @@
 //! Random medians on any network, and what the network costs at equal work.
 
-use harness_cell::ranges::Whole;
-use harness_cell::{AxisError, CellError, Ended, Experiment, Outcome, Running, Setup, Shared};
+use harness_cell::ranges::BoundedInt;
+use harness_cell::{
+    AxisError, CellContext, CellError, CellResult, Experiment, Outcome, Setup, Shared,
+};
 use serde::Deserialize;
 
 use crate::gossip::Gossip;
@@ -14,8 +16,8 @@ use crate::problems::{LocalFunctions, Median};
 #[serde(rename_all = "kebab-case")]
 pub(crate) struct Medians {
     graph: Network,
-    nodes: Whole<2, 1_024>,
-    dimension: Whole<1, 1_000>,
+    nodes: BoundedInt<2, 1_024>,
+    dimension: BoundedInt<1, 1_000>,
 }
 
 impl Shared for Medians {
@@ -53,7 +55,7 @@ impl Shared for Medians {
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct EqualWork {
     method: Variant,
-    iterations: Whole<1, 1_000>,
+    iterations: BoundedInt<1, 1_000>,
 }
 
 #[derive(Clone, Copy, Debug, Deserialize)]
@@ -70,7 +72,7 @@ enum Variant {
 }
 
 impl Experiment for EqualWork {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let medians = cell.shared::<Medians>()?;
         let (graph, problem) = &*medians;
         let (gossip, root) = match self.method {

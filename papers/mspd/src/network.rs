@@ -99,7 +99,7 @@ impl Network {
 
 impl Family {
     /// The edges of a member with a possible number of nodes.
-    fn edges(self, nodes: usize, random: &mut impl Rng) -> Vec<(usize, usize)> {
+    fn edges(self, nodes: usize, rng: &mut impl Rng) -> Vec<(usize, usize)> {
         let line = (1..nodes).map(|node| (node - 1, node));
         let pairs = |from, to| (from..to).flat_map(move |a| (a + 1..to).map(move |b| (a, b)));
         match self {
@@ -122,7 +122,7 @@ impl Family {
             Self::ErdosRenyi => {
                 let share = 2.0 * libm::log(nodes as f64) / nodes as f64;
                 loop {
-                    let drawn = pairs(0, nodes).filter(|_| unit(random) < share);
+                    let drawn = pairs(0, nodes).filter(|_| unit(rng) < share);
                     let edges: Vec<_> = drawn.collect();
                     if unreached(nodes, &edges).is_none() {
                         return edges;
@@ -133,7 +133,7 @@ impl Family {
                 let mut edges = Vec::new();
                 let mut order: Vec<usize> = (0..nodes).collect();
                 for _ in 0..2 {
-                    shuffle(random, &mut order);
+                    shuffle(rng, &mut order);
                     let next = order.iter().cycle().skip(1);
                     let around = order.iter().zip(next);
                     edges.extend(around.map(|(a, b)| (*a.min(b), *a.max(b))));
@@ -193,9 +193,9 @@ impl Graph {
     ///
     /// # Errors
     /// A file that has become unreadable, or a spectrum that does not converge.
-    pub fn new(network: &Network, nodes: usize, random: &mut impl Rng) -> Result<Self, CellError> {
+    pub fn new(network: &Network, nodes: usize, rng: &mut impl Rng) -> Result<Self, CellError> {
         let edges = match network {
-            Network::Of(family) => family.edges(nodes, random),
+            Network::Of(family) => family.edges(nodes, rng),
             Network::File(path) => read(path).map_err(CellError::Bug)?.1,
         };
         let mut graph = Self {

@@ -134,12 +134,12 @@ pub struct Tilted {
 impl Tilted {
     /// Draws the tilts of half the nodes; the other half has the opposite ones, and of an odd
     /// number of nodes the last has none.
-    pub fn new(nodes: usize, shape: Shape, strength: f64, random: &mut impl Rng) -> Self {
+    pub fn new(nodes: usize, shape: Shape, strength: f64, rng: &mut impl Rng) -> Self {
         let dimension = match &shape {
             Shape::Cone(tip) => tip.len(),
             Shape::Largest(dimension) => *dimension,
         };
-        Self::in_dimension(nodes, shape, dimension, strength, random)
+        Self::in_dimension(nodes, shape, dimension, strength, rng)
     }
 
     /// The same in a dimension d, which for the largest coordinate may be above D.
@@ -148,9 +148,9 @@ impl Tilted {
         shape: Shape,
         dimension: usize,
         strength: f64,
-        random: &mut impl Rng,
+        rng: &mut impl Rng,
     ) -> Self {
-        let drawn = (0..nodes / 2).flat_map(|_| unit_vector(random, dimension));
+        let drawn = (0..nodes / 2).flat_map(|_| unit_vector(rng, dimension));
         let mut tilts: Vec<f64> = drawn.collect();
         let opposite: Vec<f64> = tilts.iter().map(|entry| -entry).collect();
         tilts.extend(opposite);
@@ -164,10 +164,10 @@ impl Tilted {
     }
 
     /// Cones with a random common tip of length 0.8, drawn first.
-    pub fn cones(nodes: usize, dimension: usize, strength: f64, random: &mut impl Rng) -> Self {
-        let mut tip = unit_vector(random, dimension);
+    pub fn cones(nodes: usize, dimension: usize, strength: f64, rng: &mut impl Rng) -> Self {
+        let mut tip = unit_vector(rng, dimension);
         scale(0.8, &mut tip);
-        Self::new(nodes, Shape::Cone(tip), strength, random)
+        Self::new(nodes, Shape::Cone(tip), strength, rng)
     }
 
     #[inline(always)]
@@ -177,9 +177,9 @@ impl Tilted {
 }
 
 /// A uniformly random point of the unit sphere.
-fn unit_vector(random: &mut impl Rng, dimension: usize) -> Vec<f64> {
+fn unit_vector(rng: &mut impl Rng, dimension: usize) -> Vec<f64> {
     let mut point = vec![0.0; dimension];
-    fill_inverted(random, &mut point);
+    fill_inverted(rng, &mut point);
     scale(1.0 / norm(&point), &mut point);
     point
 }
@@ -284,16 +284,14 @@ impl Median {
 
     /// A random instance. `L_i` is about 1.5 on heavy nodes and 0.5 on others, `c_i` about ±0.4 u.
     /// Draws n jitters, d signs and n × d normals, in this order.
-    pub fn random(heavy: &[bool], dimension: usize, random: &mut impl Rng) -> Self {
+    pub fn random(heavy: &[bool], dimension: usize, rng: &mut impl Rng) -> Self {
         let side = |heavy: &bool| if *heavy { 1.0 } else { -1.0 };
-        let jittered = |heavy| (1.0 + 0.5 * side(heavy)) * uniform(random, 0.8, 1.2);
+        let jittered = |heavy| (1.0 + 0.5 * side(heavy)) * uniform(rng, 0.8, 1.2);
         let lipschitz: Vec<f64> = heavy.iter().map(jittered).collect();
         let root = (dimension as f64).sqrt();
-        let signs: Vec<f64> = (0..dimension)
-            .map(|_| side(&(unit(random) >= 0.5)))
-            .collect();
+        let signs: Vec<f64> = (0..dimension).map(|_| side(&(unit(rng) >= 0.5))).collect();
         let mut centres = vec![0.0; heavy.len() * dimension];
-        fill_inverted(random, &mut centres);
+        fill_inverted(rng, &mut centres);
         for (row, heavy) in centres.chunks_exact_mut(dimension).zip(heavy) {
             for (entry, sign) in row.iter_mut().zip(&signs) {
                 *entry = (0.4 * side(heavy) * sign + 0.2 * *entry) / root;

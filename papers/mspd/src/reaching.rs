@@ -1,7 +1,9 @@
 //! Experiments on the hard paths: what it takes to reach ε, and what is left of a floor.
 
-use harness_cell::ranges::Whole;
-use harness_cell::{AxisError, CellError, Ended, Experiment, Outcome, Running, Setup, Shared};
+use harness_cell::ranges::BoundedInt;
+use harness_cell::{
+    AxisError, CellContext, CellError, CellResult, Experiment, Outcome, Setup, Shared,
+};
 use kit_optimisers::StepSizes;
 use serde::Deserialize;
 
@@ -11,9 +13,9 @@ use crate::methods::{Descent, PrimalDual, decreasing};
 use crate::network::{Graph, Network};
 use crate::problems::LocalFunctions;
 
-pub(crate) type Nodes = Whole<3, 99>;
+pub(crate) type Nodes = BoundedInt<3, 99>;
 /// k: beyond, a run takes minutes.
-pub(crate) type Pairs = Whole<1, 12>;
+pub(crate) type Pairs = BoundedInt<1, 12>;
 
 /// A network with the hard functions on it.
 #[derive(Debug, Deserialize)]
@@ -45,10 +47,10 @@ impl Shared for Hard {
     }
 
     fn make(&self, setup: &Setup<'_, '_>) -> Result<Self::Made, CellError> {
-        let mut random = setup.stream("weights")?;
+        let mut rng = setup.stream("weights")?;
         let (nodes, pairs) = (self.nodes.size(), self.pairs.size());
-        let problem = HardPath::random(nodes, pairs, self.communication_alone, &mut random);
-        Ok((Graph::new(&self.graph, nodes, &mut random)?, problem))
+        let problem = HardPath::random(nodes, pairs, self.communication_alone, &mut rng);
+        Ok((Graph::new(&self.graph, nodes, &mut rng)?, problem))
     }
 
     fn bytes((graph, problem): &Self::Made) -> usize {
@@ -159,7 +161,7 @@ impl Reach {
         &self,
         graph: &Graph,
         problem: &HardPath,
-        cell: &Running<'_>,
+        cell: &CellContext<'_>,
     ) -> Result<Vec<[f64; 3]>, CellError> {
         let gossip = self.method.gossip(graph);
         let (rounds, accuracy) = (gossip.rounds as f64, problem.accuracy());
@@ -211,7 +213,7 @@ impl Reach {
 }
 
 impl Experiment for Reach {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let hard = cell.shared::<Hard>()?;
         let (graph, problem) = &*hard;
         let costs = self.costs(graph, problem, cell)?;

@@ -1,7 +1,7 @@
 //! Experiments with a given schedule: which error it leaves, and which M it needs.
 
-use harness_cell::ranges::{Positive, Whole};
-use harness_cell::{AxisError, Ended, Experiment, Outcome, Running};
+use harness_cell::ranges::{BoundedInt, Positive};
+use harness_cell::{AxisError, CellContext, CellResult, Experiment, Outcome};
 use serde::Deserialize;
 
 use crate::gossip::Gossip;
@@ -12,7 +12,7 @@ use crate::network::{Family, Graph, Network};
 use crate::problems::LocalFunctions;
 use crate::reaching::{Hard, Method, Pairs, outer_iterations};
 
-type Inner = Whole<1, 10_000>;
+type Inner = BoundedInt<1, 10_000>;
 
 /// Errors after T = M = ⌈factor × X⌉, and how much of its bounds MSPD uses on the way.
 #[derive(Debug, Deserialize)]
@@ -31,7 +31,7 @@ impl Experiment for Scheduled {
         (*self.factor <= 100.0).then_some(()).ok_or_else(refuse)
     }
 
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let hard = cell.shared::<Hard>()?;
         let (graph, problem) = &*hard;
         let gossip = Gossip::chebyshev(graph);
@@ -86,21 +86,26 @@ impl Experiment for InnerNeeded {
         reads.then_some(TABLE.dataset()).into_iter().collect()
     }
 
-    fn run(&self, cell: &Running<'_>) -> Ended {
-        let mut random = cell.stream("weights")?;
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
+        let mut rng = cell.stream("weights")?;
         if self.problem == Problem::Hinge {
             let accuracy = 0.08 / (1_u64 << *self.pairs) as f64;
             let data = cell.dataset(TABLE.dataset())?;
-            let problem = Hinge::new(TABLE, data, 8, Split::InOrder, &mut random);
+            let problem = Hinge::new(TABLE, data, 8, Split::InOrder, &mut rng);
             return self.on(&problem, accuracy, cell);
         }
-        let problem = HardPath::random(9, self.pairs.size(), false, &mut random);
+        let problem = HardPath::random(9, self.pairs.size(), false, &mut rng);
         self.on(&problem, problem.accuracy(), cell)
     }
 }
 
 impl InnerNeeded {
-    fn on(&self, problem: &impl LocalFunctions, accuracy: f64, cell: &Running<'_>) -> Ended {
+    fn on(
+        &self,
+        problem: &impl LocalFunctions,
+        accuracy: f64,
+        cell: &CellContext<'_>,
+    ) -> CellResult {
         let path = Network::Of(Family::Path);
         let graph = Graph::new(&path, problem.nodes(), &mut cell.stream("weights")?)?;
         let gossip = Gossip::chebyshev(&graph);
@@ -138,11 +143,11 @@ pub(crate) struct FloorLeft {
     method: Method,
     inner: Inner,
     /// Rounds, in units of (2k − 1)(n/3 + 1).
-    walls: Whole<1, 1_000>,
+    walls: BoundedInt<1, 1_000>,
 }
 
 impl Experiment for FloorLeft {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let hard = cell.shared::<Hard>()?;
         let (graph, problem) = &*hard;
         let gossip = self.method.gossip(graph);

@@ -1,8 +1,8 @@
 //! Distributed randomised smoothing (DRS, Algorithm 1): accelerated dual averaging (Duchi, Bartlett
 //! and Wainwright, arXiv:1103.4296) with subgradients at randomly moved points; and its experiments.
 
-use harness_cell::ranges::{NonNegative, Whole};
-use harness_cell::{AxisError, CellError, Ended, Experiment, Outcome, Running};
+use harness_cell::ranges::{BoundedInt, NonNegative};
+use harness_cell::{AxisError, CellContext, CellError, CellResult, Experiment, Outcome};
 use harness_numerics::kernels::{inlined::axpy, vectorised_call};
 use harness_numerics::normal::fill_inverted;
 use kit_optimisers::StepSizes;
@@ -64,9 +64,9 @@ impl<'a, P: LocalFunctions> RandomisedSmoothing<'a, P> {
     }
 
     /// One round: a broadcast, `K_s` subgradients of every node, a collection.
-    pub fn step(&mut self, random: &mut impl Rng) {
+    pub fn step(&mut self, rng: &mut impl Rng) {
         if self.radius > 0.0 {
-            fill_inverted(random, &mut self.draws);
+            fill_inverted(rng, &mut self.draws);
         }
         vectorised_call(
             #[inline(always)]
@@ -120,7 +120,7 @@ fn bound(dimension: f64, samples: f64, rounds: f64) -> f64 {
     10.0 * dimension.sqrt().sqrt() / rounds + 5.0 / (rounds * samples).sqrt()
 }
 
-type Dimension = Whole<1, 100_000>;
+type Dimension = BoundedInt<1, 100_000>;
 
 /// Rounds to 0.1 on a cone, or to half the floor of the largest coordinate, for 11 nodes whose
 /// functions are tilted by 1 in directions that cancel.
@@ -134,7 +134,7 @@ pub(crate) struct Rounds {
     method: Method,
     /// `K_s`; unless said the theorem's ⌈5/(εd^¼)⌉ for the largest coordinate, which for D = d is
     /// ⌈10d^¼⌉.
-    samples: Option<Whole<1, 10_000>>,
+    samples: Option<BoundedInt<1, 10_000>>,
 }
 
 #[derive(Clone, Copy, Debug, Deserialize)]
@@ -169,7 +169,7 @@ impl Experiment for Rounds {
         Err(AxisError::invalid("coordinates", message))
     }
 
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let (dimension, root) = (self.dimension.size(), (*self.dimension as f64).sqrt());
         let count = self.coordinates.unwrap_or(self.dimension).size();
         let side = (count as f64).sqrt();
@@ -199,13 +199,13 @@ impl Experiment for Rounds {
                 Method::WiderSmoothing => 1.0,
                 Method::NoSmoothing | Method::Subgradient => 0.0,
             };
-            let mut random = cell.stream("smoothing")?;
+            let mut rng = cell.stream("smoothing")?;
             let mut method = RandomisedSmoothing::new(&problem, samples, radius);
             let mut first = 1;
             // It has settled when it stayed there for three times as long again.
             while method.rounds < 4 * first && (method.rounds as f64) < most {
                 cell.check_stop()?;
-                method.step(&mut random);
+                method.step(&mut rng);
                 let (error, t) = (method.error(), method.rounds as f64);
                 excess = excess.max(error / bound(dimension as f64, samples as f64, t));
                 if error > target {
@@ -231,7 +231,11 @@ impl Experiment for Rounds {
 
 /// The first round at which the last iterate or the average of the centralised method on
 /// `max_j θ_j` is at the target, for the best horizon `T_h` of α = `1/√T_h`.
-fn subgradient_rounds(dimension: usize, target: f64, cell: &Running<'_>) -> Result<f64, CellError> {
+fn subgradient_rounds(
+    dimension: usize,
+    target: f64,
+    cell: &CellContext<'_>,
+) -> Result<f64, CellError> {
     let mut unused = cell.stream("instance")?;
     let problem = Tilted::new(1, Shape::Largest(dimension), 0.0, &mut unused);
     let alone = Gossip::exact(1);
@@ -269,16 +273,16 @@ enum Rival {
 }
 
 impl Experiment for Tilts {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let mut instance = cell.stream("instance")?;
         let problem = Tilted::cones(16, 10, *self.strength, &mut instance);
         let error = match self.method {
             Rival::Drs => {
                 let radius = 1.0 / 10.0_f64.sqrt().sqrt();
-                let mut random = cell.stream("smoothing")?;
+                let mut rng = cell.stream("smoothing")?;
                 let mut method = RandomisedSmoothing::new(&problem, 20, radius);
                 for _ in 0..60 {
-                    method.step(&mut random);
+                    method.step(&mut rng);
                 }
                 method.error()
             }

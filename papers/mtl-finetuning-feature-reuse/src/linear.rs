@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 use std::sync::OnceLock;
 
-use harness_cell::ranges::{NonNegative, Positive, Share, Whole};
+use harness_cell::ranges::{BoundedInt, Fraction, NonNegative, Positive};
 use harness_cell::{
-    AxisError, CellError, Check, CheckView, Ended, Experiment, Outcome, Running, Setup, Shared,
-    Value,
+    AxisError, CellContext, CellError, CellResult, Check, CheckView, Experiment, Outcome, Setup,
+    Shared, Value,
 };
 use harness_numerics::elementary::exp;
 use harness_numerics::kernels::norm;
@@ -38,16 +38,16 @@ enum Features {
 #[serde(rename_all = "kebab-case")]
 pub(crate) struct Pair {
     /// D.
-    inputs: Whole<2, 100_000>,
+    inputs: BoundedInt<2, 100_000>,
     /// n.
-    samples: Whole<2, 10_000>,
+    samples: BoundedInt<2, 10_000>,
     /// Of the auxiliary task.
-    pretrained_features: Whole<1, 100_000>,
+    pretrained_features: BoundedInt<1, 100_000>,
     /// What `few` is.
-    few_features: Whole<1, 100_000>,
+    few_features: BoundedInt<1, 100_000>,
     features: Features,
     /// The share of these that the auxiliary task uses, too.
-    common: Share,
+    common: Fraction,
 }
 
 impl Pair {
@@ -90,8 +90,8 @@ impl Shared for Pair {
     }
 
     fn make(&self, setup: &Setup<'_, '_>) -> Result<Made, CellError> {
-        let random = &mut setup.stream("tasks")?;
-        let tasks = Tasks::draw(self.counts(), self.samples.size(), random)
+        let rng = &mut setup.stream("tasks")?;
+        let tasks = Tasks::draw(self.counts(), self.samples.size(), rng)
             .map_err(|error| CellError::Bug(error.to_string()))?;
         let zero = vec![0.0; self.inputs.size()];
         let start = vec![[SMALL, SMALL, SMALL, SMALL, 0.0, 0.0]; zero.len()];
@@ -148,7 +148,7 @@ pub(crate) struct Learn {
 const NEGLIGIBLE: f64 = 0.1;
 
 impl Experiment for Learn {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let made = cell.shared::<Pair>()?;
         let (tasks, samples) = (&made.tasks, &made.tasks.samples);
         let strength = *self.strength;
@@ -196,11 +196,11 @@ impl Experiment for Learn {
 }
 
 /// The tasks with features of the auxiliary task that differ in size.
-fn with_uneven_auxiliary(cell: &Running<'_>, tasks: &Tasks) -> Result<Tasks, CellError> {
-    let random = &mut cell.substream("tasks", "sizes")?;
+fn with_uneven_auxiliary(cell: &CellContext<'_>, tasks: &Tasks) -> Result<Tasks, CellError> {
+    let rng = &mut cell.substream("tasks", "sizes")?;
     let mut tasks = tasks.clone();
     for a in &mut tasks.auxiliary {
-        *a *= uniform(random, 0.3, 2.0);
+        *a *= uniform(rng, 0.3, 2.0);
     }
     Ok(tasks)
 }
@@ -218,7 +218,7 @@ pub(crate) struct Minimise {
 }
 
 impl Experiment for Minimise {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let tasks = with_uneven_auxiliary(cell, &cell.shared::<Pair>()?.tasks)?;
         let start = finetuned(&tasks.auxiliary, SMALL, *self.scaling);
         let mut penalty = Finetuning::new(&start);
@@ -243,7 +243,7 @@ pub(crate) struct Decay {
 }
 
 impl Experiment for Decay {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let tasks = with_uneven_auxiliary(cell, &cell.shared::<Pair>()?.tasks)?;
         let minimiser = least_joint_norm(&tasks.samples, &tasks.auxiliary);
         let decay = *self.weight_decay;
@@ -273,7 +273,7 @@ pub(crate) struct Order {
 }
 
 impl Experiment for Order {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         /// Half the difference of ln a in a difference quotient.
         const CHANGE: f64 = 0.02;
         let exponent = uniform(&mut cell.stream("targets")?, -1.0, 0.5);

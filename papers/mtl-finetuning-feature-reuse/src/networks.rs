@@ -1,7 +1,9 @@
 //! What is asked of small `ReLU` networks.
 
-use harness_cell::ranges::{Positive, Share, Whole};
-use harness_cell::{AxisError, CellError, Ended, Experiment, Outcome, Running, Setup, Shared};
+use harness_cell::ranges::{BoundedInt, Fraction, Positive};
+use harness_cell::{
+    AxisError, CellContext, CellError, CellResult, Experiment, Outcome, Setup, Shared,
+};
 use kit_spectra::{Matrix, orthonormal};
 use libm::{ceil, sqrt};
 use serde::Deserialize;
@@ -20,11 +22,11 @@ const TEST_SAMPLES: usize = 2000;
 #[serde(rename_all = "kebab-case")]
 pub(crate) struct Pretraining {
     /// d.
-    inputs: Whole<2, 1000>,
+    inputs: BoundedInt<2, 1000>,
     /// U: of the network that labels the samples.
-    teacher_units: Whole<1, 500>,
-    hidden_units: Whole<1, 10_000>,
-    auxiliary_samples: Whole<1, 100_000>,
+    teacher_units: BoundedInt<1, 500>,
+    hidden_units: BoundedInt<1, 10_000>,
+    auxiliary_samples: BoundedInt<1, 100_000>,
 }
 
 pub(crate) struct Pretrained {
@@ -58,14 +60,14 @@ impl Shared for Pretraining {
     }
 
     fn make(&self, setup: &Setup<'_, '_>) -> Result<Pretrained, CellError> {
-        let random = &mut setup.stream("networks")?;
+        let rng = &mut setup.stream("networks")?;
         let (inputs, units) = (self.inputs.size(), self.teacher_units.size());
-        let directions = orthonormal(2 * units, inputs, random);
-        let samples = on_sphere(self.auxiliary_samples.size(), inputs, random);
+        let directions = orthonormal(2 * units, inputs, rng);
+        let samples = on_sphere(self.auxiliary_samples.size(), inputs, rng);
         let teacher = (0..units).map(|unit| directions.row(unit).to_vec());
         let teacher: Vec<Vec<f64>> = teacher.collect();
         let auxiliary = Examples::new(&samples, &teacher, &readout(units));
-        let start = random_weights(inputs, self.hidden_units.size(), SMALL, random);
+        let start = random_weights(inputs, self.hidden_units.size(), SMALL, rng);
         let (mut hidden, [mut first, _]) = start.clone();
         train(&mut hidden, [&mut first], [&auxiliary], TOLERANCE);
         Ok(Pretrained {
@@ -95,19 +97,19 @@ enum Method {
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Learner {
     method: Method,
-    inputs: Whole<2, 1000>,
-    teacher_units: Whole<1, 500>,
+    inputs: BoundedInt<2, 1000>,
+    teacher_units: BoundedInt<1, 500>,
     /// Of each unit of the main task's teacher with one of the auxiliary task's.
-    correlation: Share,
+    correlation: Fraction,
     /// The share of the auxiliary task's units whose likes the main task has.
-    used: Share,
-    samples: Whole<1, 10_000>,
+    used: Fraction,
+    samples: BoundedInt<1, 10_000>,
     /// s: what pretrained weights, and the readout after them, are multiplied by.
     scaling: Positive,
 }
 
 impl Experiment for Learner {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let made = cell.shared::<Pretraining>()?;
         let (d, c) = (self.inputs.size(), *self.correlation);
         let units = self.teacher_units.size();

@@ -53,11 +53,11 @@ pub fn random_weights(
     inputs: usize,
     units: usize,
     g: f64,
-    random: &mut impl Rng,
+    rng: &mut impl Rng,
 ) -> (Vec<f32>, [Vec<f32>; 2]) {
     let columns = units.next_multiple_of(LANES);
     let mut layer = |rows: usize, width: usize| {
-        let weights = paired(random, g * sqrt(2.0 / width as f64), rows * units);
+        let weights = paired(rng, g * sqrt(2.0 / width as f64), rows * units);
         let rows = weights.chunks_exact(units).flat_map(|row| {
             let weights = row.iter().map(|weight| *weight as f32);
             weights.chain(std::iter::repeat_n(0.0, columns - units))

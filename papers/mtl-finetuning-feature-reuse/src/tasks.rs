@@ -38,21 +38,17 @@ impl Tasks {
     ///
     /// # Errors
     /// None for finite inputs.
-    pub fn draw(
-        counts: Counts,
-        samples: usize,
-        random: &mut impl Rng,
-    ) -> Result<Self, SpectrumError> {
+    pub fn draw(counts: Counts, samples: usize, rng: &mut impl Rng) -> Result<Self, SpectrumError> {
         let d = counts.dimension;
         // Drawn first, so that tasks with other counts have the same.
-        let inputs = on_sphere(samples, d, random);
+        let inputs = on_sphere(samples, d, rng);
         let mut places: Vec<usize> = (0..d).collect();
-        shuffle(random, &mut places);
+        shuffle(rng, &mut places);
         let mut vector = |first: usize, count: usize| {
             let mut vector = vec![0.0; d];
             let size = 1.0 / sqrt(count as f64);
             for place in &places[first..first + count] {
-                vector[*place] = if unit(random) < 0.5 { -size } else { size };
+                vector[*place] = if unit(rng) < 0.5 { -size } else { size };
             }
             vector
         };
@@ -82,8 +78,8 @@ impl Tasks {
 }
 
 /// Rows that are uniform on the sphere of radius √columns.
-pub fn on_sphere(rows: usize, columns: usize, random: &mut impl Rng) -> Vec<f64> {
-    let mut entries = paired(random, 1.0, rows * columns);
+pub fn on_sphere(rows: usize, columns: usize, rng: &mut impl Rng) -> Vec<f64> {
+    let mut entries = paired(rng, 1.0, rows * columns);
     for row in entries.chunks_exact_mut(columns) {
         let scale = sqrt(columns as f64) / norm(row);
         for x in row {

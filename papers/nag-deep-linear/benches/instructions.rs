@@ -20,9 +20,9 @@ fn setting() -> Training {
         step_size: 0.1,
         momentum: 0.9,
     };
-    let mut random = ChaCha8Rng::seed_from_u64(1);
-    let data = Data::draw(100.0, &mut random);
-    let network = Architecture::FullyConnected.network(&data, 3, 128, 1.0, &mut random);
+    let mut rng = ChaCha8Rng::seed_from_u64(1);
+    let data = Data::draw(100.0, &mut rng);
+    let network = Architecture::FullyConnected.network(&data, 3, 128, 1.0, &mut rng);
     Training::new(&network, method)
 }
 

@@ -27,8 +27,8 @@ fn steps(criterion: &mut Criterion) {
         ("fully connected", Architecture::FullyConnected, 3, 512),
         ("residual", Architecture::Residual, 64, 1024),
     ] {
-        let mut random = ChaCha8Rng::seed_from_u64(1);
-        let network = architecture.network(&data, depth, width, 1.0, &mut random);
+        let mut rng = ChaCha8Rng::seed_from_u64(1);
+        let network = architecture.network(&data, depth, width, 1.0, &mut rng);
         let weights: usize = network.weights.iter().map(Vec::len).sum();
         let mut training = Training::new(&network, method);
         group.throughput(Throughput::Elements(STEPS * weights as u64));

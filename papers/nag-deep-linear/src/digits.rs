@@ -1,7 +1,7 @@
 //! Real data: least squares from the pixels of handwritten digits to "is it this digit?".
 
-use harness_cell::ranges::Whole;
-use harness_cell::{AxisError, CellError, Ended, Experiment, Running, Setup, Shared};
+use harness_cell::ranges::BoundedInt;
+use harness_cell::{AxisError, CellContext, CellError, CellResult, Experiment, Setup, Shared};
 use harness_numerics::dense::{cholesky, solve_lower};
 use harness_numerics::kernels::{dot, norm, transposed_vector};
 use harness_numerics::random::below;
@@ -60,9 +60,9 @@ fn standardised(values: impl Iterator<Item = f64>) -> Vec<f64> {
 pub(crate) struct Digits {
     architecture: Architecture,
     /// L.
-    depth: Whole<1, 64>,
+    depth: BoundedInt<1, 64>,
     /// m.
-    width: Whole<1, 4096>,
+    width: BoundedInt<1, 4096>,
 }
 
 impl Shared for Digits {
@@ -96,8 +96,8 @@ impl Shared for Digits {
         };
         let (architecture, depth, width) =
             (self.architecture, self.depth.size(), self.width.size());
-        let mut random = setup.stream("weights")?;
-        let mut network = architecture.network(&unit, depth, width, 1.0, &mut random);
+        let mut rng = setup.stream("weights")?;
+        let mut network = architecture.network(&unit, depth, width, 1.0, &mut rng);
         let first = network.inputs.clone();
         let columns = network.inputs.chunks_exact_mut(network.widths[0]);
         for (example, column) in problem.examples.chunks_exact(inputs).zip(columns) {
@@ -119,7 +119,7 @@ pub(crate) struct Regression {
 }
 
 impl Experiment for Regression {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let race = cell.shared::<Digits>()?;
         cell.scalar("condition-number", race.start.known.condition)?;
         race.run(cell, self.method)

@@ -1,7 +1,7 @@
 //! A run beside the bound and beside the linear recursion: one struct for each question.
 
 use harness_cell::follow::End;
-use harness_cell::{CellError, Ended, Experiment, Outcome, Running};
+use harness_cell::{CellContext, CellError, CellResult, Experiment, Outcome};
 use harness_numerics::kernels::norm;
 use libm::{exp, log, pow};
 use serde::Deserialize;
@@ -25,7 +25,7 @@ struct Bounded {
 }
 
 impl Bounded {
-    fn run(cell: &Running<'_>, start: &Start, method: Choice) -> Result<Self, CellError> {
+    fn run(cell: &CellContext<'_>, start: &Start, method: Choice) -> Result<Self, CellError> {
         const TARGET: f64 = 1e-11;
         const HOPELESS: f64 = 1e3;
         let root = start.known.condition.sqrt();
@@ -68,7 +68,7 @@ pub(crate) struct Bound {
 }
 
 impl Experiment for Bound {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let start = &cell.shared::<Setting>()?[0];
         let seen = Bounded::run(cell, start, self.method)?;
         cell.scalars(&[("constant", seen.constant), ("speed", seen.speed)])?;
@@ -85,7 +85,7 @@ pub(crate) struct Narrow {
 }
 
 impl Experiment for Narrow {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let starts = cell.shared::<Setting>()?;
         let mut kept = 0;
         for start in &*starts {
@@ -104,7 +104,7 @@ pub(crate) struct Dynamics {
 }
 
 impl Experiment for Dynamics {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let starts = cell.shared::<Setting>()?;
         // Sums of logarithms: geometric means over draws of weights.
         let (mut deviations, mut movements) = (0.0, 0.0);
@@ -159,11 +159,11 @@ pub(crate) struct Course {
 }
 
 impl Experiment for Course {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let start = &cell.shared::<Setting>()?[0];
         let mut both = start.both(self.method);
         let first = norm(&both.0.residual);
-        cell.follow(
+        cell.run_steps(
             &mut both,
             |(training, recursion)| {
                 training.step();

@@ -1,7 +1,9 @@
 //! Rates of convergence, and steps beside those of tuned gradient descent.
 
 use harness_cell::follow::End;
-use harness_cell::{AxisError, CellError, Ended, Experiment, Outcome, Running, Setup, Shared};
+use harness_cell::{
+    AxisError, CellContext, CellError, CellResult, Experiment, Outcome, Setup, Shared,
+};
 use harness_numerics::kernels::norm;
 use libm::pow;
 use serde::Deserialize;
@@ -91,7 +93,7 @@ impl Race {
     }
 
     /// Runs a method, and records how it did.
-    pub(crate) fn run(&self, cell: &Running<'_>, method: Choice) -> Ended {
+    pub(crate) fn run(&self, cell: &CellContext<'_>, method: Choice) -> CellResult {
         let Self { start, rivals } = self;
         let tracks = match method {
             Choice::Descent => rivals[..1].to_vec(),
@@ -148,7 +150,7 @@ pub(crate) struct Rates {
 }
 
 impl Experiment for Rates {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         cell.shared::<Rivals>()?.run(cell, self.method)
     }
 }

@@ -1,6 +1,6 @@
 //! What the experiments have in common: a network before training, on random data.
 
-use harness_cell::ranges::{Positive, Whole, Within};
+use harness_cell::ranges::{BoundedInt, Positive, Within};
 use harness_cell::{AxisError, CellError, Setup, Shared};
 use harness_numerics::spectrum::symmetric_eigenvalues;
 use serde::Deserialize;
@@ -20,17 +20,17 @@ pub(crate) struct Setting {
     /// κ.
     condition: Within<1, 10_000>,
     /// L.
-    depth: Whole<1, 64>,
+    depth: BoundedInt<1, 64>,
     /// m, if there is no `widening`.
-    width: Whole<1, 4096>,
+    width: BoundedInt<1, 4096>,
     /// A factor of the width.
-    widening: Option<Whole<1, 64>>,
+    widening: Option<BoundedInt<1, 64>>,
     /// A factor of all Gaussian entries.
     scale: Option<Positive>,
     /// Whether Y is multiplied by ½√m.
     grown_target: Option<bool>,
     /// Draws of weights; 1 if left out.
-    draws: Option<Whole<1, 100>>,
+    draws: Option<BoundedInt<1, 100>>,
 }
 
 /// A network before training, and what is known of it.
@@ -85,7 +85,7 @@ pub(crate) fn check_size(depth: usize, width: usize) -> Result<(), AxisError> {
 
 impl Setting {
     fn width(&self) -> usize {
-        self.width.size() * self.widening.map_or(1, Whole::size)
+        self.width.size() * self.widening.map_or(1, BoundedInt::size)
     }
 }
 
@@ -107,12 +107,14 @@ impl Shared for Setting {
         }
         let scale = self.scale.map_or(1.0, Positive::get);
         let start = |draw| {
-            let mut random = setup.substream("weights", &format!("draw={draw}"))?;
+            let mut rng = setup.substream("weights", &format!("draw={draw}"))?;
             let architecture = self.architecture;
-            let network = architecture.network(&data, depth, width, scale, &mut random);
+            let network = architecture.network(&data, depth, width, scale, &mut rng);
             Start::new(network, architecture, width, *self.condition)
         };
-        (0..self.draws.map_or(1, Whole::get)).map(start).collect()
+        (0..self.draws.map_or(1, BoundedInt::get))
+            .map(start)
+            .collect()
     }
 
     fn bytes(made: &Vec<Start>) -> usize {

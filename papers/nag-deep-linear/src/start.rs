@@ -26,19 +26,19 @@ pub struct Data {
 
 impl Data {
     /// Shapes, spectrum, a linear teacher and noise, all at random; the same draws for every κ.
-    pub fn draw(condition: f64, random: &mut impl Rng) -> Self {
-        let inputs = 3 + below(random, 4);
-        let outputs = 1 + below(random, 3);
-        let rank = 2 + below(random, inputs - 1);
-        let samples = rank + below(random, 2 * inputs - rank + 1);
+    pub fn draw(condition: f64, rng: &mut impl Rng) -> Self {
+        let inputs = 3 + below(rng, 4);
+        let outputs = 1 + below(rng, 3);
+        let rank = 2 + below(rng, inputs - 1);
+        let samples = rank + below(rng, 2 * inputs - rank + 1);
         let mut exponents = vec![0.0, -1.0];
-        exponents.extend((2..rank).map(|_| unit(random) - 1.0));
+        exponents.extend((2..rank).map(|_| unit(rng) - 1.0));
         exponents.sort_by(|a, b| b.total_cmp(a));
         let values = exponents.iter().map(|x| pow(condition, 0.5 * x));
         let singular_values: Vec<f64> = values.collect();
         let count = (rank * outputs) as usize;
-        let mut target = paired(random, 1.0 / f64::from(outputs).sqrt(), count);
-        let noise = paired(random, 0.1 / f64::from(samples).sqrt(), count);
+        let mut target = paired(rng, 1.0 / f64::from(outputs).sqrt(), count);
+        let noise = paired(rng, 0.1 / f64::from(samples).sqrt(), count);
         for (place, (entry, noise)) in target.iter_mut().zip(noise).enumerate() {
             *entry = singular_values[place / outputs as usize] * *entry + noise;
         }
@@ -70,13 +70,13 @@ impl Architecture {
         depth: usize,
         width: usize,
         scale: f64,
-        random: &mut impl Rng,
+        rng: &mut impl Rng,
     ) -> Network {
         let (rank, outputs) = (data.singular_values.len(), data.outputs);
         if self == Self::Residual {
-            let mut vectors = paired(random, scale / (width as f64).sqrt(), rank * width);
+            let mut vectors = paired(rng, scale / (width as f64).sqrt(), rank * width);
             let readout = scale / (outputs as f64).sqrt();
-            vectors.extend(paired(random, readout, outputs * width));
+            vectors.extend(paired(rng, readout, outputs * width));
             let (vectors, width) = coordinates(vectors, width);
             return residual(data, depth, &vectors, width);
         }
@@ -94,7 +94,7 @@ impl Architecture {
         let sizes = widths.windows(2).map(|pair| pair[0] * pair[1]);
         Network {
             inputs,
-            weights: sizes.map(|size| paired(random, scale, size)).collect(),
+            weights: sizes.map(|size| paired(rng, scale, size)).collect(),
             readout,
             target: data.target.clone(),
             widths,

@@ -17,8 +17,8 @@ use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
 
 fn setting() -> Training<f32> {
-    let random = &mut ChaCha8Rng::seed_from_u64(1);
-    let network = Network::random(vec![64, 32, 32, 10], Units::Relu, Start::Uniform, random);
+    let rng = &mut ChaCha8Rng::seed_from_u64(1);
+    let network = Network::random(vec![64, 32, 32, 10], Units::Relu, Start::Uniform, rng);
     Training::new(network, Method::Altmin, 0.01)
 }
 

@@ -19,8 +19,8 @@ fn batches(criterion: &mut Criterion) {
     ] {
         let mut widths = vec![width; layers + 2];
         (widths[0], widths[layers + 1]) = (64, 10);
-        let random = &mut ChaCha8Rng::seed_from_u64(1);
-        let network: Network<f32> = Network::random(widths, units, Start::Uniform, random);
+        let rng = &mut ChaCha8Rng::seed_from_u64(1);
+        let network: Network<f32> = Network::random(widths, units, Start::Uniform, rng);
         let (inputs, classes) = ([0.3; 64 * 32], [1; 32]);
         let batch = Examples {
             width: 64,

@@ -1,7 +1,7 @@
 //! What is asked: one struct for each question, whose fields are the axes.
 
-use harness_cell::ranges::{Positive, Whole};
-use harness_cell::{CellError, Ended, Experiment, Outcome, Running, Setup, Shared};
+use harness_cell::ranges::{BoundedInt, Positive};
+use harness_cell::{CellContext, CellError, CellResult, Experiment, Outcome, Setup, Shared};
 use harness_numerics::kernels::{dot, norm};
 use harness_numerics::real::Real;
 use kit_nets::Targets;
@@ -26,9 +26,9 @@ const CLASSES: usize = 10;
 #[serde(rename_all = "kebab-case")]
 pub(crate) struct Task {
     /// Hidden layers.
-    layers: Whole<1, 100>,
+    layers: BoundedInt<1, 100>,
     /// Units in each.
-    width: Whole<1, 1024>,
+    width: BoundedInt<1, 1024>,
     units: Units,
     first_weights: Start,
 }
@@ -50,13 +50,13 @@ impl Shared for Task {
     }
 
     fn make(&self, setup: &Setup<'_, '_>) -> Result<Digits, CellError> {
-        let random = &mut setup.stream("images")?;
-        let [learnt, tested] = digits(setup.dataset("digits")?, LEARNT, random);
+        let rng = &mut setup.stream("images")?;
+        let [learnt, tested] = digits(setup.dataset("digits")?, LEARNT, rng);
         let mut widths = vec![self.width.size(); self.layers.size() + 2];
         (widths[0], widths[self.layers.size() + 1]) = (learnt.width, CLASSES);
-        let random = &mut setup.stream("weights")?;
+        let rng = &mut setup.stream("weights")?;
         Ok(Digits {
-            network: Network::random(widths, self.units, self.first_weights, random),
+            network: Network::random(widths, self.units, self.first_weights, rng),
             learnt,
             tested,
         })
@@ -128,11 +128,11 @@ pub(crate) struct Learning {
 }
 
 impl Learning {
-    fn learn<T: Real>(&self, cell: &Running<'_>, digits: &Digits) -> Ended {
+    fn learn<T: Real>(&self, cell: &CellContext<'_>, digits: &Digits) -> CellResult {
         let order = cell.stream("order")?;
         let mut learner = Learner::<T>::new(digits, self.method, *self.step_size, order);
         let tested = rounded(&digits.tested.inputs);
-        cell.follow(&mut learner, Learner::pass, |learner, _pass| {
+        cell.run_steps(&mut learner, Learner::pass, |learner, _pass| {
             let accuracy = learner.training.accuracy(&tested, &digits.tested.classes);
             [("accuracy", accuracy)]
         })
@@ -140,7 +140,7 @@ impl Learning {
 }
 
 impl Experiment for Learning {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let digits = cell.shared::<Task>()?;
         // Released steps change codes by some 5e-4 of the change in the layer above. Two layers
         // down single precision would lose it.
@@ -180,7 +180,7 @@ enum Released {
 const COMPARED: usize = 256;
 
 impl Experiment for Direction {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let digits = cell.shared::<Task>()?;
         let order = cell.stream("order")?;
         let mut learner = Learner::<f64>::new(&digits, Method::Altmin, 0.01, order);
@@ -215,9 +215,9 @@ pub(crate) struct Rates {
     near: Near,
     step_sizes: StepSizes,
     /// Largest size of u and v.
-    most: Whole<3, 1000>,
+    most: BoundedInt<3, 1000>,
     /// Independent runs whose squared distances are averaged.
-    paths: Whole<1, 10_000>,
+    paths: BoundedInt<1, 10_000>,
 }
 
 /// The stationary point from which paths start, and distances are taken.
@@ -244,9 +244,9 @@ enum StepSizes {
 const DISTANCE: f64 = 0.3;
 
 impl Experiment for Rates {
-    fn run(&self, cell: &Running<'_>) -> Ended {
-        let (mut random, count) = (cell.stream("problems")?, self.paths.size());
-        let problem = Problem::random(*self.most as u32, &mut random);
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
+        let (mut rng, count) = (cell.stream("problems")?, self.paths.size());
+        let problem = Problem::random(*self.most as u32, &mut rng);
         let place = match self.near {
             Near::Minimiser => 0,
             Near::Saddle => 1,
@@ -254,12 +254,12 @@ impl Experiment for Rates {
         let centre = problem.stationary(place);
         let distance = DISTANCE * sqrt(problem.strengths[place] - rank_one::WEIGHT);
         let u_size = problem.left[0].len();
-        let mut paths = Paths::around(&centre, u_size, distance, count, &mut random);
+        let mut paths = Paths::around(&centre, u_size, distance, count, &mut rng);
         let mut examples = rank_one::Examples::new(&problem, count);
         let mut draws = cell.stream("examples")?;
         let c = 1.5 / problem.least_curvature();
         let (first, last, mut t) = (20.0 * c, cell.last_step() as f64, 0.0);
-        cell.follow(
+        cell.run_steps(
             &mut paths,
             |paths| {
                 t += 1.0;

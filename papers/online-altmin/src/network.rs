@@ -85,15 +85,15 @@ pub struct Network<T> {
 
 impl<T: Real> Network<T> {
     /// Before training.
-    pub fn random(widths: Vec<usize>, units: Units, start: Start, random: &mut impl Rng) -> Self {
+    pub fn random(widths: Vec<usize>, units: Units, start: Start, rng: &mut impl Rng) -> Self {
         let mut parameters = Vec::new();
         let mut draw = |count: usize, inputs: usize, is_bias: bool| {
             let scale = 1.0 / (inputs as f64).sqrt();
             parameters.extend((0..count).map(|_| {
                 T::from_f64(match start {
-                    Start::Uniform => uniform(random, -scale, scale),
+                    Start::Uniform => uniform(rng, -scale, scale),
                     Start::Unit if is_bias => 0.0,
-                    Start::Unit => scale * standard_normal(random),
+                    Start::Unit => scale * standard_normal(rng),
                 })
             }));
         };

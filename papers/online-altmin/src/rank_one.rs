@@ -27,12 +27,12 @@ pub struct Problem {
 
 impl Problem {
     /// `s_2` from 0.3 to 0.6, random directions, and sizes of u and v from half of `most` to `most`.
-    pub fn random(most: u32, random: &mut impl Rng) -> Self {
-        let second = uniform(random, 0.3, 0.6);
+    pub fn random(most: u32, rng: &mut impl Rng) -> Self {
+        let second = uniform(rng, 0.3, 0.6);
         let mut pair = || {
             let least = most.div_ceil(2);
-            let size = (least + below(random, most - least + 1)) as usize;
-            let [mut first, mut second] = [(); 2].map(|()| paired(random, 1.0, size));
+            let size = (least + below(rng, most - least + 1)) as usize;
+            let [mut first, mut second] = [(); 2].map(|()| paired(rng, 1.0, size));
             normalise(&mut first);
             let common = dot(&first, &second);
             let both = second.iter_mut().zip(&first);
@@ -86,11 +86,11 @@ impl Paths {
         u_size: usize,
         distance: f64,
         count: usize,
-        random: &mut impl Rng,
+        rng: &mut impl Rng,
     ) -> Self {
         let mut places = vec![0.0; centre.len() * count];
         for path in 0..count {
-            let mut direction = paired(random, 1.0, centre.len());
+            let mut direction = paired(rng, 1.0, centre.len());
             normalise(&mut direction);
             for (entry, (centre, along)) in centre.iter().zip(&direction).enumerate() {
                 places[entry * count + path] = centre + distance * along;
@@ -183,9 +183,9 @@ impl<'a> Examples<'a> {
     }
 
     /// Draws new ones.
-    pub fn draw(&mut self, random: &mut impl Rng) {
-        fill_inverted(random, &mut self.x);
-        fill_inverted(random, &mut self.y);
+    pub fn draw(&mut self, rng: &mut impl Rng) {
+        fill_inverted(rng, &mut self.x);
+        fill_inverted(rng, &mut self.y);
         let (x, y, products) = (&self.x, &mut self.y, &mut self.products);
         let count = products.len();
         vectorised_call(

@@ -188,6 +188,6 @@ impl<T: Real> Training<T> {
         self.pass.forward(&self.network, inputs);
         let outputs = self.pass.outputs(&self.network, inputs);
         let width = outputs.len() / classes.len();
-        kit_nets::loss::count_right(outputs, width, classes) as f64 / classes.len() as f64
+        kit_nets::loss::count_correct(outputs, width, classes) as f64 / classes.len() as f64
     }
 }

@@ -18,8 +18,8 @@ use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
 
 fn network() -> ReluNetwork {
-    let mut random = ChaCha8Rng::seed_from_u64(1);
-    ReluNetwork::random(&[2, 32, 32, 32, 32, 2], Initial::Uniform, 1.0, &mut random)
+    let mut rng = ChaCha8Rng::seed_from_u64(1);
+    ReluNetwork::random(&[2, 32, 32, 32, 32, 2], Initial::Uniform, 1.0, &mut rng)
 }
 
 #[library_benchmark]

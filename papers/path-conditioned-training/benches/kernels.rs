@@ -15,10 +15,10 @@ fn training(criterion: &mut Criterion) {
     // Each weight is multiplied three times for each example.
     let mut group = criterion.benchmark_group("path-conditioned-training/step [6 flop-f32]");
     for (width, count) in [(32, 100), (64, 200)] {
-        let mut random = ChaCha8Rng::seed_from_u64(1);
+        let mut rng = ChaCha8Rng::seed_from_u64(1);
         let widths = [2, width, width, width, width, 2];
-        let network = ReluNetwork::random(&widths, Initial::Uniform, 1.0, &mut random);
-        let (inputs, classes) = moons(count, &mut random);
+        let network = ReluNetwork::random(&widths, Initial::Uniform, 1.0, &mut rng);
+        let (inputs, classes) = moons(count, &mut rng);
         let examples = Examples {
             width: 2,
             inputs: &inputs,
@@ -38,8 +38,8 @@ fn path_cond(criterion: &mut Criterion) {
     let mut group = criterion.benchmark_group("path-conditioned-training/path-cond [4 flop]");
     for width in [32, 128] {
         let widths = [64, width, width, width, 10];
-        let mut random = ChaCha8Rng::seed_from_u64(1);
-        let network = ReluNetwork::random(&widths, Initial::Uniform, 1.0, &mut random);
+        let mut rng = ChaCha8Rng::seed_from_u64(1);
+        let network = ReluNetwork::random(&widths, Initial::Uniform, 1.0, &mut rng);
         group.throughput(Throughput::Elements(network.parameters.len() as u64));
         group.bench_function(format!("width={width}"), |bencher| {
             bencher.iter(|| Diagonal::of(&network).path_cond());

@@ -1,7 +1,7 @@
 //! What is asked of rescaled networks: one struct for each question. The fields are the axes.
 
-use harness_cell::ranges::{OpenShare, Positive, Whole};
-use harness_cell::{AxisError, Ended, Experiment, Outcome, Running};
+use harness_cell::ranges::{BoundedInt, OpenFraction, Positive};
+use harness_cell::{AxisError, CellContext, CellResult, Experiment, Outcome};
 use harness_numerics::elementary::{exp, ln};
 use harness_numerics::normal::paired;
 use harness_numerics::random::{below, uniform};
@@ -41,18 +41,18 @@ fn moons_widths(width: usize) -> [usize; 6] {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Moons {
-    width: Whole<1, 1000>,
-    examples: Whole<2, 100_000>,
+    width: BoundedInt<1, 1000>,
+    examples: BoundedInt<2, 100_000>,
     /// Data and networks, over which steps are averaged.
-    instances: Whole<1, 100>,
+    instances: BoundedInt<1, 100>,
     method: Method,
     /// Tells apart several random changes of one network.
-    copy: Whole<0, 1000>,
+    copy: BoundedInt<0, 1000>,
     largest_factor: Positive,
     step_size: Positive,
-    most_steps: Whole<1, 1_000_000>,
+    most_steps: BoundedInt<1, 1_000_000>,
     /// Training ends at this loss. Steps are counted to it and to the higher ones of [`LEVELS`].
-    last_loss: OpenShare,
+    last_loss: OpenFraction,
 }
 
 const LEVELS: [f64; 5] = [0.3, 0.25, 0.2, 0.15, 0.1];
@@ -65,7 +65,7 @@ impl Experiment for Moons {
             .ok_or_else(|| AxisError::invalid("last-loss", "must be 0.3 or less"))
     }
 
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let mut levels = LEVELS.to_vec();
         levels.retain(|level| *level >= *self.last_loss);
         let (mut steps, mut first_steps) = (Vec::new(), Vec::new());
@@ -110,11 +110,11 @@ impl Experiment for Moons {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Digits {
-    width: Whole<1, 1000>,
+    width: BoundedInt<1, 1000>,
     method: Method,
     step_size: Positive,
-    most_steps: Whole<1, 1_000_000>,
-    last_loss: OpenShare,
+    most_steps: BoundedInt<1, 1_000_000>,
+    last_loss: OpenFraction,
 }
 
 /// Three hidden layers of one width, from 8 × 8 pixels to ten classes.
@@ -127,7 +127,7 @@ impl Experiment for Digits {
         vec!["digits"]
     }
 
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let [images, _] = digits(cell.dataset("digits")?, 1400, &mut cell.stream("data")?);
         let pixels: Vec<f32> = images.inputs.iter().map(|x| *x as f32).collect();
         let first = |count: usize| Examples {
@@ -136,8 +136,8 @@ impl Experiment for Digits {
             targets: Targets::Classes(&images.classes[..count]),
         };
         let widths = digits_widths(self.width.size());
-        let mut random = cell.stream("networks")?;
-        let network = ReluNetwork::random(&widths, Initial::Uniform, 1.0, &mut random);
+        let mut rng = cell.stream("networks")?;
+        let network = ReluNetwork::random(&widths, Initial::Uniform, 1.0, &mut rng);
         let steps = steps_on_batches(
             &self
                 .method
@@ -157,7 +157,7 @@ impl Experiment for Digits {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct BatchNorm {
-    width: Whole<1, 1000>,
+    width: BoundedInt<1, 1000>,
     batch_norm: bool,
 }
 
@@ -166,11 +166,11 @@ impl Experiment for BatchNorm {
         vec!["digits"]
     }
 
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let [images, _] = digits(cell.dataset("digits")?, 256, &mut cell.stream("data")?);
         let widths = digits_widths(self.width.size());
-        let mut random = cell.stream("networks")?;
-        let mut network = ReluNetwork::random(&widths, Initial::Uniform, 1.0, &mut random);
+        let mut rng = cell.stream("networks")?;
+        let mut network = ReluNetwork::random(&widths, Initial::Uniform, 1.0, &mut rng);
         for places in network.shape.places() {
             network.parameters[places.bias.clone()].fill(0.0);
         }
@@ -198,9 +198,9 @@ struct Sizes {
 }
 
 impl Sizes {
-    fn draw(&self, random: &mut impl Rng) -> Vec<usize> {
+    fn draw(&self, rng: &mut impl Rng) -> Vec<usize> {
         let mut whole =
-            |[least, most]: [usize; 2]| least + below(random, (most - least + 1) as u32) as usize;
+            |[least, most]: [usize; 2]| least + below(rng, (most - least + 1) as u32) as usize;
         let mut widths = vec![whole(self.inputs)];
         let hidden_layers = whole(self.hidden_layers);
         widths.extend((0..hidden_layers).map(|_| whole(self.hidden)));
@@ -222,10 +222,10 @@ const fn initial(place: u64) -> Initial {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Kernels {
-    networks: Whole<1, 1000>,
-    hidden_layers: Whole<1, 5>,
-    least_width: Whole<1, 20>,
-    most_width: Whole<1, 20>,
+    networks: BoundedInt<1, 1000>,
+    hidden_layers: BoundedInt<1, 5>,
+    least_width: BoundedInt<1, 20>,
+    most_width: BoundedInt<1, 20>,
     method: Method,
     largest_factor: Positive,
 }
@@ -237,24 +237,24 @@ impl Experiment for Kernels {
         is_range.then_some(()).ok_or_else(error)
     }
 
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let sizes = Sizes {
             inputs: [2, 8],
             hidden_layers: [self.hidden_layers.size(); 2],
             hidden: [self.least_width.size(), self.most_width.size()],
             outputs: [2, 4],
         };
-        let (mut random, mut factors) = (cell.stream("networks")?, cell.stream("factors")?);
+        let (mut rng, mut factors) = (cell.stream("networks")?, cell.stream("factors")?);
         let (mut values, mut largest_change) = (Vec::new(), 0.0_f64);
         for place in 0..self.networks.get() {
             cell.check_stop()?;
-            let widths = sizes.draw(&mut random);
-            let network = ReluNetwork::random(&widths, initial(place), 1.0, &mut random);
+            let widths = sizes.draw(&mut rng);
+            let network = ReluNetwork::random(&widths, initial(place), 1.0, &mut rng);
             let start = self
                 .method
                 .start(&network, *self.largest_factor, &mut factors);
             values.push(unevenness(&start));
-            let inputs = paired(&mut random, 1.0, 10 * widths[0]);
+            let inputs = paired(&mut rng, 1.0, 10 * widths[0]);
             let change = relative_change(&network.outputs(&inputs), &start.outputs(&inputs));
             largest_change = largest_change.max(change);
         }
@@ -289,11 +289,11 @@ enum Family {
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Solvers {
     family: Family,
-    networks: Whole<1, 1000>,
-    least_hidden_layers: Whole<1, 20>,
-    most_hidden_layers: Whole<1, 20>,
+    networks: BoundedInt<1, 1000>,
+    least_hidden_layers: BoundedInt<1, 20>,
+    most_hidden_layers: BoundedInt<1, 20>,
     /// Of the network of the moons.
-    width: Whole<1, 1000>,
+    width: BoundedInt<1, 1000>,
     solver: Solver,
 }
 
@@ -305,7 +305,7 @@ impl Experiment for Solvers {
         is_range.then_some(()).ok_or_else(error)
     }
 
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let sizes = Sizes {
             inputs: [8, 64],
             hidden_layers: [
@@ -315,16 +315,16 @@ impl Experiment for Solvers {
             hidden: [8, 40],
             outputs: [2, 10],
         };
-        let mut random = cell.stream("networks")?;
+        let mut rng = cell.stream("networks")?;
         let problems: Vec<(Criterion, Rescaling)> = match self.family {
             Family::Moons => vec![(moons_widths(self.width.size()).to_vec(), Initial::Uniform)],
             Family::Random => (0..self.networks.get())
-                .map(|place| (sizes.draw(&mut random), initial(place)))
+                .map(|place| (sizes.draw(&mut rng), initial(place)))
                 .collect(),
         }
         .into_iter()
         .map(|(widths, initial)| {
-            let network = ReluNetwork::random(&widths, initial, 1.0, &mut random);
+            let network = ReluNetwork::random(&widths, initial, 1.0, &mut rng);
             let criterion = Criterion::of(&network);
             let best = criterion.minimise(300, 1e-4);
             (criterion, best)
@@ -377,21 +377,21 @@ enum Shape {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Shapes {
-    width: Whole<4, 1000>,
+    width: BoundedInt<4, 1000>,
     shape: Shape,
     scale: Positive,
 }
 
 impl Experiment for Shapes {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let w = self.width.size();
         let widths = match self.shape {
             Shape::Constant => [w; 6],
             Shape::Wider => [3 * w / 2; 6],
             Shape::Varying => [w, w / 4, w, w / 4, w, w],
         };
-        let mut random = cell.stream("networks")?;
-        let network = ReluNetwork::random(&widths, Initial::He, *self.scale, &mut random);
+        let mut rng = cell.stream("networks")?;
+        let network = ReluNetwork::random(&widths, Initial::He, *self.scale, &mut rng);
         let z = Criterion::of(&network).converged().concat();
         let squares: f64 = z.iter().map(|z| 0.25 * z * z).sum();
         cell.scalar("rescaling", (squares / network.hidden() as f64).sqrt())?;
@@ -410,13 +410,13 @@ enum Prediction {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct RandomNetworks {
-    width: Whole<4, 1000>,
-    networks: Whole<1, 1000>,
+    width: BoundedInt<4, 1000>,
+    networks: BoundedInt<1, 1000>,
     prediction: Prediction,
 }
 
 impl Experiment for RandomNetworks {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let w = self.width.size();
         let sizes = Sizes {
             inputs: [w / 4, 2 * w - 1],
@@ -424,13 +424,13 @@ impl Experiment for RandomNetworks {
             hidden: [w / 2, 2 * w - 1],
             outputs: [2, w - 1],
         };
-        let mut random = cell.stream("networks")?;
+        let mut rng = cell.stream("networks")?;
         let (mut measured, mut predicted) = (Vec::new(), Vec::new());
         for place in 0..self.networks.get() {
             cell.check_stop()?;
-            let (widths, initial) = (sizes.draw(&mut random), initial(place));
-            let scale = exp(uniform(&mut random, ln(0.3), 0.0));
-            let network = ReluNetwork::random(&widths, initial, scale, &mut random);
+            let (widths, initial) = (sizes.draw(&mut rng), initial(place));
+            let scale = exp(uniform(&mut rng, ln(0.3), 0.0));
+            let network = ReluNetwork::random(&widths, initial, scale, &mut rng);
             measured.extend(layer_means(&Criterion::of(&network).converged()));
             predicted.extend(match self.prediction {
                 Prediction::ExpectedEnergies => from_expected_energies(&widths, initial, scale),
@@ -446,12 +446,12 @@ impl Experiment for RandomNetworks {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Layers {
-    width: Whole<1, 1000>,
-    hidden_layers: Whole<1, 100>,
+    width: BoundedInt<1, 1000>,
+    hidden_layers: BoundedInt<1, 100>,
 }
 
 impl Experiment for Layers {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let mut widths = vec![self.width.size(); self.hidden_layers.size() + 2];
         widths[0] = 2;
         widths[self.hidden_layers.size() + 1] = 2;

@@ -37,25 +37,23 @@ impl Method {
         self,
         network: &ReluNetwork,
         largest_factor: f64,
-        random: &mut impl Rng,
+        rng: &mut impl Rng,
     ) -> ReluNetwork {
         let path_cond = |network: &ReluNetwork| Criterion::of(network).path_cond();
         match self {
             Self::Original => network.clone(),
             Self::PathCond => network.rescaled(&path_cond(network)),
             Self::EqualNorms => network.rescaled(&equal_norms(network)),
-            Self::RandomFactors => {
-                network.rescaled(&random_factors(network, largest_factor, random))
-            }
+            Self::RandomFactors => network.rescaled(&random_factors(network, largest_factor, rng)),
             Self::PathCondOfRandom => {
-                let copy = network.rescaled(&random_factors(network, largest_factor, random));
+                let copy = network.rescaled(&random_factors(network, largest_factor, rng));
                 copy.rescaled(&path_cond(&copy))
             }
-            Self::Renamed => network.renamed(random),
+            Self::Renamed => network.renamed(rng),
             Self::ShuffledPathCond => {
                 let mut z = path_cond(network);
                 for layer in &mut z {
-                    shuffle(random, layer);
+                    shuffle(rng, layer);
                 }
                 network.rescaled(&z)
             }
@@ -77,11 +75,11 @@ pub fn layer_means(z: &Rescaling) -> Vec<f64> {
 }
 
 /// λ log-uniform between 1/q and q for each hidden neuron.
-pub fn random_factors(network: &ReluNetwork, q: f64, random: &mut impl Rng) -> Rescaling {
+pub fn random_factors(network: &ReluNetwork, q: f64, rng: &mut impl Rng) -> Rescaling {
     let mut z = network.no_rescaling();
     let most = 2.0 * ln(q);
     for z in z[1..network.layers()].iter_mut().flatten() {
-        *z = uniform(random, -most, most);
+        *z = uniform(rng, -most, most);
     }
     z
 }

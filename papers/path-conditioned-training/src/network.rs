@@ -70,11 +70,11 @@ pub struct ReluNetwork {
 
 impl ReluNetwork {
     /// With parameters drawn and multiplied by `scale`.
-    pub fn random(widths: &[usize], initial: Initial, scale: f64, random: &mut impl Rng) -> Self {
+    pub fn random(widths: &[usize], initial: Initial, scale: f64, rng: &mut impl Rng) -> Self {
         let shape = shape(widths, None);
         let mut parameters = match initial {
-            Initial::Uniform => shape.uniform(random),
-            Initial::He => shape.normal(2.0, random),
+            Initial::Uniform => shape.uniform(rng),
+            Initial::He => shape.normal(2.0, rng),
         };
         for parameter in &mut parameters {
             *parameter *= scale;
@@ -131,10 +131,10 @@ impl ReluNetwork {
 
     /// The same function with the neurons of each hidden layer in random order.
     #[must_use]
-    pub fn renamed(&self, random: &mut impl Rng) -> Self {
+    pub fn renamed(&self, rng: &mut impl Rng) -> Self {
         let mut orders: Vec<Vec<usize>> = self.widths.iter().map(|n| (0..*n).collect()).collect();
         for order in &mut orders[1..self.layers()] {
-            shuffle(random, order);
+            shuffle(rng, order);
         }
         let mut renamed = self.clone();
         for (places, orders) in self.shape.places().iter().zip(orders.windows(2)) {

@@ -12,16 +12,16 @@ use rand::Rng;
 use crate::network::{ReluNetwork, shape};
 
 /// Points on two interleaved half circles with noise of deviation 0.1, and their classes in turn.
-pub fn moons(count: usize, random: &mut impl Rng) -> (Vec<f32>, Vec<u32>) {
+pub fn moons(count: usize, rng: &mut impl Rng) -> (Vec<f32>, Vec<u32>) {
     let classes: Vec<u32> = (0..count as u32).map(|place| place % 2).collect();
     let mut points = Vec::with_capacity(2 * count);
     for class in &classes {
-        let angle = uniform(random, 0.0, PI);
+        let angle = uniform(rng, 0.0, PI);
         let point = match class {
             0 => [cos(angle), sin(angle)],
             _ => [1.0 - cos(angle), 0.5 - sin(angle)],
         };
-        points.extend(point.map(|x| (x + 0.1 * standard_normal(random)) as f32));
+        points.extend(point.map(|x| (x + 0.1 * standard_normal(rng)) as f32));
     }
     (points, classes)
 }
@@ -75,7 +75,7 @@ pub fn steps_on_batches(
     step_size: f32,
     level: f64,
     most_steps: u64,
-    random: &mut impl Rng,
+    rng: &mut impl Rng,
 ) -> u64 {
     let network = shape(&start.widths, None);
     let mut parameters = single(&start.parameters);
@@ -89,7 +89,7 @@ pub fn steps_on_batches(
                 return step;
             }
         }
-        let gradient = training.gradient(&parameters, random);
+        let gradient = training.gradient(&parameters, rng);
         descend(step_size, &mut parameters, gradient);
     }
     most_steps

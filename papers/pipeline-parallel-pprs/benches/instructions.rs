@@ -16,18 +16,18 @@ use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
 
 fn setting() -> (Regression, Pprs, ChaCha8Rng) {
-    let mut random = ChaCha8Rng::seed_from_u64(1);
-    let regression = Regression::draw(Error::Largest, 200, 64, &mut random);
+    let mut rng = ChaCha8Rng::seed_from_u64(1);
+    let regression = Regression::draw(Error::Largest, 200, 64, &mut rng);
     let run = Pprs::new(&[0.0; 64], 1e-3, 1e-3, Momentum::GROWING);
-    (regression, run, random)
+    (regression, run, rng)
 }
 
 #[library_benchmark]
 #[bench::regression(args = (), setup = setting)]
-fn sweeps((mut regression, mut run, mut random): (Regression, Pprs, ChaCha8Rng)) {
+fn sweeps((mut regression, mut run, mut rng): (Regression, Pprs, ChaCha8Rng)) {
     let mut noise = vec![0.0; 8 * 64];
     for _ in 0..black_box(20) {
-        fill_normal(&mut random, &mut noise);
+        fill_normal(&mut rng, &mut noise);
         run.step(&mut regression, &noise);
     }
     black_box(run);

@@ -22,11 +22,11 @@ fn sweep<T: Real>(
     let mut group = criterion.benchmark_group(format!("pipeline-parallel-pprs/{name}"));
     let [step_size, radius] = [1e-9, 1e-3].map(T::from_f64);
     let mut run = Pprs::new(start, step_size, radius, Momentum::GROWING);
-    let mut random = ChaCha8Rng::seed_from_u64(1);
+    let mut rng = ChaCha8Rng::seed_from_u64(1);
     let mut noise = vec![T::ZERO; COPIES * start.len()];
     group.throughput(Throughput::Elements((COPIES * work) as u64));
     group.bench_function("noise", |bencher| {
-        bencher.iter(|| fill_normal(&mut random, &mut noise));
+        bencher.iter(|| fill_normal(&mut rng, &mut noise));
     });
     group.bench_function("sweep", |bencher| {
         bencher.iter(|| run.step(objective, &noise));
@@ -35,13 +35,13 @@ fn sweep<T: Real>(
 }
 
 fn sweeps(criterion: &mut Criterion) {
-    let mut random = ChaCha8Rng::seed_from_u64(2);
+    let mut rng = ChaCha8Rng::seed_from_u64(2);
     let mut cone = Cone::new(vec![1.0; 1024]);
     sweep(criterion, ("cone [5 flop]", 1024), &mut cone, &[0.0; 1024]);
-    let mut regression = Regression::draw(Error::Largest, 200, 64, &mut random);
+    let mut regression = Regression::draw(Error::Largest, 200, 64, &mut rng);
     let work = ("regression [2 flop]", 200 * 64);
     sweep(criterion, work, &mut regression, &[0.0; 64]);
-    let (mut net, start) = DeepNet::draw(5, &mut random);
+    let (mut net, start) = DeepNet::draw(5, &mut rng);
     let work = ("deep net [6 flop-f32]", 5 * start.len());
     sweep(criterion, work, &mut net, &start);
 }

@@ -2,8 +2,8 @@
 
 use std::f64::consts::{E, PI, SQRT_2};
 
-use harness_cell::ranges::{Whole, Within};
-use harness_cell::{Ended, Experiment, Outcome, Running};
+use harness_cell::ranges::{BoundedInt, Within};
+use harness_cell::{CellContext, CellResult, Experiment, Outcome};
 use harness_numerics::kernels::{axpy, dot, norm, squared_norm, vectorised_call};
 use harness_numerics::random::uniform;
 use libm::{erfc, exp, pow};
@@ -44,10 +44,10 @@ impl Chain {
     }
 
     /// A strongly convex one, whose condition number is about `nominal`.
-    fn draw(nominal: f64, random: &mut impl Rng) -> Self {
-        let condition = nominal * exp(uniform(random, -0.3, 0.3));
+    fn draw(nominal: f64, rng: &mut impl Rng) -> Self {
+        let condition = nominal * exp(uniform(rng, -0.3, 0.3));
         let length = ((6.0 * condition.sqrt()) as usize).max(40);
-        let links = draw_links(length, random);
+        let links = draw_links(length, rng);
         let convexity = 4.0 * largest(&links) / (condition - 1.0);
         Self::new(links, convexity)
     }
@@ -165,8 +165,8 @@ impl Objective for Chain {
     }
 }
 
-fn draw_links(count: usize, random: &mut impl Rng) -> Vec<f64> {
-    (0..count).map(|_| uniform(random, 0.5, 1.5)).collect()
+fn draw_links(count: usize, rng: &mut impl Rng) -> Vec<f64> {
+    (0..count).map(|_| uniform(rng, 0.5, 1.5)).collect()
 }
 
 fn largest(links: &[f64]) -> f64 {
@@ -276,7 +276,7 @@ pub(crate) struct StronglyConvex {
 }
 
 impl Experiment for StronglyConvex {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let mut chain = Chain::draw(*self.condition, &mut cell.stream("instance")?);
         let [floor, own] = [Method::ConjugateGradients, self.method]
             .map(|method| sweeps(chain.first_gap(), method.gaps(&mut chain)));
@@ -294,12 +294,12 @@ impl Experiment for StronglyConvex {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Convex {
-    sweeps: Whole<1, 100_000>,
+    sweeps: BoundedInt<1, 100_000>,
     method: Method,
 }
 
 impl Experiment for Convex {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let links = draw_links(2 * self.sweeps.size() + 1, &mut cell.stream("instance")?);
         let mut chain = Chain::new(links, 0.0);
         let [floor, own] = [Method::ConjugateGradients, self.method].map(|method| {
@@ -316,11 +316,11 @@ impl Experiment for Convex {
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Delayed {
     condition: Within<2, 1_000_000>,
-    stages: Whole<1, 1000>,
+    stages: BoundedInt<1, 1000>,
 }
 
 impl Experiment for Delayed {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let mut chain = Chain::draw(*self.condition, &mut cell.stream("instance")?);
         let (first, momentum) = (chain.first_gap(), chain.momentum());
         let [_, sweeps, _] = sweeps(first, chain.descent(momentum));
@@ -340,7 +340,7 @@ impl Experiment for Delayed {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct NonConvex {
-    links: Whole<1, 10_000>,
+    links: BoundedInt<1, 10_000>,
     method: Climber,
 }
 
@@ -354,7 +354,7 @@ enum Climber {
 }
 
 impl Experiment for NonConvex {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let links = draw_links(self.links.size(), &mut cell.stream("instance")?);
         let (momentum, decay) = match self.method {
             Climber::Nag => (Momentum::GROWING, 0.0),

@@ -1,8 +1,8 @@
 //! A worst case for non-smooth functions: a cone whose faces show one after another, unless several
 //! points are asked at once.
 
-use harness_cell::ranges::Whole;
-use harness_cell::{Ended, Experiment, Outcome, Running};
+use harness_cell::ranges::BoundedInt;
+use harness_cell::{CellContext, CellResult, Experiment, Outcome};
 use harness_numerics::kernels::{axpy, norm, vectorised_call};
 use harness_numerics::random::uniform;
 use kit_optimisers::Average;
@@ -38,8 +38,8 @@ impl Cone {
         }
     }
 
-    fn draw(dimension: usize, random: &mut impl Rng) -> Self {
-        let slopes: Vec<f64> = (0..dimension).map(|_| uniform(random, 0.5, 1.0)).collect();
+    fn draw(dimension: usize, rng: &mut impl Rng) -> Self {
+        let slopes: Vec<f64> = (0..dimension).map(|_| uniform(rng, 0.5, 1.0)).collect();
         let largest = slopes.iter().copied().fold(0.0, f64::max);
         Self::new(slopes.iter().map(|slope| slope / largest).collect())
     }
@@ -74,11 +74,11 @@ impl Cone {
         mut run: Pprs,
         copies: u64,
         (goal, most): (f64, u64),
-        random: &mut impl Rng,
+        rng: &mut impl Rng,
     ) -> f64 {
         let mut noise = vec![0.0; copies as usize * self.slopes.len()];
         let reached = (1..=most).find(|_| {
-            fill_normal(random, &mut noise);
+            fill_normal(rng, &mut noise);
             run.step(self, &noise);
             self.gap(run.point()) <= goal
         });
@@ -115,10 +115,10 @@ impl Objective for Cone {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Reach {
-    dimension: Whole<4, 100_000>,
+    dimension: BoundedInt<4, 100_000>,
     variables: Variables,
     /// The deepest pipeline.
-    stages: Whole<1, 1_000_000>,
+    stages: BoundedInt<1, 1_000_000>,
     method: Method,
 }
 
@@ -145,7 +145,7 @@ enum Method {
 }
 
 impl Experiment for Reach {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let (variables, share) = match self.variables {
             Variables::All => (self.dimension.size(), 0.5),
             Variables::Quarter => (self.dimension.size() / 4, 0.25),

@@ -4,8 +4,8 @@
     reason = "compiled for wider vectors by `DeepNet`"
 )]
 
-use harness_cell::ranges::Whole;
-use harness_cell::{AxisError, Ended, Experiment, Outcome, Running};
+use harness_cell::ranges::BoundedInt;
+use harness_cell::{AxisError, CellContext, CellResult, Experiment, Outcome};
 use harness_numerics::kernels::vectorised_call;
 use harness_numerics::random::below;
 use rand::Rng;
@@ -39,16 +39,16 @@ pub struct DeepNet {
 
 impl DeepNet {
     /// With random samples, and its first weights.
-    pub fn draw(samples: usize, random: &mut impl Rng) -> (Self, Vec<f32>) {
+    pub fn draw(samples: usize, rng: &mut impl Rng) -> (Self, Vec<f32>) {
         let batches = samples.div_ceil(5);
         let (mut inputs, mut labels) = (vec![Batch::default(); batches], vec![[0.0; 5]; batches]);
         let rows = inputs.as_flattened_mut().iter_mut();
         for (input, label) in rows.zip(labels.as_flattened_mut()).take(samples) {
-            fill_normal(random, &mut input[..INPUTS]);
-            *label = [-1.0, 1.0][below(random, 2) as usize];
+            fill_normal(rng, &mut input[..INPUTS]);
+            *label = [-1.0, 1.0][below(rng, 2) as usize];
         }
         let mut weights = vec![0.0; DEPTH * WIDTH * WIDTH];
-        fill_normal(random, &mut weights);
+        fill_normal(rng, &mut weights);
         for (place, weight) in weights.iter_mut().enumerate() {
             *weight *= match place / (WIDTH * WIDTH) {
                 0 => 0.5,
@@ -180,8 +180,8 @@ fn product(rows: &Batch, layer: &Layer) -> Batch {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Training {
-    samples: Whole<1, 10_000>,
-    budget: Whole<1, 1_000_000_000>,
+    samples: BoundedInt<1, 10_000>,
+    budget: BoundedInt<1, 1_000_000_000>,
     method: Method,
 }
 
@@ -218,7 +218,7 @@ impl Experiment for Training {
         Err(AxisError::invalid("budget", message))
     }
 
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let (mut net, start) = DeepNet::draw(self.samples.size(), &mut cell.stream("instance")?);
         let (copies, momentum) = self.copies_and_momentum();
         let sweeps = self.sweeps();
@@ -228,11 +228,11 @@ impl Experiment for Training {
         let step_sizes = &[0.0003, 0.001, 0.003, 0.01, 0.03, 0.1][shift..shift + 5];
         let new = |step_size| Pprs::new(&start, step_size, 0.003, Momentum::Constant(momentum));
         let mut runs: Vec<_> = step_sizes.iter().map(|it| (new(*it), 0.0)).collect();
-        let mut random = cell.stream("noise")?;
+        let mut rng = cell.stream("noise")?;
         let mut noise = vec![0.0; copies as usize * start.len()];
         for sweep in 0..sweeps {
             cell.check_stop()?;
-            fill_normal(&mut random, &mut noise);
+            fill_normal(&mut rng, &mut noise);
             for (run, loss) in &mut runs {
                 run.step(&mut net, &noise);
                 if sweep >= sweeps - last {

@@ -14,11 +14,11 @@ const BLOCK: usize = 128;
 
 /// Fills with independent standard normal numbers (Box and Muller 1958), computed in single
 /// precision. Eight random bytes give an angle and a length of at most 6.7, hence two of them.
-pub fn fill_normal<T: Real>(random: &mut impl Rng, out: &mut [T]) {
+pub fn fill_normal<T: Real>(rng: &mut impl Rng, out: &mut [T]) {
     let mut bytes = [[0; 4]; BLOCK];
     let mut values = [0.0; BLOCK];
     for block in out.chunks_mut(BLOCK) {
-        random.fill_bytes(bytes.as_flattened_mut());
+        rng.fill_bytes(bytes.as_flattened_mut());
         let (lengths, angles) = bytes.split_at(BLOCK / 2);
         let (first, second) = values.split_at_mut(BLOCK / 2);
         vectorised_call(

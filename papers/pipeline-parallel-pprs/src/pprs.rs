@@ -7,8 +7,8 @@
 
 use std::array::from_fn;
 
-use harness_cell::ranges::Whole;
-use harness_cell::{Ended, Experiment, Outcome, Running};
+use harness_cell::ranges::BoundedInt;
+use harness_cell::{CellContext, CellResult, Experiment, Outcome};
 use harness_numerics::kernels::vectorised_call;
 use harness_numerics::real::Real;
 use kit_optimisers::Nesterov;
@@ -213,12 +213,12 @@ pub fn simulated_ticks(examples: u64, stages: usize) -> u64 {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Schedule {
-    examples: Whole<1, 10_000>,
-    stages: Whole<1, 10_000>,
+    examples: BoundedInt<1, 10_000>,
+    stages: BoundedInt<1, 10_000>,
 }
 
 impl Experiment for Schedule {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let (examples, stages) = (*self.examples, *self.stages);
         let ticks = |examples| simulated_ticks(examples, stages as usize);
         let difference = |count| ticks(count).abs_diff(sweep_ticks(count, stages));

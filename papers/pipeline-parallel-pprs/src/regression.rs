@@ -2,8 +2,8 @@
 
 use std::array::from_fn;
 
-use harness_cell::ranges::{Positive, Whole};
-use harness_cell::{AxisError, CellError, Ended, Experiment, Outcome, Running};
+use harness_cell::ranges::{BoundedInt, Positive};
+use harness_cell::{AxisError, CellContext, CellError, CellResult, Experiment, Outcome};
 use harness_numerics::kernels::{
     axpy, matrix_vector, norm, squared_norm, transposed_vector, vectorised_call,
 };
@@ -53,9 +53,9 @@ pub struct Regression {
 
 impl Regression {
     /// A random one of this shape.
-    pub fn draw(error: Error, rows: usize, columns: usize, random: &mut impl Rng) -> Self {
-        let mut matrix = paired(random, 1.0, rows * columns);
-        let mut solution = paired(random, 1.0, columns);
+    pub fn draw(error: Error, rows: usize, columns: usize, rng: &mut impl Rng) -> Self {
+        let mut matrix = paired(rng, 1.0, rows * columns);
+        let mut solution = paired(rng, 1.0, columns);
         for vector in matrix.chunks_exact_mut(columns).chain([&mut solution[..]]) {
             let length = norm(vector);
             for entry in &mut *vector {
@@ -169,10 +169,10 @@ impl Objective for Regression {
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Race {
     error: Error,
-    rows: Whole<1, 10_000>,
-    dimension: Whole<1, 1000>,
-    stages: Whole<1, 100_000>,
-    budget: Whole<2, 1_000_000_000>,
+    rows: BoundedInt<1, 10_000>,
+    dimension: BoundedInt<1, 1000>,
+    stages: BoundedInt<1, 100_000>,
+    budget: BoundedInt<2, 1_000_000_000>,
     method: Method,
 }
 
@@ -199,7 +199,7 @@ impl Experiment for Race {
         Err(AxisError::invalid("budget", message))
     }
 
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let (rows, dimension) = (self.rows.size(), self.dimension.size());
         let mut f = Regression::draw(self.error, rows, dimension, &mut cell.stream("instance")?);
         let lipschitz = f.lipschitz()?;
@@ -240,16 +240,16 @@ fn race(
     plan: Plan,
     factors: &[f64],
     momentum: Momentum,
-    cell: &Running<'_>,
+    cell: &CellContext<'_>,
 ) -> Result<[f64; 2], CellError> {
     let start = vec![0.0; f.solution.len()];
     let new = |factor| Pprs::new(&start, factor * plan.step_size, plan.radius, momentum);
     let mut runs: Vec<_> = factors.iter().map(|it| (new(it), start.clone())).collect();
-    let mut random = cell.stream("noise")?;
+    let mut rng = cell.stream("noise")?;
     let mut noise = vec![0.0; plan.copies as usize * start.len()];
     for _ in 0..plan.sweeps {
         cell.check_stop()?;
-        fill_normal(&mut random, &mut noise);
+        fill_normal(&mut rng, &mut noise);
         for (run, mean) in &mut runs {
             axpy(1.0 / plan.sweeps as f64, run.point(), mean);
             run.step(f, &noise);
@@ -261,7 +261,7 @@ fn race(
 }
 
 /// The least error of the subgradient method with steps (f(θ) − f*)/‖g‖², which know that f* = 0.
-fn polyak(f: &mut Regression, sweeps: u64, cell: &Running<'_>) -> Result<f64, CellError> {
+fn polyak(f: &mut Regression, sweeps: u64, cell: &CellContext<'_>) -> Result<f64, CellError> {
     let mut point = vec![0.0; f.solution.len()];
     let (mut gradient, mut least) = (point.clone(), f64::INFINITY);
     for _ in 0..sweeps {
@@ -282,14 +282,14 @@ fn polyak(f: &mut Regression, sweeps: u64, cell: &Running<'_>) -> Result<f64, Ce
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Smoothing {
-    dimension: Whole<1, 100>,
-    draws: Whole<1, 100_000>,
+    dimension: BoundedInt<1, 100>,
+    draws: BoundedInt<1, 100_000>,
     /// The radius of the noise over the γ of the bounds.
     excess: Option<Positive>,
 }
 
 impl Experiment for Smoothing {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let dimension = self.dimension.size();
         let mut instance = cell.stream("instance")?;
         let mut f = Regression::draw(Error::Largest, 3 * dimension, dimension, &mut instance);

@@ -21,8 +21,8 @@ fn steps(problem: LinearLoop) {
     let nested = true;
     let costs = Costs { last: 24, nested };
     let telescope = Telescope::geometric(1.5, &costs);
-    let random = [2, 3].map(Random::seed_from_u64);
-    let mut descent = Descent::new(&problem, costs, FREE, telescope, random);
+    let rng = [2, 3].map(Random::seed_from_u64);
+    let mut descent = Descent::new(&problem, costs, FREE, telescope, rng);
     descent.step_sizes = [0.1, 0.0];
     for _ in 0..black_box(1000) {
         descent.step();

@@ -1,7 +1,7 @@
 //! What is asked of randomized telescopes: one struct for each question, whose fields are the axes.
 
-use harness_cell::ranges::{NonNegative, Positive, Whole};
-use harness_cell::{AxisError, CellError, Ended, Experiment, Outcome, Running};
+use harness_cell::ranges::{BoundedInt, NonNegative, Positive};
+use harness_cell::{AxisError, CellContext, CellError, CellResult, Experiment, Outcome};
 use harness_numerics::elementary::{exp, ln};
 use harness_numerics::random::uniform;
 use harness_numerics::spectrum::symmetric_eigenvalues;
@@ -94,7 +94,7 @@ fn validate(axis: &str, lengths: [u64; 2], method: Method, others: &[Method]) ->
 }
 
 /// The random streams of one of several runs in a cell: of its data, and of its telescope.
-fn streams(cell: &Running<'_>, place: u64) -> Result<[Random; 2], CellError> {
+fn streams(cell: &CellContext<'_>, place: u64) -> Result<[Random; 2], CellError> {
     let stream = |label| cell.substream(label, &format!("place={place}"));
     Ok([stream("data")?, stream("draws")?])
 }
@@ -109,12 +109,12 @@ pub(crate) struct Linear {
     /// If given, r is drawn from the interval of this length that begins at `rate`.
     rate_spread: Option<NonNegative>,
     /// Steps of the full loop, a power of two.
-    length: Whole<2, 16_777_216>,
+    length: BoundedInt<2, 16_777_216>,
     method: Method,
     /// Independent runs whose results are averaged.
-    chains: Whole<1, 1000>,
+    chains: BoundedInt<1, 1000>,
     /// Logarithm of the number of steps.
-    doublings: Whole<1, 24>,
+    doublings: BoundedInt<1, 24>,
     /// Whether the data have noise; yes if left out.
     noise: Option<bool>,
     /// Whether all levels of a step see the same noise; yes if left out.
@@ -150,7 +150,7 @@ impl Experiment for Linear {
         validate("length", [1, *self.length], self.method, &races)
     }
 
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let mut random = cell.stream("problems")?;
         let most = *self.rate + self.rate_spread.map_or(0.0, NonNegative::get);
         let rate = uniform(&mut random, *self.rate, most);
@@ -203,7 +203,7 @@ impl Experiment for Linear {
 pub(crate) struct Race {
     problem: Problem,
     /// Steps of the full loop, a power of two; of an ODE for each unit of time.
-    full: Whole<16, 65_536>,
+    full: BoundedInt<16, 65_536>,
     method: Method,
     /// This step size is tried, and √10 times it.
     step_size: Positive,
@@ -227,11 +227,11 @@ impl Race {
     /// With a way to draw a problem, and first values, least and largest of the unknowns.
     fn race<const N: usize, O: Objective<N>>(
         &self,
-        cell: &Running<'_>,
+        cell: &CellContext<'_>,
         random: impl Fn(&mut Random) -> O,
         ranges: [[f64; 3]; N],
         nested: bool,
-    ) -> Ended {
+    ) -> CellResult {
         let problem = |place| {
             let mut stream = cell.substream("problems", &format!("place={place}"))?;
             Ok(random(&mut stream))
@@ -282,7 +282,7 @@ impl Experiment for Race {
         validate("full", lengths, self.method, &linear)
     }
 
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let lengths = [self.problem as usize, self.full.size()];
         let solver = match self.problem {
             Problem::OdeRk4 => Solver::Rk4,

@@ -47,10 +47,10 @@ fn add_product(map: &Map, x: &[f64; 4], mut y: [f64; OUTPUTS]) -> [f64; OUTPUTS]
 
 impl LinearLoop {
     /// A random problem of the rate r, with the levels 0, …, `last`.
-    pub fn random(rate: f64, last: usize, random: &mut impl Rng) -> Self {
+    pub fn random(rate: f64, last: usize, rng: &mut impl Rng) -> Self {
         let mut modes = [[[0.0; OUTPUTS]; 4]; 27];
         let spread = (OUTPUTS as f64).sqrt().recip();
-        fill_paired(random, spread, modes.as_flattened_mut().as_flattened_mut());
+        fill_paired(rng, spread, modes.as_flattened_mut().as_flattened_mut());
         let map = |reached: &dyn Fn(usize) -> f64| {
             let mut map = [[0.0; OUTPUTS]; 4];
             for (place, mode) in modes.iter().enumerate() {
@@ -63,8 +63,8 @@ impl LinearLoop {
             map
         };
         let (mut truth, mut errors) = ([0.0; 4], [0.0; OUTPUTS]);
-        fill_paired(random, 1.0, &mut truth);
-        fill_paired(random, 1.0, &mut errors);
+        fill_paired(rng, 1.0, &mut truth);
+        fill_paired(rng, 1.0, &mut errors);
         let levels = (0..=last).map(|level| map(&|mode| reached(mode, level)));
         Self {
             maps: levels.collect(),

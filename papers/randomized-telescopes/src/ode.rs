@@ -132,18 +132,18 @@ fn parameters(x: &[f64; 12], draws: &[Lanes; 6]) -> [Lanes; 6] {
 
 impl Inference {
     /// Random parameters, observed with noise. The shortest loop has so many steps a unit of time.
-    pub fn random(solver: Solver, shortest: usize, random: &mut impl Rng) -> Self {
+    pub fn random(solver: Solver, shortest: usize, rng: &mut impl Rng) -> Self {
         // Between half a deviation and a whole one from the mean, on either side.
         let truth = from_fn(|place| {
-            let distance = uniform(random, -0.5, 0.5);
+            let distance = uniform(rng, -0.5, 0.5);
             let distance = distance + 0.5_f64.copysign(distance);
             [PRIOR[0][place] + PRIOR[1][place] * distance; LANES]
         });
         let states = Solver::Rk4.solve::<VALUES>(&truth, 64);
-        let noise = paired(random, NOISE, 2 * TIMES);
+        let noise = paired(rng, NOISE, 2 * TIMES);
         let judges = (0..4).flat_map(|_| {
             let mut draws = [[0.0; LANES]; 6];
-            fill_inverted(random, draws.as_flattened_mut());
+            fill_inverted(rng, draws.as_flattened_mut());
             [draws, draws.map(|lanes| lanes.map(|draw| -draw))]
         });
         Self {

@@ -46,10 +46,10 @@ impl RateTuning {
     }
 
     /// A random one.
-    pub fn random(lengths: [usize; 2], random: &mut impl Rng) -> Self {
-        let power = uniform(random, 0.8, 1.5);
-        let noise = 0.3 * exp2(uniform(random, -1.0, 1.0));
-        let squares = [(); COORDINATES].map(|()| uniform(random, 0.5, 2.0));
+    pub fn random(lengths: [usize; 2], rng: &mut impl Rng) -> Self {
+        let power = uniform(rng, 0.8, 1.5);
+        let noise = 0.3 * exp2(uniform(rng, -1.0, 1.0));
+        let squares = [(); COORDINATES].map(|()| uniform(rng, 0.5, 2.0));
         Self::new(lengths, power, &squares, noise)
     }
 }

@@ -94,8 +94,8 @@ impl Telescope {
     }
 
     /// Draws an estimate.
-    pub fn draw(&self, random: &mut impl Rng) -> &Term {
-        let mut left = unit(random);
+    pub fn draw(&self, rng: &mut impl Rng) -> &Term {
+        let mut left = unit(rng);
         let is_drawn = |term: &&Term| {
             left -= term.probability;
             left < 0.0

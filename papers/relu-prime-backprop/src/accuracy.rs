@@ -1,7 +1,7 @@
 //! What another ReLU′(0) than 0 costs a network that learns handwritten digits (E8).
 
-use harness_cell::ranges::{Finite, Positive, Whole};
-use harness_cell::{CellError, Ended, Experiment, Outcome, Running, Setup, Shared};
+use harness_cell::ranges::{BoundedInt, Finite, Positive};
+use harness_cell::{CellContext, CellError, CellResult, Experiment, Outcome, Setup, Shared};
 use harness_numerics::kernels::vectorised_call;
 use harness_numerics::real::Real;
 use kit_nets::Targets;
@@ -66,7 +66,7 @@ pub(crate) struct Training {
     method: Method,
     /// Of the forward pass.
     bits: Bits,
-    steps: Whole<0, 10_000_000>,
+    steps: BoundedInt<0, 10_000_000>,
     #[serde(default)]
     hidden: Hidden,
     #[serde(default)]
@@ -117,7 +117,7 @@ impl Training {
         self,
         arithmetic: A,
         images: &[Labelled; 2],
-        [mut start, mut random]: [ChaCha8Rng; 2],
+        [mut start, mut rng]: [ChaCha8Rng; 2],
         at_zero: &AtZero<A::Number>,
     ) -> Option<Trained> {
         let inputs = images.each_ref().map(|it| arithmetic.kept_all(&it.inputs));
@@ -146,7 +146,7 @@ impl Training {
         let mut batches = Batches::with_replacement(trained.rows(), BATCH);
         let (mut batch, mut zeros) = (Batch::default(), 0);
         for _ in 0..self.steps.get() {
-            batch.gather(trained, batches.draw(&mut random));
+            batch.gather(trained, batches.draw(&mut rng));
             let batch = batch.examples();
             model.forward(&parameters, batch.inputs);
             zeros += model.zeros();
@@ -208,7 +208,7 @@ pub(crate) struct Accuracy {
 }
 
 impl Experiment for Accuracy {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let made = cell.shared::<Training>()?;
         let own = if *self.slope_at_zero == 0.0 {
             made.plain

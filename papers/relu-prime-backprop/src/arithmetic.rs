@@ -296,9 +296,9 @@ mod tests {
         assert_eq!(Brain.kept(1.0 + 8.0 * half), 1.0);
         let (single, double) = (FewBits::new(Bits(24)), FewBits::new(Bits::DOUBLE));
         let (in_single, in_double) = (FewBits::<f32>::new(Bits(10)), FewBits::new(Bits(10)));
-        let mut random = ChaCha8Rng::seed_from_u64(1);
+        let mut rng = ChaCha8Rng::seed_from_u64(1);
         for _ in 0..100_000 {
-            let size = libm::exp2(uniform(&mut random, -30.0, 15.9)) as f32;
+            let size = libm::exp2(uniform(&mut rng, -30.0, 15.9)) as f32;
             for value in [size, -size] {
                 assert_eq!(Half.kept(value), half::f16::from_f32(value).to_f32());
                 assert_eq!(Brain.kept(value), half::bf16::from_f32(value).to_f32());
@@ -317,9 +317,9 @@ mod tests {
     #[test]
     fn a_layer_is_summed_in_its_order() {
         fn check<A: Arithmetic>(arithmetic: A, [rows, width, columns]: [usize; 3]) {
-            let mut random = ChaCha8Rng::seed_from_u64(2);
+            let mut rng = ChaCha8Rng::seed_from_u64(2);
             let mut draw = |count| -> Vec<A::Number> {
-                let mut number = || A::Number::from_f64(uniform(&mut random, -1.0, 1.0));
+                let mut number = || A::Number::from_f64(uniform(&mut rng, -1.0, 1.0));
                 (0..count).map(|_| arithmetic.kept(number())).collect()
             };
             let (before, weights) = (draw(rows * width), draw(width * columns));

@@ -210,7 +210,7 @@ impl<A: Arithmetic> Model<A> {
         let Targets::Classes(classes) = examples.targets else {
             return f64::NAN;
         };
-        loss::count_right(self.outputs(), CLASSES, classes) as f64 / classes.len() as f64
+        loss::count_correct(self.outputs(), CLASSES, classes) as f64 / classes.len() as f64
     }
 }
 
@@ -305,12 +305,12 @@ fn column_means<'a, T: Real, const N: usize>(
 }
 
 /// Random images of 16 pixels whose classes come from a random ReLU network.
-pub fn task(samples: usize, pixels: Pixels, random: &mut ChaCha8Rng) -> Labelled {
+pub fn task(samples: usize, pixels: Pixels, rng: &mut ChaCha8Rng) -> Labelled {
     const UNITS: usize = 24;
-    let first = paired(random, 1.0, INPUTS * UNITS);
-    let second = paired(random, 1.0, UNITS * CLASSES);
+    let first = paired(rng, 1.0, INPUTS * UNITS);
+    let second = paired(rng, 1.0, UNITS * CLASSES);
     let mut levels = vec![0; samples * INPUTS];
-    pixels.draw(random, &mut levels);
+    pixels.draw(rng, &mut levels);
     let pixel = |level: &u8| f64::from(*level) / 255.0;
     let inputs: Vec<f64> = levels.iter().map(pixel).collect();
     let centred: Vec<f64> = inputs.iter().map(|pixel| pixel - 0.5).collect();
@@ -341,11 +341,11 @@ mod tests {
     #[test]
     fn backpropagation_is_the_slope_of_the_loss() {
         for (normalised, size) in [(false, [1, 2]), (true, [1, 2]), (true, [2, 3])] {
-            let mut random = ChaCha8Rng::seed_from_u64(3);
-            let examples = task(8, Pixels::Grey, &mut random);
+            let mut rng = ChaCha8Rng::seed_from_u64(3);
+            let examples = task(8, Pixels::Grey, &mut rng);
             let targets = Targets::Classes(&examples.classes);
             let mut model = Model::sized(Double, INPUTS, normalised, size);
-            let parameters = Draw::Fine.parameters(&model.shape, &mut random);
+            let parameters = Draw::Fine.parameters(&model.shape, &mut rng);
             let at_zero = AtZero::all(Rule::Chain, 0.0);
             model.forward(&parameters, &examples.inputs);
             let gradient = model.backward(targets, &at_zero).to_vec();

@@ -4,8 +4,8 @@
 //! affine function of the position with whole coefficients. At positions of few bits they are exact,
 //! and 0 where a unit is in its kink; between two changes of sides the derivative is linear.
 
-use harness_cell::ranges::{Finite, Whole};
-use harness_cell::{Ended, Experiment, Outcome, Running};
+use harness_cell::ranges::{BoundedInt, Finite};
+use harness_cell::{CellContext, CellResult, Experiment, Outcome};
 use harness_numerics::kernels::{inlined::axpy, inlined::dot, norm};
 use harness_numerics::random::{below, standard_normal, unit};
 use rand_chacha::ChaCha8Rng;
@@ -83,18 +83,18 @@ fn at([start, change]: [f64; 2], position: f64) -> f64 {
 }
 
 /// −1, 0 or 1.
-fn sign(random: &mut ChaCha8Rng) -> f64 {
-    f64::from(below(random, 3)) - 1.0
+fn sign(rng: &mut ChaCha8Rng) -> f64 {
+    f64::from(below(rng, 3)) - 1.0
 }
 
 impl Loss {
     /// Inputs and `W_2` from {−1, 0, 1}, w₃ from ±1, normal targets.
-    fn draw(random: &mut ChaCha8Rng) -> Self {
+    fn draw(rng: &mut ChaCha8Rng) -> Self {
         Self {
-            inputs: [(); SAMPLES].map(|()| [(); INPUTS].map(|()| sign(random))),
-            second: [(); SECOND].map(|()| [(); FIRST].map(|()| sign(random))),
-            last: [(); SECOND].map(|()| 2.0 * f64::from(below(random, 2)) - 1.0),
-            targets: [(); SAMPLES].map(|()| standard_normal(random)),
+            inputs: [(); SAMPLES].map(|()| [(); INPUTS].map(|()| sign(rng))),
+            second: [(); SECOND].map(|()| [(); FIRST].map(|()| sign(rng))),
+            last: [(); SECOND].map(|()| 2.0 * f64::from(below(rng, 2)) - 1.0),
+            targets: [(); SAMPLES].map(|()| standard_normal(rng)),
         }
     }
 
@@ -195,8 +195,8 @@ impl Loss {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Paths {
-    loops: Whole<1, 1000>,
-    segments: Whole<2, 10_000>,
+    loops: BoundedInt<1, 1000>,
+    segments: BoundedInt<2, 10_000>,
     slope_at_zero: Finite,
     kink: Kink,
     /// Whether corners are normal numbers, not from {−1, 0, 1}.
@@ -205,21 +205,21 @@ pub(crate) struct Paths {
 }
 
 impl Experiment for Paths {
-    fn run(&self, cell: &Running<'_>) -> Ended {
-        let mut random = cell.stream("data")?;
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
+        let mut rng = cell.stream("data")?;
         let draws: [fn(&mut ChaCha8Rng) -> f64; 2] = [sign, standard_normal];
         let draw = draws[usize::from(self.real_corners)];
         let (mut error, mut loop_error) = (0.0_f64, 0.0_f64);
         let (mut decided, mut length) = (0.0, 0.0);
         for _ in 0..self.loops.get() {
-            let loss = Loss::draw(&mut random);
-            let corner: Weights = [(); FIRST * INPUTS].map(|()| draw(&mut random));
+            let loss = Loss::draw(&mut rng);
+            let corner: Weights = [(); FIRST * INPUTS].map(|()| draw(&mut rng));
             let (mut start, mut around, mut scale) = (corner, 0.0, 1.0);
             for segment in 1..=self.segments.get() {
                 let mut end = start;
                 for entry in &mut end {
-                    if unit(&mut random) < 0.3 {
-                        *entry = draw(&mut random);
+                    if unit(&mut rng) < 0.3 {
+                        *entry = draw(&mut rng);
                     }
                 }
                 if segment == self.segments.get() {

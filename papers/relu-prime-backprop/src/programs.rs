@@ -2,8 +2,8 @@
 
 use std::cell::{Cell, RefCell};
 
-use harness_cell::ranges::{Finite, NonNegative, Whole};
-use harness_cell::{Ended, Experiment, Outcome, Running};
+use harness_cell::ranges::{BoundedInt, Finite, NonNegative};
+use harness_cell::{CellContext, CellResult, Experiment, Outcome};
 use harness_numerics::normal::fill_inverted;
 use rand::Rng;
 use serde::Deserialize;
@@ -193,9 +193,9 @@ impl Layers {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Programs {
-    count: Whole<1, 10_000_000>,
-    width: Whole<1, 32>,
-    hidden_layers: Whole<1, 8>,
+    count: BoundedInt<1, 10_000_000>,
+    width: BoundedInt<1, 32>,
+    hidden_layers: BoundedInt<1, 8>,
     slope_at_zero: Finite,
     /// Where the programs are differentiated.
     point: NonNegative,
@@ -214,10 +214,10 @@ fn table_gap(point: f64, s: f64) -> f64 {
 }
 
 impl Experiment for Programs {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         /// Programs that are differentiated backwards too.
         const COMPARED: u64 = 100;
-        let mut random = cell.stream("data")?;
+        let mut rng = cell.stream("data")?;
         let (point, s, width) = (*self.point, *self.slope_at_zero, self.width.size());
         let count = 2 * width + (self.hidden_layers.size() - 1) * width * width;
         let mut layers = Layers {
@@ -227,8 +227,8 @@ impl Experiment for Programs {
         let mut tape = Tape::default();
         let (mut outside, mut changed, mut mode_gap) = (0_u64, 0_u64, 0.0_f64);
         for number in 0..self.count.get() {
-            fill_inverted(&mut random, &mut layers.entries);
-            let rewritten = random.next_u32();
+            fill_inverted(&mut rng, &mut layers.entries);
+            let rewritten = rng.next_u32();
             let at = |t, rewritten| layers.run(rewritten, Dual::variable(t), s);
             // The function is linear on either side of 0, with these slopes.
             let right = at(1.0, 0).value;

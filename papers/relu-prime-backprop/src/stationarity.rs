@@ -3,8 +3,8 @@
 
 use std::array::from_fn;
 
-use harness_cell::ranges::{Positive, Whole};
-use harness_cell::{End, Ended, Experiment, Outcome, Running};
+use harness_cell::ranges::{BoundedInt, Positive};
+use harness_cell::{CellContext, CellResult, End, Experiment, Outcome};
 use harness_numerics::kernels::{axpy, dot, inlined, norm, vectorised_call};
 use harness_numerics::normal::Paired;
 use harness_numerics::random::{below, uniform, unit};
@@ -122,13 +122,13 @@ impl Regression {
         &self,
         parameters: &[f64; PARAMETERS],
         radius: f64,
-        random: &mut ChaCha8Rng,
+        rng: &mut ChaCha8Rng,
     ) -> f64 {
         let mut gradients = vec![[0.0; PARAMETERS]; 6 * PARAMETERS];
         let mut normal = Paired::default();
         for gradient in &mut gradients {
-            let direction = [(); PARAMETERS].map(|()| normal.draw(random));
-            let share = libm::pow(unit(random), 1.0 / PARAMETERS as f64);
+            let direction = [(); PARAMETERS].map(|()| normal.draw(rng));
+            let share = libm::pow(unit(rng), 1.0 / PARAMETERS as f64);
             let mut moved = *parameters;
             axpy(radius * share / norm(&direction), &direction, &mut moved);
             *gradient = self.gradient::<POINTS>(from_fn(|point| point), &moved);
@@ -219,7 +219,7 @@ pub(crate) struct Approach {
 }
 
 impl Experiment for Approach {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         const BATCH: usize = 4;
         let on_grid = |value: f64| {
             self.spacing
@@ -239,7 +239,7 @@ impl Experiment for Approach {
         };
         normal = Paired::default();
         let parameters = [(); PARAMETERS].map(|()| on_grid(0.7 * normal.draw(&mut start)));
-        cell.follow(
+        cell.run_steps(
             &mut (0.0, parameters),
             |(done, parameters)| {
                 let points = [(); BATCH].map(|()| below(&mut batches, POINTS as u32) as usize);
@@ -262,8 +262,8 @@ impl Experiment for Approach {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Artefact {
-    runs: Whole<1, 10_000_000>,
-    most_steps: Whole<0, 1_000_000>,
+    runs: BoundedInt<1, 10_000_000>,
+    most_steps: BoundedInt<0, 1_000_000>,
     /// Of the iterates' arithmetic.
     bits: Bits,
     /// Whether t₀ and α are multiples of 1/64, and w 1 or 2.
@@ -272,21 +272,21 @@ pub(crate) struct Artefact {
 }
 
 impl Experiment for Artefact {
-    fn run(&self, cell: &Running<'_>) -> Ended {
-        let mut random = cell.stream("data")?;
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
+        let mut rng = cell.stream("data")?;
         let few = FewBits::new(self.bits);
         let (mut stuck, mut through) = (0_u64, 0_u64);
         for _ in 0..self.runs.get() {
-            let mut start = uniform(&mut random, 0.5, 1.0);
-            let mut step_size = uniform(&mut random, 0.01, 0.02);
+            let mut start = uniform(&mut rng, 0.5, 1.0);
+            let mut step_size = uniform(&mut rng, 0.01, 0.02);
             if self.dyadic {
-                (start, step_size) = (f64::from(32 + below(&mut random, 33)) / 64.0, 1.0 / 64.0);
+                (start, step_size) = (f64::from(32 + below(&mut rng, 33)) / 64.0, 1.0 / 64.0);
             }
             let mut t = few.kept(start);
             for _ in 0..self.most_steps.get() {
-                let mut weight = uniform(&mut random, 0.5, 1.5);
+                let mut weight = uniform(&mut rng, 0.5, 1.5);
                 if self.dyadic {
-                    weight = f64::from(1 + below(&mut random, 2));
+                    weight = f64::from(1 + below(&mut rng, 2));
                 }
                 let shifted = id2(Dual::variable(t), 0.0).linear(1.0, 1.0);
                 let slope = magnitude(shifted, 0.0).slope;
@@ -339,9 +339,9 @@ mod tests {
 
     #[test]
     fn the_gradient_is_that_of_the_program_in_its_kinks_too() {
-        let mut random = ChaCha8Rng::seed_from_u64(6);
+        let mut rng = ChaCha8Rng::seed_from_u64(6);
         // Halves: their sums are exact, and often 0.
-        let mut half = || 0.5 * (f64::from(below(&mut random, 5)) - 2.0);
+        let mut half = || 0.5 * (f64::from(below(&mut rng, 5)) - 2.0);
         let mut tape = Tape::default();
         for program in [Program::Plain, Program::SlopeOne, Program::Rewritten] {
             for _ in 0..2000 {

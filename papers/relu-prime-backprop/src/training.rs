@@ -1,7 +1,7 @@
 //! Does training feel ReLU′(0)? Twins that differ in it alone, and a single zero.
 
-use harness_cell::ranges::Whole;
-use harness_cell::{CellError, Ended, Experiment, Outcome, Running};
+use harness_cell::ranges::BoundedInt;
+use harness_cell::{CellContext, CellError, CellResult, Experiment, Outcome};
 use harness_numerics::kernels::{axpy, norm};
 use harness_numerics::random::below;
 use harness_numerics::real::Real;
@@ -30,13 +30,13 @@ enum Other {
 }
 
 impl Other {
-    fn at_zero<T: Real>(self, random: &mut ChaCha8Rng) -> AtZero<T> {
+    fn at_zero<T: Real>(self, rng: &mut ChaCha8Rng) -> AtZero<T> {
         let mut at_zero = AtZero::all(Rule::Chain, 1.0);
         if self == Self::Program {
             let zero = Dual::variable(0.0);
             let programs = [relu2(zero, 0.0).slope, relu3(zero, 0.0).slope];
             for slope in at_zero.slopes.as_flattened_mut() {
-                *slope = T::from_f64(programs[below(random, 2) as usize]);
+                *slope = T::from_f64(programs[below(rng, 2) as usize]);
             }
         }
         at_zero
@@ -55,9 +55,9 @@ pub(crate) struct Twins<const SHARES: bool> {
     bits: Bits,
     draw: Draw,
     /// Pairs, each with new images, start and batches.
-    pairs: Whole<1, 1000>,
-    examples: Whole<1, 1_000_000>,
-    most_steps: Whole<0, 10_000_000>,
+    pairs: BoundedInt<1, 1000>,
+    examples: BoundedInt<1, 1_000_000>,
+    most_steps: BoundedInt<0, 10_000_000>,
 }
 
 impl<const SHARES: bool> Twins<SHARES> {
@@ -67,7 +67,7 @@ impl<const SHARES: bool> Twins<SHARES> {
     fn pair<A: Arithmetic>(
         &self,
         arithmetic: A,
-        cell: &Running<'_>,
+        cell: &CellContext<'_>,
         pair: u64,
     ) -> Result<[f64; 4], CellError> {
         let stream = |label| cell.substream(label, &format!("pair={pair}"));
@@ -79,7 +79,7 @@ impl<const SHARES: bool> Twins<SHARES> {
             inputs: &inputs,
             targets: Targets::Classes(&examples.classes),
         };
-        let (mut start, mut random) = (stream("start")?, stream("batches")?);
+        let (mut start, mut rng) = (stream("start")?, stream("batches")?);
         let mut model = Model::new(arithmetic, examples.width, false);
         let parameters = self.draw.parameters(&model.shape, &mut start);
         let parameters: Vec<_> = parameters.into_iter().map(A::Number::from_f64).collect();
@@ -95,7 +95,7 @@ impl<const SHARES: bool> Twins<SHARES> {
         let (step_size, mut are_same) = (A::Number::from_f64(STEP_SIZE), true);
         while steps < self.most_steps.get() && are_same {
             cell.check_stop()?;
-            batch.gather(examples, batches.draw(&mut random));
+            batch.gather(examples, batches.draw(&mut rng));
             let batch = batch.examples();
             // As long as no bit differs, their forward passes are one.
             model.forward(&twins[0], batch.inputs);
@@ -121,7 +121,7 @@ impl<const SHARES: bool> Twins<SHARES> {
 }
 
 impl<const SHARES: bool> Experiment for Twins<SHARES> {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let (mut means, share) = ([0.0; 4], 1.0 / self.pairs.get() as f64);
         for pair in 0..self.pairs.get() {
             let seen = match self.bits {
@@ -148,11 +148,11 @@ impl<const SHARES: bool> Experiment for Twins<SHARES> {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct OneZero {
-    examples: Whole<1, 100_000>,
+    examples: BoundedInt<1, 100_000>,
 }
 
 impl Experiment for OneZero {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let (mut data, mut start) = (cell.stream("data")?, cell.stream("start")?);
         let examples = task(self.examples.size(), Pixels::Grey, &mut data);
         let mut model = Model::new(Double, examples.width, false);

@@ -2,8 +2,8 @@
 
 use std::array::from_fn;
 
-use harness_cell::ranges::Whole;
-use harness_cell::{AxisError, Ended, Experiment, Outcome, Running};
+use harness_cell::ranges::BoundedInt;
+use harness_cell::{AxisError, CellContext, CellResult, Experiment, Outcome};
 use harness_numerics::kernels::vectorised_call;
 use harness_numerics::random::{below, unit};
 use harness_numerics::real::Real;
@@ -30,27 +30,27 @@ pub enum Draw {
 
 impl Draw {
     /// The parameters of a network, in their order.
-    pub fn parameters(self, shape: &Network<f64>, random: &mut ChaCha8Rng) -> Vec<f64> {
+    pub fn parameters(self, shape: &Network<f64>, rng: &mut ChaCha8Rng) -> Vec<f64> {
         let mut parameters = vec![0.0; shape.parameters()];
         for (layer, places) in shape.places().iter().enumerate() {
             let bound = 1.0 / (shape.shape(layer).0 as f64).sqrt();
             for parameter in &mut parameters[places.weights.start..places.bias.end] {
-                *parameter = self.one(bound, random);
+                *parameter = self.one(bound, rng);
             }
         }
         parameters
     }
 
-    fn one(self, bound: f64, random: &mut ChaCha8Rng) -> f64 {
+    fn one(self, bound: f64, rng: &mut ChaCha8Rng) -> f64 {
         match self {
-            Self::Fine => unit(random) * (2.0 * bound) - bound,
+            Self::Fine => unit(rng) * (2.0 * bound) - bound,
             Self::Single => {
-                let unit = (random.next_u32() >> 8) as f32 / 16_777_216.0;
+                let unit = (rng.next_u32() >> 8) as f32 / 16_777_216.0;
                 let bound = bound as f32;
                 f64::from(unit * (2.0 * bound) - bound)
             }
-            Self::Coarse => f64::from(below(random, 1 << 16)) / 65_536.0 * (2.0 * bound) - bound,
-            Self::Quarters => 0.25 * f64::from(below(random, 5)) - 0.5,
+            Self::Coarse => f64::from(below(rng, 1 << 16)) / 65_536.0 * (2.0 * bound) - bound,
+            Self::Quarters => 0.25 * f64::from(below(rng, 5)) - 0.5,
         }
     }
 
@@ -76,11 +76,11 @@ pub enum Pixels {
 
 impl Pixels {
     /// Draws grey levels, two bytes of the generator for each.
-    pub fn draw(self, random: &mut ChaCha8Rng, levels: &mut [u8]) {
+    pub fn draw(self, rng: &mut ChaCha8Rng, levels: &mut [u8]) {
         let mut bytes = [0; 2048];
         for levels in levels.chunks_mut(bytes.len() / 2) {
             let bytes = &mut bytes[..2 * levels.len()];
-            random.fill_bytes(bytes);
+            rng.fill_bytes(bytes);
             vectorised_call(
                 #[inline(always)]
                 || {
@@ -123,7 +123,7 @@ impl Survey<'_> {
         arithmetic: A,
         scale: f64,
         threshold: f64,
-        random: &mut ChaCha8Rng,
+        rng: &mut ChaCha8Rng,
     ) -> Vec<u64> {
         /// Inputs that go through the network together.
         const BATCH: u64 = 64;
@@ -141,7 +141,7 @@ impl Survey<'_> {
         while done < self.samples && !(self.until_first && counts.iter().any(|it| *it > 0)) {
             let rows = BATCH.min(self.samples - done) as usize;
             let levels = &mut levels[..rows * self.shape.inputs()];
-            self.pixels.draw(random, levels);
+            self.pixels.draw(rng, levels);
             images.clear();
             images.extend(levels.iter().map(|level| pixels[usize::from(*level)]));
             for (layer, (places, count)) in self.shape.places().iter().zip(&mut counts).enumerate()
@@ -212,12 +212,12 @@ enum Density {
 pub(crate) struct Zeros {
     layers: Layers,
     /// How many there are in a network, up to a part of an image.
-    activations: Whole<10_000, 10_000_000_000>,
+    activations: BoundedInt<10_000, 10_000_000_000>,
     /// Networks whose zeros are added up.
-    networks: Whole<1, 100_000>,
+    networks: BoundedInt<1, 100_000>,
     draw: Draw,
     /// k: inputs and biases are multiplied by 2⁻ᵏ.
-    halvings: Whole<0, 60>,
+    halvings: BoundedInt<0, 60>,
     arithmetic: Format,
     /// Of its significand.
     bits: Bits,
@@ -241,7 +241,7 @@ impl Experiment for Zeros {
         (own == self.bits).then_some(()).ok_or_else(refused)
     }
 
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let (pixels, inputs, width, depth) = match self.layers {
             Layers::One => (Pixels::Grey, 16, 32, 1),
             Layers::Two => (Pixels::Grey, 16, 32, 2),
@@ -318,11 +318,11 @@ mod tests {
 
     #[test]
     fn pre_activations_narrow_with_depth() {
-        let mut random = ChaCha8Rng::seed_from_u64(4);
+        let mut rng = ChaCha8Rng::seed_from_u64(4);
         let shape = Network::dense(&[16, 32, 32, 32], Activation::Identity);
         let mut densities = [0.0; 3];
         for _ in 0..40 {
-            let parameters = &Draw::Fine.parameters(&shape, &mut random);
+            let parameters = &Draw::Fine.parameters(&shape, &mut rng);
             let survey = Survey {
                 shape: &shape,
                 parameters,
@@ -330,7 +330,7 @@ mod tests {
                 samples: 2000,
                 until_first: false,
             };
-            let counts = survey.count(Double, 1.0, 0.005, &mut random);
+            let counts = survey.count(Double, 1.0, 0.005, &mut rng);
             for (density, count) in densities.iter_mut().zip(counts) {
                 *density += count as f64 / (40.0 * 2000.0 * 32.0 * 0.01);
             }

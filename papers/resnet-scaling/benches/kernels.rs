@@ -29,8 +29,8 @@ fn steps<A: Activation, const D: usize, const P: usize>(
     let mut group = criterion.benchmark_group(name);
     let batch = batch::<f32, D>();
     for depth in depths {
-        let mut random = ChaCha8Rng::seed_from_u64(2);
-        let mut network = Network::<f32, D>::draw(delta, *depth, &mut random);
+        let mut rng = ChaCha8Rng::seed_from_u64(2);
+        let mut network = Network::<f32, D>::draw(delta, *depth, &mut rng);
         let parameters = network.weights.len() + network.scales.len();
         let mut adam = Method::Adam(Adam::new(parameters, 1e-6, Memories::USUAL, 1e-8));
         let mut passes = Passes::<f32, D, P>::new(*depth);
@@ -61,8 +61,8 @@ fn training(criterion: &mut Criterion) {
 fn readings(criterion: &mut Criterion) {
     let mut group = criterion.benchmark_group("resnet-scaling/forward, f64 tanh [6400 flop]");
     let [x, _] = batch::<f64, 10>();
-    let mut random = ChaCha8Rng::seed_from_u64(2);
-    let network = Network::<f64, 10>::draw(Delta::Shared, 1000, &mut random);
+    let mut rng = ChaCha8Rng::seed_from_u64(2);
+    let network = Network::<f64, 10>::draw(Delta::Shared, 1000, &mut rng);
     group.throughput(Throughput::Elements(1000));
     group.bench_function("1000", |bencher| {
         bencher.iter(|| forward::<Tanh, 10>(&network, &x, |_| ()));

@@ -39,9 +39,9 @@ fn unit<const D: usize>(row: &[f64]) -> [f32; D] {
 
 impl<const D: usize> Samples<D> {
     /// x uniform on [−1, 1]ᵈ, y from [`target`] of the raw x; then both to unit length.
-    pub fn synthetic(count: usize, random: &mut impl Rng) -> Self {
+    pub fn synthetic(count: usize, rng: &mut impl Rng) -> Self {
         let mut inputs = vec![0.0; count * D];
-        inputs.fill_with(|| uniform(random, -1.0, 1.0));
+        inputs.fill_with(|| uniform(rng, -1.0, 1.0));
         let mut targets = inputs.clone();
         target(&mut targets);
         let pairs = inputs.chunks_exact(D).zip(targets.chunks_exact(D));
@@ -54,17 +54,17 @@ impl<const D: usize> Samples<D> {
         images: &Dataset,
         count: usize,
         layers: &[[usize; 2]],
-        random: &mut impl Rng,
+        rng: &mut impl Rng,
     ) -> Self {
         let draw = |[side, stride]: &[usize; 2]| {
             let mut kernel = vec![0.0; side * side];
             let bound = 1.0 / *side as f64;
-            kernel.fill_with(|| uniform(random, -bound, bound));
+            kernel.fill_with(|| uniform(rng, -bound, bound));
             (kernel, *stride)
         };
         let layers: Vec<(Vec<f64>, usize)> = layers.iter().map(draw).collect();
         let mut order: Vec<usize> = (0..images.rows).collect();
-        shuffle(random, &mut order);
+        shuffle(rng, &mut order);
         let sample = |row: &usize| {
             let image = images.features(*row).to_vec();
             let layers = layers.iter();

@@ -122,7 +122,7 @@ impl<T: Real, const D: usize> Network<T, D> {
 
     /// The released initialisation, with deviation s = 0.01: entries of A from N(0, (s/(L d))²), of b
     /// from N(0, (s/(L √d))²), layer by layer, then the δ.
-    pub fn draw(delta: Delta, depth: usize, random: &mut impl Rng) -> Self {
+    pub fn draw(delta: Delta, depth: usize, rng: &mut impl Rng) -> Self {
         const DEVIATION: f64 = 0.01;
         let (width, length) = (D as f64, depth as f64);
         let mut normal = Paired::default();
@@ -130,14 +130,14 @@ impl<T: Real, const D: usize> Network<T, D> {
         for block in weights.chunks_exact_mut(Self::BLOCK) {
             for (place, entry) in block[..D * D + D].iter_mut().enumerate() {
                 let size = if place < D * D { width } else { width.sqrt() };
-                *entry = T::from_f64(DEVIATION / (length * size) * normal.draw(random));
+                *entry = T::from_f64(DEVIATION / (length * size) * normal.draw(rng));
             }
         }
         let scales = match delta {
             Delta::One => vec![T::ONE],
             Delta::Shared | Delta::Held => vec![T::from_f64(1.0 / length)],
             Delta::Layered => (0..depth)
-                .map(|_| T::from_f64(normal.draw(random) / length))
+                .map(|_| T::from_f64(normal.draw(rng) / length))
                 .collect(),
         };
         Self {

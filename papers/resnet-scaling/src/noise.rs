@@ -1,7 +1,9 @@
 //! Random weights: where their noise washes out, where it blows up, and where it has a memory.
 
-use harness_cell::ranges::{NonNegative, Share, Whole};
-use harness_cell::{AxisError, CellError, Ended, Experiment, Outcome, Running, Setup, Shared};
+use harness_cell::ranges::{BoundedInt, Fraction, NonNegative};
+use harness_cell::{
+    AxisError, CellContext, CellError, CellResult, Experiment, Outcome, Setup, Shared,
+};
 use harness_numerics::kernels::axpy;
 use harness_numerics::normal::fill_inverted;
 use rand::Rng;
@@ -11,7 +13,7 @@ use crate::network::{Activation, Relu, Softplus, Tanh};
 use crate::scalar::{check_depths, doublings};
 use crate::smooth::{Coefficients, circle, squared_distance};
 
-type Depth = Whole<1, 65_536>;
+type Depth = BoundedInt<1, 65_536>;
 
 /// Which σ meets noise alone.
 #[derive(Clone, Copy, Debug, Deserialize)]
@@ -27,7 +29,7 @@ enum Alone {
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct NoiseAlone {
     activation: Alone,
-    paths: Whole<2, 1_000_000>,
+    paths: BoundedInt<2, 1_000_000>,
     min_depth: Depth,
     max_depth: Depth,
 }
@@ -37,26 +39,22 @@ impl Experiment for NoiseAlone {
         check_depths(self.min_depth.size(), self.max_depth.size())
     }
 
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let value = match self.activation {
             Alone::Nsp => Softplus::value::<f64>,
             Alone::Relu => Relu::value::<f64>,
         };
         for depth in doublings(self.min_depth.size(), self.max_depth.size()) {
-            let mut random = cell.substream("paths", &format!("depth={depth}"))?;
+            let mut rng = cell.substream("paths", &format!("depth={depth}"))?;
             let mut noise = vec![0.0; depth];
             let (mut sum, mut signed_sum, mut signed_squares) = (0.0, 0.0, 0.0);
             for _ in 0..*self.paths {
-                fill_inverted(&mut random, &mut noise);
+                fill_inverted(&mut rng, &mut noise);
                 let mut signed = 0.0;
                 for noise in &noise {
                     let step = value(noise / (depth as f64).sqrt());
                     sum += step;
-                    signed += if random.next_u32() & 1 == 0 {
-                        step
-                    } else {
-                        -step
-                    };
+                    signed += if rng.next_u32() & 1 == 0 { step } else { -step };
                 }
                 signed_sum += signed;
                 signed_squares += signed * signed;
@@ -87,8 +85,8 @@ pub fn coarsened(rows: &[f64], lanes: usize, group: usize, factor: f64) -> Vec<f
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Noisy {
-    alpha: Share,
-    paths: Whole<1, 1_000_000>,
+    alpha: Fraction,
+    paths: BoundedInt<1, 1_000_000>,
     min_depth: Depth,
     max_depth: Depth,
 }
@@ -98,11 +96,11 @@ impl Experiment for Noisy {
         check_depths(self.min_depth.size(), self.max_depth.size())
     }
 
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         const D: usize = 3;
         let coefficients = Coefficients::draw(D, &mut cell.stream("coefficients")?);
         let depths = doublings(self.min_depth.size(), self.max_depth.size());
-        let mut random = cell.stream("paths")?;
+        let mut rng = cell.stream("paths")?;
         let mut motions = vec![0.0; self.max_depth.size() * D * D];
         let size = 0.5 / (*self.max_depth as f64).sqrt();
         let quiet = depths.iter().map(|depth| {
@@ -112,7 +110,7 @@ impl Experiment for Noisy {
         let quiet: Vec<Vec<f64>> = quiet.collect();
         let mut squares = vec![0.0; depths.len()];
         for _ in 0..*self.paths {
-            fill_inverted(&mut random, &mut motions);
+            fill_inverted(&mut rng, &mut motions);
             for ((depth, quiet), square) in depths.iter().zip(&quiet).zip(&mut squares) {
                 let group = self.max_depth.size() / depth;
                 let noise = coarsened(&motions, D * D, group, size);
@@ -158,7 +156,7 @@ pub fn covariance(hurst: f64, distance: usize) -> f64 {
 /// `steps` rows of `lanes` independent fractional Gaussian noises of variance 1, by the recursion of
 /// Durbin and Levinson: each number is its best linear prediction from all before it, and a normal
 /// draw of the variance that is left.
-pub fn fractional_noise(hurst: f64, steps: usize, lanes: usize, random: &mut impl Rng) -> Vec<f64> {
+pub fn fractional_noise(hurst: f64, steps: usize, lanes: usize, rng: &mut impl Rng) -> Vec<f64> {
     let mut rows = vec![0.0; steps * lanes];
     let mut coefficients: Vec<f64> = Vec::new();
     let mut variance = 1.0;
@@ -176,7 +174,7 @@ pub fn fractional_noise(hurst: f64, steps: usize, lanes: usize, random: &mut imp
         }
         let (past, now) = rows.split_at_mut(step * lanes);
         let row = &mut now[..lanes];
-        fill_inverted(random, row);
+        fill_inverted(rng, row);
         for draw in &mut *row {
             *draw *= f64::sqrt(variance);
         }
@@ -194,9 +192,9 @@ const WIDTH: usize = 5;
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) struct Weights {
-    hurst: Share,
-    draws: Whole<1, 1_000>,
-    max_depth: Whole<1, 4_096>,
+    hurst: Fraction,
+    draws: BoundedInt<1, 1_000>,
+    max_depth: BoundedInt<1, 4_096>,
 }
 
 impl Shared for Weights {
@@ -214,12 +212,12 @@ impl Shared for Weights {
 
     fn make(&self, setup: &Setup<'_, '_>) -> Result<Vec<f64>, CellError> {
         let lanes = self.draws.size() * WIDTH * WIDTH;
-        let mut random = setup.stream("weights")?;
+        let mut rng = setup.stream("weights")?;
         Ok(fractional_noise(
             *self.hurst,
             self.max_depth.size(),
             lanes,
-            &mut random,
+            &mut rng,
         ))
     }
 
@@ -233,13 +231,13 @@ impl Shared for Weights {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Fractional {
-    hurst: Share,
+    hurst: Fraction,
     alpha: NonNegative,
-    max_depth: Whole<1, 4_096>,
+    max_depth: BoundedInt<1, 4_096>,
 }
 
 impl Experiment for Fractional {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let rows = cell.shared::<Weights>()?;
         let lanes = rows.len() / self.max_depth.size();
         for depth in doublings(16, self.max_depth.size()) {

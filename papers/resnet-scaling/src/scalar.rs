@@ -6,8 +6,10 @@
 //! the drift of σ″(0) for m = 1, Stratonovich's without it for m → ∞. Solved,
 //! Hₜ = Gₜ/(1/x − c ∫₀ᵗ G) with Gₜ = exp(a Bₜ + (μ − a²/2) t), and ∂Hₜ/∂x = Hₜ²/(x² Gₜ).
 
-use harness_cell::ranges::Whole;
-use harness_cell::{AxisError, CellError, Ended, Experiment, Outcome, Running, Setup, Shared};
+use harness_cell::ranges::BoundedInt;
+use harness_cell::{
+    AxisError, CellContext, CellError, CellResult, Experiment, Outcome, Setup, Shared,
+};
 use harness_numerics::elementary::exp_in_place;
 use harness_numerics::kernels::vectorised_call;
 use harness_numerics::normal::fill_inverted;
@@ -75,9 +77,9 @@ pub struct Paths {
 
 impl Paths {
     /// With this many steps.
-    pub fn draw(steps: usize, random: &mut impl Rng) -> Self {
+    pub fn draw(steps: usize, rng: &mut impl Rng) -> Self {
         let mut motion = vec![[0.0; LANES]; steps + 1];
-        fill_inverted(random, motion[1..].as_flattened_mut());
+        fill_inverted(rng, motion[1..].as_flattened_mut());
         let (size, rate) = (NOISE / (steps as f64).sqrt(), 0.5 * NOISE * NOISE);
         let mut martingale = motion.clone();
         let mut sums = [0.0; LANES];
@@ -197,7 +199,7 @@ pub fn squared_errors(layers: &[[Lanes; 2]], limit: &[[Lanes; 2]], group: usize)
     largest.map(|lanes| lanes.iter().map(|error| error * error).sum())
 }
 
-type Count = Whole<1, 1_000_000>;
+type Count = BoundedInt<1, 1_000_000>;
 
 /// Errors of all networks against all equations, on the same paths.
 #[derive(Debug, Deserialize)]
@@ -255,11 +257,11 @@ impl Shared for Errors {
     }
 
     fn make(&self, setup: &Setup<'_, '_>) -> Result<Self::Made, CellError> {
-        let mut random = setup.stream("paths")?;
+        let mut rng = setup.stream("paths")?;
         let mut tables = Self::Made::default();
         let bundles = self.paths.size().div_ceil(LANES);
         for _ in 0..bundles {
-            let paths = Paths::draw(self.fine_grid.size(), &mut random);
+            let paths = Paths::draw(self.fine_grid.size(), &mut rng);
             let limit = |inverse_group: f64, curvature: f64| {
                 let equation = Equation::of(inverse_group, curvature);
                 paths.limit(equation, self.max_depth.size())
@@ -316,7 +318,7 @@ enum Limit {
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Scalar {
     activation: Smooth,
-    group: Whole<1, 4>,
+    group: BoundedInt<1, 4>,
     equation: Limit,
     min_depth: Count,
 }
@@ -330,7 +332,7 @@ impl Experiment for Scalar {
         Err(AxisError::invalid("group", message))
     }
 
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let tables = cell.shared::<Errors>()?;
         let group = self.group.size().ilog2() as usize;
         let errors = &tables[self.activation as usize][group][self.equation as usize];

@@ -2,8 +2,10 @@
 //!
 //! hₖ₊₁ = hₖ + L^(−α) σ(L^(−β) (Ā(k/L) hₖ + b̄(k/L))) with Āₜ = M₀ + sin(2πt) M₁ and b̄ₜ = v₀ + cos(2πt) v₁.
 
-use harness_cell::ranges::{Share, Whole, Within};
-use harness_cell::{AxisError, CellError, Ended, Experiment, Outcome, Running, Setup, Shared};
+use harness_cell::ranges::{BoundedInt, Fraction, Within};
+use harness_cell::{
+    AxisError, CellContext, CellError, CellResult, Experiment, Outcome, Setup, Shared,
+};
 use harness_numerics::normal::paired;
 use harness_numerics::random::below;
 use rand::Rng;
@@ -25,13 +27,13 @@ pub struct Coefficients {
 
 impl Coefficients {
     /// Entries of M₀, M₁ from N(0, 1/d), of v₀, v₁ from N(0, 1/4), of x from N(0, 1).
-    pub fn draw(dimension: usize, random: &mut impl Rng) -> Self {
+    pub fn draw(dimension: usize, rng: &mut impl Rng) -> Self {
         let d = dimension;
         let deviation = 1.0 / (d as f64).sqrt();
         Self {
-            matrices: [(); 2].map(|()| paired(random, deviation, d * d)),
-            vectors: [(); 2].map(|()| paired(random, 0.5, d)),
-            start: paired(random, 1.0, d),
+            matrices: [(); 2].map(|()| paired(rng, deviation, d * d)),
+            vectors: [(); 2].map(|()| paired(rng, 0.5, d)),
+            start: paired(rng, 1.0, d),
         }
     }
 
@@ -113,7 +115,7 @@ pub fn squared_distance(a: &[f64], b: &[f64]) -> f64 {
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) struct Solved {
-    max_depth: Whole<16, 65_536>,
+    max_depth: BoundedInt<16, 65_536>,
 }
 
 /// What [`Solved`] makes.
@@ -134,9 +136,9 @@ impl Shared for Solved {
     }
 
     fn make(&self, setup: &Setup<'_, '_>) -> Result<Solutions, CellError> {
-        let mut random = setup.stream("coefficients")?;
-        let dimension = [3, 5, 10, 20][below(&mut random, 4) as usize];
-        let coefficients = Coefficients::draw(dimension, &mut random);
+        let mut rng = setup.stream("coefficients")?;
+        let dimension = [3, 5, 10, 20][below(&mut rng, 4) as usize];
+        let coefficients = Coefficients::draw(dimension, &mut rng);
         let steps = self.max_depth.size();
         Ok(Solutions {
             linear: coefficients.ordinary::<Identity>(steps),
@@ -165,15 +167,15 @@ enum Equations {
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct SmoothWeights {
     activation: Smooth,
-    alpha: Share,
+    alpha: Fraction,
     /// α + β − 1.
     excess: Within<-1, 1>,
-    max_depth: Whole<16, 65_536>,
+    max_depth: BoundedInt<16, 65_536>,
     equations: Option<Equations>,
 }
 
 impl Experiment for SmoothWeights {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let solutions = cell.shared::<Solved>()?;
         let Solutions {
             coefficients,

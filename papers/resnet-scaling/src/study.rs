@@ -4,8 +4,10 @@
 //! A replicate trains all depths, so that it has exponents of its own. The step of the curves is the
 //! depth. Every network draws from streams named by its depth: adding a depth changes no other.
 
-use harness_cell::ranges::{Positive, Whole, Within};
-use harness_cell::{AxisError, CellError, Ended, Experiment, Outcome, Running, Setup, Shared};
+use harness_cell::ranges::{BoundedInt, Positive, Within};
+use harness_cell::{
+    AxisError, CellContext, CellError, CellResult, Experiment, Outcome, Setup, Shared,
+};
 use harness_numerics::line::fit_line;
 use harness_numerics::statistics::median;
 use serde::Deserialize;
@@ -45,7 +47,7 @@ enum Sigma {
     Identity,
 }
 
-type Depth = Whole<2, 200_000>;
+type Depth = BoundedInt<2, 200_000>;
 
 /// All depths of one architecture and optimiser, trained.
 #[derive(Debug, Deserialize)]
@@ -57,12 +59,12 @@ pub(crate) struct Study {
     steps: Steps,
     stop: Option<Stop>,
     tolerance: Positive,
-    max_epochs: Whole<0, 1_000_000>,
+    max_epochs: BoundedInt<0, 1_000_000>,
     depth_ratio: Within<1, 1_000>,
     min_depth: Depth,
     max_depth: Depth,
     /// Depths end at the largest one divided by this, if it is given.
-    depth_divisor: Option<Whole<1, 1_000>>,
+    depth_divisor: Option<BoundedInt<1, 1_000>>,
 }
 
 /// All distinct ⌊ratioⁿ + 10⁻⁹⌋ from `least` to `most`, rising.
@@ -113,24 +115,24 @@ impl Shared for Study {
     }
 
     fn make(&self, setup: &Setup<'_, '_>) -> Result<Vec<Row>, CellError> {
-        let mut random = setup.stream("data")?;
+        let mut rng = setup.stream("data")?;
         match self.data {
             Data::Synthetic => {
-                let samples = Samples::synthetic(1024, &mut random);
+                let samples = Samples::synthetic(1024, &mut rng);
                 self.of_samples::<10, 16>(&samples, setup)
             }
             Data::Wide => {
-                let samples = Samples::synthetic(DIGITS, &mut random);
+                let samples = Samples::synthetic(DIGITS, &mut rng);
                 self.of_samples::<25, 32>(&samples, setup)
             }
             Data::Digits => {
                 let images = setup.dataset("digits")?;
-                let samples = Samples::embedded(images, DIGITS, &[[4, 1]], &mut random);
+                let samples = Samples::embedded(images, DIGITS, &[[4, 1]], &mut rng);
                 self.of_samples::<25, 32>(&samples, setup)
             }
             Data::Mnist => {
                 let images = setup.dataset(MNIST)?;
-                let samples = Samples::embedded(images, 2048, &[[5, 2], [3, 2]], &mut random);
+                let samples = Samples::embedded(images, 2048, &[[5, 2], [3, 2]], &mut rng);
                 self.of_samples::<25, 32>(&samples, setup)
             }
         }
@@ -143,7 +145,7 @@ impl Shared for Study {
 
 impl Study {
     fn depths(&self) -> Vec<usize> {
-        let most = self.max_depth.size() / self.depth_divisor.map_or(1, Whole::size);
+        let most = self.max_depth.size() / self.depth_divisor.map_or(1, BoundedInt::size);
         depths(*self.depth_ratio, self.min_depth.size(), most)
     }
 
@@ -177,8 +179,8 @@ impl Study {
         let mut network = Network::draw(self.delta, depth, &mut setup.substream("init", &name)?);
         let stop = self.stop.unwrap_or_default();
         let plan = (self.steps, stop, *self.tolerance, *self.max_epochs);
-        let mut random = setup.substream("order", &name)?;
-        let course = train::<A, D, P>(passes, &mut network, samples, plan, &mut random);
+        let mut rng = setup.substream("order", &name)?;
+        let course = train::<A, D, P>(passes, &mut network, samples, plan, &mut rng);
         let network = network.widened();
         Ok(Row {
             depth: depth as f64,
@@ -230,7 +232,7 @@ fn slope<'r>(rows: impl IntoIterator<Item = &'r Row>, value: impl Fn(&Row) -> f6
 }
 
 impl Experiment for Exponents {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let all = cell.shared::<Study>()?;
         let smoothing = self.smoothed.unwrap_or(match self.activation {
             Sigma::Relu => Smoothing::Magnitudes,

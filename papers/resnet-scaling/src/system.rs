@@ -14,8 +14,10 @@
     reason = "several arrays are read at one index, as in the formulas"
 )]
 
-use harness_cell::ranges::Whole;
-use harness_cell::{AxisError, CellError, Ended, Experiment, Outcome, Running, Setup, Shared};
+use harness_cell::ranges::BoundedInt;
+use harness_cell::{
+    AxisError, CellContext, CellError, CellResult, Experiment, Outcome, Setup, Shared,
+};
 use harness_numerics::kernels::vectorised_call;
 use harness_numerics::normal::{fill_inverted, paired};
 use rand::Rng;
@@ -56,10 +58,10 @@ pub struct Coefficients {
 impl Coefficients {
     /// q from N(0, 1/48) and ½ more on i = j for the first motion, r = q x, entries of Ā from
     /// N(0, 1/3), of b̄ from N(0, 1/4), x of length 0.6 √3.
-    pub fn draw(random: &mut impl Rng) -> Self {
-        let loadings = paired(random, 0.5 / 12.0_f64.sqrt(), D * D * MOTIONS);
-        let trend = paired(random, 1.0, D * (D + 1));
-        let direction = paired(random, 1.0, D);
+    pub fn draw(rng: &mut impl Rng) -> Self {
+        let loadings = paired(rng, 0.5 / 12.0_f64.sqrt(), D * D * MOTIONS);
+        let trend = paired(rng, 1.0, D * (D + 1));
+        let direction = paired(rng, 1.0, D);
         let length = direction.iter().map(|x| x * x).sum::<f64>().sqrt();
         let start: [f64; D] = std::array::from_fn(|i| 0.6 * 3.0_f64.sqrt() / length * direction[i]);
         let loading = |i: usize, j: usize, l: usize| {
@@ -241,7 +243,7 @@ pub struct Place {
     solutions: [Vector; 4],
 }
 
-type Count = Whole<1, 1_000_000>;
+type Count = BoundedInt<1, 1_000_000>;
 
 /// Errors against all equations, for independent and for joint noise on the same paths.
 #[derive(Debug, Deserialize)]
@@ -271,7 +273,7 @@ impl Shared for Errors {
 
     fn make(&self, setup: &Setup<'_, '_>) -> Result<Self::Made, CellError> {
         let coefficients = Coefficients::draw(&mut setup.stream("coefficients")?);
-        let mut random = setup.stream("paths")?;
+        let mut rng = setup.stream("paths")?;
         let depths = doublings(self.min_depth.size(), self.max_depth.size());
         let mut errors = [(); 2].map(|()| vec![[0.0; 4]; depths.len()]);
         let mut noise = vec![[[0.0; LANES]; 2 * MOTIONS]; self.fine_grid.size()];
@@ -279,7 +281,7 @@ impl Shared for Errors {
         let bundles = self.paths.size().div_ceil(LANES);
         for _ in 0..bundles {
             let draws = noise.as_flattened_mut().as_flattened_mut();
-            fill_inverted(&mut random, draws);
+            fill_inverted(&mut rng, draws);
             for draw in &mut *draws {
                 *draw *= size;
             }
@@ -345,7 +347,7 @@ pub(crate) struct System {
 }
 
 impl Experiment for System {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let errors = cell.shared::<Errors>()?;
         for (doublings, errors) in errors[self.noise as usize].iter().enumerate() {
             let depth = *self.min_depth << doublings;

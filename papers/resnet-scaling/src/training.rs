@@ -69,7 +69,7 @@ pub fn train<A: Activation, const D: usize, const P: usize>(
     network: &mut Network<f32, D>,
     samples: &Samples<D>,
     (steps, stop, tolerance, most_epochs): (Steps, Stop, f64, u64),
-    random: &mut impl Rng,
+    rng: &mut impl Rng,
 ) -> Course {
     let mut method = steps.method(network);
     let mut order: Vec<u32> = (0..samples.0.len() as u32).collect();
@@ -83,7 +83,7 @@ pub fn train<A: Activation, const D: usize, const P: usize>(
     };
     let enough = if stop == Stop::Batch { tolerance } else { 0.0 };
     while course.epochs < most_epochs && idle < 5 && !course.converged {
-        shuffle(random, &mut order);
+        shuffle(rng, &mut order);
         course.epochs += 1;
         let mut sum = 0.0;
         for rows in order.chunks_exact(BATCH) {

@@ -15,17 +15,17 @@ use sa_solver::denoisers::{Denoiser, Erroneous, Errors};
 use sa_solver::mixture::Mixture;
 
 fn setting() -> (Mixture, Vec<f64>) {
-    let mut random = ChaCha8Rng::seed_from_u64(1);
-    let mixture = Mixture::draw(4, [0.1, 0.4], &mut random);
+    let mut rng = ChaCha8Rng::seed_from_u64(1);
+    let mixture = Mixture::draw(4, [0.1, 0.4], &mut rng);
     (mixture, Mixture::standard_normal().quantiles(4000))
 }
 
 #[library_benchmark]
 #[bench::four_components(args = (), setup = setting)]
 fn denoise((mixture, x): (Mixture, Vec<f64>)) {
-    let mut random = ChaCha8Rng::seed_from_u64(2);
+    let mut rng = ChaCha8Rng::seed_from_u64(2);
     let mut out = vec![0.0; x.len()];
-    Erroneous::draw(&mixture, Errors::All, &mut random).denoise(0.0, &x, &mut out);
+    Erroneous::draw(&mixture, Errors::All, &mut rng).denoise(0.0, &x, &mut out);
     black_box(out);
 }
 

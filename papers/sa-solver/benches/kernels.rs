@@ -13,11 +13,11 @@ fn denoisers(criterion: &mut Criterion) {
     let x = Mixture::standard_normal().quantiles(PARTICLES);
     let mut out = x.clone();
     for components in [4, 8] {
-        let mut random = ChaCha8Rng::seed_from_u64(1);
-        let mixture = Mixture::draw(components, [0.1, 0.4], &mut random);
+        let mut rng = ChaCha8Rng::seed_from_u64(1);
+        let mixture = Mixture::draw(components, [0.1, 0.4], &mut rng);
         group.throughput(Throughput::Elements((components * PARTICLES) as u64));
         for (name, errors) in [("exact", Errors::None), ("with errors", Errors::All)] {
-            let denoiser = Erroneous::draw(&mixture, errors, &mut random);
+            let denoiser = Erroneous::draw(&mixture, errors, &mut rng);
             group.bench_function(format!("K={components}/{name}"), |bencher| {
                 bencher.iter(|| denoiser.denoise(0.0, &x, &mut out));
             });

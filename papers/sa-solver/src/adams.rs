@@ -71,7 +71,7 @@ impl Adams {
         &self,
         grid: &[f64],
         denoiser: &dyn Denoiser,
-        random: &mut dyn FnMut(&mut [f64]),
+        rng: &mut dyn FnMut(&mut [f64]),
         x: &mut [f64],
     ) {
         let last = grid.len() - 1;

@@ -128,19 +128,14 @@ pub struct Erroneous<'a> {
 
 impl<'a> Erroneous<'a> {
     /// With random waves.
-    pub fn draw(exact: &'a Mixture, errors: Errors, random: &mut ChaCha8Rng) -> Self {
+    pub fn draw(exact: &'a Mixture, errors: Errors, rng: &mut ChaCha8Rng) -> Self {
         let mut normal = Paired::default();
-        let sizes = [0; 4].map(|_| normal.draw(random));
+        let sizes = [0; 4].map(|_| normal.draw(rng));
         let length = norm(&sizes);
         let waves = sizes.map(|size| {
-            let frequency = uniform(random, 0.3, 2.0);
-            let speed = uniform(random, -0.5, 0.5);
-            [
-                size / length,
-                frequency,
-                speed,
-                uniform(random, 0.0, 2.0 * PI),
-            ]
+            let frequency = uniform(rng, 0.3, 2.0);
+            let speed = uniform(rng, -0.5, 0.5);
+            [size / length, frequency, speed, uniform(rng, 0.0, 2.0 * PI)]
         });
         Self {
             exact,
@@ -234,13 +229,13 @@ impl Gaussians {
             row[0] = start.sqrt();
         }
         let mut step = 0;
-        let mut random = |draws: &mut [f64]| {
+        let mut rng = |draws: &mut [f64]| {
             step += 1;
             draws.fill(0.0);
             let rows = draws.chunks_exact_mut(width);
             rows.for_each(|row| row[step] = 1.0);
         };
-        sampler.sample(grid, steps, self, &mut random, &mut x);
+        sampler.sample(grid, steps, self, &mut rng, &mut x);
         let deviations = x.chunks_exact(width).map(norm);
         let pairs = deviations.zip(self.noisy(points[steps]));
         pairs

@@ -1,7 +1,9 @@
 //! What is asked of samplers. The fields of the structs are the axes.
 
-use harness_cell::ranges::{NonNegative, Whole};
-use harness_cell::{AxisError, CellError, Ended, Experiment, Outcome, Running, Setup, Shared};
+use harness_cell::ranges::{BoundedInt, NonNegative};
+use harness_cell::{
+    AxisError, CellContext, CellError, CellResult, Experiment, Outcome, Setup, Shared,
+};
 use harness_numerics::normal::{fill_inverted, paired};
 use harness_numerics::random::uniform;
 use harness_numerics::statistics::median;
@@ -20,9 +22,9 @@ use crate::schedule::{FIRST, Grid, LAST};
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) struct Path {
-    particles: Whole<1, 1_000_000>,
+    particles: BoundedInt<1, 1_000_000>,
     noise_level: NonNegative,
-    reference_steps: Whole<1, 100_000>,
+    reference_steps: BoundedInt<1, 100_000>,
 }
 
 pub(crate) struct Ends {
@@ -109,8 +111,8 @@ impl Shared for Path {
 pub(crate) struct PathError {
     method: Method,
     noise_level: NonNegative,
-    reference_steps: Whole<1, 100_000>,
-    steps: Whole<1, 100_000>,
+    reference_steps: BoundedInt<1, 100_000>,
+    steps: BoundedInt<1, 100_000>,
 }
 
 impl Experiment for PathError {
@@ -122,7 +124,7 @@ impl Experiment for PathError {
         Err(AxisError::invalid("steps", message))
     }
 
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let ends = cell.shared::<Path>()?;
         let fine = self.reference_steps.size();
         let joined = fine / self.steps.size();
@@ -149,7 +151,7 @@ impl Experiment for PathError {
 pub(crate) struct Data {
     data: Distribution,
     /// The size of a sample from a mixture.
-    particles: Option<Whole<1, 1_000_000>>,
+    particles: Option<BoundedInt<1, 1_000_000>>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
@@ -182,17 +184,17 @@ impl Shared for Data {
     type Made = Target;
 
     fn make(&self, setup: &Setup<'_, '_>) -> Result<Target, CellError> {
-        let random = &mut setup.stream("data")?;
+        let rng = &mut setup.stream("data")?;
         let (count, deviations) = match self.data {
             Distribution::Mixture => (4, [0.1, 0.4]),
             Distribution::NarrowMixture => (8, [0.05, 0.3]),
             Distribution::Gaussian => {
-                let variance = exp(uniform(random, log(0.01), log(4.0)));
+                let variance = exp(uniform(rng, log(0.01), log(4.0)));
                 return Ok(Target::Gaussians(Gaussians(vec![variance])));
             }
             Distribution::Spectrum => {
-                let power = uniform(random, 0.5, 2.0);
-                let factors = paired(random, 0.3, 16).into_iter().zip(1..);
+                let power = uniform(rng, 0.5, 2.0);
+                let factors = paired(rng, 0.3, 16).into_iter().zip(1..);
                 let variances: Vec<f64> = factors
                     .map(|(factor, place)| exp(factor) * pow(f64::from(place), -power))
                     .collect();
@@ -201,8 +203,8 @@ impl Shared for Data {
                 return Ok(Target::Gaussians(Gaussians(variances.collect())));
             }
         };
-        let mixture = Mixture::draw(count, deviations, random);
-        let particles = self.particles.map_or(1000, Whole::size);
+        let mixture = Mixture::draw(count, deviations, rng);
+        let particles = self.particles.map_or(1000, BoundedInt::size);
         Ok(Target::Mixture {
             start: Mixture::standard_normal().quantiles(particles),
             end: mixture.noisy(LAST).quantiles(particles),
@@ -224,7 +226,7 @@ impl Shared for Data {
 pub(crate) struct Sampling {
     method: Method,
     noise_level: NonNegative,
-    steps: Whole<1, 10_000>,
+    steps: BoundedInt<1, 10_000>,
     /// If left out, all grids are tried, and the least error counts.
     grid: Option<Grid>,
     #[serde(default)]
@@ -237,11 +239,11 @@ pub(crate) struct Sampling {
     #[serde(default)]
     errors: Errors,
     /// Draws of the denoiser's errors; 1 if left out.
-    error_draws: Option<Whole<1, 100>>,
+    error_draws: Option<BoundedInt<1, 100>>,
 }
 
 impl Experiment for Sampling {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let target = cell.shared::<Data>()?;
         let mut sde = Sde::new(*self.noise_level);
         if self.wrong_drift {
@@ -276,17 +278,17 @@ impl Sampling {
     /// The distance from a mixture; geometric mean over draws of the denoiser's errors.
     fn distance(
         &self,
-        cell: &Running<'_>,
+        cell: &CellContext<'_>,
         sampler: &Sampler,
         grid: Grid,
         mixture: &Mixture,
         [start, end]: [&Vec<f64>; 2],
     ) -> Result<f64, CellError> {
         let mut noise = cell.stream("noise")?;
-        let mut random = |draws: &mut [f64]| fill_inverted(&mut noise, draws);
+        let mut rng = |draws: &mut [f64]| fill_inverted(&mut noise, draws);
         let draws = match self.errors {
             Errors::None => 1,
-            _ => self.error_draws.map_or(1, Whole::get),
+            _ => self.error_draws.map_or(1, BoundedInt::get),
         };
         let mut logarithms = 0.0;
         for draw in 0..draws {
@@ -294,7 +296,7 @@ impl Sampling {
             let mut errors = cell.substream("errors", &format!("draw={draw}"))?;
             let denoiser = Erroneous::draw(mixture, self.errors, &mut errors);
             let mut x = start.clone();
-            sampler.sample(grid, self.steps.size(), &denoiser, &mut random, &mut x);
+            sampler.sample(grid, self.steps.size(), &denoiser, &mut rng, &mut x);
             logarithms += log(wasserstein(&mut x, end));
         }
         Ok(exp(logarithms / draws as f64))

@@ -66,7 +66,7 @@ impl Sampler {
         grid: Grid,
         steps: usize,
         denoiser: &dyn Denoiser,
-        random: &mut dyn FnMut(&mut [f64]),
+        rng: &mut dyn FnMut(&mut [f64]),
         x: &mut [f64],
     ) {
         let points = grid.points(steps);
@@ -76,7 +76,7 @@ impl Sampler {
             Method::Dpm3M => return dpm_multistep(3, &points, denoiser, x),
             Method::Heun => return heun(&grid.points(steps.div_ceil(2)), denoiser, x),
             Method::EulerMaruyama => {
-                return euler_maruyama(self.sde, &points, denoiser, random, x);
+                return euler_maruyama(self.sde, &points, denoiser, rng, x);
             }
             Method::P1 => (1, 0),
             Method::P2 => (2, 0),
@@ -94,7 +94,7 @@ impl Sampler {
             corrector,
             full_order: self.full_order,
         };
-        adams.solve(&points, denoiser, random, x);
+        adams.solve(&points, denoiser, rng, x);
     }
 }
 
@@ -163,7 +163,7 @@ fn euler_maruyama(
     sde: Sde,
     grid: &[f64],
     denoiser: &dyn Denoiser,
-    random: &mut dyn FnMut(&mut [f64]),
+    rng: &mut dyn FnMut(&mut [f64]),
     x: &mut [f64],
 ) {
     let (mut data, mut draws) = (x.to_vec(), x.to_vec());

@@ -37,11 +37,11 @@ impl Mixture {
     }
 
     /// A random mixture, shifted and scaled to mean 0 and variance 1.
-    pub fn draw(count: usize, deviations: [f64; 2], random: &mut ChaCha8Rng) -> Self {
+    pub fn draw(count: usize, deviations: [f64; 2], rng: &mut ChaCha8Rng) -> Self {
         let component = |_| Component {
-            weight: uniform(random, 0.5, 1.5),
-            mean: uniform(random, -1.5, 1.5),
-            deviation: uniform(random, deviations[0], deviations[1]),
+            weight: uniform(rng, 0.5, 1.5),
+            mean: uniform(rng, -1.5, 1.5),
+            deviation: uniform(rng, deviations[0], deviations[1]),
         };
         let mut mixture = Self((0..count).map(component).collect());
         let total = mixture.expect(|_| 1.0);

@@ -16,15 +16,15 @@ use self_similar_epochs::associations::Instance;
 use self_similar_epochs::embeddings::{Embeddings, Update};
 
 fn setting() -> (Embeddings, Vec<Update>) {
-    let random = &mut ChaCha8Rng::seed_from_u64(1);
-    let Instance { associations, .. } = Instance::blocks(200, 4, 80, random);
+    let rng = &mut ChaCha8Rng::seed_from_u64(1);
+    let Instance { associations, .. } = Instance::blocks(200, 4, 80, rng);
     let order = ChaCha8Rng::seed_from_u64(2);
     let examples = Examples::new(&associations, Arrangement::Coordinated, 1000, order);
     let updates = examples
         .take(1000)
-        .map(|example| Update::new(example, &associations, random))
+        .map(|example| Update::new(example, &associations, rng))
         .collect();
-    (Embeddings::random([200; 2], 10, random), updates)
+    (Embeddings::random([200; 2], 10, rng), updates)
 }
 
 #[library_benchmark]

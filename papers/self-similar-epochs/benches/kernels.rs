@@ -10,9 +10,9 @@ use self_similar_epochs::embeddings::{Embeddings, Update};
 const COUNT: usize = 1000;
 
 fn training(criterion: &mut Criterion) {
-    let random = &mut ChaCha8Rng::seed_from_u64(1);
-    let Instance { associations, .. } = Instance::blocks(1000, 10, 100, random);
-    let start = Embeddings::random([1000; 2], 16, random);
+    let rng = &mut ChaCha8Rng::seed_from_u64(1);
+    let Instance { associations, .. } = Instance::blocks(1000, 10, 100, rng);
+    let start = Embeddings::random([1000; 2], 16, rng);
     let order = ChaCha8Rng::seed_from_u64(2);
     let mut examples = Examples::new(&associations, Arrangement::Coordinated, COUNT, order);
 
@@ -21,7 +21,7 @@ fn training(criterion: &mut Criterion) {
     group.throughput(Throughput::Elements(COUNT as u64));
     let updates: Vec<Update> = (&mut examples)
         .take(COUNT)
-        .map(|example| Update::new(example, &associations, random))
+        .map(|example| Update::new(example, &associations, rng))
         .collect();
     for (name, both) in [("one embedding", false), ("both embeddings", true)] {
         group.bench_function(name, |bencher| {

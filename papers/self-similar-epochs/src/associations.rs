@@ -130,16 +130,16 @@ fn consecutive(entities: usize, classes: usize) -> Vec<usize> {
 
 impl Instance {
     /// Every row draws `degree` columns: nine of ten from its own class, the others from all.
-    pub fn blocks(entities: usize, classes: usize, degree: usize, random: &mut impl Rng) -> Self {
+    pub fn blocks(entities: usize, classes: usize, degree: usize, rng: &mut impl Rng) -> Self {
         let class = consecutive(entities, classes);
         let size = (entities / classes) as u32;
         let mut pairs = Vec::with_capacity(entities * degree);
         for (row, class) in (0..).zip(&class) {
             for _ in 0..degree {
-                let column = if unit(random) < 0.9 {
-                    *class as u32 * size + below(random, size)
+                let column = if unit(rng) < 0.9 {
+                    *class as u32 * size + below(rng, size)
                 } else {
-                    below(random, entities as u32)
+                    below(rng, entities as u32)
                 };
                 pairs.push([row, column]);
             }
@@ -153,12 +153,12 @@ impl Instance {
     /// Users with mixed tastes choose items: each draws `degree` times a topic by taste, then a
     /// column of it by popularity, and κ is 1 for what was drawn. The class of a user is the
     /// favourite topic.
-    pub fn ratings(entities: usize, topics: usize, degree: usize, random: &mut impl Rng) -> Self {
+    pub fn ratings(entities: usize, topics: usize, degree: usize, rng: &mut impl Rng) -> Self {
         let size = entities / topics;
         let popularity = Weighted::new((1..=size).map(|rank| 1.0 / rank as f64));
         let (mut pairs, mut favourites) = (Vec::new(), Vec::new());
         for row in 0..entities as u32 {
-            let tastes = tastes(topics, random);
+            let tastes = tastes(topics, rng);
             let larger = |one: usize, other| {
                 if tastes[other] > tastes[one] {
                     other
@@ -168,12 +168,7 @@ impl Instance {
             };
             favourites.push((0..topics).fold(0, larger));
             let topic = Weighted::new(tastes);
-            let draw = |_| {
-                [
-                    row,
-                    topic.draw(random) * size as u32 + popularity.draw(random),
-                ]
-            };
+            let draw = |_| [row, topic.draw(rng) * size as u32 + popularity.draw(rng)];
             let mut drawn: Vec<[u32; 2]> = (0..degree).map(draw).collect();
             drawn.sort_unstable();
             drawn.dedup();
@@ -188,9 +183,9 @@ impl Instance {
 
 /// Dirichlet(0.1, …, 0.1), up to a factor: powers 1/0.1 of uniform numbers, given that their sum is
 /// at most 1 (Jöhnk 1964).
-pub fn tastes(topics: usize, random: &mut impl Rng) -> Vec<f64> {
+pub fn tastes(topics: usize, rng: &mut impl Rng) -> Vec<f64> {
     loop {
-        let tastes: Vec<f64> = (0..topics).map(|_| pow(unit(random), 10.0)).collect();
+        let tastes: Vec<f64> = (0..topics).map(|_| pow(unit(rng), 10.0)).collect();
         let sum: f64 = tastes.iter().sum();
         if sum > 0.0 && sum <= 1.0 {
             return tastes;

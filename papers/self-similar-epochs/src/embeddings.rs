@@ -33,12 +33,12 @@ pub struct Update {
 impl Update {
     /// Draws the negative samples of an example.
     #[inline]
-    pub fn new(example: Example, associations: &Associations, random: &mut impl Rng) -> Self {
+    pub fn new(example: Example, associations: &Associations, rng: &mut impl Rng) -> Self {
         let Example { focus, pair } = example;
         let negatives = &associations.sides[1 - focus].negatives;
         let mut others = [pair[1 - focus]; 1 + NEGATIVES];
         for other in &mut others[1..] {
-            *other = negatives.draw(random);
+            *other = negatives.draw(rng);
         }
         Self {
             focus,
@@ -80,9 +80,9 @@ impl Embeddings {
     }
 
     /// Coordinates N(0, 1/dimension).
-    pub fn random(sizes: [usize; 2], dimension: usize, random: &mut impl Rng) -> Self {
+    pub fn random(sizes: [usize; 2], dimension: usize, rng: &mut impl Rng) -> Self {
         let deviation = 1.0 / (dimension as f64).sqrt();
-        let sides = sizes.map(|size| paired(random, deviation, size * dimension));
+        let sides = sizes.map(|size| paired(rng, deviation, size * dimension));
         Self::new(dimension, sides)
     }
 

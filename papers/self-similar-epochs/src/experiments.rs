@@ -1,7 +1,9 @@
 //! What is asked of arrangements: one struct for each question, whose fields are the axes.
 
-use harness_cell::ranges::{Positive, Whole};
-use harness_cell::{AxisError, CellError, Ended, Experiment, Outcome, Running, Setup, Shared};
+use harness_cell::ranges::{BoundedInt, Positive};
+use harness_cell::{
+    AxisError, CellContext, CellError, CellResult, Experiment, Outcome, Setup, Shared,
+};
 use harness_numerics::random::below;
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
@@ -19,11 +21,11 @@ use crate::embeddings::{Embeddings, Update};
 pub(crate) struct Setting {
     data: Data,
     /// Rows, and as many columns.
-    entities: Whole<20, 10_000>,
+    entities: BoundedInt<20, 10_000>,
     /// Of equal size, or topics.
-    classes: Whole<2, 1000>,
+    classes: BoundedInt<2, 1000>,
     /// Draws of each row.
-    degree: Whole<1, 10_000>,
+    degree: BoundedInt<1, 10_000>,
 }
 
 #[derive(Clone, Copy, Debug, Deserialize)]
@@ -48,13 +50,13 @@ impl Shared for Setting {
     }
 
     fn make(&self, setup: &Setup<'_, '_>) -> Result<Instance, CellError> {
-        let random = &mut setup.stream("data")?;
+        let rng = &mut setup.stream("data")?;
         let draw = match self.data {
             Data::Blocks => Instance::blocks,
             Data::Ratings => Instance::ratings,
         };
         let sizes = [self.entities.size(), self.classes.size()];
-        Ok(draw(sizes[0], sizes[1], self.degree.size(), random))
+        Ok(draw(sizes[0], sizes[1], self.degree.size(), rng))
     }
 
     fn bytes(made: &Instance) -> usize {
@@ -78,12 +80,12 @@ pub(crate) struct Similarity {
 const COMPARED: usize = 1000;
 
 /// Random pairs of entities of one class, then of different classes.
-fn compared(classes: &[usize], random: &mut impl Rng) -> Vec<[usize; 2]> {
+fn compared(classes: &[usize], rng: &mut impl Rng) -> Vec<[usize; 2]> {
     let count = classes.len() as u32;
     let mut pairs = Vec::with_capacity(2 * COMPARED);
     for alike in [true, false] {
         while pairs.len() < if alike { COMPARED } else { 2 * COMPARED } {
-            let [one, other] = [(); 2].map(|()| below(random, count) as usize);
+            let [one, other] = [(); 2].map(|()| below(rng, count) as usize);
             if one != other && (classes[one] == classes[other]) == alike {
                 pairs.push([one, other]);
             }
@@ -107,13 +109,13 @@ fn mean(values: impl ExactSizeIterator<Item = f64>) -> f64 {
 }
 
 impl Experiment for Similarity {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let instance = cell.shared::<Setting>()?;
         let associations = &instance.associations;
         let sizes = instance.classes.each_ref().map(Vec::len);
         let length = (*self.epochs * associations.pairs.len() as f64) as usize;
-        let random = cell.stream("examples")?;
-        let examples = Examples::new(associations, self.arrangement, length, random);
+        let rng = cell.stream("examples")?;
+        let examples = Examples::new(associations, self.arrangement, length, rng);
         let examples: Vec<_> = examples.take(length).collect();
         // Microbatches keep the similarities of the side in their focus; others have none.
         let has_focus = !matches!(
@@ -150,7 +152,7 @@ impl Experiment for Similarity {
 // ── Trainings ────────────────────────────────────────────────────────────────────────────────────
 
 /// The coordinates of an embedding.
-type Dimension = Whole<1, 1000>;
+type Dimension = BoundedInt<1, 1000>;
 
 /// How many of its two embeddings an example moves.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
@@ -171,7 +173,7 @@ struct Group<'a> {
 
 impl<'a> Group<'a> {
     fn new(
-        cell: &Running<'_>,
+        cell: &CellContext<'_>,
         instance: &'a Instance,
         arrangement: Arrangement,
         (rate, moves): (f64, Moves),
@@ -179,7 +181,7 @@ impl<'a> Group<'a> {
     ) -> Result<Self, CellError> {
         let sizes = instance.classes.each_ref().map(Vec::len);
         let begin = |training| {
-            let random = |label| cell.substream(label, &format!("training={training}"));
+            let rng = |label| cell.substream(label, &format!("training={training}"));
             let start = Embeddings::random(sizes, dimension as usize, &mut random("starts")?);
             let associations = &instance.associations;
             let order = random("examples")?;
@@ -226,17 +228,17 @@ pub(crate) struct Training {
     rate: Positive,
     dimension: Dimension,
     /// How many are averaged.
-    trainings: Whole<1, 1000>,
+    trainings: BoundedInt<1, 1000>,
     /// When they end if the level is not reached.
-    examples: Whole<1, 100_000_000>,
+    examples: BoundedInt<1, 100_000_000>,
     /// Examples from one look at the quality to the next.
-    every: Whole<1, 100_000_000>,
+    every: BoundedInt<1, 100_000_000>,
     /// The quality to be reached.
     level: Positive,
 }
 
 impl Experiment for Training {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let instance = cell.shared::<Setting>()?;
         let sizes = [*self.trainings, *self.dimension, *self.examples];
         let step = (*self.rate, self.moves);
@@ -269,11 +271,11 @@ pub(crate) struct Curve {
     moves: Moves,
     rate: Positive,
     dimension: Dimension,
-    trainings: Whole<1, 1000>,
+    trainings: BoundedInt<1, 1000>,
 }
 
 impl Experiment for Curve {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let instance = cell.shared::<Setting>()?;
         let sizes = [*self.trainings, *self.dimension, cell.last_step()];
         let step = (*self.rate, self.moves);

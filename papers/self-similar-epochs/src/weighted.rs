@@ -36,13 +36,9 @@ impl Weighted {
 
     /// A place.
     #[inline]
-    pub fn draw(&self, random: &mut impl Rng) -> u32 {
-        let place = below(random, self.columns.len() as u32);
+    pub fn draw(&self, rng: &mut impl Rng) -> u32 {
+        let place = below(rng, self.columns.len() as u32);
         let (share, other) = self.columns[place as usize];
-        if random.next_u32() < share {
-            place
-        } else {
-            other
-        }
+        if rng.next_u32() < share { place } else { other }
     }
 }

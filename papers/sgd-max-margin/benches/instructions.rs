@@ -16,10 +16,10 @@ use sgd_max_margin::descent::{Descent, Order, Sampler};
 use sgd_max_margin::losses::Loss;
 
 fn setting() -> (Descent, Sampler) {
-    let random = &mut ChaCha8Rng::seed_from_u64(1);
-    let set = Instance::new(planted([6, 6, 8], [0.5, 2.0], random), Change::None, random);
+    let rng = &mut ChaCha8Rng::seed_from_u64(1);
+    let set = Instance::new(planted([6, 6, 8], [0.5, 2.0], rng), Change::None, rng);
     let sets = vec![set.expect("separable"); SETS];
-    let sampler = Sampler::new(Order::WithReplacement, 8, 1, random.clone());
+    let sampler = Sampler::new(Order::WithReplacement, 8, 1, rng.clone());
     (Descent::new(&sets, vec![vec![0.0; 6]; SETS]), sampler)
 }
 

@@ -9,12 +9,8 @@ use sgd_max_margin::losses::Loss;
 use sgd_max_margin::plane::Plane;
 
 fn sets(d: usize, rows: usize) -> Vec<Instance> {
-    let random = &mut ChaCha8Rng::seed_from_u64(1);
-    let set = Instance::new(
-        planted([d, d, rows], [0.5, 2.0], random),
-        Change::None,
-        random,
-    );
+    let rng = &mut ChaCha8Rng::seed_from_u64(1);
+    let set = Instance::new(planted([d, d, rows], [0.5, 2.0], rng), Change::None, rng);
     vec![set.expect("separable"); SETS]
 }
 

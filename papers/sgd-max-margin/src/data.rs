@@ -1,6 +1,6 @@
 //! Random data sets with their separators, in groups of eight.
 
-use harness_cell::ranges::Whole;
+use harness_cell::ranges::BoundedInt;
 use harness_cell::setup::{Setup, Shared};
 use harness_cell::{AxisError, CellError};
 use harness_numerics::dense::{cholesky, solve_lower};
@@ -93,9 +93,9 @@ pub struct Instance {
 pub struct Sets {
     data: Kind,
     /// The largest d; each planted set has its own, all Gaussian ones of a replicate the same.
-    dimension: Option<Whole<2, 64>>,
+    dimension: Option<BoundedInt<2, 64>>,
     /// N of planted sets.
-    rows: Option<Whole<3, 128>>,
+    rows: Option<BoundedInt<3, 128>>,
     #[serde(default)]
     change: Change,
 }
@@ -123,33 +123,33 @@ impl Shared for Sets {
 
     fn make(&self, setup: &Setup<'_, '_>) -> Result<Vec<Instance>, CellError> {
         let shape = &mut setup.substream("instance", "shape")?;
-        let largest = self.dimension.map_or(2, Whole::size);
+        let largest = self.dimension.map_or(2, BoundedInt::size);
         // Of Gaussian sets: d log-uniform on 2..=largest, N uniform on d + 2..=3d + 2.
         let dimension = exp(uniform(shape, ln(2.0), ln(largest as f64 + 1.0))) as usize;
         let count = dimension + 2 + below(shape, 2 * dimension as u32 + 1) as usize;
         let set = |set: usize| {
-            let random = &mut setup.substream("instance", &format!("set={set}"))?;
-            let rows = self.rows.map_or(0, Whole::size);
+            let rng = &mut setup.substream("instance", &format!("set={set}"))?;
+            let rows = self.rows.map_or(0, BoundedInt::size);
             let rows = match self.data {
                 Kind::Planted => {
-                    let d = between(2, largest, random);
-                    planted([d, d, rows], [0.5, 2.0], random)
+                    let d = between(2, largest, rng);
+                    planted([d, d, rows], [0.5, 2.0], rng)
                 }
                 Kind::PlantedPart => {
-                    let d = between(2, largest, random);
-                    planted([d, between(1, d - 1, random), rows], [0.5, 2.0], random)
+                    let d = between(2, largest, rng);
+                    planted([d, between(1, d - 1, rng), rows], [0.5, 2.0], rng)
                 }
                 Kind::Conflicting => {
-                    let d = between(2, largest, random);
-                    planted([d, d, rows], [4.0, 9.0], random)
+                    let d = between(2, largest, rng);
+                    planted([d, d, rows], [4.0, 9.0], rng)
                 }
-                Kind::Gaussian => gaussian(dimension, count, random),
-                Kind::Asymmetric => asymmetric(random),
-                Kind::Symmetric => symmetric(1.0, random),
-                Kind::Stretched => symmetric(20.0, random),
+                Kind::Gaussian => gaussian(dimension, count, rng),
+                Kind::Asymmetric => asymmetric(rng),
+                Kind::Symmetric => symmetric(1.0, rng),
+                Kind::Stretched => symmetric(20.0, rng),
                 Kind::Pair => planar(&[[1.0, 4.0], [1.0, -2.0]]),
             };
-            Instance::new(rows, self.change, random).map_err(CellError::Bug)
+            Instance::new(rows, self.change, rng).map_err(CellError::Bug)
         };
         (0..SETS).map(set).collect()
     }
@@ -165,7 +165,7 @@ impl Instance {
     ///
     /// # Errors
     /// Rows that cannot be separated to begin with.
-    pub fn new(mut rows: Rows, change: Change, random: &mut impl Rng) -> Result<Self, String> {
+    pub fn new(mut rows: Rows, change: Change, rng: &mut impl Rng) -> Result<Self, String> {
         let separator = separate(&rows).map_err(|reason| match reason {
             NoSeparator::Combination(_) => {
                 "no plane through the origin (the means, if columns are standardised) separates the classes"
@@ -190,10 +190,10 @@ impl Instance {
             }
             Change::Touching | Change::TouchingDoubled => {
                 let factor = if change == Change::Touching { 1.0 } else { 2.0 };
-                let mut off: Vec<f64> = normals(rows.dimension, random);
+                let mut off: Vec<f64> = normals(rows.dimension, rng);
                 let within = separator.project(&rows, &off);
                 axpy(-1.0, &within, &mut off);
-                let length = uniform(random, 0.5, 1.5) / norm(&off);
+                let length = uniform(rng, 0.5, 1.5) / norm(&off);
                 let margin = separator.margin;
                 let foot = separator.weights.iter().map(|w| w * margin * margin);
                 let both = foot.zip(&off);
@@ -214,13 +214,13 @@ impl Instance {
 }
 
 /// A uniform whole number, both ends included.
-fn between(least: usize, most: usize, random: &mut impl Rng) -> usize {
-    least + below(random, (most - least + 1) as u32) as usize
+fn between(least: usize, most: usize, rng: &mut impl Rng) -> usize {
+    least + below(rng, (most - least + 1) as u32) as usize
 }
 
 /// Independent standard normal numbers.
-pub(crate) fn normals(count: usize, random: &mut impl Rng) -> Vec<f64> {
-    (0..count).map(|_| standard_normal(random)).collect()
+pub(crate) fn normals(count: usize, rng: &mut impl Rng) -> Vec<f64> {
+    (0..count).map(|_| standard_normal(rng)).collect()
 }
 
 fn planar(rows: &[[f64; 2]]) -> Rows {
@@ -235,13 +235,13 @@ fn planar(rows: &[[f64; 2]]) -> Rows {
 /// Before scaling, ŵ is a random unit vector e. Support vectors are e + P zₙ with multipliers αₙ of
 /// sum 1, Σ αₙzₙ = 0 and Σ αₙzₙzₙᵀ = diag(λ), ln λᵢ uniform between those of the `curvatures`; the
 /// others lie at 2 or more times the margin.
-pub fn planted([d, k, count]: [usize; 3], curvatures: [f64; 2], random: &mut impl Rng) -> Rows {
-    let basis = orthonormal(d, random);
-    let scale = exp(uniform(random, -0.7, 0.7));
-    let weights: Vec<f64> = (0..k).map(|_| uniform(random, 0.5, 1.5)).collect();
+pub fn planted([d, k, count]: [usize; 3], curvatures: [f64; 2], rng: &mut impl Rng) -> Rows {
+    let basis = orthonormal(d, rng);
+    let scale = exp(uniform(rng, -0.7, 0.7));
+    let weights: Vec<f64> = (0..k).map(|_| uniform(rng, 0.5, 1.5)).collect();
     let sum: f64 = weights.iter().sum();
     let multipliers: Vec<f64> = weights.iter().map(|weight| weight / sum).collect();
-    let mut offsets: Vec<Vec<f64>> = (1..k).map(|_| normals(k - 1, random)).collect();
+    let mut offsets: Vec<Vec<f64>> = (1..k).map(|_| normals(k - 1, rng)).collect();
     let mut last = vec![0.0; k - 1];
     for (offset, multiplier) in offsets.iter().zip(&multipliers) {
         axpy(-multiplier / multipliers[k - 1], offset, &mut last);
@@ -250,7 +250,7 @@ pub fn planted([d, k, count]: [usize; 3], curvatures: [f64; 2], random: &mut imp
     whiten(&mut offsets, &multipliers);
     for place in 0..k - 1 {
         let [least, most] = curvatures.map(ln);
-        let length = exp(0.5 * uniform(random, least, most));
+        let length = exp(0.5 * uniform(rng, least, most));
         for offset in &mut offsets {
             offset[place] *= length;
         }
@@ -268,8 +268,8 @@ pub fn planted([d, k, count]: [usize; 3], curvatures: [f64; 2], random: &mut imp
         place(1.0, offset);
     }
     for _ in k..count {
-        let along = uniform(random, 2.0, 3.0);
-        let across: Vec<f64> = normals(d - 1, random).iter().map(|x| 0.5 * x).collect();
+        let along = uniform(rng, 2.0, 3.0);
+        let across: Vec<f64> = normals(d - 1, rng).iter().map(|x| 0.5 * x).collect();
         place(along, &across);
     }
     Rows {
@@ -279,10 +279,10 @@ pub fn planted([d, k, count]: [usize; 3], curvatures: [f64; 2], random: &mut imp
 }
 
 /// Gram–Schmidt on normal vectors, twice.
-fn orthonormal(dimension: usize, random: &mut impl Rng) -> Vec<Vec<f64>> {
+fn orthonormal(dimension: usize, rng: &mut impl Rng) -> Vec<Vec<f64>> {
     let mut basis: Vec<Vec<f64>> = Vec::new();
     for _ in 0..dimension {
-        let mut next = normals(dimension, random);
+        let mut next = normals(dimension, rng);
         for _ in 0..2 {
             for known in &basis {
                 axpy(-dot(known, &next), known, &mut next);
@@ -314,11 +314,11 @@ fn whiten(offsets: &mut [Vec<f64>], multipliers: &[f64]) {
     }
 }
 
-fn gaussian(dimension: usize, count: usize, random: &mut impl Rng) -> Rows {
-    let teacher = normals(dimension, random);
+fn gaussian(dimension: usize, count: usize, rng: &mut impl Rng) -> Rows {
+    let teacher = normals(dimension, rng);
     let mut values = Vec::with_capacity(count * dimension);
     for _ in 0..count {
-        let row = normals(dimension, random);
+        let row = normals(dimension, rng);
         let sign = if dot(&row, &teacher) < 0.0 { -1.0 } else { 1.0 };
         values.extend(row.iter().map(|x| sign * x));
     }
@@ -326,22 +326,22 @@ fn gaussian(dimension: usize, count: usize, random: &mut impl Rng) -> Rows {
 }
 
 /// A point at u along the diagonal and v across it.
-fn diagonal(u: [f64; 2], random: &mut impl Rng) -> [f64; 2] {
-    let (u, v) = (uniform(random, u[0], u[1]), uniform(random, -0.5, 0.5));
+fn diagonal(u: [f64; 2], rng: &mut impl Rng) -> [f64; 2] {
+    let (u, v) = (uniform(rng, u[0], u[1]), uniform(rng, -0.5, 0.5));
     [u - v, u + v]
 }
 
 /// Two support vectors at unequal distances from the separator's foot, and six points beyond.
-pub fn asymmetric(random: &mut impl Rng) -> Rows {
+pub fn asymmetric(rng: &mut impl Rng) -> Rows {
     let mut rows = vec![[-1.0, 3.0], [1.5, 0.5]];
-    rows.extend((0..6).map(|_| diagonal([2.0, 2.5], random)));
+    rows.extend((0..6).map(|_| diagonal([2.0, 2.5], rng)));
     planar(&rows)
 }
 
 /// Four support vectors, which absorbing the labels makes two double ones, and twelve points beyond.
-fn symmetric(stretch: f64, random: &mut impl Rng) -> Rows {
+fn symmetric(stretch: f64, rng: &mut impl Rng) -> Rows {
     let mut rows = vec![[0.5, 1.5], [0.5, 1.5], [1.5, 0.5], [1.5, 0.5]];
-    rows.extend((0..12).map(|_| diagonal([1.2, 3.0], random)));
+    rows.extend((0..12).map(|_| diagonal([1.2, 3.0], rng)));
     for row in &mut rows {
         row[1] *= stretch;
     }

@@ -12,8 +12,8 @@
 
 use std::f64::consts::LN_10;
 
-use harness_cell::ranges::Whole;
-use harness_cell::{CellError, Ended, Experiment, Outcome, Running};
+use harness_cell::ranges::BoundedInt;
+use harness_cell::{CellContext, CellError, CellResult, Experiment, Outcome};
 use harness_numerics::elementary::{exp, ln, sigmoid, softplus};
 use harness_numerics::kernels::{axpy, dot, inlined, norm, vectorised_call};
 use harness_numerics::newton::{Smooth, minimise};
@@ -192,11 +192,11 @@ impl<'a> Flow<'a> {
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct LogTime {
     sampler: Order,
-    epochs_before: Whole<2, 1_000_000_000>,
+    epochs_before: BoundedInt<2, 1_000_000_000>,
 }
 
 impl Experiment for LogTime {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let sets = cell.shared::<Sets>()?;
         let sets = &sets[..];
         let count = sets[0].rows.count();

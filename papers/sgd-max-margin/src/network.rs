@@ -5,8 +5,8 @@
     reason = "must be inlined into loops that are compiled for wider vectors"
 )]
 
-use harness_cell::ranges::{AtLeastOne, Positive, Whole};
-use harness_cell::{AxisError, Ended, Experiment, Running};
+use harness_cell::ranges::{AtLeastOne, BoundedInt, Positive};
+use harness_cell::{AxisError, CellContext, CellResult, Experiment};
 use harness_numerics::elementary::{sigmoid, softplus};
 use harness_numerics::kernels::{inlined, vectorised_call};
 use harness_numerics::random::standard_normal;
@@ -46,9 +46,8 @@ pub struct Network {
 
 impl Network {
     /// Entries of vⱼ from N(0, 2/d), aⱼ from N(0, 1/16).
-    pub fn draw(dimension: usize, random: &mut impl Rng) -> Self {
-        let mut draw =
-            |deviation: f64| std::array::from_fn(|_| deviation * standard_normal(random));
+    pub fn draw(dimension: usize, rng: &mut impl Rng) -> Self {
+        let mut draw = |deviation: f64| std::array::from_fn(|_| deviation * standard_normal(rng));
         let deviation = (2.0 / dimension as f64).sqrt();
         Self {
             hidden: (0..dimension).map(|_| draw(deviation)).collect(),
@@ -129,7 +128,7 @@ pub(crate) struct Digits {
     /// s at batches of one.
     step: Positive,
     /// How many rows are repeated with the other label; 0 if left out.
-    contradictions: Option<Whole<0, 200>>,
+    contradictions: Option<BoundedInt<0, 200>>,
 }
 
 /// Rows of the training set.
@@ -137,7 +136,7 @@ const ROWS: usize = 200;
 
 impl Digits {
     fn contradictions(&self) -> usize {
-        self.contradictions.map_or(0, Whole::size)
+        self.contradictions.map_or(0, BoundedInt::size)
     }
 }
 
@@ -156,9 +155,9 @@ impl Experiment for Digits {
         vec!["digits"]
     }
 
-    fn run(&self, cell: &Running<'_>) -> Ended {
-        let random = &mut cell.stream("instance")?;
-        let [mut digits, _] = digits(cell.dataset("digits")?, ROWS, random);
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
+        let rng = &mut cell.stream("instance")?;
+        let [mut digits, _] = digits(cell.dataset("digits")?, ROWS, rng);
         let repeated = self.contradictions();
         digits.inputs.extend_from_within(..repeated * digits.width);
         digits.classes.extend_from_within(..repeated);
@@ -170,12 +169,12 @@ impl Experiment for Digits {
         let images = images(digits.width, &digits.inputs);
         let batch = self.sampler.batch(self.batch.size(), images.len());
         let step = *self.step / self.scaling.shrink(batch);
-        let network = Network::draw(digits.width, random);
+        let network = Network::draw(digits.width, rng);
         let sampler = Sampler::new(self.sampler, images.len(), batch, cell.stream("order")?);
         // Losses at earlier records.
         let past: Vec<(u64, f64)> = Vec::new();
         let mut state = (network, sampler, past);
-        cell.follow_kept(
+        cell.run_steps_resumable(
             &mut state,
             |(network, sampler, _)| {
                 network.epoch(&images, &labels, step, batch, sampler.next_epoch());

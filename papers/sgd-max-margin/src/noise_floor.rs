@@ -1,7 +1,7 @@
 //! Where a fixed step stops if the data cannot be separated.
 
 use harness_cell::ranges::{AtLeastOne, Positive};
-use harness_cell::{Ended, Experiment, Outcome, Running};
+use harness_cell::{CellContext, CellResult, Experiment, Outcome};
 use harness_numerics::kernels::squared_norm;
 use harness_numerics::newton::minimise;
 use serde::Deserialize;
@@ -23,7 +23,7 @@ pub(crate) struct NoiseFloor {
 const EPOCHS_BETWEEN: u64 = 50;
 
 impl Experiment for NoiseFloor {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let sets = cell.shared::<Sets>()?;
         let sets = &sets[..];
         let loss = Loss::Logistic;

@@ -7,8 +7,8 @@
 
 use std::f64::consts::LN_10;
 
-use harness_cell::ranges::{NonNegative, Positive, Whole};
-use harness_cell::{AxisError, CellError, Ended, Experiment, Outcome, Running};
+use harness_cell::ranges::{BoundedInt, NonNegative, Positive};
+use harness_cell::{AxisError, CellContext, CellError, CellResult, Experiment, Outcome};
 use harness_numerics::elementary::ln;
 use harness_numerics::kernels::{axpy, dot, norm, vectorised_call};
 use harness_numerics::newton::{Smooth, minimise};
@@ -190,7 +190,7 @@ impl Experiment for FullBatch {
         self.data.is_planar()
     }
 
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let sets = cell.shared::<Sets>()?;
         let sets = &sets[..];
         let steps = std::array::from_fn(|set| self.step(&sets[set]));
@@ -217,7 +217,12 @@ impl Experiment for FullBatch {
 }
 
 /// Makes steps, looking up for interruptions.
-fn advance(cell: &Running<'_>, plane: &mut Plane, loss: Loss, steps: u64) -> Result<(), CellError> {
+fn advance(
+    cell: &CellContext<'_>,
+    plane: &mut Plane,
+    loss: Loss,
+    steps: u64,
+) -> Result<(), CellError> {
     const PATIENCE: u64 = 1 << 16;
     let mut left = steps;
     while left > 0 {
@@ -278,7 +283,7 @@ pub(crate) struct LateAdam {
     data: Kind,
     step_factor: Positive,
     epsilon: NonNegative,
-    steps_before: Whole<2, 1_000_000_000>,
+    steps_before: BoundedInt<2, 1_000_000_000>,
 }
 
 impl Experiment for LateAdam {
@@ -286,7 +291,7 @@ impl Experiment for LateAdam {
         self.data.is_planar()
     }
 
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let sets = cell.shared::<Sets>()?;
         let sets = &sets[..];
         let steps = [*self.step_factor; SETS];

@@ -1,7 +1,9 @@
 //! One data set at a time: real data, and the inequalities of the convergence proof.
 
-use harness_cell::ranges::{AtLeastOne, Positive, Whole};
-use harness_cell::{AxisError, CellError, End, Ended, Experiment, Outcome, Running, Setup, Shared};
+use harness_cell::ranges::{AtLeastOne, BoundedInt, Positive};
+use harness_cell::{
+    AxisError, CellContext, CellError, CellResult, End, Experiment, Outcome, Setup, Shared,
+};
 use harness_numerics::elementary::exp;
 use harness_numerics::kernels::squared_norm;
 use harness_numerics::random::{shuffle, uniform};
@@ -119,7 +121,7 @@ impl Experiment for RealData {
         Err(AxisError::invalid("batch", message))
     }
 
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let set = cell.shared::<Separated>()?;
         let (rows, margin) = (&set.rows, set.separator.margin);
         let batch = self.sampler.batch(self.batch.size(), rows.count());
@@ -133,7 +135,7 @@ impl Experiment for RealData {
         let mut shares = vec![0.0; rows.count()];
         let sampler = Sampler::new(self.sampler, rows.count(), batch, cell.stream("order")?);
         let mut state = (vec![0.0; rows.dimension], sampler, 0);
-        let ended = cell.follow_kept(
+        let ended = cell.run_steps_resumable(
             &mut state,
             |(weights, sampler, epochs)| {
                 let step = self.schedule.step(step, *epochs);
@@ -172,7 +174,7 @@ pub(crate) struct Inequalities {
     inequality: Inequality,
     /// What the claimed decrease is multiplied with.
     claim_factor: Positive,
-    points: Whole<1, 10_000_000>,
+    points: BoundedInt<1, 10_000_000>,
 }
 
 /// Which inequality.
@@ -224,10 +226,10 @@ impl Inequality {
 }
 
 impl Experiment for Inequalities {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let sets = cell.shared::<Sets>()?;
         let sets = &sets[..];
-        let random = &mut cell.stream("order")?;
+        let rng = &mut cell.stream("order")?;
         let sampler = match self.inequality {
             Inequality::WithReplacement => Order::WithReplacement,
             Inequality::WithoutReplacement => Order::Reshuffled,
@@ -236,12 +238,12 @@ impl Experiment for Inequalities {
         for place in 0..self.points.size() {
             cell.check_stop()?;
             let set = &sets[place % sets.len()];
-            let size = exp(std::f64::consts::LN_10 * uniform(random, -1.0, 0.5));
-            let weights = normals(set.rows.dimension, random);
+            let size = exp(std::f64::consts::LN_10 * uniform(rng, -1.0, 0.5));
+            let weights = normals(set.rows.dimension, rng);
             let weights: Vec<f64> = weights.iter().map(|w| size * w).collect();
-            let step = limit(set, Loss::Logistic, sampler, 1) * uniform(random, 0.01, 0.999);
+            let step = limit(set, Loss::Logistic, sampler, 1) * uniform(rng, 0.01, 0.999);
             let mut order: Vec<u32> = (0..set.rows.count() as u32).collect();
-            shuffle(random, &mut order);
+            shuffle(rng, &mut order);
             let [before, after, claimed] = self.inequality.descent(set, step, &order, &weights);
             let allowed = before - *self.claim_factor * claimed + 1e-13 * before;
             violations += u32::from(after > allowed);

@@ -1,7 +1,7 @@
 //! Stochastic gradient descent on eight random data sets, beside what the theory says of each.
 
-use harness_cell::ranges::{AtLeastOne, NonNegative, Positive, Whole};
-use harness_cell::{AxisError, CellError, Ended, Experiment, Outcome, Running};
+use harness_cell::ranges::{AtLeastOne, BoundedInt, NonNegative, Positive};
+use harness_cell::{AxisError, CellContext, CellError, CellResult, Experiment, Outcome};
 use harness_numerics::elementary::ln;
 use harness_numerics::kernels::{dot, norm};
 use serde::{Deserialize, Serialize};
@@ -46,7 +46,7 @@ pub(crate) struct Stochastic<const BESIDE: bool> {
     sampler: Order,
     /// B; 1 if left out.
     batch: Option<AtLeastOne>,
-    rows: Option<Whole<3, 128>>,
+    rows: Option<BoundedInt<3, 128>>,
     #[serde(default)]
     scaling: Scaling,
     step_unit: StepUnit,
@@ -91,7 +91,7 @@ impl Past {
 
 impl<const BESIDE: bool> Stochastic<BESIDE> {
     fn batch(&self) -> usize {
-        self.batch.map_or(1, Whole::size)
+        self.batch.map_or(1, BoundedInt::size)
     }
 
     /// s where η is proportional to B.
@@ -106,14 +106,18 @@ impl<const BESIDE: bool> Stochastic<BESIDE> {
     }
 
     /// w₀ of each data set.
-    fn starts(&self, cell: &Running<'_>, sets: &[Instance]) -> Result<Vec<Vec<f64>>, CellError> {
+    fn starts(
+        &self,
+        cell: &CellContext<'_>,
+        sets: &[Instance],
+    ) -> Result<Vec<Vec<f64>>, CellError> {
         let Some(length) = self.start else {
             let origin = sets.iter().map(|set| vec![0.0; set.rows.dimension]);
             return Ok(origin.collect());
         };
-        let random = &mut cell.stream("start")?;
+        let rng = &mut cell.stream("start")?;
         let start = |set: &Instance| {
-            let direction = normals(set.rows.dimension, random);
+            let direction = normals(set.rows.dimension, rng);
             let scale = *length / (set.separator.margin * norm(&direction));
             direction.iter().map(|x| scale * x).collect()
         };
@@ -173,7 +177,7 @@ impl<const BESIDE: bool> Stochastic<BESIDE> {
 impl<const BESIDE: bool> Experiment for Stochastic<BESIDE> {
     fn validate(&self) -> Result<(), AxisError> {
         let batch = self.batch();
-        let rows = self.rows.map_or(1, Whole::size);
+        let rows = self.rows.map_or(1, BoundedInt::size);
         if !rows.is_multiple_of(batch) {
             let message = format!("{batch} does not divide the number of rows");
             return Err(AxisError::invalid("batch", message));
@@ -185,7 +189,7 @@ impl<const BESIDE: bool> Experiment for Stochastic<BESIDE> {
         Ok(())
     }
 
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let sets = cell.shared::<Sets>()?;
         let sets = &sets[..];
         let count = sets[0].rows.count();
@@ -195,8 +199,8 @@ impl<const BESIDE: bool> Experiment for Stochastic<BESIDE> {
         let slowest = slowest.fold(f64::INFINITY, f64::min);
         let start = Descent::new(sets, self.starts(cell, sets)?);
         let sampler = |order| -> Result<Sampler, CellError> {
-            let random = cell.stream("order")?;
-            Ok(Sampler::new(order, count, self.batch(), random))
+            let rng = cell.stream("order")?;
+            Ok(Sampler::new(order, count, self.batch(), rng))
         };
         let beside = BESIDE.then(|| sampler(Order::FullBatch));
         let fresh = State {

@@ -18,8 +18,8 @@ use sparsified_sgd::networks::NetworkModel;
 use sparsified_sgd::selection::Selector;
 
 fn normals(count: usize) -> Vec<f64> {
-    let mut random = ChaCha8Rng::seed_from_u64(1);
-    (0..count).map(|_| standard_normal(&mut random)).collect()
+    let mut rng = ChaCha8Rng::seed_from_u64(1);
+    (0..count).map(|_| standard_normal(&mut rng)).collect()
 }
 
 #[library_benchmark]
@@ -31,10 +31,10 @@ fn selection(values: Vec<f64>) -> Vec<u32> {
 }
 
 fn digits() -> (NetworkModel<f32>, Vec<f64>) {
-    let mut random = ChaCha8Rng::seed_from_u64(2);
+    let mut rng = ChaCha8Rng::seed_from_u64(2);
     let rows = Labelled {
         width: 64,
-        inputs: (0..8 * 64).map(|_| unit(&mut random)).collect(),
+        inputs: (0..8 * 64).map(|_| unit(&mut rng)).collect(),
         classes: (0..8).collect(),
     };
     (NetworkModel::new(&rows, 32), normals(2410))

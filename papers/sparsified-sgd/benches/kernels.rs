@@ -22,8 +22,8 @@ fn stream(seed: u64) -> ChaCha8Rng {
 
 fn top_k(criterion: &mut Criterion) {
     let mut group = criterion.benchmark_group("sparsified-sgd/TopK [8 B]");
-    let mut random = stream(1);
-    let values: Vec<f64> = (0..100_000).map(|_| standard_normal(&mut random)).collect();
+    let mut rng = stream(1);
+    let values: Vec<f64> = (0..100_000).map(|_| standard_normal(&mut rng)).collect();
     group.throughput(Throughput::Elements(values.len() as u64));
     for (percent, kept) in [(0.1, 100), (1.0, 1000), (10.0, 10_000)] {
         let (mut chosen, mut warm) = (Vec::new(), Selector::new());
@@ -69,14 +69,14 @@ fn corrected_step(criterion: &mut Criterion) {
 fn gradient(criterion: &mut Criterion) {
     let mut group = criterion.benchmark_group("sparsified-sgd/gradient of a network [1 flop]");
     for (inputs, hidden, batch) in [(64, 32, 8), (64, 256, 8), (784, 128, 16)] {
-        let mut random = stream(1);
+        let mut rng = stream(1);
         let rows = Labelled {
             width: inputs,
-            inputs: (0..batch * inputs).map(|_| unit(&mut random)).collect(),
+            inputs: (0..batch * inputs).map(|_| unit(&mut rng)).collect(),
             classes: (0..batch as u32).map(|row| row % 10).collect(),
         };
         let length = (inputs + 1) * hidden + (hidden + 1) * 10;
-        let parameters: Vec<f64> = (0..length).map(|_| 0.1 * unit(&mut random)).collect();
+        let parameters: Vec<f64> = (0..length).map(|_| 0.1 * unit(&mut rng)).collect();
         let mut model = NetworkModel::<f32>::new(&rows, hidden);
         let mut out = vec![0.0; length];
         let rows: Vec<u32> = (0..batch as u32).collect();

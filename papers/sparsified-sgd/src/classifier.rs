@@ -50,7 +50,7 @@ impl<T: Real> NetworkModel<T> {
         for (inputs, classes) in rows.zip(self.classes.chunks(CHUNK)) {
             self.network
                 .forward(&self.parameters, inputs, &mut self.workspace);
-            right += loss::count_right(self.workspace.outputs(), 10, classes);
+            right += loss::count_correct(self.workspace.outputs(), 10, classes);
             let loss = self.workspace.total_loss(Targets::Classes(classes), 10);
             total += loss.to_f64();
         }

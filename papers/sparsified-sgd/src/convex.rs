@@ -1,8 +1,10 @@
 //! Experiments on linear regression: what is withheld, the ball around the minimiser, the level at a
 //! constant step size, and the derived bound on missing the ball.
 
-use harness_cell::ranges::{Positive, Whole};
-use harness_cell::{AxisError, CellError, Ended, Experiment, Outcome, Running, Setup, Shared};
+use harness_cell::ranges::{BoundedInt, Positive};
+use harness_cell::{
+    AxisError, CellContext, CellError, CellResult, Experiment, Outcome, Setup, Shared,
+};
 use harness_numerics::kernels::{axpy, dot, matrix_vector, norm};
 use harness_numerics::{random, spectrum};
 use kit_optimisers::StepSizes;
@@ -14,11 +16,11 @@ use crate::regression::Regression;
 use crate::watch::{Watch, Watched};
 
 /// n; rows are at most sixteen times as many.
-type Dimension = Whole<2, 2048>;
+type Dimension = BoundedInt<2, 2048>;
 /// P.
-type Nodes = Whole<1, 256>;
+type Nodes = BoundedInt<1, 256>;
 /// n/K; at least one entry is sent.
-type Sparsity = Whole<1, 2048>;
+type Sparsity = BoundedInt<1, 2048>;
 
 /// Every node needs a row of `rows` · n.
 fn check(dimension: Dimension, rows: u64, nodes: Nodes) -> Result<(), AxisError> {
@@ -68,7 +70,7 @@ impl Experiment for Withheld {
         check(self.dimension, 8, self.nodes)
     }
 
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let problem = &*cell.shared::<Plain>()?;
         let kept = (self.dimension.size() / self.sparsity.size()).max(1);
         let streams: Streams<'_> = &|label, name| cell.substream(label, name);
@@ -177,12 +179,12 @@ pub(crate) struct Ball {
     method: Method,
     kept: Kept,
     /// 1/ε.
-    precision: Whole<1, 100_000>,
+    precision: BoundedInt<1, 100_000>,
     rule: Rule,
 }
 
 impl Experiment for Ball {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let start = &*cell.shared::<Site>()?;
         let dimension = start.point.len();
         let kept = match self.kept {
@@ -232,7 +234,7 @@ pub(crate) struct Noisy {
     dimension: Dimension,
     nodes: Nodes,
     step_size: Positive,
-    horizon: Whole<4, 1_000_000>,
+    horizon: BoundedInt<4, 1_000_000>,
 }
 
 /// A problem with its Hessian.
@@ -306,7 +308,7 @@ pub(crate) struct Level {
 }
 
 impl Experiment for Level {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let ground = &*cell.shared::<Noisy>()?;
         let kept = (ground.problem.minimiser.len() / self.sparsity.size()).max(1);
         let streams: Streams<'_> = &|label, name| cell.substream(label, name);

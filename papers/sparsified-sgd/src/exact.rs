@@ -1,7 +1,7 @@
 //! Exact gradients: how large a step may be, and a function on which selection alone diverges.
 
-use harness_cell::ranges::{Positive, Whole};
-use harness_cell::{CellError, Ended, Experiment, Outcome, Running};
+use harness_cell::ranges::{BoundedInt, Positive};
+use harness_cell::{CellContext, CellError, CellResult, Experiment, Outcome};
 use harness_numerics::kernels::norm;
 use harness_numerics::random;
 use serde::Deserialize;
@@ -24,9 +24,9 @@ impl Gradients for Bowl {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Exact {
-    dimension: Whole<2, 10_000>,
+    dimension: BoundedInt<2, 10_000>,
     /// n/K; at least one entry is sent.
-    sparsity: Whole<1, 10_000>,
+    sparsity: BoundedInt<1, 10_000>,
     method: Method,
     /// α n/K at which it should converge.
     reaching: Positive,
@@ -44,7 +44,7 @@ impl Exact {
         step_size: f64,
         clipping: f64,
         most: f64,
-        cell: &Running<'_>,
+        cell: &CellContext<'_>,
     ) -> Result<(f64, f64), CellError> {
         cell.check_stop()?;
         let mut draws = cell.stream("start")?;
@@ -79,7 +79,7 @@ impl Exact {
 }
 
 impl Experiment for Exact {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let sparsity = *self.sparsity as f64;
         let most = 400.0 * sparsity;
         let free = |step_size, most| self.go(step_size, f64::INFINITY, most, cell);
@@ -136,7 +136,7 @@ pub(crate) struct Divergence {
 }
 
 impl Experiment for Divergence {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let streams: Streams<'_> = &|label, name| cell.substream(label, name);
         let parts = [vec![0], vec![1], vec![2]];
         let mut cluster = Cluster::new(vec![1.0; 3], &parts, self.method, 1, streams)?;
@@ -144,7 +144,7 @@ impl Experiment for Divergence {
         // Every entry without error correction.
         let exact = |step| libm::pow(1.0 + 11.0 * *self.step_size / 6.0, step as f64);
         let mut deviation = 0.0_f64;
-        cell.follow(
+        cell.run_steps(
             &mut cluster,
             |cluster| {
                 cluster.step(&mut Counterexample, *self.step_size);

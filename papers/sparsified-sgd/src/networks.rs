@@ -1,7 +1,7 @@
 //! Experiments that train a network on images.
 
-use harness_cell::ranges::{OpenShare, Positive, Whole};
-use harness_cell::{CellError, Dataset, Ended, Experiment, Running, Setup, Shared};
+use harness_cell::ranges::{BoundedInt, OpenFraction, Positive};
+use harness_cell::{CellContext, CellError, CellResult, Dataset, Experiment, Setup, Shared};
 use harness_numerics::elementary;
 use kit_optimisers::StepSizes;
 use kit_tables::{Labelled, every_nth};
@@ -52,8 +52,8 @@ enum Heuristic {
     DensityWarmUp,
 }
 
-type Hidden = Whole<1, 10_000>;
-type Epochs = Whole<1, 1_000_000>;
+type Hidden = BoundedInt<1, 10_000>;
+type Epochs = BoundedInt<1, 1_000_000>;
 
 /// A network is trained.
 #[derive(Clone, Debug, Deserialize)]
@@ -72,9 +72,9 @@ pub(crate) struct Training {
     /// All step sizes are so many times longer.
     step_factor: Option<Positive>,
     /// Batches are so many times larger, steps fewer and up to four times longer.
-    larger: Option<Whole<1, 64>>,
+    larger: Option<BoundedInt<1, 64>>,
     /// How much of the velocity is kept.
-    momentum: Option<OpenShare>,
+    momentum: Option<OpenFraction>,
     heuristic: Option<Heuristic>,
 }
 
@@ -108,9 +108,9 @@ impl Training {
         let parts = dealt(training.len(), NODES, &mut streams("split", "")?);
         let kept = kept(self.percent.map_or(100.0, Percent::get), start.len());
         let mut cluster = Cluster::new(start, &parts, self.method, kept, streams)?;
-        let larger = self.larger.map_or(1, Whole::get);
+        let larger = self.larger.map_or(1, BoundedInt::get);
         cluster.batch = batch * larger as usize;
-        cluster.momentum = self.momentum.map_or(0.0, OpenShare::get);
+        cluster.momentum = self.momentum.map_or(0.0, OpenFraction::get);
         let steps_per_epoch = (training.len() / (NODES * batch)) as u64;
         if self.heuristic == Some(Heuristic::DensityWarmUp) {
             for node in &mut cluster.nodes {
@@ -140,7 +140,7 @@ impl Training {
     }
 
     /// Trains and records, and counts bits until the loss is at most `target`.
-    fn train(&self, target: f64, cell: &Running<'_>) -> Ended {
+    fn train(&self, target: f64, cell: &CellContext<'_>) -> CellResult {
         let streams: Streams<'_> = &|label, name| cell.substream(label, name);
         let mut run = self.start(cell.dataset(self.images().0)?, streams)?;
         let mut crossing = Crossing::new(target);
@@ -189,7 +189,7 @@ impl Crossing {
         self.before = (loss, bits);
     }
 
-    fn record(&self, cluster: &Cluster, cell: &Running<'_>) -> Ended {
+    fn record(&self, cluster: &Cluster, cell: &CellContext<'_>) -> CellResult {
         cell.scalars(&[
             ("bits-per-step", cluster.bits_up() / cluster.steps as f64),
             ("megabits-up", self.bits[0]),
@@ -220,7 +220,7 @@ impl Experiment for Training {
         vec![self.images().0]
     }
 
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         self.train(f64::NAN, cell)
     }
 }
@@ -235,7 +235,7 @@ impl Experiment for Race {
         self.0.datasets()
     }
 
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         self.0.train(2.0 * *cell.shared::<DenseLoss>()?, cell)
     }
 }
@@ -251,7 +251,7 @@ impl Experiment for Arrival {
         self.0.datasets()
     }
 
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let streams: Streams<'_> = &|label, name| cell.substream(label, name);
         let mut run = self.0.start(cell.dataset(self.0.images().0)?, streams)?;
         let mut crossing = Crossing::new(2.0 * *cell.shared::<DenseLoss>()?);
@@ -317,14 +317,14 @@ impl Experiment for Withheld {
         self.0.datasets()
     }
 
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         /// Every so many steps are watched.
         const EVERY: u64 = 4;
         let streams: Streams<'_> = &|label, name| cell.substream(label, name);
         let mut run = self.0.start(cell.dataset(self.0.images().0)?, streams)?;
-        let (start, random) = (&run.cluster.parameters, streams("compressor", "watch")?);
+        let (start, rng) = (&run.cluster.parameters, streams("compressor", "watch")?);
         let watched = Watched {
-            watch: Watch::new(self.0.method, run.kept, start, random),
+            watch: Watch::new(self.0.method, run.kept, start, rng),
             cluster: run.cluster,
             step_sizes: run.step_sizes,
             every: EVERY,

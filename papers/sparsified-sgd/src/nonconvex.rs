@@ -1,7 +1,7 @@
 //! Logistic regression with a regulariser that is not convex, and its squared gradient along runs.
 
-use harness_cell::ranges::Whole;
-use harness_cell::{CellError, Dataset, Ended, Experiment, Outcome, Running};
+use harness_cell::ranges::BoundedInt;
+use harness_cell::{CellContext, CellError, CellResult, Dataset, Experiment, Outcome};
 use harness_numerics::kernels::inlined::{axpy, dot};
 use harness_numerics::kernels::{self, squared_norm, vectorised_call};
 use harness_numerics::{elementary, random, spectrum};
@@ -161,7 +161,7 @@ impl Experiment for Stationary {
         self.data.datasets()
     }
 
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         /// The gradient is looked at every so many steps.
         const EVERY: u64 = 8;
         let mut model = match self.data {
@@ -200,7 +200,7 @@ impl Experiment for Stationary {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Bounded {
-    horizon: Whole<1, 10_000_000>,
+    horizon: BoundedInt<1, 10_000_000>,
     method: Method,
 }
 
@@ -209,7 +209,7 @@ impl Experiment for Bounded {
         Data::Cancer.datasets()
     }
 
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let mut model = Nonconvex::cancer(cell.dataset(CANCER)?);
         let (dimension, kept) = (model.dimension, kept(10.0, model.dimension));
         let (horizon, step_size) = (*self.horizon as f64, 1.0 / (*self.horizon as f64).sqrt());

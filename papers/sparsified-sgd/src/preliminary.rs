@@ -4,7 +4,7 @@
 //! a^p = Q(δ ε^p + g^p), then ε^p ← ε^p + g^p − β a^p and y ← y − β Σₚ a^p, with δ = β.
 
 use harness_cell::ranges::Positive;
-use harness_cell::{CellError, Ended, Experiment, Outcome, Running, Setup, Shared};
+use harness_cell::{CellContext, CellError, CellResult, Experiment, Outcome, Setup, Shared};
 use harness_numerics::kernels::{axpy, dot, matrix_vector, squared_norm, transposed_vector};
 use harness_numerics::products::{View, add_product};
 use harness_numerics::random;
@@ -218,12 +218,12 @@ pub(crate) struct WeakMemory {
 }
 
 impl Experiment for WeakMemory {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let problem = &*cell.shared::<Blocks>()?;
         let mut run = Preliminary::new(self.arm, *self.step_size, cell.stream("compressor")?);
         let range = problem.start - problem.minimum;
         let (mut least, mut last) = (f64::INFINITY, f64::NAN);
-        cell.follow(
+        cell.run_steps(
             &mut run,
             |run| run.step(problem),
             |run, _| {

@@ -1,7 +1,7 @@
 //! Experiments on documents: suboptimality of the methods, and what is withheld.
 
-use harness_cell::ranges::{AtLeastOne, Whole, Within};
-use harness_cell::{AxisError, CellError, Ended, Experiment, Running, Setup, Shared};
+use harness_cell::ranges::{AtLeastOne, BoundedInt, Within};
+use harness_cell::{AxisError, CellContext, CellError, CellResult, Experiment, Setup, Shared};
 use kit_optimisers::StepSizes;
 use serde::Deserialize;
 
@@ -31,8 +31,8 @@ enum Split {
 #[derive(Clone, Debug, Deserialize)]
 pub(crate) struct Text {
     corpus: String,
-    terms: Whole<1, 10_000_000>,
-    documents: Whole<8, 10_000_000>,
+    terms: BoundedInt<1, 10_000_000>,
+    documents: BoundedInt<8, 10_000_000>,
     /// Mean number of words in a document.
     length: Within<1, 500>,
 }
@@ -151,8 +151,8 @@ fn cluster(
 #[derive(Debug, Deserialize)]
 pub(crate) struct DenseRun {
     corpus: String,
-    terms: Whole<1, 10_000_000>,
-    documents: Whole<8, 10_000_000>,
+    terms: BoundedInt<1, 10_000_000>,
+    documents: BoundedInt<8, 10_000_000>,
     length: Within<1, 500>,
     split: Split,
     #[serde(default)]
@@ -204,7 +204,7 @@ pub(crate) struct TextMethods {
 }
 
 impl Experiment for TextMethods {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let Documents { model, minimiser } = &*cell.shared::<Text>()?;
         let (least, dense) = (model.value(minimiser), &*cell.shared::<DenseRun>()?);
         let steps = cell.last_step();
@@ -215,7 +215,7 @@ impl Experiment for TextMethods {
         run.draws = self.draws;
         let sizes = step_sizes(steps);
         let (mut late, mut dense_late, mut records) = (0.0, 0.0, 0.0);
-        cell.follow(
+        cell.run_steps(
             &mut run,
             |run| run.step(&mut &*model, sizes.at(run.steps)),
             |run, step| {
@@ -262,13 +262,13 @@ pub(crate) struct TextWithheld {
     method: Method,
     percent: Percent,
     /// Every so many steps are watched.
-    every: Whole<1, 1000>,
+    every: BoundedInt<1, 1000>,
     #[serde(default)]
     start: Start,
 }
 
 impl Experiment for TextWithheld {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let Documents { model, minimiser } = &*cell.shared::<Text>()?;
         let start = match self.start {
             Start::Minimiser => minimiser.clone(),
@@ -277,9 +277,9 @@ impl Experiment for TextWithheld {
         let streams: Streams<'_> = &|label, name| cell.substream(label, name);
         let kept = kept(*self.percent, model.features.columns);
         let cluster = cluster(model, start, Split::Uniform, self.method, kept, streams)?;
-        let random = streams("compressor", "watch")?;
+        let rng = streams("compressor", "watch")?;
         let watched = Watched {
-            watch: Watch::new(self.method, kept, &cluster.parameters, random),
+            watch: Watch::new(self.method, kept, &cluster.parameters, rng),
             cluster,
             step_sizes: StepSizes::Constant(2.0),
             every: *self.every,

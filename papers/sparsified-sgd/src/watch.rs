@@ -1,7 +1,7 @@
 //! What the analysis speaks of, measured along a run: the distance v − x, the constant ξ of
 //! Assumption 1, what a selection leaves out of a gradient, and the path-wise bound.
 
-use harness_cell::{CellError, Ended, Running};
+use harness_cell::{CellContext, CellError, CellResult};
 use harness_numerics::kernels::{axpy, norm};
 use harness_numerics::statistics::quantile;
 use kit_optimisers::StepSizes;
@@ -215,7 +215,7 @@ pub struct Watched {
 impl Watched {
     /// Runs to the last checkpoint. Records the median ξ and the r.m.s. ‖v − x‖ since the one before,
     /// and the scalars.
-    pub fn run(mut self, model: &mut impl Gradients, cell: &Running<'_>) -> Ended {
+    pub fn run(mut self, model: &mut impl Gradients, cell: &CellContext<'_>) -> CellResult {
         if self.every > 1 {
             self.watch.lemma = None;
         }
@@ -239,7 +239,7 @@ impl Watched {
     }
 }
 
-fn record(checkpoint: u64, recent: &[Reading], cell: &Running<'_>) -> Result<(), CellError> {
+fn record(checkpoint: u64, recent: &[Reading], cell: &CellContext<'_>) -> Result<(), CellError> {
     let xi: Vec<f64> = recent.iter().map(|reading| reading.disagreement).collect();
     let squares = recent.iter().map(|r| r.distance * r.distance).sum::<f64>();
     let distance = (squares / recent.len() as f64).sqrt();

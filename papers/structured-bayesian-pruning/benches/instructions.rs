@@ -24,9 +24,9 @@ fn task() -> Task {
 #[bench::small(args = (), setup = task)]
 fn unit_noise(task: Task) {
     let mut noise = UnitNoise::new(&task.network, -20.0, 0.01, 0.1);
-    let mut random = [1, 2].map(ChaCha8Rng::seed_from_u64);
+    let mut rng = [1, 2].map(ChaCha8Rng::seed_from_u64);
     let mut weights = vec![0.1; task.network.parameters()];
-    task.train(&mut weights, &mut noise, 1..=STEPS, &mut random);
+    task.train(&mut weights, &mut noise, 1..=STEPS, &mut rng);
     black_box(weights);
 }
 

@@ -27,10 +27,10 @@ fn training(criterion: &mut Criterion) {
             ),
         ];
         for (name, mut noise) in noises {
-            let mut random = [1, 2].map(ChaCha8Rng::seed_from_u64);
+            let mut rng = [1, 2].map(ChaCha8Rng::seed_from_u64);
             let mut weights = vec![0.1; parameters];
             group.bench_function(format!("noise={name} width={}", widths[1]), |bencher| {
-                bencher.iter(|| task.train(&mut weights, &mut *noise, 1..=STEPS, &mut random));
+                bencher.iter(|| task.train(&mut weights, &mut *noise, 1..=STEPS, &mut rng));
             });
         }
     }

@@ -1,7 +1,9 @@
 //! Networks trained on digits, and what is left of them without some of their units.
 
-use harness_cell::ranges::{NonNegative, Positive, Whole};
-use harness_cell::{AxisError, CellError, Ended, Experiment, Outcome, Running, Setup, Shared};
+use harness_cell::ranges::{BoundedInt, NonNegative, Positive};
+use harness_cell::{
+    AxisError, CellContext, CellError, CellResult, Experiment, Outcome, Setup, Shared,
+};
 use harness_numerics::random::below;
 use harness_numerics::statistics::median;
 use kit_nets::Workspace;
@@ -40,10 +42,10 @@ enum Labels {
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) struct Trained {
-    least_width: Whole<2, 1000>,
-    most_width: Whole<2, 1000>,
-    steps: Whole<2, 1_000_000>,
-    images: Whole<16, 1200>,
+    least_width: BoundedInt<2, 1000>,
+    most_width: BoundedInt<2, 1000>,
+    steps: BoundedInt<2, 1_000_000>,
+    images: BoundedInt<16, 1200>,
     labels: Labels,
     noise: Noise,
     /// κ.
@@ -86,8 +88,8 @@ impl Shared for Trained {
         let [images, test_images] = digits(data, TRAINING_IMAGES, &mut setup.stream("images")?);
         let mut images = images.select(&(0..self.images.get() as u32).collect::<Vec<_>>());
         if self.labels == Labels::Random {
-            let mut random = setup.substream("images", "labels")?;
-            images.classes.fill_with(|| below(&mut random, 10));
+            let mut rng = setup.substream("images", "labels")?;
+            images.classes.fill_with(|| below(&mut rng, 10));
         }
         let network = relu_network(&self.widths(&mut setup.stream("shape")?));
         let start = network.normal(2.0, &mut setup.stream("start")?);
@@ -99,7 +101,7 @@ impl Shared for Trained {
 
         let (network, images) = (&task.network, &task.images);
         let mut weights = start.clone();
-        let mut random = [setup.stream("batches")?, setup.stream("noise")?];
+        let mut rng = [setup.stream("batches")?, setup.stream("noise")?];
         let divergence_weight = *self.divergence_weight / images.rows() as f64;
         let by_scores = |weights: &[f64]| {
             let scores = scores(network, weights, images);
@@ -109,13 +111,13 @@ impl Shared for Trained {
         let (strengths, kept): (Vec<f64>, Vec<bool>) = match self.noise {
             Noise::None => {
                 let mut factors = Factors::ones(network);
-                task.train(&mut weights, &mut factors, 1..=task.steps, &mut random);
+                task.train(&mut weights, &mut factors, 1..=task.steps, &mut rng);
                 (by_scores(&weights), vec![true; factors.values.len()])
             }
             Noise::Units => {
                 let low = -*self.prior_width;
                 let mut noise = UnitNoise::new(network, low, divergence_weight, *self.noise_rate);
-                task.train(&mut weights, &mut noise, 1..=task.steps, &mut random);
+                task.train(&mut weights, &mut noise, 1..=task.steps, &mut rng);
                 let mut means = Factors::ones(network);
                 means.values = noise.posteriors().map(Posterior::mean).collect();
                 means.scale(&mut weights);
@@ -125,7 +127,7 @@ impl Shared for Trained {
             }
             Noise::Weights => {
                 let mut noise = WeightNoise::new(network, divergence_weight, *self.noise_rate);
-                task.train(&mut weights, &mut noise, 1..=task.steps, &mut random);
+                task.train(&mut weights, &mut noise, 1..=task.steps, &mut rng);
                 noise.remove_noisy(&mut weights);
                 (by_scores(&weights), connected(network, &weights))
             }
@@ -148,10 +150,10 @@ impl Shared for Trained {
 
 impl Trained {
     /// One to three hidden layers.
-    fn widths(&self, random: &mut ChaCha8Rng) -> Vec<usize> {
+    fn widths(&self, rng: &mut ChaCha8Rng) -> Vec<usize> {
         let choices = self.most_width.get() - self.least_width.get() + 1;
-        let h = self.least_width.size() + below(random, choices as u32) as usize;
-        match below(random, 3) {
+        let h = self.least_width.size() + below(rng, choices as u32) as usize;
+        match below(rng, 3) {
             0 => vec![64, 3 * h / 2, 10],
             1 => vec![64, h, h / 2, 10],
             _ => vec![64, h, h / 2, h / 2, 10],
@@ -173,19 +175,19 @@ impl TrainedNetwork {
     }
 
     /// The first half of a training without noise, from the same start.
-    fn half_trained(&self, random: &mut [ChaCha8Rng; 2]) -> Vec<f64> {
+    fn half_trained(&self, rng: &mut [ChaCha8Rng; 2]) -> Vec<f64> {
         let mut weights = self.start.clone();
         let mut factors = Factors::ones(&self.task.network);
         self.task
-            .train(&mut weights, &mut factors, 1..=self.task.steps / 2, random);
+            .train(&mut weights, &mut factors, 1..=self.task.steps / 2, rng);
         weights
     }
 
     /// The second half of it without the units that are not kept.
-    fn fine_tune(&self, weights: &mut [f64], kept: &[bool], random: &mut [ChaCha8Rng; 2]) {
+    fn fine_tune(&self, weights: &mut [f64], kept: &[bool], rng: &mut [ChaCha8Rng; 2]) {
         let mut factors = Factors::of_kept(&self.task.network, kept);
         let steps = self.task.steps / 2 + 1..=self.task.steps;
-        self.task.train(weights, &mut factors, steps, random);
+        self.task.train(weights, &mut factors, steps, rng);
     }
 
     /// The largest equal share of units in all layers that needs no more multiplications than the
@@ -234,14 +236,14 @@ pub(crate) struct Results {
 }
 
 impl Experiment for Results {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let trained = cell.shared::<Trained>()?;
         let Task {
             network,
             images,
             steps,
         } = &trained.task;
-        let mut random = [cell.stream("batches")?, cell.stream("noise")?];
+        let mut rng = [cell.stream("batches")?, cell.stream("noise")?];
         let mut weights = trained.weights.clone();
         let mut kept = trained.kept.clone();
         match self.pruning {
@@ -260,17 +262,17 @@ impl Experiment for Results {
                 let mut factors = Factors::of_kept(network, &kept);
                 trained
                     .task
-                    .train(&mut weights, &mut factors, 1..=*steps, &mut random);
+                    .train(&mut weights, &mut factors, 1..=*steps, &mut rng);
             }
             Pruning::Scores | Pruning::ScoresUntuned | Pruning::EqualShares => {
-                weights = trained.half_trained(&mut random);
+                weights = trained.half_trained(&mut rng);
                 let counts = match self.pruning {
                     Pruning::EqualShares => trained.equal_shares(),
                     _ => widths(network, &kept),
                 };
                 kept = strongest_by_layer(network, &scores(network, &weights, images), &counts);
                 if self.pruning != Pruning::ScoresUntuned {
-                    trained.fine_tune(&mut weights, &kept, &mut random);
+                    trained.fine_tune(&mut weights, &kept, &mut rng);
                 }
             }
         }
@@ -327,16 +329,16 @@ pub(crate) struct Removal {
 }
 
 impl Experiment for Removal {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let trained = cell.shared::<Trained>()?;
         let Task {
             network, images, ..
         } = &trained.task;
-        let mut random = [cell.stream("batches")?, cell.stream("noise")?];
+        let mut rng = [cell.stream("batches")?, cell.stream("noise")?];
         let (weights, scores) = match self.tuning {
             Tuning::Untuned => (trained.weights.clone(), trained.strengths.clone()),
             Tuning::Tuned => {
-                let weights = trained.half_trained(&mut random);
+                let weights = trained.half_trained(&mut rng);
                 let scores = scores(network, &weights, images);
                 (weights, scores)
             }
@@ -350,7 +352,7 @@ impl Experiment for Removal {
             let kept = if self.tuning == Tuning::Tuned {
                 let counts: Vec<usize> = all.iter().map(|width| width - part(*width)).collect();
                 let kept = strongest_by_layer(network, &scores, &counts);
-                trained.fine_tune(&mut weights, &kept, &mut random.clone());
+                trained.fine_tune(&mut weights, &kept, &mut rng.clone());
                 kept
             } else {
                 strongest(&scores, scores.len() - part(scores.len()))

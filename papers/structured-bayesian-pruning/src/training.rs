@@ -69,14 +69,14 @@ pub struct Task {
 impl Task {
     /// Random images with random labels, for tests and benchmarks.
     pub fn random(widths: &[usize], images: usize, steps: u64) -> Self {
-        let mut random = ChaCha8Rng::seed_from_u64(1);
+        let mut rng = ChaCha8Rng::seed_from_u64(1);
         let classes = widths[widths.len() - 1] as u32;
         let mut inputs = vec![0.0; images * widths[0]];
-        inputs.fill_with(|| unit(&mut random));
+        inputs.fill_with(|| unit(&mut rng));
         let images = Labelled {
             width: widths[0],
             inputs,
-            classes: (0..images).map(|_| below(&mut random, classes)).collect(),
+            classes: (0..images).map(|_| below(&mut rng, classes)).collect(),
         };
         Self {
             network: relu_network(widths),

@@ -1,7 +1,9 @@
 //! The experiments without random runs: stationary laws of one-dimensional chains.
 
-use harness_cell::ranges::OpenShare;
-use harness_cell::{AxisError, CellError, Ended, Experiment, Outcome, Running, Setup, Shared};
+use harness_cell::ranges::OpenFraction;
+use harness_cell::{
+    AxisError, CellContext, CellError, CellResult, Experiment, Outcome, Setup, Shared,
+};
 use harness_numerics::random::{uniform, unit};
 use serde::Deserialize;
 
@@ -40,8 +42,8 @@ impl Shared for StepScan {
     type Made = Scan;
 
     fn make(&self, setup: &Setup<'_, '_>) -> Result<Scan, CellError> {
-        let mut random = setup.stream("instance")?;
-        let mut draw = |low, high| uniform(&mut random, low, high);
+        let mut rng = setup.stream("instance")?;
+        let mut draw = |low, high| uniform(&mut rng, low, high);
         let mut slope = Slope {
             linear: draw(0.3, 1.0),
             bend: draw(0.2, 0.6),
@@ -49,7 +51,7 @@ impl Shared for StepScan {
             shift: draw(0.4, 1.2),
         };
         let (minimiser, noise) = (draw(0.0, 1.0), draw(0.5, 1.5));
-        if unit(&mut random) < 0.5 {
+        if unit(&mut rng) < 0.5 {
             slope.shift = -slope.shift;
         }
         let spacing = self.spacing.0;
@@ -98,7 +100,7 @@ impl Experiment for NoiseBalls {
         is_known.then_some(()).ok_or_else(unknown)
     }
 
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let made = cell.shared::<StepScan>()?;
         let (slope, noise, spacing, scan) = &*made;
         let curvature = slope.curvature();
@@ -140,16 +142,16 @@ impl Experiment for NoiseBalls {
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct BestStep {
     /// δ/σ.
-    relative_spacing: OpenShare,
+    relative_spacing: OpenFraction,
     rounding: Rounding,
 }
 
 impl Experiment for BestStep {
-    fn run(&self, cell: &Running<'_>) -> Ended {
-        let random = &mut cell.stream("instance")?;
-        let curvature = uniform(random, 0.3, 1.0);
-        let minimiser = uniform(random, 0.0, 1.0);
-        let noise = uniform(random, 0.3, 2.0);
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
+        let rng = &mut cell.stream("instance")?;
+        let curvature = uniform(rng, 0.3, 1.0);
+        let minimiser = uniform(rng, 0.0, 1.0);
+        let noise = uniform(rng, 0.3, 2.0);
         let spacing = *self.relative_spacing * noise;
         let variance = |step: f64| -> Result<f64, CellError> {
             let added = |size: f64| theory::added_noise_variance(curvature, noise, step, size);

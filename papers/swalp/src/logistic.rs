@@ -2,8 +2,8 @@
 
 use std::slice::ChunksExact;
 
-use harness_cell::ranges::Whole;
-use harness_cell::{CellError, Ended, Experiment, Outcome, Running, Setup, Shared};
+use harness_cell::ranges::BoundedInt;
+use harness_cell::{CellContext, CellError, CellResult, Experiment, Outcome, Setup, Shared};
 use harness_numerics::elementary::{sigmoid, softplus};
 use harness_numerics::kernels::{axpy, dot, inlined, squared_norm, vectorised_call};
 use harness_numerics::newton::{self, Smooth};
@@ -139,7 +139,7 @@ pub(crate) struct Chains {
     spacing: Spacing,
     rounding: Rounding,
     step_grid: StepGrid,
-    averaged_steps: Whole<50, 1_000_000_000>,
+    averaged_steps: BoundedInt<50, 1_000_000_000>,
 }
 
 /// For each step: it, then squared distance and squared gradient of average and iterate.
@@ -252,7 +252,7 @@ pub(crate) struct Digits {
 }
 
 impl Experiment for Digits {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let ends = cell.shared::<Chains>()?;
         let counts = |step: f64| self.step == Step::Best || step.to_bits() == 0.25_f64.to_bits();
         let of = |measure: usize| {

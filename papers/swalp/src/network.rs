@@ -1,7 +1,9 @@
 //! Low-precision training of a network: every number that is kept or passed on in so many bits.
 
-use harness_cell::ranges::{NonNegative, Positive, Whole};
-use harness_cell::{AxisError, CellError, Ended, Experiment, Outcome, Running, Setup, Shared};
+use harness_cell::ranges::{BoundedInt, NonNegative, Positive};
+use harness_cell::{
+    AxisError, CellContext, CellError, CellResult, Experiment, Outcome, Setup, Shared,
+};
 use harness_numerics::kernels::vectorised_call;
 use kit_nets::{Activation, Hooks, Network, Targets, Workspace};
 use kit_optimisers::{Average, Momentum, StepSizes};
@@ -141,10 +143,10 @@ enum Schedule {
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) struct TrainedNetwork {
-    hidden_width: Whole<1, 4096>,
-    epochs: Whole<2, 10_000>,
-    average_from: Whole<1, 10_000>,
-    word_length: Whole<2, DOUBLE>,
+    hidden_width: BoundedInt<1, 4096>,
+    epochs: BoundedInt<2, 10_000>,
+    average_from: BoundedInt<1, 10_000>,
+    word_length: BoundedInt<2, DOUBLE>,
     rounding: Rounding,
     schedule: Schedule,
     step_size: Positive,
@@ -257,7 +259,7 @@ impl Experiment for SmallNetwork {
         is_made.then_some(()).ok_or_else(none)
     }
 
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let [error, loss] = cell.shared::<TrainedNetwork>()?[self.estimate as usize];
         cell.scalars(&[("error", error), ("test-loss", loss)])?;
         Ok(Outcome::Done)

@@ -1,7 +1,7 @@
 //! Quadratics with Gaussian noise: what the average's error is, and what averaging rarely costs.
 
-use harness_cell::ranges::Whole;
-use harness_cell::{CellError, Ended, Experiment, Outcome, Running, Setup, Shared};
+use harness_cell::ranges::BoundedInt;
+use harness_cell::{CellContext, CellError, CellResult, Experiment, Outcome, Setup, Shared};
 use harness_numerics::normal::fill_inverted;
 use harness_numerics::random::{below, uniform};
 use rand_chacha::ChaCha8Rng;
@@ -50,8 +50,8 @@ impl Descent for QuadraticDescent {
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) struct Chains {
-    dimension: Whole<1, 1000>,
-    chains: Whole<1, 1000>,
+    dimension: BoundedInt<1, 1000>,
+    chains: BoundedInt<1, 1000>,
 }
 
 /// What the averages came to.
@@ -158,7 +158,7 @@ pub(crate) struct RareAverages {
 }
 
 impl Experiment for RareAverages {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let made = cell.shared::<Chains>()?;
         let ([step, noise, spacing], steps) = (made.setting, made.steps as f64);
         let added = |part| added_noise_variance(CURVATURE, noise, step, spacing * spacing / part);

@@ -1,7 +1,9 @@
 //! Least squares: how fast does the average come how near?
 
-use harness_cell::ranges::{AtLeastOne, Positive, Whole};
-use harness_cell::{AxisError, CellError, Ended, Experiment, Outcome, Running, Setup, Shared};
+use harness_cell::ranges::{AtLeastOne, BoundedInt, Positive};
+use harness_cell::{
+    AxisError, CellContext, CellError, CellResult, Experiment, Outcome, Setup, Shared,
+};
 use harness_numerics::dense::solve_positive_definite;
 use harness_numerics::kernels::{axpy, dot, inlined};
 use harness_numerics::random::{below, standard_normal, uniform};
@@ -25,16 +27,16 @@ pub struct Regression {
 impl Regression {
     /// Inputs N(0, 1)/√d, weights uniform on [−1, 1], targets with noise of a size uniform on
     /// [0.05, 0.3]. `None` if the inputs have not full rank.
-    pub fn draw(rows: usize, dimension: usize, random: &mut ChaCha8Rng) -> Option<Self> {
+    pub fn draw(rows: usize, dimension: usize, rng: &mut ChaCha8Rng) -> Option<Self> {
         let scale = 1.0 / (dimension as f64).sqrt();
         let inputs: Vec<f64> = (0..rows * dimension)
-            .map(|_| scale * standard_normal(random))
+            .map(|_| scale * standard_normal(rng))
             .collect();
-        let truth: Vec<f64> = (0..dimension).map(|_| uniform(random, -1.0, 1.0)).collect();
-        let size = uniform(random, 0.05, 0.3);
+        let truth: Vec<f64> = (0..dimension).map(|_| uniform(rng, -1.0, 1.0)).collect();
+        let size = uniform(rng, 0.05, 0.3);
         let targets: Vec<f64> = inputs
             .chunks_exact(dimension)
-            .map(|row| dot(row, &truth) + size * standard_normal(random))
+            .map(|row| dot(row, &truth) + size * standard_normal(rng))
             .collect();
         let mut gram = vec![0.0; dimension * dimension];
         let mut minimiser = vec![0.0; dimension];
@@ -94,12 +96,12 @@ enum Read {
 #[serde(rename_all = "kebab-case")]
 pub(crate) struct Chains<const COARSE: bool> {
     rows: AtLeastOne,
-    dimension: Whole<1, 1000>,
-    word_length: Whole<2, 32>,
+    dimension: BoundedInt<1, 1000>,
+    word_length: BoundedInt<2, 32>,
     spacing: Spacing,
     rounding: Rounding,
     step_size: Positive,
-    averaged_steps: Whole<100, 1_000_000_000>,
+    averaged_steps: BoundedInt<100, 1_000_000_000>,
 }
 
 /// ‖Q(w*) − w*‖² of the nearest grid point, and the marks with the squared distances of average,
@@ -135,7 +137,7 @@ impl<const COARSE: bool> Shared for Chains<COARSE> {
         let mark = |index: u32| (last * libm::pow(10.0, f64::from(index) / 4.0 - 2.0)).round();
         let mut curves: Vec<_> = (0..9).map(|index| (mark(index) as u64, [0.0; 3])).collect();
         for chain in ["0", "1"] {
-            let random = setup.substream("rounding", chain)?;
+            let rng = setup.substream("rounding", chain)?;
             let mut low = LowPrecision {
                 descent: SampleDescent {
                     data: &data,
@@ -144,10 +146,10 @@ impl<const COARSE: bool> Shared for Chains<COARSE> {
                 },
                 weights: vec![0.0; d],
                 grid,
-                rounder: Rounder::new(self.rounding, random),
+                rounder: Rounder::new(self.rounding, rng),
             };
-            let random = setup.substream("rounding", &format!("average {chain}"))?;
-            let mut rounder = Rounder::new(self.rounding, random);
+            let rng = setup.substream("rounding", &format!("average {chain}"))?;
+            let mut rounder = Rounder::new(self.rounding, rng);
             low.steps(warm_up, |_| {});
             let (mut average, mut coarse) = (Mean::new(d), vec![0.0; d]);
             let mut done = 0;
@@ -190,7 +192,7 @@ pub(crate) struct LeastSquares {
 }
 
 impl Experiment for LeastSquares {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let made = match self.estimate {
             Read::CoarseAverage => cell.shared::<Chains<true>>()?,
             Read::Average | Read::Iterate => cell.shared::<Chains<false>>()?,

@@ -149,10 +149,10 @@ pub struct Rounder<T> {
 
 impl<T: Number> Rounder<T> {
     /// Takes the seeds of its words from a random stream.
-    pub fn new(rounding: Rounding, mut random: impl Rng) -> Self {
+    pub fn new(rounding: Rounding, mut rng: impl Rng) -> Self {
         Self {
             rounding,
-            words: Words::new(&mut random),
+            words: Words::new(&mut rng),
             spacings: Vec::new(),
         }
     }

@@ -20,9 +20,9 @@ pub(crate) struct Words {
 
 impl Words {
     /// Takes its seeds from a random stream.
-    pub(crate) fn new(random: &mut impl Rng) -> Self {
+    pub(crate) fn new(rng: &mut impl Rng) -> Self {
         Self {
-            lanes: [(); 4].map(|()| [(); LANES].map(|()| random.next_u32())),
+            lanes: [(); 4].map(|()| [(); LANES].map(|()| rng.next_u32())),
             stock: Vec::new(),
             taken: 0,
         }

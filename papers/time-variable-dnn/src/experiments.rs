@@ -1,7 +1,7 @@
 //! What is asked: one struct for each question, whose fields are the axes.
 
-use harness_cell::ranges::{OpenShare, Positive, Whole};
-use harness_cell::{AxisError, CellError, Ended, Experiment, Outcome, Running};
+use harness_cell::ranges::{BoundedInt, OpenFraction, Positive};
+use harness_cell::{AxisError, CellContext, CellError, CellResult, Experiment, Outcome};
 use harness_numerics::kernels::norm;
 use harness_numerics::random::{standard_normal, uniform};
 use harness_numerics::real::Real;
@@ -31,14 +31,14 @@ pub(crate) struct Train {
     layers: Layers,
     network: Kind,
     /// γ.
-    order: OpenShare,
-    depth: Whole<1, 400>,
-    width: Whole<1, 100>,
-    examples: Whole<1, 100_000>,
-    tests: Whole<1, 100_000>,
-    batch: Whole<1, 100_000>,
+    order: OpenFraction,
+    depth: BoundedInt<1, 400>,
+    width: BoundedInt<1, 100>,
+    examples: BoundedInt<1, 100_000>,
+    tests: BoundedInt<1, 100_000>,
+    batch: BoundedInt<1, 100_000>,
     /// Networks trained, each on data of its own; their geometric mean counts.
-    problems: Whole<1, 100>,
+    problems: BoundedInt<1, 100>,
     /// η.
     rate: Positive,
     step_sizes: StepSizes,
@@ -77,7 +77,7 @@ impl Experiment for Train {
         }
     }
 
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         match self.layers {
             // Squares of exploding gradients are too large for single precision.
             Layers::Expanding => self.train::<f64>(cell),
@@ -87,7 +87,7 @@ impl Experiment for Train {
 }
 
 impl Train {
-    fn train<T: Real>(&self, cell: &Running<'_>) -> Ended {
+    fn train<T: Real>(&self, cell: &CellContext<'_>) -> CellResult {
         let epochs = cell.last_step();
         let problems = *self.problems as f64;
         // Sums over problems at each checkpoint: the logarithm of the loss, and the horizon.
@@ -96,10 +96,8 @@ impl Train {
         for problem in 0..*self.problems {
             let stream = |label: &str| cell.substream(label, &format!("problem={problem}"));
             let (known, unknown) = self.draw::<T>(cell, &mut stream("data")?)?;
-            let random = &mut stream("first-steps")?;
-            let steps = self
-                .step_sizes
-                .start(*self.horizon, self.depth.size(), random);
+            let rng = &mut stream("first-steps")?;
+            let steps = self.step_sizes.start(*self.horizon, self.depth.size(), rng);
             let widths = match self.data {
                 Data::Digits => [PIXELS, self.width.size(), DIGITS],
                 Data::Waves => [2 * waves::FREQUENCIES, self.width.size(), waves::LAYERS],
@@ -136,18 +134,18 @@ impl Train {
     /// Examples for training and others for tests.
     fn draw<T: Real>(
         &self,
-        cell: &Running<'_>,
-        random: &mut impl Rng,
+        cell: &CellContext<'_>,
+        rng: &mut impl Rng,
     ) -> Result<(Batch<T>, Batch<T>), CellError> {
         let (examples, tests) = (self.examples.size(), self.tests.size());
         if self.data == Data::Digits {
-            let [known, unknown] = digits(cell.dataset("digits")?, examples, random);
+            let [known, unknown] = digits(cell.dataset("digits")?, examples, rng);
             let classes = [&known, &unknown].map(|images| Targets::Classes(&images.classes));
             let known = table(&known.inputs, PIXELS, classes[0], examples);
             return Ok((known, table(&unknown.inputs, PIXELS, classes[1], tests)));
         }
         let width = 2 * waves::FREQUENCIES;
-        let mut rows = [examples, tests].map(|count| waves::draw(count, random));
+        let mut rows = [examples, tests].map(|count| waves::draw(count, rng));
         let moments = Moments::of(width, rows[0][0].chunks_exact(width));
         let [known, unknown] = rows.each_mut().map(|[inputs, targets]| {
             moments.standardise(inputs);
@@ -184,10 +182,10 @@ fn table<T: Real>(inputs: &[f64], width: usize, targets: Targets<'_, T>, count: 
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Slopes {
     network: Kind,
-    order: OpenShare,
-    depth: Whole<1, 400>,
-    width: Whole<1, 100>,
-    images: Whole<1, 1797>,
+    order: OpenFraction,
+    depth: BoundedInt<1, 400>,
+    width: BoundedInt<1, 100>,
+    images: BoundedInt<1, 1797>,
 }
 
 impl Experiment for Slopes {
@@ -195,7 +193,7 @@ impl Experiment for Slopes {
         vec!["digits"]
     }
 
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let count = self.images.size();
         let [images, _] = digits(cell.dataset("digits")?, count, &mut cell.stream("data")?);
         let (kind, layers) = ((self.network, *self.order), Layers::Contracting);
@@ -220,9 +218,9 @@ impl Experiment for Slopes {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Limit {
-    order: OpenShare,
-    width: Whole<1, 100>,
-    time_steps: Whole<8, 10_000>,
+    order: OpenFraction,
+    width: BoundedInt<1, 100>,
+    time_steps: BoundedInt<8, 10_000>,
     /// What it is compared with.
     #[serde(default)]
     theory: Theory,
@@ -237,10 +235,10 @@ enum Theory {
 }
 
 impl Experiment for Limit {
-    fn run(&self, cell: &Running<'_>) -> Ended {
-        let (width, random) = (self.width.size(), &mut cell.stream("recursion")?);
-        let layer = Dissipative::random(width, random).map_err(as_bug)?;
-        let start = normal(width, random);
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
+        let (width, rng) = (self.width.size(), &mut cell.stream("recursion")?);
+        let layer = Dissipative::random(width, rng).map_err(as_bug)?;
+        let start = normal(width, rng);
         let critical = critical_factor(&layer, &start, *self.order, self.time_steps.size());
         let limit = match self.theory {
             Theory::Fractional => stability_limit(*self.order),
@@ -256,8 +254,8 @@ impl Experiment for Limit {
     }
 }
 
-fn normal(count: usize, random: &mut impl Rng) -> Vec<f64> {
-    (0..count).map(|_| standard_normal(random)).collect()
+fn normal(count: usize, rng: &mut impl Rng) -> Vec<f64> {
+    (0..count).map(|_| standard_normal(rng)).collect()
 }
 
 fn as_bug(error: SpectrumError) -> CellError {
@@ -269,7 +267,7 @@ fn as_bug(error: SpectrumError) -> CellError {
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Relaxation {
     rule: Rule,
-    depth: Whole<2, 2000>,
+    depth: BoundedInt<2, 2000>,
 }
 
 #[derive(Clone, Copy, Debug, Deserialize)]
@@ -280,12 +278,10 @@ enum Rule {
 }
 
 impl Experiment for Relaxation {
-    fn run(&self, cell: &Running<'_>) -> Ended {
-        let random = &mut cell.stream("recursion")?;
-        let rate = uniform(random, 0.5, 2.0);
-        let sizes: Vec<f64> = (0..*self.depth)
-            .map(|_| uniform(random, 0.5, 1.5))
-            .collect();
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
+        let rng = &mut cell.stream("recursion")?;
+        let rate = uniform(rng, 0.5, 2.0);
+        let sizes: Vec<f64> = (0..*self.depth).map(|_| uniform(rng, 0.5, 1.5)).collect();
         let sum: f64 = sizes.iter().sum();
         let steps: Vec<f64> = sizes.iter().map(|size| size / sum).collect();
         let mut recursion = Recursion::new(vec![1.0]);
@@ -308,8 +304,8 @@ impl Experiment for Relaxation {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Contraction {
-    depth: Whole<1, 2000>,
-    width: Whole<1, 100>,
+    depth: BoundedInt<1, 2000>,
+    width: BoundedInt<1, 100>,
     largest: Largest,
 }
 
@@ -324,10 +320,10 @@ enum Largest {
 }
 
 impl Experiment for Contraction {
-    fn run(&self, cell: &Running<'_>) -> Ended {
-        let (width, random) = (self.width.size(), &mut cell.stream("recursion")?);
-        let order = uniform(random, 0.1, 0.95);
-        let mut states = [(); 2].map(|()| Recursion::new(normal(width, random)));
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
+        let (width, rng) = (self.width.size(), &mut cell.stream("recursion")?);
+        let order = uniform(rng, 0.1, 0.95);
+        let mut states = [(); 2].map(|()| Recursion::new(normal(width, rng)));
         let largest_factor = match self.largest {
             Largest::Proven => 2.0 * order,
             Largest::TwiceEuler => 4.0,
@@ -340,10 +336,10 @@ impl Experiment for Contraction {
         let (mut spread, mut steps) = (1.0_f64, Vec::new());
         let (mut factors, mut h) = (Factors::default(), vec![0.0; width]);
         for _ in 0..*self.depth {
-            let factor = largest_factor * uniform(random, 0.3, 1.0);
+            let factor = largest_factor * uniform(rng, 0.3, 1.0);
             steps.push(libm::pow(factor / libm::tgamma(2.0 - order), 1.0 / order));
             factors.set(&steps, order);
-            let layer = Dissipative::random(width, random).map_err(as_bug)?;
+            let layer = Dissipative::random(width, rng).map_err(as_bug)?;
             for recursion in &mut states {
                 layer.apply(&recursion.state, &mut h);
                 recursion.step(factors.layer, &factors.past, &h);

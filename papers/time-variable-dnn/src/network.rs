@@ -145,7 +145,7 @@ impl<T: Real> Network<T> {
     }
 
     /// Draws all weights; biases stay 0.
-    pub fn draw(&mut self, layers: Layers, random: &mut impl Rng) {
+    pub fn draw(&mut self, layers: Layers, rng: &mut impl Rng) {
         let last = self.maps.len() - 1;
         for (place, map) in self.maps.iter().enumerate() {
             let contracts = layers == Layers::Contracting && (1..last).contains(&place);
@@ -154,7 +154,7 @@ impl<T: Real> Network<T> {
             for entry in map.start..map.bias().start {
                 let is_diagonal = (entry - map.start) % (map.shape.1 + 1) == 0;
                 let middle = if contracts && is_diagonal { -0.5 } else { 0.0 };
-                self.parameters[entry] = T::from_f64(middle + deviation * standard_normal(random));
+                self.parameters[entry] = T::from_f64(middle + deviation * standard_normal(rng));
             }
         }
     }

@@ -17,12 +17,9 @@ pub struct Dissipative {
 
 impl Dissipative {
     /// With normal entries.
-    pub fn random(width: usize, random: &mut impl Rng) -> Result<Self, SpectrumError> {
-        let mut normal = |count: usize| {
-            (0..count)
-                .map(|_| standard_normal(random))
-                .collect::<Vec<_>>()
-        };
+    pub fn random(width: usize, rng: &mut impl Rng) -> Result<Self, SpectrumError> {
+        let mut normal =
+            |count: usize| (0..count).map(|_| standard_normal(rng)).collect::<Vec<_>>();
         let mut matrix = normal(width * width);
         let norm = largest_singular_value(&matrix, width, width)?;
         for entry in &mut matrix {

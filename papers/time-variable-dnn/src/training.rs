@@ -6,7 +6,7 @@ use harness_numerics::kernels::vectorised_call;
 use harness_numerics::random::uniform;
 use harness_numerics::real::Real;
 use kit_nets::Targets;
-use kit_nets::loss::count_right;
+use kit_nets::loss::count_correct;
 use kit_optimisers::{Adam, Memories};
 use kit_training::{Batch, Batches, Examples};
 use rand::Rng;
@@ -39,10 +39,10 @@ pub enum StepSizes {
 
 impl StepSizes {
     /// τ before training.
-    pub fn start(self, horizon: f64, depth: usize, random: &mut impl Rng) -> Vec<f64> {
+    pub fn start(self, horizon: f64, depth: usize, rng: &mut impl Rng) -> Vec<f64> {
         let step = |_| match self {
             Self::FixedLarge | Self::LearnedLarge => horizon,
-            Self::LearnedRandom => uniform(random, 0.0, horizon),
+            Self::LearnedRandom => uniform(rng, 0.0, horizon),
             _ => horizon / depth as f64,
         };
         (0..depth).map(step).collect()
@@ -98,11 +98,11 @@ impl<'a, T: Real> Training<'a, T> {
     }
 
     /// Learns from every example once.
-    pub fn epoch(&mut self, rate: f64, random: &mut impl Rng) {
+    pub fn epoch(&mut self, rate: f64, rng: &mut impl Rng) {
         set_rate(&mut self.weights_adam, rate);
         set_rate(&mut self.steps_adam, rate * self.step_sizes.relative_rate());
         loop {
-            self.batch.gather(self.examples, self.batches.draw(random));
+            self.batch.gather(self.examples, self.batches.draw(rng));
             self.learn();
             if self.batches.is_at_start() {
                 break;
@@ -151,7 +151,7 @@ impl<'a, T: Real> Training<'a, T> {
         let (rows, count) = (examples.rows() as f64, outputs.len() as f64);
         let width = outputs.len() / examples.rows();
         let right = match examples.targets {
-            Targets::Classes(classes) => count_right(outputs, width, classes) as f64,
+            Targets::Classes(classes) => count_correct(outputs, width, classes) as f64,
             Targets::Values(_) => 0.0,
         };
         let loss = examples.targets.total(outputs, width).to_f64();

@@ -65,14 +65,14 @@ pub fn reflections(permittivities: &[f64; LAYERS]) -> [Complex; FREQUENCIES] {
 }
 
 /// Noisy reflections of random stacks, and their permittivities with mean 0 and deviation 1; row by row.
-pub fn draw(count: usize, random: &mut impl Rng) -> [Vec<f64>; 2] {
+pub fn draw(count: usize, rng: &mut impl Rng) -> [Vec<f64>; 2] {
     let [low, high] = RANGE;
     let deviation = (high - low) / 12.0_f64.sqrt();
     let mut rows = [Vec::new(), Vec::new()];
     for _ in 0..count {
-        let stack = [(); LAYERS].map(|()| uniform(random, low, high));
+        let stack = [(); LAYERS].map(|()| uniform(rng, low, high));
         let exact = reflections(&stack).into_iter().flatten();
-        rows[0].extend(exact.map(|part| part + NOISE * standard_normal(random)));
+        rows[0].extend(exact.map(|part| part + NOISE * standard_normal(rng)));
         rows[1].extend(stack.map(|permittivity| (permittivity - 0.5 * (low + high)) / deviation));
     }
     rows

@@ -15,9 +15,9 @@ use width_noise_scale::network::Network;
 use width_noise_scale::tasks::{Examples, Task};
 
 fn setting() -> (Network<2>, Examples) {
-    let mut random = ChaCha8Rng::seed_from_u64(1);
-    let [examples, _] = Task::Product.draw(8, [128, 1], &mut random);
-    (Network::random([8, 128], 2.0, 1.0, &mut random), examples)
+    let mut rng = ChaCha8Rng::seed_from_u64(1);
+    let [examples, _] = Task::Product.draw(8, [128, 1], &mut rng);
+    (Network::random([8, 128], 2.0, 1.0, &mut rng), examples)
 }
 
 #[library_benchmark]

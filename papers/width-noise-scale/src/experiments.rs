@@ -1,7 +1,9 @@
 //! The experiment: networks of one width, trained at learning rates a factor 2 apart.
 
-use harness_cell::ranges::{Positive, Whole};
-use harness_cell::{AxisError, CellError, Ended, Experiment, Outcome, Running, Setup, Shared};
+use harness_cell::ranges::{BoundedInt, Positive};
+use harness_cell::{
+    AxisError, CellContext, CellError, CellResult, Experiment, Outcome, Setup, Shared,
+};
 use harness_numerics::random::shuffle;
 use libm::ldexp;
 use serde::Deserialize;
@@ -11,7 +13,7 @@ use crate::sweep::{best_setting, train};
 use crate::tasks::{Task, place_of_largest};
 
 /// Hidden units.
-type Width = Whole<1, 100_000>;
+type Width = BoundedInt<1, 100_000>;
 
 /// One training after another. Controls that only read it in another way share it.
 #[derive(Debug, Deserialize)]
@@ -19,11 +21,11 @@ type Width = Whole<1, 100_000>;
 pub(crate) struct Sweep {
     task: Task,
     /// The length of an input.
-    inputs: Whole<2, 1000>,
+    inputs: BoundedInt<2, 1000>,
     /// For training.
-    examples: Whole<1, 100_000>,
-    tests: Whole<1, 1_000_000>,
-    epochs: Whole<10, 100_000>,
+    examples: BoundedInt<1, 100_000>,
+    tests: BoundedInt<1, 1_000_000>,
+    epochs: BoundedInt<10, 100_000>,
     parameterisation: Parameterisation,
     width: Width,
     /// σ0²: the variance of initial weights times the number of their layer's inputs.
@@ -32,9 +34,9 @@ pub(crate) struct Sweep {
     /// The smallest noise scale.
     smallest: Positive,
     /// How many learning rates.
-    rates: Whole<1, 60>,
+    rates: BoundedInt<1, 60>,
     /// How many networks are averaged at least.
-    networks: Whole<1, 1000>,
+    networks: BoundedInt<1, 1000>,
     /// Divides the width; set by controls.
     narrower: Option<Width>,
     /// Whether outputs are divided by σ0²/2, and learning rates multiplied by it; set by controls.
@@ -48,7 +50,7 @@ pub(crate) struct Sweep {
     expecting = "a batch is a whole number from 1 to 100000, or `all`"
 )]
 enum Batch {
-    Size(Whole<1, 100_000>),
+    Size(BoundedInt<1, 100_000>),
     Word(Word),
 }
 
@@ -99,7 +101,7 @@ impl Sweep {
 
     fn run<const CLASSES: usize>(&self, setup: &Setup<'_, '_>) -> Result<[Vec<f64>; 3], CellError> {
         let (inputs, batch) = (self.inputs.size(), self.batch());
-        let width = self.width.size() / self.narrower.map_or(1, Whole::size);
+        let width = self.width.size() / self.narrower.map_or(1, BoundedInt::size);
         let width = width.max(1);
         let unit = if self.rescaled {
             *self.variance / 2.0
@@ -107,7 +109,7 @@ impl Sweep {
             1.0
         };
         let begin = |network| {
-            let random = |label| setup.substream(label, &format!("network={network}"));
+            let rng = |label| setup.substream(label, &format!("network={network}"));
             let counts = [self.examples.size(), self.tests.size()];
             let data = self.task.draw(inputs, counts, &mut random("data")?);
             let starts = &mut random("starts")?;
@@ -157,11 +159,11 @@ pub(crate) struct Reading {
     #[serde(default)]
     without_width: bool,
     /// How many learning rates below the best one the best accuracy is read; set by controls.
-    below_best: Option<Whole<0, 60>>,
+    below_best: Option<BoundedInt<0, 60>>,
 }
 
 impl Experiment for Reading {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let sweep = cell.shared::<Sweep>()?;
         let [scales, rates, accuracies] = &*sweep;
         let divisor = if self.without_width { *self.width } else { 1 };
@@ -176,7 +178,7 @@ impl Experiment for Reading {
             }
         }
         let accuracies = &accuracies[1..];
-        let below = self.below_best.map_or(0, Whole::size);
+        let below = self.below_best.map_or(0, BoundedInt::size);
         let place = place_of_largest(accuracies).saturating_sub(below);
         cell.scalars(&[
             ("best-scale", best_setting(&scales[1..], accuracies)),

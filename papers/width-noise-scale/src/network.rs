@@ -97,10 +97,10 @@ impl<const C: usize> Network<C> {
         [inputs, width]: [usize; 2],
         variance: f64,
         logit_factor: f64,
-        random: &mut impl Rng,
+        rng: &mut impl Rng,
     ) -> Self {
         let [w, v] = [[inputs, width], [width, C]].map(|[fan_in, units]| {
-            let weights = paired(random, (variance / fan_in as f64).sqrt(), fan_in * units);
+            let weights = paired(rng, (variance / fan_in as f64).sqrt(), fan_in * units);
             let weights = weights.into_iter().map(|weight| weight as f32);
             weights.collect::<Vec<f32>>()
         });

@@ -39,15 +39,10 @@ pub enum Task {
 
 impl Task {
     /// Training and test examples of a new random task.
-    pub fn draw(
-        self,
-        dimension: usize,
-        counts: [usize; 2],
-        random: &mut impl Rng,
-    ) -> [Examples; 2] {
+    pub fn draw(self, dimension: usize, counts: [usize; 2], rng: &mut impl Rng) -> [Examples; 2] {
         let classify: Classify = match self {
             Self::Product => {
-                let directions = normal(2 * dimension, random);
+                let directions = normal(2 * dimension, rng);
                 let (first, second) = directions.split_at(dimension);
                 let overlap = dot(first, second) / dot(first, first);
                 let second = second.iter().zip(first).map(|(s, f)| s - overlap * f);
@@ -55,12 +50,12 @@ impl Task {
                 Box::new(move |input| usize::from(dot(&first, input) * dot(&second, input) > 0.0))
             }
             Self::Teacher => {
-                let teacher = Teacher::draw(dimension, random);
+                let teacher = Teacher::draw(dimension, rng);
                 Box::new(move |input| place_of_largest(&teacher.outputs(input)))
             }
         };
         counts.map(|count| {
-            let inputs = normal(count * dimension, random);
+            let inputs = normal(count * dimension, rng);
             Examples {
                 dimension,
                 classes: inputs.chunks_exact(dimension).map(&classify).collect(),
@@ -70,9 +65,9 @@ impl Task {
     }
 }
 
-fn normal(count: usize, random: &mut impl Rng) -> Vec<f64> {
+fn normal(count: usize, rng: &mut impl Rng) -> Vec<f64> {
     let mut numbers = vec![0.0; count];
-    fill_inverted(random, &mut numbers);
+    fill_inverted(rng, &mut numbers);
     numbers
 }
 
@@ -90,15 +85,15 @@ struct Teacher {
 
 impl Teacher {
     /// With outputs standardised over 4000 inputs, so that classes are about equally frequent.
-    fn draw(dimension: usize, random: &mut impl Rng) -> Self {
+    fn draw(dimension: usize, rng: &mut impl Rng) -> Self {
         const DRAWS: usize = 4000;
         let mut teacher = Self {
-            incoming: normal(UNITS * dimension, random),
-            outgoing: normal(CLASSES * UNITS, random),
+            incoming: normal(UNITS * dimension, rng),
+            outgoing: normal(CLASSES * UNITS, rng),
             moments: [[0.0, 1.0]; CLASSES],
         };
         let mut sums = [[0.0; 2]; CLASSES];
-        for input in normal(DRAWS * dimension, random).chunks_exact(dimension) {
+        for input in normal(DRAWS * dimension, rng).chunks_exact(dimension) {
             for ([sum, squares], output) in sums.iter_mut().zip(teacher.outputs(input)) {
                 *sum += output;
                 *squares += output * output;

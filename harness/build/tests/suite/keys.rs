@@ -104,7 +104,7 @@ fn workspace() -> Workspace {
     tree.write(
         "harness/core/src/lib.rs",
         "pub mod claims;\nmod paper;\npub use harness_cell::{experiment, running};\n\
-         pub use experiment::{Ended, Runner};\npub use paper::Paper;\npub use running::Running;\n",
+         pub use experiment::{CellResult, Runner};\npub use paper::Paper;\npub use running::CellContext;\n",
     );
     tree.write(
         "harness/core/src/claims.rs",
@@ -122,7 +122,7 @@ fn workspace() -> Workspace {
     );
     tree.write(
         "papers/alpha/src/rates.rs",
-        "use harness_core::{Ended, Running};\nconst TABLE: &str = include_str!(\"../data/table.csv\");\n",
+        "use harness_core::{CellResult, CellContext};\nconst TABLE: &str = include_str!(\"../data/table.csv\");\n",
     );
     tree.write(
         "papers/alpha/src/statistics.rs",

@@ -7,7 +7,7 @@ use std::path::PathBuf;
 
 use anyhow::{Context as _, Result};
 use harness_core::Size;
-use harness_engine::each;
+use harness_engine::par_map;
 use harness_report::{IndexEntry, Overview, Provenance, Results, splice, write_atomically};
 
 use crate::committed::{COMMITTED, committed_folder, context, renew};
@@ -84,7 +84,7 @@ pub(crate) fn entries<'a>(
     project: &Project,
     papers: &'a [LoadedPaper],
 ) -> Result<Vec<IndexEntry<'a>>> {
-    let entries = each(papers, |loaded| entry(project, loaded));
+    let entries = par_map(papers, |loaded| entry(project, loaded));
     entries.into_iter().collect()
 }
 

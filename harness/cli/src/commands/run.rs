@@ -6,7 +6,9 @@ mod writing;
 
 use anyhow::Result;
 use harness_core::{Cell, Size, claims};
-use harness_engine::{Engine, EngineError, Execution, LastRun, Plan, PlanError, Work, both, each};
+use harness_engine::{
+    Engine, EngineError, Execution, LastRun, Plan, PlanError, Work, join, par_map,
+};
 use harness_report::Provenance;
 
 use self::last::last_run;
@@ -46,7 +48,7 @@ pub(crate) fn run(common: &Common, arguments: &RunArguments) -> Result<Status> {
         let datasets = own_data::datasets(&project, &store, arguments)?;
         anyhow::Ok((program::engine(&store, &datasets)?, datasets))
     };
-    let (engine, selection) = both(open, || select(&project, arguments));
+    let (engine, selection) = join(open, || select(&project, arguments));
     let mut selection = selection?;
     let (engine, datasets) = engine?;
     let cells = selection.take_cells();
@@ -177,7 +179,7 @@ fn conclude(
     let committed = |paper: &Selected| verdicts(&project.reports(size).join(paper.paper.slug));
     let committed: Vec<Verdicts> = papers.iter().map(committed).collect();
     let write = |paper| request.write(paper, execution);
-    let ((revision, dirty), written) = both(|| project.revision(), || each(papers, write));
+    let ((revision, dirty), written) = join(|| project.revision(), || par_map(papers, write));
     let (mut status, mut problem, mut judged) = (Status::Fine, None, Vec::new());
     for ((selected, written), committed) in papers.iter().zip(written).zip(committed) {
         let Written {

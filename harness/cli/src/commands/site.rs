@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use anyhow::Result;
-use harness_engine::each;
+use harness_engine::par_map;
 use harness_report::{IndexEntry, numbers};
 use harness_site::Pictures;
 use serde_json::json;
@@ -37,7 +37,7 @@ pub(super) fn make(project: &Project, folder: &Path, also: Option<&str>) -> Resu
     let papers = project.load(&[])?;
     let entries = entries(project, &papers)?;
     let mut pictures = Pictures::new();
-    for paper in each(&entries, |entry| pictures_of(project, entry)) {
+    for paper in par_map(&entries, |entry| pictures_of(project, entry)) {
         pictures.extend(paper?);
     }
     let joined = project.places.as_ref().map(Places::joined).transpose()?;

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use super::FetchError;
 use super::unpack::Files;
-use crate::parallel::each;
+use crate::parallel::par_map;
 
 /// How long, and how often, one process waits for another that puts the same data set in place.
 const PAUSE: Duration = Duration::from_millis(10);
@@ -74,7 +74,7 @@ impl Staging {
             file.write_all(content)?;
             file.sync_all()
         };
-        let written = each(files, |(path, content)| {
+        let written = par_map(files, |(path, content)| {
             let path = folder.join(path);
             write(&path, content).map_err(|error| FetchError::write(&path, &error))
         });

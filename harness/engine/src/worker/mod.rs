@@ -20,8 +20,8 @@ use std::time::Duration;
 
 use harness_core::experiment::Runner;
 use harness_core::manifest::Worker;
-use harness_core::running::Running;
-use harness_core::{Cell, CellError, Ended};
+use harness_core::running::CellContext;
+use harness_core::{Cell, CellError, CellResult};
 
 use self::process::{Ending, Process};
 use self::protocol::{Reply, Request};
@@ -154,8 +154,8 @@ impl Program {
         cell: &Cell,
         point: &Point<'_>,
         datasets: &Path,
-        running: &Running<'_>,
-    ) -> Ended {
+        running: &CellContext<'_>,
+    ) -> CellResult {
         let line = Request::new(cell, point, datasets, running)?.line()?;
         let id = cell.id().short();
         let is_left_out = |path: &Path| {
@@ -238,7 +238,7 @@ impl Program {
         mut process: Process,
         line: &[u8],
         id: &str,
-        running: &Running<'_>,
+        running: &CellContext<'_>,
     ) -> Result<Reply, Ending> {
         let patience = Duration::from_secs(self.worker.timeout);
         let answer = process.ask(line, patience, || running.check_stop())?;

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::path::{Path, PathBuf};
 
-use harness_core::running::Running;
-use harness_core::{Axes, Cell, CellError, Ended, Outcome, Value};
+use harness_core::running::CellContext;
+use harness_core::{Axes, Cell, CellError, CellResult, Outcome, Value};
 use serde::de::{Error, Visitor};
 use serde::{Deserialize, Deserializer, Serialize};
 
@@ -34,7 +34,7 @@ impl<'a> Request<'a> {
         cell: &'a Cell,
         point: &'a Point<'_>,
         datasets: &Path,
-        running: &'a Running<'_>,
+        running: &'a CellContext<'_>,
     ) -> Result<Self, CellError> {
         let streams = point.experiment.streams.keys();
         let seeds = streams.map(|label| Ok((label.as_str(), seed(running, label)?)));
@@ -60,7 +60,7 @@ impl<'a> Request<'a> {
 }
 
 /// A whole number that every language reads exactly, from the seed of a stream.
-fn seed(running: &Running<'_>, label: &str) -> Result<u64, CellError> {
+fn seed(running: &CellContext<'_>, label: &str) -> Result<u64, CellError> {
     let seed = running.stream(label)?.get_seed();
     let mut first = [0; 8];
     first.copy_from_slice(&seed[..8]);
@@ -130,7 +130,7 @@ impl Reply {
     }
 
     /// Puts what was measured where a cell records.
-    pub(super) fn record(self, running: &Running<'_>) -> Ended {
+    pub(super) fn record(self, running: &CellContext<'_>) -> CellResult {
         if let Some(error) = self.error {
             return Err(CellError::Bug(error));
         }

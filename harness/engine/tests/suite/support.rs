@@ -13,7 +13,7 @@ use harness_core::seeds::Scope;
 use harness_core::setup::{Setup, Shared};
 use harness_core::size::PerSize;
 use harness_core::{
-    Cell, CellError, Ended, Experiment, Outcome, Paper, RunTable, Running, Size, Value,
+    Cell, CellContext, CellError, CellResult, Experiment, Outcome, Paper, RunTable, Size, Value,
 };
 use harness_engine::{
     BuildFacts, Engine, Execution, Finished, Options, PaperFacts, Plan, Progress, Summary, Work,
@@ -30,7 +30,7 @@ pub(crate) struct Walk {
 }
 
 impl Experiment for Walk {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let mut noise = cell.stream("noise")?;
         let mut place = 0.0;
         let mut checkpoints = cell.checkpoints().iter().peekable();
@@ -63,7 +63,7 @@ impl Experiment for Misbehave {
         }
     }
 
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         cell.scalar("end", 1.0)?;
         match self.kind.as_str() {
             "panic" => panic!("the walls came in"),
@@ -107,7 +107,7 @@ struct LongState {
 }
 
 impl Experiment for Long {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let mut noise = cell.stream("noise")?;
         let (mut step, mut place) = (0, 0.0);
         if let Some(state) = cell.resume::<LongState>() {
@@ -174,7 +174,7 @@ impl Shared for Instance {
 }
 
 impl Experiment for Contest {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let instance = cell.shared::<Instance>()?;
         let sum = instance
             .iter()

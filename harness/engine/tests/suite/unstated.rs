@@ -1,7 +1,7 @@
 //! Programs that do not say what they are built from.
 
 use harness_core::experiment::Runner;
-use harness_core::{Ended, Experiment, Outcome, Paper, RunTable, Running, Size};
+use harness_core::{CellContext, CellResult, Experiment, Outcome, Paper, RunTable, Size};
 use harness_engine::{BuildFacts, Engine, EngineError, Options, PaperFacts, PlanError, Work};
 use harness_testkit::tempfile::tempdir;
 use serde::Deserialize;
@@ -16,7 +16,7 @@ struct Changed {
 }
 
 impl Experiment for Changed {
-    fn run(&self, cell: &Running<'_>) -> Ended {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
         for &step in cell.checkpoints() {
             cell.at(step, &[("place", 1000.0)])?;
         }

@@ -37,12 +37,12 @@ fn setting<T: Real>(normalised: bool) -> Setting<T> {
             false,
         );
     }
-    let mut random = ChaCha8Rng::seed_from_u64(1);
-    let inputs = (0..ROWS * 64).map(|_| T::from_f64(unit(&mut random)));
+    let mut rng = ChaCha8Rng::seed_from_u64(1);
+    let inputs = (0..ROWS * 64).map(|_| T::from_f64(unit(&mut rng)));
     Setting {
         inputs: inputs.collect(),
         classes: (0..ROWS as u32).map(|row| row % 10).collect(),
-        parameters: network.normal(1.0, &mut random),
+        parameters: network.normal(1.0, &mut rng),
         network,
     }
 }

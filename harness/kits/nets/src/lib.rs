@@ -29,6 +29,7 @@
 
 mod activation;
 pub mod affine;
+mod compat;
 mod curvature;
 mod entries;
 mod initial;

@@ -2,6 +2,9 @@
 
 use harness_numerics::real::Real;
 
+#[expect(deprecated, reason = "released names")]
+pub use crate::compat::{count_right, largest};
+
 /// What the outputs should be, one row or class for each example, and with it the loss.
 #[derive(Clone, Copy, Debug)]
 pub enum Targets<'a, T> {
@@ -91,14 +94,14 @@ impl<T: Real> Targets<'_, T> {
 }
 
 /// The number of rows whose class has the largest output; of equal ones the lowest class.
-pub fn count_right<T: Real>(outputs: &[T], width: usize, classes: &[u32]) -> usize {
+pub fn count_correct<T: Real>(outputs: &[T], width: usize, classes: &[u32]) -> usize {
     rows(outputs, classes, width)
-        .filter(|(row, class)| largest(row) == *class)
+        .filter(|(row, class)| argmax(row) == *class)
         .count()
 }
 
 /// The place of the largest entry; of equal ones the first.
-pub fn largest<T: Real>(row: &[T]) -> usize {
+pub fn argmax<T: Real>(row: &[T]) -> usize {
     let mut best = 0;
     for (place, value) in row.iter().enumerate() {
         if *value > row[best] {

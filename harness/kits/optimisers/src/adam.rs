@@ -68,6 +68,11 @@ impl<T: Real> Adam<T> {
         self.steps
     }
 
+    /// Sets the learning rate of the following updates, for schedules.
+    pub const fn set_step_size(&mut self, step_size: f64) {
+        self.step_size = step_size;
+    }
+
     /// Starts the next step.
     #[inline(always)]
     pub fn begin(&mut self) {

@@ -155,8 +155,8 @@ impl Svd {
 /// `count` orthonormal vectors of this length, at most so many, one a row: the first rows of a
 /// Haar-distributed matrix. Gram–Schmidt on normal vectors, twice for orthogonality to the last
 /// digits.
-pub fn orthonormal(count: usize, length: usize, random: &mut impl Rng) -> Matrix {
-    let mut entries = paired(random, 1.0, count * length);
+pub fn orthonormal(count: usize, length: usize, rng: &mut impl Rng) -> Matrix {
+    let mut entries = paired(rng, 1.0, count * length);
     for index in 0..count {
         let (before, after) = entries.split_at_mut(index * length);
         let row = &mut after[..length];

@@ -46,13 +46,13 @@ impl Batches {
     }
 
     /// The rows of the next batch. A permutation is drawn at the start of its epoch.
-    pub fn draw(&mut self, random: &mut impl Rng) -> &[u32] {
+    pub fn draw(&mut self, rng: &mut impl Rng) -> &[u32] {
         if let Some(rows) = self.replaced {
-            self.order.fill_with(|| below(random, rows));
+            self.order.fill_with(|| below(rng, rows));
             return &self.order;
         }
         if self.next == 0 {
-            shuffle(random, &mut self.order);
+            shuffle(rng, &mut self.order);
         }
         let rows = self.next..self.next + self.size;
         let is_last = rows.end + self.size > self.order.len();

@@ -2,7 +2,7 @@
 
 use harness_cell::Dataset;
 use harness_numerics::real::Real;
-use kit_nets::{Targets, Workspace, gather, loss::count_right};
+use kit_nets::{Targets, Workspace, gather, loss::count_correct};
 use kit_tables::{Labelled, shuffled};
 use rand::Rng;
 
@@ -11,9 +11,9 @@ const WHITE: f64 = 16.0;
 
 /// The data set `digits` in random order, with pixels in [0, 1]: the first `count` images, and the
 /// others. It has 1797 images of 8 × 8 pixels in ten classes. Draws one permutation.
-pub fn digits(data: &Dataset, count: usize, random: &mut impl Rng) -> [Labelled; 2] {
+pub fn digits(data: &Dataset, count: usize, rng: &mut impl Rng) -> [Labelled; 2] {
     let images = Labelled::of(data, WHITE);
-    let order = shuffled(images.rows(), random);
+    let order = shuffled(images.rows(), rng);
     let (first, others) = order.split_at(count);
     [first, others].map(|rows| images.select(rows))
 }
@@ -58,7 +58,7 @@ impl<T: Real> Examples<'_, T> {
             return f64::NAN;
         };
         let width = workspace.outputs().len() / self.rows();
-        count_right(workspace.outputs(), width, classes) as f64 / self.rows() as f64
+        count_correct(workspace.outputs(), width, classes) as f64 / self.rows() as f64
     }
 }
 

@@ -34,8 +34,8 @@ impl<'a, T: Real> Training<'a, T> {
     }
 
     /// The gradient of the next batch's mean loss, one entry for each parameter.
-    pub fn gradient(&mut self, parameters: &[T], random: &mut impl Rng) -> &[T] {
-        self.batch.gather(self.examples, self.batches.draw(random));
+    pub fn gradient(&mut self, parameters: &[T], rng: &mut impl Rng) -> &[T] {
+        self.batch.gather(self.examples, self.batches.draw(rng));
         let batch = self.batch.examples();
         self.gradient.fill(T::ZERO);
         self.network.add_gradient(

@@ -77,9 +77,9 @@ fn searching(method: Method, step_size: f64) -> (Search, Pair, ChaCha8Rng) {
 #[test]
 fn probabilities_keep_their_limits() {
     for method in [Method::Adaptive, Method::Fixed, Method::Adam, Method::Plain] {
-        let (mut search, mut pair, mut random) = searching(method, 0.7);
+        let (mut search, mut pair, mut rng) = searching(method, 0.7);
         for step in 0..300 {
-            search.distribution.draw(&mut pair, &mut random);
+            search.distribution.draw(&mut pair, &mut rng);
             search.learn(&pair, [f64::from(step % 3), 1.0]);
             for (variable, size) in SIZES.iter().enumerate() {
                 let own = search.distribution.theta.iter().skip(variable).step_by(5);
@@ -96,8 +96,8 @@ fn probabilities_keep_their_limits() {
 fn a_step_has_its_length() {
     for method in [Method::Adaptive, Method::Fixed, Method::Plain] {
         // So short that no limit is met.
-        let (mut search, mut pair, mut random) = searching(method, 1e-6);
-        search.distribution.draw(&mut pair, &mut random);
+        let (mut search, mut pair, mut rng) = searching(method, 1e-6);
+        search.distribution.draw(&mut pair, &mut rng);
         let before = search.distribution.theta.clone();
         search.learn(&pair, [0.0, 1.0]);
         let moves = search.distribution.theta.iter().zip(&before);
@@ -115,8 +115,8 @@ fn a_step_has_its_length() {
 
 #[test]
 fn nothing_is_learnt_from_equals() {
-    let (mut search, mut pair, mut random) = searching(Method::Adaptive, 1.0);
-    search.distribution.draw(&mut pair, &mut random);
+    let (mut search, mut pair, mut rng) = searching(Method::Adaptive, 1.0);
+    search.distribution.draw(&mut pair, &mut rng);
     let before = search.distribution.theta.clone();
     search.learn(&pair, [1.0, 1.0]);
     pair[1] = pair[0].clone();
@@ -130,10 +130,10 @@ fn architectures_have_their_expected_features() {
     for mirrored in [false, true] {
         let mut distribution = Distribution::new(&SIZES, 2, None);
         distribution.mirrored = mirrored;
-        let (mut pair, mut random) = (distribution.pair(), ChaCha8Rng::seed_from_u64(2));
+        let (mut pair, mut rng) = (distribution.pair(), ChaCha8Rng::seed_from_u64(2));
         let mut means = vec![0.0; pair[0].len()];
         for _ in 0..20_000 {
-            distribution.draw(&mut pair, &mut random);
+            distribution.draw(&mut pair, &mut rng);
             for (mean, (one, other)) in means.iter_mut().zip(pair[0].iter().zip(&pair[1])) {
                 *mean += (one + other) / 40_000.0;
             }
@@ -158,20 +158,20 @@ fn slow_loss(weights: &[f64], features: &[f64], shifts: &[f64]) -> f64 {
 
 #[test]
 fn the_toy_problem_is_as_written_out() {
-    let (mut search, mut pair, mut random) = searching(Method::Adaptive, 1.0);
-    let mut toy = Toy::new(&SIZES, 0, &mut random);
-    search.distribution.draw(&mut pair, &mut random);
+    let (mut search, mut pair, mut rng) = searching(Method::Adaptive, 1.0);
+    let mut toy = Toy::new(&SIZES, 0, &mut rng);
+    search.distribution.draw(&mut pair, &mut rng);
     let mut shifts = vec![0.0; 5];
-    fill_inverted(&mut random.clone(), &mut shifts);
+    fill_inverted(&mut rng.clone(), &mut shifts);
     let loss = |weights: &[f64], place: usize| slow_loss(weights, &pair[place], &shifts);
-    let losses = toy.losses(&pair, &mut random.clone());
+    let losses = toy.losses(&pair, &mut rng.clone());
     near(
         &losses,
         &[0, 1].map(|place| loss(&toy.weights, place)),
         1e-12,
     );
     let before = toy.weights.clone();
-    toy.learn(&pair, &mut random);
+    toy.learn(&pair, &mut rng);
     for place in 0..20 {
         let mean = |change: f64| {
             let mut weights = before.clone();

@@ -241,9 +241,9 @@ fn leaving_a_sample_out_needs_no_second_fit() {
     const SAMPLES: usize = 8;
     const WEAK: usize = 30;
     let (penalty, target) = (0.7, [0.4]);
-    let mut random = random();
-    let tail = paired(&mut random, 1.0 / 30_f64.sqrt(), SAMPLES * WEAK);
-    let [spike, responses] = [(); 2].map(|()| paired(&mut random, 1.0, SAMPLES));
+    let mut rng = random();
+    let tail = paired(&mut rng, 1.0 / 30_f64.sqrt(), SAMPLES * WEAK);
+    let [spike, responses] = [(); 2].map(|()| paired(&mut rng, 1.0, SAMPLES));
     let rows = spike.iter().zip(tail.chunks(WEAK));
     let rows: Vec<Vec<f64>> = rows.map(|(x, row)| [&[*x], row].concat()).collect();
     // The coefficients without one of the samples.
@@ -301,12 +301,12 @@ fn a_tail_alone_has_its_mean_variance() {
     // tr(Ξ⁻¹)/(p − n − 1), also where two halves of the tail are drawn by themselves.
     let process = process("AR:0.9", 20);
     let white = Process::White.autocorrelations(20);
-    let mut random = random();
+    let mut rng = random();
     let [mut whole, mut halves, mut squares] = [0.0; 3];
     for _ in 0..1000 {
-        let factor = wishart_factor(20, 100, 0.01, &mut random);
+        let factor = wishart_factor(20, 100, 0.01, &mut rng);
         squares += dot(&factor, &factor) / 20.0;
-        let mixed = mixed_gram(&[process.clone(), process.clone()], 100, &mut random);
+        let mixed = mixed_gram(&[process.clone(), process.clone()], 100, &mut rng);
         let mixed = Lower::cholesky(&mixed, 20).expect("regular");
         let tails = [
             Tail::new(&Lower::new(&factor, 20), &process, 100),
@@ -357,15 +357,15 @@ fn variances_of_all_blocks_add_up() {
     near(Spectrum::Fast.rest(0, 1)[0], 2.0, 1e-12);
     near(Spectrum::Fast.rest(0, 1)[1], 8.0 / 7.0, 1e-12);
     let processes = [process("FI:0.4", 16), process("white", 16)];
-    let mut random = random();
-    let mean = |weighted: bool, random: &mut ChaCha8Rng| -> f64 {
+    let mut rng = random();
+    let mean = |weighted: bool, rng: &mut ChaCha8Rng| -> f64 {
         let draws = (0..300).map(|_| {
-            let all = Covariates::new(Spectrum::Slow, &processes, &[1.0, 0.0, 0.0], random);
+            let all = Covariates::new(Spectrum::Slow, &processes, &[1.0, 0.0, 0.0], rng);
             let matrix = if weighted { all.weighted } else { all.gram };
             matrix.iter().step_by(17).sum::<f64>() / 16.0
         });
         draws.sum::<f64>() / 300.0
     };
-    near(mean(false, &mut random), basel, 0.06);
-    near(mean(true, &mut random), Spectrum::Slow.rest(0, 1)[1], 0.08);
+    near(mean(false, &mut rng), basel, 0.06);
+    near(mean(true, &mut rng), Spectrum::Slow.rest(0, 1)[1], 0.08);
 }

@@ -68,10 +68,10 @@ const HIDDEN: usize = 3;
 const PARTS: [usize; 7] = [0, 192, 195, 198, 228, 238, 248];
 
 fn images() -> Dataset {
-    let mut random = ChaCha8Rng::seed_from_u64(5);
+    let mut rng = ChaCha8Rng::seed_from_u64(5);
     let entry = |place: usize| match place % 65 {
         64 => (place / 65 % 10) as f64,
-        _ => 16.0 * unit(&mut random),
+        _ => 16.0 * unit(&mut rng),
     };
     Dataset {
         name: "noise".into(),
@@ -133,11 +133,11 @@ fn lengths(weights: &[f64], units: usize) -> Vec<f64> {
 
 /// Steps along differences of the loss.
 fn naive(data: &Dataset, training: &Training, normalised: bool) -> f64 {
-    let mut random = ChaCha8Rng::seed_from_u64(9);
+    let mut rng = ChaCha8Rng::seed_from_u64(9);
     let mut parameters = vec![0.0; PARTS[6]];
     for (layer, variance) in [(0, 2.0 / 64.0_f64), (3, 1.0 / HIDDEN as f64)] {
         for weight in &mut parameters[PARTS[layer]..PARTS[layer + 1]] {
-            *weight = variance.sqrt() * standard_normal(&mut random);
+            *weight = variance.sqrt() * standard_normal(&mut rng);
         }
         parameters[PARTS[layer + 1]..PARTS[layer + 2]].fill(1.0);
     }
@@ -193,9 +193,9 @@ fn the_network_follows_the_gradient_of_its_loss() {
             steps: 3,
         };
         let samples = Labelled::of(&data, 16.0);
-        let mut random = ChaCha8Rng::seed_from_u64(9);
-        let student = Student::new(&samples, HIDDEN, normalised, &mut random);
-        let fast = student.train(&training, &mut random);
+        let mut rng = ChaCha8Rng::seed_from_u64(9);
+        let student = Student::new(&samples, HIDDEN, normalised, &mut rng);
+        let fast = student.train(&training, &mut rng);
         let slow = naive(&data, &training, normalised);
         assert!(
             (fast / slow - 1.0).abs() < 1e-6,
@@ -222,10 +222,10 @@ fn test_images_are_normalised_by_the_moments_of_the_samples() {
         steps: 20,
     };
     let error = |rows: &[u32]| {
-        let mut random = ChaCha8Rng::seed_from_u64(9);
-        let student = Student::new(&samples, HIDDEN, true, &mut random);
+        let mut rng = ChaCha8Rng::seed_from_u64(9);
+        let student = Student::new(&samples, HIDDEN, true, &mut rng);
         let student = student.tested_on(samples.select(rows));
-        student.scores(&training, &mut random).error
+        student.scores(&training, &mut rng).error
     };
     // Then an answer does not depend on the other test images.
     let all: Vec<u32> = (0..ROWS as u32).collect();

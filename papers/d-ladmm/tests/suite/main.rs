@@ -146,17 +146,17 @@ fn ladmm_is_a_layer() {
 
 /// A random matrix with as many problems as there are rows.
 fn random(seed: u64, rows: usize, columns: usize) -> (Problem<f64>, Vec<f64>, ChaCha8Rng) {
-    let mut random = ChaCha8Rng::seed_from_u64(seed);
-    let problem = problem(rows, paired(&mut random, 1.0, rows * columns));
-    let x = paired(&mut random, 1.0, rows * rows);
-    (problem, x, random)
+    let mut rng = ChaCha8Rng::seed_from_u64(seed);
+    let problem = problem(rows, paired(&mut rng, 1.0, rows * columns));
+    let x = paired(&mut rng, 1.0, rows * rows);
+    (problem, x, rng)
 }
 
 #[test]
 fn matched_layers_converge_and_others_do_not() {
-    let (problem, x, mut random) = random(1, 8, 16);
+    let (problem, x, mut rng) = random(1, 8, 16);
     let optimum: f64 = x.chunks(8).map(|x| optimum(&problem.matrix, 0.5, x)).sum();
-    let mut draw = |_| pow(10.0, uniform(&mut random, -0.5, 0.5));
+    let mut draw = |_| pow(10.0, uniform(&mut rng, -0.5, 0.5));
     let (mut s, beta) = ([0; 16].map(&mut draw), [0; 8].map(draw));
     let curvature = problem.curvature(&s, &beta);
     s.iter_mut().for_each(|s| *s /= curvature);
@@ -205,11 +205,11 @@ proptest! {
     /// Of both losses, in a random direction of all parameters.
     #[test]
     fn gradients_are_those_of_differences(seed: u64, released: bool) {
-        let (problem, x, mut random) = random(seed, 4, 6);
+        let (problem, x, mut rng) = random(seed, 4, 6);
         let kind = if released { Loss::Released } else { Loss::Objective };
         let mut layers = vec![Layer::ladmm(&problem, [1.0, 1.0]); 3];
-        entries(&mut layers).for_each(|entry| *entry *= uniform(&mut random, 0.5, 1.5));
-        let direction = entries(&mut layers).map(|entry| *entry * uniform(&mut random, -1.0, 1.0));
+        entries(&mut layers).for_each(|entry| *entry *= uniform(&mut rng, 0.5, 1.5));
+        let direction = entries(&mut layers).map(|entry| *entry * uniform(&mut rng, -1.0, 1.0));
         let direction: Vec<f64> = direction.collect();
         let mut gradients = Gradients::new(&problem, &layers, &x);
         gradients.find(&problem, &x, &layers, kind);

@@ -239,11 +239,11 @@ fn accelerated_solvers_end_on_linear_maps() {
 #[test]
 fn frames_have_their_covariance() {
     let scenes = Scenes::new(6, 0.25, 4.0);
-    let mut random = random(7);
-    let mut frames: Frames<f64> = Frames::draw(&scenes, 8, &mut random);
+    let mut rng = random(7);
+    let mut frames: Frames<f64> = Frames::draw(&scenes, 8, &mut rng);
     let mut means = [0.0; 4];
     for _ in 0..20_000 {
-        frames.cut(&scenes, &mut random);
+        frames.cut(&scenes, &mut rng);
         let (flow, texture) = (&frames.flow, &frames.texture);
         for f in 0..8 {
             let [a, b, c] = [1, 2, 3].map(|pixel| flow[1][f] * flow[pixel][f]);

@@ -132,9 +132,9 @@ fn searches_find_what_naive_ones_find() {
         near(interface.by_signs(pattern), best, 1e-11);
         near(interface.greedy(), climbed(&interface, false), 1e-11);
         near(interface.sweep(), climbed(&interface, true), 1e-11);
-        let mut random = random(seed);
-        let from_ten = interface.by_signs_from_ten(&mut random);
-        for found in [interface.random(&mut random), from_ten, interface.greedy()] {
+        let mut rng = random(seed);
+        let from_ten = interface.by_signs_from_ten(&mut rng);
+        for found in [interface.random(&mut rng), from_ten, interface.greedy()] {
             assert!(found > 0.5 * best && found <= best * (1.0 + 1e-12));
         }
     }
@@ -267,8 +267,8 @@ fn one_singular_value_leaves_the_largest_partial_sums() {
 fn partial_sums_have_the_mean_of_the_closed_form() {
     near(mean_partial_sum(3.0), 0.625, 1e-14);
     near(mean_partial_sum(1e9), std::f64::consts::FRAC_1_PI, 1e-4);
-    let mut random = random(50);
-    let mut draw = || spiked(1, 12, 0.5, &mut random).right.entries;
+    let mut rng = random(50);
+    let mut draw = || spiked(1, 12, 0.5, &mut rng).right.entries;
     let sums = (0..20_000).map(|_| largest_partial_sum(&draw(), &draw()));
     near(sums.sum::<f64>() / 20_000.0, mean_partial_sum(12.0), 0.01);
 }

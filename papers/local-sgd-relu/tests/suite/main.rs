@@ -169,9 +169,9 @@ fn descend(wide: &Wide<f64>, points: &Points<f64>, step_size: f64, steps: usize)
 #[test]
 fn one_client_and_one_step_are_gradient_descent() {
     for (seed, depth) in [(3, 1), (4, 2), (5, 3)] {
-        let mut random = random(seed);
-        let points = Points::shards(8, 4, &mut random);
-        let wide = Wide::random(Unit::Relu, [4, depth, 16], &mut random);
+        let mut rng = random(seed);
+        let points = Points::shards(8, 4, &mut rng);
+        let wide = Wide::random(Unit::Relu, [4, depth, 16], &mut rng);
         let expected = descend(&wide, &points, 0.3, 15);
         let run = |clients, method, points: &Points<f64>, rounds| {
             let mut training = wide.train(method, points.examples(), clients);

@@ -66,11 +66,11 @@ fn by_least_squares(grid: &Grid, degree: usize, x: &[f64]) -> Vec<f64> {
 
 #[test]
 fn orthogonal_polynomials_solve_the_least_squares_problem() {
-    let mut random = ChaCha8Rng::seed_from_u64(11);
+    let mut rng = ChaCha8Rng::seed_from_u64(11);
     for (dimension, degree) in [(1, 0), (1, 4), (1, 5), (2, 1), (2, 3), (3, 2), (4, 1)] {
         let grid = Grid::new(9, dimension, degree).expect("a possible grid");
         let mut coordinates = vec![1.0; dimension];
-        coordinates.extend((0..4 * dimension).map(|_| unit(&mut random)));
+        coordinates.extend((0..4 * dimension).map(|_| unit(&mut rng)));
         let points = Points::new(dimension, coordinates).expect("in the cube");
         let (shares, mut mean) = ([0.3, 0.1, 0.7, 0.2, 0.9], vec![0.0; grid.nodes().count()]);
         for (x, share) in points.iter().zip(shares) {
@@ -112,10 +112,10 @@ const PARAMETERS: usize = 7;
 
 /// 700 points in the plane with a rough label, and weights of both signs.
 fn logistic() -> (Logistic, Rows, Vec<f64>) {
-    let mut random = ChaCha8Rng::seed_from_u64(7);
-    let label = Label::Rough(Field::draw(&mut random, 0.5, 1, 2));
-    let loss = Logistic::even(Field::cosines(&mut random, PARAMETERS, 2), label, 30.0);
-    let rows = loss.rows(&Points::draw(&mut random, 700, 2, 3));
+    let mut rng = ChaCha8Rng::seed_from_u64(7);
+    let label = Label::Rough(Field::draw(&mut rng, 0.5, 1, 2));
+    let loss = Logistic::even(Field::cosines(&mut rng, PARAMETERS, 2), label, 30.0);
+    let rows = loss.rows(&Points::draw(&mut rng, 700, 2, 3));
     let weights = (0..700).map(|i| (f64::from(i) - 40.0) / 2e5);
     (loss, rows, weights.collect())
 }
@@ -124,8 +124,8 @@ fn logistic() -> (Logistic, Rows, Vec<f64>) {
 fn sums_are_sums_of_terms_and_have_their_derivatives() {
     let (loss, rows, weights) = logistic();
     let (mut sum, constants) = (loss.sum(&rows, &weights), loss.constants());
-    let mut random = ChaCha8Rng::seed_from_u64(8);
-    let theta = [0.0; PARAMETERS].map(|_: f64| standard_normal(&mut random));
+    let mut rng = ChaCha8Rng::seed_from_u64(8);
+    let theta = [0.0; PARAMETERS].map(|_: f64| standard_normal(&mut rng));
     let square: f64 = theta.iter().map(|t| t * t).sum();
     let term = |place: usize| {
         let row = &rows.features[place * PARAMETERS..(place + 1) * PARAMETERS];
@@ -171,8 +171,8 @@ fn gradient(rows: &Rows, place: usize, mu: f64, theta: &[f64]) -> [f64; PARAMETE
 #[test]
 fn schedules_side_by_side_are_plain_stochastic_descent() {
     on_terms(|terms, _, [smoothness, mu]| {
-        let random = ChaCha8Rng::seed_from_u64(5);
-        let mut fast = Sgd::new(random.clone(), [smoothness, mu], PARAMETERS);
+        let rng = ChaCha8Rng::seed_from_u64(5);
+        let mut fast = Sgd::new(rng.clone(), [smoothness, mu], PARAMETERS);
         fast.run_to(terms, 20);
         fast.run_to(terms, 160);
         let rate = |schedule, t: f64| match schedule {
@@ -181,10 +181,10 @@ fn schedules_side_by_side_are_plain_stochastic_descent() {
             _ => [1.0, 0.3, 0.1, 0.03, 0.01][schedule - 2] / smoothness,
         };
         for schedule in 0..8 {
-            let (mut random, mut theta) = (random.clone(), [0.0; PARAMETERS]);
+            let (mut rng, mut theta) = (rng.clone(), [0.0; PARAMETERS]);
             let (mut batch, mut average) = (theta, theta);
             for t in 0..160 {
-                let place = below(&mut random, 700) as usize;
+                let place = below(&mut rng, 700) as usize;
                 let gradient = gradient(&terms.rows, place, mu, &theta);
                 for j in 0..PARAMETERS {
                     batch[j] += gradient[j] / 16.0;
@@ -205,12 +205,12 @@ fn schedules_side_by_side_are_plain_stochastic_descent() {
 #[test]
 fn gaps_are_above_their_bounds_and_near_them_at_the_minimum() {
     on_terms(|_, mean, _| {
-        let mut random = ChaCha8Rng::seed_from_u64(9);
+        let mut rng = ChaCha8Rng::seed_from_u64(9);
         for (size, share) in [(10.0, 0.01), (1.0, 0.2), (0.03, 0.9)] {
             for _ in 0..50 {
                 let mut theta = mean.minimiser.clone();
                 for t in &mut theta {
-                    *t += size * standard_normal(&mut random);
+                    *t += size * standard_normal(&mut rng);
                 }
                 let ([least, most], gap) = (mean.excess_range(&theta), mean.excess(&theta));
                 assert!(share * gap < least && least < gap, "{least} of {gap}");
@@ -228,9 +228,9 @@ fn gaps_are_above_their_bounds_and_near_them_at_the_minimum() {
 fn variance_reduction_is_what_it_says() {
     on_terms(|terms, mean, constants| {
         let [smoothness, mu] = constants;
-        let mut random = ChaCha8Rng::seed_from_u64(6);
+        let mut rng = ChaCha8Rng::seed_from_u64(6);
         // The second of the grid: 2σ = 60 steps of size ½/L, tested after every 14.
-        let mut fast = Svrg::grid(&random, &terms.rows, constants).swap_remove(1);
+        let mut fast = Svrg::grid(&rng, &terms.rows, constants).swap_remove(1);
         let [mut theta, mut snapshot, mut full] = [[0.0; PARAMETERS]; 3];
         let mut calls = 0;
         for t in 0..130 {
@@ -239,7 +239,7 @@ fn variance_reduction_is_what_it_says() {
                 mean.sum.gradient(&snapshot, &mut full);
                 calls += 700;
             }
-            let place = below(&mut random, 700) as usize;
+            let place = below(&mut rng, 700) as usize;
             let here = gradient(&terms.rows, place, mu, &theta);
             let there = gradient(&terms.rows, place, mu, &snapshot);
             for j in 0..PARAMETERS {
@@ -257,9 +257,9 @@ fn variance_reduction_is_what_it_says() {
 
 #[test]
 fn a_coreset_keeps_the_weight_and_the_mean_of_the_data() {
-    let mut random = ChaCha8Rng::seed_from_u64(3);
+    let mut rng = ChaCha8Rng::seed_from_u64(3);
     for (dimension, clusters) in [(1, 0), (2, 0), (2, 5)] {
-        let data = Points::draw(&mut random, 900, dimension, clusters);
+        let data = Points::draw(&mut rng, 900, dimension, clusters);
         let shares = data.equal_weights();
         let (points, weights) = data.merged(&shares, 12);
         assert_eq!(points.count(), weights.len());

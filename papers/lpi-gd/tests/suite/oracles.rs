@@ -167,12 +167,12 @@ fn many_classifiers() {
 
 #[test]
 fn random_points_leave_the_floor_of_their_variance() {
-    let (tasks, mut random) = (classifiers(), ChaCha8Rng::seed_from_u64(4));
+    let (tasks, mut rng) = (classifiers(), ChaCha8Rng::seed_from_u64(4));
     let mut sum = 0.0;
     for _ in 0..400 {
         let mut weights = [0.0; 80];
         for _ in 0..2000 {
-            weights[below(&mut random, 80) as usize] += 1.0 / 2000.0;
+            weights[below(&mut rng, 80) as usize] += 1.0 / 2000.0;
         }
         sum += tasks.floor(tasks.data().0, &weights);
     }

@@ -151,9 +151,9 @@ fn assert_consistent(problem: &impl LocalFunctions, scale: f64) {
 
 #[test]
 fn functions_subgradients_and_constants_fit() {
-    let mut random = random();
+    let mut rng = random();
     for alone in [false, true] {
-        let problem = HardPath::random(9, 2, alone, &mut random);
+        let problem = HardPath::random(9, 2, alone, &mut rng);
         assert_consistent(&problem, 0.05);
         // The weights do not enter f̄, whose minimum lies on two diagonals.
         let part = if alone { 1.0 } else { 0.5_f64.sqrt() };
@@ -173,10 +173,10 @@ fn functions_subgradients_and_constants_fit() {
         1.0,
         1e-12,
     );
-    assert_consistent(&Tilted::cones(6, 5, 3.0, &mut random), 0.4);
-    assert_consistent(&Tilted::new(5, Shape::Largest(40), 1.0, &mut random), 0.1);
+    assert_consistent(&Tilted::cones(6, 5, 3.0, &mut rng), 0.4);
+    assert_consistent(&Tilted::new(5, Shape::Largest(40), 1.0, &mut rng), 0.1);
     assert_consistent(
-        &Median::random(&[true, false, false, true], 3, &mut random),
+        &Median::random(&[true, false, false, true], 3, &mut rng),
         0.4,
     );
     let median = fixed_median(16);

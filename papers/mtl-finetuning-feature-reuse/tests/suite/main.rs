@@ -154,13 +154,9 @@ fn descent_follows_the_gradient_of_both_losses() {
 
 #[test]
 fn relu_networks_follow_the_gradient() {
-    let random = &mut ChaCha8Rng::seed_from_u64(3);
-    let examples = Examples::new(
-        &on_sphere(12, 3, random),
-        &[vec![0.6, 0.8, 0.0]],
-        &[sqrt(2.0)],
-    );
-    let (mut hidden, [mut readout, _]) = random_weights(3, 8, 0.1, random);
+    let rng = &mut ChaCha8Rng::seed_from_u64(3);
+    let examples = Examples::new(&on_sphere(12, 3, rng), &[vec![0.6, 0.8, 0.0]], &[sqrt(2.0)]);
+    let (mut hidden, [mut readout, _]) = random_weights(3, 8, 0.1, rng);
     let double = |values: &[f32]| values.iter().copied().map(f64::from).collect::<Vec<_>>();
     let (inputs, targets) = (double(&examples.inputs), double(&examples.targets));
     let loss = |weights: &[f64]| {

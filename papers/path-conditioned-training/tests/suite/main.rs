@@ -16,8 +16,8 @@ use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
 
 fn random_network(widths: &[usize], seed: u64) -> ReluNetwork {
-    let mut random = ChaCha8Rng::seed_from_u64(seed);
-    ReluNetwork::random(widths, Initial::Uniform, 1.0, &mut random)
+    let mut rng = ChaCha8Rng::seed_from_u64(seed);
+    ReluNetwork::random(widths, Initial::Uniform, 1.0, &mut rng)
 }
 
 /// The sheet's net A, whose parameters are sines.
@@ -222,9 +222,9 @@ fn a_dead_neuron_is_left_alone() {
 #[test]
 fn renamed_neurons_keep_the_function() {
     let network = random_network(&[3, 7, 6, 2], 6);
-    let mut random = ChaCha8Rng::seed_from_u64(7);
-    let inputs = paired(&mut random, 1.0, 30);
-    let renamed = Method::Renamed.start(&network, 1.0, &mut random);
+    let mut rng = ChaCha8Rng::seed_from_u64(7);
+    let inputs = paired(&mut rng, 1.0, 30);
+    let renamed = Method::Renamed.start(&network, 1.0, &mut rng);
     assert!(
         network
             .parameters

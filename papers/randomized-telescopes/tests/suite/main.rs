@@ -70,17 +70,17 @@ fn tuning_has_its_reference_values() {
 
 #[test]
 fn no_other_levels_or_probabilities_are_better() {
-    let mut random = random(1);
+    let mut rng = random(1);
     for round in 0..100 {
         let nested = round % 2 == 0;
         let costs = Costs { last: 4, nested };
-        let mut gradient = |n| 1.0 + exp2(-f64::from(n)) * standard_normal(&mut random);
+        let mut gradient = |n| 1.0 + exp2(-f64::from(n)) * standard_normal(&mut rng);
         let gradients = [0, 1, 2, 3, 4].map(&mut gradient);
         let least = moments(&tuned(&gradients, &costs), &gradients)[1];
         for subset in 0..16_usize {
             let shorter = (0..4).filter(|n| (subset >> n) & 1 == 1);
             let kept: Vec<usize> = shorter.chain([4]).collect();
-            let law = [(); 5].map(|()| uniform(&mut random, 0.01, 1.0));
+            let law = [(); 5].map(|()| uniform(&mut rng, 0.01, 1.0));
             let law = &law[..kept.len()];
             let other = Telescope::new(Sampling::SingleSample, &kept, law, &costs);
             let [_, product, bound] = moments(&other, &gradients);
@@ -101,8 +101,8 @@ fn estimates_have_no_bias_and_cost_what_their_levels_cost() {
         let telescope = Telescope::new(sampling, &[0, 2, 3, 5], &law, &costs);
         let [mean, ..] = moments(&telescope, &[3.0, 1.0, -2.0, 0.5, 0.1, 0.2]);
         near(&[mean, telescope.0[3].cost], &[0.2, last], 1e-12);
-        let mut random = random(2);
-        let draws = (0..100_000).map(|_| telescope.draw(&mut random).cost / 1e5);
+        let mut rng = random(2);
+        let draws = (0..100_000).map(|_| telescope.draw(&mut rng).cost / 1e5);
         near(&[draws.sum()], &[telescope.mean_cost()], 0.1);
     }
 }
@@ -115,7 +115,7 @@ fn descent_finds_the_end_of_its_loop_and_pays_for_tuning() {
     let costs = Costs { last: 4, nested };
     let begin = |level| {
         let telescope = Telescope::fixed(level, &costs);
-        let mut descent = Descent::new(&problem, costs, FREE, telescope, [5, 6].map(random));
+        let mut descent = Descent::new(&problem, costs, FREE, telescope, [5, 6].map(rng));
         descent.step_sizes = [0.2, 0.0];
         descent
     };

@@ -143,13 +143,13 @@ fn steps_with_a_constant_denoiser_are_exact() {
         for (predictor, corrector) in [(1, 0), (2, 0), (2, 3)] {
             let mut x = [0.7 * signal(grid[0]), noise(grid[0]), 0.0, 0.0];
             let mut step = 1;
-            let mut random = |draws: &mut [f64]| {
+            let mut rng = |draws: &mut [f64]| {
                 step += 1;
                 draws.fill(0.0);
                 draws[step] = 1.0;
             };
             let adams = adams(level, Prediction::Data, predictor, corrector);
-            adams.solve(&grid, &Constant, &mut random, &mut x);
+            adams.solve(&grid, &Constant, &mut rng, &mut x);
             let expected = [0.7 * signal(0.5), noise(0.5) * noise(0.5)];
             near(&[x[0], squared_norm(&x[1..])], &expected, 1e-12);
         }
@@ -208,9 +208,9 @@ fn predicted_data_need_less_new_noise_than_predicted_noise() {
 
 #[test]
 fn denoisers_agree_with_the_definition() {
-    let mut random = ChaCha8Rng::seed_from_u64(1);
+    let mut rng = ChaCha8Rng::seed_from_u64(1);
     for count in [1, 4, 8] {
-        let mixture = Mixture::draw(count, [0.1, 0.4], &mut random);
+        let mixture = Mixture::draw(count, [0.1, 0.4], &mut rng);
         let x: Vec<f64> = (0..21).map(|place| 0.3 * f64::from(place - 10)).collect();
         let mut out = x.clone();
         let data: Vec<[f64; 2]> = (-8000..8000)
@@ -238,9 +238,9 @@ fn denoisers_agree_with_the_definition() {
 
 #[test]
 fn quantiles_invert_the_distribution() {
-    let mut random = ChaCha8Rng::seed_from_u64(2);
+    let mut rng = ChaCha8Rng::seed_from_u64(2);
     for _ in 0..20 {
-        let mixture = Mixture::draw(8, [0.05, 0.3], &mut random).noisy(LAST);
+        let mixture = Mixture::draw(8, [0.05, 0.3], &mut rng).noisy(LAST);
         let quantiles = mixture.quantiles(50);
         assert!(quantiles.is_sorted());
         let shares = quantiles.iter().map(|x| mixture.distribution(*x)[0]);

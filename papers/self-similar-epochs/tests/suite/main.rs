@@ -169,9 +169,9 @@ fn every_arrangement_has_the_frequencies_of_the_data() {
 #[test]
 fn draws_are_in_proportion_to_weights() {
     let weights = [0.0, 3.0, 0.5, 0.0, 6.0, 0.5];
-    let (weighted, mut random) = (Weighted::new(weights), random(4));
+    let (weighted, mut rng) = (Weighted::new(weights), random(4));
     let mut seen = [0.0; 6];
-    (0..100_000).for_each(|_| seen[weighted.draw(&mut random) as usize] += 1.0);
+    (0..100_000).for_each(|_| seen[weighted.draw(&mut rng) as usize] += 1.0);
     for (seen, weight) in seen.iter().zip(weights) {
         is_share(*seen, 1e5, weight / 10.0);
     }
@@ -179,13 +179,13 @@ fn draws_are_in_proportion_to_weights() {
 
 #[test]
 fn generated_data_have_their_classes() {
-    let random = &mut random(5);
-    let blocks = Instance::blocks(200, 4, 80, random);
+    let rng = &mut random(5);
+    let blocks = Instance::blocks(200, 4, 80, rng);
     let pairs = &blocks.associations.pairs;
     let inside = pairs.iter().filter(|[row, column]| row / 50 == column / 50);
     // 0.9 + 0.1/4.
     is_share(inside.count() as f64, 16_000.0, 0.925);
-    let ratings = Instance::ratings(200, 5, 30, random).associations;
+    let ratings = Instance::ratings(200, 5, 30, rng).associations;
     assert!(
         ratings.sides[ROWS]
             .largest
@@ -194,7 +194,7 @@ fn generated_data_have_their_classes() {
     );
     // The expected sum of squares of Dirichlet(0.1, …) with five entries is 1.1/1.5.
     let squares = (0..20_000).map(|_| {
-        let tastes = tastes(5, random);
+        let tastes = tastes(5, rng);
         let sum: f64 = tastes.iter().sum();
         tastes.iter().map(|taste| taste * taste).sum::<f64>() / (sum * sum)
     });

@@ -110,9 +110,9 @@ fn quantisers_do_what_their_plain_versions_do() {
         message.add_to(1.0, &input, &mut sent);
         sent
     };
-    let (unit, mut random) = (norm(&input) / 7.0, stream(3));
+    let (unit, mut rng) = (norm(&input) / 7.0, stream(3));
     for (sent, value) in sent(Method::Qsgd7).into_iter().zip(&input) {
-        let draw = f64::from(random.next_u32()) / 4_294_967_296.0;
+        let draw = f64::from(rng.next_u32()) / 4_294_967_296.0;
         let level = (value.abs() / unit + draw).floor();
         assert_close(sent, (unit * level).copysign(*value), 1e-14);
     }
@@ -126,11 +126,11 @@ fn quantisers_do_what_their_plain_versions_do() {
 fn what_is_sent_at_random_has_no_bias() {
     let input = normals(20, 2);
     for method in [Method::RandkUnbiased, Method::Qsgd1, Method::Qsgd7] {
-        let (mut random, mut message) = (stream(9), Message::default());
+        let (mut rng, mut message) = (stream(9), Message::default());
         let mut compressor = method.compressor(7);
         let (mut sum, mut squares, draws) = (vec![0.0; 20], vec![0.0; 20], 40_000.0);
         for _ in 0..40_000 {
-            compressor.compress(&input, &mut random, &mut message);
+            compressor.compress(&input, &mut rng, &mut message);
             let mut sent = vec![0.0; 20];
             message.add_to(1.0, &input, &mut sent);
             axpy(1.0, &sent, &mut sum);

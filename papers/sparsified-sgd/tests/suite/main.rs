@@ -15,9 +15,9 @@ fn stream(seed: u64) -> ChaCha8Rng {
 }
 
 fn normals(count: usize, seed: u64) -> Vec<f64> {
-    let mut random = stream(seed);
+    let mut rng = stream(seed);
     (0..count)
-        .map(|_| harness_numerics::random::standard_normal(&mut random))
+        .map(|_| harness_numerics::random::standard_normal(&mut rng))
         .collect()
 }
 

@@ -281,8 +281,8 @@ fn the_small_network_computes_the_same() {
         let mut weights = weights(&task);
         // Biases are 0 at the start, which would hide mistakes.
         for places in task.network.places() {
-            let random = &mut ChaCha8Rng::seed_from_u64(4);
-            weights[places.bias.clone()].fill_with(|| standard_normal(random));
+            let rng = &mut ChaCha8Rng::seed_from_u64(4);
+            weights[places.bias.clone()].fill_with(|| standard_normal(rng));
         }
         Factors::of_kept(&task.network, &kept).scale(&mut weights);
         let mut workspace = Workspace::default();

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use anyhow::Result;
 use harness_core::{Outcome, RunTable};
-use harness_engine::{Execution, both};
+use harness_engine::{Execution, join};
 use harness_report::{Context, JudgedClaim, Origin, Report, ReportError, Results, write_parquet};
 
 use super::places::Request;
@@ -55,7 +55,7 @@ impl Request<'_> {
             anyhow::Ok(results.claims)
         };
         let tables = || write_parquet(&self.tables_folder(slug), table);
-        let (tables, findings) = both(tables, report);
+        let (tables, findings) = join(tables, report);
         Ok(Written {
             findings: findings?,
             place,

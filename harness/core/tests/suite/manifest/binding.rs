@@ -6,7 +6,7 @@ use harness_core::axes::AxisError;
 use harness_core::claims::CheckView;
 use harness_core::experiment::Experiment;
 use harness_core::manifest::{Manifest, check};
-use harness_core::{Check, Diagnostics, Ended, Outcome, Paper, Runner, Running};
+use harness_core::{CellContext, CellResult, Check, Diagnostics, Outcome, Paper, Runner};
 use harness_tools::insta::assert_snapshot;
 use serde::Deserialize;
 
@@ -63,7 +63,7 @@ impl Experiment for Rates {
         }
     }
 
-    fn run(&self, _cell: &Running<'_>) -> Ended {
+    fn run(&self, _cell: &CellContext<'_>) -> CellResult {
         Ok(Outcome::Done)
     }
 }
@@ -83,7 +83,7 @@ impl Experiment for Divergence {
         Ok(())
     }
 
-    fn run(&self, _cell: &Running<'_>) -> Ended {
+    fn run(&self, _cell: &CellContext<'_>) -> CellResult {
         Ok(Outcome::Done)
     }
 }

@@ -141,9 +141,9 @@ fn saving_changes_nothing() {
         failure_persistence: None,
         ..ProptestConfig::with_cases(4000)
     };
-    let random = TestRng::deterministic_rng(RngAlgorithm::ChaCha);
+    let rng = TestRng::deterministic_rng(RngAlgorithm::ChaCha);
     let rows = prop::collection::vec((-9999..9999_i32, 1..9999_i32, any::<bool>()), 8..20);
-    TestRunner::new_with_rng(config, random)
+    TestRunner::new_with_rng(config, rng)
         .run(&(rows, form()), |(rows, form)| is_read_again(&rows, &form))
         .expect("the same table");
 }

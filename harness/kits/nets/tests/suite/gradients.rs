@@ -130,8 +130,8 @@ fn losses_survive_large_outputs_and_pass_on_what_is_no_number() {
     RELU.apply(&mut values);
     assert!(values[0].is_nan());
     assert_eq!([values[1].to_bits(), values[2].to_bits()], [0, 0]);
-    assert_eq!(loss::count_right(&[1.0, 1.0, 0.0, 2.0], 2, &[0, 1]), 2);
-    assert_eq!(loss::count_right(&[1.0, 1.0, 0.0, 2.0], 2, &[1, 0]), 0);
+    assert_eq!(loss::count_correct(&[1.0, 1.0, 0.0, 2.0], 2, &[0, 1]), 2);
+    assert_eq!(loss::count_correct(&[1.0, 1.0, 0.0, 2.0], 2, &[1, 0]), 0);
 }
 
 #[test]
@@ -220,8 +220,8 @@ fn initial_weights_have_the_variance_asked_for() {
         affine: true,
     };
     let network = Network::<f64>::dense(&[200, 100, 50], RELU).normalised(batch, false);
-    let mut random = ChaCha8Rng::seed_from_u64(1);
-    let at = network.normal(2.0, &mut random);
+    let mut rng = ChaCha8Rng::seed_from_u64(1);
+    let at = network.normal(2.0, &mut rng);
     for (layer, fan_in) in [(0, 200.0), (1, 100.0)] {
         let weights = &at[network.places()[layer].weights.clone()];
         let square = weights.iter().map(|w| w * w).sum::<f64>() / weights.len() as f64;
@@ -230,7 +230,7 @@ fn initial_weights_have_the_variance_asked_for() {
     let places = &network.places()[0];
     assert_close(&at[places.scale.clone()], &[1.0; 100], 0.0);
     assert_close(&at[places.shift.clone()], &[0.0; 100], 0.0);
-    let uniform = network.uniform(&mut random);
+    let uniform = network.uniform(&mut rng);
     let bias = &uniform[network.places()[1].bias.clone()];
     assert!(bias.iter().all(|b| b.abs() <= 0.1) && bias.iter().any(|b| b.abs() > 0.08));
 }

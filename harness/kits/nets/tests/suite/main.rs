@@ -14,8 +14,8 @@ use rand_chacha::ChaCha8Rng;
 const RELU: Activation<f64> = Activation::Relu { slope_at_zero: 0.0 };
 
 fn normals<T: Real>(count: usize, seed: u64) -> Vec<T> {
-    let mut random = ChaCha8Rng::seed_from_u64(seed);
-    let draws = (0..count).map(|_| T::from_f64(standard_normal(&mut random)));
+    let mut rng = ChaCha8Rng::seed_from_u64(seed);
+    let draws = (0..count).map(|_| T::from_f64(standard_normal(&mut rng)));
     draws.collect()
 }
 

@@ -54,8 +54,8 @@ fn random_vectors_are_orthonormal_and_uniform() {
         }
     }
     // E x⁴ = 3/(n(n + 2)) for every entry of a uniform unit vector: 0.2 at n = 3, deviation 0.0003.
-    let mut random = random(5);
-    let draws = (0..10_000).map(|_| orthonormal(3, 3, &mut random).entries);
+    let mut rng = random(5);
+    let draws = (0..10_000).map(|_| orthonormal(3, 3, &mut rng).entries);
     let fourth: f64 = draws.flatten().map(|x| x * x * x * x).sum();
     near(fourth / 90_000.0, 0.2, 0.01);
 }

@@ -15,13 +15,13 @@ fn random() -> ChaCha8Rng {
 
 #[test]
 fn an_epoch_has_every_row_once_and_drops_less_than_a_batch() {
-    let (mut batches, mut random) = (Batches::of_epochs(11, 3), random());
+    let (mut batches, mut rng) = (Batches::of_epochs(11, 3), random());
     let mut epochs = Vec::new();
     for _ in 0..2 {
         assert!(batches.is_at_start());
         let mut rows = Vec::new();
         for _ in 0..3 {
-            rows.extend_from_slice(batches.draw(&mut random));
+            rows.extend_from_slice(batches.draw(&mut rng));
         }
         epochs.push(rows);
     }
@@ -32,17 +32,17 @@ fn an_epoch_has_every_row_once_and_drops_less_than_a_batch() {
         rows.dedup();
         assert_eq!(rows.len(), 9);
     }
-    let mut all = Batches::of_epochs(4, 4).draw(&mut random).to_vec();
+    let mut all = Batches::of_epochs(4, 4).draw(&mut rng).to_vec();
     all.sort_unstable();
     assert_eq!(all, [0, 1, 2, 3]);
 }
 
 #[test]
 fn replaced_rows_are_uniform_and_independent() {
-    let (mut batches, mut random) = (Batches::with_replacement(4, 2), random());
+    let (mut batches, mut rng) = (Batches::with_replacement(4, 2), random());
     let mut counts = [0.0; 16];
     for _ in 0..16_000 {
-        let rows = batches.draw(&mut random);
+        let rows = batches.draw(&mut rng);
         counts[(4 * rows[0] + rows[1]) as usize] += 1.0;
     }
     // χ² with 15 degrees of freedom: above 37.7 once in a thousand seeds.
@@ -95,10 +95,10 @@ fn a_line_is_learnt_in_single_precision() {
         inputs: &inputs,
         targets: Targets::Values(&values),
     };
-    let (mut parameters, mut random) = (vec![0.0; 2], random());
+    let (mut parameters, mut rng) = (vec![0.0; 2], random());
     let mut training = Training::new(&network, examples, Batches::of_epochs(20, 6));
     for _ in 0..500 {
-        let gradient = training.gradient(&parameters, &mut random);
+        let gradient = training.gradient(&parameters, &mut rng);
         descend(0.5, &mut parameters, gradient);
     }
     assert!((parameters[0] - 2.0).abs() < 1e-5 && (parameters[1] + 1.0).abs() < 1e-5);

@@ -322,7 +322,7 @@ pub fn task(samples: usize, pixels: Pixels, rng: &mut ChaCha8Rng) -> Labelled {
     let scores: &[[f64; CLASSES]] = scores.as_chunks().0;
     let means = column_means(scores.iter(), scores.iter(), |score, _| score);
     let centred = scores.iter().map(|row| each(row, &means, |a, b| a - b));
-    let classes = centred.map(|row| loss::largest(&row) as u32).collect();
+    let classes = centred.map(|row| loss::argmax(&row) as u32).collect();
     Labelled {
         width: INPUTS,
         inputs,

@@ -71,7 +71,7 @@ impl Adams {
         &self,
         grid: &[f64],
         denoiser: &dyn Denoiser,
-        rng: &mut dyn FnMut(&mut [f64]),
+        fill_normal: &mut dyn FnMut(&mut [f64]),
         x: &mut [f64],
     ) {
         let last = grid.len() - 1;
@@ -84,7 +84,7 @@ impl Adams {
             let most = if self.full_order { n } else { last - n + 1 };
             let [kept, spread] = self.factors(s, t);
             if spread > 0.0 {
-                random(&mut base);
+                fill_normal(&mut base);
             }
             for (base, x) in base.iter_mut().zip(&*x) {
                 *base = kept * x + spread * *base;

@@ -66,7 +66,7 @@ impl Sampler {
         grid: Grid,
         steps: usize,
         denoiser: &dyn Denoiser,
-        rng: &mut dyn FnMut(&mut [f64]),
+        fill_normal: &mut dyn FnMut(&mut [f64]),
         x: &mut [f64],
     ) {
         let points = grid.points(steps);
@@ -76,7 +76,7 @@ impl Sampler {
             Method::Dpm3M => return dpm_multistep(3, &points, denoiser, x),
             Method::Heun => return heun(&grid.points(steps.div_ceil(2)), denoiser, x),
             Method::EulerMaruyama => {
-                return euler_maruyama(self.sde, &points, denoiser, rng, x);
+                return euler_maruyama(self.sde, &points, denoiser, fill_normal, x);
             }
             Method::P1 => (1, 0),
             Method::P2 => (2, 0),
@@ -94,7 +94,7 @@ impl Sampler {
             corrector,
             full_order: self.full_order,
         };
-        adams.solve(&points, denoiser, rng, x);
+        adams.solve(&points, denoiser, fill_normal, x);
     }
 }
 
@@ -163,14 +163,14 @@ fn euler_maruyama(
     sde: Sde,
     grid: &[f64],
     denoiser: &dyn Denoiser,
-    rng: &mut dyn FnMut(&mut [f64]),
+    fill_normal: &mut dyn FnMut(&mut [f64]),
     x: &mut [f64],
 ) {
     let (mut data, mut draws) = (x.to_vec(), x.to_vec());
     for step in grid.windows(2) {
         let (signal, noise, h) = (signal(step[0]), noise(step[0]), step[1] - step[0]);
         denoiser.denoise(step[0], x, &mut data);
-        random(&mut draws);
+        fill_normal(&mut draws);
         let speed = 1.0 + sde.pull;
         for (x, data) in x.iter_mut().zip(&data) {
             *x += h * (noise * noise * *x - speed * (*x - signal * data));

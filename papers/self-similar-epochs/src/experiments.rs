@@ -182,11 +182,11 @@ impl<'a> Group<'a> {
         let sizes = instance.classes.each_ref().map(Vec::len);
         let begin = |training| {
             let rng = |label| cell.substream(label, &format!("training={training}"));
-            let start = Embeddings::random(sizes, dimension as usize, &mut random("starts")?);
+            let start = Embeddings::random(sizes, dimension as usize, &mut rng("starts")?);
             let associations = &instance.associations;
-            let order = random("examples")?;
+            let order = rng("examples")?;
             let examples = Examples::new(associations, arrangement, length as usize, order);
-            Ok((start, examples, random("negatives")?))
+            Ok((start, examples, rng("negatives")?))
         };
         Ok(Self {
             instance,

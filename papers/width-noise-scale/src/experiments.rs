@@ -111,10 +111,10 @@ impl Sweep {
         let begin = |network| {
             let rng = |label| setup.substream(label, &format!("network={network}"));
             let counts = [self.examples.size(), self.tests.size()];
-            let data = self.task.draw(inputs, counts, &mut random("data")?);
-            let starts = &mut random("starts")?;
+            let data = self.task.draw(inputs, counts, &mut rng("data")?);
+            let starts = &mut rng("starts")?;
             let start = Network::random([inputs, width], *self.variance, 1.0 / unit, starts);
-            let mut orders = random("orders")?;
+            let mut orders = rng("orders")?;
             let mut epoch: Vec<usize> = (0..counts[0]).collect();
             let epochs = (0..*self.epochs).flat_map(|_| {
                 shuffle(&mut orders, &mut epoch);

@@ -115,7 +115,7 @@ fn descent_finds_the_end_of_its_loop_and_pays_for_tuning() {
     let costs = Costs { last: 4, nested };
     let begin = |level| {
         let telescope = Telescope::fixed(level, &costs);
-        let mut descent = Descent::new(&problem, costs, FREE, telescope, [5, 6].map(rng));
+        let mut descent = Descent::new(&problem, costs, FREE, telescope, [5, 6].map(random));
         descent.step_sizes = [0.2, 0.0];
         descent
     };

@@ -32,7 +32,7 @@ bench *FILTER:
 # Measure the same work in NumPy and here, in turns: of all papers, or of those named.
 bench-peers *ARGS:
     cargo build --release --bin reproduce
-    python3 peers/run.py {{ARGS}}
+    python3 harness/performance/peers/run.py {{ARGS}}
     cargo reproduce report
 
 # Count instructions and hold them against their limits; needs valgrind.

@@ -1,4 +1,4 @@
-//! What `submit` asks of Slurm, whose programs are shell scripts here. `tests/slurm/run` has a real one.
+//! What `submit` asks of Slurm, whose programs are shell scripts here. `reproduce/tests/slurm/run` has a real one.
 
 use std::fs;
 use std::path::PathBuf;

@@ -23,7 +23,7 @@ os.environ["OPENBLAS_NUM_THREADS"] = os.environ["OMP_NUM_THREADS"] = "1"
 import numpy as np
 from work import Work
 
-ROOT = Path(__file__).resolve().parent.parent
+ROOT = Path(__file__).resolve().parents[3]
 TABLE = ROOT / "reports/performance/peers.csv"
 PROGRAM = ROOT / "target/release/reproduce"
 LIBRARIES = {"NumPy": "", "numba": "compiled."}

@@ -114,7 +114,7 @@ fn fetch(common: &Common, datasets: &Datasets, names: &[String]) -> Result<Statu
                 }
             }
         }
-        metas.retain(|meta| meta.fetch.is_some());
+        metas.retain(|meta| datasets.can_fetch(&meta.name));
     }
     for name in names {
         metas.push(known(datasets, name)?);
@@ -132,6 +132,8 @@ fn fetch(common: &Common, datasets: &Datasets, names: &[String]) -> Result<Statu
         if let (Some(origin), false) = (&meta.fetch, common.quiet) {
             let (megabytes, source) = (origin.bytes as f64 / 1e6, &meta.source);
             output::error_line(&format!("fetching {name} ({megabytes:.1} MB): {source}"));
+        } else if datasets.is_idx(name) && !common.quiet {
+            output::error_line(&format!("fetching {name}: {}", meta.source));
         }
         match datasets.fetch(name, &Clients::default()) {
             Ok(dataset) => done.push(said(common, &dataset, "fetched")?),

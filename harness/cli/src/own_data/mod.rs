@@ -151,7 +151,7 @@ fn fitted(known: &Datasets, given: &Given) -> Result<(String, String), String> {
         return texts::counts(path, options);
     }
     // Where columns have no names, their order says what they are.
-    let is_image = !matches!(format, Some(Format::Csv | Format::Table));
+    let is_image = known.is_idx(name) || !matches!(format, Some(Format::Csv | Format::Table));
     if options.text.is_some() {
         return Err(format!("`{name}` is numbers; `text` is for texts"));
     }

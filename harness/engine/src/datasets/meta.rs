@@ -73,7 +73,8 @@ pub enum Format {
     /// form, (document, term, count, class).
     #[serde(rename = "documents")]
     Documents,
-    /// A table as other programs save it, the class last: words are numbered.
+    /// A table as other programs save it, the class last: words are numbered. The image
+    /// files of an `[idx]` table are listed with this format, too.
     #[serde(rename = "table")]
     Table,
     /// Labelled texts, as a folder or as a table: read as word counts like documents, but with the letters
@@ -97,6 +98,11 @@ impl Meta {
     /// Parses and validates; `name` is the name of the folder.
     pub(crate) fn parse(name: &str, text: &str) -> Result<Self, String> {
         let meta: Self = toml::from_str(text).map_err(|error| error.to_string())?;
+        meta.validated(name)
+    }
+
+    pub(super) fn validated(self, name: &str) -> Result<Self, String> {
+        let meta = self;
         if meta.name != name {
             return Err(format!(
                 "says `name = \"{}\"` in the folder `{name}`",
@@ -166,7 +172,7 @@ impl DataFile {
         self.member.as_deref().unwrap_or(&self.path)
     }
 
-    fn check(&self, optional: bool, has_members: bool) -> Result<(), String> {
+    pub(super) fn check(&self, optional: bool, has_members: bool) -> Result<(), String> {
         let (path, format) = (&self.path, self.format);
         // Names with a leading dot are for what lies beside the data.
         if path.contains(['/', '\\', ':']) || path.starts_with('.') || path == "meta.toml" {

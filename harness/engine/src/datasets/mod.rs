@@ -2,6 +2,7 @@
 
 pub(crate) mod digest;
 mod documents;
+pub(crate) mod idx;
 mod meta;
 pub(crate) mod origin;
 mod others;
@@ -21,6 +22,7 @@ pub use origin::{Archive, Manager, Origin, Package};
 use crate::key::{Digest, digest};
 use digest::{sha256_of, sha256_of_files};
 use documents::Documents;
+use idx::Idx;
 
 /// A folder of data sets, and those already loaded.
 #[derive(Debug)]
@@ -37,6 +39,8 @@ struct Loaded {
     /// What each data set says of itself: read once, so that the keys of cells and what the cells
     /// read are of one text.
     metas: BTreeMap<String, Result<Meta, DatasetError>>,
+    /// The `[idx]` tables of those that have one.
+    idx: BTreeMap<String, Idx>,
     /// Digests that entered keys of files whose digest is not declared, by data set and file;
     /// `None` for one that was absent.
     planned: BTreeMap<(String, String), Option<String>>,
@@ -85,21 +89,38 @@ impl Datasets {
     fn meta_once(&self, loaded: &mut Loaded, name: &str) -> Result<Meta, DatasetError> {
         let known = loaded.metas.get(name).cloned();
         known.unwrap_or_else(|| {
-            let fresh = self.read_meta(name);
+            let fresh = self.read_meta(loaded, name);
             loaded.metas.insert(name.to_owned(), fresh.clone());
             fresh
         })
     }
 
-    fn read_meta(&self, name: &str) -> Result<Meta, DatasetError> {
+    fn read_meta(&self, loaded: &mut Loaded, name: &str) -> Result<Meta, DatasetError> {
         let path = self.directory.join(name).join("meta.toml");
         let text = std::fs::read_to_string(&path).map_err(|error| {
             let path = path.display();
             let known = self.names().join(", ");
             damaged(name, format!("`{path}`: {error}; there are: {known}"))
         })?;
-        Meta::parse(name, &text)
-            .map_err(|problem| damaged(name, format!("`{}`: {problem}", path.display())))
+        let invalid = |problem| damaged(name, format!("`{}`: {problem}", path.display()));
+        if !idx::is_declared(&text) {
+            return Meta::parse(name, &text).map_err(invalid);
+        }
+        let (meta, idx) = idx::parse(name, &text).map_err(invalid)?;
+        loaded.idx.insert(name.to_owned(), idx);
+        Ok(meta)
+    }
+
+    /// Returns the `[idx]` table of a dataset, if it has one.
+    pub(crate) fn idx(&self, name: &str) -> Option<Idx> {
+        let mut loaded = self.loaded();
+        self.meta_once(&mut loaded, name).ok()?;
+        loaded.idx.get(name).cloned()
+    }
+
+    /// Returns whether a dataset consists of IDX image files.
+    pub fn is_idx(&self, name: &str) -> bool {
+        self.idx(name).is_some()
     }
 
     /// A data set, checked; read from disk once in the life of this value.
@@ -134,10 +155,14 @@ impl Datasets {
         let group = names
             .iter()
             .map(|name| {
-                Ok((
-                    (*name).to_owned(),
-                    (*self.load_once(&mut loaded, name)?).clone(),
-                ))
+                self.meta_once(&mut loaded, name)?;
+                // IDX datasets are large and quick to read, so no second copy is kept.
+                let dataset = if loaded.idx.contains_key(*name) {
+                    self.read(&mut loaded, name)?
+                } else {
+                    (*self.load_once(&mut loaded, name)?).clone()
+                };
+                Ok(((*name).to_owned(), dataset))
             })
             .collect::<Result<Group, DatasetError>>()
             .map(Arc::new);
@@ -153,6 +178,7 @@ impl Datasets {
         for name in names {
             texts.push((*name).to_owned());
             match self.meta_once(&mut loaded, name) {
+                Ok(_) if loaded.idx.contains_key(*name) => texts.push(loaded.idx[*name].key()),
                 Ok(meta) => {
                     let files = meta.files.iter();
                     texts.extend(files.map(|file| self.file_facts(&mut loaded, &meta, file)));
@@ -205,6 +231,9 @@ impl Datasets {
     /// one that it had then.
     fn read(&self, loaded: &mut Loaded, name: &str) -> Result<Dataset, DatasetError> {
         let mut meta = self.meta_once(loaded, name)?;
+        if let Some(idx) = loaded.idx.get(name) {
+            return Ok(dataset(&meta, idx.read(&meta, &self.directory.join(name))?));
+        }
         for file in &mut meta.files {
             let place = (name.to_owned(), file.path.clone());
             match loaded.planned.get(&place) {
@@ -245,18 +274,25 @@ pub(crate) fn read_from(meta: &Meta, folder: &Path) -> Result<Dataset, DatasetEr
                 _ => table::parse(&bytes, file),
             }
         };
-        values.extend(
-            rows.map_err(|problem| {
-                damaged(&meta.name, format!("`{}`: {problem}", path.display()))
-            })?,
-        );
+        let rows = rows
+            .map_err(|problem| damaged(&meta.name, format!("`{}`: {problem}", path.display())))?;
+        if values.is_empty() {
+            values = rows;
+        } else {
+            values.extend(rows);
+        }
     }
-    Ok(Dataset {
+    Ok(dataset(meta, values))
+}
+
+/// Wraps values in the declared name and shape.
+pub(crate) fn dataset(meta: &Meta, values: Vec<f64>) -> Dataset {
+    Dataset {
         name: meta.name.clone(),
         rows: meta.rows(),
         columns: meta.columns(),
         values,
-    })
+    }
 }
 
 /// All files below a folder by path, written with slashes. Names that begin with a dot are those of the

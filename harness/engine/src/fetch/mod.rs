@@ -7,6 +7,7 @@
 
 mod client;
 mod error;
+mod idx;
 mod staging;
 mod unpack;
 
@@ -27,12 +28,20 @@ use staging::Staging;
 use unpack::{single, unpack};
 
 impl Datasets {
+    /// Returns whether a dataset declares where to fetch it from.
+    pub fn can_fetch(&self, name: &str) -> bool {
+        self.is_idx(name) || self.meta(name).is_ok_and(|meta| meta.fetch.is_some())
+    }
+
     /// Fetches an optional data set, checks it and puts it in place of what was there.
     ///
     /// # Errors
     /// Whatever [`FetchError`] says; the folder is then as it was before.
     pub fn fetch(&self, name: &str, clients: &Clients) -> Result<Dataset, FetchError> {
         let meta = self.optional(name)?;
+        if let Some(idx) = self.idx(name) {
+            return self.fetch_idx(&meta, &idx, clients);
+        }
         let Some(origin) = &meta.fetch else {
             return Err(no_origin(&meta));
         };
@@ -61,6 +70,9 @@ impl Datasets {
     /// Whatever [`FetchError`] says; the folder is then as it was before.
     pub fn import(&self, name: &str, file: &Path) -> Result<Dataset, FetchError> {
         let meta = self.optional(name)?;
+        if let Some(idx) = self.idx(name) {
+            return self.import_idx(&meta, &idx, file);
+        }
         // Without an origin, one file is known by its own digest, or else by its shape.
         if meta.fetch.is_none() && meta.files.len() > 1 {
             return Err(no_origin(&meta));

@@ -8,6 +8,7 @@ mod data; // fetching and importing optional data
 mod datasets; // digests, shapes, absent data
 mod explaining; // which component differs
 mod far; // a data set to be fetched
+mod idx; // images in the IDX format
 mod merging; // results of another store
 mod outcomes; // panics, bugs, skipped and interrupted cells
 mod resuming; // dropped results, two processes, order and threads, snapshots

@@ -10,7 +10,7 @@ use std::time::Duration;
 use harness_core::claims::{self, Measured};
 use harness_core::manifest::{self, Manifest};
 use harness_core::seeds::{ROOT_SEED, Streams};
-use harness_core::{Cell, CellId, Outcome, Paper, RunTable, Size, Value, grid};
+use harness_core::{Cell, CellId, Dataset, Outcome, Paper, RunTable, Size, Value, grid};
 use harness_engine::{BuildFacts, Datasets, Engine, Options, Order, Work};
 
 use crate::one;
@@ -18,6 +18,17 @@ use crate::one;
 /// The repository's folder of data sets.
 pub fn datasets_folder() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../../datasets")
+}
+
+/// Loads one of the repository's datasets.
+///
+/// # Panics
+/// If it is absent or damaged.
+pub fn dataset(name: &str) -> Dataset {
+    match Datasets::new(datasets_folder()).load(name) {
+        Ok(dataset) => (*dataset).clone(),
+        Err(error) => panic!("{error}"),
+    }
 }
 
 /// A paper's manifest, valid and bound both ways to its code.

@@ -14,6 +14,7 @@ use kit_tables::{Scaling, View, views};
 use rand::Rng;
 use serde::Deserialize;
 
+use crate::hinge_minimum::minimum;
 use crate::network::{Graph, Network};
 use crate::problems::LocalFunctions;
 
@@ -27,20 +28,20 @@ pub enum Table {
     Digits,
 }
 
-/// Which rows a node has.
+/// How the rows are partitioned across the nodes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Split {
-    /// Neighbours in the file.
+    /// In the order of the file.
     InOrder,
-    /// Any.
+    /// At random.
     Random,
-    /// The first nodes have one class, the last the other; else any.
+    /// Sorted by class, and at random within a class.
     ByClass,
 }
 
 impl Table {
-    /// The name of its folder.
+    /// Returns the dataset's name.
     pub const fn dataset(self) -> &'static str {
         match self {
             Self::BreastCancer => "breast-cancer",
@@ -60,30 +61,47 @@ impl Table {
         }
     }
 
-    /// How many rows are kept, and the least mean loss on them. It comes from an independent
-    /// second-order cone solver; the ball's constraint is active.
-    const fn kept(self) -> (usize, f64) {
-        match self {
-            Self::BreastCancer => (568, 0.090_931_125_1),
-            Self::Digits => (360, 0.011_869_495_1),
-        }
+    /// Returns the row count and minimum loss of the reference instance, if `dataset` is the shipped one.
+    ///
+    /// The reference instances leave out their last row, so that 8 nodes get equally many. Their minima
+    /// come from an independent second-order cone solver.
+    fn reference(self, dataset: &Dataset) -> Option<(usize, f64)> {
+        let (shipped, count, optimum) = match self {
+            Self::BreastCancer => (0x8d5b_2276_3112_3987, 568, 0.090_931_125_1),
+            Self::Digits => (0xbf91_da27_8f30_1a6e, 360, 0.011_869_495_1),
+        };
+        (fingerprint(dataset) == shipped).then_some((count, optimum))
     }
 }
 
-/// The mean of max(0, 1 − y aᵀθ) over the rows (a, y) of a table, on B(5). Of n nodes, each knows the
+/// Returns the FNV-1a hash of a dataset's values.
+fn fingerprint(dataset: &Dataset) -> u64 {
+    let bytes = dataset.values.iter().flat_map(|value| value.to_le_bytes());
+    bytes.fold(0xcbf2_9ce4_8422_2325, |hash, byte| {
+        (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3)
+    })
+}
+
+/// The radius of the feasible ball.
+const RADIUS: f64 = 5.0;
+
+/// The mean of max(0, 1 − y aᵀθ) over the rows (a, y) of a table, on B(5). Each of the n nodes holds the
 /// terms of its own rows, times n.
 #[derive(Clone, Debug)]
 pub struct Hinge {
     nodes: usize,
-    /// Whole vectors: there are zeros behind the features.
+    /// The number of features, padded with zeros to a multiple of the vector width.
     dimension: usize,
-    /// y a, divided by the root of the number of features, for the rows of all nodes.
+    /// y a, divided by the square root of the number of features, for the rows of all nodes.
     rows: Vec<f64>,
     optimum: f64,
 }
 
 impl Hinge {
-    /// The loss on a table's first rows.
+    /// Like [`Hinge::try_new`], for a table that is known to be valid.
+    ///
+    /// # Panics
+    /// If `try_new` returns an error.
     pub fn new(
         table: Table,
         dataset: &Dataset,
@@ -91,33 +109,58 @@ impl Hinge {
         split: Split,
         rng: &mut impl Rng,
     ) -> Self {
+        Self::try_new(table, dataset, nodes, split, rng).unwrap_or_else(|error| panic!("{error}"))
+    }
+
+    /// Partitions all rows of a table across the nodes and computes the minimum loss.
+    ///
+    /// # Errors
+    /// The table has no rows of the two classes, or the minimum cannot be certified.
+    pub fn try_new(
+        table: Table,
+        dataset: &Dataset,
+        nodes: usize,
+        split: Split,
+        rng: &mut impl Rng,
+    ) -> Result<Self, CellError> {
         let classes = table.view().of(dataset);
-        let (count, optimum) = table.kept();
+        let (width, signs) = (classes.width, classes.signs.clone());
+        let factor = 1.0 / (width as f64).sqrt();
+        let mut inputs = classes.absorbed();
+        inputs.iter_mut().for_each(|input| *input *= factor);
+        let (count, optimum) = match table.reference(dataset) {
+            Some(reference) => reference,
+            None => (
+                signs.len(),
+                minimum(&inputs, width, RADIUS).map_err(CellError::Bug)?,
+            ),
+        };
         let mut order: Vec<usize> = (0..count).collect();
         if split != Split::InOrder {
             shuffle(rng, &mut order);
         }
         if split == Split::ByClass {
-            order.sort_by(|a, b| classes.signs[*a].total_cmp(&classes.signs[*b]));
+            order.sort_by(|a, b| signs[*a].total_cmp(&signs[*b]));
         }
-        let width = classes.width;
-        let (dimension, factor) = (width.next_multiple_of(8), 1.0 / (width as f64).sqrt());
-        let inputs = classes.absorbed();
+        let dimension = width.next_multiple_of(8);
         let mut rows = vec![0.0; count * dimension];
-        for (row, place) in rows.chunks_exact_mut(dimension).zip(order) {
-            for (entry, input) in row.iter_mut().zip(&inputs[place * width..][..width]) {
-                *entry = factor * input;
-            }
+        for (row, index) in rows.chunks_exact_mut(dimension).zip(order) {
+            row[..width].copy_from_slice(&inputs[index * width..][..width]);
         }
-        Self {
+        Ok(Self {
             nodes,
             dimension,
             rows,
             optimum,
-        }
+        })
     }
 
-    /// The rows of a node, whose numbers differ by 1 at most.
+    /// Returns y a for all rows, scaled and padded to [`LocalFunctions::dimension`] numbers each.
+    pub fn signed_rows(&self) -> &[f64] {
+        &self.rows
+    }
+
+    /// Returns a node's rows. Row counts differ by at most 1 between nodes, and may be 0.
     #[inline(always)]
     fn rows(&self, node: usize) -> &[f64] {
         let count = self.rows.len() / self.dimension;
@@ -125,9 +168,9 @@ impl Hinge {
         &self.rows[first(node)..first(node + 1)]
     }
 
-    /// Rows for each node.
+    /// Returns the mean number of rows per node.
     #[inline(always)]
-    fn share(&self) -> f64 {
+    fn rows_per_node(&self) -> f64 {
         (self.rows.len() / self.dimension) as f64 / self.nodes as f64
     }
 }
@@ -142,20 +185,20 @@ impl LocalFunctions for Hinge {
     }
 
     fn radius(&self) -> f64 {
-        5.0
+        RADIUS
     }
 
     #[inline(always)]
     fn value(&self, node: usize, x: &[f64]) -> f64 {
         let rows = self.rows(node).chunks_exact(self.dimension);
         let losses = rows.map(|row| (1.0 - dot(row, x)).max(0.0));
-        losses.sum::<f64>() / self.share()
+        losses.sum::<f64>() / self.rows_per_node()
     }
 
     #[inline(always)]
     fn subgradient(&self, node: usize, x: &[f64], out: &mut [f64]) {
         out.fill(0.0);
-        let factor = -1.0 / self.share();
+        let factor = -1.0 / self.rows_per_node();
         for row in self.rows(node).chunks_exact(self.dimension) {
             if dot(row, x) < 1.0 {
                 axpy(factor, row, out);
@@ -165,7 +208,7 @@ impl LocalFunctions for Hinge {
 
     fn lipschitz(&self, node: usize) -> f64 {
         let rows = self.rows(node).chunks_exact(self.dimension);
-        rows.map(norm).sum::<f64>() / self.share()
+        rows.map(norm).sum::<f64>() / self.rows_per_node()
     }
 
     fn optimum(&self) -> f64 {
@@ -201,7 +244,7 @@ impl Shared for RealData {
         let graph = Graph::new(&self.graph, nodes, &mut setup.stream("network")?)?;
         let data = setup.dataset(self.table.dataset())?;
         let mut rng = setup.stream("instance")?;
-        let problem = Hinge::new(self.table, data, nodes, self.split, &mut rng);
+        let problem = Hinge::try_new(self.table, data, nodes, self.split, &mut rng)?;
         Ok((graph, problem))
     }
 

@@ -16,6 +16,7 @@ mod frontier;
 pub mod gossip;
 pub mod hard_path;
 pub mod hinge;
+pub mod hinge_minimum;
 mod medians;
 pub mod methods;
 pub mod network;

@@ -91,7 +91,7 @@ impl Experiment for InnerNeeded {
         if self.problem == Problem::Hinge {
             let accuracy = 0.08 / (1_u64 << *self.pairs) as f64;
             let data = cell.dataset(TABLE.dataset())?;
-            let problem = Hinge::new(TABLE, data, 8, Split::InOrder, &mut rng);
+            let problem = Hinge::try_new(TABLE, data, 8, Split::InOrder, &mut rng)?;
             return self.on(&problem, accuracy, cell);
         }
         let problem = HardPath::random(9, self.pairs.size(), false, &mut rng);

@@ -1,6 +1,7 @@
 //! Closed forms and published numbers; grid points that are refused; statistics of made-up runs.
 
 mod oracles;
+mod own_tables;
 
 use harness_cell::record::Records;
 use harness_cell::{Axes, Cell, CheckView, Outcome, Run};

@@ -5,6 +5,7 @@
 //! `harness-engine` and `harness-report`.
 
 pub mod claims;
+mod compat;
 pub mod diagnostics;
 pub mod grid;
 pub mod manifest;

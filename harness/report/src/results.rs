@@ -10,7 +10,7 @@ use std::ops::Deref;
 use std::path::Path;
 use std::sync::Arc;
 
-use harness_core::claims::{self, Claim, Finding, Measured, Measurement};
+use harness_core::claims::{self, Claim, Conclusion, Finding, Measurement};
 use harness_core::manifest::Manifest;
 use harness_core::paper::Check;
 use harness_core::run::RunTable;
@@ -188,11 +188,7 @@ impl<'a> Results<'a> {
     ) -> Self {
         let mut measurements = claims::measure(manifest, checks, size, runs);
         if context.is_changed_grid {
-            for measurement in &mut measurements {
-                if let Measured::NotComputable(reason) = &mut measurement.value {
-                    measurement.value = Measured::Absent(std::mem::take(reason));
-                }
-            }
+            claims::excuse_changed_grid(manifest, &mut measurements);
         }
         let report = collect(manifest, size, runs, measurements);
         Self::new(manifest, size, report, context)
@@ -232,11 +228,11 @@ impl<'a> Results<'a> {
     /// Judges the measurements of a report.
     fn new(manifest: &'a Manifest, size: Size, report: Report, context: &Context) -> Self {
         let measurements = &report.measurements;
-        let findings = claims::judge(manifest, measurements);
+        let findings = claims::judge_at(manifest, size, measurements);
         let flips = match &context.other_seeds {
             None => Vec::new(),
             Some(seeds) if seeds.size == size => seeds.flips(&findings),
-            Some(seeds) => seeds.flips(&claims::judge(manifest, &context.at_quick)),
+            Some(seeds) => seeds.flips(&claims::judge_at(manifest, Size::Quick, &context.at_quick)),
         };
         let judged = |finding: Finding| {
             let own = flips.iter().find(|flips| flips.claim == finding.claim);
@@ -262,6 +258,11 @@ impl<'a> Results<'a> {
     /// What was found of the claim with this id; `None` if the manifest has no such claim.
     pub fn finding(&self, id: &str) -> Option<&JudgedClaim> {
         self.claims.iter().find(|finding| finding.claim == id)
+    }
+
+    /// Returns the paper's answer and the counts of its claims.
+    pub fn conclusion(&self) -> Conclusion {
+        Conclusion::new(self.manifest, &self.claims, self.size)
     }
 
     /// What makes these results an error, one sentence each; `strictness` is the size whose rules count.

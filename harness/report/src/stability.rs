@@ -7,7 +7,7 @@ use std::fs;
 use std::path::Path;
 
 use harness_core::axes::Axes;
-use harness_core::claims::{Finding, Measured, Measurement, Part, PartState, Verdict, judge};
+use harness_core::claims::{Finding, Measured, Measurement, Part, PartState, Verdict, judge_at};
 use harness_core::manifest::Manifest;
 use harness_core::size::Size;
 use harness_core::statistics::{Interval, binomial_interval};
@@ -188,7 +188,9 @@ impl Stability {
         JudgedSeeds {
             size,
             cells: self.cells.clone(),
-            findings: seeds.map(|measured| judge(manifest, measured)).collect(),
+            findings: seeds
+                .map(|measured| judge_at(manifest, size, measured))
+                .collect(),
         }
     }
 }

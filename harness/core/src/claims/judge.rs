@@ -5,15 +5,30 @@ use std::collections::BTreeMap;
 use super::finding::{
     DOING_NOTHING, Finding, Idle, Measured, Measurement, Part, PartState, Verdict,
 };
-use super::part;
+use super::looks::Design;
+use super::part::{self, Levels};
 use crate::axes::Axes;
 use crate::model::{Claim, Control, Manifest, Test};
+use crate::size::Size;
 
-/// Judges every claim of a paper, in the order of the manifest.
+/// Judges every claim of a paper at one size, in the order of the manifest.
 ///
-/// The order of the measurements does not matter; a claim whose measurements are not one for each
-/// replicate is untested.
+/// The order of the measurements does not matter. A claim is untested unless it has one measurement for
+/// each replicate. Declared looks are replayed, and a claim keeps the first look that decides it.
+pub fn judge_at(manifest: &Manifest, size: Size, measurements: &[Measurement]) -> Vec<Finding> {
+    findings(manifest, &Design::new(manifest, Some(size)), measurements)
+}
+
+/// Like [`judge_at`], but treats all replicates as one look, since the looks depend on the size.
 pub fn judge(manifest: &Manifest, measurements: &[Measurement]) -> Vec<Finding> {
+    findings(manifest, &Design::new(manifest, None), measurements)
+}
+
+fn findings(
+    manifest: &Manifest,
+    design: &Design<'_>,
+    measurements: &[Measurement],
+) -> Vec<Finding> {
     let mut index = Index::new();
     for row in measurements {
         let key = (
@@ -26,14 +41,14 @@ pub fn judge(manifest: &Manifest, measurements: &[Measurement]) -> Vec<Finding> 
     for rows in index.values_mut() {
         rows.sort_by_key(|row| (&row.group, row.replicate));
     }
-    let finding = |claim| finding(manifest, claim, &index);
+    let finding = |claim| finding(manifest, design, claim, &index);
     manifest.claims.iter().map(finding).collect()
 }
 
 /// Measurements by claim, control and test, each ordered by group and replicate.
 type Index<'a> = BTreeMap<(&'a str, Option<&'a str>, &'a str), Vec<&'a Measurement>>;
 
-fn finding(manifest: &Manifest, claim: &Claim, index: &Index<'_>) -> Finding {
+fn finding(manifest: &Manifest, design: &Design<'_>, claim: &Claim, index: &Index<'_>) -> Finding {
     if let Some(reason) = &claim.untested {
         return Finding {
             claim: claim.id.clone(),
@@ -41,10 +56,12 @@ fn finding(manifest: &Manifest, claim: &Claim, index: &Index<'_>) -> Finding {
             ..Finding::default()
         };
     }
-    let (own, _) = judged(claim, None, index);
+    let (own, look) = replay(design, claim, None, 0, index);
+    let own = own.finding;
     let controls = claim.controls.iter().map(|declared| {
-        let under = control(claim, declared, &own, index);
-        (declared.name.clone(), under)
+        // Starting at the claim's look keeps the parts that a control does not change identical.
+        let (under, _) = replay(design, claim, Some(declared), look, index);
+        (declared.name.clone(), control(design, claim, &own, under))
     });
     let tests = claim.tests.iter();
     let idle = tests.map(|test| (test.name.clone(), idle(manifest, claim, test, index)));
@@ -74,12 +91,16 @@ fn idle(manifest: &Manifest, claim: &Claim, test: &Test, index: &Index<'_>) -> I
     }
 }
 
-/// What becomes of a claim under a control.
-fn control(claim: &Claim, declared: &Control, own: &Finding, index: &Index<'_>) -> Finding {
-    fn shape(part: &Part) -> (&str, &Axes, usize) {
-        (&part.test, &part.group, part.n)
-    }
-    let (mut under, out_of_budget) = judged(claim, Some(declared), index);
+/// Returns the finding under a control; untested if it cannot be compared with the claim's own.
+fn control(design: &Design<'_>, claim: &Claim, own: &Finding, under: Judged) -> Finding {
+    let shape = |part: &Part| -> (String, Axes, Option<usize>) {
+        // With several looks, a control may need more replicates than its claim.
+        let mut tests = claim.tests.iter();
+        let has_looks = tests.any(|test| test.name == part.test && design.looks(test) > 1);
+        let replicates = (!has_looks).then_some(part.n);
+        (part.test.clone(), part.group.clone(), replicates)
+    };
+    let (mut under, out_of_budget) = (under.finding, under.out_of_budget);
     if under.parts.is_empty() {
         "not measured when the report was written".clone_into(&mut under.reason);
     } else if under.verdict != Verdict::Untested {
@@ -94,12 +115,45 @@ fn control(claim: &Claim, declared: &Control, own: &Finding, index: &Index<'_>) 
     under
 }
 
-/// Judges a claim, or a claim under a control; with the first cell that ran out of budget.
-fn judged(
+/// The result of one look.
+struct Judged {
+    finding: Finding,
+    /// The first cell that ran out of budget.
+    out_of_budget: Option<String>,
+}
+
+/// Judges the looks from `first` on, and returns the first that decides, or the last, with its index.
+fn replay(
+    design: &Design<'_>,
     claim: &Claim,
     declared: Option<&Control>,
+    first: u32,
     index: &Index<'_>,
-) -> (Finding, Option<String>) {
+) -> (Judged, u32) {
+    let looks = claim.tests.iter().map(|test| design.looks(test)).max();
+    let mut last = (judged(design, claim, declared, first, index), first);
+    for look in first + 1..looks.unwrap_or(1) {
+        if last.0.finding.verdict != Verdict::Inconclusive {
+            break;
+        }
+        let next = judged(design, claim, declared, look, index);
+        // Cells of this look have not been run yet.
+        if next.finding.verdict == Verdict::Untested && !next.finding.has_failed {
+            break;
+        }
+        last = (next, look);
+    }
+    last
+}
+
+/// Judges a claim, or a claim under a control, at one look.
+fn judged(
+    design: &Design<'_>,
+    claim: &Claim,
+    declared: Option<&Control>,
+    look: u32,
+    index: &Index<'_>,
+) -> Judged {
     let name = declared.map(|declared| declared.name.as_str());
     let mut groups = Vec::new();
     let mut failed = Vec::new();
@@ -116,6 +170,7 @@ fn judged(
             continue;
         };
         for rows in rows.chunk_by(|a, b| a.group == b.group) {
+            let rows = &rows[..design.replicates(test, look, rows.len())];
             let replicates = rows.iter().map(|row| row.replicate);
             if !replicates.eq(0..rows.len() as u32) {
                 absent.push(format!(
@@ -140,7 +195,7 @@ fn judged(
     }
     let parts: Vec<Part> = groups
         .iter()
-        .map(|(test, rows)| part::judge(test, rows, groups.len()))
+        .map(|(test, rows)| part::judge(test, rows, Levels::new(groups.len(), design.looks(test))))
         .collect();
     let has_failed = !failed.is_empty();
     let missing: Vec<String> = failed.into_iter().chain(absent).collect();
@@ -161,7 +216,10 @@ fn judged(
         parts,
         ..Finding::default()
     };
-    (finding, out_of_budget)
+    Judged {
+        finding,
+        out_of_budget,
+    }
 }
 
 /// The first reason, and how many others there are.

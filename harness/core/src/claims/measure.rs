@@ -67,6 +67,42 @@ pub fn measure(
     measurements
 }
 
+/// The start of the reason given when a statistic of finished cells is NaN.
+const NOT_A_NUMBER: &str = "not a number";
+
+/// Marks statistics that cannot be computed on a changed grid as absent, so that their claims are untested.
+///
+/// A paper's own statistic returns NaN when cells that it needs are missing, so one that is NaN in every
+/// replicate counts as such. The measurements must be in the order of [`measure`].
+pub fn excuse_changed_grid(manifest: &Manifest, measurements: &mut [Measurement]) {
+    let same_part = |a: &Measurement, b: &Measurement| {
+        (&a.claim, &a.test, &a.group, &a.control) == (&b.claim, &b.test, &b.group, &b.control)
+    };
+    let is_nan = |row: &Measurement| match &row.value {
+        Measured::Worst(reason) => reason.starts_with(NOT_A_NUMBER),
+        _ => false,
+    };
+    let custom = |row: &Measurement| {
+        let claim = manifest.claims.iter().find(|claim| claim.id == row.claim)?;
+        let test = claim.tests.iter().find(|test| test.name == row.test)?;
+        match &test.statistic {
+            Statistic::Custom { check } => Some(check),
+            _ => None,
+        }
+    };
+    for rows in measurements.chunk_by_mut(same_part) {
+        let undefined = custom(&rows[0]).filter(|_| rows.iter().all(is_nan));
+        for row in rows {
+            if let Some(check) = undefined {
+                row.value =
+                    Measured::Absent(format!("statistic `{check}` is undefined on this grid"));
+            } else if let Measured::NotComputable(reason) = &mut row.value {
+                row.value = Measured::Absent(std::mem::take(reason));
+            }
+        }
+    }
+}
+
 fn versions<'a>(claim: &'a Claim, test: &'a Test) -> impl Iterator<Item = Option<&'a Control>> {
     let own = claim
         .controls
@@ -110,7 +146,7 @@ impl<'a> Source<'a> {
         });
         match number {
             Ok(number) if number.is_nan() => Measured::Worst(format!(
-                "not a number: {} over {} cells",
+                "{NOT_A_NUMBER}: {} over {} cells",
                 reduce::describe(&self.test.statistic),
                 group.points.len() + group.against.iter().map(Vec::len).sum::<usize>()
             )),
@@ -218,7 +254,7 @@ impl<'a> Source<'a> {
 
 /// One part of a claim before it is measured: a test at one combination of its `each` values.
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) struct Group {
+pub struct Group {
     /// The values of the test's `each` axes.
     pub values: Axes,
     /// Labels of the grid points that the statistic reads, ordered, each once.
@@ -259,7 +295,7 @@ pub(crate) fn groups(experiment: &ExperimentSpec, test: &Test, size: Size) -> Ve
 }
 
 /// How many parts a claim has at one size.
-pub(super) fn parts(manifest: &Manifest, claim: &Claim, size: Size) -> usize {
+pub(crate) fn parts(manifest: &Manifest, claim: &Claim, size: Size) -> usize {
     let of_test = |test: &Test| {
         let experiment = manifest.experiment(&test.experiment)?;
         let points = grid::points(experiment, size).into_iter();

@@ -8,18 +8,32 @@ use crate::statistics::{
     replicates_for_mean, replicates_for_median, replicates_for_share, sorted, standard_deviation,
 };
 
-/// The level at which a part must lie inside its criterion.
+/// The confidence level of a claim with one part and one look.
 pub(super) const LEVEL: f64 = 0.95;
 
-/// The level at which one of several parts must lie outside, so that a claim all of whose parts are
-/// true is refuted in at most one case of twenty.
-pub(super) fn level_to_miss(parts: usize) -> f64 {
-    1.0 - (1.0 - LEVEL) / parts.max(1) as f64
+/// The confidence levels at which a part is judged.
+#[derive(Clone, Copy)]
+pub(super) struct Levels {
+    /// The level of the interval that must lie inside the criterion.
+    pub(super) meet: f64,
+    /// The level of the interval that must lie outside, so that a true claim is refuted with
+    /// probability at most 5 %.
+    pub(super) miss: f64,
 }
 
-/// Judges the measurements of one test and group, one for each replicate in order, as one of
-/// `parts` parts.
-pub(super) fn judge(test: &Test, rows: &[&Measurement], parts: usize) -> Part {
+impl Levels {
+    /// Returns the levels for one of `parts` parts, at one of `looks` looks.
+    pub(super) fn new(parts: usize, looks: u32) -> Self {
+        let error = (1.0 - LEVEL) / f64::from(looks);
+        Self {
+            meet: 1.0 - error,
+            miss: 1.0 - error / parts.max(1) as f64,
+        }
+    }
+}
+
+/// Judges the measurements of one test and group, one for each replicate in order.
+pub(super) fn judge(test: &Test, rows: &[&Measurement], levels: Levels) -> Part {
     let numbers: Option<Vec<Option<f64>>> = rows
         .iter()
         .map(|row| match row.value {
@@ -45,32 +59,32 @@ pub(super) fn judge(test: &Test, rows: &[&Measurement], parts: usize) -> Part {
         needed: None,
     };
     match numbers {
-        Some(numbers) if !numbers.is_empty() => part.judged(&numbers, parts),
+        Some(numbers) if !numbers.is_empty() => part.judged(&numbers, levels),
         _ => part,
     }
 }
 
 impl Part {
     /// `None` among the numbers is the worst value.
-    fn judged(self, numbers: &[Option<f64>], parts: usize) -> Self {
+    fn judged(self, numbers: &[Option<f64>], levels: Levels) -> Self {
         let criterion = &self.criterion;
         let hits = numbers.iter().filter(|x| meets(criterion, **x)).count();
         match self.estimand {
-            Estimand::Mean => self.mean(numbers, parts),
-            Estimand::Median => self.median(numbers, parts),
+            Estimand::Mean => self.mean(numbers, levels),
+            Estimand::Median => self.median(numbers, levels),
             Estimand::Share { at_least } => {
                 let region = Criterion {
                     low: at_least,
                     ..Criterion::ALL
                 };
-                self.share(numbers, hits, &region, parts)
+                self.share(numbers, hits, &region, levels)
             }
             Estimand::ViolationsAtMost { p } => {
                 let region = Criterion {
                     high: p,
                     ..Criterion::ALL
                 };
-                self.share(numbers, numbers.len() - hits, &region, parts)
+                self.share(numbers, numbers.len() - hits, &region, levels)
             }
             Estimand::Surely => self.every(numbers, true),
             Estimand::Deterministic => {
@@ -83,7 +97,7 @@ impl Part {
         }
     }
 
-    fn mean(self, numbers: &[Option<f64>], parts: usize) -> Self {
+    fn mean(self, numbers: &[Option<f64>], levels: Levels) -> Self {
         let criterion = &self.criterion;
         let [worst, _] = worst_values(criterion);
         let numbers = filled(numbers, worst);
@@ -93,17 +107,17 @@ impl Part {
             return Self {
                 state: PartState::Missed,
                 margin: f64::NEG_INFINITY,
-                ..self.framed(&numbers, worst, Interval::point(worst, LEVEL))
+                ..self.framed(&numbers, worst, Interval::point(worst, levels.meet))
             };
         }
-        let inner = mean_interval(&numbers, LEVEL);
-        let level = level_to_miss(parts);
+        let inner = mean_interval(&numbers, levels.meet);
+        let level = levels.miss;
         let state = state(criterion, &inner, &mean_interval(&numbers, level));
         let needed = (state == PartState::Undecided).then(|| {
             let deviation = standard_deviation(&numbers);
             let inside = criterion.holds(centre);
-            let level = if inside { LEVEL } else { level };
-            let distance = margin(criterion, &Interval::point(centre, LEVEL)).abs();
+            let level = if inside { levels.meet } else { level };
+            let distance = margin(criterion, &Interval::point(centre, levels.meet)).abs();
             replicates_for_mean(deviation, distance, level, numbers.len() as u64)
         });
         Self {
@@ -115,10 +129,10 @@ impl Part {
     }
 
     /// The worst values are put on one side, then on the other, and the less favourable counts.
-    fn median(self, numbers: &[Option<f64>], parts: usize) -> Self {
+    fn median(self, numbers: &[Option<f64>], levels: Levels) -> Self {
         let [first, second] = worst_values(&self.criterion);
-        let one = self.clone().median_of(&filled(numbers, first), parts);
-        let other = self.median_of(&filled(numbers, second), parts);
+        let one = self.clone().median_of(&filled(numbers, first), levels);
+        let other = self.median_of(&filled(numbers, second), levels);
         if severity(other.state) > severity(one.state) {
             other
         } else {
@@ -126,10 +140,10 @@ impl Part {
         }
     }
 
-    fn median_of(self, numbers: &[f64], parts: usize) -> Self {
+    fn median_of(self, numbers: &[f64], levels: Levels) -> Self {
         let criterion = &self.criterion;
-        let inner = median_interval(numbers, LEVEL);
-        let level = level_to_miss(parts);
+        let inner = median_interval(numbers, levels.meet);
+        let level = levels.miss;
         let state = state(criterion, &inner, &median_interval(numbers, level));
         let centre = median(numbers);
         let needed = (state == PartState::Undecided).then(|| {
@@ -144,7 +158,7 @@ impl Part {
             } else if too_high(centre) {
                 (1.0 - share(&too_high), level)
             } else {
-                (share(&too_low).max(share(&too_high)), LEVEL)
+                (share(&too_low).max(share(&too_high)), levels.meet)
             };
             replicates_for_median(wrong, level, numbers.len() as u64)
         });
@@ -156,16 +170,22 @@ impl Part {
         }
     }
 
-    fn share(self, numbers: &[Option<f64>], hits: usize, region: &Criterion, parts: usize) -> Self {
+    fn share(
+        self,
+        numbers: &[Option<f64>],
+        hits: usize,
+        region: &Criterion,
+        levels: Levels,
+    ) -> Self {
         let n = numbers.len();
-        let level = level_to_miss(parts);
-        let inner = binomial_interval(hits, n, LEVEL);
+        let level = levels.miss;
+        let inner = binomial_interval(hits, n, levels.meet);
         let state = state(region, &inner, &binomial_interval(hits, n, level));
         let share = hits as f64 / n as f64;
         let needed = (state == PartState::Undecided).then(|| {
             let (target, level) = match (region.holds(share), region.low.is_finite()) {
-                (true, true) => (Target::Above(region.low), LEVEL),
-                (true, false) => (Target::Below(region.high), LEVEL),
+                (true, true) => (Target::Above(region.low), levels.meet),
+                (true, false) => (Target::Below(region.high), levels.meet),
                 (false, true) => (Target::Below(region.low), level),
                 (false, false) => (Target::Above(region.high), level),
             };

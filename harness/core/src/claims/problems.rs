@@ -32,7 +32,7 @@ pub fn problems(manifest: &Manifest, findings: &[impl Borrow<Finding>], size: Si
                 ));
             }
             if claim.kind == Kind::Headline && size != Size::Smoke {
-                empty(&finding.tests(claim, size))
+                empty(claim, &finding.tests(claim, size))
                     .into_iter()
                     .for_each(&mut tell);
             }
@@ -53,10 +53,11 @@ pub fn problems(manifest: &Manifest, findings: &[impl Borrow<Finding>], size: Si
 }
 
 /// Why a headline says less than it seems to.
-fn empty(tests: &[Tested<'_>]) -> Vec<String> {
+fn empty(claim: &Claim, tests: &[Tested<'_>]) -> Vec<String> {
     let unexplained = tests.iter().filter(|test| {
         let unexplained = Controlled::Not { reason: None };
-        test.controlled == unexplained
+        // Controls are optional, but a claim that has some must account for every test.
+        test.controlled == unexplained && !claim.controls.is_empty()
     });
     let mut problems: Vec<String> = unexplained
         .map(|Tested { test, .. }| {

@@ -1,7 +1,8 @@
 //! Whether a claim could be decided at all, before anything is run.
 
+use super::looks::Design;
 use super::measure;
-use super::part::{LEVEL, level_to_miss};
+use super::part::{LEVEL, Levels};
 use crate::model::{Claim, Combine, ENDED, Estimand, Manifest, Statistic, Test};
 use crate::size::Size;
 use crate::statistics::{binomial_interval, median_is_bounded, smallest};
@@ -58,10 +59,14 @@ pub fn validate_replicates(test: &Test, replicates: u32) -> Result<(), String> {
 /// Meant for all sizes but `smoke`. One sentence for each test that could not, whatever the data.
 pub fn validate_refutable(manifest: &Manifest, claim: &Claim, size: Size) -> Vec<String> {
     let parts = measure::parts(manifest, claim, size);
+    let design = Design::new(manifest, Some(size));
     let problem = |test: &Test| {
         let experiment = manifest.experiment(&test.experiment)?;
         let n = *experiment.replicates.at(size) as usize;
-        let missable = |n: usize| can_be_missed(test.estimand, n, parts);
+        let looks = design.looks(test);
+        let level = Levels::new(parts, looks).miss;
+        // The last look has the most replicates.
+        let missable = |n: usize| can_be_missed(test.estimand, n << (looks - 1), level);
         let what = format!(
             "test `{}` could never be missed: at level 1 - 0.05/{parts} its interval",
             test.name
@@ -72,8 +77,7 @@ pub fn validate_refutable(manifest: &Manifest, claim: &Claim, size: Size) -> Vec
 }
 
 /// Whether the worst conceivable numbers would refute.
-fn can_be_missed(estimand: Estimand, n: usize, parts: usize) -> bool {
-    let level = level_to_miss(parts);
+fn can_be_missed(estimand: Estimand, n: usize, level: f64) -> bool {
     match estimand {
         Estimand::Mean => n >= 2,
         Estimand::Median => median_is_bounded(n, level),

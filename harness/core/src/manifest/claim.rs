@@ -33,8 +33,6 @@ pub(super) fn claim<'a>(
                 node.push(Problem::new(node.child(key).span, message));
             }
         }
-    } else {
-        table.require("tolerance");
     }
     let tests: Vec<TestDraft<'_>> = table
         .tables("all", &TEST)
@@ -73,15 +71,11 @@ pub(super) fn claim<'a>(
     }
 }
 
-/// A tested claim has tests, and controls or a reason to have none.
+/// Checks that a tested claim has tests, and not both controls and a reason to have none.
 fn complete(node: Node<'_>, no_tests: bool, no_controls: bool) {
     if no_tests {
         let problem = Problem::new(node.span, "a claim without tests");
         node.push(problem.note("give `all = [{ … }]`, or `untested = \"reason\"`"));
-    }
-    if no_controls && !node.has("uncontrolled") {
-        let problem = Problem::new(node.span, "a claim without a control");
-        node.push(problem.note("give `controls = [{ … }]`, or `uncontrolled = \"reason\"`"));
     }
     if !no_controls && node.has("uncontrolled") {
         let span = node.child("uncontrolled").key_span;

@@ -2,14 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::axes;
 use super::figure;
 use super::keys::{DATASET, DEFAULTS, FIGURE, TABLE};
 use super::metrics;
 use super::reader::{Node, Table};
 use super::record::record;
+use super::{annotations, axes};
 use crate::diagnostics::Problem;
-use crate::model::ExperimentSpec;
+use crate::model::{ExperimentSpec, Looks};
 use crate::seeds::Scope;
 use crate::size::{PerSize, Size};
 
@@ -48,6 +48,8 @@ pub(super) struct ExperimentDraft<'a> {
     depth: usize,
     /// Where the values of its axes stand.
     pub(super) axes: BTreeMap<String, Node<'a>>,
+    /// Its looks, if it declares more than one.
+    pub(super) looks: Option<Looks>,
     /// Axes that only controls set.
     pub(super) control_axes: Vec<String>,
     /// Metrics of which larger values are better.
@@ -127,6 +129,7 @@ pub(super) fn experiment<'a>(
     ExperimentDraft {
         spec,
         node,
+        looks: annotations::looks(&table),
         control_axes: table.names("control-axes"),
         depth,
         layers: std::iter::once(node).chain(table.others).collect(),

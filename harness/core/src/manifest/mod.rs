@@ -4,6 +4,7 @@
 //! with its line; nothing downstream meets a manifest that did not pass. [`check`] binds the
 //! manifest to the paper's code and to the data sets as well.
 
+mod annotations;
 mod answers;
 mod axes;
 mod binding;
@@ -31,6 +32,7 @@ mod worker;
 pub use extension::{Extends, extends};
 pub use keys::schema;
 pub use overrides::{add_case, override_axis};
+pub(crate) use sentence::parse as parse_sentence;
 pub use variation::{drop_controls, judge_apart, leave_untested, pooled};
 pub use worker::worker;
 
@@ -89,14 +91,26 @@ pub fn check_extended(
     })
 }
 
-/// Whether the claims of a valid manifest can count as evidence: what was read is stated, each
-/// headline covers a sentence, and `surely` is asked only of what is proven.
+/// Checks that the claims can count as evidence: `surely` is used only for proven statements, and if the
+/// manifest has `coverage`, every main claim appears in it.
 ///
 /// # Errors
 /// All problems of the file at once.
 pub fn evidence(paper: &Paper, file: &str) -> Result<(), Diagnostics> {
     let asked = |draft: &Draft<'_>, _: &Grids| rules::evidence(draft);
     validate(&[(file, paper.manifest)], paper.slug, asked).map(drop)
+}
+
+/// Like [`parse`] and [`evidence`], but also requires what a published reproduction must document:
+/// bibliography, basis, coverage, and each claim's source, tolerance and controls.
+///
+/// # Errors
+/// All problems of the file at once.
+pub fn parse_documented(file: &str, text: &str) -> Result<Manifest, Diagnostics> {
+    validate(&[(file, text)], folder(file), |draft, _| {
+        rules::documented(draft);
+        rules::evidence(draft);
+    })
 }
 
 /// Lowers the document, a file with others laid over it, checks it as a whole, and does what more is
@@ -128,7 +142,7 @@ fn validate(
     let mut draft = paper::draft(node, slug);
     if files.len() > 1 {
         // They speak of the paper's own grid and claims.
-        draft.manifest.paper.answers = None;
+        draft.manifest.forget_own_grid();
         draft.manifest.paper.lead = None;
     }
     let grids = Grids::new(&draft);

@@ -2,14 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use super::answers;
 use super::claim::{self, ClaimDraft};
 use super::experiment::{self, ExperimentDraft, Shared};
 use super::keys::{COVERAGE, DEVIATION, FILE, PAPER};
 use super::reader::{Node, Table};
 use super::worker;
+use super::{annotations, answers};
 use crate::diagnostics::Problem;
-use crate::model::{Covered, Deviation, Manifest, PaperInfo};
+use crate::model::{Annotations, Covered, Deviation, Manifest, PaperInfo};
 
 /// The version of the format that this program reads.
 const SCHEMA: i64 = 2;
@@ -81,8 +81,10 @@ pub(super) fn draft<'a>(node: Node<'a>, otherwise: &str) -> Draft<'a> {
         let problem = Problem::new(schema.span, "unknown version of the format");
         node.push(problem.note(format!("this program reads schema {SCHEMA}")));
     }
+    let mut notes = Annotations::default();
     if let Some(paper) = file.get("paper").and_then(|node| node.table(&PAPER)) {
         draft.manifest.paper = info(&paper, otherwise);
+        annotations::paper(&paper, &mut notes);
     }
     draft.manifest.worker = file.get("worker").map(worker::read);
     draft.manifest.names = lines(&file, "names");
@@ -92,13 +94,20 @@ pub(super) fn draft<'a>(node: Node<'a>, otherwise: &str) -> Draft<'a> {
     let shared = Shared::read(&file);
     for table in file.tables("experiment", &super::keys::EXPERIMENT) {
         let next = experiment::experiment(table, &shared, &draft.experiments);
+        let looks = next.looks.map(|looks| (next.spec.name.clone(), looks));
+        notes.looks.extend(looks);
         draft.experiments.push(next);
     }
-    let claims = file
-        .tables("claim", &super::keys::CLAIM)
-        .into_iter()
-        .map(|table| claim::claim(&table, &shared, &draft.experiments));
-    draft.claims = claims.collect();
+    for table in file.tables("claim", &super::keys::CLAIM) {
+        let next = claim::claim(&table, &shared, &draft.experiments);
+        annotations::claim(&table, &next.claim.id, &mut notes);
+        draft.claims.push(next);
+    }
+    notes.published = annotations::published(&file);
+    if notes.scopes.iter().any(Option::is_some) {
+        notes.scoped_claims = draft.claims.len();
+    }
+    draft.manifest.set_annotations(&notes);
     let deviations = file.tables("deviation", &DEVIATION).into_iter();
     draft.deviations = deviations.map(|table| claim::deviation(&table)).collect();
     for key in ["experiment", "claim"] {

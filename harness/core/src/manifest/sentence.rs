@@ -19,7 +19,7 @@ pub(super) fn sentence(node: Node<'_>) -> Option<Sentence> {
 }
 
 /// The pieces of a sentence, or what is wrong with it.
-fn parse(text: &str) -> Result<Sentence, String> {
+pub(crate) fn parse(text: &str) -> Result<Sentence, String> {
     let mut pieces = Vec::new();
     let mut rest = text;
     while let Some(start) = rest.find(['{', '}']) {

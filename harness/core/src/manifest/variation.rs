@@ -10,6 +10,7 @@ use crate::model::{
 };
 use crate::paper::Paper;
 use crate::size::Size;
+use crate::value::Value;
 
 /// Keeps apart what the paper's own grid does not mix: an axis that a changed grid leaves free, where
 /// the paper's had one value, becomes one of a test's `each` and a series or the panels of a figure.
@@ -19,6 +20,12 @@ pub fn judge_apart(own: &Manifest, changed: &mut Manifest, size: Size) {
         let now = experiments.iter().find(|spec| spec.name == name);
         own.experiment(name).zip(now)
     };
+    for claim in changed.claims.iter_mut().filter(|c| c.untested.is_none()) {
+        claim.untested = claim.tests.iter().find_map(|test| {
+            let (before, now) = specs(&test.experiment)?;
+            lost_cells(before, now, test, size)
+        });
+    }
     for test in changed.claims.iter_mut().flat_map(|claim| &mut claim.tests) {
         let Some((before, now)) = specs(&test.experiment) else {
             continue;
@@ -56,6 +63,36 @@ pub fn judge_apart(own: &Manifest, changed: &mut Manifest, size: Size) {
             }
         }
     }
+}
+
+/// Explains why a paper's own statistic cannot be used on a reduced grid: it fits a numeric axis that has
+/// one value left, or it compares named values of which some were dropped.
+fn lost_cells(
+    before: &ExperimentSpec,
+    now: &ExperimentSpec,
+    test: &Test,
+    size: Size,
+) -> Option<String> {
+    let Statistic::Custom { check } = &test.statistic else {
+        return None;
+    };
+    mixed(before, test, size).into_iter().find_map(|axis| {
+        let values = |spec| -> BTreeSet<Value> {
+            let points = grid::points(spec, size).into_iter();
+            let read = points.filter(|point| test.select.takes(point));
+            read.filter_map(|point| point.get(&axis).cloned()).collect()
+        };
+        let (old, new) = (values(before), values(now));
+        if old.iter().all(|value| value.as_f64().is_some()) {
+            return (new.len() == 1)
+                .then(|| format!("`{check}` needs two numbers on axis `{axis}`"));
+        }
+        let dropped = old
+            .difference(&new)
+            .next()
+            .filter(|_| new.is_subset(&old))?;
+        Some(format!("`{check}` needs cells with {axis} = {dropped}"))
+    })
 }
 
 /// More panels than these are smaller than a series is hard to tell from others.
@@ -127,7 +164,7 @@ fn along(statistic: &Statistic) -> Option<&str> {
 /// Says of each claim that needs an experiment or cells that are not there why it is untested. The
 /// answers of the paper's page rest on the whole of its own grid, and go.
 pub fn leave_untested(manifest: &mut Manifest, size: Size) {
-    manifest.paper.answers = None;
+    manifest.forget_own_grid();
     let experiments = &manifest.experiments;
     for claim in &mut manifest.claims {
         let spec = |test: &Test| experiments.iter().find(|spec| spec.name == test.experiment);
@@ -135,7 +172,7 @@ pub fn leave_untested(manifest: &mut Manifest, size: Size) {
             Some(spec) => lacking(spec, test, size),
             None => Some(format!("experiment `{}` was not run", test.experiment)),
         });
-        if let Some(reason) = lacking {
+        if let Some(reason) = lacking.or_else(|| claim.untested.take()) {
             claim.untested = Some(reason);
             claim.lead = None;
             claim.tests.clear();

@@ -1,5 +1,6 @@
 //! What a paper says, runs and claims, as data: the validated form of a manifest.
 
+mod annotations;
 mod answers;
 mod claim;
 mod experiment;
@@ -10,6 +11,10 @@ mod worker;
 
 use std::collections::BTreeMap;
 
+#[expect(deprecated, reason = "released name")]
+pub use crate::compat::Ablation;
+pub(crate) use annotations::Looks;
+pub use annotations::{Annotations, Published, Revision, Scope};
 pub use answers::*;
 pub use claim::*;
 pub use experiment::*;
@@ -27,7 +32,7 @@ pub struct Manifest {
     pub worker: Option<Worker>,
     /// How values of axes, methods above all, are called in figures and tables.
     pub names: BTreeMap<String, String>,
-    /// The unit of an axis, for labels.
+    /// The unit of each axis, for labels. One reserved entry holds [`Self::annotations`].
     pub units: BTreeMap<String, String>,
     /// The abstract's sentences, in the order of the file.
     pub coverage: Vec<Covered>,
@@ -66,7 +71,7 @@ pub struct PaperInfo {
     pub title: String,
     /// The paper's authors.
     pub authors: Vec<String>,
-    /// Year of publication.
+    /// Year of publication; 0 if it is not given.
     pub year: i64,
     /// Where it was published, as one line.
     pub venue: String,

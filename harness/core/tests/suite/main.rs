@@ -4,6 +4,7 @@ mod claims;
 mod claims_controls;
 mod claims_evidence;
 mod claims_judge;
+mod claims_looks;
 mod claims_properties;
 mod claims_rivals;
 mod claims_statistics;

@@ -6,17 +6,16 @@ use super::form::{Form, optional, required};
 /// `answers` of `[paper]`.
 pub(in crate::manifest) static ANSWERS: Form = Form {
     title: "`answers`",
-    says: "What a reader wants to know first. On a changed grid the answers are not shown.",
+    says: "The first lines of the paper's page. They are not shown for a changed grid.",
     keys: &[
-        required("holds", Table(&ANSWER), "Does it hold? The page begins the answer with *Yes*, \
-             *Partly* or *No*, which the verdicts of its claims decide at each size: write facts \
-             that go with any of them.", "{ claims = \"C1\", says = \"The loss falls by half in \
+        required("holds", Table(&ANSWER), "Does it hold? The page starts with the computed answer and \
+             the `scope`, so write facts that fit any verdict.", "{ claims = \"C1\", says = \"The loss falls by half in \
              {C1.steps} steps.\" }"),
         required("gain", Table(&ANSWER), "What does it gain, or how large is the effect?", "{ \
              claims = \"C2\", says = \"It takes {C2.steps over SGD's:more|fewer} steps than SGD.\" \
              }"),
         required("use", Table(&ANSWER), "When should a reader use it, and when not? Names the \
-             strongest simple rival, and who won.", "{ claims = \"C3\", says = \"When memory is \
+             strongest simple baseline and which method won.", "{ claims = \"C3\", says = \"When memory is \
              scarce.\" }"),
     ],
 };
@@ -24,15 +23,15 @@ pub(in crate::manifest) static ANSWERS: Form = Form {
 /// One answer.
 pub(in crate::manifest) static ANSWER: Form = Form {
     title: "an answer",
-    says: "Numbers in it are never typed, but named in braces (\"Numbers in sentences\", below), so \
+    says: "Refer to numbers in braces instead of typing them (\"Numbers in sentences\", below), so \
            that each size shows its own.",
     keys: &[
-        optional("question", Line, "The question, if it is another one.",
+        optional("question", Line, "A different question.",
             "\"How large is the effect?\"")
             .or("*Does it hold?*, *What does it gain?*, *When should I use it?*"),
-        required("claims", OneOrMore(&Line), "The claims that it rests on.", "[\"C1\", \"C2\"]"),
-        required("says", OneOrMore(&Text), "One to three sentences, each a text of its own. One \
-             with a number that was not measured at a size is left out there.",
+        required("claims", OneOrMore(&Line), "The claims that support it.", "[\"C1\", \"C2\"]"),
+        required("says", OneOrMore(&Text), "One to three sentences, one string each. A sentence is \
+             omitted at a size where one of its numbers was not measured.",
             "[\"It reaches {C1.accuracy:%} test accuracy.\", \"SGD reaches {C2.accuracy:%}.\"]"),
     ],
 };

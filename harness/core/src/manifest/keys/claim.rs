@@ -1,5 +1,6 @@
 //! The keys of claims.
 
+use super::annotations::REVISION;
 use super::common::{AT, BASIS, ESTIMAND, SCALE, WHERE};
 use super::form::Kind::{
     Either, Line, List, Map, Name, Number, OneOrMore, Table, Text, Value, Words,
@@ -11,35 +12,38 @@ const SIZES: Kind = OneOrMore(&Words(&["smoke", "quick", "paper", "large"]));
 /// `[[claim]]`.
 pub(in crate::manifest) static CLAIM: Form = Form {
     title: "[[claim]]",
-    says: "A sentence, the tests that it must meet, and the controls under which it must miss. \
-           `experiment`, `where`, `each` and `estimand` hold for each of its tests that does not \
-           say otherwise.",
+    says: "A statement, the tests that it must pass, and the controls under which it must fail. \
+             `experiment`, `where`, `each` and `estimand` are defaults for its tests.",
     keys: &[
         required("id", Line, "Unique in the paper.", "\"C1\""),
         required("says", Text, "The claim in a sentence.", "\"The loss falls like 1/t.\""),
-        required("source", Text, "Where it stands in the paper.", "\"Theorem 1\""),
-        required("sheet", Text, "The criterion of the fact sheet, verbatim.", "\"slope −1 ± 0.1\""),
+        optional("source", Text, "Where the paper states it.", "\"Theorem 1\""),
+        optional("sheet", Text, "The criterion of the fact sheet, verbatim.", "\"slope −1 ± 0.1\""),
         optional("kind", Words(&["headline", "secondary", "finding", "self-test"]), "`headline`: a \
-             sentence of the abstract or a main result; `secondary`: a lesser one; `finding`: not \
-             in the paper; `self-test`: true by construction.", "\"headline\"").or("secondary"),
-        optional("basis", BASIS, "What its sentence rests on.", "\"abstract\"")
+             main claim, which decides the paper's answer; `secondary`: a smaller result, which \
+             decides it only if there is no main claim; `finding`: not in the paper; `self-test`: true by construction.", "\"headline\"").or("secondary"),
+        optional("basis", BASIS, "The source of the statement.", "\"abstract\"")
             .or("that of the paper"),
-        required("tolerance", Text, "Why the tolerances are what they are.",
-            "\"The fit is over four decades.\"").unless("it is untested"),
+        optional("tolerance", Text, "The reason for the tolerances.",
+            "\"The fit is over four decades.\""),
         optional("experiment", Name, "The experiment of its tests.", "\"rates\""),
-        optional("where", WHERE, "Cells read by its tests; a test adds to it, or says otherwise \
-             axis by axis. A test that names another experiment has its own.", "{ samples = 10 }"),
+        optional("where", WHERE, "Cells read by its tests; a test can extend or override this axis by \
+             axis. A test that names another experiment has its own.", "{ samples = 10 }"),
         optional("each", OneOrMore(&Name), "Axes over which its tests range. A test that names \
              another experiment has its own.", "\"sampler\""),
         optional("estimand", ESTIMAND, "As in a test.", "\"median\"").or("that of `[defaults]`"),
         required("all", List(&Table(&TEST)), "The tests: every one must be met.",
             "[{ slope = \"loss\", within = [-1.1, -0.9] }]").unless("it is untested"),
-        optional("lead", Line, "The test shown first where all are met.", "\"slope of loss\""),
-        required("controls", List(&Table(&CONTROL)), "The nearest settings without the property: \
-             each must make a test miss.", "[{ name = \"frozen\", set = { order = \"frozen\" }, \
-             because = \"It has a bias.\" }]").unless("`uncontrolled` says why there is none"),
+        optional("lead", Line, "The test to show if all are met.", "\"slope of loss\""),
+        optional("controls", List(&Table(&CONTROL)), "The nearest settings without the property: \
+             each must make a test fail.", "[{ name = \"frozen\", set = { order = \"frozen\" }, \
+             because = \"It has a bias.\" }]"),
         optional("uncontrolled", Text, "Why there is no control.", "\"A definition.\""),
         optional("untested", Text, "Why it is not tested.", "\"The data are not public.\""),
+        optional("revised", OneOrMore(&Table(&REVISION)), "Changes made after results were seen, \
+             oldest first. The claim is marked wherever it is counted.", "{ change = \"…\" }"),
+        optional("reclassified", Text, "For a failed main claim that now has another `kind`: the \
+             reason. The first screen links to it.", "\"Section 4 claims less.\""),
         optional("figure", Line, "The figure that shows it: an id of the claim's experiment, or \
              `EXPERIMENT/ID`.", "\"loss\""),
     ],
@@ -65,17 +69,17 @@ const POINT: Kind = Map(&Value);
 /// An element of `all`.
 pub(in crate::manifest) static TEST: Form = Form {
     title: "a test",
-    says: "One number for each replicate, and what it must be. Exactly one of the first seven \
+    says: "One number for each replicate, and its criterion. Exactly one of the first seven \
            keys names the statistic.",
     keys: &[
         optional("metric", READ, "A metric's value. Here and wherever a metric is read as one \
-             number, `outcome:diverged` (or another way to end) is 1 for a cell that ended so, \
-             else 0.", "\"loss\""),
+             number, `outcome:diverged` (or another outcome) is 1 for a cell with that outcome and 0 \
+             otherwise.", "\"loss\""),
         optional("slope", READ, "The slope of a metric over the steps of a run, or with `over` \
-             over an axis, in logarithmic scales.", "\"loss\""),
-        optional("ratio", READ, "A metric of the cells in `numerator` over that of the cells in \
+             over an axis, on logarithmic axes.", "\"loss\""),
+        optional("ratio", READ, "A metric of the cells in `numerator` divided by that of the cells in \
              `denominator`.", "\"loss\""),
-        optional("difference", READ, "The one less the other.", "\"loss\""),
+        optional("difference", READ, "Like `ratio`, but subtracts.", "\"loss\""),
         optional("increasing", READ, "A metric that must rise, at `points` of a run or `over` an \
              axis: the number is the smallest step, and must be above 0.", "\"gap\""),
         optional("decreasing", READ, "A metric that must fall.", "\"loss\""),
@@ -103,10 +107,10 @@ pub(in crate::manifest) static TEST: Form = Form {
         optional("combine", Words(&["max", "min", "mean", "median", "spread"]),
             "How several cells become one number.", "\"max\"")
             .or("there must be one cell").with(CELLS),
-        optional("window", List(&Number), "The steps read, as shares of the last.", "[0.1, 1]")
+        optional("window", List(&Number), "The range of steps, as fractions of the last step.", "[0.1, 1]")
             .or("[0.01, 1] for a slope, [0, 1] for a bound").with(&["metric", "slope"]),
         optional("over", Name, "The numeric axis along which it is read.", "\"n\"").with(ALONG),
-        optional("points", List(&Number), "Shares of the last step at which it is read.",
+        optional("points", List(&Number), "The steps to read, as fractions of the last step.",
             "[0.01, 0.1, 1]").with(MOVES),
         optional("x-scale", SCALE, "Whether the logarithm is taken.", "\"linear\"")
             .or("log").with(SLOPE),
@@ -116,21 +120,21 @@ pub(in crate::manifest) static TEST: Form = Form {
             "{ method = \"gd\" }").with(SIDES),
         optional("denominator", Either(&[POINT, List(&POINT)]), "Axis values of the second side, \
              or of several.", "[{ method = \"gd\" }, { method = \"sgd\" }]").with(SIDES),
-        optional("against", Line, "For a slope, another metric in the place of the step; for \
+        optional("against", Line, "For a slope, another metric instead of the step; for \
              several denominators \"best\", the smallest (the largest where the metric says so).",
             "\"best\"").with(&["slope", "ratio", "difference"]),
-        optional("uncontrolled", Text, "Why no control makes it miss.", "\"A floor.\""),
-        optional("measured", Line, "Its number in words, for tables of claims: `{}` stands for it \
-             (\"Numbers in sentences\", below). What was asked is written in the same format.",
+        optional("uncontrolled", Text, "Why no control makes it fail.", "\"A floor.\""),
+        optional("measured", Line, "A phrase for tables of claims, in which `{}` is the estimate \
+             (\"Numbers in sentences\", below). The criterion uses the same format.",
             "\"{:worse|better} than plain SGD\"")
-            .or("the number, with the rival's name where it compares"),
+            .or("the number, with the baseline's name in a comparison"),
     ],
 };
 
 /// An element of `controls`.
 pub(in crate::manifest) static CONTROL: Form = Form {
     title: "a control",
-    says: "Axis values put in the place of the claim's own; everything else stays.",
+    says: "Axis values that replace the claim's own; everything else is unchanged.",
     keys: &[
         required("name", Line, "Unique in the claim.", "\"frozen order\""),
         required("set", POINT, "The axis values, which the grid need not have.",
@@ -142,7 +146,7 @@ pub(in crate::manifest) static CONTROL: Form = Form {
             .or("all"),
         optional("sizes", SIZES, "The sizes at which it is judged.", "[\"paper\"]").or("all"),
         required("because", Text, "Why this matters.", "\"The order has a bias.\""),
-        optional("finding", Text, "What is learnt, where the claim survives it.",
+        optional("finding", Text, "The conclusion, if the claim is known to hold under this control.",
             "\"The batch does not matter.\""),
     ],
 };
@@ -164,7 +168,7 @@ pub(in crate::manifest) static DEVIATION: Form = Form {
     says: "A stated difference from the paper or from its claims.",
     keys: &[
         required("id", Line, "Unique in the paper.", "\"D1\""),
-        optional("claims", OneOrMore(&Line), "The claims that it touches.", "\"C1\"").or("all"),
+        optional("claims", OneOrMore(&Line), "The claims that it affects.", "\"C1\"").or("all"),
         required("says", Text, "What differs, why, and what it may change.", "\"…\""),
     ],
 };

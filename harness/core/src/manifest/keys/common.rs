@@ -34,14 +34,13 @@ pub(super) const ESTIMAND: Kind = Either(&[
 /// `{ log = [1e-9, 1e3], per-decade = 1 }`.
 pub(in crate::manifest) static RANGE: Form = Form {
     title: "a range",
-    says: "Numbers at equal distances, or at equal ratios. Rounded to six digits (log) or twelve \
-           (linear), so that they are what one would type.",
+    says: "Linearly or logarithmically spaced numbers, rounded to twelve or six digits respectively.",
     keys: &[
-        optional("log", LIMITS, "First and last, at equal ratios.", "[1e-3, 1e3]"),
-        optional("linear", LIMITS, "First and last, at equal distances.", "[0, 1]"),
-        optional("per-decade", Whole(1), "How many a decade (log).", "2"),
-        optional("points", Whole(2), "How many in all.", "11"),
-        optional("whole", Flag, "Whether they are rounded to whole numbers.", "true").or("false"),
+        optional("log", LIMITS, "The first and last value, with logarithmic spacing.", "[1e-3, 1e3]"),
+        optional("linear", LIMITS, "The first and last value, with linear spacing.", "[0, 1]"),
+        optional("per-decade", Whole(1), "The number of values per decade (log).", "2"),
+        optional("points", Whole(2), "The number of values.", "11"),
+        optional("whole", Flag, "Whether they are rounded to integers.", "true").or("false"),
     ],
 };
 
@@ -60,7 +59,7 @@ pub(in crate::manifest) static CONDITION: Form = Form {
 /// A metric with more than a description.
 pub(in crate::manifest) static METRIC: Form = Form {
     title: "a metric",
-    says: "A metric of which more is said than what it is.",
+    says: "A metric with options.",
     keys: &[
         required("says", Text, "What it is.", "\"accuracy on the test set\""),
         optional("better", Words(&["smaller", "larger"]), "Which values are better, for `against = \
@@ -73,18 +72,18 @@ pub(in crate::manifest) static AT: Form = Form {
     title: "`at`",
     says: "Where a curve is read; exactly one of these.",
     keys: &[
-        optional("share", Number, "At the step nearest to this share of the last.", "0.1"),
+        optional("share", Number, "At the step nearest to this fraction of the last step.", "0.1"),
         optional("step", Whole(0), "At exactly this step.", "100"),
-        optional("ratio-from", Whole(0), "The last value over that of this step.", "10"),
+        optional("ratio-from", Whole(0), "The last value divided by the value at this step.", "10"),
     ],
 };
 
 /// `{ share = 0.9 }` or `{ violations = 0.1 }`.
 pub(in crate::manifest) static PROBABILITY: Form = Form {
     title: "`estimand`",
-    says: "A share of the replicates; exactly one of these.",
+    says: "A proportion of the replicates; exactly one of these.",
     keys: &[
-        optional("share", Number, "At least this share meets the criterion.", "0.9"),
-        optional("violations", Number, "At most this share misses it.", "0.1"),
+        optional("share", Number, "At least this proportion meets the criterion.", "0.9"),
+        optional("violations", Number, "At most this proportion misses it.", "0.1"),
     ],
 };

@@ -33,10 +33,11 @@ pub(in crate::manifest) static RECORD: Form = Form {
 /// `[defaults]`.
 pub(in crate::manifest) static DEFAULTS: Form = Form {
     title: "[defaults]",
-    says: "What holds for every experiment and claim that does not say otherwise.",
+    says: "Defaults for all experiments and claims.",
     keys: &[
         optional("replicates", Sizes(&Whole(1)), "As in `[[experiment]]`.",
             "{ smoke = 2, quick = 10 }"),
+        optional("looks", Whole(1), "As in `[[experiment]]`.", "4"),
         optional("record", Table(&RECORD), "As in `[[experiment]]`.", "{ every = 1 }"),
         optional("streams", Map(&SCOPE), "As in `[[experiment]]`.", "{ noise = \"paper\" }"),
         optional("estimand", ESTIMAND, "As in a test.", "\"median\""),
@@ -46,7 +47,7 @@ pub(in crate::manifest) static DEFAULTS: Form = Form {
 /// A data set that is read from a size on.
 pub(in crate::manifest) static DATASET: Form = Form {
     title: "a data set",
-    says: "Optional data, read from a size on: at smaller sizes the experiment has no cells, and \
+    says: "An optional dataset with a minimum size. At smaller sizes the experiment has no cells, and \
            its claims are untested for this reason.",
     keys: &[
         required("name", Line, "Its folder under `datasets/`.", "\"mnist-10k\""),
@@ -63,10 +64,9 @@ pub(in crate::manifest) static EXPERIMENT: Form = Form {
         required("name", Name, "Unique in the paper.", "\"rates\""),
         optional("runs", Name, "The name of the code that it runs.", "\"study\"")
             .or("its own name"),
-        optional("like", Name, "Another experiment above: every key that is not given here, but \
-             the name, question and analysis, is taken from there; `axes` and `defaults` axis by \
-             axis.", "\"tanh\""),
-        required("question", Text, "What it asks.", "\"How fast does the loss fall?\""),
+        optional("like", Name, "An earlier experiment from which all keys but `name`, `question` and \
+             `analysis` are inherited; `axes` and `defaults` are merged axis by axis.", "\"tanh\""),
+        optional("question", Text, "What it asks.", "\"How fast does the loss fall?\""),
         optional("analysis", Text, "A paragraph written after looking at the results.",
             "\"As fast as it should.\""),
         optional("axes", Either(&[Map(&AXIS), List(&Either(&[Name, Map(&AXIS)]))]), "The product \
@@ -80,13 +80,16 @@ pub(in crate::manifest) static EXPERIMENT: Form = Form {
              have them, and the code has a default for each (`#[serde(default)]`).", "\"oracle\""),
         required("replicates", Sizes(&Whole(1)), "How often every point is run with fresh \
              randomness.", "{ smoke = 2, quick = 10, paper = 20 }").unless("`[defaults]` gives it"),
+        optional("looks", Whole(1), "How often it may be judged, up to 8: after n, 2n, 4n, … \
+             replicates, each time at an equal fraction of the error rate. A claim keeps the verdict \
+             of the first look that decides it.", "4").or("1"),
         optional("streams", Map(&SCOPE), "The random streams by label: what each depends on, \
              \"paper\", \"experiment\", or a list of axes.", "{ instance = \"paper\", noise = \
              [\"batch\"] }"),
         optional("paired", OneOrMore(&Name), "Axes whose values compete on the same randomness: no \
              stream may depend on them.", "\"method\"").or("the axes that no stream depends on"),
         optional("datasets", OneOrMore(&Either(&[Line, Table(&DATASET)])),
-            "The data sets that its cells may read.", "\"digits\""),
+            "The datasets that its cells may read.", "\"digits\""),
         optional("metrics", METRICS, "What it records over steps: descriptions by name, or a list \
              of names of the paper's `[metrics]` and of tables with metrics of its own.",
             "[\"loss\", { distance = \"‖w − w*‖\" }]"),
@@ -110,15 +113,15 @@ pub(in crate::manifest) static FIGURE: Form = Form {
         required("x", Text, "\"step\", a metric recorded at the same steps, or \"axis:NAME\" (the \
              last value is drawn against the axis).", "\"step\""),
         required("y", Name, "The metric drawn.", "\"loss\""),
-        optional("x-label", Text, "The label.", "\"epoch\"").or("what `x` is called"),
-        optional("y-label", Text, "The label.", "\"loss\"").or("what `y` is"),
+        optional("x-label", Text, "The label.", "\"epoch\"").or("the name of `x`"),
+        optional("y-label", Text, "The label.", "\"loss\"").or("the description of `y`"),
         optional("x-scale", SCALE, "The scale.", "\"linear\"").or("log"),
         optional("y-scale", SCALE, "The scale.", "\"linear\"").or("log"),
-        optional("x-limits", LIMITS, "First and last value that are shown in any case.", "[1, 1e4]")
+        optional("x-limits", LIMITS, "The minimum range of the x axis.", "[1, 1e4]")
             .or("those of the data"),
-        optional("y-limits", LIMITS, "Least and largest value that are shown in any case.",
+        optional("y-limits", LIMITS, "The minimum range of the y axis.",
             "[1e-8, 1]").or("those of the data"),
-        optional("series", OneOrMore(&Name), "Axes whose values are told apart by colour; \
+        optional("series", OneOrMore(&Name), "Axes whose values are distinguished by colour; \
              `experiment` where there are several.", "\"method\""),
         optional("panels", Name, "The axis with a panel for each value.", "\"delay\""),
         optional("where", WHERE, "The cells drawn.", "{ graph = \"path\" }").or("all"),
@@ -126,7 +129,7 @@ pub(in crate::manifest) static FIGURE: Form = Form {
              that it names.", "\"divergence\""),
         optional("overlays", Map(&Text), "Metrics drawn dashed, with their labels: bounds and \
              predictions.", "{ bound = \"Theorem 4\" }"),
-        optional("lines", List(&Table(&LINE)), "Laws to compare with.",
+        optional("lines", List(&Table(&LINE)), "Reference lines.",
             "[{ coefficient = 2, exponent = -0.5, label = \"2/√t\" }]"),
         optional("caption", Text, "The paragraph under it.", "\"Both orders.\""),
     ],
@@ -135,11 +138,11 @@ pub(in crate::manifest) static FIGURE: Form = Form {
 /// An element of `lines`.
 pub(in crate::manifest) static LINE: Form = Form {
     title: "a line",
-    says: "A law to compare with: y = coefficient · x^exponent.",
+    says: "A reference line: y = coefficient · x^exponent.",
     keys: &[
         required("coefficient", Number, "Its value at x = 1.", "2"),
-        optional("exponent", Number, "Its slope in logarithmic scales.", "-0.5").or("0"),
-        required("label", Line, "What it is called.", "\"2/√t\""),
+        optional("exponent", Number, "Its slope on logarithmic axes.", "-0.5").or("0"),
+        required("label", Line, "Its legend entry.", "\"2/√t\""),
     ],
 };
 

@@ -1,31 +1,29 @@
 //! The keys of the file itself.
 
+use super::annotations::{PUBLISHED, SCOPE};
 use super::answers::{ANSWERS, FORMULA};
 use super::claim::{CLAIM, COVERAGE, DEVIATION};
 use super::common::{AXIS, BASIS, METRIC_TEXT};
 use super::experiment::{DEFAULTS, EXPERIMENT};
-use super::form::Kind::{Line, List, Map, Table, Text, Whole};
+use super::form::Kind::{Line, List, Map, Name, OneOrMore, Table, Text, Whole};
 use super::form::{Form, optional, required};
 use super::worker::WORKER;
 
 /// The whole file.
 pub(in crate::manifest) static FILE: Form = Form {
     title: "the file",
-    says: "What a paper says, runs, measures and claims. Things are said once: what stands in \
-           `[defaults]`, `[metrics]` and `[axes]` holds for the whole paper, what stands in a \
-           `[[claim]]` for each of its tests.",
+    says: "The top level. `[defaults]`, `[metrics]` and `[axes]` apply to the whole paper.",
     keys: &[
         required("schema", Whole(2), "The version of this format.", "2"),
         required("paper", Table(&PAPER), "The paper itself.", "{ title = \"…\" }"),
-        optional("worker", Table(&WORKER), "The program that runs its cells, for a paper in \
-             another language than Rust.", "{ command = [\"python3\", \"experiment.py\"] }"),
-        optional("metrics", Map(&METRIC_TEXT), "What metrics are, by name; experiments pick them \
+        optional("worker", Table(&WORKER), "The program that runs the cells, for a paper that is not \
+             written in Rust.", "{ command = [\"python3\", \"experiment.py\"] }"),
+        optional("metrics", Map(&METRIC_TEXT), "Descriptions of metrics, which experiments refer to \
              by name.", "{ loss = \"f(x) − f*\" }"),
-        optional("axes", Map(&AXIS), "Values of axes by name; experiments pick them by name.",
+        optional("axes", Map(&AXIS), "Values of axes, which experiments refer to by name.",
             "{ nodes = { smoke = 16, paper = 64 } }"),
-        optional("defaults", Table(&DEFAULTS), "What holds for every experiment and claim that \
-             does not say otherwise.", "{ replicates = 10 }"),
-        optional("names", Map(&Line), "How words on axes are called in figures and tables.",
+        optional("defaults", Table(&DEFAULTS), "Defaults for all experiments and claims.", "{ replicates = 10 }"),
+        optional("names", Map(&Line), "Display names of axes and axis values.",
             "{ mspd = \"MSPD\" }"),
         optional("units", Map(&Line), "Units of axes, for labels.", "{ delay = \"steps\" }"),
         optional("coverage", List(&Table(&COVERAGE)), "The abstract, sentence by sentence.",
@@ -34,6 +32,8 @@ pub(in crate::manifest) static FILE: Form = Form {
             "[{ name = \"rates\" }]"),
         required("claim", List(&Table(&CLAIM)), "What is claimed; at least one.",
             "[{ id = \"C1\" }]"),
+        optional("published", List(&Table(&PUBLISHED)), "Numbers from the paper, beside ours.",
+            "[{ what = \"Accuracy\", value = \"97.8 %\" }]"),
         optional("deviation", List(&Table(&DEVIATION)), "Stated differences from the paper.",
             "[{ id = \"D1\", says = \"…\" }]"),
     ],
@@ -47,20 +47,33 @@ pub(in crate::manifest) static PAPER: Form = Form {
         optional("slug", Line, "The name of its folder, package and report.", "\"my-paper\"")
             .or("the folder's name"),
         required("title", Text, "Its title.", "\"A paper\""),
-        required("authors", List(&Text), "Its authors.", "[\"A. Author\"]"),
-        required("year", Whole(1500), "Year of publication.", "2020"),
-        required("venue", Text, "Where it was published.", "\"ICML 2020\""),
+        optional("authors", List(&Text), "Its authors.", "[\"A. Author\"]"),
+        optional("year", Whole(1500), "Year of publication.", "2020"),
+        optional("venue", Text, "Where it was published.", "\"ICML 2020\""),
         optional("links", Map(&Text), "Names and addresses.", "{ arxiv = \"2000.00000\" }"),
         optional("basis", BASIS, "What was read.", "[\"abstract\", \"authors-code\"]"),
-        optional("says", Text, "What it says in some ten words, for lists of papers.",
-            "\"Compressed gradients lose nothing if the rest is kept.\"")
+        optional("says", Text, "Its result in about ten words, for lists of papers.",
+            "\"Top-k SGD with error feedback converges.\"")
             .or("the first headline claim"),
-        required("summary", Text, "What the paper says, in a paragraph or two of Markdown.",
+        optional("summary", Text, "What the paper says, in a paragraph or two of Markdown.",
             "\"…\""),
-        optional("answers", Table(&ANSWERS), "What a reader wants to know first: the first lines \
-             of the paper's page.", "{ holds = { claims = \"C1\", says = \"…\" } }"),
+        optional("topic", Line, "The heading under which the paper is listed.",
+            "\"Distributed training\""),
+        optional("keywords", OneOrMore(&Line), "Search terms.", "[\"top-k\", \"error feedback\"]"),
+        optional("featured", Whole(1), "The paper's rank among the core papers, which are listed \
+             first.", "1"),
+        optional("races", OneOrMore(&Name), "The races in which the paper's method takes part.",
+            "\"compression\""),
+        optional("intro", Text, "The method in one sentence, without numbers: the first line of \
+             the page.", "\"Each worker sends only its largest gradient entries.\""),
+        optional("scope", Table(&SCOPE), "How the experiments relate to the paper's own.",
+            "{ stand-ins = \"…\" }").or("a pass reads *Yes, in these tests*"),
+        optional("validated", OneOrMore(&Text), "What the code was validated against and how \
+             closely, one sentence each.", "\"The optimiser matches PyTorch's to 12 digits.\"")
+            .or("the page says that none is recorded"),
+        optional("answers", Table(&ANSWERS), "The first lines of the paper's page.", "{ holds = { claims = \"C1\", says = \"…\" } }"),
         optional("lead", Line, "The figure that shows the answer, as `EXPERIMENT/FIGURE`. Its \
-             legend has at most six entries, its title states the finding.", "\"rates/loss\""),
+             legend has at most six entries, and its title states the finding.", "\"rates/loss\""),
         optional("formula", Table(&FORMULA), "The main result.", "{ latex = 'f(x_t) - f^* \\le C / \
              t', says = \"…\" }"),
     ],

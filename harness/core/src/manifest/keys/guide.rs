@@ -22,14 +22,20 @@ schema = 2
 A *name* is lower-case letters, digits and hyphens and begins with a letter. An *axis value* is a \
 number, a word, true or false. *By size* means one value for all sizes, or a table such as \
 `{ smoke = 2, quick = 10, paper = 20 }`: a size that is left out takes the next smaller one's.
+
+Most keys are optional. The papers of this repository must also give `authors`, `year`, `venue`, \
+`summary`, `basis`, `coverage`, `answers`, `lead` and `formula`, each experiment's `question`, and each \
+claim's `source`, `sheet`, `tolerance` and `controls` or `uncontrolled`. A file `EXAMPLE.md` beside the \
+manifest is shown on the paper's page under \"Use the method\".
 ";
 
 const NUMBERS: &str = "
 ## Numbers in sentences
 
-Texts of `answers` and `measured` name their numbers in braces. They are rounded to two or three \
-digits, as their interval allows. A name that there is not is an error of `check`, and so are axis \
-values that leave several groups or rows at some size.
+The texts of `answers`, `ours` and `measured` refer to numbers in braces. They are rounded to two or three \
+digits, as their interval allows. `check` reports unknown names, and axis \
+values that match several groups or rows at some size. In `measured`, the number is followed by its \
+confidence interval.
 
 | in the text | what it is | on the page |
 |---|---|---|
@@ -59,11 +65,11 @@ pub(in crate::manifest) const NOTATION: [(&str, &str, &str); 8] = [
         "0.85",
     ),
     ("{1 / C4.bits sent}", "the inverse of a number", "1.7"),
-    ("{C2.accuracy:%}", "a share as a percentage", "96.7 %"),
+    ("{C2.accuracy:%}", "a fraction as a percentage", "96.7 %"),
     (
         "{C4.bits sent:more|fewer}",
-        "a quotient in words of your choice, the first for more than 1 and the second for less",
-        "69 % more; 2.1 times more; 600 times fewer",
+        "a ratio with words of your choice, the first for a ratio above 1 and the second for one below",
+        "69 % more; 2.1× more; 600× fewer",
     ),
     (
         "{}",
@@ -90,7 +96,7 @@ fn section(text: &mut String, form: &Form) {
     // Writing to a string cannot fail.
     let _ = write!(
         text,
-        "\n## {}\n\n{}\n\n| key | value | without it | meaning | example |\n|---|---|---|---|---|\n",
+        "\n## {}\n\n{}\n\n| key | value | default | meaning | example |\n|---|---|---|---|---|\n",
         form.title, form.says
     );
     for key in form.keys {
@@ -127,7 +133,7 @@ fn words(kind: &Kind) -> String {
         }
         Kind::Flag => "`true`, `false`".to_owned(),
         Kind::Number => "number".to_owned(),
-        Kind::Whole(least) => format!("whole number ≥ {least}"),
+        Kind::Whole(least) => format!("integer ≥ {least}"),
         Kind::Value => "axis value".to_owned(),
         Kind::Map(of) => format!("table: {}", words(of)),
         Kind::List(of) => format!("array: {}", words(of)),

@@ -9,6 +9,8 @@ mod tests;
 
 // Tables with a key in each entry: `rustfmt` would give every field of an entry a line of its own.
 #[rustfmt::skip]
+mod annotations;
+#[rustfmt::skip]
 mod answers;
 #[rustfmt::skip]
 mod claim;
@@ -21,6 +23,7 @@ mod file;
 #[rustfmt::skip]
 mod worker;
 
+pub(super) use self::annotations::{PUBLISHED, REVISION, SCOPE};
 pub(super) use self::answers::{ANSWER, ANSWERS, FORMULA};
 pub(super) use self::claim::{CLAIM, CONTROL, COVERAGE, DEVIATION, STATISTICS, TEST};
 pub(super) use self::common::{AT, CONDITION, METRIC, PROBABILITY, RANGE};

@@ -16,6 +16,13 @@ use crate::size::Size;
 const MORE: &str = r#"
 [paper]
 says = "Either order will do."
+topic = "Toys"
+keywords = ["order"]
+featured = 1
+races = "optimisers"
+intro = "Gradient descent."
+scope = { stand-ins = "A.", as-published = "B.", not-run = "C.", from = "paper" }
+validated = "It matches a closed form."
 lead = "rates/loss"
 formula = { latex = 'w_t', says = "Here w_t are the weights." }
 
@@ -32,16 +39,27 @@ timeout = 60
 
 [defaults]
 replicates = 3
+looks = 2
 record = { every = 5 }
 streams = { noise = "paper" }
 
+[[published]]
+what = "Loss"
+source = "Table 1"
+value = "1"
+ours = "{C1.loss}"
+note = "Rounded."
+
 [[experiment]]
+looks = 3
 record = { points = 7 }
 axes = { step = { linear = [0, 1], points = 3 }, size = { log = [1, 10], per-decade = 2, whole = true } }
 datasets = [{ name = "mnist-10k", from = "paper" }]
 figures = [{ where = { step = { above = 0, at-most = 1 } } }]
 
 [[claim]]
+revised = { change = "Looser.", earlier-criterion = "1", earlier-result = "2" }
+reclassified = "It claims less."
 where = { step = 1 }
 each = ["size"]
 estimand = "median"

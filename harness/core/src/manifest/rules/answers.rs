@@ -17,7 +17,7 @@ use crate::size::Size;
 /// More lines than these cannot be told apart at a glance.
 const MOST_NAMED: usize = 6;
 
-/// Checks the answers and the lead figure.
+/// Checks the answers, the published numbers and the lead figure.
 pub(super) fn check(draft: &Draft<'_>, grids: &Grids) {
     let paper = draft.node.child("paper");
     if let Some(answers) = &draft.manifest.paper.answers {
@@ -25,6 +25,16 @@ pub(super) fn check(draft: &Draft<'_>, grids: &Grids) {
         for (answer, key) in answers.all().into_iter().zip(keys) {
             self::answer(draft, grids, answer, paper.child("answers").child(key));
         }
+    }
+    let published = draft.manifest.annotations().published;
+    for (index, row) in published.iter().enumerate() {
+        let place = draft.node.child("published").nth(index).child("ours");
+        let sentence = row.ours();
+        if !sentence.0.is_empty() && numbers(&sentence).next().is_none() {
+            let problem = Problem::new(place.span, "`ours` refers to no measurement");
+            place.push(problem.note("name a measured number in braces, such as {C1.accuracy:%}"));
+        }
+        references(draft, grids, &sentence, place);
     }
     if let Some((experiment, id)) = &draft.manifest.paper.lead {
         lead(draft, grids, (experiment, id), paper.child("lead"));
@@ -36,10 +46,15 @@ fn answer(draft: &Draft<'_>, grids: &Grids, answer: &Answer, node: Node<'_>) {
         claim(draft, id, node.child("claims").nth(index));
     }
     for (sentence, place) in answer.says.iter().zip(node.child("says").items()) {
-        for number in numbers(sentence) {
-            for quantity in std::iter::once(&number.quantity).chain(&number.over) {
-                self::quantity(draft, grids, quantity, place);
-            }
+        references(draft, grids, sentence, place);
+    }
+}
+
+/// Checks the numbers that a sentence refers to.
+fn references(draft: &Draft<'_>, grids: &Grids, sentence: &Sentence, place: Node<'_>) {
+    for number in numbers(sentence) {
+        for quantity in std::iter::once(&number.quantity).chain(&number.over) {
+            self::quantity(draft, grids, quantity, place);
         }
     }
 }

@@ -9,13 +9,10 @@ use crate::size::Size;
 
 /// Reports what a reader could not trace or could not believe.
 pub(in crate::manifest) fn evidence(draft: &Draft<'_>) {
-    if draft.manifest.paper.basis.is_empty() {
-        let paper = draft.node.child("paper");
-        let problem = Problem::new(paper.key_span, "the paper does not say what was read of it");
-        paper.push(problem.note("give `basis`, such as [\"abstract\", \"authors-code\"]"));
-    }
     for claim in &draft.claims {
-        covers(draft, claim);
+        if !draft.coverage.is_empty() {
+            covers(draft, claim);
+        }
         proven(draft, claim);
     }
 }

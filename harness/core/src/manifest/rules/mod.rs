@@ -3,6 +3,7 @@
 mod answers;
 mod control;
 mod coverage;
+mod documented;
 mod evidence;
 mod experiment;
 mod figure;
@@ -15,6 +16,7 @@ mod test;
 
 use std::collections::BTreeMap;
 
+pub(super) use self::documented::documented;
 pub(super) use self::evidence::evidence;
 pub(super) use self::grids::{Grids, MOST_POINTS, Subject};
 pub(super) use self::recorded::{MOST_STEPS, is_step, too_many};

@@ -35,7 +35,7 @@ fn a_manifest_says_what_its_claims_rest_on() {
     );
     assert!(told(&[PROVEN, nobody]).contains("a sentence that nothing covers"));
     let unread = ("basis = [\"abstract\", \"authors-code\"]\n", "");
-    assert!(told(&[PROVEN, unread]).contains("does not say what was read of it"));
+    assert_eq!(told(&[PROVEN, unread]), "");
 }
 
 #[test]

@@ -1,5 +1,6 @@
 //! The manifest parser: what it takes, what it refuses and how it says so.
 
+mod annotations;
 mod answers;
 mod binding;
 mod evidence;

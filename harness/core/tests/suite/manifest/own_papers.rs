@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::Path;
 
-use harness_core::manifest::parse;
+use harness_core::manifest::parse_documented;
 
 #[test]
 fn every_paper_answers_its_readers() {
@@ -16,7 +16,8 @@ fn every_paper_answers_its_readers() {
         };
         count += 1;
         let name = path.display().to_string();
-        let manifest = parse(&name, &text).unwrap_or_else(|problems| panic!("\n{problems}"));
+        let manifest =
+            parse_documented(&name, &text).unwrap_or_else(|problems| panic!("\n{problems}"));
         let paper = &manifest.paper;
         assert!(
             paper.answers.is_some() && paper.lead.is_some() && paper.formula.is_some(),

@@ -13,23 +13,11 @@ const CLAIMS: &[Slip] = &[
         &[("kind = \"headline\"", "kind = \"headlines\"")],
     ),
     (
-        "no criterion of the sheet",
-        &[("sheet = \"slope −1 ± 0.1\"\n", "")],
-    ),
-    (
-        "no reason for the tolerance",
-        &[("tolerance = \"Rounding.\"\n", "")],
-    ),
-    (
         "no test",
         &[(
             "untested = \"The data are not public.\"",
             "tolerance = \"None.\"\nuncontrolled = \"None.\"",
         )],
-    ),
-    (
-        "no control and no reason",
-        &[("uncontrolled = \"A statement of fact.\"\n", "")],
     ),
     (
         "a control and a reason",

@@ -1,0 +1,67 @@
+//! Sequential testing: an experiment with `looks = k` is judged after n, 2n, 4n, … replicates.
+//!
+//! Each look uses 1/k of the error rate, so the overall rate holds by the union bound.
+
+use std::borrow::Borrow;
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::finding::{Finding, Verdict};
+use crate::model::{Claim, Manifest, Test};
+use crate::size::Size;
+
+/// Returns the claims that are inconclusive, in the order of the manifest.
+pub fn undecided<'a>(manifest: &'a Manifest, findings: &[impl Borrow<Finding>]) -> Vec<&'a Claim> {
+    let is_open = |claim: &&Claim| {
+        let mut findings = findings.iter().map(Borrow::borrow);
+        findings.any(|found| found.claim == claim.id && found.verdict == Verdict::Inconclusive)
+    };
+    manifest.claims.iter().filter(is_open).collect()
+}
+
+/// Plans one more look of each experiment that an inconclusive claim reads.
+///
+/// Returns `false`, and changes nothing, if no such experiment has a look left.
+pub fn next_look(manifest: &mut Manifest, findings: &[impl Borrow<Finding>]) -> bool {
+    let claims = undecided(manifest, findings);
+    let tests = claims.iter().flat_map(|claim| &claim.tests);
+    let read: BTreeSet<String> = tests.map(|test| test.experiment.clone()).collect();
+    manifest.plan_looks(|name, planned| planned + u32::from(read.contains(name)))
+}
+
+/// The declared looks of a paper's experiments.
+pub(super) struct Design<'a> {
+    /// By experiment: the number of looks, and the replicates of the first if the size is known.
+    experiments: BTreeMap<&'a str, (u32, Option<usize>)>,
+}
+
+impl<'a> Design<'a> {
+    pub(super) fn new(manifest: &'a Manifest, size: Option<Size>) -> Self {
+        let annotations = manifest.annotations();
+        let experiments = manifest.experiments.iter().filter_map(|spec| {
+            let looks = annotations.looks.get(&spec.name)?;
+            let first = size.map(|size| looks.first(*spec.replicates.at(size)) as usize);
+            Some((spec.name.as_str(), (looks.declared, first)))
+        });
+        Self {
+            experiments: experiments.collect(),
+        }
+    }
+
+    /// Returns the number of looks that share a test's error rate.
+    pub(super) fn looks(&self, test: &Test) -> u32 {
+        let found = self.experiments.get(test.experiment.as_str());
+        found.map_or(1, |(declared, _)| *declared)
+    }
+
+    /// Returns how many of the `measured` replicates a test uses at a look, counted from 0.
+    ///
+    /// Replicates that do not end at a declared look are judged all at once.
+    pub(super) fn replicates(&self, test: &Test, look: u32, measured: usize) -> usize {
+        match self.experiments.get(test.experiment.as_str()) {
+            Some(&(declared, Some(first))) if (0..declared).any(|k| first << k == measured) => {
+                (first << look).min(measured)
+            }
+            _ => measured,
+        }
+    }
+}

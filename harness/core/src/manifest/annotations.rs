@@ -1,0 +1,102 @@
+//! Reads the keys that make up [`Annotations`].
+
+use super::keys::{PUBLISHED, REVISION, SCOPE};
+use super::reader::{Node, Table};
+use super::sentence::sentence;
+use crate::diagnostics::Problem;
+use crate::model::{Annotations, Looks, Published, Revision, Scope};
+use crate::size::Size;
+
+/// The last of eight looks has 128 times the replicates of the first.
+const MAX_LOOKS: i64 = 8;
+
+/// Reads the annotations in `[paper]`.
+pub(super) fn paper(table: &Table<'_>, into: &mut Annotations) {
+    let list = |key: &str| table.get(key).map(|node| node.each_once(Node::line));
+    let featured = table.get("featured").and_then(|node| node.whole(1, 1000));
+    let validated = table
+        .get("validated")
+        .map(|node| node.each_once(Node::text));
+    into.topic = table.line("topic");
+    into.keywords = list("keywords").unwrap_or_default();
+    into.featured = featured.map(|rank| rank as u32);
+    into.races = table.names("races");
+    into.intro = table.text("intro");
+    into.validated = validated.unwrap_or_default();
+    if let Some(scope) = table.get("scope").and_then(|node| node.table(&SCOPE)) {
+        into.scopes = scopes(&scope);
+    }
+}
+
+/// Reads `scope` and returns its value at each size.
+fn scopes(table: &Table<'_>) -> [Option<Scope>; 4] {
+    let sizes = [Size::Quick, Size::Paper, Size::Large].map(|size| (size.name(), size));
+    let from = table.get("from").and_then(|node| node.word(&sizes));
+    let keys = ["stand-ins", "as-published", "not-run", "from"];
+    let text = |key| table.text(key);
+    let everywhere = |scope: Scope| Size::ALL.map(|_| Some(scope.clone()));
+    match keys.map(|key| table.node.has(key)) {
+        [true, false, false, false] => everywhere(Scope::StandIns(text("stand-ins"))),
+        [false, true, false, false] => everywhere(Scope::AsPublished(text("as-published"))),
+        [false, false, true, false] => everywhere(Scope::NotRun(text("not-run"))),
+        [true, true, false, true] => {
+            let (below, above) = (text("stand-ins"), text("as-published"));
+            Size::ALL.map(|size| {
+                Some(if size < from? {
+                    Scope::StandIns(below.clone())
+                } else {
+                    Scope::AsPublished(above.clone())
+                })
+            })
+        }
+        _ => {
+            let problem = Problem::new(table.node.span, "`scope` must state exactly one scope");
+            table.node.push(problem.note(
+                "give one of `stand-ins`, `as-published` and `not-run`, or the first two with `from`",
+            ));
+            Default::default()
+        }
+    }
+}
+
+/// Reads `[[published]]`.
+pub(super) fn published(file: &Table<'_>) -> Vec<Published> {
+    let row = |table: Table<'_>| {
+        let ours = table.get("ours").filter(|node| sentence(*node).is_some());
+        let ours = ours.and_then(Node::text).unwrap_or_default();
+        Published {
+            what: table.text("what"),
+            source: table.text("source"),
+            value: table.line("value"),
+            note: table.text("note"),
+            ours: ours.trim().to_owned(),
+        }
+    };
+    let tables = file.tables("published", &PUBLISHED);
+    tables.into_iter().map(row).collect()
+}
+
+/// Reads `revised` and `reclassified` of the claim `id`.
+pub(super) fn claim(table: &Table<'_>, id: &str, into: &mut Annotations) {
+    let items = table.get("revised").map(Node::items).unwrap_or_default();
+    for item in items.into_iter().filter_map(|item| item.table(&REVISION)) {
+        let revisions = into.revised.entry(id.to_owned()).or_default();
+        revisions.push(Revision {
+            change: item.text("change"),
+            earlier_criterion: item.text("earlier-criterion"),
+            earlier_result: item.text("earlier-result"),
+        });
+    }
+    if let Some(reason) = table.optional_text("reclassified") {
+        into.reclassified.insert(id.to_owned(), reason);
+    }
+}
+
+/// Reads `looks` of an experiment; `None` for a single look.
+pub(super) fn looks(table: &Table<'_>) -> Option<Looks> {
+    let declared = table.get("looks")?.whole(1, MAX_LOOKS)? as u32;
+    (declared > 1).then_some(Looks {
+        declared,
+        planned: 1,
+    })
+}

@@ -1,0 +1,49 @@
+//! The keys for scope, revisions and published numbers.
+
+use super::form::Kind::{Line, Text, Words};
+use super::form::{Form, optional, required};
+
+/// `scope` of `[paper]`.
+pub(in crate::manifest) static SCOPE: Form = Form {
+    title: "`scope`",
+    says: "How the experiments relate to the paper's own. Give one of the first three keys, or the \
+           first two with `from`. The text follows the answer on the page.",
+    keys: &[
+        optional("stand-ins", Text, "What replaces the paper's problems. A pass reads *Yes, on \
+             smaller problems*.", "\"A small digit classifier stands in for CIFAR-10.\""),
+        optional("as-published", Text, "Which of the paper's own experiments or constructions were \
+             run. A pass reads *Yes*.", "\"We ran Figure 1 at the published size.\""),
+        optional("not-run", Text, "Which central method or statement was not run, and what was run \
+             instead. The answer is *Not tested as published*.", "\"We ran a simplified method.\""),
+        optional("from", Words(&["quick", "paper", "large"]), "The smallest size at which \
+             `as-published` applies; `stand-ins` applies below it.", "\"paper\""),
+    ],
+};
+
+/// An element of `revised`.
+pub(in crate::manifest) static REVISION: Form = Form {
+    title: "a revision",
+    says: "A change to a claim's criterion, setting, baseline or replicates that was made after its \
+           results were seen.",
+    keys: &[
+        required("change", Text, "What was changed, and why.", "\"The density was raised.\""),
+        optional("earlier-criterion", Text, "The criterion before the change.", "\"at most 1.1\""),
+        optional("earlier-result", Text, "The result before the change.",
+            "\"1.49, not reproduced\""),
+    ],
+};
+
+/// `[[published]]`.
+pub(in crate::manifest) static PUBLISHED: Form = Form {
+    title: "[[published]]",
+    says: "A number from the paper or its authors' code, shown beside the corresponding measurement.",
+    keys: &[
+        required("what", Text, "The quantity.", "\"Test accuracy on MNIST\""),
+        required("source", Text, "Where the number is printed.", "\"Figure 1\""),
+        required("value", Line, "The number as printed.", "\"97.8 %\""),
+        required("ours", Text, "The measurement, with at least one number in braces (\"Numbers in \
+             sentences\", below).", "\"{C2.accuracy:%}\""),
+        optional("note", Text, "A remark, such as a difference in the setting.",
+            "\"Read off the figure.\""),
+    ],
+};

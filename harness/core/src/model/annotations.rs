@@ -1,0 +1,195 @@
+//! Optional manifest data: topic, scope, revisions, published numbers and looks.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+use super::{Manifest, Sentence};
+use crate::size::Size;
+
+/// The entry of [`Manifest::units`] that holds the annotations as JSON.
+///
+/// Callers construct [`Manifest`] and its parts with struct literals, so a new field would break them.
+/// No axis or metric can have this name.
+const ENTRY: &str = "\0annotations";
+
+/// Optional data of a manifest, returned by [`Manifest::annotations`].
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Annotations {
+    /// The heading under which the paper is listed; may be empty.
+    pub topic: String,
+    /// Search terms.
+    pub keywords: Vec<String>,
+    /// The paper's rank among the core papers, which are listed first.
+    pub featured: Option<u32>,
+    /// The races in which the paper's method takes part.
+    pub races: Vec<String>,
+    /// The method in one sentence; may be empty.
+    pub intro: String,
+    /// The text of the paper's `EXAMPLE.md`, which the project adds; may be empty.
+    pub example: String,
+    /// What the code was validated against, one sentence each.
+    pub validated: Vec<String>,
+    /// Numbers from the paper, each with the corresponding measurement.
+    pub published: Vec<Published>,
+    /// Changes made after results were seen, by claim id, oldest first.
+    pub revised: BTreeMap<String, Vec<Revision>>,
+    /// Why a failed main claim is no longer a main claim, by claim id.
+    pub reclassified: BTreeMap<String, String>,
+    /// The scope at each size.
+    pub(crate) scopes: [Option<Scope>; 4],
+    /// The number of claims that the scope describes; it does not apply to a subset of them.
+    pub(crate) scoped_claims: usize,
+    /// The experiments that declare more than one look.
+    pub(crate) looks: BTreeMap<String, Looks>,
+}
+
+impl Annotations {
+    /// Returns the number of looks that an experiment declares; 1 by default.
+    pub fn looks(&self, experiment: &str) -> u32 {
+        self.looks.get(experiment).map_or(1, |looks| looks.declared)
+    }
+
+    /// Returns whether a claim was changed after its results were seen.
+    pub fn is_revised(&self, claim: &str) -> bool {
+        self.revised.contains_key(claim)
+    }
+}
+
+/// How the experiments relate to the paper's own, with the sentence that explains it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum Scope {
+    /// The paper's own experiments or constructions were run.
+    AsPublished(String),
+    /// Other problems stand in for the paper's.
+    StandIns(String),
+    /// The paper's central method or statement was not run.
+    NotRun(String),
+}
+
+impl Scope {
+    /// Returns the sentence that explains the scope.
+    pub fn text(&self) -> &str {
+        match self {
+            Self::AsPublished(text) | Self::StandIns(text) | Self::NotRun(text) => text,
+        }
+    }
+}
+
+/// A change to a claim that was made after its results were seen: `revised`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Revision {
+    /// What was changed.
+    pub change: String,
+    /// The criterion before the change; empty if it was not recorded.
+    pub earlier_criterion: String,
+    /// The result before the change; empty if it was not recorded.
+    pub earlier_result: String,
+}
+
+/// A number from the paper with the corresponding measurement: `[[published]]`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Published {
+    /// The quantity.
+    pub what: String,
+    /// Where the number is printed.
+    pub source: String,
+    /// The number as printed.
+    pub value: String,
+    /// A remark; may be empty.
+    pub note: String,
+    pub(crate) ours: String,
+}
+
+impl Published {
+    /// Returns the measurement, as a sentence with references to measured numbers.
+    pub fn ours(&self) -> Sentence {
+        // The text was validated when the manifest was read.
+        crate::manifest::parse_sentence(&self.ours).unwrap_or_default()
+    }
+}
+
+/// The looks of one experiment.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Looks {
+    /// The number of looks that share the error rate.
+    pub(crate) declared: u32,
+    /// The number of looks that the experiment's `replicates` currently cover.
+    pub(crate) planned: u32,
+}
+
+impl Looks {
+    /// Returns the replicates of the first look, given those of the last planned look.
+    pub(crate) const fn first(self, replicates: u32) -> u32 {
+        replicates >> (self.planned - 1)
+    }
+}
+
+impl Manifest {
+    /// Returns the optional data. Each call decodes them, so keep the result outside loops.
+    pub fn annotations(&self) -> Annotations {
+        let text = self.units.get(ENTRY);
+        text.and_then(|text| serde_json::from_str(text).ok())
+            .unwrap_or_default()
+    }
+
+    /// Replaces the optional data.
+    pub fn set_annotations(&mut self, annotations: &Annotations) {
+        self.units.remove(ENTRY);
+        if *annotations != Annotations::default()
+            && let Ok(text) = serde_json::to_string(annotations)
+        {
+            self.units.insert(ENTRY.to_owned(), text);
+        }
+    }
+
+    /// Returns the scope at one size; `None` if the manifest states none or has lost claims since.
+    pub fn scope(&self, size: Size) -> Option<Scope> {
+        let mut annotations = self.annotations();
+        let is_complete = annotations.scoped_claims == self.claims.len();
+        let scope = annotations.scopes[size as usize].take();
+        scope.filter(|scope| is_complete || matches!(scope, Scope::NotRun(_)))
+    }
+
+    /// Sets how many looks the grid runs; a parsed manifest runs one.
+    ///
+    /// Each look doubles the replicates, up to the number of looks that an experiment declares.
+    pub fn set_looks(&mut self, count: u32) {
+        self.plan_looks(|_, _| count);
+    }
+
+    /// Sets each experiment's planned looks from its name and current count. Returns whether any changed.
+    pub(crate) fn plan_looks(&mut self, wanted: impl Fn(&str, u32) -> u32) -> bool {
+        let mut annotations = self.annotations();
+        let mut changed = false;
+        for spec in &mut self.experiments {
+            let Some(looks) = annotations.looks.get_mut(&spec.name) else {
+                continue;
+            };
+            let planned = wanted(&spec.name, looks.planned).clamp(1, looks.declared);
+            for size in Size::ALL {
+                let first = looks.first(*spec.replicates.at(size));
+                let replicates = first.saturating_mul(1 << (planned - 1));
+                spec.replicates.set(size, replicates);
+            }
+            changed |= planned != looks.planned;
+            looks.planned = planned;
+        }
+        self.set_annotations(&annotations);
+        changed
+    }
+
+    /// Removes the statements that hold only on the paper's own grid.
+    pub(crate) fn forget_own_grid(&mut self) {
+        self.paper.answers = None;
+        let mut annotations = self.annotations();
+        annotations.published.clear();
+        for scope in &mut annotations.scopes {
+            scope.take_if(|scope| !matches!(scope, Scope::NotRun(_)));
+        }
+        self.set_annotations(&annotations);
+    }
+}

@@ -26,7 +26,7 @@ mod templates;
 
 pub use collect::collect;
 pub use error::ReportError;
-pub use export::{Format, RoCrate, export, write_export};
+pub use export::{ExportFormat, Format, RoCrate, export, export_as, latex, write_export};
 pub use figure::LARGEST_SVG;
 pub use files::{Files, Synced, check_place, write_atomically};
 pub use index::{Card, IndexEntry, Overview, cards, overview};

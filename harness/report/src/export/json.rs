@@ -10,6 +10,7 @@ use crate::error::ReportError;
 use crate::json::Number;
 use crate::results::Results;
 use crate::tables::outcomes::{reason, step};
+use crate::tables::runs::Grids;
 
 #[derive(Serialize)]
 struct Document<'a> {
@@ -31,22 +32,27 @@ struct CellJson<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     reason: Option<&'a str>,
     digest: String,
+    control: bool,
     scalars: BTreeMap<&'a str, Number>,
     curves: BTreeMap<&'a str, Vec<(u64, Number)>>,
 }
 
-pub(super) fn document(results: &Results<'_>, runs: &RunTable) -> Result<Vec<u8>, ReportError> {
+pub(super) fn document(
+    results: &Results<'_>,
+    runs: &RunTable,
+    grids: &Grids<'_>,
+) -> Result<Vec<u8>, ReportError> {
     let document = Document {
         schema: 1,
         paper: &results.manifest.paper.slug,
         size: results.size.name(),
-        cells: runs.runs().iter().map(cell).collect(),
+        cells: runs.runs().iter().map(|run| cell(run, grids)).collect(),
     };
     serde_json::to_vec(&document)
         .map_err(|error| ReportError::Template(format!("run.json: {error}")))
 }
 
-fn cell(run: &Run) -> CellJson<'_> {
+fn cell<'a>(run: &'a Run, grids: &Grids<'_>) -> CellJson<'a> {
     let Run {
         cell,
         outcome,
@@ -67,6 +73,7 @@ fn cell(run: &Run) -> CellJson<'_> {
         step: step(outcome),
         reason: reason(outcome),
         digest: records.digest(outcome),
+        control: grids.is_control(cell),
         scalars: scalars
             .map(|(name, value)| (name.as_str(), Number(*value)))
             .collect(),
@@ -76,8 +83,8 @@ fn cell(run: &Run) -> CellJson<'_> {
 
 fn json(value: &Value) -> serde_json::Value {
     match value {
-        Value::Bool(truth) => (*truth).into(),
-        Value::Int(whole) => (*whole).into(),
+        Value::Bool(boolean) => (*boolean).into(),
+        Value::Int(integer) => (*integer).into(),
         Value::Float(number) => (*number).into(),
         Value::Text(word) => word.as_str().into(),
     }

@@ -1,6 +1,7 @@
-//! What a run has measured, in the formats of other tools.
+//! Exports a run in the formats of other tools.
 
 mod json;
+pub mod latex;
 mod ro_crate;
 
 use std::collections::BTreeSet;
@@ -30,7 +31,7 @@ pub enum Format {
     Csv,
     /// The same as one JSON document.
     Json,
-    /// Verdicts as `JUnit` XML, which systems for continuous integration show.
+    /// Verdicts as `JUnit` XML, for continuous integration.
     Junit,
     /// A Research Object Crate: all of these with the report, described for archives.
     RoCrate,
@@ -58,10 +59,54 @@ impl FromStr for Format {
     }
 }
 
-/// The files of a run in a format; `about` has what only a crate takes.
+/// A format that [`export_as`] writes: every [`Format`], and LaTeX.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum ExportFormat {
+    /// A format for other programs.
+    Data(Format),
+    /// booktabs tables and pgfplots figures.
+    Latex,
+}
+
+impl From<Format> for ExportFormat {
+    fn from(format: Format) -> Self {
+        Self::Data(format)
+    }
+}
+
+impl FromStr for ExportFormat {
+    type Err = String;
+
+    fn from_str(word: &str) -> Result<Self, String> {
+        if word == "latex" {
+            return Ok(Self::Latex);
+        }
+        let format = word.parse().map(Self::Data);
+        format.map_err(|allowed| format!("{allowed}, latex"))
+    }
+}
+
+/// Returns the files of a run in any format. Only an RO-Crate uses `about`.
 ///
 /// # Errors
-/// What the table library refuses.
+/// A table cannot be encoded.
+pub fn export_as(
+    results: &Results<'_>,
+    table: &RunTable,
+    format: ExportFormat,
+    about: &RoCrate,
+) -> Result<Files, ReportError> {
+    match format {
+        ExportFormat::Data(format) => export(results, table, format, about),
+        ExportFormat::Latex => Ok(latex::Document::of_results(results).files()),
+    }
+}
+
+/// Returns the files of a run in a format for other programs. Only an RO-Crate uses `about`.
+///
+/// # Errors
+/// A table cannot be encoded.
 pub fn export(
     results: &Results<'_>,
     table: &RunTable,
@@ -69,15 +114,16 @@ pub fn export(
     about: &RoCrate,
 ) -> Result<Files, ReportError> {
     let mut files = Files::new();
-    let is_whole = format == Format::RoCrate;
-    if is_whole || format == Format::Parquet {
-        files.extend(runs::as_parquet(table)?);
+    let grids = runs::Grids::new(results.manifest, results.size);
+    let is_crate = format == Format::RoCrate;
+    if is_crate || format == Format::Parquet {
+        files.extend(runs::as_parquet(table, Some(&grids))?);
         for (name, table) in judged(results) {
             files.insert(format!("{name}.parquet"), parquet::write([table])?);
         }
     }
     if format == Format::Csv {
-        files.extend(runs::as_csv(table));
+        files.extend(runs::as_csv(table, &grids));
         let judged = judged(results).map(|(name, table)| {
             let bytes = csv::write([table], csv::Reader::Tool);
             (format!("{name}.csv"), bytes)
@@ -85,12 +131,12 @@ pub fn export(
         files.extend(judged);
     }
     if format == Format::Json {
-        files.insert("run.json".into(), json::document(results, table)?);
+        files.insert("run.json".into(), json::document(results, table, &grids)?);
     }
-    if is_whole || format == Format::Junit {
+    if is_crate || format == Format::Junit {
         files.insert("verdicts.xml".into(), junit(results)?.into_bytes());
     }
-    if is_whole {
+    if is_crate {
         files.extend(about.files.clone());
         let description = ro_crate::description(results, about, &files)?;
         files.insert(ro_crate::FILE.into(), description);
@@ -98,7 +144,7 @@ pub fn export(
     Ok(files)
 }
 
-/// The tables of what was measured of the claims, and of how that was judged.
+/// Returns the measurements of the claims, and their judged parts.
 fn judged(results: &Results<'_>) -> [(&'static str, DataFrame); 2] {
     [
         ("claims", claims::frame(&results.report.measurements)),
@@ -106,7 +152,7 @@ fn judged(results: &Results<'_>) -> [(&'static str, DataFrame); 2] {
     ]
 }
 
-/// Verdicts as `JUnit` XML: a test case for each claim.
+/// Returns the verdicts as `JUnit` XML, with a test case for each claim.
 fn junit(results: &Results<'_>) -> Result<String, ReportError> {
     let manifest = results.manifest;
     let count = |wanted: &[Verdict]| {
@@ -130,7 +176,7 @@ fn junit(results: &Results<'_>) -> Result<String, ReportError> {
 /// Writes exported files into a folder that holds nothing else.
 ///
 /// # Errors
-/// A folder with other files, or one that cannot be written.
+/// The folder holds other files or cannot be written.
 pub fn write_export(folder: &Path, files: &Files) -> Result<(), ReportError> {
     let entries = fs::read_dir(folder).into_iter().flatten().flatten();
     let names: BTreeSet<String> = entries
@@ -141,7 +187,7 @@ pub fn write_export(folder: &Path, files: &Files) -> Result<(), ReportError> {
         .filter_map(|name| name.split('/').next())
         .map(str::to_owned)
         .collect();
-    // An earlier export has exactly these names, or those without the tables that the first version lacked.
+    // An earlier export may be overwritten. The first release wrote no `claims` and `parts` tables.
     let is_new = |name: &&String| name.starts_with("claims.") || name.starts_with("parts.");
     let first: BTreeSet<String> = own.iter().filter(|name| !is_new(name)).cloned().collect();
     if !names.is_empty() && names != own && names != first {

@@ -1,4 +1,4 @@
-//! `ro-crate-metadata.json`: a run described for archives, by RO-Crate 1.1.
+//! `ro-crate-metadata.json`: describes a run for archives, following RO-Crate 1.1.
 
 use serde_json::{Value, json};
 
@@ -9,18 +9,18 @@ use crate::results::Results;
 /// The file that makes a folder a crate.
 pub(super) const FILE: &str = "ro-crate-metadata.json";
 
-/// What a crate says of a run besides its results.
+/// The metadata and extra files of an RO-Crate.
 #[derive(Clone, Debug, Default)]
 pub struct RoCrate {
-    /// The command that makes the results again.
+    /// The command that reproduces the results.
     pub command: String,
-    /// The day of the results, as `2026-01-31`.
+    /// The date of the results, as `2026-01-31`.
     pub date: String,
     /// The commit that was run; may be empty.
     pub revision: String,
-    /// What the paper's code was compiled or run with.
+    /// The compiler or interpreter of the paper's code.
     pub toolchain: String,
-    /// More files: the report, the manifest and, with names that begin so, `LICENSE` files.
+    /// Extra files: the report, the manifest and the licences, whose names begin with `LICENSE`.
     pub files: Files,
 }
 
@@ -41,7 +41,7 @@ pub(super) fn description(
         .authors
         .iter()
         .enumerate()
-        .map(|(place, name)| (format!("#author-{}", place + 1), name))
+        .map(|(index, name)| (format!("#author-{}", index + 1), name))
         .collect();
     let author_ids: Vec<Value> = authors.iter().map(|(author, _)| id(author)).collect();
     let mut root = json!({

@@ -25,6 +25,8 @@ use crate::error::ReportError;
 pub(crate) use arrange::{axes_label, series_names, value_label};
 pub(crate) use forest::{forest, worst_parts};
 pub(crate) use plot::{Curve, Panel, Plot, Series};
+pub(crate) use range::{horizontal, vertical};
+pub(crate) use scale::coordinate;
 pub(crate) use scene::{WIDE, WIDTH};
 pub(crate) use style::Looks;
 pub(crate) use values::values;

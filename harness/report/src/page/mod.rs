@@ -146,7 +146,7 @@ pub(crate) fn render(results: &Results<'_>, origin: &Origin) -> Result<Files, Re
 }
 
 /// The figures that have something to show, by the name of their file.
-fn plots(manifest: &Manifest, report: &Report) -> BTreeMap<String, Plot> {
+pub(crate) fn plots(manifest: &Manifest, report: &Report) -> BTreeMap<String, Plot> {
     let mut figures = Vec::new();
     for experiment in &manifest.experiments {
         for figure in &experiment.figures {

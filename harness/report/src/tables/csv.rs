@@ -2,6 +2,9 @@
 //!
 //! The `csv` crate does both. polars writes `100.0` where reports have `100`, and its reader names neither
 //! the line of a damaged row nor a row that is too short.
+//!
+//! Text that a spreadsheet would evaluate as a formula is written with a leading apostrophe, which reading
+//! removes again.
 
 use std::borrow::Cow;
 use std::fmt::Display;
@@ -13,25 +16,25 @@ use polars::prelude::{AnyValue, DataFrame};
 use super::summaries::Summary;
 use crate::error::ReportError;
 
-/// Before the name of an axis where it is a column.
+/// The prefix of the columns that hold axes.
 pub(crate) const AXIS: &str = "axis.";
 
-/// Who reads a file.
+/// The intended reader of a file.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Reader {
     /// Reports: `1` for one, and axes by their names alone.
     Report,
-    /// Other tools, which tell the type of a column by its first rows: `1.0` for one.
+    /// Other tools, which infer the type of a column from its first rows: `1.0` for one.
     Tool,
 }
 
-/// Shortest digits that read back to the same bits.
+/// Returns the shortest digits that parse to the same bits.
 pub(crate) fn number(value: f64) -> String {
     let text = format!("{value:?}");
     text.strip_suffix(".0").map(str::to_owned).unwrap_or(text)
 }
 
-/// The file of a table that comes in parts with the same columns, of which there is at least one.
+/// Encodes a table that comes in one or more parts with the same columns.
 pub(crate) fn write(parts: impl IntoIterator<Item = DataFrame>, reader: Reader) -> Vec<u8> {
     let mut file = csv::Writer::from_writer(Vec::new());
     let mut has_header = false;
@@ -54,19 +57,32 @@ pub(crate) fn write(parts: impl IntoIterator<Item = DataFrame>, reader: Reader) 
             .collect();
         for _ in 0..part.height() {
             let values = columns.iter_mut().map(Iterator::next);
-            record(
-                &mut file,
-                values.map(|value| field(value, reader).into_owned()),
-            );
+            record(&mut file, values.map(|value| field(value, reader)));
         }
     }
     // Flushing to a vector cannot fail.
     file.into_inner().unwrap_or_default()
 }
 
-fn record<T: AsRef<[u8]>>(file: &mut csv::Writer<Vec<u8>>, fields: impl Iterator<Item = T>) {
-    let written = file.write_record(fields);
-    // A vector takes every byte, and all rows of a table are as long as its header.
+/// Returns whether a field is a formula after any apostrophes. Counting those keeps escaping reversible.
+fn needs_escape(field: &str) -> bool {
+    let rest = field.trim_start_matches('\'');
+    rest.starts_with(['=', '+', '-', '@', '\t', '\r']) && rest.parse::<f64>().is_err()
+}
+
+fn escape(field: &str) -> String {
+    let apostrophe = if needs_escape(field) { "'" } else { "" };
+    [apostrophe, field].concat()
+}
+
+fn unescape(field: &str) -> &str {
+    let rest = field.strip_prefix('\'').filter(|rest| needs_escape(rest));
+    rest.unwrap_or(field)
+}
+
+fn record<T: AsRef<str>>(file: &mut csv::Writer<Vec<u8>>, fields: impl Iterator<Item = T>) {
+    let written = file.write_record(fields.map(|field| escape(field.as_ref())));
+    // Writing to a vector cannot fail, and all rows are as long as the header.
     debug_assert!(written.is_ok(), "{written:?}");
 }
 
@@ -76,9 +92,9 @@ fn field(value: Option<AnyValue<'_>>, reader: Reader) -> Cow<'_, str> {
         Some(AnyValue::String(text)) => text.into(),
         Some(AnyValue::Float64(value)) if reader == Reader::Report => number(value).into(),
         Some(AnyValue::Float64(value)) => format!("{value:?}").into(),
-        Some(AnyValue::Int64(whole)) => whole.to_string().into(),
-        Some(AnyValue::UInt32(whole)) => whole.to_string().into(),
-        Some(AnyValue::UInt64(whole)) => whole.to_string().into(),
+        Some(AnyValue::Int64(integer)) => integer.to_string().into(),
+        Some(AnyValue::UInt32(integer)) => integer.to_string().into(),
+        Some(AnyValue::UInt64(integer)) => integer.to_string().into(),
         Some(other) => other.to_string().into(),
     }
 }
@@ -89,7 +105,7 @@ pub(crate) fn first_line(bytes: &[u8]) -> &str {
     std::str::from_utf8(line.unwrap_or_default()).unwrap_or_default()
 }
 
-/// One row of a file, for messages that name the place.
+/// One row of a file, for messages that name its line.
 pub(crate) struct Row<'a> {
     path: &'a Path,
     columns: &'a [&'a str],
@@ -102,9 +118,9 @@ impl Row<'_> {
         damaged(self.path, self.line, message)
     }
 
-    /// The field at a place, counted from 0.
-    pub(crate) fn at(&self, place: usize) -> &str {
-        self.record.get(place).unwrap_or_default()
+    /// Returns the field at an index.
+    pub(crate) fn at(&self, index: usize) -> &str {
+        unescape(self.record.get(index).unwrap_or_default())
     }
 
     /// The field of a column, looked up from the right: names of axes may repeat ours.
@@ -112,7 +128,8 @@ impl Row<'_> {
         self.columns
             .iter()
             .rposition(|name| *name == column)
-            .and_then(|place| self.record.get(place))
+            .and_then(|index| self.record.get(index))
+            .map(unescape)
             .ok_or_else(|| self.damaged(format!("there is no column `{column}`")))
     }
 
@@ -156,7 +173,7 @@ pub(crate) fn header(path: &Path, bytes: &[u8]) -> Result<Vec<String>, ReportErr
     let header = reader
         .headers()
         .map_err(|error| csv_error(path, bytes, &error))?;
-    Ok(header.iter().map(str::to_owned).collect())
+    Ok(header.iter().map(unescape).map(str::to_owned).collect())
 }
 
 /// All rows under a header that must be as given.
@@ -197,9 +214,9 @@ pub(crate) fn rows<'a>(
         .collect()
 }
 
-/// The line, counted from 1, on which the byte at a place stands.
-fn line_of(bytes: &[u8], place: usize) -> u64 {
-    bytes[..place].split(|byte| *byte == b'\n').count() as u64
+/// Returns the line number, from 1, of a byte offset.
+fn line_of(bytes: &[u8], offset: usize) -> u64 {
+    bytes[..offset].split(|byte| *byte == b'\n').count() as u64
 }
 
 fn csv_error(path: &Path, bytes: &[u8], error: &csv::Error) -> ReportError {
@@ -217,4 +234,29 @@ fn csv_error(path: &Path, bytes: &[u8], error: &csv::Error) -> ReportError {
         _ => error.to_string(),
     };
     damaged(path, line, message)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::tables::{column, table};
+
+    #[test]
+    fn formulas_are_written_as_text_and_read_back() {
+        let texts = [
+            "=1+1", "+a", "-a", "@a", "\t=1", "'=1", "''=1", "'a", "-1.5", "-inf", "a=1",
+        ];
+        let bytes = write(
+            [table(vec![column("=name", texts.into_iter())])],
+            Reader::Report,
+        );
+        assert_eq!(
+            String::from_utf8_lossy(&bytes),
+            "'=name\n'=1+1\n'+a\n'-a\n'@a\n'\t=1\n''=1\n'''=1\n'a\n-1.5\n-inf\na=1\n"
+        );
+        let rows = rows(Path::new("a.csv"), &bytes, &["=name"]).expect("a valid file");
+        let read: Vec<&str> = rows.iter().map(|row| row.at(0)).collect();
+        assert_eq!(read, texts);
+        assert_eq!(rows[0].text("=name").ok(), Some("=1+1"));
+    }
 }

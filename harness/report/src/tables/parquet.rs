@@ -10,7 +10,7 @@ use polars_parquet::write::{
 
 use crate::error::ReportError;
 
-/// The file of a table that comes in parts; the first tells the columns.
+/// Encodes a table that comes in parts. The first part defines the columns.
 pub(crate) fn write(parts: impl IntoIterator<Item = DataFrame>) -> Result<Vec<u8>, ReportError> {
     encoded(parts.into_iter()).map_err(|error| ReportError::Table(error.to_string()))
 }
@@ -25,7 +25,8 @@ fn encoded(parts: impl Iterator<Item = DataFrame>) -> Result<Vec<u8>, Box<dyn Er
     let mut parts = parts.peekable();
     let first = parts.peek().ok_or("a table without columns")?;
     let columns = first.columns().iter();
-    let schema = columns.map(|column| column.field().to_arrow(CompatLevel::newest()));
+    // Declare text as `large_string`: pyarrow cannot filter, sort or join `string_view`. Both are stored alike.
+    let schema = columns.map(|column| column.field().to_arrow(CompatLevel::oldest()));
     let mut file = FileWriter::try_new(Vec::new(), schema.collect(), options)?;
     for part in parts.filter(|part| part.height() > 0) {
         for batch in part.iter_chunks(CompatLevel::newest(), false) {

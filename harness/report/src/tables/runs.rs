@@ -7,7 +7,12 @@ use std::collections::BTreeMap;
 use std::iter::{once, repeat_n};
 use std::path::Path;
 
+use harness_core::axes::Axes;
+use harness_core::cell::Cell;
+use harness_core::grid;
+use harness_core::manifest::Manifest;
 use harness_core::run::{Run, RunTable};
+use harness_core::size::Size;
 use harness_core::value::Value;
 use polars::prelude::{AnyValue, Column, DataFrame, DataType, Series};
 
@@ -25,20 +30,37 @@ pub const VALUES_FILE: &str = "values.parquet";
 /// Rows of both tables that are columns at the same time, unless a single cell has more.
 const ROWS: usize = 1 << 16;
 
+/// The sorted grid points of each experiment.
+pub(crate) struct Grids<'a>(BTreeMap<&'a str, Vec<Axes>>);
+
+impl<'a> Grids<'a> {
+    pub(crate) fn new(manifest: &'a Manifest, size: Size) -> Self {
+        let experiments = manifest.experiments.iter();
+        let grids = experiments.map(|spec| (spec.name.as_str(), grid::points(spec, size)));
+        Self(grids.collect())
+    }
+
+    /// Returns whether a cell lies outside its experiment's grid, and so ran only for a control.
+    pub(crate) fn is_control(&self, cell: &Cell) -> bool {
+        let points = self.0.get(cell.experiment.as_str());
+        points.is_some_and(|points| points.binary_search(&cell.axes).is_err())
+    }
+}
+
 /// Writes both tables into a folder as Parquet. The same runs give the same bytes.
 ///
 /// # Errors
 /// A file or folder that cannot be written.
 pub fn write_parquet(folder: &Path, runs: &RunTable) -> Result<(), ReportError> {
-    for (name, bytes) in as_parquet(runs)? {
+    for (name, bytes) in as_parquet(runs, None)? {
         write_atomically(&folder.join(name), &bytes)?;
     }
     Ok(())
 }
 
-/// Both tables as Parquet files.
-pub(crate) fn as_parquet(runs: &RunTable) -> Result<Files, ReportError> {
-    let [cells, values] = parts(runs.runs());
+/// Both tables as Parquet files. With `grids`, the cells get a `control` column.
+pub(crate) fn as_parquet(runs: &RunTable, grids: Option<&Grids<'_>>) -> Result<Files, ReportError> {
+    let [cells, values] = parts(runs.runs(), grids);
     Ok(Files::from([
         (CELLS_FILE.to_owned(), parquet::write(cells)?),
         (VALUES_FILE.to_owned(), parquet::write(values)?),
@@ -46,8 +68,8 @@ pub(crate) fn as_parquet(runs: &RunTable) -> Result<Files, ReportError> {
 }
 
 /// Both tables as CSV files.
-pub(crate) fn as_csv(runs: &RunTable) -> Files {
-    let [cells, values] = parts(runs.runs());
+pub(crate) fn as_csv(runs: &RunTable, grids: &Grids<'_>) -> Files {
+    let [cells, values] = parts(runs.runs(), Some(grids));
     Files::from([
         ("cells.csv".to_owned(), csv::write(cells, Reader::Tool)),
         ("values.csv".to_owned(), csv::write(values, Reader::Tool)),
@@ -55,11 +77,14 @@ pub(crate) fn as_csv(runs: &RunTable) -> Files {
 }
 
 /// The parts of both tables; the first is empty and tells the columns.
-fn parts(runs: &[Run]) -> [Box<dyn Iterator<Item = DataFrame> + '_>; 2] {
+fn parts<'a>(
+    runs: &'a [Run],
+    grids: Option<&'a Grids<'a>>,
+) -> [Box<dyn Iterator<Item = DataFrame> + 'a>; 2] {
     let axes = axes(runs);
     let groups = || once(&[][..]).chain(groups(runs));
     [
-        Box::new(groups().map(move |runs| cells(runs, &axes))),
+        Box::new(groups().map(move |runs| cells(runs, &axes, grids))),
         Box::new(groups().map(values)),
     ]
 }
@@ -80,7 +105,7 @@ fn groups(mut rest: &[Run]) -> impl Iterator<Item = &[Run]> {
     })
 }
 
-fn cells(runs: &[Run], axes: &BTreeMap<&str, DataType>) -> DataFrame {
+fn cells(runs: &[Run], axes: &BTreeMap<&str, DataType>, grids: Option<&Grids<'_>>) -> DataFrame {
     let all = || runs.iter();
     let mut columns = vec![
         column("cell", all().map(|run| run.cell.id().to_string())),
@@ -93,6 +118,13 @@ fn cells(runs: &[Run], axes: &BTreeMap<&str, DataType>) -> DataFrame {
         column("digest", all().map(|run| run.records.digest(&run.outcome))),
     ];
     columns.extend(axes.iter().map(|(name, kind)| axis(name, kind, runs)));
+    // Last, so that the released columns keep their positions.
+    if let Some(grids) = grids {
+        columns.push(column(
+            "control",
+            all().map(|run| grids.is_control(&run.cell)),
+        ));
+    }
     table(columns)
 }
 

@@ -6,6 +6,7 @@ mod collected;
 mod committed;
 mod damage;
 mod drawing;
+mod export;
 mod figures;
 mod files;
 mod pages;

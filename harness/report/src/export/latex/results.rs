@@ -1,0 +1,161 @@
+//! The claims, figures and tables of a report as a LaTeX document.
+
+use harness_core::manifest::{ExperimentSpec, Figure, Manifest, TableSpec};
+
+use super::{Column, Document, LinePlot, Table};
+use crate::figure::Plot;
+use crate::number::significant;
+use crate::page::{plots, text, verdict_word};
+use crate::results::{Results, file_stem};
+use crate::tables::summaries::{Band, Summary, TableRows};
+
+impl Document {
+    /// Creates a document with the claims, figures and tables of a report.
+    pub fn of_results(results: &Results<'_>) -> Self {
+        let manifest = results.manifest;
+        let mut document = Self::new(&manifest.paper.title);
+        if !results.claims.is_empty() {
+            document.table("claims", &claims(results));
+            document.table("tests", &tests(results));
+        }
+        let mut plots = plots(manifest, &results.report);
+        for experiment in &manifest.experiments {
+            let replicates = *experiment.replicates.at(results.size);
+            for figure in &experiment.figures {
+                let stem = file_stem(&experiment.name, &figure.id);
+                if let Some(plot) = plots.remove(&stem) {
+                    document.plot(&stem, &line_plot(figure, plot, replicates));
+                }
+            }
+            for spec in &experiment.tables {
+                let stem = file_stem(&experiment.name, &spec.id);
+                let rows = results.report.tables.get(&stem);
+                if let Some(rows) = rows.filter(|table| !table.rows.is_empty()) {
+                    document.table(&stem, &summary_table(manifest, experiment, spec, rows));
+                }
+            }
+        }
+        document
+    }
+}
+
+fn claims(results: &Results<'_>) -> Table {
+    let caption = format!(
+        "Claims and verdicts at size {}. The last column gives the deciding test and its estimate, \
+         with a confidence interval (95 % or higher) in brackets.",
+        results.size.word()
+    );
+    let header = [
+        ("Claim", Column::Left),
+        ("Statement", Column::Wrapped(0.4)),
+        ("Verdict", Column::Left),
+        ("Deciding test", Column::Wrapped(0.28)),
+    ];
+    let mut table = Table::new(&caption, header);
+    for (claim, finding) in results.judged() {
+        let measured = match finding.deciding(claim) {
+            Some(part) => format!("{}: {}", part.test, text::measured(part)),
+            None => finding.reason.clone(),
+        };
+        let verdict = verdict_word(claim.kind, finding.verdict);
+        table.row([claim.id.as_str(), &claim.says, verdict, &measured]);
+    }
+    table
+}
+
+fn tests(results: &Results<'_>) -> Table {
+    let caption = "Tests of each claim. Brackets give confidence intervals (95 % or higher) over n replicates.";
+    let header = [
+        ("Claim", Column::Left),
+        ("Test", Column::Wrapped(0.28)),
+        ("Criterion", Column::Wrapped(0.18)),
+        ("Estimate", Column::Wrapped(0.25)),
+        ("Result", Column::Left),
+    ];
+    let mut table = Table::new(caption, header);
+    for finding in &results.claims {
+        for part in &finding.parts {
+            let mut name = part.test.clone();
+            if !part.group.is_empty() {
+                name.extend([
+                    ", ",
+                    &text::axes(results.manifest, &part.group, str::to_owned),
+                ]);
+            }
+            let (criterion, measured) = (text::criterion(part), text::measured(part));
+            table.row([
+                finding.claim.as_str(),
+                &name,
+                &criterion,
+                &measured,
+                part.state.name(),
+            ]);
+        }
+    }
+    table
+}
+
+fn line_plot(figure: &Figure, plot: Plot, replicates: u32) -> LinePlot {
+    let spread = match Band::for_replicates(replicates) {
+        _ if replicates < 2 => "",
+        Band::Range => "Lines show the median over replicates, and bands the range.",
+        Band::Deciles => "Lines show the median over replicates, and bands the 10–90 % quantiles.",
+    };
+    let title = figure.title.trim_end_matches('.');
+    let caption = format!("{title}. {} {spread}", figure.caption.trim());
+    LinePlot::of_figure(caption.trim_end(), plot)
+}
+
+/// Returns a table with a row for each grid point and a column for each varying axis and each metric.
+fn summary_table(
+    manifest: &Manifest,
+    experiment: &ExperimentSpec,
+    spec: &TableSpec,
+    data: &TableRows,
+) -> Table {
+    let varies = |name: &&String| {
+        let mut pairs = data.rows.windows(2);
+        pairs.any(|pair| pair[0].axes.get(name) != pair[1].axes.get(name))
+    };
+    let axes: Vec<&String> = data.axes.iter().filter(varies).collect();
+    let display_name = |word: &str| {
+        manifest
+            .names
+            .get(word)
+            .map_or(word, String::as_str)
+            .to_owned()
+    };
+    let header = axes.iter().map(|name| (display_name(name), Column::Left));
+    let metrics = spec
+        .metrics
+        .iter()
+        .map(|name| (name.clone(), Column::Right));
+    let caption = format!(
+        "{}. Experiment `{}`: the median over replicates, with the range in brackets.",
+        spec.title.trim_end_matches('.'),
+        experiment.name
+    );
+    let mut table = Table::new(&caption, header.chain(metrics));
+    for rows in data.rows.chunk_by(|a, b| a.axes == b.axes) {
+        let values = axes.iter().map(|name| {
+            let value = rows[0].axes.get(name);
+            value.map_or_else(String::new, |value| display_name(&value.to_string()))
+        });
+        let numbers = spec.metrics.iter().map(|metric| {
+            let row = rows.iter().find(|row| row.metric == *metric);
+            row.map_or_else(|| "–".to_owned(), |row| median_and_range(&row.y))
+        });
+        table.row(values.chain(numbers));
+    }
+    table
+}
+
+fn median_and_range(summary: &Summary) -> String {
+    let [median, low, high] =
+        [summary.median, summary.low, summary.high].map(|y| significant(y, 3));
+    if low == high {
+        median
+    } else {
+        format!("{median} [{low}, {high}]")
+    }
+}

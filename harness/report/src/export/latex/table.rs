@@ -1,0 +1,133 @@
+//! booktabs tables.
+
+use std::fmt::Write as _;
+
+use super::{caption, text};
+
+/// Lines of text in one float, so that it fits on a page.
+const LINES_PER_FLOAT: usize = 42;
+/// A low estimate of the characters in a line as wide as the page.
+const CHARACTERS_PER_LINE: f64 = 90.0;
+
+/// The layout of a table column.
+#[derive(Clone, Copy, Debug, PartialEq)]
+#[non_exhaustive]
+pub enum Column {
+    /// One line, aligned left.
+    Left,
+    /// One line, aligned right.
+    Right,
+    /// Text wrapped to this fraction of the line width.
+    Wrapped(f64),
+}
+
+/// A table with a caption. A long one continues in further floats, and a wide one is scaled down.
+#[derive(Clone, Debug)]
+pub struct Table {
+    caption: String,
+    header: Vec<String>,
+    columns: Vec<Column>,
+    rows: Vec<Vec<String>>,
+}
+
+impl Table {
+    /// Creates a table without rows from the heading and layout of each column.
+    pub fn new(
+        caption: &str,
+        header: impl IntoIterator<Item = (impl Into<String>, Column)>,
+    ) -> Self {
+        let header = header.into_iter();
+        let (header, columns) = header.map(|(name, column)| (name.into(), column)).unzip();
+        Self {
+            caption: caption.to_owned(),
+            header,
+            columns,
+            rows: Vec::new(),
+        }
+    }
+
+    /// Appends a row. Missing cells are empty, and surplus cells are dropped.
+    pub fn row(&mut self, cells: impl IntoIterator<Item = impl Into<String>>) {
+        let mut cells: Vec<String> = cells.into_iter().map(Into::into).collect();
+        cells.resize(self.columns.len(), String::new());
+        self.rows.push(cells);
+    }
+
+    pub(super) fn source(&self, label: &str) -> String {
+        let layout = self.columns.iter().map(|column| match column {
+            Column::Left => "l".to_owned(),
+            Column::Right => "r".to_owned(),
+            Column::Wrapped(width) => {
+                format!(">{{\\raggedright\\arraybackslash}}p{{{width}\\linewidth}}")
+            }
+        });
+        let layout: String = layout.collect();
+        let mut source = String::new();
+        for (index, rows) in self.floats().into_iter().enumerate() {
+            let _ = write!(
+                source,
+                "\\begin{{table}}[htbp]\n\\centering\\small\n{}\\smallskip\n\
+                 \\resizebox{{\\ifdim\\width>\\linewidth\\linewidth\\else\\width\\fi}}{{!}}{{%\n\
+                 \\begin{{tabular}}{{{layout}}}\n\\toprule\n{}\\midrule\n{}\\bottomrule\n\
+                 \\end{{tabular}}}}\n\\end{{table}}\n",
+                caption(&self.caption, label, index),
+                line(&self.header),
+                rows.iter().map(|row| line(row)).collect::<String>(),
+            );
+        }
+        source
+    }
+
+    /// Splits the rows into groups that fit on a page.
+    fn floats(&self) -> Vec<&[Vec<String>]> {
+        let mut floats = Vec::new();
+        let (mut start, mut lines) = (0, 0);
+        for (index, row) in self.rows.iter().enumerate() {
+            let height = self.height(row);
+            if index > start && lines + height > LINES_PER_FLOAT {
+                floats.push(&self.rows[start..index]);
+                (start, lines) = (index, 0);
+            }
+            lines += height;
+        }
+        floats.push(&self.rows[start..]);
+        floats
+    }
+
+    /// Estimates the number of lines of a row.
+    fn height(&self, row: &[String]) -> usize {
+        let cells = row.iter().zip(&self.columns);
+        let heights = cells.map(|(cell, column)| match column {
+            Column::Wrapped(width) => {
+                let per_line = (width * CHARACTERS_PER_LINE) as usize;
+                cell.chars().count().div_ceil(per_line.max(1))
+            }
+            Column::Left | Column::Right => 1,
+        });
+        heights.fold(1, usize::max)
+    }
+}
+
+fn line(cells: &[String]) -> String {
+    let cells: Vec<String> = cells.iter().map(|cell| text::prose(cell)).collect();
+    let line = cells.join(" & ");
+    // The `\\` or rule before the row would take these as its argument.
+    let needs_guard = line.trim_start().starts_with(['[', '*']);
+    format!("{}{line} \\\\\n", if needs_guard { "{}" } else { "" })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_long_table_continues_with_every_row_and_one_label() {
+        let mut table = Table::new("Title. More.", [("a", Column::Left), ("b", Column::Right)]);
+        (0..100).for_each(|index| table.row([format!("[{index}]")]));
+        let source = table.source("tab:x");
+        assert_eq!(source.matches("\\toprule").count(), 3);
+        assert_eq!(source.matches("\\label").count(), 1);
+        assert_eq!(source.matches("Title (continued).").count(), 2);
+        assert!((0..100).all(|index| source.contains(&format!("\n{{}}[{index}] &  \\\\\n"))));
+    }
+}

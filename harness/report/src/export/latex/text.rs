@@ -1,0 +1,136 @@
+//! Plain text as LaTeX source.
+
+use std::fmt::Write as _;
+
+/// Superscript characters, and the same on the baseline.
+const SUPERSCRIPTS: [&str; 2] = ["⁰¹²³⁴⁵⁶⁷⁸⁹⁺⁻⁽⁾ⁿⁱᵀᵈᵏʲᵗ", "0123456789+−()niTdkjt"];
+/// Subscript characters, and the same on the baseline.
+const SUBSCRIPTS: [&str; 2] = ["₀₁₂₃₄₅₆₇₈₉₊₋₍₎ₖₙₚᵢⱼₜₘ꜀", "0123456789+−()knpijtmc"];
+
+/// Characters that are set in mathematics mode, each followed by its command.
+const MATHEMATICS: &str = "\
+    α\\alpha β\\beta γ\\gamma δ\\delta ε\\varepsilon ϵ\\epsilon ζ\\zeta η\\eta θ\\theta ι\\iota κ\\kappa \
+    λ\\lambda μ\\mu µ\\mu ν\\nu ξ\\xi οo π\\pi ρ\\rho σ\\sigma ς\\varsigma τ\\tau υ\\upsilon φ\\varphi ϕ\\phi \
+    χ\\chi ψ\\psi ω\\omega Γ\\Gamma Δ\\Delta Θ\\Theta Λ\\Lambda Ξ\\Xi Π\\Pi Σ\\Sigma Υ\\Upsilon Φ\\Phi Ψ\\Psi \
+    Ω\\Omega −- ±\\pm ×\\times ÷\\div ·\\cdot ∘\\circ ≈\\approx ≠\\neq ≤\\leq ≥\\geq ≪\\ll ≫\\gg ∼\\sim \
+    ∝\\propto ∞\\infty ∂\\partial ∇\\nabla √\\surd ∑\\sum ∏\\prod ∫\\int ∮\\oint ∈\\in ∉\\notin ⊂\\subset \
+    ⊥\\perp ⊗\\otimes ⊙\\odot ∠\\angle ‖\\Vert ⟨\\langle ⟩\\rangle ⌈\\lceil ⌉\\rceil ⌊\\lfloor ⌋\\rfloor \
+    ←\\leftarrow →\\rightarrow ⇒\\Rightarrow ↦\\mapsto ℓ\\ell ℝ\\mathbb{R} ℕ\\mathbb{N} 𝔼\\mathbb{E} \
+    ′{}' ″{}'' ‴{}''' °{}^\\circ ½\\frac12 ⅓\\frac13 ⅔\\frac23 ¼\\frac14 ¾\\frac34 ⅛\\frac18 ḡ\\bar{g}";
+
+/// Letters below U+017F that the T1 font encoding lacks.
+const MISSING_LETTERS: &str = "ĦħĸĿŀŉŦŧ";
+
+/// Escapes plain text. A character that pdfLaTeX cannot set appears as its code point, `[U+4E2D]`.
+pub(super) fn escape(text: &str) -> String {
+    let mut source = String::new();
+    let mut characters = text.chars().peekable();
+    while let Some(c) = characters.next() {
+        let scripts = [(SUPERSCRIPTS, "super"), (SUBSCRIPTS, "sub")];
+        if let Some((script, kind)) = scripts.iter().find(|(script, _)| script[0].contains(c)) {
+            let mut run = String::from(c);
+            while let Some(next) = characters.next_if(|next| script[0].contains(*next)) {
+                run.push(next);
+            }
+            let lowered = run.chars().filter_map(|raised| {
+                let index = script[0].chars().position(|other| other == raised)?;
+                script[1].chars().nth(index)
+            });
+            let lowered: String = lowered.map(character).collect();
+            let _ = write!(source, "\\text{kind}script{{{lowered}}}");
+        } else if let Some(accent) = characters.peek().copied().and_then(accent) {
+            characters.next();
+            let base = character(c);
+            let _ = write!(source, "\\ensuremath{{\\{accent}{{\\mbox{{{base}}}}}}}");
+        } else if c == ' ' && characters.peek() == Some(&'%') {
+            source.push('~');
+        } else {
+            source.push_str(&character(c));
+            // Prevent ligatures: `--size` must not become a dash.
+            if matches!(c, '-' | ',' | '\'') && characters.peek() == Some(&c) {
+                source.push_str("{}");
+            }
+        }
+    }
+    source
+}
+
+/// Escapes text from a manifest, setting Markdown code spans in typewriter type.
+pub(super) fn prose(text: &str) -> String {
+    let pieces: Vec<&str> = text.split('`').collect();
+    if pieces.len().is_multiple_of(2) {
+        return escape(text);
+    }
+    let pieces = pieces
+        .iter()
+        .enumerate()
+        .map(|(index, piece)| match index % 2 {
+            0 => escape(piece),
+            _ => format!("\\texttt{{{}}}", escape(piece)),
+        });
+    pieces.collect()
+}
+
+/// Returns the command for a combining accent.
+fn accent(c: char) -> Option<&'static str> {
+    match c {
+        '\u{302}' => Some("hat"),
+        '\u{303}' => Some("tilde"),
+        '\u{304}' => Some("bar"),
+        '\u{307}' => Some("dot"),
+        _ => None,
+    }
+}
+
+fn character(c: char) -> String {
+    let name = match c {
+        '#' | '$' | '%' | '&' | '_' | '{' | '}' => return format!("\\{c}"),
+        '\\' => "backslash",
+        '^' => "asciicircum",
+        '~' => "asciitilde",
+        '`' => "asciigrave",
+        '<' => "less",
+        '>' => "greater",
+        '|' => "bar",
+        '"' => "quotedbl",
+        '\u{a0}' | '\u{202f}' => return "~".to_owned(),
+        _ if c.is_whitespace() || c.is_control() => return " ".to_owned(),
+        _ if c.is_ascii() || "§–—‘’“”…".contains(c) => return c.to_string(),
+        'À'..='ž' if c.is_alphabetic() && !MISSING_LETTERS.contains(c) => return c.to_string(),
+        _ => {
+            let mut commands = MATHEMATICS.split(' ');
+            return match commands.find_map(|entry| entry.strip_prefix(c)) {
+                Some(command) => format!("\\ensuremath{{{command}}}"),
+                None => format!("{{[U+{:04X}]}}", u32::from(c)),
+            };
+        }
+    };
+    format!("\\text{name}{{}}")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn commands_and_special_characters_stay_text() {
+        assert_eq!(
+            escape("\\input{x} 5% a_b & $#^~\n\n--size"),
+            r"\textbackslash{}input\{x\} 5\% a\_b \& \$\#\textasciicircum{}\textasciitilde{}  -{}-size"
+        );
+        assert_eq!(prose("use `a_b`"), r"use \texttt{a\_b}");
+        assert_eq!(prose("one `"), r"one \textasciigrave{}");
+    }
+
+    #[test]
+    fn mathematics_is_translated_and_other_scripts_are_named() {
+        assert_eq!(
+            escape("2×10⁻⁷ x₀ θ\u{302} é中"),
+            "2\\ensuremath{\\times}10\\textsuperscript{\\ensuremath{-}7} x\\textsubscript{0} \
+             \\ensuremath{\\hat{\\mbox{\\ensuremath{\\theta}}}} é{[U+4E2D]}"
+        );
+        for [raised, lowered] in [SUPERSCRIPTS, SUBSCRIPTS] {
+            assert_eq!(raised.chars().count(), lowered.chars().count());
+        }
+    }
+}

@@ -8,6 +8,7 @@ use kit_optimisers::StepSizes;
 use serde::Deserialize;
 
 use crate::gossip::Gossip;
+use crate::method::primal_dual::{equal_counts, iterations_within};
 use crate::methods::{Descent, PrimalDual, decreasing};
 use crate::network::Graph;
 use crate::problems::LocalFunctions;
@@ -77,13 +78,12 @@ struct Race<'r, 'a, P> {
 impl<P: LocalFunctions> Race<'_, '_, P> {
     /// How many iterations there is time for.
     fn iterations(&self, rounds: u64, subgradients: u64) -> u64 {
-        (self.time / (rounds as f64 * self.delay + subgradients as f64) + 1e-9) as u64
+        iterations_within(self.time, rounds as f64 * self.delay + subgradients as f64)
     }
 
     /// The largest N with N(Kτ + N) within the time.
     fn equal_steps(&self, gossip: &Gossip) -> u64 {
-        let half = 0.5 * gossip.rounds as f64 * self.delay;
-        ((half * half + self.time).sqrt() - half + 1e-9) as u64
+        equal_counts(self.time, gossip.rounds as f64 * self.delay)
     }
 
     /// T = M = N with the step sizes of the theorem; infinite if there is no time.

@@ -1,13 +1,10 @@
-//! Gossip matrices: products of an n × d state with a matrix that respects a network.
-//!
-//! A round multiplies by the Laplacian W. Chebyshev gossip multiplies in K = ⌊1/√γ⌋ rounds by
-//! `P_K(W) = I − T_K(c₂(I − c₃W))/T_K(c₂)`, whose normalised gap γ' is at least ¼ whatever γ is
-//! (arXiv:1702.08704, section 4.2).
+//! Precomputed gossip matrices. The experiments simulate K rounds of gossip with one product.
 
 use std::ops::Range;
 
 use harness_numerics::products::{View, add_product};
 
+use crate::method::mixing::{Mixing, Polynomial, averaging_weight};
 use crate::network::{Graph, identity};
 
 /// Rows of a gossip matrix that are multiplied together.
@@ -48,46 +45,23 @@ impl Gossip {
 
     /// W itself, in one round.
     pub fn plain(graph: &Graph) -> Self {
-        let laplacian = graph.laplacian(&identity(graph.nodes));
+        let laplacian = graph.laplacian_matrix();
         Self::new(graph.nodes, laplacian, 1, graph.gap.sqrt(), graph.largest)
     }
 
     /// `P_K(W)`, by its recurrence: entries beyond K hops are exact zeros.
     pub fn chebyshev(graph: &Graph) -> Self {
-        let plain = Self::plain(graph);
-        let gap = graph.gap;
-        if gap > 1.0 - 1e-9 {
-            let largest = 1.0;
-            let one = plain.times(0.0, 1.0 / graph.largest);
-            return Self { largest, ..one };
-        }
-        // 1/√γ is a whole number for stars, up to rounding.
-        let rounds = (1.0 / gap.sqrt() + 1e-9) as u64;
-        let c1 = (1.0 - gap.sqrt()) / (1.0 + gap.sqrt());
-        let c2 = (1.0 + gap) / (1.0 - gap);
-        let c3 = 2.0 / ((1.0 + gap) * graph.largest);
-        // factor (I − c₃W) now − before
-        let next = |factor: f64, now: &[f64], before: &[f64]| -> Vec<f64> {
-            let moved = graph.laplacian(now);
-            let entries = now.iter().zip(&moved).zip(before);
-            entries
-                .map(|((now, moved), before)| factor * (now - c3 * moved) - before)
-                .collect()
-        };
-        let start = identity(graph.nodes);
-        let (mut a_before, mut a) = (1.0, c2);
-        let mut now = next(c2, &start, &vec![0.0; start.len()]);
-        let mut before = start.clone();
-        for _ in 1..rounds {
-            (a_before, a) = (a, 2.0 * c2 * a - a_before);
-            let after = next(2.0 * c2, &now, &before);
-            before = std::mem::replace(&mut now, after);
-        }
-        let q = libm::pow(c1, rounds as f64);
-        let matrix = start.iter().zip(&now).map(|(one, now)| one - now / a);
-        let root_gap = (1.0 - q) / (1.0 + q);
-        let largest = (1.0 + q) * (1.0 + q) / (1.0 + q * q);
-        Self::new(graph.nodes, matrix.collect(), rounds, root_gap, largest)
+        let mut polynomial = Polynomial::new(Mixing::Chebyshev, graph.gap, graph.largest);
+        let mut matrix = vec![0.0; graph.nodes * graph.nodes];
+        let multiply = |x: &[f64], out: &mut [f64]| graph.laplacian(x, out);
+        polynomial.apply(multiply, &identity(graph.nodes), &mut matrix);
+        let Polynomial {
+            rounds,
+            root_gap,
+            largest,
+            ..
+        } = polynomial;
+        Self::new(graph.nodes, matrix, rounds, root_gap, largest)
     }
 
     /// The same matrix with `λ_1'` taken for (1 − q)²/(1 + q²): the dual step that a public
@@ -101,8 +75,8 @@ impl Gossip {
     /// `I − 2G/((1 + γ')λ_1')`, which averages as fast as one product can.
     #[must_use]
     pub fn averaging(self) -> Self {
-        let sum = (1.0 + self.root_gap * self.root_gap) * self.largest;
-        self.times(1.0, -2.0 / sum)
+        let weight = averaging_weight(self.root_gap, self.largest);
+        self.times(1.0, weight)
     }
 
     /// The exact mean, at the cost of a broadcast and a collection along a path of all nodes.

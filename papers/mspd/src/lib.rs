@@ -3,6 +3,8 @@
 //! n nodes of a network minimise `f̄(θ) = (1/n) Σ f_i(θ)` over the ball B(R); node i alone can
 //! evaluate `f_i`. A local subgradient takes one unit of time, a message over an edge τ.
 //!
+//! To run MSPD on your own problem, see [`method`].
+//!
 //! | symbol | name here | meaning |
 //! |---|---|---|
 //! | n, d | nodes, dimension | size of the network and of θ |
@@ -18,6 +20,7 @@ pub mod hard_path;
 pub mod hinge;
 pub mod hinge_minimum;
 mod medians;
+pub mod method;
 pub mod methods;
 pub mod network;
 pub mod problems;

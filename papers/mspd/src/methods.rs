@@ -1,12 +1,17 @@
-//! The multi-step primal–dual method (MSPD, Algorithm 2), its form without Chebyshev gossip, and
-//! subgradient descent with any gossip. States are n × d, a row for each node, and begin at 0.
+//! The methods of [`crate::method`] on problems with a known minimum, one iteration at a time.
+//!
+//! The experiments use these forms because they are faster to simulate: gossip is one product with a
+//! precomputed matrix, and a problem can fuse its subgradient with the update.
 
 use harness_numerics::kernels::inlined::{axpy, dot};
 use harness_numerics::kernels::vectorised_call;
 use kit_optimisers::StepSizes;
 
 use crate::gossip::Gossip;
-use crate::problems::{LocalFunctions, scale};
+pub use crate::method::Iterates;
+use crate::method::iterates::project;
+use crate::method::primal_dual::{State, Steps, inner_weights};
+use crate::problems::LocalFunctions;
 
 /// Suboptimalities f̄ − f* of one state.
 #[derive(Clone, Copy, Debug)]
@@ -19,29 +24,7 @@ pub struct Errors {
     pub best: f64,
 }
 
-/// The iterates of a method.
-#[derive(Clone, Debug)]
-pub struct Iterates {
-    dimension: usize,
-    /// The last one.
-    pub last: Vec<f64>,
-    /// The sum of all but the first.
-    sum: Vec<f64>,
-    /// How many are in the sum.
-    pub count: u64,
-}
-
 impl Iterates {
-    fn new(problem: &impl LocalFunctions) -> Self {
-        let zeros = vec![0.0; problem.nodes() * problem.dimension()];
-        Self {
-            dimension: problem.dimension(),
-            last: zeros.clone(),
-            sum: zeros,
-            count: 0,
-        }
-    }
-
     /// Errors of the last iterate.
     pub fn last_errors(&self, problem: &impl LocalFunctions) -> Errors {
         errors(problem, &self.last, 1.0)
@@ -50,17 +33,6 @@ impl Iterates {
     /// Whether the averages of all nodes are within an accuracy.
     pub fn are_within(&self, accuracy: f64, problem: &impl LocalFunctions) -> bool {
         within(problem, &self.sum, 1.0 / self.count.max(1) as f64, accuracy)
-    }
-
-    /// `max_i ‖θ_i − θ̄‖_∞` of the last iterate.
-    pub fn disagreement(&self) -> f64 {
-        let nodes = self.last.len() / self.dimension;
-        let column = |place: usize| self.last.iter().skip(place).step_by(self.dimension);
-        let spread = |place: usize| {
-            let mean = column(place).sum::<f64>() / nodes as f64;
-            column(place).fold(0.0_f64, |most, x| most.max((x - mean).abs()))
-        };
-        (0..self.dimension).map(spread).fold(0.0, f64::max)
     }
 
     /// Errors of the nodes' averages; of the start before the first step.
@@ -104,41 +76,18 @@ fn errors(problem: &impl LocalFunctions, state: &[f64], factor: f64) -> Errors {
     Errors { mean, worst, best }
 }
 
-/// Projection on the ball of radius R about 0, in place.
-#[inline(always)]
-#[expect(clippy::inline_always, reason = "part of loops for wider vectors")]
-pub(crate) fn project(x: &mut [f64], radius: f64) {
-    let square = dot(x, x);
-    if square > radius * radius {
-        scale(radius / square.sqrt(), x);
-    }
-}
-
 /// Nodes that take turns at their inner steps. A step is a chain of results that wait for each other;
 /// those of a few nodes overlap, and their rows stay in the first cache.
 const TOGETHER: usize = 3;
 
-/// Chambolle and Pock's method for `min_Θ max_Λ (1/n) Σ f_i(θ_i) − tr(ΛᵀΘA)`, `AAᵀ` the gossip
-/// matrix, of which only Y = ΛA is stored; its proximal step is replaced by M local subgradient
-/// steps. MSPD with [`Gossip::chebyshev`], the single-step variant with [`Gossip::plain`].
+/// MSPD with any gossip matrix: [`Gossip::chebyshev`] gives the conference version and
+/// [`Gossip::plain`] the iteration of the journal version.
 #[derive(Clone, Debug)]
 pub struct PrimalDual<'a, P> {
-    prox: Prox<'a, P>,
-    gossip: &'a Gossip,
-    /// `η = (nR/L_ℓ)√γ'`.
-    primal: f64,
-    /// `σ = 1/(η λ_1')`.
-    dual: f64,
+    steps: FusedSteps<'a, P>,
+    state: State,
     /// Θ.
     pub iterates: Iterates,
-    /// Θ of the step before.
-    previous: Vec<f64>,
-    /// Y.
-    duals: Vec<f64>,
-    /// 2Θ less the one before, then C.
-    anchors: Vec<f64>,
-    gossiped: Vec<f64>,
-    subgradient: Vec<f64>,
 }
 
 impl<'a, P: LocalFunctions> PrimalDual<'a, P> {
@@ -152,69 +101,41 @@ impl<'a, P: LocalFunctions> PrimalDual<'a, P> {
         let nodes = problem.nodes() as f64;
         let scale = nodes * problem.radius() / problem.local_lipschitz();
         let primal = factor * scale * gossip.root_gap;
-        let iterates = Iterates::new(problem);
-        let zeros = || iterates.last.clone();
+        let iterates = Iterates::zeros(problem.nodes(), problem.dimension());
         Self {
-            prox: Prox {
-                problem,
-                inner,
-                share: primal / nodes,
+            steps: FusedSteps {
+                prox: Prox {
+                    problem,
+                    inner,
+                    share: primal / nodes,
+                },
+                gossip,
+                subgradient: vec![0.0; problem.dimension()],
             },
-            gossip,
-            primal,
-            dual: 1.0 / (primal * gossip.largest),
-            previous: zeros(),
-            duals: zeros(),
-            anchors: zeros(),
-            gossiped: zeros(),
-            subgradient: vec![0.0; problem.dimension()],
+            state: State::new(iterates.last.len(), primal, gossip.largest),
             iterates,
         }
     }
 
     /// One outer iteration: K rounds, then M subgradients of every node.
     pub fn step(&mut self) {
-        let before = self.previous.iter();
-        for ((work, now), before) in self.anchors.iter_mut().zip(&self.iterates.last).zip(before) {
-            *work = 2.0 * now - before;
-        }
-        self.gossip.apply(&self.anchors, &mut self.gossiped);
-        vectorised_call(
-            #[inline(always)]
-            || self.local_steps(),
-        );
-        self.iterates.count += 1;
-    }
-
-    #[inline(always)]
-    #[expect(clippy::inline_always, reason = "compiled for wider vectors by `step`")]
-    fn local_steps(&mut self) {
-        axpy(-self.dual, &self.gossiped, &mut self.duals);
-        self.previous.copy_from_slice(&self.iterates.last);
-        self.anchors.copy_from_slice(&self.iterates.last);
-        axpy(self.primal, &self.duals, &mut self.anchors);
-        let length = TOGETHER * self.subgradient.len();
-        let groups = self.iterates.last.chunks_mut(length);
-        for (group, (rows, anchors)) in groups.zip(self.anchors.chunks(length)).enumerate() {
-            let (first, work) = (TOGETHER * group, &mut self.subgradient);
-            self.prox.approach(first, anchors, rows, work, |_, _| ());
-        }
-        axpy(1.0, &self.iterates.last, &mut self.iterates.sum);
+        self.state.step(&mut self.steps, &mut self.iterates);
     }
 
     /// `Σ_i δ_i`, an upper bound on how inexact the last proximal steps were: the distance of
     /// `f_i/n − ⟨y, ·⟩ + ‖· − θ‖²/(2η)` from its minimum over B(R), by the linearisations that the
     /// inner steps met. Repeats these steps.
     pub fn defect(&self) -> f64 {
-        let problem = self.prox.problem;
-        let (nodes, eta) = (problem.nodes() as f64, self.primal);
-        let inner = self.prox.inner as f64;
-        let dimension = self.subgradient.len();
-        let (mut work, mut g) = (self.subgradient.clone(), self.subgradient.clone());
-        let row = |state: &'_ [f64], node: usize| state[node * dimension..][..dimension].to_vec();
+        let (prox, state) = (&self.steps.prox, &self.state);
+        let problem = prox.problem;
+        let (nodes, eta) = (problem.nodes() as f64, state.primal_step);
+        let inner = prox.inner as f64;
+        let dimension = problem.dimension();
+        let (mut work, mut g) = (vec![0.0; dimension], vec![0.0; dimension]);
+        let row = |matrix: &'_ [f64], node: usize| matrix[node * dimension..][..dimension].to_vec();
         let of_node = |node: usize| {
-            let (old, dual) = (row(&self.previous, node), row(&self.duals, node));
-            let (anchor, mut x) = (row(&self.anchors, node), old.clone());
+            let (old, dual) = (row(&state.previous, node), row(&state.duals, node));
+            let (anchor, mut x) = (row(&state.anchors, node), old.clone());
             let mut slope = vec![0.0; dimension];
             let mut intercept = 0.0;
             let see = |m: f64, x: &[f64]| {
@@ -223,7 +144,7 @@ impl<'a, P: LocalFunctions> PrimalDual<'a, P> {
                 axpy(weight, &g, &mut slope);
                 intercept += weight * (problem.value(node, x) - dot(&g, x));
             };
-            self.prox.approach(node, &anchor, &mut x, &mut work, see);
+            prox.approach(node, &anchor, &mut x, &mut work, see);
             axpy(-1.0, &dual, &mut slope);
             axpy(1.0 / eta, &x, &mut slope);
             axpy(-1.0 / eta, &old, &mut slope);
@@ -233,6 +154,31 @@ impl<'a, P: LocalFunctions> PrimalDual<'a, P> {
             reached - base + problem.radius() * dot(&slope, &slope).sqrt()
         };
         (0..problem.nodes()).map(of_node).sum()
+    }
+}
+
+/// [`Steps`] with a precomputed gossip matrix and the problem's own fused updates.
+#[derive(Clone, Debug)]
+struct FusedSteps<'a, P> {
+    prox: Prox<'a, P>,
+    gossip: &'a Gossip,
+    subgradient: Vec<f64>,
+}
+
+impl<P: LocalFunctions> Steps for FusedSteps<'_, P> {
+    fn gossip(&mut self, x: &[f64], out: &mut [f64]) {
+        self.gossip.apply(x, out);
+    }
+
+    #[inline(always)]
+    #[expect(clippy::inline_always, reason = "compiled for wider vectors by `step`")]
+    fn proximal(&mut self, anchors: &[f64], x: &mut [f64]) {
+        let length = TOGETHER * self.subgradient.len();
+        let groups = x.chunks_mut(length).zip(anchors.chunks(length));
+        for (group, (rows, anchors)) in groups.enumerate() {
+            let (first, work) = (TOGETHER * group, &mut self.subgradient);
+            self.prox.approach(first, anchors, rows, work, |_, _| ());
+        }
     }
 }
 
@@ -262,7 +208,7 @@ impl<P: LocalFunctions> Prox<'_, P> {
         for m in 0..self.inner {
             let m = m as f64;
             see(m, x);
-            let weights = [m / (m + 2.0), 2.0 / (m + 2.0)];
+            let weights = inner_weights(m);
             let rows = x.chunks_mut(work.len()).zip(anchors.chunks(work.len()));
             for (node, (x, anchor)) in (first..).zip(rows) {
                 self.problem
@@ -313,7 +259,7 @@ impl<'a, P: LocalFunctions> Descent<'a, P> {
         factor: f64,
         step_sizes: StepSizes,
     ) -> Self {
-        let iterates = Iterates::new(problem);
+        let iterates = Iterates::zeros(problem.nodes(), problem.dimension());
         Self {
             problem,
             averaging,
@@ -335,7 +281,6 @@ impl<'a, P: LocalFunctions> Descent<'a, P> {
             #[inline(always)]
             || self.local_steps(size),
         );
-        self.iterates.count += 1;
     }
 
     #[inline(always)]
@@ -355,7 +300,7 @@ impl<'a, P: LocalFunctions> Descent<'a, P> {
                 project(row, self.problem.radius());
             }
         }
-        axpy(1.0, &self.iterates.last, &mut self.iterates.sum);
+        self.iterates.record();
     }
 
     /// Whether the averages or the last iterates of all nodes are within an accuracy.

@@ -1,5 +1,7 @@
 //! Networks: families, the user's own edge list, and the two ends of a Laplacian's spectrum.
 
+use std::collections::BTreeSet;
+
 use harness_cell::user_file::excerpt;
 use harness_cell::{AxisError, CellError};
 use harness_numerics::dense::solve_square;
@@ -174,6 +176,38 @@ fn read(path: &str) -> Result<(usize, Vec<(usize, usize)>), String> {
     }
 }
 
+/// The largest graph that [`Graph::from_edges`] accepts: the spectrum takes O(n³) time.
+const MAX_NODES: usize = 4096;
+
+/// The reason why an edge list is not a valid [`Graph`].
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
+pub enum GraphError {
+    /// There are too few or too many nodes.
+    #[error("expected 2 to {MAX_NODES} nodes, found {0}")]
+    Size(usize),
+    /// An edge names a node that does not exist.
+    #[error("an edge names node {node}, but the {nodes} nodes are numbered from 0")]
+    UnknownNode {
+        /// The index in the edge.
+        node: usize,
+        /// The number of nodes.
+        nodes: usize,
+    },
+    /// An edge joins a node to itself.
+    #[error("an edge joins node {0} to itself; remove it")]
+    SelfLoop(usize),
+    /// An edge is listed twice, in either direction.
+    #[error("the edge between nodes {0} and {1} is listed twice; list each edge once")]
+    DuplicateEdge(usize, usize),
+    /// A node cannot be reached from node 0.
+    #[error("no path joins node {0} to node 0; the graph must be connected")]
+    Disconnected(usize),
+    /// The eigenvalue solver failed.
+    #[error("{0}")]
+    Spectrum(String),
+}
+
 /// A network with both ends of the spectrum of its Laplacian W.
 #[derive(Clone, Debug)]
 pub struct Graph {
@@ -198,6 +232,40 @@ impl Graph {
             Network::Of(family) => family.edges(nodes, rng),
             Network::File(path) => read(path).map_err(CellError::Bug)?.1,
         };
+        Self::with_spectrum(nodes, edges).map_err(|error| CellError::Bug(error.to_string()))
+    }
+
+    /// Creates an undirected graph on the nodes 0, 1, …, `nodes` − 1. List each edge once.
+    ///
+    /// # Errors
+    /// If the graph is not simple and connected, or does not have 2 to 4,096 nodes.
+    pub fn from_edges(nodes: usize, edges: &[(usize, usize)]) -> Result<Self, GraphError> {
+        if !(2..=MAX_NODES).contains(&nodes) {
+            return Err(GraphError::Size(nodes));
+        }
+        let mut seen = BTreeSet::new();
+        for &(a, b) in edges {
+            if a.max(b) >= nodes {
+                return Err(GraphError::UnknownNode {
+                    node: a.max(b),
+                    nodes,
+                });
+            }
+            if a == b {
+                return Err(GraphError::SelfLoop(a));
+            }
+            if !seen.insert((a.min(b), a.max(b))) {
+                return Err(GraphError::DuplicateEdge(a, b));
+            }
+        }
+        match unreached(nodes, edges) {
+            Some(node) => Err(GraphError::Disconnected(node)),
+            None => Self::with_spectrum(nodes, edges.to_vec()),
+        }
+    }
+
+    /// Computes the spectrum of a simple, connected graph.
+    fn with_spectrum(nodes: usize, edges: Vec<(usize, usize)>) -> Result<Self, GraphError> {
         let mut graph = Self {
             nodes,
             edges,
@@ -205,9 +273,9 @@ impl Graph {
             gap: f64::NAN,
             fiedler: Vec::new(),
         };
-        let laplacian = graph.laplacian(&identity(nodes));
+        let laplacian = graph.laplacian_matrix();
         let values = symmetric_eigenvalues(&laplacian, nodes)
-            .map_err(|error| CellError::Bug(error.to_string()))?;
+            .map_err(|error| GraphError::Spectrum(error.to_string()))?;
         // Inverse iteration beside the known eigenvalue, from a start without symmetry.
         let start = |node| libm::cos(1.7 * node as f64);
         let mut vector: Vec<f64> = (0..nodes).map(start).collect();
@@ -228,10 +296,24 @@ impl Graph {
         Ok(graph)
     }
 
-    /// W X for an n × d state X.
-    pub(crate) fn laplacian(&self, state: &[f64]) -> Vec<f64> {
+    /// Writes W X / `λ_1(W)` to `out` for an n × d state X: one round of gossip, normalised as
+    /// [`Oracle::gossip`](crate::method::Oracle::gossip) requires.
+    pub fn gossip(&self, state: &[f64], out: &mut [f64]) {
+        self.laplacian(state, out);
+        scale(1.0 / self.largest, out);
+    }
+
+    /// Returns the Laplacian W as an n × n matrix.
+    pub(crate) fn laplacian_matrix(&self) -> Vec<f64> {
+        let mut matrix = vec![0.0; self.nodes * self.nodes];
+        self.laplacian(&identity(self.nodes), &mut matrix);
+        matrix
+    }
+
+    /// Writes W X to `out` for an n × d state X.
+    pub(crate) fn laplacian(&self, state: &[f64], out: &mut [f64]) {
         let width = state.len() / self.nodes;
-        let mut out = vec![0.0; state.len()];
+        out.fill(0.0);
         for &(a, b) in &self.edges {
             for column in 0..width {
                 let difference = state[a * width + column] - state[b * width + column];
@@ -239,7 +321,6 @@ impl Graph {
                 out[b * width + column] -= difference;
             }
         }
-        out
     }
 }
 

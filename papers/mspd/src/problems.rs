@@ -14,6 +14,8 @@ use harness_numerics::normal::fill_inverted;
 use harness_numerics::random::{uniform, unit};
 use rand::Rng;
 
+use crate::method::iterates::blend;
+
 /// The functions that the nodes of a network know.
 pub trait LocalFunctions {
     /// Number of nodes n.
@@ -41,14 +43,12 @@ pub trait LocalFunctions {
         node: usize,
         x: &mut [f64],
         anchor: &[f64],
-        [old, new]: [f64; 2],
+        weights: [f64; 2],
         share: f64,
         work: &mut [f64],
     ) {
         self.subgradient(node, x, work);
-        for ((x, c), g) in x.iter_mut().zip(anchor).zip(work) {
-            *x = old * *x + new * (c - share * *g);
-        }
+        blend(x, anchor, weights, share, work);
     }
 
     /// x ← x − size g for a subgradient g of `f_i` at x, which may be written to `work`.

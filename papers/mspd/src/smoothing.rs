@@ -10,7 +10,8 @@ use rand::Rng;
 use serde::Deserialize;
 
 use crate::gossip::Gossip;
-use crate::methods::{Descent, PrimalDual, project};
+use crate::method::iterates::project;
+use crate::methods::{Descent, PrimalDual};
 use crate::network::{Family, Graph, Network};
 use crate::problems::{LocalFunctions, Shape, Tilted};
 

@@ -26,6 +26,12 @@ pub trait Compressor {
     fn compress(&mut self, input: &[f64], random: &mut ChaCha8Rng, message: &mut Message);
 }
 
+impl Compressor for Box<dyn Compressor> {
+    fn compress(&mut self, input: &[f64], rng: &mut ChaCha8Rng, message: &mut Message) {
+        (**self).compress(input, rng, message);
+    }
+}
+
 /// What is sent of a vector. Its room is kept from step to step.
 #[derive(Clone, Debug, Default)]
 pub struct Message {
@@ -82,6 +88,14 @@ impl Message {
             }
             Form::Dense => kernels::axpy(factor, &self.values, target),
             Form::Whole => kernels::axpy(factor, input, target),
+        }
+    }
+
+    /// Copies `input` into a message that only refers to it, so that the message outlives changes to it.
+    pub(crate) fn detach(&mut self, input: &[f64]) {
+        if self.form == Form::Whole {
+            self.values.extend_from_slice(input);
+            self.form = Form::Dense;
         }
     }
 

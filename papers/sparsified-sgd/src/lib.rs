@@ -1,5 +1,7 @@
-//! The convergence of sparsified gradient methods: P nodes run SGD together, each sends only the K
-//! largest entries of its gradient and keeps the rest for its next one.
+//! The convergence of sparsified gradient methods. P nodes run data-parallel SGD; each sends only the
+//! K largest entries of its gradient and carries the rest forward (error feedback).
+//!
+//! To use the method in your own training loop, see [`method`].
 
 mod classifier;
 pub mod cluster;
@@ -9,6 +11,7 @@ pub mod documents;
 pub mod exact;
 mod gradients;
 pub mod logistic;
+pub mod method;
 pub mod networks;
 pub mod nonconvex;
 pub mod preliminary;

@@ -1,6 +1,7 @@
 //! What users may get wrong, data, and the method against closed forms and naive versions.
 
 mod kernels;
+mod method;
 mod oracles;
 
 use harness_cell::Dataset;

@@ -8,7 +8,7 @@ use harness_core::size::Size;
 use minijinja::{Value, context};
 
 use crate::error::ReportError;
-use crate::page::{claim_view, holds_in_a_word, read, share};
+use crate::page::{claim_view, read};
 use crate::provenance::Provenance;
 use crate::results::{JudgedClaim, Results, file_stem};
 use crate::templates::{self, prose};
@@ -46,8 +46,51 @@ pub fn overview(which: Overview, entries: &[IndexEntry<'_>]) -> Result<String, R
         Overview::Papers => "papers.md",
         Overview::Claims => "claims.md",
     };
-    let papers = entries.iter().map(paper).collect::<Value>();
-    templates::render(&environment, name, context! { papers })
+    let papers: Vec<Value> = entries.iter().map(paper).collect();
+    let groups = topics(entries).into_iter().map(|(heading, indices)| {
+        let members = indices.into_iter().map(|index| papers[index].clone());
+        context! { heading => prose(&heading), papers => members.collect::<Value>() }
+    });
+    let groups: Value = groups.collect();
+    templates::render(&environment, name, context! { papers, groups })
+}
+
+/// Renders `reports/claims.md`, the table of all main claims.
+///
+/// # Errors
+/// [`ReportError::Template`], which is a bug.
+pub fn claims_page(entries: &[IndexEntry<'_>]) -> Result<String, ReportError> {
+    let table = overview(Overview::Claims, entries)?.replace("](reports/", "](");
+    let values = context! { table => table.trim_end() };
+    templates::render(&templates::environment()?, "all-claims.md", values)
+}
+
+/// Groups papers under headings and returns their indices.
+///
+/// The core papers come first, then the topics in alphabetical order, then the papers without a topic.
+/// If there is only that last group, its heading is empty.
+pub fn topics(entries: &[IndexEntry<'_>]) -> Vec<(String, Vec<usize>)> {
+    let mut core = Vec::new();
+    let mut by_topic: BTreeMap<String, Vec<usize>> = BTreeMap::new();
+    for (index, entry) in entries.iter().enumerate() {
+        let annotations = entry.manifest.annotations();
+        match annotations.featured {
+            Some(rank) => core.push((rank, index)),
+            None => by_topic.entry(annotations.topic).or_default().push(index),
+        }
+    }
+    core.sort_unstable();
+    let others = by_topic.remove("").unwrap_or_default();
+    let is_alone = core.is_empty() && by_topic.is_empty();
+    let core = core.into_iter().map(|(_, index)| index).collect();
+    let mut groups = vec![("Core papers".to_owned(), core)];
+    groups.extend(by_topic);
+    groups.push((
+        if is_alone { "" } else { "Other papers" }.to_owned(),
+        others,
+    ));
+    groups.retain(|(_, indices)| !indices.is_empty());
+    groups
 }
 
 /// A paper in a few words, for a list of all of them.
@@ -57,11 +100,11 @@ pub struct Card {
     pub slug: String,
     /// Its title, in Markdown.
     pub title: String,
-    /// "Yes.", "Partly." or "No."; empty where the manifest has no answers.
+    /// The answer to "Does it hold?", such as `Partly`.
     pub holds: &'static str,
     /// What it says, in Markdown.
     pub says: String,
-    /// How many of its main claims are reproduced: `5 of 6`.
+    /// How many of its main claims are reproduced: `5 of 6 (2 revised)`; empty if it has none.
     pub headline: String,
     /// Its largest report, relative to the repository.
     pub report: String,
@@ -78,7 +121,7 @@ pub fn cards(entries: &[IndexEntry<'_>]) -> Vec<Card> {
         Some(Card {
             slug: paper.slug.clone(),
             title: prose(&paper.title),
-            holds: holds(results),
+            holds: results.conclusion().answer.name(),
             says: says(entry.manifest),
             headline: share(results),
             report: format!("reports/{size}/{}", paper.slug),
@@ -88,18 +131,21 @@ pub fn cards(entries: &[IndexEntry<'_>]) -> Vec<Card> {
     entries.iter().filter_map(card).collect()
 }
 
-/// Whether a paper holds, in a word; empty where its manifest has no answers.
-fn holds(results: &Results<'_>) -> &'static str {
-    let answers = results.manifest.paper.answers.as_ref();
-    answers.map_or("", |answers| {
-        holds_in_a_word(&answers.holds.claims, results)
-    })
+/// Counts the reproduced main claims, as in `5 of 6 (2 revised)`; empty if there are no main claims.
+fn share(results: &Results<'_>) -> String {
+    let main = results.conclusion().main;
+    match (main.reproduced.len(), main.total(), main.revised.len()) {
+        (_, 0, _) => String::new(),
+        (reproduced, total, 0) => format!("{reproduced} of {total}"),
+        (reproduced, total, revised) => format!("{reproduced} of {total} ({revised} revised)"),
+    }
 }
 
-/// What a paper says, in a sentence: its first main claim, if the manifest says nothing else.
+/// Returns the paper's result in one sentence: `says`, or else its first main claim, or else its first claim.
 fn says(manifest: &Manifest) -> String {
     let mut claims = manifest.claims.iter();
     let first = claims.find(|claim| claim.kind == Kind::Headline);
+    let first = first.or(manifest.claims.first());
     prose(match manifest.paper.says.as_str() {
         "" => first.map_or("", |claim| &claim.says),
         given => given,
@@ -127,6 +173,7 @@ fn paper(entry: &IndexEntry<'_>) -> Value {
         context! {
             size => size.name(),
             word => size.word(),
+            answer => results.conclusion().answer.name(),
             headline => share(results),
             claims => views(results),
         }
@@ -137,7 +184,6 @@ fn paper(entry: &IndexEntry<'_>) -> Value {
         year => manifest.paper.year,
         says => says(manifest),
         // At the largest size.
-        holds => last.map(holds),
         claims => last.map(views),
         basis => read(&manifest.paper.basis),
         sizes => sizes.collect::<Value>(),

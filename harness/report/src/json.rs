@@ -1,16 +1,17 @@
-//! `claims.json`: verdicts for machines. `claims.schema.json` describes it.
+//! The verdicts as JSON: `claims.json`, which `claims.schema.json` describes, and `conclusion.json`.
 
-use harness_core::claims::{Basis, Claim, Controlled, Criterion, Estimand, Part, Verdict};
+use harness_core::claims::{Basis, Claim, Controlled, Counts, Criterion, Estimand, Part, Verdict};
 use minijinja::value::{Serde, ValueKind};
 use minijinja::{Value, context};
 use serde::ser::{Error as _, Serialize, Serializer};
 
 use crate::axes_text::encode;
 use crate::error::ReportError;
+use crate::page::fill;
 use crate::results::{JudgedClaim, Results};
 
 /// The version of the format; a reader should refuse others.
-const CLAIMS_SCHEMA: u32 = 2;
+pub(crate) const CLAIMS_SCHEMA: u32 = 2;
 
 /// A number as `claims.json` writes it: `"inf"`, `"-inf"` or `"nan"` where JSON has none.
 pub fn json_number(value: f64) -> serde_json::Value {
@@ -69,8 +70,64 @@ pub(crate) fn claims(results: &Results<'_>) -> Result<String, ReportError> {
         coverage => coverage.collect::<Value>(),
         claims => judged.map(|(claim, own)| claim_object(results, claim, own)).collect::<Value>(),
     };
+    pretty("claims.json", document)
+}
+
+/// The text of `conclusion.json`: the paper's answer, and the data for which `claims.json` has no keys.
+pub(crate) fn conclusion(results: &Results<'_>) -> Result<String, ReportError> {
+    let manifest = results.manifest;
+    let (conclusion, annotations) = (results.conclusion(), manifest.annotations());
+    let counts = |counts: &Counts| {
+        context! {
+            reproduced => &counts.reproduced,
+            not_reproduced => &counts.not_reproduced,
+            inconclusive => &counts.inconclusive,
+            untested => &counts.untested,
+            revised => &counts.revised,
+        }
+    };
+    let revisions = manifest.claims.iter().flat_map(|claim| {
+        let revisions = annotations.revised.get(&claim.id).into_iter().flatten();
+        revisions.map(|revision| {
+            context! {
+                claim => &claim.id,
+                change => &revision.change,
+                earlier_criterion => &revision.earlier_criterion,
+                earlier_result => &revision.earlier_result,
+            }
+        })
+    });
+    let reclassified = conclusion.reclassified.iter().map(|claim| {
+        context! { claim, reason => &annotations.reclassified[claim] }
+    });
+    let published = annotations.published.iter().map(|row| {
+        context! {
+            what => &row.what,
+            source => &row.source,
+            value => &row.value,
+            ours => fill(results, &row.ours()),
+            note => &row.note,
+        }
+    });
+    let document = context! {
+        schema => 1,
+        paper => &manifest.paper.slug,
+        size => results.size.name(),
+        answer => conclusion.answer.name(),
+        scope => &conclusion.scope,
+        main => counts(&conclusion.main),
+        other => counts(&conclusion.other),
+        revisions => revisions.collect::<Value>(),
+        reclassified => reclassified.collect::<Value>(),
+        published => published.collect::<Value>(),
+        validated => &annotations.validated,
+    };
+    pretty("conclusion.json", document)
+}
+
+fn pretty(file: &str, document: Value) -> Result<String, ReportError> {
     let text = serde_json::to_string_pretty(&Ordered(document))
-        .map_err(|error| ReportError::Template(format!("claims.json: {error}")))?;
+        .map_err(|error| ReportError::Template(format!("{file}: {error}")))?;
     Ok(text + "\n")
 }
 

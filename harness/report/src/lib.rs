@@ -8,6 +8,7 @@
 
 mod axes_text;
 mod collect;
+mod compat;
 mod error;
 mod export;
 mod figure;
@@ -19,22 +20,26 @@ mod own_table;
 mod page;
 mod provenance;
 mod results;
+mod search;
 mod splice;
 mod stability;
 mod tables;
 mod templates;
 
 pub use collect::collect;
+#[expect(deprecated, reason = "released names")]
+pub use compat::{CLAIMS_SCHEMA, Crate, file_stem};
 pub use error::ReportError;
 pub use export::{ExportFormat, Format, RoCrate, export, export_as, latex, write_export};
 pub use figure::LARGEST_SVG;
 pub use files::{Files, Synced, check_place, write_atomically};
-pub use index::{Card, IndexEntry, Overview, cards, overview};
+pub use index::{Card, IndexEntry, Overview, cards, claims_page, overview, topics};
 pub use json::json_number;
 pub use own_table::parquet_as_csv;
-pub use page::{Numbers, Origin, numbers, seen, symbol, verdict_word};
+pub use page::{Numbers, Origin, kind_word, numbers, seen, symbol, verdict_word};
 pub use provenance::{PROVENANCE_FILE, Provenance, Verified};
 pub use results::{Context, JudgedClaim, Report, Results};
+pub use search::{SEARCH_REPLACEMENTS, SearchHit, claim_terms, paper_terms, search};
 pub use splice::{SpliceError, splice};
 pub use stability::{Flips, JudgedSeeds, OtherSeeds, Stability, StabilityEntry, stability_page};
 pub use tables::differences::{Compared, Differences, Pair, differences};

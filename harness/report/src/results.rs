@@ -265,6 +265,11 @@ impl<'a> Results<'a> {
         Conclusion::new(self.manifest, &self.claims, self.size)
     }
 
+    /// Returns the answer to "Does it hold?" as plain text: the verdict, its scope and the manifest's sentences.
+    pub fn answer(&self) -> String {
+        crate::page::answer(self)
+    }
+
     /// What makes these results an error, one sentence each; `strictness` is the size whose rules count.
     pub fn problems(&self, strictness: Size) -> Vec<String> {
         claims::problems(self.manifest, &self.claims, strictness)

@@ -5,7 +5,7 @@ use minijinja::{AutoEscape, Environment, UndefinedBehavior, Value};
 
 use crate::error::ReportError;
 
-const TEMPLATES: [(&str, &str); 10] = [
+const TEMPLATES: [(&str, &str); 11] = [
     ("figure.svg", include_str!("../templates/figure.svg.j2")),
     ("paper.md", include_str!("../templates/paper.md.j2")),
     (
@@ -20,6 +20,10 @@ const TEMPLATES: [(&str, &str); 10] = [
     ("index.md", include_str!("../templates/index.md.j2")),
     ("papers.md", include_str!("../templates/papers.md.j2")),
     ("claims.md", include_str!("../templates/claims.md.j2")),
+    (
+        "all-claims.md",
+        include_str!("../templates/all-claims.md.j2"),
+    ),
     ("stability.md", include_str!("../templates/stability.md.j2")),
     ("junit.xml", include_str!("../templates/junit.xml.j2")),
 ];
@@ -83,7 +87,7 @@ fn comment(text: &str) -> String {
 
 /// Markdown inside one cell of a table: one line, and no bar that would end the cell.
 fn cell(text: &str) -> String {
-    let words: Vec<&str> = text.split_whitespace().collect();
+    let words: Vec<&str> = text.split_ascii_whitespace().collect();
     let mut line = String::new();
     let mut escaped = false;
     for c in words.join(" ").chars() {
@@ -116,7 +120,8 @@ fn quote(text: &str) -> String {
 }
 
 /// Markdown text of a user in which `<` never starts a tag by accident (`a<b` would) and `*` between
-/// letters or digits is a product (`2*a*b`), not emphasis; code spans stay as they are.
+/// letters or digits is a product (`2*a*b`), not emphasis; code spans stay as they are. A percent
+/// sign stays on the line of its number.
 pub fn prose(text: &str) -> String {
     let mut result = String::new();
     // The backticks that end the code span at hand, and those just seen.
@@ -127,6 +132,7 @@ pub fn prose(text: &str) -> String {
         let next = characters.peek();
         let is_product =
             c == '*' && last.is_alphanumeric() && next.is_some_and(|next| next.is_alphanumeric());
+        let is_unit = c == ' ' && last.is_ascii_digit() && next == Some(&'%');
         last = c;
         let opens =
             next.is_some_and(|next| next.is_ascii_alphabetic() || matches!(next, '/' | '!' | '?'));
@@ -134,6 +140,8 @@ pub fn prose(text: &str) -> String {
             result.push_str("&lt;");
         } else if is_product && span == 0 {
             result.push_str("\\*");
+        } else if is_unit && span == 0 {
+            result.push('\u{a0}');
         } else {
             result.push(c);
         }
@@ -187,6 +195,11 @@ mod tests {
     #[test]
     fn anchors_are_those_of_github() {
         assert_eq!(anchor("C1.2 (a)_b"), "c12-a_b");
+    }
+
+    #[test]
+    fn a_percent_sign_stays_with_its_number() {
+        assert_eq!(cell(&prose("5 % of `7 % 2`")), "5\u{a0}% of `7 % 2`");
     }
 
     #[test]

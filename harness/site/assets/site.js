@@ -1,27 +1,28 @@
-// What the pages cannot do alone: filter the list of claims, and draw a picture's numbers anew.
+// Search and filters for papers and claims, and interactive charts of each figure's data.
 "use strict";
 
 // ---- The papers and the list of all claims
 
-const FIRST = 25; // so many claims are shown before someone asks for more
+const FIRST = 25; // the number of claims shown initially
 
-const GREEK = "alpha beta gamma delta epsilon zeta eta theta iota kappa lambda mu nu xi omicron pi rho sigma sigma tau upsilon phi chi psi omega".split(" ");
-
-/** Text as it is compared: without accents and capitals, Greek letters by their names. */
-const folded = text => text.normalize("NFKD").replace(/\p{M}/gu, "").toLowerCase()
-  .replace(/[α-ω]/g, letter => GREEK[letter.charCodeAt(0) - "α".charCodeAt(0)]);
+/** Returns a test of indexed terms for a query; mirrors `Query` in harness/report/src/search.rs. */
+function matcher(query, replacements) {
+  const normalised = replacements.reduce((text, [from, to]) => text.replaceAll(from, to), query.toLowerCase());
+  const words = normalised.split(/[^\p{Alphabetic}\p{N}-]/u).map(word => word.replace(/^-+|-+$/g, "")).filter(Boolean);
+  const stems = words.map(word => word.length > 4 ? word.replace(/(?<!s)s$/, "") : word);
+  return terms => stems.every(stem => [" ", ""].some(hyphen => terms.includes(` ${stem.replaceAll("-", hyphen)}`)));
+}
 
 function listClaims(form) {
   const rows = [...document.querySelectorAll("#list > li")];
-  const cards = [...document.querySelectorAll("#cards > li")];
-  const words = new Map([...rows, ...cards].map(row => [row, folded(row.textContent)]));
+  const cards = [...document.querySelectorAll("#cards li")];
+  const replacements = form.dataset.replacements.split(" ").map(rule => rule.split("="));
   const [count, more] = ["count", "more"].map(id => document.getElementById(id));
   let limit = FIRST;
 
-  const says = (row, text) => folded(text).split(/\s+/).every(term => words.get(row).includes(term));
-  const fits = (row, asked) => {
+  const fits = (row, asked, matches) => {
     const verdicts = [...row.querySelectorAll("[data-verdict]")].map(verdict => verdict.dataset);
-    return says(row, asked.text)
+    return matches(row.dataset.terms)
       && (!asked.paper || row.dataset.paper === asked.paper)
       && (!asked.kind || row.dataset.kind === asked.kind)
       && (!asked.basis || row.dataset.basis.split(" ").includes(asked.basis))
@@ -32,26 +33,28 @@ function listClaims(form) {
   };
   const show = () => {
     const asked = Object.fromEntries(new FormData(form));
-    // As written, what did not hold comes first; so it does within a paper or a kind.
+    const matches = matcher(asked.text, replacements);
+    // The sort is stable, so failed claims stay first within a paper or a kind.
     const place = row => asked.order ? row.dataset[asked.order] : "";
     const sorted = [...rows].sort((a, b) => (place(a) > place(b)) - (place(a) < place(b)));
     document.getElementById("list").append(...sorted);
-    const found = sorted.filter(row => fits(row, asked));
+    const found = sorted.filter(row => fits(row, asked, matches));
     const shown = new Set(found.slice(0, limit));
     for (const row of rows) row.hidden = !shown.has(row);
     for (const verdict of document.querySelectorAll("#list [data-verdict]")) {
       verdict.hidden = Boolean(asked.size) && verdict.dataset.size !== asked.size;
     }
-    // A paper is shown for its claims, or for its own words where nothing else is asked.
+    // A paper is shown if one of its claims matches or, without filters, if its own terms do.
     const papers = new Set(found.map(row => row.dataset.paper));
     const others = Object.entries(asked).some(([name, value]) => value && name !== "text" && name !== "order");
-    for (const card of cards) card.hidden = !papers.has(card.dataset.paper) && (others || !says(card, asked.text));
+    for (const card of cards) card.hidden = !papers.has(card.dataset.paper) && (others || !matches(card.dataset.terms));
+    for (const topic of document.querySelectorAll("#cards section")) topic.hidden = !topic.querySelector("li:not([hidden])");
     const left = cards.filter(card => !card.hidden).length;
     document.body.classList.toggle("searched", found.length < rows.length);
     count.textContent = `${found.length} of ${rows.length} claims, ${left} of ${cards.length} papers.`;
     more.hidden = shown.size === found.length;
     more.textContent = `Show all ${found.length}`;
-    // The address leads to the same choice again.
+    // Keep the query and filters in the URL.
     const query = new URLSearchParams(Object.entries(asked).filter(([, value]) => value));
     history.replaceState(null, "", `${location.pathname}?${query}${location.hash}`);
   };

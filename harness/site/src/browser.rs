@@ -1,4 +1,4 @@
-//! The papers and the list of all claims on the front page, with what a filter needs to know of each.
+//! The papers and claims on the start page, with the data that search and filters use.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -8,14 +8,15 @@ use harness_core::Size;
 use harness_core::claims::{Basis, Claim, Kind, Verdict};
 use harness_core::manifest::Manifest;
 use harness_report::{
-    IndexEntry, JudgedClaim, OtherSeeds, cards, prose, seen, symbol, verdict_word,
+    IndexEntry, JudgedClaim, OtherSeeds, SEARCH_REPLACEMENTS, cards, claim_terms, kind_word,
+    paper_terms, prose, seen, symbol, topics, verdict_word,
 };
 use minijinja::Environment;
 use minijinja::value::Serde;
 use serde::Serialize;
 
 use crate::front::CardView;
-use crate::{markdown, marks};
+use crate::{links, markdown, marks};
 
 const WORST_FIRST: [Verdict; 4] = [
     Verdict::NotReproduced,
@@ -27,13 +28,25 @@ const WORST_FIRST: [Verdict; 4] = [
 /// Everything that the list and its filters show.
 #[derive(Serialize)]
 struct View<'a> {
-    cards: Vec<CardView>,
+    groups: Vec<Group>,
+    /// The name and page of each race that has a report.
+    races: Vec<(String, String)>,
+    has_index: bool,
+    /// The normalisation rules of the search, as `from=to` separated by spaces.
+    replacements: String,
     rows: Vec<Row<'a>>,
     sizes: Vec<Choice>,
     slugs: BTreeSet<&'a str>,
     verdicts: [&'static str; 4],
     kinds: [Choice; 4],
     bases: Vec<Choice>,
+}
+
+/// The papers of one topic.
+#[derive(Serialize)]
+struct Group {
+    heading: String,
+    cards: Vec<CardView>,
 }
 
 /// A claim with its verdict at each size.
@@ -43,13 +56,16 @@ struct Row<'a> {
     title: &'a str,
     id: &'a str,
     says: String,
+    /// Its words in the search index.
+    terms: String,
+    is_revised: bool,
     kind: &'static str,
     kind_word: &'static str,
     basis: Vec<&'static str>,
     verdicts: Vec<Judged>,
     /// Whether the sizes disagree.
     differs: bool,
-    /// Its worst verdict, and its kind, as places in their lists.
+    /// Its worst verdict, and its kind, for sorting.
     #[serde(skip)]
     rank: (Option<usize>, Kind),
 }
@@ -64,7 +80,7 @@ struct Judged {
     word: &'static str,
     mark: String,
     fragile: bool,
-    /// What was seen, as HTML; empty where the claim simply holds.
+    /// The deciding measurement, as HTML; empty if the claim was reproduced.
     seen: String,
 }
 
@@ -117,9 +133,17 @@ pub(crate) fn list(
             word: basis_word(basis),
         })
         .collect();
-    let cards = cards(papers);
+    let rules = SEARCH_REPLACEMENTS
+        .iter()
+        .map(|(from, to)| format!("{from}={to}"));
     let view = View {
-        cards: cards.iter().map(|card| CardView::new(root, card)).collect(),
+        groups: groups(root, papers),
+        races: races(root, papers)
+            .into_iter()
+            .map(|(name, page)| (name, links::html(&page)))
+            .collect(),
+        has_index: root.join("reports/README.md").is_file(),
+        replacements: rules.collect::<Vec<_>>().join(" "),
         sizes: sizes.collect(),
         slugs,
         verdicts: WORST_FIRST.map(Verdict::name),
@@ -128,6 +152,41 @@ pub(crate) fn list(
         rows,
     };
     Ok(templates.get_template("claims.html")?.render(Serde(view))?)
+}
+
+/// Returns the papers that have reports, grouped by topic.
+fn groups(root: &Path, papers: &[IndexEntry<'_>]) -> Vec<Group> {
+    let card = |index: usize| {
+        let card = cards(&papers[index..=index]).pop()?;
+        Some(CardView::new(
+            root,
+            &card,
+            paper_terms(papers[index].manifest),
+        ))
+    };
+    let groups = topics(papers).into_iter().map(|(heading, indices)| Group {
+        heading,
+        cards: indices.into_iter().filter_map(card).collect(),
+    });
+    groups.filter(|group| !group.cards.is_empty()).collect()
+}
+
+/// Returns the races that papers take part in, each with the page of its largest report.
+pub(crate) fn races(root: &Path, papers: &[IndexEntry<'_>]) -> Vec<(String, String)> {
+    let names = papers
+        .iter()
+        .flat_map(|paper| paper.manifest.annotations().races);
+    let page = |name: String| {
+        let pages =
+            [Size::Paper, Size::Quick].map(|size| format!("reports/{size}/{name}/README.md"));
+        let page = pages.into_iter().find(|page| root.join(page).is_file())?;
+        Some((name, page))
+    };
+    names
+        .collect::<BTreeSet<_>>()
+        .into_iter()
+        .filter_map(page)
+        .collect()
 }
 
 impl<'a> Row<'a> {
@@ -154,6 +213,8 @@ impl<'a> Row<'a> {
             title: &manifest.paper.title,
             id: &claim.id,
             says: markdown::line(&prose(&claim.says)),
+            terms: claim_terms(manifest, claim),
+            is_revised: manifest.annotations().is_revised(&claim.id),
             kind: claim.kind.name(),
             kind_word: kind_word(claim.kind),
             basis: claim.basis.iter().map(|basis| basis.name()).collect(),
@@ -186,22 +247,13 @@ impl Judged {
     }
 }
 
-const fn kind_word(kind: Kind) -> &'static str {
-    match kind {
-        Kind::Headline => "main claim",
-        Kind::Secondary => "lesser claim",
-        Kind::Finding => "seen here, not in the paper",
-        Kind::SelfTest => "test of the implementation",
-    }
-}
-
 const fn basis_word(basis: Basis) -> &'static str {
     match basis {
         Basis::FullText => "the full text",
         Basis::Abstract => "the abstract",
         Basis::AuthorsCode => "the authors’ code",
-        Basis::ThirdPartyCode => "others’ code",
-        Basis::Derived => "a derivation here",
-        Basis::Recalled => "memory",
+        Basis::ThirdPartyCode => "third-party code",
+        Basis::Derived => "our derivation",
+        Basis::Recalled => "recollection",
     }
 }

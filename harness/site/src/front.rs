@@ -54,10 +54,12 @@ pub(crate) struct CardView {
     report: String,
     /// The figure that shows the answer.
     image: String,
+    /// Its words in the search index.
+    terms: String,
 }
 
 impl CardView {
-    pub(crate) fn new(root: &Path, card: &Card) -> Self {
+    pub(crate) fn new(root: &Path, card: &Card, terms: String) -> Self {
         let image = card.figure.as_ref().and_then(|figure| {
             let path = format!("{}/{figure}", card.report);
             let drawing = fs::read_to_string(root.join(&path)).ok()?;
@@ -72,6 +74,7 @@ impl CardView {
             headline: card.headline.clone(),
             report: card.report.clone(),
             image: image.unwrap_or_default(),
+            terms,
         }
     }
 }

@@ -35,7 +35,7 @@ pub type Pictures = BTreeMap<String, Numbers>;
 /// Pages that the head of every page leads to, if the repository has them.
 const HEAD: [(&str, &str); 3] = [
     ("reports/README.md", "Reports"),
-    ("docs/methodology.md", "Method"),
+    ("docs/methodology.md", "Methodology"),
     ("docs/glossary.md", "Glossary"),
 ];
 
@@ -91,6 +91,11 @@ pub fn render(
         .filter(|page| root.join(page).is_file());
     let pages = std::iter::once("README.md").chain(pages).chain(also);
     let mut seen: BTreeSet<String> = pages.map(str::to_owned).collect();
+    seen.extend(
+        browser::races(root, papers)
+            .into_iter()
+            .map(|(_, page)| page),
+    );
     let mut waiting: Vec<String> = seen.iter().cloned().collect();
     while let Some(path) = waiting.pop() {
         let read = fs::read(root.join(&path)).with_context(|| path.clone())?;

@@ -15,7 +15,7 @@ const MARKS: [(&str, &str, &str, &str); 7] = [
     (
         "🔎",
         "seen",
-        "confirmed, not in the paper",
+        "confirmed finding",
         "M7 3a4 4 0 1 0 0 8a4 4 0 1 0 0-8M10 10l3.3 3.3",
     ),
     (

@@ -47,8 +47,8 @@ test("claims are searched and filtered, and the address keeps the choice", async
   await page.keyboard.type("sparse text TopK");
   const some = await found(page);
   assert.ok(some > 0 && some < all, `${some} of ${all}`);
-  for (const claim of await page.locator("#list > li:visible").allTextContents()) assert.match(claim, /topk/i);
-  const papers = await page.locator("#cards > li:visible").evaluateAll(list => list.map(card => card.dataset.paper));
+  for (const claim of await page.locator("#list > li:visible").allTextContents()) assert.match(claim, /top-?k/i);
+  const papers = await page.locator("#cards li:visible").evaluateAll(list => list.map(card => card.dataset.paper));
   assert.ok(papers.includes("sparsified-sgd") && !papers.includes("bn-gd-ols"), papers.join(" "));
   await page.locator("#filters summary").click();
   await page.getByRole("button", { name: "Clear" }).click();
@@ -77,6 +77,20 @@ test("a search needs no accents and no Greek keyboard", async () => {
     const some = await search(written);
     assert.ok(some > 0 && some < all, `${some} of ${all} for ${written}`);
     assert.equal(await search(typed), some);
+  }
+});
+
+test("papers are found by keyword and author, in either spelling", async () => {
+  const page = await open(FRONT);
+  for (const [slug, queries] of [
+    ["sparsified-sgd", ["communication", "top-k", "error feedback", "quantization", "quantisation", "Alistarh"]],
+    ["adagrad-norm", ["learning rate", "parameter-free"]],
+  ]) {
+    for (const query of queries) {
+      await page.locator("#filters input[name=text]").fill(query);
+      const shown = await page.locator("#cards li:visible").evaluateAll(list => list.map(card => card.dataset.paper));
+      assert.ok(shown.includes(slug) && !shown.includes("gnn-scm"), `${query}: ${shown}`);
+    }
   }
 });
 
@@ -136,10 +150,10 @@ const papers = async page => page.locator("#cards a").evaluateAll(links => links
 
 test("the start page answers first", async () => {
   const page = await open(FRONT);
-  const cards = page.locator("#cards > li");
+  const cards = page.locator("#cards li");
   assert.ok(await cards.count() >= 13);
   for (const card of await cards.all()) {
-    assert.match(await card.textContent(), /(Yes|Partly|No|settle it|this size)\.[^]*\d+ of \d+ main claims/);
+    assert.match(await card.textContent(), /Does it hold\? (Yes|Partly|No|Undecided)[^]*Main claims reproduced: \d+ of \d+/);
     assert.ok(await card.locator("img").evaluate(image => image.naturalWidth > 0 || !image.complete), "a figure");
   }
   const [search, card, command] = await Promise.all(["#filters", "#cards", "pre.commands"]
@@ -173,7 +187,7 @@ test("without scripts everything can be read", async () => {
   await page.goto(pathToFileURL(join(SITE, FRONT)).href);
   assert.ok(await page.locator("#list > li:visible").count() > 100);
   assert.equal(await page.locator("#filters").isVisible(), false);
-  assert.ok(await page.locator("#cards > li:visible").count() > 10);
+  assert.ok(await page.locator("#cards li:visible").count() > 10);
   await page.locator("#list [data-verdict] a").first().click();
   assert.ok(await page.locator("main img").first().isVisible());
   await context.close();

@@ -168,7 +168,7 @@ pub(crate) fn forest(results: &Results<'_>) -> Scene {
         (Some(PartState::Met), "reproduced"),
         (Some(PartState::Missed), "not reproduced"),
         (Some(PartState::Undecided), "inconclusive"),
-        (None, "control: must miss"),
+        (None, "control: should fail"),
     ] {
         let is_used = |claim: &Claim, finding: &Finding| match state {
             Some(_) => place_of(claim, finding).0 == state,
@@ -200,14 +200,14 @@ pub(crate) fn forest(results: &Results<'_>) -> Scene {
         EDGE - 8.0,
         area.y + 16.0,
         "end",
-        "← misses its criterion",
+        "← criterion not met",
     ));
-    scene.text(Text::new(EDGE + 8.0, area.y + 16.0, "start", "meets it →"));
+    scene.text(Text::new(EDGE + 8.0, area.y + 16.0, "start", "met →"));
     let ticks = [
         (-100.0, "100×"),
         (-10.0, "10×"),
         (-1.0, "1×"),
-        (0.0, "edge"),
+        (0.0, "limit"),
         (1.0, "1×"),
         (10.0, "10×"),
     ];
@@ -239,7 +239,7 @@ pub(crate) fn forest(results: &Results<'_>) -> Scene {
             words,
         ));
     }
-    let unit = "distance from the edge, in units of the criterion";
+    let unit = "distance from the limit, in units of the criterion";
     scene.text(Text::new(WIDTH / 2.0, area.bottom() + 40.0, "middle", unit));
     scene.height = libm::ceil(area.bottom() + 50.0);
     scene

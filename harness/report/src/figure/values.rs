@@ -91,7 +91,7 @@ pub(crate) fn values(
 /// Draws a test, with names in a column of this width, and gives the place below it.
 fn draw(scene: &mut Scene, parts: &[Named<'_>], region: (f64, f64), top: f64, column: f64) -> f64 {
     let first = parts[0].2;
-    let asked = format!("asked: {}", text::criterion(first));
+    let asked = format!("criterion: {}", text::criterion(first));
     let mut y = top;
     for (words, bold) in [(&first.test, true), (&asked, false)] {
         for words in wrapped(words, scene.width - 2.0 * MARGIN) {

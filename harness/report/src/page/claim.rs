@@ -1,25 +1,26 @@
-//! What pages say of one claim.
+//! The template data for one claim.
 
 use std::collections::BTreeSet;
 
 use harness_core::claims::{
     Basis, Claim, Control, Controlled, Finding, Idle, Kind, Part, PartState, Tested, Verdict,
 };
-use harness_core::manifest::Manifest;
+use harness_core::manifest::{Annotations, Manifest};
 use harness_core::size::Size;
 use minijinja::{Value, context};
 
 use super::text;
 use super::words::words;
 use crate::figure::worst_parts;
+use crate::number::significant;
 use crate::results::JudgedClaim;
 use crate::stability::OtherSeeds;
 use crate::templates::{literal, prose};
 
-/// So many parts stand in the table of a claim's page.
+/// The number of parts in the table on a claim's page.
 const WORST: usize = 6;
 
-/// A claim as the templates see it; every text is Markdown.
+/// Returns the template data of a claim; every text is Markdown.
 pub(crate) fn claim_view(
     manifest: &Manifest,
     claim: &Claim,
@@ -65,17 +66,35 @@ pub(crate) fn claim_view(
         .map(|deviation| &deviation.id);
     let experiments: BTreeSet<&str> = claim.tests.iter().map(|test| &*test.experiment).collect();
     let (measured, asked) = words(manifest, claim, finding);
+    let annotations = manifest.annotations();
+    let revisions = annotations.revised.get(&claim.id).into_iter().flatten();
+    let revisions = revisions.map(|revision| {
+        let phrase = |text: &str| prose(text.trim().trim_end_matches('.'));
+        context! {
+            change => prose(revision.change.trim()),
+            criterion => phrase(&revision.earlier_criterion),
+            result => phrase(&revision.earlier_result),
+        }
+    });
+    let reclassified = annotations.reclassified.get(&claim.id);
+    let looks = claim
+        .tests
+        .iter()
+        .map(|test| annotations.looks(&test.experiment));
+    let looks = looks.max().unwrap_or(1);
     context! {
+        is_revised => annotations.is_revised(&claim.id),
+        revisions => revisions.collect::<Value>(),
+        reclassified => reclassified.map(|reason| prose(reason.trim())),
+        looks,
+        level => level(looks, 1),
+        is_inconclusive => verdict == Verdict::Inconclusive,
+        is_out_of_looks => is_out_of_looks(manifest, &annotations, claim, finding, size),
         id => &claim.id,
         kind => claim.kind.name(),
-        kind_word => match claim.kind {
-            Kind::Headline => "Main claim of the paper",
-            Kind::Secondary => "Lesser claim of the paper",
-            Kind::Finding => "Seen here, not in the paper",
-            Kind::SelfTest => "Test of the implementation, no result of the paper",
-        },
-        says => prose(&claim.says),
-        source => prose(&claim.source),
+        kind_word => text::kind_word(claim.kind),
+        says => prose(claim.says.trim()),
+        source => prose(claim.source.trim().trim_end_matches('.')),
         basis => text::basis(&claim.basis),
         sign => text::symbol(claim.kind, verdict),
         verdict => text::verdict_word(claim.kind, verdict),
@@ -89,14 +108,47 @@ pub(crate) fn claim_view(
         is_notable => verdict != Verdict::Reproduced || finding.is_fragile(),
         is_fragile => finding.is_fragile(),
         deviations => deviations.collect::<Value>(),
-        sheet => prose(&claim.sheet),
-        tolerance => prose(&claim.tolerance),
+        sheet => prose(claim.sheet.trim()),
+        tolerance => prose(claim.tolerance.trim()),
         uncontrolled => tests.iter().filter_map(uncontrolled).collect::<Value>(),
+        has_controls => !claim.controls.is_empty() || !claim.uncontrolled.is_empty(),
         controls => controls.collect::<Value>(),
         parts => parts.collect::<Value>(),
         part_count => all.len(),
         experiments => experiments.into_iter().collect::<Value>(),
     }
+}
+
+/// Returns the confidence level of one of `parts` intervals at one of `looks` looks, as a percentage.
+fn level(looks: u32, parts: usize) -> String {
+    let error = 5.0 / f64::from(looks) / parts as f64;
+    format!("{}\u{a0}%", significant(100.0 - error, 4))
+}
+
+/// Returns whether every undecided part of a claim has used the last of several declared looks.
+fn is_out_of_looks(
+    manifest: &Manifest,
+    annotations: &Annotations,
+    claim: &Claim,
+    finding: &Finding,
+    size: Size,
+) -> bool {
+    let has_looks = |name: &str| annotations.looks(name) > 1;
+    let mut tests = claim.tests.iter();
+    if finding.verdict != Verdict::Inconclusive || !tests.any(|test| has_looks(&test.experiment)) {
+        return false;
+    }
+    let mut last = manifest.clone();
+    last.set_looks(u32::MAX);
+    let mut undecided = finding
+        .parts
+        .iter()
+        .filter(|part| part.state == PartState::Undecided);
+    undecided.all(|part| {
+        let test = claim.tests.iter().find(|test| test.name == part.test);
+        let spec = test.and_then(|test| last.experiment(&test.experiment));
+        spec.is_some_and(|spec| part.n >= *spec.replicates.at(size) as usize)
+    })
 }
 
 /// A test that no control makes fail, with the reason if the manifest gives one.
@@ -111,16 +163,16 @@ fn uncontrolled(test: &Tested<'_>) -> Option<(String, String)> {
 /// What became of a claim under a control, in sentences.
 fn became(declared: &Control, control: &Finding, size: Size) -> String {
     match (control.verdict, &declared.finding) {
-        (Verdict::NotReproduced, _) => "The claim fails, as it must.".to_owned(),
+        (Verdict::NotReproduced, _) => "The claim fails, as expected.".to_owned(),
         _ if !declared.is_judged_at(size) => "Not judged at this size.".to_owned(),
         (Verdict::Reproduced, Some(finding)) => {
             let finding = prose(finding.trim_end_matches('.'));
             format!("The claim holds here too. {finding}.")
         }
         (Verdict::Reproduced, None) => {
-            "**The claim holds here too, so it says little.**".to_owned()
+            "**The claim holds here too, so the test is weak evidence.**".to_owned()
         }
-        (Verdict::Inconclusive, _) => "**Undecided.**".to_owned(),
+        (Verdict::Inconclusive, _) => "**Inconclusive.**".to_owned(),
         (Verdict::Untested, _) => {
             let reason = prose(control.reason.trim_end_matches('.'));
             format!("Not measured: {reason}.")
@@ -150,13 +202,13 @@ fn remarks(claim: &Claim, finding: &JudgedClaim, tests: &[Tested<'_>], size: Siz
         }
     }
     for (text, names) in [
-        ("As it must, it fails under {}.", expected),
+        ("As expected, the claim fails under {}.", expected),
         (
-            "It now fails under {}, though the manifest records that it does not.",
+            "It fails under {}, although the manifest records that it holds there.",
             new,
         ),
         (
-            "Whether it fails under {}, as it must, is not settled.",
+            "It should fail under {}, but that result is inconclusive.",
             open,
         ),
     ] {
@@ -165,14 +217,14 @@ fn remarks(claim: &Claim, finding: &JudgedClaim, tests: &[Tested<'_>], size: Siz
         }
     }
     let (without, all) = (tests.iter().filter_map(uncontrolled).count(), tests.len());
-    if without > 0 {
+    if without > 0 && (!claim.controls.is_empty() || !claim.uncontrolled.is_empty()) {
         remarks.push(match all {
-            1 => "No control was found under which it fails.".to_owned(),
-            _ => format!("For {without} of its {all} tests no control was found that fails."),
+            1 => "No control makes it fail.".to_owned(),
+            _ => format!("No control makes {without} of its {all} tests fail."),
         });
     }
     if tests.iter().any(|test| test.idle == Idle::Met) {
-        remarks.push("A method that does nothing would meet some of it as well.".to_owned());
+        remarks.push("A method that does nothing would also pass some of its tests.".to_owned());
     }
     if finding.is_as_at_quick {
         remarks.push("The numbers are the same as at size quick.".to_owned());
@@ -187,7 +239,7 @@ fn notes(claim: &Claim, finding: &JudgedClaim, size: Size) -> Vec<String> {
         return notes;
     }
     if is_recalled(claim) {
-        notes.push("Recalled, not read.".to_owned());
+        notes.push("Recalled; not checked against the paper.".to_owned());
     }
     if let Some(seeds) = finding.under_other_seeds.filter(OtherSeeds::is_fragile) {
         let place = if seeds.size == size {
@@ -207,7 +259,7 @@ fn notes(claim: &Claim, finding: &JudgedClaim, size: Size) -> Vec<String> {
         survives.then(|| match &declared.finding {
             Some(finding) => format!("{}.", prose(finding.trim_end_matches('.'))),
             None => format!(
-                "It holds under “{}” as well, so it says little.",
+                "It also holds under the control “{}”, so the test is weak evidence.",
                 prose(&declared.name)
             ),
         })
@@ -222,26 +274,37 @@ fn is_recalled(claim: &Claim) -> bool {
         && !claim.basis.iter().copied().any(text::is_read)
 }
 
-/// What was measured where the claim is decided and what was asked, in sentences of Markdown.
+/// Describes the measurement that decides a claim and its criterion, in Markdown.
 pub fn seen(manifest: &Manifest, claim: &Claim, finding: &Finding) -> String {
     let (measured, asked) = words(manifest, claim, finding);
     let judged = Some(finding).filter(|finding| finding.reason.is_empty());
     let Some(part) = judged.and_then(|finding| finding.deciding(claim)) else {
         return format!("This was {measured}.");
     };
-    let mut sentences = vec![format!("Measured: {measured}. Asked: {asked}.")];
+    let mut sentences = vec![format!("Measured: {measured}. Criterion: {asked}.")];
     let all = finding.parts.len();
     if part.state != PartState::Met && all > 1 {
         let parts = finding.parts.iter();
         let same = parts.filter(|other| other.state == part.state).count();
-        let state = match part.state {
-            PartState::Undecided => "were inconclusive",
-            _ => "missed that",
+        let state = match (part.state, same) {
+            (PartState::Undecided, 1) => "is inconclusive",
+            (PartState::Undecided, _) => "are inconclusive",
+            _ => "failed",
         };
         sentences.push(format!("{same} of {all} measurements {state}."));
+        if part.state == PartState::Undecided && part.margin < 0.0 {
+            let test = claim.tests.iter().find(|test| test.name == part.test);
+            let looks = test.map_or(1, |test| manifest.annotations().looks(&test.experiment));
+            sentences.push(format!(
+                "This {} confidence interval lies outside the criterion. But a claim with {all} \
+                 measurements fails only if a wider {} interval does, and that one still overlaps it.",
+                level(looks, 1),
+                level(looks, all)
+            ));
+        }
     }
     if let (PartState::Undecided, Some(needed)) = (part.state, part.needed) {
-        sentences.push(format!("About {needed} runs would settle it."));
+        sentences.push(format!("About {needed} runs would decide it."));
     }
     sentences.join(" ")
 }

@@ -43,7 +43,7 @@ pub(super) fn experiment_view(results: &Results<'_>, experiment: &ExperimentSpec
     let claims = results.manifest.claims.iter().filter(reads);
     context! {
         name => &experiment.name,
-        question => prose(&experiment.question),
+        question => prose(experiment.question.trim()),
         analysis => prose(&experiment.analysis),
         // Axes that take one value, and those that take several.
         fixed => (!fixed.is_empty()).then(|| code(&fixed.to_string())),
@@ -74,6 +74,17 @@ fn cases(experiment: &ExperimentSpec) -> Vec<String> {
     }
 }
 
+/// Returns the number of replicates in the report, which further looks may have raised.
+fn replicates<'a>(
+    experiment: &ExperimentSpec,
+    size: Size,
+    cells: impl Iterator<Item = &'a CellRow>,
+) -> u32 {
+    let own = cells.filter(|cell| cell.experiment == experiment.name);
+    own.map(|cell| cell.replicate + 1)
+        .fold(*experiment.replicates.at(size), u32::max)
+}
+
 /// `12 grid points × 10 replicates, 20 more for controls; 140 cells, all done`.
 fn counted(experiment: &ExperimentSpec, size: Size, cells: &[&CellRow]) -> String {
     let number = |count: usize, what: &str| match count {
@@ -81,7 +92,7 @@ fn counted(experiment: &ExperimentSpec, size: Size, cells: &[&CellRow]) -> Strin
         _ => format!("{count} {what}s"),
     };
     let points = grid::points(experiment, size).len();
-    let replicates = *experiment.replicates.at(size) as usize;
+    let replicates = replicates(experiment, size, cells.iter().copied()) as usize;
     let mut text = format!(
         "{} × {}",
         number(points, "grid point"),
@@ -137,7 +148,11 @@ pub(super) fn figure_view(
     } else {
         format!(", pooled over {}", pooled.join(", "))
     };
-    let how = match Band::for_replicates(*experiment.replicates.at(results.size)) {
+    let how = match Band::for_replicates(replicates(
+        experiment,
+        results.size,
+        results.report.cells.iter(),
+    )) {
         _ if largest < 2 => "One run for each point.".to_owned(),
         Band::Range => format!("Line: median of {largest} runs{over}; band: their range."),
         Band::Deciles => {

@@ -1,6 +1,7 @@
 //! The pages of one paper at one size: a summary, one for each claim, one for each experiment.
 
 mod claim;
+mod example;
 mod experiment;
 mod numbers;
 mod paper;
@@ -17,8 +18,9 @@ use minijinja::{Value, context};
 pub(crate) use self::claim::claim_view;
 pub use self::claim::seen;
 pub use self::numbers::{Numbers, numbers};
-pub(crate) use self::paper::{holds_in_a_word, read, share};
-pub use self::text::{symbol, verdict_word};
+pub(crate) use self::paper::{answer, read};
+pub use self::text::{kind_word, symbol, verdict_word};
+pub(crate) use self::words::fill;
 
 use self::experiment::{experiment_view, figure_view};
 use self::paper::paper_view;
@@ -60,7 +62,7 @@ fn size_view(size: Size) -> Value {
     context! { word => size.word(), folder => size.name() }
 }
 
-/// Renders the pages, figures and `claims.json` of a report, as files relative to its folder. Pure:
+/// Renders the pages, figures and JSON files of a report, as files relative to its folder. Pure:
 /// the same bytes for the same manifest, numbers and findings.
 ///
 /// # Errors
@@ -142,6 +144,7 @@ pub(crate) fn render(results: &Results<'_>, origin: &Origin) -> Result<Files, Re
         put(format!("experiments/{}.md", spec.name), text);
     }
     put("claims.json".to_owned(), json::claims(results)?);
+    put("conclusion.json".to_owned(), json::conclusion(results)?);
     Ok(files)
 }
 

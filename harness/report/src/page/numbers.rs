@@ -134,7 +134,7 @@ fn replicates(manifest: &Manifest, claim: &Claim, finding: &Finding, rows: &[Mea
                 axes: Axes::new(),
             })
             .collect(),
-        overlays: vec!["edge of the criterion".to_owned()],
+        overlays: vec!["limit of the criterion".to_owned()],
         panels: worst_parts(claim, finding).into_iter().map(panel).collect(),
         is_scattered: true,
         ..Plot::default()

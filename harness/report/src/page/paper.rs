@@ -1,37 +1,76 @@
-//! What pages say of the paper itself.
+//! The template data for a paper as a whole.
 
 use harness_core::claims::{Basis, Kind, Verdict};
-use harness_core::manifest::{Answer, PaperInfo};
+use harness_core::manifest::{Answer, Answers, PaperInfo};
 use harness_core::run::Outcome;
 use minijinja::{Value, context};
 
+use super::example::example;
 use super::experiment::outcomes;
 use super::text::{self, symbol};
 use super::words::fill;
-use crate::results::{JudgedClaim, Results};
+use crate::results::Results;
 use crate::templates::prose;
 
-/// A paper as the templates see it; every text is Markdown.
+/// Returns the template data of a paper; every text is Markdown.
 pub(super) fn paper_view(results: &Results<'_>) -> Value {
     let Results {
         manifest, report, ..
     } = results;
     let paper = &manifest.paper;
+    let (conclusion, annotations) = (results.conclusion(), manifest.annotations());
+    let main = &conclusion.main;
+    let link_to = |id: &String, is_signed: bool| {
+        let sign = if is_signed { sign_of(results, id) } else { "" };
+        context! { id, sign, is_revised => annotations.is_revised(id) }
+    };
+    let links = |ids: &[String], is_signed| -> Value {
+        ids.iter().map(|id| link_to(id, is_signed)).collect()
+    };
+    let answers = answers(results).into_iter().flat_map(Answers::all);
+    let answers = answers.enumerate().map(|(index, answer)| {
+        // The first answer is followed by separate lists of these.
+        let is_listed = |id| main.not_reproduced.contains(id) || main.inconclusive.contains(id);
+        let claims = answer
+            .claims
+            .iter()
+            .filter(|id| index > 0 || !is_listed(id));
+        let claims = claims.map(|id| {
+            let verdict = results.finding(id).map(|finding| finding.verdict);
+            link_to(id, verdict != Some(Verdict::Reproduced))
+        });
+        context! {
+            question => prose(&answer.question),
+            text => prose(&sentences(results, answer).join(" ")),
+            claims => claims.collect::<Value>(),
+        }
+    });
     let cells = report.cells.iter();
     let failed = cells.filter(|cell| matches!(cell.outcome, Outcome::Failed { .. }));
+    let judged = results.judged();
+    let fragile = judged.filter(|(claim, own)| claim.kind == Kind::Headline && own.is_fragile());
     let coverage = manifest.coverage.iter().map(|covered| {
-        let claims = covered.claims.iter().map(|id| (sign_of(results, id), id));
         context! {
             sentence => prose(&covered.sentence),
-            claims => claims.collect::<Value>(),
+            claims => links(&covered.claims, true),
             untested => prose(covered.untested.as_deref().unwrap_or_default()),
+        }
+    });
+    let published = annotations.published.iter().map(|row| {
+        let ours = fill(results, &row.ours());
+        context! {
+            what => prose(&row.what),
+            source => prose(row.source.trim().trim_end_matches('.')),
+            value => prose(&row.value),
+            ours => prose(ours.as_deref().unwrap_or("not measured at this size")),
+            note => prose(&row.note),
         }
     });
     let deviations = manifest.deviations.iter().map(|deviation| {
         context! {
             id => &deviation.id,
             claims => &deviation.claims,
-            says => prose(&deviation.says),
+            says => prose(deviation.says.trim()),
         }
     });
     let formula = paper.formula.as_ref();
@@ -40,24 +79,32 @@ pub(super) fn paper_view(results: &Results<'_>) -> Value {
         slug => &paper.slug,
         title => prose(&paper.title),
         citation => citation(paper),
-        links => paper.links.iter().map(|(name, place)| link(name, place)).collect::<Value>(),
+        links => paper.links.iter().map(|(name, address)| link(name, address)).collect::<Value>(),
+        intro => prose(annotations.intro.trim()),
         summary => prose(paper.summary.trim()),
         basis => read(&paper.basis),
-        answers => answers(results),
+        answer => conclusion.answer.name(),
+        scope => prose(&conclusion.scope),
+        answers => answers.collect::<Value>(),
+        not_reproduced => links(&main.not_reproduced, false),
+        inconclusive => links(&main.inconclusive, false),
+        reclassified => links(&conclusion.reclassified, false),
+        counts => (main.total() > 0).then(|| main.to_string()),
+        fragile => fragile.count(),
         formula => formula.map(|main| context! { latex => &main.latex, says => prose(&main.says) }),
-        counts => counts(results),
-        // The abstract, sentence by sentence.
+        published => published.collect::<Value>(),
+        validated => annotations.validated.iter().map(|text| prose(text.trim())).collect::<Value>(),
+        example => example(&annotations.example),
+        races => &annotations.races,
         coverage => coverage.collect::<Value>(),
         deviations => deviations.collect::<Value>(),
-        // How many cells there are and how they ended.
         cells => outcomes(report.cells.iter()),
         failed => failed.count(),
-        // What runs its cells, if it is a program of the paper's own.
         program => program.map(|worker| worker.command.join(" ")),
     }
 }
 
-/// What was read of a paper, and that its text was not; empty if nothing is said.
+/// Lists the sources that were read, and says so if the full text was not; empty if none is stated.
 pub(crate) fn read(basis: &[Basis]) -> String {
     let read: Vec<Basis> = basis
         .iter()
@@ -72,22 +119,18 @@ pub(crate) fn read(basis: &[Basis]) -> String {
     }
 }
 
+/// Returns the authors, venue and year, as far as they are given.
 fn citation(paper: &PaperInfo) -> String {
-    let authors = paper.authors.join(", ");
-    let year = paper.year.to_string();
-    let venue = prose(&paper.venue);
-    let place = if venue.is_empty() {
-        year
-    } else if venue.contains(&year) {
-        format!("*{venue}*")
-    } else {
-        format!("*{venue}*, {year}")
-    };
-    if authors.is_empty() {
-        format!("{place}.")
-    } else {
-        format!("{}. {place}.", prose(&authors))
+    let mut venue = Vec::new();
+    if !paper.venue.is_empty() {
+        venue.push(format!("*{}*", prose(&paper.venue)));
     }
+    if paper.year != 0 && !paper.venue.contains(&paper.year.to_string()) {
+        venue.push(paper.year.to_string());
+    }
+    let parts = [prose(&paper.authors.join(", ")), venue.join(", ")];
+    let parts = parts.into_iter().filter(|part| !part.is_empty());
+    parts.map(|part| part + ".").collect::<Vec<_>>().join(" ")
 }
 
 /// A link from a name and an address, an arXiv number or a DOI.
@@ -109,141 +152,38 @@ fn link(name: &str, address: &str) -> String {
     }
 }
 
-/// The answers to a reader's first questions, in Markdown; none if the manifest gives none, or if it was
-/// cut down to some of the claims that they rest on.
-fn answers(results: &Results<'_>) -> Vec<Value> {
-    let Some(answers) = &results.manifest.paper.answers else {
-        return Vec::new();
-    };
-    let all = answers.all();
-    let mut claims = all.iter().flat_map(|answer| &answer.claims);
-    if !claims.all(|id| results.finding(id).is_some()) {
-        return Vec::new();
-    }
-    let view = |answer: &Answer, first: Option<&str>| {
-        let says = answer.says.iter().filter_map(|one| fill(results, one));
-        let mut sentences: Vec<String> = first.map(str::to_owned).into_iter().collect();
-        sentences.extend(says.map(|sentence| prose(&sentence)));
-        if sentences.is_empty() {
-            sentences.push("This was not measured at this size.".to_owned());
-        }
-        let sign = |id: &String| match verdict_of(results, id) {
-            Verdict::Reproduced => "",
-            _ => sign_of(results, id),
-        };
-        context! {
-            question => prose(&answer.question),
-            text => sentences.join(" "),
-            // What it rests on, with signs where that is not *reproduced*.
-            claims => answer.claims.iter().map(|id| (sign(id), id)).collect::<Value>(),
-        }
-    };
-    let [holds, gain, usage] = all;
-    vec![
-        view(holds, Some(holds_in_a_word(&holds.claims, results))),
-        view(gain, None),
-        view(usage, None),
-    ]
+/// Returns the manifest's answers, unless a claim that they cite was left out of the run.
+fn answers<'a>(results: &Results<'a>) -> Option<&'a Answers> {
+    results.manifest.paper.answers.as_ref().filter(|answers| {
+        let mut cited = answers.all().into_iter().flat_map(|answer| &answer.claims);
+        cited.all(|id| results.finding(id).is_some())
+    })
 }
 
-/// Whether something holds, from the findings on the claims that say so.
-pub(crate) fn holds_in_a_word(claims: &[String], results: &Results<'_>) -> &'static str {
-    let verdicts = claims.iter().map(|id| verdict_of(results, id));
-    first_word(&verdicts.collect::<Vec<_>>())
+/// Returns the sentences of an answer whose numbers were all measured.
+fn sentences(results: &Results<'_>, answer: &Answer) -> Vec<String> {
+    let says = answer.says.iter();
+    says.filter_map(|sentence| fill(results, sentence))
+        .collect()
 }
 
-fn verdict_of(results: &Results<'_>, id: &str) -> Verdict {
-    let finding = results.finding(id);
-    finding.map_or(Verdict::Untested, |finding| finding.verdict)
+/// Returns the answer to "Does it hold?" as one line of plain text.
+pub(crate) fn answer(results: &Results<'_>) -> String {
+    let conclusion = results.conclusion();
+    let mut parts = vec![format!("{}.", conclusion.answer.name()), conclusion.scope];
+    parts.extend(answers(results).map_or_else(Vec::new, |all| sentences(results, &all.holds)));
+    let words: Vec<&str> = parts
+        .iter()
+        .flat_map(|part| part.split_whitespace())
+        .collect();
+    words.join(" ")
 }
 
-/// Whether something holds, from the verdicts of the claims that say so. Untested ones do not count:
-/// some data sets are read at one size only.
-fn first_word(verdicts: &[Verdict]) -> &'static str {
-    let has = |verdict| verdicts.contains(&verdict);
-    match (
-        has(Verdict::Reproduced),
-        has(Verdict::NotReproduced),
-        has(Verdict::Inconclusive),
-    ) {
-        (true, false, false) => "Yes.",
-        (true, ..) => "Partly.",
-        (false, true, _) => "No.",
-        (false, false, true) => "The measurements do not settle it.",
-        (false, false, false) => "This was not tested at this size.",
-    }
-}
-
-/// The sign of the claim with this id; that of an untested one if it was left out of the run.
+/// Returns the sign of a claim's verdict; that of an untested claim if it was left out of the run.
 fn sign_of(results: &Results<'_>, id: &str) -> &'static str {
     let found = results.judged().find(|(claim, _)| claim.id == id);
     found.map_or(
         symbol(Kind::Headline, Verdict::Untested),
         |(claim, finding)| symbol(claim.kind, finding.verdict),
     )
-}
-
-fn main_claims<'a>(results: &'a Results<'_>) -> Vec<&'a JudgedClaim> {
-    let judged = results.judged();
-    let main = judged.filter(|(claim, _)| claim.kind == Kind::Headline);
-    main.map(|(_, finding)| finding).collect()
-}
-
-/// How many main claims are reproduced: `5 of 6`.
-pub(crate) fn share(results: &Results<'_>) -> String {
-    let claims = main_claims(results);
-    let reproduced = claims
-        .iter()
-        .filter(|one| one.verdict == Verdict::Reproduced);
-    format!("{} of {}", reproduced.count(), claims.len())
-}
-
-/// `5 of 6 main claims reproduced, 1 inconclusive`; `None` if there are no main claims.
-fn counts(results: &Results<'_>) -> Option<String> {
-    let claims = main_claims(results);
-    let plural = match claims.len() {
-        0 => return None,
-        1 => "",
-        _ => "s",
-    };
-    let mut text = format!("{} main claim{plural} reproduced", share(results));
-    let others = [
-        Verdict::NotReproduced,
-        Verdict::Inconclusive,
-        Verdict::Untested,
-    ]
-    .map(|verdict| {
-        let count = claims.iter().filter(|one| one.verdict == verdict).count();
-        (count, verdict.name())
-    });
-    let fragile = claims.iter().filter(|one| one.is_fragile()).count();
-    for (count, word) in others.into_iter().chain([(fragile, "fragile")]) {
-        if count > 0 {
-            text.extend([", ", &count.to_string(), " ", word]);
-        }
-    }
-    Some(text)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn verdicts_decide_the_first_word() {
-        use Verdict::{Inconclusive, NotReproduced, Reproduced, Untested};
-        for (verdicts, word) in [
-            (&[Reproduced, Reproduced][..], "Yes."),
-            (&[Reproduced, Untested], "Yes."),
-            (&[Reproduced, NotReproduced], "Partly."),
-            (&[NotReproduced, Inconclusive], "No."),
-            (
-                &[Inconclusive, Untested],
-                "The measurements do not settle it.",
-            ),
-            (&[Untested], "This was not tested at this size."),
-        ] {
-            assert_eq!(first_word(verdicts), word, "{verdicts:?}");
-        }
-    }
 }

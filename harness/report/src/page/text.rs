@@ -36,6 +36,16 @@ pub const fn verdict_word(kind: Kind, verdict: Verdict) -> &'static str {
     }
 }
 
+/// Returns the name of a kind of claim.
+pub const fn kind_word(kind: Kind) -> &'static str {
+    match kind {
+        Kind::Headline => "main claim",
+        Kind::Secondary => "secondary claim",
+        Kind::Finding => "additional finding",
+        Kind::SelfTest => "test of the implementation",
+    }
+}
+
 /// Whether a statement with this basis was read somewhere.
 pub(super) fn is_read(basis: Basis) -> bool {
     !matches!(basis, Basis::Derived | Basis::Recalled)
@@ -47,9 +57,9 @@ pub(crate) fn basis(basis: &[Basis]) -> String {
         Basis::FullText => "full text",
         Basis::Abstract => "abstract",
         Basis::AuthorsCode => "authors’ code",
-        Basis::ThirdPartyCode => "others’ code",
-        Basis::Derived => "a derivation here",
-        Basis::Recalled => "memory",
+        Basis::ThirdPartyCode => "third-party code",
+        Basis::Derived => "our derivation",
+        Basis::Recalled => "recollection",
     };
     let words: Vec<&str> = basis.iter().map(word).collect();
     words.join(", ")
@@ -63,8 +73,8 @@ fn percent(share: f64) -> String {
 pub(crate) fn criterion(part: &Part) -> String {
     let region = asked(&Format::Plain, &part.criterion);
     match part.estimand {
-        Estimand::Mean => format!("{region}, on average"),
-        Estimand::Median => format!("{region}, in the median"),
+        Estimand::Mean => format!("mean {region}"),
+        Estimand::Median => format!("median {region}"),
         Estimand::Share { at_least } => {
             format!("{region}, in at least {} of runs", percent(at_least))
         }
@@ -140,11 +150,11 @@ pub(crate) fn range(part: &Part) -> String {
     }
 }
 
-/// The state of a part; says roughly how many replicates would settle it.
+/// The state of a part; says roughly how many replicates would decide it.
 pub(crate) fn state(part: &Part) -> String {
     let word = part.state.name();
     match part.needed.filter(|_| part.state == PartState::Undecided) {
-        Some(needed) => format!("{word}; about {needed} replicates would settle it"),
+        Some(needed) => format!("{word}; about {needed} replicates would decide it"),
         None => word.to_owned(),
     }
 }
@@ -207,7 +217,7 @@ mod tests {
             (-0.998_2, -1.001_3, -0.995_1),
         );
         assert_eq!(measured(&mean), "−0.9982 [−1.0013, −0.9951], n = 10");
-        assert_eq!(criterion(&mean), "between −1.05 and −0.95, on average");
+        assert_eq!(criterion(&mean), "mean between −1.05 and −0.95");
         let half = Estimand::Share { at_least: 0.5 };
         let share = part(half, (f64::NEG_INFINITY, 0.1), (0.9, 0.554_984, 0.997_471));
         assert_eq!(measured(&share), "9 of 10 meet it [55.5 %, 99.7 %]");

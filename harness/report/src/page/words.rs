@@ -8,7 +8,7 @@ use harness_core::manifest::{Format, Manifest, Piece, Quantity, Sentence, Shown}
 
 use super::text;
 use crate::figure::axes_label;
-use crate::number::{brief, significant};
+use crate::number::{brief, magnitude, rounded, significant};
 use crate::results::{Results, file_stem};
 use crate::templates::{literal, prose};
 
@@ -38,7 +38,7 @@ pub(super) fn words(manifest: &Manifest, claim: &Claim, finding: &Finding) -> (S
         if let Statistic::Compare { denominators, .. } = &test.statistic {
             notes.push(match denominators.as_slice() {
                 [only] => format!("against {}", literal(&axes_label(manifest, only))),
-                _ => "against the best rival".to_owned(),
+                _ => "against the best baseline".to_owned(),
             });
         }
     }
@@ -77,14 +77,15 @@ fn of_part(manifest: &Manifest, test: &Test, part: &Part) -> (String, String) {
     }
 }
 
-/// The estimate; its interval where that does not settle the claim.
+/// Returns the estimate, with its confidence interval if it has one.
 fn measured(manifest: &Manifest, test: &Test, part: &Part) -> String {
     let number = |format: &Format| {
-        let text = |value| written(format, Measured::new(value, part.low, part.high)?);
-        match (part.state, text(part.low), text(part.high)) {
-            (PartState::Undecided, Some(low), Some(high)) => format!("{low} to {high}"),
-            _ => text(part.estimate).unwrap_or_else(|| "no finite value".to_owned()),
-        }
+        let has_interval = matches!(part.estimand, Estimand::Mean | Estimand::Median);
+        with_interval(format, [part.estimate, part.low, part.high])
+            .filter(|_| has_interval)
+            .or_else(|| written(format, Measured::of(part)?))
+            .or_else(|| Measured::of(part).map(|number| number.text(3)))
+            .unwrap_or_else(|| "no finite value".to_owned())
     };
     if let Some(sentence) = &test.measured {
         return prose(&with_number(sentence, number));
@@ -97,6 +98,51 @@ fn measured(manifest: &Manifest, test: &Test, part: &Part) -> String {
         let number = number(&Format::Plain);
         unit.map_or(number.clone(), |unit| format!("{number} {}", prose(unit)))
     })
+}
+
+/// Formats an estimate with its interval, such as `4.0× [3.3, 5.0] fewer`.
+///
+/// Returns `None` if the interval is unbounded, or too narrow to show in four digits.
+fn with_interval(format: &Format, numbers: [f64; 3]) -> Option<String> {
+    let [value, low, high] = numbers;
+    let (scaled, unit, word) = match format {
+        Format::Plain => (numbers, "", None),
+        Format::Percent => (numbers.map(|x| 100.0 * x), " %", None),
+        Format::Compared { .. } if value <= 0.0 => return None,
+        Format::Compared { more, .. } if value >= 2.0 || value >= 1.0 && high > 3.0 => {
+            (numbers, "×", Some(more))
+        }
+        Format::Compared { more, .. } if value >= 1.0 => {
+            (numbers.map(|x| 100.0 * (x - 1.0)), " %", Some(more))
+        }
+        Format::Compared { less, .. } if value <= 0.5 && low > 0.0 => {
+            ([value, high, low].map(f64::recip), "×", Some(less))
+        }
+        Format::Compared { less, .. } => (
+            [value, high, low].map(|x| 100.0 * (1.0 - x)),
+            " %",
+            Some(less),
+        ),
+    };
+    let [value, low, high] = scaled;
+    let half = (high - low) / 2.0;
+    if !scaled.iter().all(|x| x.is_finite()) || half <= 1e-3 * value.abs() {
+        return None;
+    }
+    let texts = if low > 0.0 && high > 10.0 * low {
+        scaled.map(|x| significant(x, 2))
+    } else {
+        // One digit of the half width, and at least two of an estimate that is clear of zero.
+        let own = if value.abs() > half {
+            magnitude(value) - 1
+        } else {
+            i32::MAX
+        };
+        scaled.map(|x| rounded(x, magnitude(half).min(own)))
+    };
+    let [value, low, high] = texts;
+    let word = word.map_or_else(String::new, |word| format!(" {word}"));
+    Some(format!("{value}{unit} [{low}, {high}]{word}"))
 }
 
 /// What the number of a test must be.
@@ -205,7 +251,7 @@ fn formatted(
             let word = if value >= 1.0 { more } else { less };
             let factor = if value >= 1.0 { value } else { 1.0 / value };
             Some(if factor >= 2.0 {
-                format!("{} times {word}", text(number.map(factor)))
+                format!("{}× {word}", text(number.map(factor)))
             } else {
                 let value = 100.0 * (value - 1.0).abs();
                 let half = 100.0 * half;
@@ -229,6 +275,9 @@ pub(super) fn asked(format: &Format, criterion: &Criterion) -> String {
     let Criterion { low, high, open } = *criterion;
     match (low.is_finite(), high.is_finite()) {
         (true, true) if low.total_cmp(&high).is_eq() => end(low),
+        (true, true) if matches!(format, Format::Compared { .. }) && low < 1.0 && high > 1.0 => {
+            format!("{}× to {}×", significant(low, 3), significant(high, 3))
+        }
         (true, true) => format!("between {} and {}", end(low), end(high)),
         (false, false) => "any number".to_owned(),
         (is_low, _) => {
@@ -242,9 +291,9 @@ pub(super) fn asked(format: &Format, criterion: &Criterion) -> String {
             let turned = matches!(format, Format::Compared { .. }) && value < 1.0;
             let word = match (is_low != turned, open) {
                 (true, false) => "at least",
-                (true, true) => "more than",
+                (true, true) => "over",
                 (false, false) => "at most",
-                (false, true) => "less than",
+                (false, true) => "under",
             };
             format!("{word} {}", end(value))
         }
@@ -270,7 +319,7 @@ pub(super) fn format_of(sentence: &Sentence) -> &Format {
 }
 
 /// A sentence with its numbers; `None` if one of them was not measured.
-pub(super) fn fill(results: &Results<'_>, sentence: &Sentence) -> Option<String> {
+pub(crate) fn fill(results: &Results<'_>, sentence: &Sentence) -> Option<String> {
     let pieces = sentence.0.iter().map(|piece| match piece {
         Piece::Words(words) => Some(words.clone()),
         Piece::Number(Shown {
@@ -354,10 +403,34 @@ mod tests {
     #[test]
     fn quotients_are_said_in_words() {
         assert_eq!(shown(&compared(), 1.0567, 0.0031), "5.7 % more");
-        assert_eq!(shown(&compared(), 2.13, 0.3), "2.1 times more");
+        assert_eq!(shown(&compared(), 2.13, 0.3), "2.1× more");
         assert_eq!(shown(&compared(), 0.57, 0.02), "43 % fewer");
-        assert_eq!(shown(&compared(), 0.001_614, 0.0001), "620 times fewer");
+        assert_eq!(shown(&compared(), 0.001_614, 0.0001), "620× fewer");
         assert_eq!(shown(&compared(), -1.0, 0.1), "");
+    }
+
+    #[test]
+    fn an_estimate_is_one_number_with_its_interval() {
+        for (format, numbers, text) in [
+            (Format::Plain, [0.83, 0.781, 0.902], "0.83 [0.78, 0.90]"),
+            (
+                Format::Percent,
+                [0.9666, 0.964, 0.9694],
+                "96.7 % [96.4, 96.9]",
+            ),
+            (compared(), [0.83, 0.78, 0.9], "17 % [10, 22] fewer"),
+            (compared(), [1.02, 0.97, 1.07], "2 % [−3, 7] more"),
+            (compared(), [0.25, 0.2, 0.3], "4.0× [3.3, 5.0] fewer"),
+            (compared(), [11.23, 9.0, 13.0], "11× [9, 13] more"),
+            (compared(), [1.2, 0.0204, 68.0], "1.2× [0.02, 68] more"),
+            (compared(), [0.5, -0.1, 1.1], "50 % [−10, 110] fewer"),
+        ] {
+            assert_eq!(with_interval(&format, numbers).as_deref(), Some(text));
+        }
+        assert_eq!(
+            with_interval(&Format::Plain, [1.0, 0.0, f64::INFINITY]),
+            None
+        );
     }
 
     #[test]
@@ -366,27 +439,15 @@ mod tests {
         let (no, infinity) = (f64::NEG_INFINITY, f64::INFINITY);
         for (criterion, plain, words) in [
             (ends(no, 1.1, false), "at most 1.1", "at most 10 % more"),
-            (
-                ends(no, 0.25, false),
-                "at most 0.25",
-                "at least 4 times fewer",
-            ),
-            (
-                ends(2.0, infinity, true),
-                "more than 2",
-                "more than 2 times more",
-            ),
+            (ends(no, 0.25, false), "at most 0.25", "at least 4× fewer"),
+            (ends(2.0, infinity, true), "over 2", "over 2× more"),
             (
                 ends(0.9, infinity, false),
                 "at least 0.9",
                 "at most 10 % fewer",
             ),
             (ends(no, 1.0, false), "at most 1", "not more"),
-            (
-                ends(0.5, 1.5, false),
-                "between 0.5 and 1.5",
-                "between 2 times fewer and 50 % more",
-            ),
+            (ends(0.5, 1.5, false), "between 0.5 and 1.5", "0.5× to 1.5×"),
         ] {
             assert_eq!(asked(&Format::Plain, &criterion), plain);
             assert_eq!(asked(&compared(), &criterion), words);

@@ -1,6 +1,7 @@
 //! Reports of a synthetic paper: what they say, that they come back from their files to the bit,
 //! and that they survive kills and damage.
 
+mod annotations;
 mod claims_json;
 mod collected;
 mod committed;

@@ -122,7 +122,7 @@ fn failed_cells_are_said_first_and_make_their_claims_untested() {
     let made = made_from(runs);
     let page = text(&made.files["README.md"]);
     let warning = page.find("**1 cell failed.**");
-    let answer = page.find("**Does it hold?** Yes. ").expect("an answer");
+    let answer = page.find("**Does it hold? ").expect("an answer");
     assert!(warning.is_some_and(|place| place < answer), "{page}");
     assert_eq!(made.findings[2].verdict, Verdict::Untested);
     assert!(page.contains(": index out of bounds |"), "{page}");
@@ -156,14 +156,14 @@ fn answers_go_with_the_grid_and_the_claims_that_they_are_about() {
         let files = rendered(manifest, SIZE, &made.report, &findings);
         text(&files["README.md"]).to_owned()
     };
-    assert!(page(&made.manifest).contains("**Does it hold?**"));
+    assert!(page(&made.manifest).contains("**Does it hold? "));
     let mut other = made.manifest.clone();
     override_axis(&mut other, SIZE, "batches", "batch", vec![1.into()]).expect("an axis");
     let mut fewer = made.manifest.clone();
     fewer.claims.retain(|claim| claim.id != "C3");
     for manifest in [other, fewer] {
         let page = page(&manifest);
-        assert!(!page.contains("**Does it hold?**"), "{page}");
+        assert!(!page.contains("**Does it hold? "), "{page}");
         let (summary, claims) = (page.find("Gradient methods"), page.find("Main claims"));
         assert!(summary.is_some() && summary < claims, "{page}");
     }

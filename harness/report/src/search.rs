@@ -1,0 +1,173 @@
+//! The search index over papers and claims, shared by the command line and the site.
+//!
+//! Text is reduced to normalised words. A query matches if each of its words starts a word of the text.
+
+use std::cmp::Reverse;
+
+use harness_core::claims::Claim;
+use harness_core::manifest::{Answers, Manifest, Piece};
+
+/// Replacements applied in order to lower-case text and queries. They remove accents, spell out Greek
+/// letters, and map American and British spellings to one form.
+#[rustfmt::skip]
+pub const SEARCH_REPLACEMENTS: &[(&str, &str)] = &[
+    ("á", "a"), ("à", "a"), ("â", "a"), ("ä", "a"), ("ã", "a"), ("å", "a"), ("ç", "c"), ("ć", "c"), ("č", "c"),
+    ("é", "e"), ("è", "e"), ("ê", "e"), ("ë", "e"), ("í", "i"), ("î", "i"), ("ï", "i"), ("ł", "l"), ("ℓ", "l"),
+    ("ñ", "n"), ("ń", "n"), ("ó", "o"), ("ô", "o"), ("ö", "o"), ("ø", "o"), ("ő", "o"), ("š", "s"), ("ß", "ss"),
+    ("ú", "u"), ("ü", "u"), ("ý", "y"), ("ž", "z"), ("₁", "1"), ("₂", "2"), ("–", "-"),
+    ("α", "alpha"), ("β", "beta"), ("γ", "gamma"), ("δ", "delta"), ("ε", "epsilon"), ("ζ", "zeta"), ("η", "eta"),
+    ("θ", "theta"), ("κ", "kappa"), ("λ", "lambda"), ("μ", "mu"), ("ν", "nu"), ("ξ", "xi"), ("π", "pi"),
+    ("ρ", "rho"), ("σ", "sigma"), ("τ", "tau"), ("φ", "phi"), ("χ", "chi"), ("ψ", "psi"), ("ω", "omega"),
+    ("iz", "is"), ("yz", "ys"), ("bour", "bor"), ("iour", "ior"), ("lour", "lor"), ("vour", "vor"),
+    ("centre", "center"), ("centered", "centerd"), ("elling", "eling"), ("elled", "eled"), ("learnt", "learned"),
+];
+
+/// A paper that matches a query.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct SearchHit<'a> {
+    /// The paper.
+    pub manifest: &'a Manifest,
+    /// Its claims that match, in the order of the manifest; may be empty.
+    pub claims: Vec<&'a Claim>,
+}
+
+/// Returns the papers that match every word of a query, best first.
+///
+/// A match in title, authors or keywords ranks above one in the answers, and that above one in claims alone.
+pub fn search<'a>(manifests: &[&'a Manifest], query: &str) -> Vec<SearchHit<'a>> {
+    let query = Query::new(query);
+    let ranked = manifests.iter().filter_map(|manifest| {
+        let claims = manifest.claims.iter();
+        let claims: Vec<&Claim> = claims
+            .filter(|claim| query.matches(&claim_terms(manifest, claim)))
+            .collect();
+        let rank = (
+            query.matches(&terms(&names(manifest))),
+            query.matches(&paper_terms(manifest)),
+            claims.len(),
+        );
+        (rank != (false, false, 0)).then_some((rank, SearchHit { manifest, claims }))
+    });
+    let mut ranked: Vec<_> = ranked.collect();
+    ranked.sort_by_key(|(rank, _)| Reverse(*rank));
+    ranked.into_iter().map(|(_, hit)| hit).collect()
+}
+
+/// Returns the indexed words of a paper, each preceded by a space.
+pub fn paper_terms(manifest: &Manifest) -> String {
+    let annotations = manifest.annotations();
+    let mut texts = vec![
+        names(manifest),
+        manifest.paper.says.clone(),
+        annotations.intro,
+    ];
+    let answers = manifest.paper.answers.iter().flat_map(Answers::all);
+    for piece in answers
+        .flat_map(|answer| &answer.says)
+        .flat_map(|says| &says.0)
+    {
+        if let Piece::Words(words) = piece {
+            texts.push(words.clone());
+        }
+    }
+    terms(&texts.join(" "))
+}
+
+/// Returns the indexed words of a claim, each preceded by a space.
+pub fn claim_terms(manifest: &Manifest, claim: &Claim) -> String {
+    terms(&format!(
+        "{} {} {}",
+        manifest.paper.slug, claim.id, claim.says
+    ))
+}
+
+/// Returns the text that names a paper: slug, title, authors, topic and keywords.
+fn names(manifest: &Manifest) -> String {
+    let (paper, annotations) = (&manifest.paper, manifest.annotations());
+    let (authors, keywords) = (paper.authors.join(" "), annotations.keywords.join(" "));
+    [
+        &*paper.slug,
+        &paper.title,
+        &authors,
+        &annotations.topic,
+        &keywords,
+    ]
+    .join(" ")
+}
+
+/// Splits text into normalised words, which may contain hyphens.
+fn words(text: &str) -> Vec<String> {
+    let rules = SEARCH_REPLACEMENTS.iter();
+    let text = rules.fold(text.to_lowercase(), |text, (from, to)| {
+        text.replace(from, to)
+    });
+    let words = text.split(|c: char| !c.is_alphanumeric() && c != '-');
+    let words = words.map(|word| word.trim_matches('-').to_owned());
+    words.filter(|word| !word.is_empty()).collect()
+}
+
+/// Indexes a hyphenated word both split and joined, so that "top-k" is found as "top k" and "topk".
+fn terms(text: &str) -> String {
+    let mut terms = String::new();
+    for word in words(text) {
+        terms.extend([" ", &word.replace('-', " ")]);
+        if word.contains('-') {
+            terms.extend([" ", &word.replace('-', "")]);
+        }
+    }
+    terms
+}
+
+/// The words of a query, each in its split and joined form. `assets/site.js` of the site mirrors this.
+struct Query(Vec<[String; 2]>);
+
+impl Query {
+    fn new(text: &str) -> Self {
+        let forms = |word: String| {
+            let is_plural = word.chars().count() > 4 && !word.ends_with("ss");
+            let stem = word
+                .strip_suffix('s')
+                .filter(|_| is_plural)
+                .unwrap_or(&word);
+            [" ", ""].map(|hyphen| format!(" {}", stem.replace('-', hyphen)))
+        };
+        Self(words(text).into_iter().map(forms).collect())
+    }
+
+    fn matches(&self, terms: &str) -> bool {
+        let mut words = self.0.iter();
+        !self.0.is_empty() && words.all(|forms| forms.iter().any(|form| terms.contains(form)))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn spelling_and_punctuation_do_not_matter() {
+        for (one, other) in [
+            ("quantisation", "Quantization"),
+            ("analysed behaviour", "analyzed behavior"),
+            ("centred modelling", "centered modeling"),
+            ("top-k", "TopK"),
+            ("step-size", "step size"),
+            ("Cédric", "cedric"),
+            ("κ", "kappa"),
+            ("gradient", "gradients"),
+        ] {
+            assert!(Query::new(one).matches(&terms(other)), "{one} in {other}");
+            assert!(Query::new(other).matches(&terms(one)), "{other} in {one}");
+        }
+    }
+
+    #[test]
+    fn every_word_must_start_a_word() {
+        let text = terms("Accelerated learning on separable data");
+        assert!(Query::new("separ accel").matches(&text));
+        for query in ["rate", "learning rate", "", "?"] {
+            assert!(!Query::new(query).matches(&text), "{query}");
+        }
+    }
+}

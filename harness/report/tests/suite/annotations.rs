@@ -1,0 +1,171 @@
+//! Pages with scope, revisions and published numbers, and pages of a manifest that documents nothing.
+
+use harness_core::claims::{Measured, Measurement, judge_at};
+use harness_core::manifest::{Manifest, parse};
+use harness_core::{Axes, RunTable};
+use harness_report::{
+    Context, Files, IndexEntry, Origin, Overview, Report, Results, overview, search,
+};
+use harness_tools::insta;
+
+use crate::synthetic::{SIZE, paper, rendered, runs};
+
+fn annotated() -> Manifest {
+    let keys = r#"
+topic = "Implicit bias"
+keywords = ["quantisation", "top-k"]
+races = "optimisers"
+intro = "Gradient descent follows the negative gradient."
+scope = { stand-ins = "Formulas stand in for MNIST." }
+validated = "The slope matches a closed form to 3 digits."
+lead ="#;
+    let revised = r#"id = "C1"
+revised = { change = "The limit was widened.", earlier-result = "not reproduced" }"#;
+    let published = r#"
+[[published]]
+what = "Exponent of the loss"
+source = "Figure 2"
+value = "−1"
+ours = "{C1.slope[method=sgd, data=iris]}"
+"#;
+    let text = include_str!("fixtures/descent.toml")
+        .replacen("\nlead =", keys, 1)
+        .replacen("id = \"C1\"", revised, 1)
+        .replacen(
+            "id = \"C2\"",
+            "id = \"C2\"\nreclassified = \"Lemma 2 claims less.\"",
+            1,
+        );
+    parse("descent.toml", &(text + published)).unwrap_or_else(|problems| panic!("{problems}"))
+}
+
+fn results(manifest: &Manifest) -> Results<'_> {
+    let table = RunTable::new(runs(manifest));
+    Results::of_runs(manifest, &[], SIZE, &table, &Context::default())
+}
+
+fn text<'a>(files: &'a Files, name: &str) -> &'a str {
+    std::str::from_utf8(&files[name]).expect("UTF-8")
+}
+
+#[test]
+fn every_output_gives_the_same_answer_and_marks_revisions() {
+    let mut manifest = annotated();
+    let mut annotations = manifest.annotations();
+    annotations.example = "Call `descend`.".into();
+    manifest.set_annotations(&annotations);
+    let results = results(&manifest);
+    let files = results
+        .render(&Origin::committed("descent", SIZE))
+        .expect("the templates fit");
+    let answer = "Yes, on smaller problems. Formulas stand in for MNIST. With SGD the loss falls";
+    assert!(results.answer().starts_with(answer), "{}", results.answer());
+    let page = text(&files, "README.md");
+    for expected in [
+        "**Does it hold? Yes, on smaller problems.** Formulas stand in for MNIST. With SGD",
+        "1 failed main claim was reclassified: [C2](claims/C2.md).",
+        "**Main claims: 2 of 2 reproduced (1 revised after first results).**",
+        "| ✅&nbsp;[C1](claims/C1.md)† |",
+        "| Exponent of the loss | −1 | −1 | Figure 2 |",
+        "## Use the method\n\nCall `descend`.\n\nThe [optimisers race](../optimisers/README.md)",
+        "**Independent validation.** The slope matches",
+    ] {
+        assert!(page.contains(expected), "{expected}\n{page}");
+    }
+    let revision = "widened. Earlier criterion: not recorded. Earlier result: not reproduced.";
+    assert!(text(&files, "claims/C1.md").contains(revision));
+    assert!(text(&files, "claims/C2.md").contains("Lemma 2 claims less."));
+    insta::assert_snapshot!("conclusion_json", text(&files, "conclusion.json"));
+
+    let mut featured = paper();
+    let mut annotations = featured.annotations();
+    annotations.featured = Some(1);
+    featured.set_annotations(&annotations);
+    let plain = paper();
+    let entries = [&plain, &manifest, &featured].map(|manifest| IndexEntry {
+        manifest,
+        results: [(SIZE, self::results(manifest))].into(),
+        provenance: None,
+    });
+    let table = overview(Overview::Papers, &entries).expect("the template fits");
+    assert!(
+        table.contains("| Yes, on smaller problems | 2 of 2 (1 revised) |"),
+        "{table}"
+    );
+    let headings = ["**Core papers**", "**Implicit bias**", "**Other papers**"];
+    let offsets = headings.map(|heading| table.find(heading).expect(heading));
+    assert!(offsets.is_sorted(), "{table}");
+}
+
+#[test]
+fn search_ranks_keywords_above_claims() {
+    let (mut plain, annotated) = (paper(), annotated());
+    plain.claims[1].says = "Quantized top k updates converge.".into();
+    let found = |query: &str| -> Vec<(bool, usize)> {
+        let hits = search(&[&plain, &annotated], query).into_iter();
+        hits.map(|hit| (*hit.manifest == annotated, hit.claims.len()))
+            .collect()
+    };
+    assert_eq!(found("top-k"), [(true, 0), (false, 1)]);
+    assert_eq!(found("quantization"), [(true, 0)]);
+    assert_eq!(found("author exponent"), [(false, 0), (true, 0)]);
+    assert_eq!(found("transformer"), []);
+}
+
+/// Renders a manifest without documentation, whose claim has two parts with these numbers in each.
+fn minimal(looks: u32, values: &[f64]) -> Files {
+    let text = format!(
+        r#"
+schema = 2
+paper = {{ title = "Mine" }}
+[[experiment]]
+name = "e"
+replicates = 4
+looks = {looks}
+axes = {{ n = [1, 2] }}
+scalars = {{ loss = "the loss" }}
+[[claim]]
+id = "C1"
+says = "The loss is small."
+all = [{{ experiment = "e", each = "n", metric = "loss", estimand = "mean", at-most = 0 }}]
+"#
+    );
+    let manifest = parse("mine.toml", &text).unwrap_or_else(|problems| panic!("{problems}"));
+    let mut report = Report::default();
+    for n in [1, 2] {
+        let rows = (0..).zip(values).map(|(replicate, value)| Measurement {
+            claim: "C1".into(),
+            test: manifest.claims[0].tests[0].name.clone(),
+            group: Axes::new().with("n", n),
+            control: None,
+            replicate,
+            value: Measured::Number(*value),
+        });
+        report.measurements.extend(rows);
+    }
+    let findings = judge_at(&manifest, SIZE, &report.measurements);
+    rendered(&manifest, SIZE, &report, &findings)
+}
+
+#[test]
+fn an_undocumented_manifest_asserts_nothing_more() {
+    let files = minimal(1, &[-1.0, -1.1, -1.2, -1.3]);
+    let pages = ["README.md", "claims/C1.md", "experiments/e.md"].map(|name| text(&files, name));
+    insta::assert_snapshot!("minimal", pages.join("\n"));
+    assert!(pages[0].contains("**Do the claims hold? Yes, in these tests.**"));
+}
+
+#[test]
+fn an_inconclusive_claim_says_why_and_what_to_run() {
+    // The mean is 2 ± 1.84 at 95 %, and 2 ± 2.41 at 97.5 %.
+    let files = minimal(1, &[1.0, 3.0, 1.0, 3.0]);
+    let page = text(&files, "claims/C1.md");
+    assert!(
+        page.contains("fails only if a wider 97.5\u{a0}% interval does"),
+        "{page}"
+    );
+    assert!(page.contains("--claim C1 --until-decided"), "{page}");
+    let at = |replicates: usize| minimal(2, &[-1.0, 1.0].repeat(replicates / 2));
+    assert!(text(&at(4), "claims/C1.md").contains("--until-decided"));
+    assert!(text(&at(8), "claims/C1.md").contains("still inconclusive after all 2 declared looks"));
+}

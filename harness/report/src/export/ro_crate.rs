@@ -57,6 +57,16 @@ pub(super) fn description(
     if !licences.is_empty() {
         root["license"] = licences.into();
     }
+    let mut article = json!({
+        "@id": "#paper",
+        "@type": "ScholarlyArticle",
+        "name": paper.title,
+        "author": author_ids,
+    });
+    // A manifest without a year has 0.
+    if paper.year > 0 {
+        article["datePublished"] = paper.year.to_string().into();
+    }
     let mut graph = vec![
         json!({
             "@id": FILE,
@@ -65,13 +75,7 @@ pub(super) fn description(
             "about": id("./"),
         }),
         root,
-        json!({
-            "@id": "#paper",
-            "@type": "ScholarlyArticle",
-            "name": paper.title,
-            "author": author_ids,
-            "datePublished": paper.year.to_string(),
-        }),
+        article,
         json!({
             "@id": "#run",
             "@type": "CreateAction",

@@ -60,6 +60,33 @@ jobs:
       - run: bash .ci/install cargo
       - run: bash .ci/install pip
 
+  oldest-python:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v6
+      - run: rustup show
+      - id: python
+        uses: actions/setup-python@v6
+        with:
+          python-version: "3.8"
+          update-environment: false
+      - run: bash .ci/install wheel
+        env:
+          PYTHON: ${{ steps.python.outputs.python-path }}
+
+  latex:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v6
+      - run: rustup show
+      - run: |
+          sudo apt-get update -qq
+          sudo apt-get install -y -qq --no-install-recommends \
+            texlive-latex-base texlive-latex-recommended texlive-pictures python3-numpy
+      - run: bash .ci/latex
+
   # What programs that use the crates must know before the next release.
   interfaces:
     runs-on: ubuntu-24.04

@@ -1,0 +1,36 @@
+"""The Python examples of the manual run as printed, at size smoke."""
+
+from __future__ import annotations
+
+import re
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+import reproduce
+
+DOCS = Path(__file__).parents[3] / "docs"
+
+
+def run_examples(page: str) -> dict[str, Any]:
+    blocks = re.findall(r"(?s)```python\n(.*?)```", (DOCS / page).read_text(encoding="utf-8"))
+    variables: dict[str, Any] = {}
+    exec("\n".join(blocks), variables)  # noqa: S102
+    return variables
+
+
+def test_the_guide_to_the_package(monkeypatch: pytest.MonkeyPatch) -> None:
+    def at_smoke(function: Any) -> Any:
+        return lambda *arguments, **keywords: function(*arguments, **{**keywords, "size": "smoke", "jobs": 1})
+
+    monkeypatch.setattr(reproduce, "run", at_smoke(reproduce.run))
+    monkeypatch.setattr(reproduce, "race", at_smoke(reproduce.race))
+    variables = run_examples("python.md")
+    assert {0.1, 1} <= set(variables["run"].curves["percent"])
+    assert Path("curves.png").is_file() and Path("latex/main.tex").is_file()
+
+
+def test_reading_an_export() -> None:
+    reproduce.run("sgd-max-margin/rates", size="smoke", jobs=1).export("step-tables")
+    assert run_examples("tables.md")["loss"].height > 0

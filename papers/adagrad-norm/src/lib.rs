@@ -4,6 +4,7 @@
 mod adaptation;
 pub mod digits;
 pub mod landscapes;
+pub mod method;
 pub mod methods;
 mod noisy;
 pub mod quadratics;

@@ -4,6 +4,7 @@
 pub mod distribution;
 mod experiments;
 mod images;
+pub mod method;
 mod one_shot;
 pub mod search;
 mod statistics;

@@ -10,6 +10,7 @@ use rand_chacha::ChaCha8Rng;
 use serde::Deserialize;
 
 use crate::density::{Chebyshev, Grid, density, expected_distance};
+use crate::method::quadrature;
 use crate::setups::{Spectrum, on_spectrum};
 
 impl Spectrum {
@@ -32,9 +33,9 @@ impl Spectrum {
 
     /// Lanczos's rule of such a probe.
     fn rule(&self, probe: &[f64], products: u64, orthogonalised: bool) -> Measure {
-        let mut lanczos = Lanczos::new(probe, orthogonalised);
-        (0..products).for_each(|_| lanczos.step(|x, out| self.multiply(x, out)));
-        lanczos.rule()
+        quadrature(probe, products, orthogonalised, |x, out| {
+            self.multiply(x, out);
+        })
     }
 
     /// Its moments in Chebyshev polynomials.
@@ -309,9 +310,8 @@ impl Identities {
     fn gauss_gap(&self, spectrum: &Spectrum) -> f64 {
         let [least, largest] = spectrum.ends();
         let mut landscape = spectrum.landscape();
-        let mut lanczos = Lanczos::new(&spectrum.probe, true);
-        (0..*self.products).for_each(|_| lanczos.step(|x, out| landscape.multiply(x, out)));
-        let rule = lanczos.rule();
+        let multiply = |x: &[f64], out: &mut [f64]| landscape.multiply(x, out);
+        let rule = quadrature(&spectrum.probe, *self.products, true, multiply);
         let gap = |degree: u64| {
             let polynomial = |value: f64| {
                 let x = (2.0 * value - least - largest) / (largest - least);

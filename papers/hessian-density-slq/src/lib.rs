@@ -3,6 +3,7 @@
 
 pub mod density;
 mod estimator;
+pub mod method;
 mod outliers;
 mod setups;
 mod statistics;

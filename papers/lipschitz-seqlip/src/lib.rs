@@ -7,6 +7,7 @@ pub mod convolution;
 mod digits;
 mod drawn;
 pub mod interface;
+pub mod method;
 pub mod networks;
 mod trained;
 

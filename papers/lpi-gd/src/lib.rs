@@ -10,6 +10,7 @@ pub mod grids;
 mod instance;
 pub mod interpolation;
 pub mod logistic;
+pub mod method;
 pub mod methods;
 pub mod points;
 pub mod quadratic;

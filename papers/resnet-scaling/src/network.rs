@@ -13,6 +13,8 @@ use harness_numerics::real::Real;
 use rand::Rng;
 use serde::Deserialize;
 
+use crate::method::norms;
+
 /// σ, known when the kernels are compiled.
 pub trait Activation: Copy + 'static {
     /// σ″(0); 0 where there is none.
@@ -214,34 +216,13 @@ impl Smoothing {
 impl<const D: usize> Network<f64, D> {
     /// The norms of its weights.
     pub fn norms(&self) -> Norms {
-        let (mut largest, mut squares) = (0.0_f64, 0.0);
-        let (mut largest_increment, mut variation) = (0.0_f64, 0.0);
-        let mut before = vec![0.0; D * D];
-        for layer in 0..self.depth() {
+        norms((0..self.depth()).map(|layer| {
             let factor = match self.delta {
                 Delta::Layered => self.scales[layer].abs(),
                 _ => 1.0,
             };
-            let (mut square, mut increment) = (0.0, 0.0);
-            for (before, entry) in before.iter_mut().zip(self.block(layer)) {
-                let entry = factor * entry;
-                square += entry * entry;
-                increment += (entry - *before) * (entry - *before);
-                *before = entry;
-            }
-            largest = largest.max(square);
-            squares += square;
-            if layer > 0 {
-                largest_increment = largest_increment.max(increment);
-                variation += increment;
-            }
-        }
-        Norms {
-            largest: largest.sqrt(),
-            largest_increment: largest_increment.sqrt(),
-            root_sum_of_squares: squares.sqrt(),
-            variation,
-        }
+            (factor, &self.block(layer)[..D * D])
+        }))
     }
 
     /// The mean of |δₖ|.

@@ -8,11 +8,11 @@ use harness_cell::ranges::{BoundedInt, Positive, Within};
 use harness_cell::{
     AxisError, CellContext, CellError, CellResult, Experiment, Outcome, Setup, Shared,
 };
-use harness_numerics::line::fit_line;
 use harness_numerics::statistics::median;
 use serde::Deserialize;
 
 use crate::data::Samples;
+use crate::method::log_log_slope;
 use crate::network::{
     Activation, Delta, Identity, Network, Norms, Relu, Smoothing, Softplus, Tanh,
 };
@@ -224,11 +224,7 @@ pub(crate) struct Exponents {
 
 /// The slope of ln(value) in ln(depth); not a number if there is none.
 fn slope<'r>(rows: impl IntoIterator<Item = &'r Row>, value: impl Fn(&Row) -> f64) -> f64 {
-    let points = rows.into_iter();
-    let points: Vec<(f64, f64)> = points
-        .map(|row| (libm::log(row.depth), libm::log(value(row))))
-        .collect();
-    fit_line(&points).map_or(f64::NAN, |line| line.slope)
+    log_log_slope(rows.into_iter().map(|row| (row.depth, value(row))))
 }
 
 impl Experiment for Exponents {

@@ -4,6 +4,7 @@
 pub mod adams;
 pub mod denoisers;
 mod experiments;
+pub mod method;
 pub mod methods;
 pub mod mixture;
 pub mod schedule;

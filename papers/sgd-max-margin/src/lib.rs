@@ -5,6 +5,7 @@ pub mod data;
 pub mod descent;
 pub mod flow;
 pub mod losses;
+pub mod method;
 pub mod network;
 mod noise_floor;
 pub mod plane;

@@ -8,6 +8,7 @@ use serde::Deserialize;
 use crate::data::Instance;
 use crate::descent::Order;
 use crate::losses::Loss;
+use crate::method::practical_step;
 
 /// What a step factor is counted in.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
@@ -28,7 +29,7 @@ impl StepUnit {
     pub fn step(self, set: &Instance, loss: Loss, order: Order, batch: usize) -> f64 {
         match self {
             Self::Limit => limit(set, loss, order, batch),
-            Self::Practical => 1.0 / (loss.smoothness().max(0.25) * set.sigma * set.sigma),
+            Self::Practical => practical_step(loss, set.sigma),
             Self::InverseSigma => 1.0 / set.sigma,
             Self::One => 1.0,
         }

@@ -70,6 +70,11 @@ impl Mean {
         self.count
     }
 
+    /// Returns whether no iterate has been added.
+    pub fn is_empty(&self) -> bool {
+        self.count < 1.0
+    }
+
     /// The mean.
     pub fn value(&self) -> Vec<f64> {
         self.sum.iter().map(|sum| sum / self.count).collect()

@@ -4,6 +4,7 @@
 pub mod descent;
 mod exact;
 pub mod logistic;
+pub mod method;
 pub mod network;
 mod quadratic;
 pub mod regression;

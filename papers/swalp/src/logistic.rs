@@ -12,7 +12,8 @@ use kit_tables::{Labelled, Moments};
 use rand_chacha::ChaCha8Rng;
 use serde::Deserialize;
 
-use crate::descent::{Descent, Estimate, LowPrecision, Mean, squared_distance};
+use crate::descent::{Descent, Estimate, LowPrecision, squared_distance};
+use crate::method::Swalp;
 use crate::rounding::{Grid, Rounder, Rounding, Spacing};
 
 /// Columns that are worked on together.
@@ -171,7 +172,7 @@ impl Shared for Chains {
             StepGrid::Fine => &[0.015_625, 0.0625, 0.25, 0.5, 1.0, 2.0],
         };
         let mut run = |step_size: &f64| {
-            let mut low = LowPrecision {
+            let low = LowPrecision {
                 descent: BatchDescent {
                     data: &data,
                     step_size: *step_size,
@@ -184,24 +185,20 @@ impl Shared for Chains {
                 },
                 rounder: Rounder::new(self.rounding, setup.stream("rounding")?),
             };
-            low.steps(self.averaged_steps.get() / 5, |_| {});
-            let mut average = Mean::new(data.dimension);
+            let warm_up = self.averaged_steps.get() / 5;
+            let mut swalp = Swalp::around(low).with_warm_up(warm_up);
+            swalp.run(warm_up);
             let mut iterate = [0.0; 2];
             for _ in 0..50 {
-                low.steps(
-                    self.averaged_steps.get() / 50,
-                    #[inline(always)]
-                    |weights| {
-                        average.add(weights);
-                    },
-                );
-                let seen = measure(&low.weights);
+                swalp.run(self.averaged_steps.get() / 50);
+                let seen = measure(swalp.weights());
                 iterate
                     .iter_mut()
                     .zip(seen)
                     .for_each(|(mean, seen)| *mean += seen / 50.0);
             }
-            Ok((*step_size, [measure(&average.value()), iterate]))
+            let average = swalp.average().expect("at least 50 iterates are averaged");
+            Ok((*step_size, [measure(&average), iterate]))
         };
         steps.iter().map(&mut run).collect()
     }

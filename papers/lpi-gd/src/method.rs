@@ -1,0 +1,155 @@
+//! Gradient descent with local polynomial interpolation (LPI-GD) on your own data and loss.
+//!
+#![doc = include_str!("../EXAMPLE.md")]
+
+use harness_numerics::kernels::axpy;
+
+use crate::interpolation::Grid;
+pub use crate::interpolation::GridError;
+use crate::methods::Method;
+pub use crate::methods::Rule;
+use crate::points::{MARGIN, Points};
+
+/// Weighted grid nodes that replace a dataset in the gradient of a mean loss.
+///
+/// The per-point gradient must be smooth in the data. It is evaluated at nodes that extend beyond the
+/// range of each column by up to an eighth of that range. Methods converge to the minimiser of the
+/// interpolated loss, so refine the grid until the result stops changing.
+#[derive(Clone, Debug)]
+pub struct LpiGd {
+    columns: usize,
+    /// The nodes with a non-zero weight, row-major, in the units of the data.
+    nodes: Vec<f64>,
+    weights: Vec<f64>,
+}
+
+/// The reason why [`LpiGd::new`] failed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
+pub enum LpiError {
+    /// The data are empty, end in an incomplete row, or are not finite.
+    #[error("expected at least one row, only complete rows and only finite values")]
+    Data,
+    /// The grid is not supported.
+    #[error(transparent)]
+    Grid(#[from] GridError),
+}
+
+impl LpiGd {
+    /// Computes the interpolation weights in one pass over row-major data.
+    ///
+    /// # Errors
+    /// Unless the data are finite and have 1 to 4 columns, the degree is at most 5, and the grid has
+    /// at least `degree` + 2 nodes per axis and at most 10⁷ in total.
+    pub fn new(
+        data: &[f64],
+        columns: usize,
+        nodes_per_axis: usize,
+        degree: usize,
+    ) -> Result<Self, LpiError> {
+        const WIDTH: f64 = 1.0 - 2.0 * MARGIN;
+        let grid = Grid::new(nodes_per_axis, columns, degree)?;
+        let range = |column: usize| {
+            let values = data.iter().copied().skip(column).step_by(columns);
+            let low = values.clone().fold(f64::INFINITY, f64::min);
+            (low, values.fold(low, f64::max) - low)
+        };
+        let ranges: Vec<(f64, f64)> = (0..columns).map(range).collect();
+        // Non-finite data become NaN here, which `Points::new` rejects.
+        let scaled = data.iter().zip(ranges.iter().cycle());
+        let scaled = scaled
+            .map(|(x, (low, span))| MARGIN + WIDTH * ((x - low) / span.max(f64::MIN_POSITIVE)));
+        let points = Points::new(columns, scaled.collect()).ok_or(LpiError::Data)?;
+        let all_weights = grid.mean_weights(&points, &points.equal_weights());
+        let (mut nodes, mut weights) = (Vec::new(), Vec::new());
+        for (node, weight) in grid.nodes().iter().zip(all_weights) {
+            if weight != 0.0 {
+                let coordinates = node.iter().zip(&ranges);
+                nodes.extend(coordinates.map(|(u, (low, span))| low + span * (u - MARGIN) / WIDTH));
+                weights.push(weight);
+            }
+        }
+        Ok(Self {
+            columns,
+            nodes,
+            weights,
+        })
+    }
+
+    /// Returns the number of per-point gradients in one interpolated gradient.
+    pub const fn evaluations_per_step(&self) -> usize {
+        self.weights.len()
+    }
+
+    /// Returns the nodes and their weights, for use with another optimiser. The weights sum to 1;
+    /// some may be negative.
+    pub fn nodes(&self) -> impl Iterator<Item = (&[f64], f64)> {
+        self.nodes
+            .chunks_exact(self.columns)
+            .zip(self.weights.iter().copied())
+    }
+
+    /// Takes `steps` steps from θ = 0 and returns θ.
+    ///
+    /// `constants` holds the smoothness L and the strong convexity μ of the mean loss.
+    /// `gradient(x, θ, out)` must overwrite `out` with the gradient in θ of the loss at the point x.
+    ///
+    /// # Panics
+    /// Unless 0 < μ ≤ L.
+    pub fn minimise(
+        &self,
+        rule: Rule,
+        constants: [f64; 2],
+        parameters: usize,
+        steps: u64,
+        mut gradient: impl FnMut(&[f64], &[f64], &mut [f64]),
+    ) -> Vec<f64> {
+        let [smoothness, convexity] = constants;
+        assert!(
+            0.0 < convexity && convexity <= smoothness,
+            "expected constants [L, μ] with 0 < μ ≤ L"
+        );
+        let mut method = Method::new(rule, constants, parameters);
+        let mut term = vec![0.0; parameters];
+        for _ in 0..steps {
+            method.step(|theta, out| {
+                out.fill(0.0);
+                for (node, weight) in self.nodes() {
+                    gradient(node, theta, &mut term);
+                    axpy(weight, &term, out);
+                }
+            });
+        }
+        method.iterate().to_vec()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn polynomials_up_to_the_degree_are_averaged_exactly() {
+        // The third column is constant.
+        let data = [-3.0, 100.0, 7.0, 0.5, 250.0, 7.0, 4.0, 130.0, 7.0];
+        let polynomial = |x: &[f64]| x[0] * x[1] + x[0] * x[0] - x[2];
+        let exact = data.chunks(3).map(polynomial).sum::<f64>() / 3.0;
+        let lpi = LpiGd::new(&data, 3, 12, 2).expect("valid");
+        let interpolated: f64 = lpi.nodes().map(|(x, weight)| weight * polynomial(x)).sum();
+        assert!((interpolated - exact).abs() < 1e-9);
+    }
+
+    #[test]
+    fn invalid_data_are_rejected() {
+        for data in [
+            &[][..],
+            &[1.0, 2.0, 3.0],
+            &[1.0, f64::NAN],
+            &[0.0, 1.0, f64::INFINITY, 2.0],
+        ] {
+            assert_eq!(LpiGd::new(data, 2, 10, 1).err(), Some(LpiError::Data));
+        }
+        let unsupported = LpiError::Grid(GridError::Unsupported);
+        assert_eq!(LpiGd::new(&[1.0], 0, 10, 1).err(), Some(unsupported));
+    }
+}

@@ -2,6 +2,7 @@
 #![doc = include_str!("../README.md")]
 
 mod axes;
+mod compat;
 pub mod dyadic;
 mod experiments;
 pub mod interpolation;

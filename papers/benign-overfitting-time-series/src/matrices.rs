@@ -12,6 +12,9 @@ use std::array;
 
 use harness_numerics::kernels::{axpy, dot, vectorised_call};
 
+#[expect(deprecated, reason = "released name")]
+pub use crate::compat::solve;
+
 /// Columns of a panel.
 const WIDTH: usize = 8;
 /// Rows of a result that are summed together.

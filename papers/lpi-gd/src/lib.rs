@@ -4,6 +4,7 @@
 #![expect(clippy::inline_always, reason = "compiled for the widest vectors")]
 
 mod bounds;
+mod compat;
 mod data;
 pub mod field;
 pub mod grids;

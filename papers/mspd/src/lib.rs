@@ -13,6 +13,7 @@
 //! | T, M | outer, inner | iterations of MSPD and subgradients in each |
 //! | `L_ℓ`, `L_g` | local, global Lipschitz | `√((1/n) Σ L_i²)`, and the constant of f̄ |
 
+mod compat;
 mod equal_time;
 mod frontier;
 pub mod gossip;

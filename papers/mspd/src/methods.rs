@@ -237,7 +237,7 @@ pub const fn decreasing(first: f64) -> StepSizes {
 /// the gossip, as decentralised descent does (ℓ = 1).
 #[derive(Clone, Debug)]
 pub struct Descent<'a, P> {
-    problem: &'a P,
+    pub(crate) problem: &'a P,
     averaging: &'a Gossip,
     local: u64,
     /// `R/L_ℓ`, times what a method makes of ℓ.

@@ -14,6 +14,8 @@ use rand::Rng;
 use serde::Deserialize;
 use serde::de::{IntoDeserializer, value};
 
+#[expect(deprecated, reason = "released name")]
+pub use crate::compat::parse;
 use crate::problems::scale;
 
 /// An undirected, simple, connected network: the value of an axis `graph`.
@@ -166,7 +168,12 @@ fn unreached(nodes: usize, edges: &[(usize, usize)]) -> Option<usize> {
 
 /// Number of nodes and edges of a file's network.
 fn read(path: &str) -> Result<(usize, Vec<(usize, usize)>), String> {
-    let EdgeList { names, edges, .. } = axis::network(path)?;
+    connected(axis::network(path)?)
+}
+
+/// Returns the number of nodes and the edges of an edge list, if it is connected.
+pub(crate) fn connected(list: EdgeList) -> Result<(usize, Vec<(usize, usize)>), String> {
+    let EdgeList { names, edges, .. } = list;
     match unreached(names.len(), &edges) {
         None => Ok((names.len(), edges)),
         Some(lost) => {

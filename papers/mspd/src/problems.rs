@@ -14,6 +14,8 @@ use harness_numerics::normal::fill_inverted;
 use harness_numerics::random::{uniform, unit};
 use rand::Rng;
 
+#[expect(deprecated, reason = "released name")]
+pub use crate::compat::Hinge;
 use crate::method::iterates::blend;
 
 /// The functions that the nodes of a network know.

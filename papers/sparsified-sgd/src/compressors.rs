@@ -332,7 +332,7 @@ impl Compressor for RoundRobin {
 #[derive(Clone, Debug)]
 pub struct Quantised {
     /// s, at least 1.
-    levels: u32,
+    pub levels: u32,
     /// Four bytes for each entry.
     draws: Vec<u8>,
 }

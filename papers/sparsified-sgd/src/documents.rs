@@ -7,9 +7,12 @@ use harness_cell::user_file;
 use harness_numerics::statistics::median;
 use harness_numerics::{elementary, kernels, random};
 use kit_files::axis::sparse_rows;
+use kit_files::sparse::SparseRows;
 use rand_chacha::ChaCha8Rng;
 
 use crate::cluster::scale;
+#[expect(deprecated, reason = "released name")]
+pub use crate::compat::parse;
 
 /// A sparse matrix, row by row; columns ascend within a row.
 #[derive(Clone, Debug, PartialEq)]
@@ -118,6 +121,18 @@ impl Csr {
 /// The line at fault and what is wrong with it, or an index beyond the columns.
 pub fn read(path: &str, columns: usize) -> Result<(Csr, Vec<f64>), String> {
     let rows = sparse_rows(path)?;
+    let features = features(&rows, columns)?;
+    let [low, high] = classes(&rows.labels)?;
+    if [low, high].map(f64::to_bits) != [-1.0, 1.0].map(f64::to_bits) {
+        user_file::remark(path, &format!("label {low} is class −1 and {high} is +1"));
+    }
+    let labels = rows.labels.iter();
+    let labels = labels.map(|label| if *label < high { -1.0 } else { 1.0 });
+    Ok((features, labels.collect()))
+}
+
+/// Converts parsed rows to a matrix with the given number of columns.
+pub(crate) fn features(rows: &SparseRows, columns: usize) -> Result<Csr, String> {
     if rows.width > columns {
         let (line, width) = (rows.widest_line, rows.width);
         return Err(format!(
@@ -126,13 +141,7 @@ pub fn read(path: &str, columns: usize) -> Result<(Csr, Vec<f64>), String> {
     }
     let mut features = Csr::new(columns);
     rows.rows().try_for_each(|row| features.push(row))?;
-    let [low, high] = classes(&rows.labels)?;
-    if [low, high].map(f64::to_bits) != [-1.0, 1.0].map(f64::to_bits) {
-        user_file::remark(path, &format!("label {low} is class −1 and {high} is +1"));
-    }
-    let labels = rows.labels.iter();
-    let labels = labels.map(|label| if *label < high { -1.0 } else { 1.0 });
-    Ok((features, labels.collect()))
+    Ok(features)
 }
 
 /// The two different labels, the smaller first.

@@ -5,6 +5,7 @@
 
 mod classifier;
 pub mod cluster;
+mod compat;
 pub mod compressors;
 mod convex;
 pub mod documents;

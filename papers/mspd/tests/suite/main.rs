@@ -1,5 +1,6 @@
 //! Closed forms and published numbers; grid points that are refused; statistics of made-up runs.
 
+mod compat;
 mod method;
 mod oracles;
 mod own_tables;

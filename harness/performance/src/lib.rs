@@ -10,6 +10,7 @@
 //! Nothing of this enters a paper's report.
 
 pub mod change;
+mod compat;
 pub mod error;
 pub mod estimates;
 mod files;

@@ -1,4 +1,4 @@
-//! From runs to the numbers of a report.
+//! Reduces runs to the data of a report.
 
 use std::collections::BTreeMap;
 
@@ -18,9 +18,8 @@ use crate::tables::summaries::{Band, FigureKind, FigureRow, Summary, TableRow, T
 /// Reduces the runs of a paper to what its report shows. Pure; the order of runs and measurements
 /// does not matter.
 ///
-/// Figures and tables read the cells of the manifest's grid at this size, not those that only an
-/// control reads. A run that diverged counts as +∞ from there on, so that nothing is dropped;
-/// skipped and failed runs have no numbers.
+/// Figures and tables read the manifest's grid, without the cells that only controls read. A run counts as
+/// +∞ after it diverges; skipped and failed runs have no numbers.
 pub fn collect(
     manifest: &Manifest,
     size: Size,
@@ -60,8 +59,7 @@ pub fn collect(
     report
 }
 
-/// Measurements by claim, control (the claim itself first) and test as the manifest orders them,
-/// then by group and replicate.
+/// Sorts measurements by claim, control and test in manifest order, then by group and replicate.
 fn ordered(manifest: &Manifest, mut rows: Vec<Measurement>) -> Vec<Measurement> {
     rows.sort_by_cached_key(|row| {
         let claim = manifest.claims.iter().position(|c| c.id == row.claim);
@@ -129,7 +127,7 @@ impl<'a> Source<'a> {
         for point in self.points(&figure.select) {
             let mut label = point.clone();
             if !figure.with.is_empty() {
-                // In a figure over several experiments, which one it is counts as an axis.
+                // A figure over several experiments treats the experiment as an axis.
                 label.set("experiment", self.experiment.name.as_str());
             }
             let panel = figure.panels.as_ref().and_then(|axis| label.get(axis));
@@ -244,7 +242,7 @@ fn values_by_step(runs: &[&Run], metric: &str) -> BTreeMap<u64, Vec<f64>> {
     values
 }
 
-/// Lets every diverged run count as +∞ at the steps, recorded by others, that it did not reach.
+/// Fills in +∞ for each diverged run at the steps that it did not reach.
 fn fill_diverged(runs: &[&Run], metric: &str, values: &mut BTreeMap<u64, Vec<f64>>) {
     let diverged = |run: &&&Run| matches!(run.outcome, Outcome::Diverged { .. });
     for run in runs.iter().filter(diverged) {

@@ -1,4 +1,4 @@
-//! What can go wrong with a report on disk.
+//! Errors in reading and writing reports.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -6,22 +6,22 @@ use std::path::{Path, PathBuf};
 /// Why a report cannot be read or written.
 #[derive(Debug, thiserror::Error)]
 pub enum ReportError {
-    /// The file system refused.
+    /// An I/O error.
     #[error("cannot {action} {}: {source}", path.display())]
     Io {
         /// What was tried, such as `write`.
         action: &'static str,
         /// On which file or folder.
         path: PathBuf,
-        /// What the system answered.
+        /// The underlying error.
         source: io::Error,
     },
-    /// A place that is not a report's, so nothing is written there.
+    /// The destination is not a report, so nothing was written.
     #[error("{} {problem}", path.display())]
     Foreign {
         /// Which file or folder.
         path: PathBuf,
-        /// What it is.
+        /// The reason.
         problem: &'static str,
     },
     /// Another process has been writing a report into the folder for too long.
@@ -30,7 +30,7 @@ pub enum ReportError {
         /// Which folder.
         path: PathBuf,
     },
-    /// A file of the report is not what this version writes.
+    /// A file of the report is damaged.
     #[error("{}:{line}: {message}; run the paper again to rewrite it", path.display())]
     Damaged {
         /// Which file.
@@ -40,10 +40,10 @@ pub enum ReportError {
         /// What is wrong and what is allowed.
         message: String,
     },
-    /// The table library refused.
+    /// An error from the table library.
     #[error("cannot write a table as Parquet: {0}")]
     Table(String),
-    /// A template and the code that fills it do not fit: a bug.
+    /// A template does not match its data, which is a bug.
     #[error("page template: {0}")]
     Template(String),
 }

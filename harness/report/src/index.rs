@@ -1,4 +1,4 @@
-//! All papers at a glance: `reports/README.md` and the generated parts of the pages at the root.
+//! Lists of all papers: `reports/README.md`, `reports/claims.md` and the table in the README.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,14 +13,14 @@ use crate::provenance::Provenance;
 use crate::results::{JudgedClaim, Results, file_stem};
 use crate::templates::{self, prose};
 
-/// What is known of one paper from its committed reports.
+/// One paper's committed reports.
 #[derive(Clone, Debug)]
 pub struct IndexEntry<'a> {
     /// The paper.
     pub manifest: &'a Manifest,
-    /// Those of each report; without tables and figures.
+    /// The results at each size, without tables and figures.
     pub results: BTreeMap<Size, Results<'a>>,
-    /// How long the run at size `paper` took.
+    /// The provenance of the full-size report, for running times.
     pub provenance: Option<Provenance>,
 }
 
@@ -29,9 +29,9 @@ pub struct IndexEntry<'a> {
 pub enum Overview {
     /// `reports/README.md`.
     Index,
-    /// The papers on the front page, one a row.
+    /// The README's table of papers, grouped by topic.
     Papers,
-    /// The main claims for a reviewer, one a row.
+    /// The table of main claims.
     Claims,
 }
 
@@ -93,7 +93,7 @@ pub fn topics(entries: &[IndexEntry<'_>]) -> Vec<(String, Vec<usize>)> {
     groups
 }
 
-/// A paper in a few words, for a list of all of them.
+/// A summary of one paper for a list.
 #[derive(Clone, Debug)]
 pub struct Card {
     /// Its short name.
@@ -102,7 +102,7 @@ pub struct Card {
     pub title: String,
     /// The answer to "Does it hold?", such as `Partly`.
     pub holds: &'static str,
-    /// What it says, in Markdown.
+    /// Its result in one sentence, in Markdown.
     pub says: String,
     /// How many of its main claims are reproduced: `5 of 6 (2 revised)`; empty if it has none.
     pub headline: String,
@@ -112,7 +112,7 @@ pub struct Card {
     pub figure: Option<String>,
 }
 
-/// The papers that have reports.
+/// Returns a card for each paper that has a report.
 pub fn cards(entries: &[IndexEntry<'_>]) -> Vec<Card> {
     let card = |entry: &IndexEntry<'_>| {
         let (size, results) = entry.results.last_key_value()?;
@@ -152,7 +152,7 @@ fn says(manifest: &Manifest) -> String {
     })
 }
 
-/// One paper in every list. Tests of the implementation are no results, and left out.
+/// Returns the template data of one paper. Tests of the implementation are left out.
 fn paper(entry: &IndexEntry<'_>) -> Value {
     let manifest = entry.manifest;
     let views = |results: &Results<'_>| -> Value {
@@ -190,7 +190,8 @@ fn paper(entry: &IndexEntry<'_>) -> Value {
     }
 }
 
-/// Processor minutes of the experiments that a claim reads, in steps that do not depend on the day.
+/// Returns the CPU minutes of the experiments that a claim reads, rounded up coarsely so that the page is
+/// stable.
 fn minutes(entry: &IndexEntry<'_>, claim: &Claim) -> String {
     const STEPS: [f64; 9] = [1.0, 2.0, 5.0, 10.0, 20.0, 50.0, 100.0, 200.0, 500.0];
     let Some(provenance) = &entry.provenance else {

@@ -1,4 +1,4 @@
-//! Reports: what was measured, as CSV files, figures and pages.
+//! Reports: CSV files, figures and pages.
 //!
 //! [`Results`] are a paper's results at one size: measured and judged from finished cells, or read from a
 //! committed report and judged again. Their [`Report`] is a handful of small CSV files in full precision;

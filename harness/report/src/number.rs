@@ -1,4 +1,4 @@
-//! Numbers as people read them. Rounding happens here and nowhere else.
+//! Number formatting. All rounding for display happens here.
 
 /// Superscript digits, for powers of ten in plain text.
 const SUPERSCRIPTS: [char; 10] = ['⁰', '¹', '²', '³', '⁴', '⁵', '⁶', '⁷', '⁸', '⁹'];
@@ -18,7 +18,7 @@ pub(crate) fn magnitude(value: f64) -> i32 {
     libm::floor(libm::log10(value.abs())) as i32
 }
 
-/// A number with its last digit at the decimal place `place` (−2 for hundredths).
+/// Rounds a number to the decimal place `place` (−2 for hundredths).
 pub(crate) fn rounded(value: f64, place: i32) -> String {
     if value.is_nan() {
         return "not a number".into();
@@ -30,7 +30,7 @@ pub(crate) fn rounded(value: f64, place: i32) -> String {
         return "0".into();
     }
     let size = value.abs();
-    // Below 100000, whole numbers are written out even where not all digits are significant.
+    // Integers below 100000 are written in full, even if some digits are not significant.
     let plain = size < 1e5 && place >= -7;
     if plain && (size >= 1e-3 || place >= -5 || magnitude(value) < place) {
         let decimals = (-place).max(0) as usize;
@@ -46,7 +46,7 @@ pub(crate) fn rounded(value: f64, place: i32) -> String {
     format!("{}×10{}", signed(mantissa), superscript(exponent))
 }
 
-/// A true minus sign instead of a hyphen.
+/// Replaces a leading hyphen with a minus sign.
 fn signed(text: &str) -> String {
     match text.strip_prefix('-') {
         Some(digits) if digits.bytes().any(|digit| (b'1'..=b'9').contains(&digit)) => {
@@ -57,7 +57,7 @@ fn signed(text: &str) -> String {
     }
 }
 
-/// A number with so many significant digits, without zeros at the end that say nothing.
+/// Rounds a number to `digits` significant digits and removes trailing zeros.
 pub(crate) fn significant(value: f64, digits: i32) -> String {
     if !value.is_finite() || value == 0.0 {
         return rounded(value, 0);
@@ -78,8 +78,8 @@ pub(crate) fn significant(value: f64, digits: i32) -> String {
     }
 }
 
-/// A measured number for a sentence: two digits or more, as the half width of its interval allows,
-/// and one where it is smaller than that.
+/// Rounds a measurement to the digits that its interval's half width supports: at least two, or one if the
+/// interval contains 0.
 pub(crate) fn brief(value: f64, half: f64, most: i32) -> String {
     let digits = if half > 0.0 && half.is_finite() && value != 0.0 {
         magnitude(value) - magnitude(half) + 1
@@ -90,7 +90,7 @@ pub(crate) fn brief(value: f64, half: f64, most: i32) -> String {
     significant(value, digits.clamp(least, most))
 }
 
-/// `C2` before `C10`, 0.5 before 1e2: words by their letters, numbers by their size.
+/// Returns a key for natural sorting, in which `C2` precedes `C10` and 0.5 precedes 1e2.
 pub(crate) fn natural_order(text: &str) -> Vec<(String, u64)> {
     let mut key = Vec::new();
     let mut rest = text;
@@ -105,7 +105,7 @@ pub(crate) fn natural_order(text: &str) -> Vec<(String, u64)> {
             .rev()
             .find_map(|end| Some((end, number[..end].parse::<f64>().ok()?)));
         let (end, value) = parsed.unwrap_or((0, 0.0));
-        // The bits of positive numbers are in the order of their sizes.
+        // Positive floats sort like their bits.
         key.push((word.to_owned(), value.to_bits()));
         rest = &number[end..];
     }
@@ -119,7 +119,7 @@ pub(crate) fn place_for(estimate: f64, low: f64, high: f64, ends: [f64; 2]) -> i
     let finite = |value: &f64| value.is_finite() && *value != 0.0;
     let half = (high - low) / 2.0;
     let size = if finite(&estimate) {
-        // An estimate of almost nothing has no digits that are wider than its interval.
+        // An estimate near 0 takes its precision from the interval.
         let wide = Some(half).filter(finite);
         magnitude(estimate).max(wide.map_or(i32::MIN, magnitude))
     } else {

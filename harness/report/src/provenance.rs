@@ -1,4 +1,4 @@
-//! What differs between machines: kept out of every file that must be the same everywhere.
+//! Machine-dependent data, kept apart from the files that must be identical everywhere.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -43,13 +43,13 @@ pub struct Provenance {
     /// Processor seconds of the cells of each experiment, whenever they ran; a set-up that cells
     /// share is counted once.
     pub experiment_seconds: BTreeMap<String, f64>,
-    /// What was run again since under other sources, without a difference.
+    /// A later check that other sources give the same results.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub verified: Option<Verified>,
 }
 
-/// A sample of a report's cells, at least one of every experiment, run again under other sources than
-/// the report's, with the same bits: `reproduce verify --minutes … --stamp`.
+/// A sample of a report's cells, at least one per experiment, that gave the same bits under newer sources:
+/// `reproduce verify --minutes … --stamp`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Verified {
@@ -64,7 +64,7 @@ pub struct Verified {
 }
 
 impl Provenance {
-    /// Whether the report was run, or a sample of it verified, from these sources.
+    /// Returns whether the report was run or verified with these sources.
     pub fn stands_for(&self, source_digest: &str) -> bool {
         let verified = self.verified.as_ref();
         self.source_digest == source_digest

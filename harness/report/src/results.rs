@@ -1,4 +1,4 @@
-//! A paper's results at one size: measured, judged and ready to be shown.
+//! A paper's measurements and verdicts at one size.
 //!
 //! Every command gets its verdicts here, from finished cells ([`Results::of_runs`]) or from a committed
 //! report ([`Results::read`]).
@@ -25,7 +25,7 @@ use crate::tables::outcomes::CellRow;
 use crate::tables::summaries::{FigureRow, TableRows};
 use crate::tables::{self, outcomes, summaries};
 
-/// What runs were reduced to. Pages and figures are made from this and the manifest alone.
+/// The data of a report. Pages and figures depend only on this and the manifest.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Report {
     /// `claims.csv`: one number for each claim, control, test, group and replicate.
@@ -38,13 +38,13 @@ pub struct Report {
     pub tables: BTreeMap<String, TableRows>,
 }
 
-/// The file name, without folder and extension, of a figure or table.
+/// Returns the file name of a figure or table, without folder and extension.
 pub(crate) fn file_stem(experiment: &str, id: &str) -> String {
     format!("{experiment}-{id}")
 }
 
 impl Report {
-    /// The CSV files of the report, with every number in full precision.
+    /// Returns the report's CSV files, with every number in full precision.
     pub fn files(&self) -> Files {
         let mut files = Files::new();
         files.insert(
@@ -61,8 +61,8 @@ impl Report {
         files
     }
 
-    /// Writes the CSV files and what was rendered from them, each whole or not at all, and removes
-    /// whatever else an earlier version left; `provenance.json` stays.
+    /// Atomically writes the CSV files and the rendered files, and removes obsolete ones.
+    /// `provenance.json` is kept.
     ///
     /// # Errors
     /// The file or folder that cannot be written.
@@ -76,7 +76,7 @@ impl Report {
         sync(folder, &files)
     }
 
-    /// Reads back `claims.csv` alone: what verdicts are computed from.
+    /// Reads only `claims.csv`, from which the verdicts are computed.
     ///
     /// # Errors
     /// A file that is missing or damaged, with the line at fault.
@@ -84,7 +84,7 @@ impl Report {
         read_file(&folder.join("claims.csv"), tables::claims::read)
     }
 
-    /// Reads the CSV files of a report back, to the bit.
+    /// Reads a report's CSV files without loss of precision.
     ///
     /// # Errors
     /// A file that is missing or damaged, with the line at fault.
@@ -119,31 +119,31 @@ fn read_folder<T>(
         .collect()
 }
 
-/// What is known of a paper besides the numbers of one report.
+/// Data about a paper from outside the report.
 #[derive(Clone, Debug, Default)]
 pub struct Context {
     /// Whether the user changed the grid. A statistic that cannot be computed on it leaves its claim
     /// untested instead of failed.
     pub is_changed_grid: bool,
-    /// What the committed report of size `quick` measured, if this is another size.
+    /// The measurements of the committed `quick` report, if this is another size.
     pub at_quick: Vec<Measurement>,
     /// The claims judged under other root seeds: at this size, or at `quick` if that is all there is.
     pub other_seeds: Option<Arc<JudgedSeeds>>,
 }
 
-/// A claim's finding, and what the repository knows of its verdict besides.
+/// A claim's finding, with its stability under other seeds.
 #[derive(Clone, Debug, PartialEq)]
 pub struct JudgedClaim {
-    /// What the report's own numbers say.
+    /// The finding from the report's own measurements.
     pub finding: Finding,
-    /// How the verdict fares under other root seeds; `None` where that was not measured.
+    /// How often other root seeds change the verdict; `None` if that was not measured.
     pub under_other_seeds: Option<OtherSeeds>,
     /// Whether, at size `paper`, every number has the same bits as at `quick`.
     pub is_as_at_quick: bool,
 }
 
 impl JudgedClaim {
-    /// Whether the verdict is another one under too many other seeds.
+    /// Returns whether the verdict changes under more than 1 of 20 other seeds.
     pub fn is_fragile(&self) -> bool {
         let seeds = self.under_other_seeds.as_ref();
         seeds.is_some_and(OtherSeeds::is_fragile)
@@ -167,7 +167,7 @@ impl Borrow<Finding> for JudgedClaim {
 /// The results of one paper at one size.
 #[derive(Clone, Debug)]
 pub struct Results<'a> {
-    /// What was run and is claimed.
+    /// The manifest.
     pub manifest: &'a Manifest,
     /// The size.
     pub size: Size,
@@ -208,7 +208,7 @@ impl<'a> Results<'a> {
         Ok(Self::new(manifest, size, report, context))
     }
 
-    /// As [`Self::read`], without the tables and figures that only a report's own pages show.
+    /// Like [`Self::read`], but skips tables and figures.
     ///
     /// # Errors
     /// A file that is missing or damaged, with the line at fault.
@@ -250,12 +250,12 @@ impl<'a> Results<'a> {
         }
     }
 
-    /// Each claim with what was found of it.
+    /// Returns each claim with its finding.
     pub fn judged(&self) -> impl Iterator<Item = (&'a Claim, &JudgedClaim)> {
         self.manifest.claims.iter().zip(&self.claims)
     }
 
-    /// What was found of the claim with this id; `None` if the manifest has no such claim.
+    /// Returns the finding of the claim with this id.
     pub fn finding(&self, id: &str) -> Option<&JudgedClaim> {
         self.claims.iter().find(|finding| finding.claim == id)
     }
@@ -270,12 +270,12 @@ impl<'a> Results<'a> {
         crate::page::answer(self)
     }
 
-    /// What makes these results an error, one sentence each; `strictness` is the size whose rules count.
+    /// Returns one sentence for each error in these results, under the rules of the size `strictness`.
     pub fn problems(&self, strictness: Size) -> Vec<String> {
         claims::problems(self.manifest, &self.claims, strictness)
     }
 
-    /// The pages, figures and `claims.json`, as files relative to the report's folder.
+    /// Renders the pages, figures and JSON files, with paths relative to the report's folder.
     ///
     /// # Errors
     /// [`ReportError::Template`], which is a bug.

@@ -1,5 +1,4 @@
-//! Whether verdicts stay under other root seeds: what was measured under each, and how often the
-//! verdict differs from the committed one.
+//! The stability of verdicts under other root seeds.
 
 use std::borrow::Borrow;
 use std::collections::BTreeMap;
@@ -40,34 +39,34 @@ pub struct JudgedSeeds {
     findings: Vec<Vec<Finding>>,
 }
 
-/// How often a verdict is another one under other root seeds.
+/// How often other root seeds change a verdict.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct OtherSeeds {
-    /// Seeds under which it is another one.
+    /// The number of seeds that change it.
     pub flips: usize,
-    /// All seeds.
+    /// The number of seeds.
     pub seeds: usize,
     /// The size at which that was measured.
     pub size: Size,
 }
 
 impl OtherSeeds {
-    /// Whether the verdict flips under more than one seed of twenty.
+    /// Returns whether the verdict changes under more than 1 of 20 seeds.
     pub const fn is_fragile(&self) -> bool {
         self.flips * 20 > self.seeds
     }
 }
 
-/// How one claim's verdict fared under other seeds.
+/// The stability of one claim's verdict.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Flips {
     /// The claim's id.
     pub claim: String,
     /// The verdict of the committed report.
     pub committed: Verdict,
-    /// How often it was another one.
+    /// How often it changed.
     pub seeds: OtherSeeds,
-    /// The 95 % interval of the share of seeds that flip it.
+    /// The 95 % confidence interval of the proportion of seeds that change it.
     pub interval: Interval,
     /// The part that most often changed between meeting its criterion and not meeting it where the
     /// verdict flipped, and under how many seeds; `None` if no part did.
@@ -196,8 +195,8 @@ impl Stability {
 }
 
 impl JudgedSeeds {
-    /// How often each claim's verdict differs from the committed findings of the same size. Claims
-    /// that are untested there, or that have got another test since, have no line.
+    /// Counts how often each verdict differs from the committed one. Claims that are untested, or that
+    /// gained a test since, are omitted.
     pub fn flips(&self, committed: &[impl Borrow<Finding>]) -> Vec<Flips> {
         let is_tested = |finding: &&Finding| finding.verdict != Verdict::Untested;
         let flips = |finding: &Finding| {
@@ -238,7 +237,7 @@ fn measured(word: &str) -> Result<Measured, String> {
     })
 }
 
-/// One paper's line-up on the page.
+/// One paper's section of the stability page.
 #[derive(Debug)]
 pub struct StabilityEntry<'a> {
     /// The paper.
@@ -249,7 +248,7 @@ pub struct StabilityEntry<'a> {
     pub is_out_of_date: bool,
 }
 
-/// The page of one size: how often each verdict flips.
+/// Renders the stability page of one size.
 ///
 /// # Errors
 /// [`ReportError::Template`], which is a bug.

@@ -1,4 +1,4 @@
-//! The templates of pages and drawings, compiled in.
+//! The embedded templates of pages and figures.
 
 use minijinja::syntax::SyntaxConfig;
 use minijinja::{AutoEscape, Environment, UndefinedBehavior, Value};
@@ -28,7 +28,7 @@ const TEMPLATES: [(&str, &str); 11] = [
     ("junit.xml", include_str!("../templates/junit.xml.j2")),
 ];
 
-/// All templates, with the filters that they use.
+/// Returns all templates with their filters.
 pub(crate) fn environment() -> Result<Environment<'static>, ReportError> {
     let mut environment = Environment::new();
     environment.set_undefined_behavior(UndefinedBehavior::Strict);
@@ -69,7 +69,7 @@ fn error(error: minijinja::Error) -> ReportError {
     ReportError::Template(format!("{error:#}"))
 }
 
-/// Text inside XML. Control characters, which XML has no place for, become spaces.
+/// Escapes text for XML. Control characters become spaces.
 pub(crate) fn xml(text: &str) -> String {
     text.chars()
         .map(|c| if c.is_control() { ' ' } else { c })
@@ -80,12 +80,12 @@ pub(crate) fn xml(text: &str) -> String {
         .replace('"', "&quot;")
 }
 
-/// Text inside a comment, which it cannot end.
+/// Escapes text so that it cannot end an HTML comment.
 fn comment(text: &str) -> String {
     text.replace("-->", "--&gt;").replace("--!>", "--!&gt;")
 }
 
-/// Markdown inside one cell of a table: one line, and no bar that would end the cell.
+/// Prepares Markdown for a table cell: one line, with `|` escaped.
 fn cell(text: &str) -> String {
     let words: Vec<&str> = text.split_ascii_whitespace().collect();
     let mut line = String::new();
@@ -100,7 +100,7 @@ fn cell(text: &str) -> String {
     line
 }
 
-/// The place of a heading on its page, as GitHub names it.
+/// Returns GitHub's anchor for a heading.
 fn anchor(heading: &str) -> String {
     heading
         .to_lowercase()
@@ -110,7 +110,7 @@ fn anchor(heading: &str) -> String {
         .collect()
 }
 
-/// Markdown as a block quotation.
+/// Formats Markdown as a block quotation.
 fn quote(text: &str) -> String {
     let lines = text
         .trim()
@@ -119,12 +119,11 @@ fn quote(text: &str) -> String {
     lines.collect::<Vec<_>>().join("\n")
 }
 
-/// Markdown text of a user in which `<` never starts a tag by accident (`a<b` would) and `*` between
-/// letters or digits is a product (`2*a*b`), not emphasis; code spans stay as they are. A percent
-/// sign stays on the line of its number.
+/// Escapes a user's Markdown outside code spans, so that `a<b` starts no tag and `2*a*b` is not emphasis.
+/// A percent sign stays on the line of its number.
 pub fn prose(text: &str) -> String {
     let mut result = String::new();
-    // The backticks that end the code span at hand, and those just seen.
+    // The number of backticks that opened the current code span, and the length of the current run.
     let (mut span, mut run) = (0, 0);
     let mut characters = text.chars().peekable();
     let mut last = ' ';
@@ -157,7 +156,7 @@ pub fn prose(text: &str) -> String {
     result
 }
 
-/// Any text as a code span of Markdown, backticks included.
+/// Formats any text as a Markdown code span.
 pub fn code(text: &str) -> String {
     let runs = text.split(|c| c != '`').map(str::len);
     match runs.max().unwrap_or_default() {
@@ -169,7 +168,7 @@ pub fn code(text: &str) -> String {
     }
 }
 
-/// Any text as Markdown that shows it as it is.
+/// Escapes text so that Markdown shows it literally.
 pub(crate) fn literal(text: &str) -> String {
     let mut result = String::new();
     for c in text.chars() {

@@ -25,7 +25,7 @@ const WORST_FIRST: [Verdict; 4] = [
     Verdict::Reproduced,
 ];
 
-/// Everything that the list and its filters show.
+/// The template data of the lists and their filters.
 #[derive(Serialize)]
 struct View<'a> {
     groups: Vec<Group>,
@@ -90,7 +90,7 @@ struct Choice {
     word: &'static str,
 }
 
-/// The papers and the list with their filters, as HTML.
+/// Renders the papers, claims and filters as HTML.
 pub(crate) fn list(
     templates: &Environment<'_>,
     root: &Path,
@@ -106,7 +106,7 @@ pub(crate) fn list(
                 .map(|claim| Row::new(paper, claim))
         })
         .collect();
-    // What failed comes first, and main claims before others.
+    // Failed claims come first, and main claims before others.
     rows.sort_by_key(|row| row.rank);
     let sizes: BTreeSet<Size> = papers
         .iter()

@@ -12,10 +12,10 @@ use harness_report::{Files, write_atomically};
 
 const LIST: &str = "site.b3";
 
-/// Makes the folder hold these files, and none that an earlier site left.
+/// Writes these files into the folder and removes the obsolete files of an earlier site.
 ///
 /// # Errors
-/// A folder that holds something else than a site; a file that cannot be read or written.
+/// A folder that holds something other than a site; a file that cannot be read or written.
 pub fn write(folder: &Path, files: &Files) -> Result<()> {
     let old = listed(folder)?;
     let new: BTreeMap<&str, String> = files
@@ -31,7 +31,7 @@ pub fn write(folder: &Path, files: &Files) -> Result<()> {
             bail!("{} is not a folder", folder.join(place).display());
         }
     }
-    // A kill between the two lists leaves files that the next run knows.
+    // List old and new files first, so that the next run recognises both after a kill.
     let own = || new.iter().map(|(path, digest)| (*path, digest.as_str()));
     let gone: Vec<(&str, &str)> = old
         .iter()
@@ -51,10 +51,10 @@ pub fn write(folder: &Path, files: &Files) -> Result<()> {
     write_list(folder, own())
 }
 
-/// The files of the site that stands in a folder, with their digests; none if it is new or empty.
+/// Returns the files of the site in a folder, with their digests; none if it is new or empty.
 ///
 /// # Errors
-/// What stands there instead.
+/// The path is not a folder, or holds something other than a site.
 pub fn listed(folder: &Path) -> Result<Vec<(String, String)>> {
     let Ok(there) = fs::symlink_metadata(folder) else {
         return Ok(Vec::new());

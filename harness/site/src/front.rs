@@ -1,4 +1,4 @@
-//! The site's front page: the repository's, with cards in the place of its table of papers.
+//! The site's start page: the README, with cards instead of its table of papers.
 
 use std::fs;
 use std::path::Path;
@@ -8,20 +8,20 @@ use serde::Serialize;
 
 use crate::{html, markdown};
 
-/// Where the papers and their claims stand on the page.
+/// The placeholder for the papers and claims.
 pub(crate) const PLACE: &str = "<!-- papers -->";
 
 /// The markers of the table that cards replace.
 const TABLE: [&str; 2] = ["<!-- begin papers (", "<!-- end papers -->"];
 
-/// The text of the front page: what the project is, the place for the papers, then everything else.
+/// Rearranges the README: its first paragraph, the placeholder, then the rest.
 pub(crate) fn arranged(text: &str) -> String {
     let table = TABLE.map(|marker| text.find(marker));
     let (before, after) = match table {
         [Some(begin), Some(end)] if begin < end => (&text[..begin], &text[end + TABLE[1].len()..]),
         _ => (text, ""),
     };
-    // The heading of the table goes with it.
+    // Remove the table's heading too.
     let before = before.trim_end();
     let before = match before.rsplit_once('\n') {
         Some((above, last)) if !after.is_empty() && last.starts_with('#') => above,
@@ -63,7 +63,7 @@ impl CardView {
         let image = card.figure.as_ref().and_then(|figure| {
             let path = format!("{}/{figure}", card.report);
             let drawing = fs::read_to_string(root.join(&path)).ok()?;
-            // The sentence below it says in words what it shows.
+            // The sentence below the image serves as its description.
             Some(html::image("", &path, &drawing, None, ""))
         });
         Self {

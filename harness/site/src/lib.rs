@@ -1,4 +1,4 @@
-//! A repository's pages as a static site, with a list of all claims to search and to filter.
+//! Renders a repository's pages as a static site with search.
 //!
 //! The Markdown pages are the content; nothing is written twice. [`render`] starts at the front page,
 //! follows every link and gives each page as HTML at the same place, so that relative links stay as
@@ -29,32 +29,32 @@ use serde::Serialize;
 
 pub use folder::{listed, write};
 
-/// The numbers behind each picture, by its path in the repository without `.svg`.
+/// The data of each figure, keyed by its path in the repository without `.svg`.
 pub type Pictures = BTreeMap<String, Numbers>;
 
-/// Pages that the head of every page leads to, if the repository has them.
+/// The pages in the navigation bar, if the repository has them.
 const HEAD: [(&str, &str); 3] = [
     ("reports/README.md", "Reports"),
     ("docs/methodology.md", "Methodology"),
     ("docs/glossary.md", "Glossary"),
 ];
 
-/// One page with what stands around it.
+/// The template data of one page.
 #[derive(Serialize)]
 struct View<'a> {
     title: String,
     body: String,
-    /// The way to the root, before every address.
+    /// The relative path to the site's root.
     up: String,
-    /// Its own place.
+    /// The page's own path.
     here: String,
     head: &'a [(String, &'static str)],
     /// Whether it needs the font for formulas.
     has_formula: bool,
 }
 
-/// All files of the site, by path: whatever can be reached from `README.md` in `root`, from the pages
-/// that every page leads to, and from one more.
+/// Renders every file that is reachable from `README.md` in `root`, the navigation bar, the races and
+/// `also`.
 ///
 /// # Errors
 /// A page that cannot be read.

@@ -1,11 +1,10 @@
-//! Where the links of a page lead, in the repository and on the site.
+//! Maps links in the repository to links on the site.
 
 use std::path::Path;
 
 use crate::html::is_address;
 
-/// The place on the site of a file of the repository: pages are `.html`, and a folder's `README.md`
-/// is its `index.html`.
+/// Returns a file's path on the site: pages become `.html`, and `README.md` becomes `index.html`.
 pub(crate) fn html(path: &str) -> String {
     match path.strip_suffix(".md") {
         None => path.to_owned(),
@@ -17,28 +16,28 @@ pub(crate) fn html(path: &str) -> String {
     }
 }
 
-/// The place of the version of a drawing that fills a large screen.
+/// Returns the path of a figure's wide version.
 pub(crate) fn wide(path: &str) -> String {
     format!("{}-wide.svg", path.trim_end_matches(".svg"))
 }
 
-/// The way from a page to the root: `../` for each folder that it is in.
+/// Returns the relative path from a page to the root.
 pub(crate) fn up(page: &str) -> String {
     "../".repeat(page.matches('/').count())
 }
 
-/// What a link of a page leads to.
+/// The target of a link.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Target {
-    /// An address elsewhere, or a place on the same page.
+    /// An external URL, or an anchor on the same page.
     Itself,
-    /// A file of the repository, with the place on it (`#…`, or nothing).
+    /// A file of the repository, with its anchor (`#…`, or empty).
     File(String, String),
-    /// Nothing that the site can show: a folder without a page, or a file that is not there.
+    /// A missing file, or a folder without a page.
     Nothing,
 }
 
-/// Finds what a link leads to; never anything outside the repository.
+/// Resolves a link, never to a file outside the repository.
 pub(crate) fn target(root: &Path, page: &str, link: &str) -> Target {
     if is_address(link) {
         return Target::Itself;
@@ -68,7 +67,7 @@ pub(crate) fn target(root: &Path, page: &str, link: &str) -> Target {
     }
 }
 
-/// A drawing whose links lead to pages of the site.
+/// Rewrites the links in an SVG to pages of the site.
 pub(crate) fn in_drawing(svg: &str) -> String {
     svg.replace(".md\">", ".html\">")
 }

@@ -1,7 +1,6 @@
-//! The signs of verdicts, which Markdown pages write as emoji that many systems lack, as drawings with
-//! words for screen readers.
+//! Replaces the verdict emoji, which many systems lack, with accessible SVG icons.
 
-/// Sign, class of the style sheet, words and outline in a square of 16.
+/// Each sign with its CSS class, description and path in a 16 × 16 box.
 const MARKS: [(&str, &str, &str, &str); 7] = [
     ("✅", "yes", "reproduced", "M3 8.5l3.3 3.3L13 4.7"),
     ("❌", "no", "not reproduced", "M4 4l8 8M12 4l-8 8"),
@@ -32,7 +31,7 @@ const MARKS: [(&str, &str, &str, &str); 7] = [
     ),
 ];
 
-/// The drawing of a sign.
+/// Returns the icon of a sign.
 pub(crate) fn drawn(sign: &str) -> String {
     let Some((_, class, words, outline)) = MARKS.iter().find(|mark| mark.0 == sign) else {
         return String::new();
@@ -43,7 +42,7 @@ pub(crate) fn drawn(sign: &str) -> String {
     )
 }
 
-/// A text cut at its signs: each piece, with the sign that follows it.
+/// Splits text into pieces, each with the sign that follows it.
 pub(crate) fn pieces(text: &str) -> Vec<(&str, Option<&'static str>)> {
     let mut pieces = Vec::new();
     let mut rest = text;
@@ -60,7 +59,7 @@ pub(crate) fn pieces(text: &str) -> Vec<(&str, Option<&'static str>)> {
     pieces
 }
 
-/// A text without signs, for places that hold words alone.
+/// Removes the signs from a text.
 pub(crate) fn without(text: &str) -> String {
     let pieces: String = pieces(text).into_iter().map(|(piece, _)| piece).collect();
     pieces.trim().to_owned()

@@ -1,24 +1,24 @@
-//! Tables that a phone can show: those of sentences have their rows broken up, others are scrolled.
+//! Responsive tables: on a phone, tables of sentences are stacked and others scroll.
 
 use pulldown_cmark::{Event, Tag, TagEnd};
 
 use crate::html::escaped;
 use crate::markdown::raw;
 
-/// A table with a longer text than this, in bytes, is one of sentences.
+/// A table is stacked if one of its texts has more bytes than this.
 const LONG: usize = 50;
 
-/// What is known of the table at hand.
+/// The state of the current table.
 #[derive(Debug, Default)]
 pub(crate) struct Tables {
-    /// What stands before each cell where the rows are broken up; none where they are not.
+    /// The label of each column in a stacked table; empty otherwise.
     labels: Vec<String>,
-    /// The column at hand, below the head of such a table.
+    /// The current column in the body of a stacked table.
     column: Option<usize>,
 }
 
 impl Tables {
-    /// Writes what belongs to a table; gives back any other event.
+    /// Handles the events of a table and returns any other event.
     pub(crate) fn event<'e>(
         &mut self,
         event: Event<'e>,
@@ -33,7 +33,7 @@ impl Tables {
                 } else {
                     " stacked"
                 };
-                // It can be scrolled by keys, too.
+                // `tabindex` allows scrolling by keyboard.
                 let around = format!(
                     "<div class=\"wide{stacked}\" role=\"group\" aria-label=\"Table\" tabindex=\"0\">"
                 );
@@ -62,7 +62,8 @@ impl Tables {
     }
 }
 
-/// The names of the columns, but not where a cell speaks for itself; none for a table of short entries.
+/// Returns the column labels of a stacked table, without those of the leading columns; none for other
+/// tables.
 fn labels(table: &[Event<'_>]) -> Vec<String> {
     let is_inside = |event: &&Event<'_>| !matches!(event, Event::End(TagEnd::Table));
     let mut texts = table.iter().take_while(is_inside);

@@ -41,7 +41,7 @@ pub(crate) fn claim_view(
     let controls = claim.controls.iter().filter_map(|declared| {
         let control = finding.control(&declared.name)?;
         let part = finding.deciding_under(claim, control).map(|part| {
-            // The part's own values of the axes that the control sets were not run.
+            // The control replaced these axis values, so do not name them.
             let replaced: Vec<String> = declared.set.names().map(str::to_owned).collect();
             let part = Part {
                 group: part.group.without(&replaced),
@@ -58,7 +58,7 @@ pub(crate) fn claim_view(
             measured => part,
         })
     });
-    // Those that concern every claim stand on the paper's page.
+    // Deviations that apply to all claims are linked from the paper's page.
     let deviations = manifest
         .deviations
         .iter()
@@ -98,13 +98,13 @@ pub(crate) fn claim_view(
         basis => text::basis(&claim.basis),
         sign => text::symbol(claim.kind, verdict),
         verdict => text::verdict_word(claim.kind, verdict),
-        // What its page says besides the numbers, and what of it belongs in a table of claims.
+        // Remarks appear on the claim's page, and notes in tables too.
         remarks => remarks(claim, finding, &tests, size),
         notes => notes(claim, finding, size),
         measured,
         asked,
         seen => seen(manifest, claim, finding),
-        // Whether that belongs beside the verdict: it is not a plain *reproduced*.
+        // Lists show the details of these claims.
         is_notable => verdict != Verdict::Reproduced || finding.is_fragile(),
         is_fragile => finding.is_fragile(),
         deviations => deviations.collect::<Value>(),
@@ -151,7 +151,7 @@ fn is_out_of_looks(
     })
 }
 
-/// A test that no control makes fail, with the reason if the manifest gives one.
+/// Returns the name of a test that no control makes fail, with the manifest's reason.
 fn uncontrolled(test: &Tested<'_>) -> Option<(String, String)> {
     let Controlled::Not { reason } = test.controlled else {
         return None;
@@ -160,7 +160,7 @@ fn uncontrolled(test: &Tested<'_>) -> Option<(String, String)> {
     Some((prose(test.test), prose(reason)))
 }
 
-/// What became of a claim under a control, in sentences.
+/// Describes the result under a control.
 fn became(declared: &Control, control: &Finding, size: Size) -> String {
     match (control.verdict, &declared.finding) {
         (Verdict::NotReproduced, _) => "The claim fails, as expected.".to_owned(),
@@ -180,7 +180,7 @@ fn became(declared: &Control, control: &Finding, size: Size) -> String {
     }
 }
 
-/// What a claim's page says of its verdict besides the numbers, in sentences.
+/// Returns the remarks on a claim's page.
 fn remarks(claim: &Claim, finding: &JudgedClaim, tests: &[Tested<'_>], size: Size) -> Vec<String> {
     let mut remarks = notes(claim, finding, size);
     if finding.verdict == Verdict::Untested {
@@ -232,7 +232,7 @@ fn remarks(claim: &Claim, finding: &JudgedClaim, tests: &[Tested<'_>], size: Siz
     remarks
 }
 
-/// What a reader of a table of claims must know besides the verdict, in sentences.
+/// Returns the caveats that tables show beside a claim.
 fn notes(claim: &Claim, finding: &JudgedClaim, size: Size) -> Vec<String> {
     let mut notes = Vec::new();
     if finding.verdict == Verdict::Untested {
@@ -267,7 +267,7 @@ fn notes(claim: &Claim, finding: &JudgedClaim, size: Size) -> Vec<String> {
     notes
 }
 
-/// Whether a claim of the paper rests on memory alone.
+/// Returns whether a claim of the paper was only recalled.
 fn is_recalled(claim: &Claim) -> bool {
     matches!(claim.kind, Kind::Headline | Kind::Secondary)
         && claim.basis.contains(&Basis::Recalled)

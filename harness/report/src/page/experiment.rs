@@ -1,4 +1,4 @@
-//! What a page says of one experiment.
+//! The template data for one experiment.
 
 use std::collections::BTreeMap;
 
@@ -19,7 +19,7 @@ use crate::templates::{code, literal, prose};
 /// Tables with more rows than this are folded.
 const LONG_TABLE: usize = 16;
 
-/// An experiment as the templates see it; every text is Markdown.
+/// Returns the template data of an experiment; every text is Markdown.
 pub(super) fn experiment_view(results: &Results<'_>, experiment: &ExperimentSpec) -> Value {
     let size = results.size;
     let mut fixed = Axes::new();
@@ -59,7 +59,7 @@ pub(super) fn experiment_view(results: &Results<'_>, experiment: &ExperimentSpec
     }
 }
 
-/// The cases, where a list of them says more than the values of their axes.
+/// Returns the cases, unless the lists of axis values already describe them.
 fn cases(experiment: &ExperimentSpec) -> Vec<String> {
     const MOST: usize = 8;
     let joint = experiment
@@ -125,7 +125,7 @@ pub(super) fn outcomes<'a>(cells: impl Iterator<Item = &'a CellRow>) -> String {
     }
 }
 
-/// A figure with what stands under it.
+/// Returns the template data of a figure and its caption.
 pub(super) fn figure_view(
     results: &Results<'_>,
     experiment: &ExperimentSpec,
@@ -166,7 +166,7 @@ pub(super) fn figure_view(
     };
     context! {
         title => prose(figure.title.trim_end_matches('.')),
-        // As the manifest has it, for attributes of HTML.
+        // Unescaped, for HTML attributes.
         plain_title => &figure.title,
         file => format!("figures/{stem}.svg"),
         // Whether there is nothing to draw at this size.
@@ -175,7 +175,7 @@ pub(super) fn figure_view(
     }
 }
 
-/// Says how many points a logarithmic axis cannot show, and why; nothing if it shows all.
+/// Describes the points that a logarithmic axis cannot show; empty if there are none.
 fn missing(medians: &[f64]) -> String {
     let count = |is_missing: fn(f64) -> bool| medians.iter().filter(|y| is_missing(**y)).count();
     let reasons: Vec<String> = [

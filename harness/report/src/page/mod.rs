@@ -31,22 +31,21 @@ use crate::json;
 use crate::results::{Report, Results, file_stem};
 use crate::templates;
 
-/// How a page says that it came about.
+/// The command and context that produced a report.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Origin {
-    /// The command that makes the same report again.
+    /// The command that reproduces the report.
     pub command: String,
     /// The root seed.
     pub root_seed: u64,
-    /// The other size, if a report of it stands beside this one.
+    /// The other size, if there is a report of it.
     pub also: Option<Size>,
-    /// Where a reader learns how verdicts come about: a link from the report's folder on, or an address;
-    /// empty if nobody knows.
+    /// The link to the methodology, relative to the report's folder or absolute; may be empty.
     pub method: String,
 }
 
 impl Origin {
-    /// That of a committed report.
+    /// Returns the origin of a committed report.
     pub fn committed(slug: &str, size: Size) -> Self {
         Self {
             command: format!("cargo reproduce run {slug} --size {}", size.word()),
@@ -57,7 +56,7 @@ impl Origin {
     }
 }
 
-/// A size as pages name it, and the name of its folder.
+/// Returns a size's display name and folder name.
 fn size_view(size: Size) -> Value {
     context! { word => size.word(), folder => size.name() }
 }
@@ -86,14 +85,14 @@ pub(crate) fn render(results: &Results<'_>, origin: &Origin) -> Result<Files, Re
         .iter()
         .map(|experiment| experiment_view(results, experiment))
         .collect();
-    // What all pages of a paper say of it and of themselves.
+    // The data that all pages of the paper share.
     let common = context! {
         paper => paper_view(results),
         size => size_view(size),
         also => origin.also.map(size_view),
         method => &origin.method,
         command => &origin.command,
-        // How the reader starts the program.
+        // The command that starts the program.
         call => origin.command.split(" run ").next(),
         root_seed => origin.root_seed,
         claims => &claims,
@@ -148,7 +147,7 @@ pub(crate) fn render(results: &Results<'_>, origin: &Origin) -> Result<Files, Re
     Ok(files)
 }
 
-/// The figures that have something to show, by the name of their file.
+/// Returns the figures that have data, by file name.
 pub(crate) fn plots(manifest: &Manifest, report: &Report) -> BTreeMap<String, Plot> {
     let mut figures = Vec::new();
     for experiment in &manifest.experiments {
@@ -174,7 +173,7 @@ pub(crate) fn plots(manifest: &Manifest, report: &Report) -> BTreeMap<String, Pl
         .collect()
 }
 
-/// The figure that the manifest names by experiment and id.
+/// Finds a figure by experiment and id.
 fn named_figure<'a>(
     manifest: &'a Manifest,
     name: Option<&(String, String)>,

@@ -1,4 +1,4 @@
-//! The numbers behind each picture, for views that a reader can change.
+//! The data of each figure, for the site's interactive charts.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,14 +14,14 @@ use crate::tables::summaries::Summary;
 use crate::tables::{claims, summaries};
 use crate::templates;
 
-/// What one picture shows.
+/// The data of one figure.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Numbers {
     /// Labels, scales, series and panels with their points, to six digits, as a JSON object.
     pub json: String,
-    /// The rows that it was made from, in full precision, as CSV.
+    /// Its source rows in full precision, as CSV.
     pub csv: Vec<u8>,
-    /// The picture as SVG, wide enough to fill the page of a large screen.
+    /// The figure as an SVG for wide screens.
     pub wide: String,
 }
 
@@ -33,11 +33,10 @@ impl Numbers {
     }
 }
 
-/// The numbers of every figure and claim of a report, by the name of its picture without `.svg`,
-/// relative to the report's folder.
+/// Returns the data of every figure of a report, keyed by its relative path without `.svg`.
 ///
 /// # Errors
-/// None in practice: everything in a plot has a form in JSON.
+/// None in practice, since every plot can be serialised.
 pub fn numbers(results: &Results<'_>) -> Result<BTreeMap<String, Numbers>, ReportError> {
     let Results {
         manifest, report, ..
@@ -73,7 +72,7 @@ pub fn numbers(results: &Results<'_>) -> Result<BTreeMap<String, Numbers>, Repor
     Ok(all)
 }
 
-/// Every replicate of a claim and of its controls, with a panel for each part, the worst first.
+/// Plots every replicate of a claim and its controls, with a panel for each part, worst first.
 fn replicates(manifest: &Manifest, claim: &Claim, finding: &Finding, rows: &[Measurement]) -> Plot {
     let controls: BTreeSet<&str> = rows.iter().filter_map(|r| r.control.as_deref()).collect();
     let mut series = vec![None];

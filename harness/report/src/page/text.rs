@@ -9,11 +9,11 @@ use crate::figure::value_label;
 use crate::number::{place_for, rounded, significant};
 use crate::templates::prose;
 
-/// Significant digits of a number that stands alone.
+/// The default number of significant digits.
 const DIGITS: i32 = 3;
 
-/// The sign of a claim's verdict. What was seen here only and tests of the implementation are no results
-/// of the paper, so they have signs of their own where they hold.
+/// Returns the sign of a verdict. Findings and self-tests that hold have their own signs, because they are
+/// not results of the paper.
 pub const fn symbol(kind: Kind, verdict: Verdict) -> &'static str {
     match (verdict, kind) {
         (Verdict::Reproduced, Kind::Headline | Kind::Secondary) => "✅",
@@ -25,7 +25,7 @@ pub const fn symbol(kind: Kind, verdict: Verdict) -> &'static str {
     }
 }
 
-/// The verdict in a word that fits the kind of claim.
+/// Returns the name of a verdict for this kind of claim.
 pub const fn verdict_word(kind: Kind, verdict: Verdict) -> &'static str {
     match (verdict, kind) {
         (Verdict::Reproduced, Kind::Finding) => "confirmed",
@@ -46,12 +46,12 @@ pub const fn kind_word(kind: Kind) -> &'static str {
     }
 }
 
-/// Whether a statement with this basis was read somewhere.
+/// Returns whether a basis is a source that was read.
 pub(super) fn is_read(basis: Basis) -> bool {
     !matches!(basis, Basis::Derived | Basis::Recalled)
 }
 
-/// What a statement rests on; empty if nothing is said.
+/// Lists the sources of a statement.
 pub(crate) fn basis(basis: &[Basis]) -> String {
     let word = |basis: &Basis| match basis {
         Basis::FullText => "full text",
@@ -69,7 +69,7 @@ fn percent(share: f64) -> String {
     format!("{} %", significant(100.0 * share, DIGITS))
 }
 
-/// What was judged and the region that it must lie in.
+/// Describes a part's estimand and criterion.
 pub(crate) fn criterion(part: &Part) -> String {
     let region = asked(&Format::Plain, &part.criterion);
     match part.estimand {
@@ -86,7 +86,7 @@ pub(crate) fn criterion(part: &Part) -> String {
     }
 }
 
-/// The estimate with its interval and the number of replicates.
+/// Formats the estimate with its interval and the number of replicates.
 pub(crate) fn measured(part: &Part) -> String {
     let n = part.n;
     let count = |what: &str| {
@@ -120,7 +120,7 @@ pub(crate) fn measured(part: &Part) -> String {
     }
 }
 
-/// The estimate with its interval, if it has one.
+/// Formats the estimate with its interval, if it has one.
 fn value(part: &Part) -> String {
     let ends = [part.criterion.low, part.criterion.high];
     let place = place_for(part.estimate, part.low, part.high, ends);
@@ -135,7 +135,7 @@ fn value(part: &Part) -> String {
     )
 }
 
-/// The smallest and largest number of any replicate.
+/// Formats the range over replicates.
 pub(crate) fn range(part: &Part) -> String {
     if part.smallest.is_nan() {
         return "–".to_owned();
@@ -150,7 +150,7 @@ pub(crate) fn range(part: &Part) -> String {
     }
 }
 
-/// The state of a part; says roughly how many replicates would decide it.
+/// Describes the state of a part, with the estimated replicates that would decide it.
 pub(crate) fn state(part: &Part) -> String {
     let word = part.state.name();
     match part.needed.filter(|_| part.state == PartState::Undecided) {
@@ -159,10 +159,10 @@ pub(crate) fn state(part: &Part) -> String {
     }
 }
 
-/// How a page or a picture writes words that may be a user's.
+/// A function that escapes a user's text for a page or a figure.
 pub(crate) type Shown = fn(&str) -> String;
 
-/// Axes with the names that the manifest gives them.
+/// Formats axis values with their display names.
 pub(crate) fn axes(manifest: &Manifest, axes: &Axes, shown: Shown) -> String {
     let values = axes
         .iter()
@@ -170,7 +170,7 @@ pub(crate) fn axes(manifest: &Manifest, axes: &Axes, shown: Shown) -> String {
     values.collect::<Vec<_>>().join(", ")
 }
 
-/// The test of a part and where it was read.
+/// Names a part by its test and group.
 pub(crate) fn part_name(manifest: &Manifest, part: &Part, shown: Shown) -> String {
     let test = prose(&part.test);
     if part.group.is_empty() {

@@ -1,4 +1,4 @@
-//! Measured numbers and criteria in words: in a table of claims, and in the sentences of a manifest.
+//! Formats measurements and criteria for tables of claims and for the manifest's sentences.
 
 use harness_core::axes::Axes;
 use harness_core::claims::{
@@ -12,15 +12,15 @@ use crate::number::{brief, magnitude, rounded, significant};
 use crate::results::{Results, file_stem};
 use crate::templates::{literal, prose};
 
-/// The most digits of a factor in words.
+/// The maximum number of digits of a ratio in a sentence.
 const FACTOR_DIGITS: i32 = 2;
-/// Digits of the numbers that people wrote: all of them, up to this.
+/// The maximum number of digits of a limit from the manifest.
 const WRITTEN_DIGITS: i32 = 6;
-/// Relative distances from a bound below this say nothing.
+/// Relative distances from a bound below this are rounding error.
 const ROUNDING: f64 = 1e-6;
 
-/// What was measured in the part that decides a claim, and what was asked there, in Markdown; why
-/// nothing was, where the claim is untested.
+/// Returns the deciding measurement and its criterion in Markdown, or the reason why the claim is
+/// untested.
 pub(super) fn words(manifest: &Manifest, claim: &Claim, finding: &Finding) -> (String, String) {
     let part = finding
         .deciding(claim)
@@ -32,7 +32,7 @@ pub(super) fn words(manifest: &Manifest, claim: &Claim, finding: &Finding) -> (S
     };
     let (mut measured, wanted) = of_part(manifest, test, part);
     let mut notes = Vec::new();
-    // The manifest's own words need no name before them, and say with what they compare.
+    // A `measured` phrase already names the quantity and the baseline.
     if test.measured.is_none() {
         measured = format!("{}: {measured}", prose(&test.name));
         if let Statistic::Compare { denominators, .. } = &test.statistic {
@@ -42,7 +42,7 @@ pub(super) fn words(manifest: &Manifest, claim: &Claim, finding: &Finding) -> (S
             });
         }
     }
-    // One group of several needs its name.
+    // Name the group if there are several.
     if !part.group.is_empty() && finding.parts.iter().filter(|p| p.test == part.test).count() > 1 {
         notes.push(text::axes(manifest, &part.group, literal));
     }
@@ -52,7 +52,7 @@ pub(super) fn words(manifest: &Manifest, claim: &Claim, finding: &Finding) -> (S
     (measured, wanted)
 }
 
-/// The number of a part, and what was asked of it.
+/// Formats a part's estimate and criterion.
 fn of_part(manifest: &Manifest, test: &Test, part: &Part) -> (String, String) {
     let wanted = wanted(test, &part.criterion);
     let runs = |share: f64| format!("in at least {} % of runs", significant(100.0 * share, 3));
@@ -145,7 +145,7 @@ fn with_interval(format: &Format, numbers: [f64; 3]) -> Option<String> {
     Some(format!("{value}{unit} [{low}, {high}]{word}"))
 }
 
-/// What the number of a test must be.
+/// Formats a test's criterion.
 fn wanted(test: &Test, criterion: &Criterion) -> String {
     match (&test.measured, &test.statistic) {
         (Some(sentence), _) => prose(&asked(format_of(sentence), criterion)),
@@ -169,7 +169,7 @@ fn is_ending(statistic: &Statistic) -> bool {
     matches!(statistic, Statistic::Value(reading) if reading.metric.starts_with(ENDED))
 }
 
-/// Statistics whose number says less than a word.
+/// Describes the statistics that are clearer in words than as numbers.
 fn simple(statistic: &Statistic, part: &Part) -> Option<String> {
     let is_met = part.state == PartState::Met;
     match statistic {
@@ -200,13 +200,13 @@ pub(super) struct Measured {
 }
 
 impl Measured {
-    /// `None` where nothing can be said: not a number, or infinite because a run diverged.
+    /// Returns `None` if the value is NaN or infinite.
     pub(super) fn new(value: f64, low: f64, high: f64) -> Option<Self> {
         let half = (high - low) / 2.0;
         value.is_finite().then_some(Self { value, half })
     }
 
-    /// The estimate of a part.
+    /// Returns the estimate of a part.
     pub(super) fn of(part: &Part) -> Option<Self> {
         Self::new(part.estimate, part.low, part.high)
     }
@@ -228,7 +228,7 @@ impl Measured {
     }
 }
 
-/// A number in its format; `None` where it has no place in it.
+/// Formats a number; `None` for a ratio that is not positive.
 pub(super) fn written(format: &Format, number: Measured) -> Option<String> {
     let most = match format {
         Format::Compared { .. } => FACTOR_DIGITS,
@@ -261,7 +261,7 @@ fn formatted(
     }
 }
 
-/// What a criterion asks, in the same format: `at most 10 % worse`.
+/// Formats a criterion like its estimate: `at most 10 % worse`.
 pub(super) fn asked(format: &Format, criterion: &Criterion) -> String {
     let end = |value: f64| {
         let digits = match format {
@@ -287,7 +287,7 @@ pub(super) fn asked(format: &Format, criterion: &Criterion) -> String {
             {
                 return format!("not {}", if is_low { less } else { more });
             }
-            // A third of something is three times less: its lower end becomes an upper one.
+            // A ratio below 1 is printed inverted, which swaps "at least" and "at most".
             let turned = matches!(format, Format::Compared { .. }) && value < 1.0;
             let word = match (is_low != turned, open) {
                 (true, false) => "at least",
@@ -300,7 +300,7 @@ pub(super) fn asked(format: &Format, criterion: &Criterion) -> String {
     }
 }
 
-/// A sentence with something in the place of its only number.
+/// Replaces the only number of a sentence.
 pub(super) fn with_number(sentence: &Sentence, number: impl Fn(&Format) -> String) -> String {
     let pieces = sentence.0.iter().map(|piece| match piece {
         Piece::Words(words) => words.clone(),
@@ -309,7 +309,7 @@ pub(super) fn with_number(sentence: &Sentence, number: impl Fn(&Format) -> Strin
     pieces.collect()
 }
 
-/// How the only number of a sentence is written.
+/// Returns the format of a sentence's only number.
 pub(super) fn format_of(sentence: &Sentence) -> &Format {
     let mut formats = sentence.0.iter().filter_map(|piece| match piece {
         Piece::Number(shown) => Some(&shown.format),
@@ -318,7 +318,7 @@ pub(super) fn format_of(sentence: &Sentence) -> &Format {
     formats.next().unwrap_or(&Format::Plain)
 }
 
-/// A sentence with its numbers; `None` if one of them was not measured.
+/// Fills in a sentence's numbers; `None` if one of them was not measured.
 pub(crate) fn fill(results: &Results<'_>, sentence: &Sentence) -> Option<String> {
     let pieces = sentence.0.iter().map(|piece| match piece {
         Piece::Words(words) => Some(words.clone()),
@@ -338,7 +338,7 @@ pub(crate) fn fill(results: &Results<'_>, sentence: &Sentence) -> Option<String>
     pieces.collect()
 }
 
-/// What a sentence refers to; `None` if it was not measured.
+/// Looks up a measured number.
 fn look_up(results: &Results<'_>, quantity: &Quantity) -> Option<Measured> {
     match quantity {
         Quantity::One => Measured::new(1.0, 1.0, 1.0),
@@ -371,7 +371,7 @@ fn fits(axes: &Axes, wanted: &Axes) -> bool {
     wanted.all(|(name, value)| axes.get(name) == Some(value))
 }
 
-/// The only item, if there is exactly one.
+/// Returns the item if there is exactly one.
 fn only<T>(mut items: impl Iterator<Item = T>) -> Option<T> {
     let first = items.next()?;
     items.next().is_none().then_some(first)

@@ -1,4 +1,4 @@
-//! From a manifest to cells.
+//! Expands a manifest into cells.
 
 use std::collections::BTreeSet;
 
@@ -7,7 +7,7 @@ use crate::cell::{Cell, Name};
 use crate::model::{Claim, ExperimentSpec, Manifest};
 use crate::size::Size;
 
-/// The grid points of an experiment at one size, ordered, without replicates.
+/// Returns an experiment's grid points at one size, sorted and without replicates.
 pub fn points(experiment: &ExperimentSpec, size: Size) -> Vec<Axes> {
     let mut points = if experiment.cases.is_empty() {
         vec![Axes::new()]
@@ -15,7 +15,7 @@ pub fn points(experiment: &ExperimentSpec, size: Size) -> Vec<Axes> {
         experiment.cases.clone()
     };
     for name in experiment.axes.keys() {
-        // In order, so that there is little left to sort.
+        // Sorted values keep the final sort cheap.
         let values = experiment.axis_values(name, size);
         let extend = |point: &Axes| -> Vec<Axes> {
             let longer = values.iter().map(|v| point.clone().with(name, v.clone()));
@@ -28,14 +28,13 @@ pub fn points(experiment: &ExperimentSpec, size: Size) -> Vec<Axes> {
     points
 }
 
-/// Whether a point has all these values.
+/// Returns whether a point has all these values.
 pub(crate) fn has(point: &Axes, values: &Axes) -> bool {
     let mut values = values.iter();
     values.all(|(name, value)| point.get(name) == Some(value))
 }
 
-/// All cells of a paper at one size, ordered: the experiments' grids and the cells that only an
-/// control reads.
+/// Returns all cells of a paper at one size, sorted, including those that only a control reads.
 pub fn cells(manifest: &Manifest, size: Size) -> Vec<Cell> {
     let mut all = BTreeSet::new();
     for experiment in &manifest.experiments {
@@ -51,8 +50,7 @@ pub fn cells(manifest: &Manifest, size: Size) -> Vec<Cell> {
     replicates(manifest, size, all).collect()
 }
 
-/// How many grid points an experiment has at one size, without making them; a case that stands there
-/// twice counts twice.
+/// Counts an experiment's grid points without building them. A duplicate case counts twice.
 pub fn count_points(experiment: &ExperimentSpec, size: Size) -> u64 {
     let cases = experiment.cases.len().max(1) as u64;
     let axes = experiment.axes.values();
@@ -60,7 +58,7 @@ pub fn count_points(experiment: &ExperimentSpec, size: Size) -> u64 {
     values.fold(cases, u64::saturating_mul)
 }
 
-/// How many cells the experiments' own grids have at one size, without making them.
+/// Counts the cells of the experiments' grids without building them. Controls are not included.
 pub fn count(manifest: &Manifest, size: Size) -> u64 {
     let experiments = manifest.experiments.iter();
     let cells = experiments.map(|experiment| {
@@ -70,7 +68,7 @@ pub fn count(manifest: &Manifest, size: Size) -> u64 {
     cells.fold(0, u64::saturating_add)
 }
 
-/// The cells of one experiment's own grid; none while it waits for data of a larger size.
+/// Returns the cells of one experiment's grid; none if its dataset needs a larger size.
 pub fn experiment_cells(
     manifest: &Manifest,
     experiment: &ExperimentSpec,
@@ -85,12 +83,12 @@ pub fn experiment_cells(
     replicates(manifest, size, own).collect()
 }
 
-/// The cells that one claim reads, those of its controls included.
+/// Returns the cells that a claim and its controls read.
 pub fn claim_cells(manifest: &Manifest, claim: &Claim, size: Size) -> BTreeSet<Cell> {
     replicates(manifest, size, claim_points(manifest, claim, size)).collect()
 }
 
-/// The grid points that one claim reads, each with its experiment.
+/// Returns the grid points that a claim reads, each with its experiment.
 fn claim_points<'m>(
     manifest: &'m Manifest,
     claim: &Claim,
@@ -117,7 +115,7 @@ fn claim_points<'m>(
     read
 }
 
-/// The cells of grid points, in their order; those of one point share names and axes.
+/// Expands grid points into replicates, which share their point's names and axes.
 fn replicates<'m>(
     manifest: &'m Manifest,
     size: Size,

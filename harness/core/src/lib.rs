@@ -1,8 +1,7 @@
-//! The light core: manifest → cells → runs → measurements → findings.
+//! Manifests, grids, statistics and verdicts: manifest → cells → runs → measurements → findings.
 //!
-//! Everything here judges: it is a pure function of its arguments and no part of a cell's key. What
-//! a cell can see stands in `harness-cell`. No files, clocks, environment or tables: those belong to
-//! `harness-engine` and `harness-report`.
+//! Every function here is pure, and none is part of a cell's cache key. The API for experiments is in
+//! `harness-cell`. Files, clocks and tables belong to `harness-engine` and `harness-report`.
 
 pub mod claims;
 mod compat;

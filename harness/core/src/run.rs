@@ -8,19 +8,19 @@ pub use harness_cell::record::{Curve, Outcome, Records, Run};
 pub struct RunTable(Vec<Run>);
 
 impl RunTable {
-    /// Orders the runs; whatever order they come in, the table is the same.
+    /// Sorts the runs and removes duplicates.
     pub fn new(mut runs: Vec<Run>) -> Self {
         runs.sort_by(|a, b| a.cell.cmp(&b.cell));
         runs.dedup_by(|a, b| a.cell == b.cell);
         Self(runs)
     }
 
-    /// All runs in order.
+    /// Returns all runs in order.
     pub fn runs(&self) -> &[Run] {
         &self.0
     }
 
-    /// The run of one cell.
+    /// Returns the run of one cell.
     pub fn get(&self, cell: &Cell) -> Option<&Run> {
         let place = self.0.binary_search_by(|run| run.cell.cmp(cell));
         place.ok().map(|place| &self.0[place])

@@ -3,17 +3,17 @@
 use std::fmt;
 use std::str::FromStr;
 
-/// How much work is done. Only the manifest depends on it: the code of a paper sees parameters.
+/// The scale of a run. Only the manifest depends on it; a paper's code sees parameters.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Size {
-    /// Seconds for all papers together; what the tests run.
+    /// Seconds for all papers together; used by the tests.
     Smoke,
-    /// Minutes for all papers together; what `reproduce` runs by default.
+    /// Minutes for all papers together; the default.
     #[default]
     Quick,
-    /// The sizes of the published experiments, as far as one machine allows.
+    /// The full size: as close to the published experiments as one machine allows.
     Paper,
-    /// Larger than published, for the curious; no report of it is kept.
+    /// Larger than the full size; no report of it is committed.
     Large,
 }
 
@@ -21,7 +21,7 @@ impl Size {
     /// All sizes, smallest first.
     pub const ALL: [Self; 4] = [Self::Smoke, Self::Quick, Self::Paper, Self::Large];
 
-    /// The word used in manifests, in paths and on the command line.
+    /// Returns the name used in manifests, in paths and on the command line.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Smoke => "smoke",
@@ -31,7 +31,7 @@ impl Size {
         }
     }
 
-    /// The word on pages, where "paper" would also be the article. Commands understand it, too.
+    /// Returns the name used on pages, which say "full" for [`Self::Paper`]. Commands accept it too.
     pub const fn word(self) -> &'static str {
         match self {
             Self::Paper => "full",
@@ -62,12 +62,13 @@ impl FromStr for Size {
 pub struct PerSize<T>([T; 4]);
 
 impl<T: Clone> PerSize<T> {
-    /// The same value at every size.
+    /// Uses the same value at every size.
     pub fn same(value: T) -> Self {
         Self([value.clone(), value.clone(), value.clone(), value])
     }
 
-    /// Values from smallest to largest; `None` repeats the one before. `None` if the first is missing.
+    /// Takes values from smallest to largest, where `None` repeats the previous one. Returns `None` if the
+    /// first is missing.
     pub fn filled(values: [Option<T>; 4]) -> Option<Self> {
         let [smoke, quick, paper, large] = values;
         let smoke = smoke?;
@@ -77,7 +78,7 @@ impl<T: Clone> PerSize<T> {
         Some(Self([smoke, quick, paper, large]))
     }
 
-    /// The value at one size.
+    /// Returns the value at one size.
     pub fn at(&self, size: Size) -> &T {
         &self.0[size as usize]
     }

@@ -1,5 +1,4 @@
-//! Measurements, what is found from them, and what a reader asks of a finding first: which part decides,
-//! and whether each test can be missed.
+//! Measurements and the results of judging them.
 
 use std::collections::BTreeMap;
 
@@ -7,11 +6,11 @@ use crate::axes::Axes;
 use crate::model::{Claim, Control, Criterion, Estimand, Statistic, Test};
 use crate::size::Size;
 
-/// Stands in the place of a control's name where a test is read with its metric held at its first
-/// record: what a method that does nothing would give.
+/// The control name of measurements in which the metric is held at its first value, as for a method that
+/// does nothing.
 pub const DOING_NOTHING: &str = "doing nothing";
 
-/// One number measured: a row of `claims.csv`.
+/// One measured number: a row of `claims.csv`.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Measurement {
     /// The claim's id.
@@ -31,23 +30,23 @@ pub struct Measurement {
 /// The number of one replicate, or why there is none.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Measured {
-    /// A number; an infinite one is judged as such, not-a-number as the worst value.
+    /// A number. An infinite one is judged as it is, and NaN as the worst value.
     Number(f64),
-    /// A cell diverged, or the statistic is not a number: the worst value.
+    /// A cell diverged, or the statistic is NaN: the worst value.
     Worst(String),
-    /// A cell ran out of budget: the worst value for the claim, no answer for a control.
+    /// A cell ran out of budget: the worst value for a claim, while a control is untested.
     OutOfBudget(String),
     /// A cell was skipped or is absent: the claim is untested.
     Absent(String),
     /// A cell failed: the claim is untested and the run is in error.
     Failed(String),
-    /// The statistic cannot be computed from these cells: as a failed cell on the paper's own grid, as an
+    /// The statistic cannot be computed. This counts as a failed cell on the paper's own grid, and as an
     /// absent one on a changed grid.
     NotComputable(String),
 }
 
 impl Measured {
-    /// Whether a verdict can be based on it: a number or the worst value.
+    /// Returns whether this is a number or the worst value.
     pub const fn is_usable(&self) -> bool {
         matches!(
             self,
@@ -69,28 +68,27 @@ pub struct Finding {
     pub has_failed: bool,
     /// One for each test and combination of its `each` values, in that order.
     pub parts: Vec<Part>,
-    /// What became of the claim under each control, by the control's name: it must come out *not
-    /// reproduced*.
+    /// The finding under each control, by name. It should be *not reproduced*.
     pub controls: Vec<(String, Self)>,
-    /// What doing nothing gives, by test; [`Finding::tests`] has it beside the rest.
+    /// The result of doing nothing, by test; see [`Finding::tests`].
     pub idle: BTreeMap<String, Idle>,
 }
 
-/// What a test says of a method that does nothing: its metric held at its first record.
+/// The result of a test when its metric is held at its first value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Idle {
     /// The test is met by doing nothing.
     Met,
-    /// It is not.
+    /// The test is not met by doing nothing.
     NotMet,
-    /// The metric is no curve, and so has no start: the test is exempt, and counted as such.
+    /// The metric is not a curve, so the test is exempt.
     NoStart,
-    /// The report was written before tests were read so, or there are no data.
+    /// The report has no such measurement.
     NotRead,
 }
 
 impl Idle {
-    /// The words of `claims.json`.
+    /// Returns the name used in `claims.json`.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Met => "met",
@@ -101,7 +99,7 @@ impl Idle {
     }
 }
 
-/// Whether a test can be missed: what its controls say.
+/// Whether a control makes a test fail.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Controlled<'a> {
     /// It is missed under a control.
@@ -113,21 +111,21 @@ pub enum Controlled<'a> {
         /// The test's parts.
         parts: usize,
     },
-    /// No control makes it miss.
+    /// No control makes it fail.
     Not {
-        /// Why, where the manifest says so.
+        /// The reason, if the manifest gives one.
         reason: Option<&'a str>,
     },
     /// Its controls are judged at other sizes only, or were not measured.
     NotJudged,
 }
 
-/// What is known of one test besides its parts.
+/// The results of one test under its controls and under doing nothing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Tested<'a> {
     /// The test's name.
     pub test: &'a str,
-    /// Whether a control makes it miss.
+    /// Whether a control makes it fail.
     pub controlled: Controlled<'a>,
     /// Whether doing nothing meets it.
     pub idle: Idle,
@@ -136,19 +134,19 @@ pub struct Tested<'a> {
 /// The four verdicts.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Verdict {
-    /// Every part's 95 % interval meets its criterion.
+    /// Every part's confidence interval lies inside its criterion.
     Reproduced,
-    /// Some part's interval misses its criterion wholly.
+    /// Some part's confidence interval lies wholly outside its criterion.
     NotReproduced,
     /// Neither.
     Inconclusive,
-    /// Data are absent, a cell failed, or the sheet itself does not attempt it.
+    /// Data are absent, a cell failed, or the manifest declares the claim untested.
     #[default]
     Untested,
 }
 
 impl Verdict {
-    /// The words of reports and `claims.json`.
+    /// Returns the name used in reports and `claims.json`.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Reproduced => "reproduced",
@@ -172,45 +170,43 @@ pub struct Part {
     pub criterion: Criterion,
     /// Number of replicates that gave a number or the worst value.
     pub n: usize,
-    /// The point estimate of the estimand: a mean, a median, a share; for `Surely` the worst
-    /// number. Not a number, as are all that follow, if a replicate gave none: then nothing is
-    /// judged.
+    /// The point estimate: a mean, median or proportion, or for `Surely` the worst value. This and the
+    /// following numbers are NaN if a replicate has no usable value.
     pub estimate: f64,
-    /// The 95 % interval of the estimand, or the range of the replicates for `Surely` and
-    /// `Deterministic`. For a share this is between 0 and 1, whatever the criterion.
+    /// The lower end of the confidence interval, or of the observed range for `Surely` and
+    /// `Deterministic`. The level is 95 %, or higher if the experiment declares looks.
     pub low: f64,
     /// The interval's upper end.
     pub high: f64,
-    /// The coverage that the interval truly has, at least 0.95 where it is exact; 1 where nothing
-    /// is estimated (`Surely`, `Deterministic`) and for the whole line.
+    /// The interval's actual coverage; 1 for `Surely`, `Deterministic` and an unbounded interval.
     pub coverage: f64,
-    /// The smallest number of any replicate; an infinite end stands for the worst value.
+    /// The minimum over replicates; the worst value appears as an infinity.
     pub smallest: f64,
-    /// The largest number of any replicate.
+    /// The maximum over replicates.
     pub largest: f64,
-    /// Distance from the interval to the nearest end of the criterion, in units of the estimate:
-    /// positive inside, negative wholly outside, 0 where it straddles an end. For `Surely` and
-    /// `Deterministic` that of the worst replicate; for a share the end is the share asked for.
+    /// The distance from the interval to the nearest limit of the criterion: positive inside, negative
+    /// wholly outside, and 0 if it contains a limit. `Surely` and `Deterministic` use the worst replicate;
+    /// for a proportion the limit is the required proportion.
     pub margin: f64,
     /// Whether the interval meets the criterion.
     pub state: PartState,
-    /// Roughly how many replicates would settle it, where it is undecided.
+    /// The estimated number of replicates that would decide an undecided part.
     pub needed: Option<u64>,
 }
 
-/// Where an interval lies.
+/// The position of a confidence interval relative to its criterion.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum PartState {
-    /// The 95 % interval lies inside the criterion.
+    /// The confidence interval lies inside the criterion.
     Met,
-    /// The interval at level 1 − 0.05/parts lies wholly outside.
+    /// The interval, widened for the claim's number of parts, lies wholly outside.
     Missed,
     /// Neither.
     Undecided,
 }
 
 impl PartState {
-    /// The words of reports and `claims.json`.
+    /// Returns the name used in reports and `claims.json`.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Met => "met",
@@ -221,26 +217,26 @@ impl PartState {
 }
 
 impl Finding {
-    /// The part that decides: the first that is missed, else the first undecided, else that of the
-    /// declared `lead` or of all tests which has the least room, relative to its criterion's scale.
+    /// Returns the deciding part: the first that is missed, else the first that is undecided, else the one
+    /// with the smallest relative margin, preferring the `lead` test.
     pub fn deciding(&self, claim: &Claim) -> Option<&Part> {
         deciding(&self.parts.iter(), claim)
     }
 
-    /// The part that decides under a control, of those that it changed.
+    /// Returns the deciding part under a control, among the parts that the control changed.
     pub fn deciding_under<'a>(&self, claim: &Claim, under: &'a Self) -> Option<&'a Part> {
         let changed = under.parts.iter().filter(|part| self.is_changed(part));
         deciding(&changed, claim)
     }
 
-    /// What became of the claim under the control of this name.
+    /// Returns the finding under the control with this name.
     pub fn control(&self, name: &str) -> Option<&Self> {
         let mut controls = self.controls.iter();
         controls.find_map(|(own, under)| (own == name).then_some(under))
     }
 
-    /// Each test of the claim, with what its controls judged at this size and doing nothing say of
-    /// it; none if the claim is untested.
+    /// Returns each measured test with its results under the controls of this size and under doing
+    /// nothing.
     pub fn tests<'a>(&'a self, claim: &'a Claim, size: Size) -> Vec<Tested<'a>> {
         let parts = |test: &Test| self.parts.iter().any(|part| part.test == test.name);
         let tested = claim
@@ -255,8 +251,8 @@ impl Finding {
         tested.collect()
     }
 
-    /// Whether a control changed anything about this part of its own: else it says nothing of it,
-    /// even where the claim and so the control miss it.
+    /// Returns whether a control changed this part. An unchanged part is no evidence about the control,
+    /// even if it is missed.
     pub fn is_changed(&self, under: &Part) -> bool {
         let bits = |part: &Part| [part.estimate, part.low, part.high].map(f64::to_bits);
         let is_same = |own: &&Part| (&own.test, &own.group) == (&under.test, &under.group);
@@ -279,7 +275,7 @@ impl Finding {
             let is_read = control.verdict != Verdict::Untested && own.clone().count() > 0;
             is_read.then(|| (declared.name.as_str(), missed.count(), own.count()))
         });
-        // Of equals the first.
+        // Ties go to the first control.
         let best = counted.reduce(|best, next| if next.1 > best.1 { next } else { best });
         match best {
             Some((control, missed, parts)) if missed > 0 => Controlled::By {
@@ -295,7 +291,7 @@ impl Finding {
     }
 }
 
-/// Why nothing makes a test miss, where the manifest says so.
+/// Returns the manifest's reason why a test has no control.
 fn why<'a>(claim: &'a Claim, test: &'a Test) -> Option<&'a str> {
     let of_claim = Some(claim.uncontrolled.as_str()).filter(|reason| !reason.is_empty());
     test.uncontrolled.as_deref().or(of_claim)
@@ -310,7 +306,7 @@ fn deciding<'a>(
     let room = |part: &Part| {
         let test = claim.tests.iter().find(|test| test.name == part.test);
         let scale = test.map_or(1.0, |test| scale(test, part));
-        // Nothing can be inside an interval of no width by more or less.
+        // A criterion of zero width has no relative margin.
         if scale > 0.0 {
             part.margin / scale
         } else {
@@ -327,18 +323,18 @@ fn deciding<'a>(
         .or_else(|| tightest(&|_| true))
 }
 
-/// What a part's margin is large or small against; 0 where the criterion is a single number.
+/// Returns the unit of a part's relative margin; 0 if the criterion is a single number.
 pub fn scale(test: &Test, part: &Part) -> f64 {
     let Criterion { low, high, .. } = part.criterion;
     match (part.estimand, &test.statistic) {
         (Estimand::Share { at_least }, _) => 1.0 - at_least,
         (Estimand::ViolationsAtMost { p }, _) => p,
-        // The number is a share of the bound already.
+        // The statistic is already relative to the bound.
         (_, Statistic::Bound { .. }) => 1.0,
         _ if low.is_finite() && high.is_finite() => (high - low) / 2.0,
         _ => {
             let end = if low.is_finite() { low } else { high };
-            // An end of 0 has no size: how clear of it the estimate is.
+            // A limit of 0 gives no scale, so use the estimate.
             [end.abs(), part.estimate.abs()]
                 .into_iter()
                 .find(|size| *size > 0.0 && size.is_finite())
@@ -347,8 +343,8 @@ pub fn scale(test: &Test, part: &Part) -> f64 {
     }
 }
 
-/// Whether two tables, both in the manifest's order, hold the same numbers of a claim, whatever its
-/// controls gave.
+/// Returns whether two tables, both in manifest order, have the same measurements of a claim, ignoring its
+/// controls.
 pub fn is_same(claim: &str, one: &[Measurement], other: &[Measurement]) -> bool {
     own(claim, one).next().is_some() && own(claim, one).eq(own(claim, other))
 }

@@ -72,7 +72,7 @@ fn finding(manifest: &Manifest, design: &Design<'_>, claim: &Claim, index: &Inde
     }
 }
 
-/// What a test says of doing nothing.
+/// Judges a test with its metric held at its first value.
 fn idle(manifest: &Manifest, claim: &Claim, test: &Test, index: &Index<'_>) -> Idle {
     let experiment = manifest.experiment(&test.experiment);
     if !experiment.is_some_and(|spec| spec.has_start(test.statistic.metric())) {
@@ -163,7 +163,7 @@ fn judged(
     for test in claim.tests.iter().filter(is_broken) {
         let key = (claim.id.as_str(), name, test.name.as_str());
         let Some(rows) = index.get(&key) else {
-            // A control may have been given a test since: the others say what they say.
+            // An older report may lack a test that was added to a control.
             if declared.is_none() {
                 absent.push(format!("test `{}` has no measurements", test.name));
             }
@@ -222,7 +222,7 @@ fn judged(
     }
 }
 
-/// The first reason, and how many others there are.
+/// Returns the first reason and the number of others.
 fn summary(reasons: &[String]) -> String {
     match reasons {
         [] => String::new(),

@@ -1,5 +1,4 @@
-//! From runs to one number for each part, control and replicate. Which cells a claim's parts read is
-//! known from the manifest alone, before anything is run.
+//! Reduces runs to one number for each part, control and replicate.
 
 use std::collections::BTreeMap;
 
@@ -18,9 +17,8 @@ use crate::statistics::median;
 /// Measures every claim and every control of it: exactly one measurement for each planned claim,
 /// test, group, control and replicate, in this order (the claim itself before its controls).
 ///
-/// A planned cell without a run, or one that failed or was skipped, is told by the measurement;
-/// nothing is left out. Each group of a test whose metric is a curve has one more measurement: what
-/// doing nothing would give.
+/// A cell that is absent, failed or skipped still gives a measurement, which holds the reason. Each group
+/// of a test of a curve has one more measurement, for [`DOING_NOTHING`].
 pub fn measure(
     manifest: &Manifest,
     checks: &[Check],
@@ -111,7 +109,7 @@ fn versions<'a>(claim: &'a Claim, test: &'a Test) -> impl Iterator<Item = Option
     std::iter::once(None).chain(own.map(Some))
 }
 
-/// Of several reasons not to read a run the one with the lowest rank counts.
+/// Ranks the reasons why a run is unusable; the lowest is reported.
 const fn rank(reason: &Measured) -> u8 {
     match reason {
         Measured::Failed(_) | Measured::NotComputable(_) => 0,
@@ -130,7 +128,7 @@ struct Source<'a> {
     waits: Option<String>,
 }
 
-/// Why an experiment has no cells at a size.
+/// Explains why an experiment has no cells at a size.
 fn waiting(experiment: &ExperimentSpec, size: Size) -> Option<String> {
     let name = experiment.waits_for(size)?;
     let from = experiment.later.get(name)?;
@@ -155,7 +153,7 @@ impl<'a> Source<'a> {
         }
     }
 
-    /// What doing nothing gives, in the middle of all replicates.
+    /// Returns the median over replicates of the statistic when the method does nothing.
     fn idle(&self, group: &Group, replicates: u32) -> Measured {
         let numbers = (0..replicates).map(|replicate| {
             self.read(group, None, replicate, |runs, against| {
@@ -168,7 +166,7 @@ impl<'a> Source<'a> {
         }
     }
 
-    /// Reduces the runs that the statistic reads, and those of each rival, `None` for one that diverged.
+    /// Reduces the statistic's runs and those of each baseline, which are `None` if it diverged.
     fn read(
         &self,
         group: &Group,
@@ -183,7 +181,7 @@ impl<'a> Source<'a> {
             .collect();
         let all = std::iter::once(&own).chain(&sides);
         let reasons = all.filter_map(|side| side.as_ref().err());
-        // Of several rivals one may diverge: it is not the best of them.
+        // One of several baselines may diverge; it is then simply not the best.
         let counts = |worst: &&Measured| {
             own.is_err() || sides.len() == 1 || !matches!(worst, Measured::Worst(_))
         };
@@ -194,7 +192,7 @@ impl<'a> Source<'a> {
         number(&own?, &sides)
     }
 
-    /// The runs under these labels, or the reason that counts why one cannot be read.
+    /// Returns the runs with these labels, or the lowest-ranked reason why one is unusable.
     fn runs(
         &self,
         labels: &[Axes],
@@ -212,7 +210,7 @@ impl<'a> Source<'a> {
         reasons.into_iter().min_by_key(rank).map_or(Ok(runs), Err)
     }
 
-    /// The run that stands under a label, or why it cannot be read.
+    /// Returns the run with this label, or the reason why it is unusable.
     fn run(
         &self,
         label: &Axes,
@@ -259,11 +257,11 @@ pub struct Group {
     pub values: Axes,
     /// Labels of the grid points that the statistic reads, ordered, each once.
     pub points: Vec<Axes>,
-    /// Those of each second side, where the statistic compares.
+    /// The grid points of each denominator, if the statistic is a comparison.
     pub against: Vec<Vec<Axes>>,
 }
 
-/// The groups of a test at one size, ordered by their values.
+/// Returns the groups of a test at one size, ordered by their values.
 pub(crate) fn groups(experiment: &ExperimentSpec, test: &Test, size: Size) -> Vec<Group> {
     let mut selected: BTreeMap<Axes, Vec<Axes>> = BTreeMap::new();
     for point in grid::points(experiment, size) {
@@ -294,7 +292,7 @@ pub(crate) fn groups(experiment: &ExperimentSpec, test: &Test, size: Size) -> Ve
     selected.into_iter().map(group).collect()
 }
 
-/// How many parts a claim has at one size.
+/// Returns the number of parts of a claim at one size.
 pub(crate) fn parts(manifest: &Manifest, claim: &Claim, size: Size) -> usize {
     let of_test = |test: &Test| {
         let experiment = manifest.experiment(&test.experiment)?;
@@ -309,9 +307,8 @@ pub(crate) fn parts(manifest: &Manifest, claim: &Claim, size: Size) -> usize {
     claim.tests.iter().filter_map(of_test).sum()
 }
 
-/// The number of a method that does nothing: the metric stays at its first record, while bounds and
-/// whatever else stands beside it are as they were. Of a comparison one side does nothing at a time,
-/// and the number further from the criterion counts.
+/// Computes the statistic with the metric held at its first value and everything else unchanged. In a
+/// comparison, one side is held at a time and the less favourable result counts.
 fn idle(
     test: &Test,
     runs: &[Labelled<'_>],
@@ -350,7 +347,7 @@ fn labelled(runs: &[(Axes, Run)]) -> Vec<Labelled<'_>> {
     runs.map(|(label, run)| (label.clone(), run)).collect()
 }
 
-/// A run with a metric (all curves, if none is named) held at its first record.
+/// Returns a run with one curve, or all if none is named, held at its first value.
 fn held(run: &Run, metric: Option<&str>) -> Run {
     let mut held = run.clone();
     for (name, curve) in &mut held.records.curves {

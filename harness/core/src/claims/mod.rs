@@ -1,8 +1,8 @@
-//! Claims: stated as data, measured as one number per replicate, judged by intervals.
+//! Measuring and judging claims.
 //!
-//! [`measure`] reduces runs to [`Measurement`]s; [`judge`] turns these to [`Finding`]s, of which
-//! [`Finding::deciding`] and [`Finding::tests`] say what a reader asks first; [`problems`] says which of
-//! them are errors. All are pure. The rules are those of `docs/methodology.md`.
+//! [`measure`] reduces runs to [`Measurement`]s, [`judge_at`] turns these into [`Finding`]s, and
+//! [`Conclusion`] gives the answer for a whole paper. [`problems`] lists the findings that are errors.
+//! `docs/methodology.md` states the rules.
 
 mod conclusion;
 mod finding;

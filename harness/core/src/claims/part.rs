@@ -1,4 +1,4 @@
-//! One part of a claim: numbers over replicates to an interval and a state.
+//! Computes the confidence interval and state of one part of a claim.
 
 use super::finding::{Measured, Measurement, Part, PartState};
 use crate::axes::Axes;
@@ -103,7 +103,7 @@ impl Part {
         let numbers = filled(numbers, worst);
         let centre = mean(&numbers);
         if centre.is_nan() {
-            // Both infinities: there is no mean, which is the worst that can be.
+            // +∞ and −∞ together have no mean, which counts as the worst value.
             return Self {
                 state: PartState::Missed,
                 margin: f64::NEG_INFINITY,
@@ -128,7 +128,7 @@ impl Part {
         }
     }
 
-    /// The worst values are put on one side, then on the other, and the less favourable counts.
+    /// Tries the worst values on each side in turn and keeps the less favourable result.
     fn median(self, numbers: &[Option<f64>], levels: Levels) -> Self {
         let [first, second] = worst_values(&self.criterion);
         let one = self.clone().median_of(&filled(numbers, first), levels);
@@ -200,7 +200,7 @@ impl Part {
         }
     }
 
-    /// One number outside refutes; inside, they count only if `agreed`.
+    /// Judges every replicate. One violation is a miss; otherwise the part is met only if `agreed`.
     fn every(self, numbers: &[Option<f64>], agreed: bool) -> Self {
         let criterion = &self.criterion;
         let state = if !numbers.iter().all(|number| meets(criterion, *number)) {
@@ -249,7 +249,8 @@ fn meets(criterion: &Criterion, number: Option<f64>) -> bool {
     number.is_some_and(|number| criterion.holds(number))
 }
 
-/// The infinite values that stand for the worst; both sides are the same unless both are outside.
+/// Returns the infinities that represent the worst value; they differ only if the criterion has two
+/// limits.
 fn worst_values(criterion: &Criterion) -> [f64; 2] {
     let below = criterion.low.is_finite().then_some(f64::NEG_INFINITY);
     let above = criterion.high.is_finite().then_some(f64::INFINITY);
@@ -284,7 +285,7 @@ const fn severity(state: PartState) -> u8 {
     }
 }
 
-/// How far a number lies inside the criterion; negative outside.
+/// Returns how far a number lies inside the criterion; negative outside.
 pub(super) fn depth(criterion: &Criterion, number: f64) -> f64 {
     // An infinite end is infinitely far, even from an infinite number.
     let from = |end: f64, room: f64| if end.is_finite() { room } else { f64::INFINITY };

@@ -1,4 +1,4 @@
-//! What makes a judged run an error.
+//! Findings that make a run fail.
 
 use std::borrow::Borrow;
 
@@ -6,11 +6,9 @@ use super::finding::{Controlled, Finding, Idle, Part, Tested, Verdict};
 use crate::model::{Claim, Estimand, Kind, Manifest};
 use crate::size::Size;
 
-/// The findings that make a run end with exit code 1, one sentence each, in the order of the
-/// manifest.
+/// Returns one sentence for each problem that makes a run exit with code 1, in manifest order.
 ///
-/// At size `smoke` only failed cells and broken determinism: it is too small for controls to mean
-/// anything.
+/// At size `smoke`, which is too small for controls, only failed cells and broken determinism count.
 pub fn problems(manifest: &Manifest, findings: &[impl Borrow<Finding>], size: Size) -> Vec<String> {
     let mut problems = Vec::new();
     let mut failed: Vec<&str> = Vec::new();
@@ -52,7 +50,7 @@ pub fn problems(manifest: &Manifest, findings: &[impl Borrow<Finding>], size: Si
     problems
 }
 
-/// Why a headline says less than it seems to.
+/// Returns the reasons why a main claim's tests could not fail.
 fn empty(claim: &Claim, tests: &[Tested<'_>]) -> Vec<String> {
     let unexplained = tests.iter().filter(|test| {
         let unexplained = Controlled::Not { reason: None };
@@ -64,7 +62,7 @@ fn empty(claim: &Claim, tests: &[Tested<'_>]) -> Vec<String> {
             format!("no control makes test `{test}` miss, and no `uncontrolled` of it says why")
         })
         .collect();
-    // One test that catches it is enough, since all must be met.
+    // All tests must be met, so one that doing nothing fails is enough.
     let has = |idle| tests.iter().any(|test| test.idle == idle);
     if has(Idle::Met) && !has(Idle::NotMet) {
         problems.push("doing nothing meets every test of it that has a start".to_owned());

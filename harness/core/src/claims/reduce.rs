@@ -1,4 +1,4 @@
-//! One replicate's runs to one number. Every run that comes here may be read.
+//! Reduces the usable runs of one replicate to one number.
 
 use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -11,11 +11,11 @@ use crate::run::{Curve, Run};
 use crate::statistics::{fit_line, mean, median};
 use crate::value::Value;
 
-/// A run under the axis values by which the claim knows it.
+/// A run with the axis values under which the claim refers to it.
 pub(super) type Labelled<'a> = (Axes, &'a Run);
 
-/// The number of one replicate, not a number where the statistic has no value; or what is wrong with the
-/// manifest or the code.
+/// Computes the statistic of one replicate; NaN where it is undefined. An error is a fault of the manifest
+/// or the code.
 pub(super) fn number(
     statistic: &Statistic,
     runs: &[Labelled<'_>],
@@ -47,7 +47,7 @@ pub(super) fn number(
             } else {
                 f64::INFINITY
             };
-            // A rival that diverged is the worst one, not the best.
+            // A baseline that diverged counts as the worst.
             let read = |side: &Option<Vec<Labelled<'_>>>| match side {
                 Some(runs) => read_all(reading, runs),
                 None => Ok(worst),
@@ -100,7 +100,7 @@ pub(super) fn number(
     }
 }
 
-/// What the number is, in a few words.
+/// Describes a statistic in a few words.
 pub(super) fn describe(statistic: &Statistic) -> String {
     match statistic {
         Statistic::Value(reading) => format!("`{}`", reading.metric),
@@ -177,10 +177,10 @@ fn at_step(run: &Run, metric: &str, curve: &Curve, step: u64) -> Result<f64, Mea
         })
 }
 
-/// The points with steps between two shares of the last step.
+/// Returns the points whose steps lie between two fractions of the last step.
 fn in_window(curve: &Curve, window: (f64, f64)) -> impl Iterator<Item = (u64, f64)> + '_ {
     let last = last_step(curve);
-    // A share such as 0.07 of 100 is not exactly 7, and step 7 is meant to be inside.
+    // In floating point, 0.07 × 100 is not exactly 7, but step 7 should be included.
     let slack = 1e-12 * last;
     let (low, high) = (window.0 * last - slack, window.1 * last + slack);
     let inside = move |(step, _): &(u64, f64)| (low..=high).contains(&(*step as f64));
@@ -215,7 +215,7 @@ fn slope(statistic: &Statistic, run: &Run) -> Result<f64, Measured> {
     for (step, y) in in_window(curve(run, metric)?, *window) {
         let x = match against {
             Some(other) => at_step(run, other, curve(run, other)?, step)?,
-            // The start has no place on a logarithmic axis.
+            // Step 0 has no logarithm.
             None if *x_log && step == 0 => continue,
             None => step as f64,
         };
@@ -273,7 +273,7 @@ fn excess(
 /// (value − bound)/|bound| for a bound from above; −1 where the bound is infinite and harmless.
 fn relative_excess(value: f64, bound: f64) -> f64 {
     let equal = value.is_finite() && value.total_cmp(&bound).is_eq();
-    // Either zero equals the other.
+    // This also covers +0 and −0.
     if equal || value.abs() <= 0.0 && bound.abs() <= 0.0 {
         0.0
     } else if bound >= f64::INFINITY && value < f64::INFINITY {
@@ -364,14 +364,14 @@ fn combined(
     })
 }
 
-/// Not a number if one is not, unlike `f64::max`.
+/// Returns the maximum. Unlike `f64::max`, it propagates NaN.
 fn largest(values: &[f64]) -> f64 {
     let none = values.iter().any(|value| value.is_nan());
     let largest = values.iter().copied().max_by(f64::total_cmp);
     largest.filter(|_| !none).unwrap_or(f64::NAN)
 }
 
-/// Not a number if one is not, unlike `f64::min`.
+/// Returns the minimum. Unlike `f64::min`, it propagates NaN.
 fn smallest(values: &[f64]) -> f64 {
     let none = values.iter().any(|value| value.is_nan());
     let smallest = values.iter().copied().min_by(f64::total_cmp);

@@ -1,4 +1,4 @@
-//! Whether a claim could be decided at all, before anything is run.
+//! Checks, before anything runs, that a claim can be decided.
 
 use super::looks::Design;
 use super::measure;
@@ -7,12 +7,12 @@ use crate::model::{Claim, Combine, ENDED, Estimand, Manifest, Statistic, Test};
 use crate::size::Size;
 use crate::statistics::{binomial_interval, median_is_bounded, smallest};
 
-/// Whether a test of this estimand can be met with so many replicates.
+/// Checks that a test can be met with this number of replicates.
 ///
 /// Meant for all sizes but `smoke`, whose verdicts mean nothing.
 ///
 /// # Errors
-/// What is asked for and how many replicates it needs.
+/// The estimand and the number of replicates that it needs.
 pub fn validate_replicates(test: &Test, replicates: u32) -> Result<(), String> {
     let n = replicates as usize;
     let too_few = |what: &str, least: u32| {
@@ -54,9 +54,9 @@ pub fn validate_replicates(test: &Test, replicates: u32) -> Result<(), String> {
     }
 }
 
-/// Whether every test of a claim could be refuted at one size, given how many parts the claim has.
+/// Checks that every test of a claim can be refuted at one size.
 ///
-/// Meant for all sizes but `smoke`. One sentence for each test that could not, whatever the data.
+/// Returns one sentence for each test that no data could refute. Not meant for size `smoke`.
 pub fn validate_refutable(manifest: &Manifest, claim: &Claim, size: Size) -> Vec<String> {
     let parts = measure::parts(manifest, claim, size);
     let design = Design::new(manifest, Some(size));
@@ -76,7 +76,7 @@ pub fn validate_refutable(manifest: &Manifest, claim: &Claim, size: Size) -> Vec
     claim.tests.iter().filter_map(problem).collect()
 }
 
-/// Whether the worst conceivable numbers would refute.
+/// Returns whether the worst possible data would refute the test.
 fn can_be_missed(estimand: Estimand, n: usize, level: f64) -> bool {
     match estimand {
         Estimand::Mean => n >= 2,
@@ -87,7 +87,7 @@ fn can_be_missed(estimand: Estimand, n: usize, level: f64) -> bool {
     }
 }
 
-/// `decided` must stay true once it is.
+/// Reports the smallest n for which `decided` holds; `decided` must be monotonic.
 fn enough(n: usize, decided: &dyn Fn(usize) -> bool, what: &str) -> Result<(), String> {
     const MOST: u64 = 100_000;
     if decided(n) {
@@ -101,7 +101,7 @@ fn enough(n: usize, decided: &dyn Fn(usize) -> bool, what: &str) -> Result<(), S
     Err(format!("{what} needs {needed} replicates; there are {n}"))
 }
 
-/// Whether a test's number can be nothing but 0 or 1.
+/// Returns whether a statistic takes only the values 0 and 1.
 fn is_zero_or_one(statistic: &Statistic) -> bool {
     let Statistic::Value(reading) = statistic else {
         return false;

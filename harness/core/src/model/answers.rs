@@ -1,11 +1,11 @@
-//! What the first screen of a paper's page says.
+//! The text at the top of a paper's page.
 
 use crate::axes::Axes;
 
 /// The answers to a reader's three questions: `answers`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Answers {
-    /// Does it hold? Begins with *Yes*, *Partly* or *No*, which the verdicts of its claims decide.
+    /// Does it hold? The page prints the computed answer before this text.
     pub holds: Answer,
     /// What does it gain, or how large is the effect?
     pub gain: Answer,
@@ -14,7 +14,7 @@ pub struct Answers {
 }
 
 impl Answers {
-    /// All three, in the order of the page.
+    /// Returns all three, in the order of the page.
     pub const fn all(&self) -> [&Answer; 3] {
         [&self.holds, &self.gain, &self.usage]
     }
@@ -23,20 +23,20 @@ impl Answers {
 /// The answer to one question.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Answer {
-    /// The question, as it stands on the page.
+    /// The question as printed.
     pub question: String,
-    /// The claims that it rests on; at least one.
+    /// The claims that support it; at least one.
     pub claims: Vec<String>,
-    /// One to three sentences; one with a number that a size lacks is left out there.
+    /// One to three sentences. A sentence is omitted at a size where one of its numbers was not measured.
     pub says: Vec<Sentence>,
 }
 
 /// The paper's main result: `formula`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Formula {
-    /// The formula, without the signs that begin and end one.
+    /// The formula, without delimiters.
     pub latex: String,
-    /// What every symbol stands for.
+    /// The explanation of its symbols.
     pub says: String,
 }
 
@@ -47,27 +47,27 @@ pub struct Sentence(pub Vec<Piece>);
 /// A piece of a sentence.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Piece {
-    /// As it was written.
+    /// Literal text.
     Words(String),
     /// A number: `{C2.accuracy:%}`.
     Number(Shown),
 }
 
-/// A measured number, and how it is shown.
+/// A measured number and its format.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Shown {
     /// The number.
     pub quantity: Quantity,
-    /// What it is divided by, if it is.
+    /// The divisor, if any.
     pub over: Option<Quantity>,
-    /// How it is written.
+    /// The format.
     pub format: Format,
 }
 
-/// Something that was measured.
+/// A reference to a measured number.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Quantity {
-    /// `1`, to be divided: `{1 / C4.bits}`.
+    /// The constant 1, for a reciprocal: `{1 / C4.bits}`.
     One,
     /// The number of the test that the sentence belongs to: `{}`.
     Own,
@@ -77,7 +77,7 @@ pub enum Quantity {
         claim: String,
         /// The test's name.
         test: String,
-        /// Values of the test's `each` axes that single out one group.
+        /// Values of the test's `each` axes that select one group.
         group: Axes,
     },
     /// The median over replicates of a metric's last value, as a table of the experiment shows it:
@@ -87,24 +87,24 @@ pub enum Quantity {
         experiment: String,
         /// The metric.
         metric: String,
-        /// Axis values that single out one row of the table.
+        /// Axis values that select one row of the table.
         point: Axes,
     },
 }
 
-/// How a number is written.
+/// The format of a number in a sentence.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum Format {
-    /// As it is.
+    /// The number itself.
     #[default]
     Plain,
-    /// A share as a percentage: `%`.
+    /// A fraction as a percentage: `%`.
     Percent,
-    /// A quotient in words, such as `2.1 times more` or `43 % fewer`: `more|fewer`.
+    /// A ratio in words, such as `2.1× more` or `43 % fewer`: `more|fewer`.
     Compared {
-        /// The word for a quotient above 1.
+        /// The word for a ratio above 1.
         more: String,
-        /// The word for one below 1.
+        /// The word for a ratio below 1.
         less: String,
     },
 }

@@ -1,4 +1,4 @@
-//! What a claim is.
+//! Claims, tests and controls.
 
 use std::collections::BTreeSet;
 
@@ -16,46 +16,46 @@ pub struct Claim {
     pub id: String,
     /// The claim in a sentence.
     pub says: String,
-    /// Where it stands in the paper.
+    /// Where the paper states it; may be empty.
     pub source: String,
-    /// The criterion of the fact sheet, verbatim.
+    /// The criterion of the fact sheet, verbatim; may be empty.
     pub sheet: String,
-    /// What sort of statement it is.
+    /// The kind of claim.
     pub kind: Kind,
-    /// What its sentence rests on; empty where it is not stated.
+    /// The sources of the statement; may be empty.
     pub basis: Vec<Basis>,
-    /// Why the tolerances are what they are.
+    /// The reason for the tolerances; may be empty.
     pub tolerance: String,
     /// Every test must be met; empty only if `untested` is given.
     pub tests: Vec<Test>,
     /// Substitutions under which the claim must come out *not reproduced*.
     pub controls: Vec<Control>,
-    /// Why there is no control; empty if there is one.
+    /// Why there is no control; may be empty.
     pub uncontrolled: String,
     /// Why the claim is not tested at all; `None` if it is.
     pub untested: Option<String>,
     /// The figure that shows it: experiment and id.
     pub figure: Option<(String, String)>,
-    /// The test that is shown first where all are met.
+    /// The test to show if all are met.
     pub lead: Option<String>,
 }
 
-/// What sort of statement a claim is.
+/// The kind of a claim, which decides where it is counted.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Kind {
-    /// A sentence of the abstract or of a main result.
+    /// A main claim: a statement of the abstract or a main result.
     Headline,
-    /// A lesser result of the paper.
+    /// A smaller result of the paper.
     #[default]
     Secondary,
-    /// Not in the paper: seen here.
+    /// Our own question, which the paper does not address.
     Finding,
     /// True by construction: it tests the implementation.
     SelfTest,
 }
 
 impl Kind {
-    /// All of them, the weightiest first.
+    /// All variants, most important first.
     pub const ALL: [Self; 4] = [
         Self::Headline,
         Self::Secondary,
@@ -63,7 +63,7 @@ impl Kind {
         Self::SelfTest,
     ];
 
-    /// The word of manifests and reports.
+    /// Returns the name used in manifests and reports.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Headline => "headline",
@@ -81,30 +81,30 @@ pub struct Test {
     pub name: String,
     /// The experiment whose cells it reads.
     pub experiment: String,
-    /// Which of its cells.
+    /// The cells that it reads.
     pub select: Selection,
     /// Axes over which the test ranges: one part of the claim for each combination of values.
     pub each: Vec<String>,
-    /// How one replicate's runs become one number.
+    /// The function that reduces one replicate's runs to one number.
     pub statistic: Statistic,
-    /// What that number must be.
+    /// The interval in which that number must lie.
     pub criterion: Criterion,
     /// What is judged over replicates.
     pub estimand: Estimand,
-    /// Why no control makes it miss; `None` if one does.
+    /// Why no control makes it fail, if the manifest gives a reason.
     pub uncontrolled: Option<String>,
-    /// Its number in words, for tables of claims.
+    /// A phrase that contains its estimate, for tables of claims.
     pub measured: Option<Sentence>,
 }
 
-/// The region in which a number meets the claim. Ends may be infinite.
+/// The interval in which a number meets the claim. Its limits may be infinite.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Criterion {
-    /// The lower end.
+    /// The lower limit.
     pub low: f64,
-    /// The upper end.
+    /// The upper limit.
     pub high: f64,
-    /// Whether the ends themselves are outside.
+    /// Whether the limits are excluded.
     pub open: bool,
 }
 
@@ -116,18 +116,18 @@ impl Criterion {
         open: false,
     };
 
-    /// Whether a number meets the claim; not-a-number does not. An infinite end excludes nothing,
-    /// open or not.
+    /// Returns whether a number lies in the interval. NaN never does, and an infinite limit excludes
+    /// nothing.
     pub fn holds(&self, value: f64) -> bool {
         !value.is_nan() && !self.lies_above(value) && !self.lies_below(value)
     }
 
-    /// Whether the whole region lies above a number.
+    /// Returns whether the whole interval lies above a number.
     pub fn lies_above(&self, value: f64) -> bool {
         value < self.low || self.open && self.low.is_finite() && value <= self.low
     }
 
-    /// Whether the whole region lies below a number.
+    /// Returns whether the whole interval lies below a number.
     pub fn lies_below(&self, value: f64) -> bool {
         value > self.high || self.open && self.high.is_finite() && value >= self.high
     }
@@ -140,30 +140,30 @@ pub enum Estimand {
     Mean,
     /// The median, by the exact order-statistic interval; needs six replicates.
     Median,
-    /// The share of replicates that meet the criterion, by Clopper–Pearson, which must be
+    /// The proportion of replicates that meet the criterion, by the Clopper–Pearson interval. It must be
     /// at least `at_least`.
     Share {
         /// Between 0 and 1.
         at_least: f64,
     },
-    /// The share of replicates that violate the criterion, which must be at most `p`.
+    /// The proportion of replicates that violate the criterion. It must be at most `p`.
     ViolationsAtMost {
         /// Between 0 and 1.
         p: f64,
     },
-    /// Every replicate: one that misses refutes.
+    /// Every replicate; a single violation refutes the claim.
     Surely,
     /// The statistic has no randomness: its one value is judged, and all replicates must agree to
     /// the bit.
     Deterministic,
 }
 
-/// A substitution that must break the claim: an element of `controls`.
+/// A substitution under which the claim must fail: an element of `controls`.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Control {
     /// Unique in the claim; a short phrase for tables.
     pub name: String,
-    /// Axis values put in the place of the claim's own.
+    /// Axis values that replace the claim's own.
     pub set: Axes,
     /// Which of the claim's cells are changed; the others stay.
     pub select: Selection,
@@ -173,26 +173,26 @@ pub struct Control {
     pub tests: Vec<String>,
     /// The sizes at which it is judged; empty means all.
     pub sizes: Vec<Size>,
-    /// Experiment and axis where it sets an axis that the grid does not have.
+    /// The experiments and axes for which it sets an axis that the grid does not have.
     pub adds: BTreeSet<(String, String)>,
     /// Why the theory says that this matters.
     pub because: String,
-    /// Set if the claim is known to survive: the finding "this condition was not needed here".
+    /// The conclusion, if the claim is known to hold under this control.
     pub finding: Option<String>,
 }
 
 impl Control {
-    /// Whether a test of the claim has to break under it.
+    /// Returns whether the control applies to a test.
     pub fn is_for(&self, test: &str) -> bool {
         self.tests.is_empty() || self.tests.iter().any(|name| name == test)
     }
 
-    /// Whether it is judged at a size; elsewhere it is shown and nothing is asked of it.
+    /// Returns whether the control is judged at a size. At other sizes it is only shown.
     pub fn is_judged_at(&self, size: Size) -> bool {
         self.sizes.is_empty() || self.sizes.contains(&size)
     }
 
-    /// The grid point whose runs stand in for those of `point`.
+    /// Returns the grid point that replaces `point` under this control.
     #[must_use]
     pub fn apply(&self, experiment: &str, point: &Axes) -> Axes {
         let elsewhere = self

@@ -1,4 +1,4 @@
-//! What is run and what is recorded.
+//! Experiments and their recording schedules.
 
 use std::collections::BTreeMap;
 
@@ -19,7 +19,7 @@ pub struct Declared {
 }
 
 impl Declared {
-    /// Drops what was recorded and not asked for, and says what was asked for and not recorded.
+    /// Drops the metrics that are not declared, and returns the declared ones that were not recorded.
     pub fn pick(&self, records: &mut Records) -> Vec<&str> {
         records
             .scalars
@@ -46,7 +46,7 @@ pub struct ExperimentSpec {
     pub name: String,
     /// The name of the code that it runs; its own name by default.
     pub runs: String,
-    /// What it asks, as a question.
+    /// The question that it answers; may be empty.
     pub question: String,
     /// A paragraph written after looking at the results; may be empty.
     pub analysis: String,
@@ -54,15 +54,15 @@ pub struct ExperimentSpec {
     pub axes: BTreeMap<String, PerSize<Vec<Value>>>,
     /// Points that the grid is multiplied with; empty means one point without axes.
     pub cases: Vec<Axes>,
-    /// How often every point is run with fresh randomness.
+    /// The number of independent runs of each point.
     pub replicates: PerSize<u32>,
     /// Axes whose values compete on the same randomness: no stream depends on them.
     pub paired: Vec<String>,
     /// The random streams that the code may draw from.
     pub streams: BTreeMap<String, Scope>,
-    /// The data sets that its cells may read.
+    /// The datasets that its cells may read.
     pub datasets: Vec<String>,
-    /// Those that are read from a size on only: at smaller ones the experiment has no cells.
+    /// The minimum size of each optional dataset. At smaller sizes the experiment has no cells.
     pub later: BTreeMap<String, Size>,
     /// The metrics by name.
     pub metrics: Declared,
@@ -77,25 +77,25 @@ pub struct ExperimentSpec {
 }
 
 impl ExperimentSpec {
-    /// The axis whose value is the last recorded step.
+    /// Returns the axis whose value is the last recorded step.
     pub fn schedule_axis(&self) -> Option<&str> {
         self.record.as_ref().map(|schedule| schedule.until.as_str())
     }
 
-    /// Whether a metric (any, if none is named) is a curve, and so has a first record.
+    /// Returns whether a metric is a curve, or for `None` whether any metric is.
     pub fn has_start(&self, metric: Option<&str>) -> bool {
         let mut curves = self.metrics.curves.iter();
         curves.any(|name| metric.is_none_or(|metric| metric == name))
     }
 
-    /// A data set that this size is too small for; the experiment has no cells then.
+    /// Returns a dataset that needs a larger size, in which case the experiment has no cells.
     pub fn waits_for(&self, size: Size) -> Option<&str> {
         let mut later = self.later.iter();
         let found = later.find(|(_, from)| size < **from);
         found.map(|(name, _)| name.as_str())
     }
 
-    /// The names of all axes, of the grid and of the cases, sorted.
+    /// Returns the sorted names of all axes, including those of the cases.
     pub fn axis_names(&self) -> Vec<&str> {
         let mut names: Vec<&str> = self.axes.keys().map(String::as_str).collect();
         names.extend(self.cases.first().into_iter().flat_map(Axes::names));
@@ -103,7 +103,7 @@ impl ExperimentSpec {
         names
     }
 
-    /// The values that an axis takes at one size, sorted, each once.
+    /// Returns the distinct values of an axis at one size, sorted.
     pub fn axis_values(&self, name: &str, size: Size) -> Vec<Value> {
         let mut values: Vec<Value> = match self.axes.get(name) {
             Some(values) => values.at(size).clone(),
@@ -143,10 +143,10 @@ pub enum Spacing {
 }
 
 impl Schedule {
-    /// The steps for a run of `last` steps, strictly increasing; `last` is always among them.
+    /// Returns the steps for a run of `last` steps. They increase strictly and end with `last`.
     pub fn steps(&self, last: u64) -> Vec<u64> {
         let mut steps: Vec<u64> = match self.spacing {
-            // Twenty decades hold every `u64`.
+            // Twenty decades cover every `u64`.
             Spacing::PerDecade(count) => (0..=count.saturating_mul(20))
                 .map(|index| libm::round(libm::pow(10.0, f64::from(index) / f64::from(count))))
                 .map(|step| step as u64)

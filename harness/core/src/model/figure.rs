@@ -21,7 +21,7 @@ pub struct Figure {
     pub x_log: bool,
     /// Whether the vertical axis is logarithmic.
     pub y_log: bool,
-    /// Axes whose values are told apart by colour.
+    /// Axes whose values are distinguished by colour.
     pub series: Vec<String>,
     /// The axis that has one panel for each value.
     pub panels: Option<String>,
@@ -31,11 +31,11 @@ pub struct Figure {
     pub with: Vec<String>,
     /// Predictions and bounds, recorded beside the measurement, drawn dashed.
     pub overlays: Vec<Overlay>,
-    /// Straight lines of a known law.
+    /// Reference lines.
     pub lines: Vec<ReferenceLine>,
-    /// What the horizontal axis shows at least.
+    /// The minimum range of the horizontal axis.
     pub x_limits: Option<(f64, f64)>,
-    /// What the vertical axis shows at least.
+    /// The minimum range of the vertical axis.
     pub y_limits: Option<(f64, f64)>,
     /// The paragraph under the figure; may be empty.
     pub caption: String,
@@ -58,18 +58,18 @@ pub enum FigureX {
 pub struct Overlay {
     /// The recorded metric to draw.
     pub metric: String,
-    /// What the line is called.
+    /// The legend entry.
     pub label: String,
 }
 
-/// A law to compare with: y = coefficient · x^exponent.
+/// A reference line: y = coefficient · x^exponent.
 #[derive(Clone, Debug, PartialEq)]
 pub struct ReferenceLine {
     /// The value at x = 1.
     pub coefficient: f64,
-    /// The slope in doubly logarithmic scales.
+    /// The slope on log-log axes.
     pub exponent: f64,
-    /// What the line is called.
+    /// The legend entry.
     pub label: String,
 }
 

@@ -1,4 +1,4 @@
-//! What a paper says, runs and claims, as data: the validated form of a manifest.
+//! The validated form of a manifest.
 
 mod annotations;
 mod answers;
@@ -28,9 +28,9 @@ pub use worker::Worker;
 pub struct Manifest {
     /// Title, authors and summary.
     pub paper: PaperInfo,
-    /// What runs its cells, where that is no Rust of this program.
+    /// The external program that runs the cells, for a paper that is not written in Rust.
     pub worker: Option<Worker>,
-    /// How values of axes, methods above all, are called in figures and tables.
+    /// Display names of axes and axis values.
     pub names: BTreeMap<String, String>,
     /// The unit of each axis, for labels. One reserved entry holds [`Self::annotations`].
     pub units: BTreeMap<String, String>,
@@ -45,14 +45,14 @@ pub struct Manifest {
 }
 
 impl Manifest {
-    /// The experiment of a name.
+    /// Returns the experiment with this name.
     pub fn experiment(&self, name: &str) -> Option<&ExperimentSpec> {
         self.experiments
             .iter()
             .find(|experiment| experiment.name == name)
     }
 
-    /// What a claim rests on: its own basis, else that of the paper.
+    /// Returns a claim's basis, or the paper's if the claim states none.
     pub fn basis<'a>(&'a self, claim: &'a Claim) -> &'a [Basis] {
         if claim.basis.is_empty() {
             &self.paper.basis
@@ -62,7 +62,7 @@ impl Manifest {
     }
 }
 
-/// What is said of the paper itself: `[paper]`.
+/// The paper's metadata: `[paper]`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct PaperInfo {
     /// The name of its folder, package and report.
@@ -75,16 +75,15 @@ pub struct PaperInfo {
     pub year: i64,
     /// Where it was published, as one line.
     pub venue: String,
-    /// Names and addresses, such as `arxiv = "1806.01796"`.
+    /// Links by name, such as `arxiv = "1806.01796"`.
     pub links: BTreeMap<String, String>,
-    /// What was read; empty where it is not stated.
+    /// The sources that were read; may be empty.
     pub basis: Vec<Basis>,
-    /// What it says in some ten words, for lists of papers; may be empty.
+    /// The paper's result in about ten words, for lists of papers; may be empty.
     pub says: String,
     /// What the paper says, in a paragraph or two of Markdown.
     pub summary: String,
-    /// What a reader wants to know first; `None` where it is not given, or where the grid or the
-    /// claims are not those that it was written for.
+    /// The first lines of the page; `None` if they are not given or the grid was changed.
     pub answers: Option<Answers>,
     /// The figure that shows the answer: experiment and id.
     pub lead: Option<(String, String)>,
@@ -92,25 +91,25 @@ pub struct PaperInfo {
     pub formula: Option<Formula>,
 }
 
-/// What a statement of a paper rests on.
+/// The source of a statement.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Basis {
     /// The paper itself was read.
     FullText,
     /// Its abstract was read.
     Abstract,
-    /// The authors' programs were read.
+    /// The authors' code was read.
     AuthorsCode,
-    /// Programs of others were read.
+    /// Third-party code was read.
     ThirdPartyCode,
     /// It was derived here.
     Derived,
-    /// It was known, and not looked up.
+    /// It was recalled and not checked.
     Recalled,
 }
 
 impl Basis {
-    /// All of them, the strongest first.
+    /// All variants, strongest first.
     pub const ALL: [Self; 6] = [
         Self::FullText,
         Self::Abstract,
@@ -120,7 +119,7 @@ impl Basis {
         Self::Recalled,
     ];
 
-    /// The word of manifests and reports.
+    /// Returns the name used in manifests and reports.
     pub const fn name(self) -> &'static str {
         match self {
             Self::FullText => "full-text",
@@ -133,14 +132,14 @@ impl Basis {
     }
 }
 
-/// A sentence of the abstract with what tests it: `[[coverage]]`.
+/// A sentence of the abstract and the claims that test it: `[[coverage]]`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Covered {
     /// The sentence, in our words.
     pub sentence: String,
     /// The claims that test it; empty only if `untested` is given.
     pub claims: Vec<String>,
-    /// Why it, or what is left of it, is not tested.
+    /// Why all or part of it is not tested.
     pub untested: Option<String>,
 }
 
@@ -149,7 +148,7 @@ pub struct Covered {
 pub struct Deviation {
     /// Unique in the paper.
     pub id: String,
-    /// The claims that it touches; empty means all.
+    /// The claims that it affects; empty means all.
     pub claims: Vec<String>,
     /// What differs, why, and what it may change.
     pub says: String,

@@ -10,7 +10,7 @@ use crate::value::Value;
 pub struct Selection(pub BTreeMap<String, Choice>);
 
 impl Selection {
-    /// Whether a grid point is selected.
+    /// Returns whether a grid point is selected.
     pub fn takes(&self, axes: &Axes) -> bool {
         let allowed = |(name, choice): (&String, &Choice)| {
             axes.get(name).is_some_and(|value| choice.takes(value))

@@ -149,7 +149,7 @@ pub enum Combine {
     Mean,
     /// The middle value, or the mean of the two middle ones.
     Median,
-    /// The largest divided by the smallest, less 1; not a number unless all are positive.
+    /// The maximum divided by the minimum, minus 1; NaN unless all values are positive.
     Spread,
 }
 

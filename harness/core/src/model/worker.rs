@@ -1,14 +1,14 @@
-//! A paper whose cells are run by a program of its own.
+//! Papers whose cells are run by an external program.
 
-/// How that program is started, and what its results depend on: `[worker]`.
+/// How to start the program, and what its results depend on: `[worker]`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Worker {
-    /// The program and its arguments, for the paper's folder.
+    /// The program and its arguments, run in the paper's folder.
     pub command: Vec<String>,
-    /// Names of files and folders in the paper's folder; `*` stands for any letters of a file's name.
+    /// Files and folders in the paper's folder; `*` is a wildcard.
     pub sources: Vec<String>,
-    /// A command that prints the versions of all else that results depend on.
+    /// A command that prints the versions of the program's dependencies.
     pub version: Vec<String>,
-    /// How many seconds a cell may take.
+    /// The time limit for one cell, in seconds.
     pub timeout: u64,
 }

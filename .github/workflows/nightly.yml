@@ -38,7 +38,7 @@ jobs:
       - name: a paper in a workspace of its own
         run: bash .ci/new outside
       - name: a million damaged tables
-        run: cargo test --release -p harness-cli --lib -- --ignored a_million
+        run: cargo test --release -p harness-project --lib -- --ignored a_million
       - name: a run as a crate for archives
         run: |
           cargo reproduce run sgd-max-margin --quiet

@@ -10,7 +10,7 @@ use harness_report::Format;
 mod cluster;
 mod run;
 
-pub(crate) use self::cluster::{MergeArguments, Scheduler, Shard, SubmitArguments, WorkArguments};
+pub(crate) use self::cluster::{MergeArguments, Scheduler, SubmitArguments, WorkArguments};
 pub(crate) use self::run::RunArguments;
 
 /// Runs published optimisation and learning-theory results again and judges their claims

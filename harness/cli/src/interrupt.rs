@@ -20,15 +20,12 @@ static GUARDS: AtomicUsize = AtomicUsize::new(0);
 static SCRATCH: Mutex<Vec<PathBuf>> = Mutex::new(Vec::new());
 
 /// While this exists, the first Ctrl-C stops the run cleanly.
-pub(crate) struct StopGuard {
-    /// Becomes true when the process is asked to end.
-    pub(crate) flag: &'static AtomicBool,
-}
+pub(crate) struct StopGuard(());
 
 impl StopGuard {
     pub(crate) fn new() -> Self {
         GUARDS.fetch_add(1, Ordering::SeqCst);
-        Self { flag: &STOP }
+        Self(())
     }
 }
 
@@ -36,6 +33,11 @@ impl Drop for StopGuard {
     fn drop(&mut self) {
         GUARDS.fetch_sub(1, Ordering::SeqCst);
     }
+}
+
+/// Returns the flag that a signal sets.
+pub(crate) const fn stop_flag() -> &'static AtomicBool {
+    &STOP
 }
 
 /// Whether the process was asked to end.

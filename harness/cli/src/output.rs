@@ -1,7 +1,9 @@
 //! What the command prints on standard output.
 
+use std::borrow::Cow;
 use std::env;
 use std::io::{self, IsTerminal as _, Write as _};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, OnceLock, PoisonError};
 use std::time::Duration;
 
@@ -9,9 +11,6 @@ use anyhow::{Context as _, Result};
 use console::{Alignment, measure_text_width, pad_str};
 use indicatif::{HumanDuration, MultiProgress};
 use serde_json::Value;
-
-use crate::args::Common;
-use crate::program::called;
 
 /// The progress bars on the terminal, if any are drawn.
 static BARS: Mutex<Option<MultiProgress>> = Mutex::new(None);
@@ -39,14 +38,20 @@ pub(crate) fn json(value: &Value) -> Result<()> {
     line(&format!("{value:#}"))
 }
 
-/// Prints what a command has done: as JSON or in words, as the user wants it.
-pub(crate) fn done(common: &Common, value: &Value, words: &str) -> Result<()> {
-    if common.json {
-        json(value)
-    } else if common.quiet {
-        Ok(())
+/// Whether the program is installed, and so is not started through cargo.
+static IS_INSTALLED: AtomicBool = AtomicBool::new(false);
+
+/// Prints `reproduce` instead of `cargo reproduce` from now on.
+pub(crate) fn omit_cargo() {
+    IS_INSTALLED.store(true, Ordering::Relaxed);
+}
+
+/// Adapts the commands in a message to how the user starts the program.
+fn called(text: &str) -> Cow<'_, str> {
+    if IS_INSTALLED.load(Ordering::Relaxed) {
+        text.replace("cargo reproduce", "reproduce").into()
     } else {
-        line(words)
+        text.into()
     }
 }
 
@@ -86,25 +91,6 @@ fn harmless(text: &str) -> String {
     [0, 2, 31, 32, 33].iter().fold(text, |text, code| {
         text.replace(&format!("\u{fffd}[{code}m"), &format!("\u{1b}[{code}m"))
     })
-}
-
-/// An error with its causes, each said once.
-pub(crate) fn error_text(error: &anyhow::Error) -> String {
-    let mut text = String::new();
-    for cause in error.chain().map(ToString::to_string) {
-        if text.contains(&cause) {
-            continue;
-        }
-        if !text.is_empty() {
-            text.push_str(": ");
-        }
-        text.push_str(&cause);
-    }
-    if text.starts_with("error") {
-        text
-    } else {
-        format!("error: {text}")
-    }
 }
 
 /// A colour of text, by its number in the escape sequence.
@@ -202,12 +188,6 @@ fn laid_out(rows: &[Vec<String>], width: usize) -> String {
     text
 }
 
-/// `1 cell`, `2 cells`.
-pub(crate) fn count(number: usize, thing: &str) -> String {
-    let plural = if number == 1 { "" } else { "s" };
-    format!("{number} {thing}{plural}")
-}
-
 /// A duration as people say it.
 pub(crate) fn time(duration: Duration) -> String {
     if duration < Duration::from_secs(1) {
@@ -276,26 +256,6 @@ mod tests {
     }
 
     #[test]
-    fn an_error_says_everything_once() {
-        use anyhow::Context as _;
-        let gone = || io::Error::other("gone");
-        let twice = Err::<(), _>(gone()).context("cannot read x: gone");
-        assert_eq!(
-            error_text(&twice.expect_err("gone")),
-            "error: cannot read x: gone"
-        );
-        let chain = Err::<(), _>(gone()).context("cannot read x");
-        assert_eq!(
-            error_text(&chain.expect_err("gone")),
-            "error: cannot read x: gone"
-        );
-        assert_eq!(
-            error_text(&anyhow::anyhow!("error: a typo")),
-            "error: a typo"
-        );
-    }
-
-    #[test]
     fn a_terminal_obeys_nothing_that_is_printed() {
         assert_eq!(harmless("a\u{1b}[2Jb\r\n\tc"), "a\u{fffd}[2Jb\u{fffd}\n\tc");
     }
@@ -320,7 +280,6 @@ mod tests {
             laid_out(&rows, 26),
             "  C1  one two   [1.25,2.5]\n      three\n      four\n  C2  five      6\n"
         );
-        assert_eq!(count(1, "cell") + &count(2, "cell"), "1 cell2 cells");
     }
 
     #[test]

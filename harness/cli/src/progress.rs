@@ -2,19 +2,24 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::IsTerminal as _;
+use std::path::Path;
 use std::sync::Mutex;
+use std::sync::atomic::AtomicBool;
 use std::time::{Duration, Instant};
 
 use harness_core::{Cell, Outcome};
-use harness_engine::{Finished, Progress};
+use harness_engine::{Estimate, Finished, Progress};
+use harness_project::text::count;
+use harness_project::{Batch, Monitor, Observer, Purpose};
 use indicatif::{MultiProgress, ProgressBar, ProgressStyle};
 
-use crate::commands::status::Board;
+use crate::interrupt::{self, StopGuard};
 use crate::output;
+use crate::status_file::{StatusFile, now};
 
 /// Where progress goes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Mode {
+enum Mode {
     /// Bars on a terminal.
     Bars,
     /// A line now and then.
@@ -24,7 +29,7 @@ pub(crate) enum Mode {
 }
 
 impl Mode {
-    pub(crate) fn choose(quiet: bool) -> Self {
+    fn choose(quiet: bool) -> Self {
         if quiet {
             Self::Silent
         } else if std::io::stderr().is_terminal() && !MultiProgress::new().is_hidden() {
@@ -35,16 +40,80 @@ impl Mode {
     }
 }
 
-/// Listens to a run: shows on standard error how far it is and what fails, and adds up how long it takes.
-pub(crate) struct Display {
+/// Shows a project's messages and progress on standard error.
+pub(crate) struct Terminal {
+    pub(crate) quiet: bool,
+    pub(crate) json: bool,
+}
+
+impl Observer for Terminal {
+    fn notice(&self, message: &str) {
+        if !self.quiet && !self.json {
+            output::error_line(message);
+        }
+    }
+
+    fn warning(&self, message: &str) {
+        output::error_line(message);
+    }
+
+    fn temporary_folder(&self, path: &Path) {
+        interrupt::remove_at_end(path.to_owned());
+    }
+
+    fn monitor(&self, batch: &Batch<'_, '_>) -> Box<dyn Monitor> {
+        let Batch {
+            plan,
+            jobs,
+            purpose,
+            ..
+        } = *batch;
+        let mode = match purpose {
+            Purpose::Shard if !self.quiet => Mode::Lines,
+            Purpose::Shard | Purpose::Read => Mode::Silent,
+            _ => Mode::choose(self.quiet || self.json),
+        };
+        // This installs the stop guard before anything is printed, so an early Ctrl-C still reports progress.
+        let mut display = Display::new(mode);
+        let misses = plan.misses().count();
+        if purpose == Purpose::Shard || purpose == Purpose::Run && misses > 0 {
+            display.status_file = StatusFile::create(batch.store);
+        }
+        if matches!(purpose, Purpose::Run | Purpose::Shard) {
+            display.say(&plan_text(
+                plan.jobs().len(),
+                misses,
+                plan.estimate(jobs),
+                jobs,
+            ));
+        }
+        batch.notes.iter().for_each(|note| display.say(note));
+        if purpose != Purpose::Stability {
+            let mut papers: BTreeMap<&str, (usize, Option<Duration>)> = BTreeMap::new();
+            for job in plan.misses() {
+                let paper = papers.entry(&job.cell.paper);
+                let paper = paper.or_insert((0, Some(Duration::ZERO)));
+                paper.0 += 1;
+                // A single cell without an estimate may take as long as all the others.
+                paper.1 = paper.1.zip(job.estimate).map(|(sum, next)| sum + next);
+            }
+            for (slug, (cells, expected)) in papers {
+                display.start(slug, cells, expected, jobs);
+            }
+        }
+        Box::new(display)
+    }
+}
+
+/// Shows the progress and the failures of one batch.
+struct Display {
     mode: Mode,
     /// Where `status` reads how far it is.
-    pub(crate) board: Option<Board>,
+    status_file: Option<StatusFile>,
     bars: MultiProgress,
     papers: Mutex<BTreeMap<String, PaperProgress>>,
-    /// Of the cells of each paper's experiments. Whole numbers, so that the sums do not depend on the order
-    /// of the cells.
-    durations: Mutex<BTreeMap<String, BTreeMap<String, Duration>>>,
+    /// Makes the first signal stop the run cleanly; released when the cells have ended.
+    guard: Option<StopGuard>,
     /// How cells have failed or were skipped.
     said: Mutex<BTreeSet<String>>,
 }
@@ -105,30 +174,24 @@ impl PaperProgress {
 }
 
 impl Display {
-    pub(crate) fn new(mode: Mode) -> Self {
+    fn new(mode: Mode) -> Self {
         let bars = MultiProgress::new();
         if mode == Mode::Bars {
             output::draw(&bars);
         }
         Self {
             mode,
-            board: None,
+            status_file: None,
             bars,
             papers: Mutex::default(),
-            durations: Mutex::default(),
+            guard: Some(StopGuard::new()),
             said: Mutex::default(),
         }
     }
 
     /// Announces the cells of a paper that will be run, and about how long they take one after another,
     /// if that is known.
-    pub(crate) fn start(
-        &self,
-        slug: &str,
-        cells: usize,
-        expected: Option<Duration>,
-        threads: usize,
-    ) {
+    fn start(&self, slug: &str, cells: usize, expected: Option<Duration>, threads: usize) {
         let bar = match self.mode {
             Mode::Bars => self
                 .bars
@@ -192,23 +255,19 @@ impl Display {
 
     /// Writes the board, if it has not been written for a while.
     fn tell(&self, papers: &BTreeMap<String, PaperProgress>) {
-        let Some(board) = &self.board else { return };
+        let Some(file) = &self.status_file else {
+            return;
+        };
         let left = left(papers);
         let rows = papers.iter().map(|(slug, paper)| {
             let cells = format!("{}/{} cells", paper.done, paper.total);
             [slug.clone(), cells, paper.message(left)]
         });
-        board.write_after(FRESH, || rows.collect());
-    }
-
-    /// Takes the bars of work that is not finished off the terminal.
-    pub(crate) fn clear(&self) {
-        // A terminal that went away needs no clearing.
-        drop(self.bars.clear());
+        file.write_after(FRESH, || rows.collect());
     }
 
     /// Prints a line between the bars.
-    pub(crate) fn say(&self, text: &str) {
+    fn say(&self, text: &str) {
         if self.mode != Mode::Silent {
             output::error_line(text);
         }
@@ -219,24 +278,11 @@ impl Display {
         let text = format!("{}/{}: {text}", cell.paper, cell.experiment);
         self.said.lock().is_ok_and(|mut said| said.insert(text))
     }
-
-    /// Processor seconds of the cells of each experiment of a paper.
-    pub(crate) fn seconds(&self, slug: &str) -> BTreeMap<String, f64> {
-        let durations = self.durations.lock();
-        let own = durations.ok().and_then(|papers| papers.get(slug).cloned());
-        let own = own.unwrap_or_default().into_iter();
-        own.map(|(experiment, time)| (experiment, time.as_secs_f64()))
-            .collect()
-    }
 }
 
 impl Progress for Display {
     fn finished(&self, finished: &Finished<'_>) {
         let cell = finished.cell;
-        if let Ok(mut durations) = self.durations.lock() {
-            let paper = durations.entry(cell.paper.to_string()).or_default();
-            *paper.entry(cell.experiment.to_string()).or_default() += finished.duration;
-        }
         if finished.cached {
             return;
         }
@@ -262,15 +308,51 @@ impl Progress for Display {
     }
 }
 
+impl Monitor for Display {
+    fn stop_flag(&self) -> &AtomicBool {
+        interrupt::stop_flag()
+    }
+
+    fn end(&mut self, is_interrupted: bool) {
+        // From here on, a signal ends the process at once.
+        drop(self.guard.take());
+        if is_interrupted {
+            // A closed terminal needs no clearing.
+            drop(self.bars.clear());
+        }
+    }
+}
+
 fn style() -> ProgressStyle {
     let template = "{prefix:20} {wide_bar} {pos}/{len} cells  {msg}";
     ProgressStyle::with_template(template).unwrap_or_else(|_| ProgressStyle::default_bar())
 }
 
-#[expect(
-    clippy::disallowed_methods,
-    reason = "for progress and provenance: it enters no result"
-)]
-pub(crate) fn now() -> Instant {
-    Instant::now()
+/// Summarises a plan of `all` cells, of which `misses` have to run.
+pub(crate) fn plan_text(all: usize, misses: usize, estimate: Estimate, jobs: usize) -> String {
+    let Estimate {
+        wall,
+        unknown,
+        assumed,
+        ..
+    } = estimate;
+    let threads = if jobs == 1 {
+        "one thread"
+    } else {
+        &format!("{jobs} threads")
+    };
+    let wall = output::time(wall);
+    let judged = if assumed > 0 {
+        " (judged by the recorded runs of these experiments)"
+    } else {
+        ""
+    };
+    let time = match (misses, unknown) {
+        (0, _) => String::new(),
+        (_, 0) => format!(", about {wall} on {threads}{judged}"),
+        (_, n) if n == misses => ", first run: no estimate yet".to_owned(),
+        (_, n) => format!(", at least {wall} on {threads} ({n} never timed){judged}"),
+    };
+    let cells = count(all, "cell");
+    format!("{cells}: {} stored, {misses} to run{time}", all - misses)
 }

@@ -1,14 +1,13 @@
 //! `reproduce PAPER` is short for `reproduce run PAPER`.
 
 use std::ffi::OsString;
-use std::path::Path;
 
 use anyhow::Result;
 use clap::CommandFactory as _;
+use harness_project::{unknown, usage_error};
 
 use crate::args::Arguments;
-use crate::program;
-use crate::project::{Project, unknown, wrong};
+use crate::session::Session;
 
 /// The arguments of the process as the command line is parsed: `run` stands before a first word that
 /// is no command. That word is returned, too, to be checked by [`check`].
@@ -32,17 +31,29 @@ pub(crate) fn expand(mut arguments: Vec<OsString>) -> (Vec<OsString>, Option<Str
 }
 
 /// Refuses a word that is neither a command nor a paper, and suggests the nearest of both.
-pub(crate) fn check(word: &str, root: Option<&Path>) -> Result<()> {
+pub(crate) fn check(session: &Session, word: &str) -> Result<()> {
     let slug = word.split('/').next().unwrap_or(word);
-    let is_paper = || program::papers().iter().any(|paper| paper.slug == slug);
-    // Papers that bring a program of their own are known once their project has been found.
-    if is_paper() || Project::find(root).is_ok() && is_paper() {
+    let mut papers: Vec<&str> = session
+        .config
+        .papers
+        .iter()
+        .map(|paper| paper.slug)
+        .collect();
+    // Papers with an external worker are only known once the project is open.
+    if !papers.contains(&slug)
+        && let Ok(project) = session.project()
+    {
+        papers = project.papers().iter().map(|paper| paper.slug).collect();
+    }
+    if papers.contains(&slug) {
         return Ok(());
     }
     let commands: Vec<String> = commands().collect();
-    let papers = program::papers().iter().map(|paper| paper.slug);
-    let known: Vec<&str> = papers.chain(commands.iter().map(String::as_str)).collect();
-    wrong(unknown("command or paper", slug, &known))
+    let known: Vec<&str> = papers
+        .into_iter()
+        .chain(commands.iter().map(String::as_str))
+        .collect();
+    usage_error(unknown("command or paper", slug, &known))
 }
 
 fn commands() -> impl Iterator<Item = String> {

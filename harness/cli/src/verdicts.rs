@@ -1,121 +1,71 @@
 //! What a run says of its claims: failures first, then counts, then what has moved.
 
 use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
 
 use anyhow::Result;
 use harness_core::Size;
 use harness_core::claims::{Criterion, Estimand, Finding, Part, Verdict};
 use harness_core::manifest::Manifest;
-use harness_engine::Execution;
+use harness_project::{PaperRun, Project, RunOutcome};
+use harness_report::JudgedClaim;
 use serde_json::{Value, json};
 
-use crate::args::Common;
 use crate::output::{self, Colour};
-use crate::program;
-use harness_report::JudgedClaim;
+use crate::session::Session;
 
-/// Verdicts by claim, as a report's `claims.json` states them.
-pub(crate) type Verdicts = BTreeMap<String, String>;
-
-/// Those that `claims.json` states; none if the text is no such file.
-pub(crate) fn stated(text: &str) -> Verdicts {
-    let value: Value = serde_json::from_str(text).unwrap_or_default();
-    let claims = value["claims"].as_array().into_iter().flatten();
-    let word = |claim: &Value, key: &str| claim[key].as_str().map(str::to_owned);
-    claims
-        .filter_map(|claim| Some((word(claim, "id")?, word(claim, "verdict")?)))
-        .collect()
-}
-
-/// Those of a report on disk; none if there is no such report.
-pub(crate) fn verdicts(folder: &Path) -> Verdicts {
-    stated(&std::fs::read_to_string(folder.join("claims.json")).unwrap_or_default())
-}
-
-/// What the verdicts of a run are compared with.
-pub(crate) fn compared_with() -> &'static str {
-    if program::is_release() {
+/// Names the report that a run's verdicts are compared with.
+pub(crate) const fn compared_with(project: &Project) -> &'static str {
+    if project.is_release() {
         "the release"
     } else {
         "the committed report"
     }
 }
 
-/// A paper's claims after a run.
-pub(crate) struct Judged<'a> {
-    pub(crate) manifest: &'a Manifest,
-    pub(crate) findings: Vec<JudgedClaim>,
-    /// Verdicts of the committed report; empty if there is none.
-    pub(crate) committed: Verdicts,
-    /// Whether it is the paper's own run, of which nothing may be untested that was tested.
-    pub(crate) is_own: bool,
-    /// Its report.
-    pub(crate) page: PathBuf,
+fn is_judged(paper: &PaperRun) -> bool {
+    let mut findings = paper.claims.iter();
+    findings.any(|finding| finding.verdict != Verdict::Untested)
 }
 
-impl Judged<'_> {
-    /// Claims whose verdict is not the committed one: id, then, now. What a variant cannot judge has
-    /// not moved.
-    pub(crate) fn moved(&self) -> Vec<(&str, &str, &'static str)> {
-        let findings = self.findings.iter();
-        let moved = findings.filter_map(|finding| {
-            let (then, now) = (self.committed.get(&finding.claim)?, finding.verdict.name());
-            let counts = self.is_own || finding.verdict != Verdict::Untested;
-            (then != now && counts).then_some((finding.claim.as_str(), then.as_str(), now))
-        });
-        moved.collect()
+/// Groups the changed verdicts, as in `reproduced → inconclusive: C2, C4`.
+pub(crate) fn changes(paper: &PaperRun) -> String {
+    let mut groups: BTreeMap<(&str, &str), Vec<&str>> = BTreeMap::new();
+    for (claim, before, now) in paper.changed_verdicts() {
+        groups.entry((before, now)).or_default().push(claim);
     }
-
-    fn is_judged(&self) -> bool {
-        let mut findings = self.findings.iter();
-        findings.any(|finding| finding.verdict != Verdict::Untested)
-    }
-
-    /// `reproduced → inconclusive: C2, C4`, for each way in which claims have moved.
-    pub(crate) fn moves(&self) -> String {
-        let mut ways: BTreeMap<(&str, &str), Vec<&str>> = BTreeMap::new();
-        for (claim, then, now) in self.moved() {
-            ways.entry((then, now)).or_default().push(claim);
-        }
-        let ways = ways
-            .iter()
-            .map(|((then, now), ids)| format!("{then} → {now}: {}", ids.join(", ")));
-        ways.collect::<Vec<_>>().join("; ")
-    }
-
-    fn json(&self) -> Value {
-        let claims = self.findings.iter().map(|finding| {
-            json!({
-                "id": finding.claim, "verdict": finding.verdict.name(), "reason": finding.reason,
-                "committed": self.committed.get(&finding.claim),
-            })
-        });
-        json!({ "paper": self.manifest.paper.slug, "claims": claims.collect::<Vec<_>>() })
-    }
+    let groups = groups
+        .iter()
+        .map(|((before, now), ids)| format!("{before} → {now}: {}", ids.join(", ")));
+    groups.collect::<Vec<_>>().join("; ")
 }
 
-/// What came out of a run, in words or as JSON; empty if nobody wants to hear it.
-pub(crate) fn summary(
-    common: &Common,
-    size: Size,
-    folder: &Path,
-    execution: &Execution,
-    papers: &[Judged<'_>],
-) -> Result<String> {
-    let summary = &execution.summary;
-    if common.json {
+fn as_json(paper: &PaperRun) -> Value {
+    let claims = paper.claims.iter().map(|finding| {
+        json!({
+            "id": finding.claim, "verdict": finding.verdict.name(), "reason": finding.reason,
+            "committed": paper.committed.get(&finding.claim),
+        })
+    });
+    json!({ "paper": paper.manifest.paper.slug, "claims": claims.collect::<Vec<_>>() })
+}
+
+/// Formats the outcome of a run as text or JSON; empty in quiet mode.
+pub(crate) fn summary(session: &Session, outcome: &RunOutcome) -> Result<String> {
+    let project = session.project()?;
+    let (size, folder, summary) = (outcome.size, &outcome.folder, &outcome.summary);
+    let papers = outcome.papers.as_slice();
+    if session.json {
         let cells = json!({
             "cached": summary.cached, "ran": summary.ran,
             "failed": summary.failed, "skipped": summary.skipped,
         });
         let value = json!({
             "schema": 1, "size": size.name(), "reports": folder.display().to_string(),
-            "cells": cells, "papers": papers.iter().map(Judged::json).collect::<Vec<_>>(),
+            "cells": cells, "papers": papers.iter().map(as_json).collect::<Vec<_>>(),
         });
         return Ok(serde_json::to_string_pretty(&value)?);
     }
-    if common.quiet {
+    if session.quiet {
         return Ok(String::new());
     }
     let mut lines = Vec::new();
@@ -126,16 +76,16 @@ pub(crate) fn summary(
             lines.push(format!("{slug}\n{}", output::columns(&rows)));
         }
     }
-    let before = compared_with();
-    let findings = papers.iter().flat_map(|paper| &paper.findings);
+    let before = compared_with(project);
+    let findings = papers.iter().flat_map(|paper| &paper.claims);
     lines.push(output::wrapped(&totals(findings)));
     for paper in papers.iter().filter(|paper| !paper.committed.is_empty()) {
         let slug = &paper.manifest.paper.slug;
-        let moves = paper.moves();
+        let moves = changes(paper);
         if !moves.is_empty() {
             let text = format!("{slug} against {before}: {moves}");
             lines.push(output::paint(Colour::Yellow, &output::wrapped(&text)));
-        } else if papers.len() == 1 && paper.is_judged() {
+        } else if papers.len() == 1 && is_judged(paper) {
             lines.push(format!("verdicts as in {before}"));
         }
     }
@@ -144,19 +94,19 @@ pub(crate) fn summary(
         lines.push(text.to_owned());
     }
     lines.push(match papers {
-        [paper] if paper.is_own && program::is_release() => format!(
+        [paper] if paper.is_own && project.is_release() => format!(
             "report: {}; `reproduce open {}` shows it in a browser",
-            paper.page.display(),
+            paper.folder.join("README.md").display(),
             paper.manifest.paper.slug
         ),
-        [paper] => format!("report: {}", paper.page.display()),
+        [paper] => format!("report: {}", paper.folder.join("README.md").display()),
         _ => format!("reports in {}", folder.display()),
     });
     Ok(lines.join("\n"))
 }
 
 /// A row for each claim, the worst first; those that hold only if asked for, in one line each.
-fn rows(paper: &Judged<'_>, with_reproduced: bool) -> Vec<Vec<String>> {
+fn rows(paper: &PaperRun, with_reproduced: bool) -> Vec<Vec<String>> {
     let rank = |finding: &&JudgedClaim| match finding.verdict {
         Verdict::NotReproduced => 0,
         Verdict::Inconclusive => 1,
@@ -164,7 +114,7 @@ fn rows(paper: &Judged<'_>, with_reproduced: bool) -> Vec<Vec<String>> {
         Verdict::Reproduced => 3,
     };
     let mut findings: Vec<&JudgedClaim> = paper
-        .findings
+        .claims
         .iter()
         .filter(|finding| with_reproduced || finding.verdict != Verdict::Reproduced)
         .collect();
@@ -174,7 +124,7 @@ fn rows(paper: &Judged<'_>, with_reproduced: bool) -> Vec<Vec<String>> {
     let taken = ids.max().unwrap_or(0) + "not reproduced".len() + 6;
     let rows = findings.into_iter().map(|finding| {
         let (colour, verdict) = (colour(finding.verdict), finding.verdict.name());
-        let mut text = said(paper.manifest, finding);
+        let mut text = said(&paper.manifest, finding);
         if let (Verdict::Reproduced, Some(width)) = (finding.verdict, output::width()) {
             text = shortened(&text, width.saturating_sub(taken).max(24));
         }

@@ -44,6 +44,6 @@ pub use splice::{SpliceError, splice};
 pub use stability::{Flips, JudgedSeeds, OtherSeeds, Stability, StabilityEntry, stability_page};
 pub use tables::differences::{Compared, Differences, Pair, differences};
 pub use tables::outcomes::CellRow;
-pub use tables::runs::{CELLS_FILE, VALUES_FILE, write_parquet};
+pub use tables::runs::{CELLS_FILE, VALUES_FILE, cells_frame, values_frame, write_parquet};
 pub use tables::summaries::{FigureKind, FigureRow, Summary, TableRow, TableRows};
 pub use templates::{code, prose};

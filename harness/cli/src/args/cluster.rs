@@ -1,11 +1,11 @@
 //! What `submit`, `work` and `merge` take.
 
 use std::path::PathBuf;
-use std::str::FromStr;
 
 use clap::{Args, ValueEnum};
+use harness_cluster::Shard;
 
-use super::RunArguments;
+use super::run::RunArguments;
 
 /// What spreads shards over machines.
 #[derive(Clone, Copy, Debug, ValueEnum)]
@@ -58,25 +58,4 @@ pub(crate) struct MergeArguments {
     /// Take results of other toolchains and revisions too; the report says so
     #[arg(long)]
     pub(crate) allow_mixed: bool,
-}
-
-/// One part of a plan; counts from 1.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Shard {
-    pub(crate) number: usize,
-    pub(crate) of: usize,
-}
-
-impl FromStr for Shard {
-    type Err = String;
-
-    fn from_str(text: &str) -> Result<Self, String> {
-        let numbers = text
-            .split_once('/')
-            .and_then(|(number, of)| number.parse().ok().zip(of.parse().ok()));
-        match numbers {
-            Some((number, of)) if (1..=of).contains(&number) => Ok(Self { number, of }),
-            _ => Err("must be I/N with I from 1 to N, such as 3/20".to_owned()),
-        }
-    }
 }

@@ -2,12 +2,9 @@
 
 use std::path::PathBuf;
 
-use anyhow::Result;
 use clap::Args;
 use harness_core::Size;
-
-use crate::project::wrong;
-use crate::variant::Extension;
+use harness_project::{Extension, RunRequest, variant_name};
 
 #[derive(Clone, Debug, Default, Args)]
 pub(crate) struct RunArguments {
@@ -49,7 +46,7 @@ pub(crate) struct RunArguments {
     #[arg(long, value_name = "FILE.toml", value_parser = Extension::read)]
     pub(crate) with: Option<Extension>,
     /// A name that keeps the report and the tables of this run apart from all others
-    #[arg(long, value_parser = folder_name)]
+    #[arg(long, value_parser = variant_name)]
     pub(crate) name: Option<String>,
     /// Use results of other toolchains or revisions for what is not stored; the report says so
     #[arg(long)]
@@ -65,34 +62,25 @@ pub(crate) struct RunArguments {
     pub(crate) fail_on_change: bool,
 }
 
-impl RunArguments {
-    /// The same with PAPER/EXPERIMENT taken apart, and the paper that a file for `--with` names.
-    pub(crate) fn resolved(mut self) -> Result<Self> {
-        if let (Some(with), []) = (&self.with, self.papers.as_slice()) {
-            self.papers.push(with.paper()?);
-        }
-        let Some(both) = self.papers.iter().find(|paper| paper.contains('/')) else {
-            return Ok(self);
-        };
-        let (paper, experiment) = both.split_once('/').unwrap_or_default();
-        let is_other = |other: &String| other != experiment;
-        if self.papers.len() > 1 || self.experiment.as_ref().is_some_and(is_other) {
-            return wrong(format!("{both}: one experiment can be named at a time"));
-        }
-        self.experiment = Some(experiment.to_owned());
-        self.papers = vec![paper.to_owned()];
-        Ok(self)
+impl From<RunArguments> for RunRequest {
+    fn from(arguments: RunArguments) -> Self {
+        let mut request = Self::default();
+        request.papers = arguments.papers;
+        request.size = arguments.size;
+        request.experiment = arguments.experiment;
+        request.claim = arguments.claim;
+        request.cell = arguments.cell;
+        request.replicates = arguments.replicates;
+        request.seed = arguments.seed;
+        request.jobs = arguments.jobs;
+        request.set = arguments.set;
+        request.case = arguments.case;
+        request.data = arguments.data;
+        request.with = arguments.with;
+        request.name = arguments.name;
+        request.allow_mixed = arguments.allow_mixed;
+        request.out = arguments.out;
+        request.fail_on_change = arguments.fail_on_change;
+        request
     }
-}
-
-fn folder_name(text: &str) -> Result<String, String> {
-    if Size::ALL.iter().any(|size| size.name() == text) {
-        return Err("sizes have these names".to_owned());
-    }
-    let fits = |c: char| c.is_ascii_alphanumeric() || "-_.".contains(c);
-    let is_name = text.starts_with(|c: char| c.is_ascii_alphanumeric()) && text.chars().all(fits);
-    let allowed = "letters, digits and any of - _ . are allowed, a letter or digit first";
-    is_name
-        .then(|| text.to_owned())
-        .ok_or_else(|| allowed.to_owned())
 }

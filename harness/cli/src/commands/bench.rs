@@ -1,10 +1,6 @@
 //! `reproduce bench`: from benchmark estimates to a history, a page and an exit code.
 
-mod outdated;
-mod seconds;
-
-use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use anyhow::Result;
 use harness_performance::change::Change;
@@ -12,49 +8,43 @@ use harness_performance::estimates::{self, Estimate};
 use harness_performance::history::{HISTORY_FILE, History, Point};
 use harness_performance::instructions::{self, ALLOWED_GROWTH, LIMITS_FILE};
 use harness_performance::limits::MACHINE;
-use harness_performance::notes::Note;
-use harness_performance::page::{Input, PAGE_FILE, Page, render};
-use harness_performance::{peers, seconds as recorded};
+use harness_project::performance::{BAR, performance_page, point, record_seconds};
+use harness_project::text;
+use harness_project::{Project, unknown, usage_error};
 use harness_report::write_atomically;
 use serde_json::json;
 
-pub(crate) use self::outdated::tell_outdated;
-use crate::Status;
-use crate::args::{BenchArguments, Common};
-use crate::committed::renew;
+use crate::args::BenchArguments;
+use crate::exit::Status;
 use crate::output;
-use crate::program::{facts, papers};
-use crate::project::{Project, unknown, wrong};
-use crate::provenance::{commit_date, cpu, revision};
-
-/// A change below this share is within what benchmarks vary by from day to day.
-pub(crate) const BAR: f64 = 0.1;
+use crate::session::Session;
 
 /// Reads the estimates (or the instruction counts), compares, and writes the performance report.
-pub(crate) fn bench(common: &Common, arguments: &BenchArguments) -> Result<Status> {
-    let project = Project::find_own(common.root.as_deref(), "bench")?;
-    let target = project.root.join(&arguments.target);
+pub(crate) fn bench(session: &Session, arguments: &BenchArguments) -> Result<Status> {
+    let project = session.project()?;
+    project.require_own("bench")?;
+    let target = project.root().join(&arguments.target);
     if arguments.instructions {
-        return count(common, &project, &target, arguments.accept);
+        return count(session, project, &target, arguments.accept);
     }
     if arguments.seconds {
-        return seconds::record(common, &project);
+        return seconds(session, project);
     }
     let found = estimates::read(&target.join("criterion"))?;
-    let folder = folder(&project);
+    let folder = project.performance_folder();
     let mut history = History::read(&folder)?;
-    let point = point(&project, arguments.save.as_deref())?;
+    let point = point(project, arguments.save.as_deref())?;
     let baseline = baseline(&history, &point, arguments.compare.as_deref())?;
     let changes = changes(&history, &found.current, &point.cpu, baseline.as_deref());
     if !arguments.dry_run {
         history.add(&point, &found.current);
         let rows = history.to_csv(&folder)?;
         write_atomically(&folder.join(HISTORY_FILE), &rows)?;
-        performance_page(&project, false)?;
+        performance_page(project, false)?;
     }
     let bar = arguments.bar.map_or(BAR, |percent| percent / 100.0);
     let slower = changes.iter().any(|(_, change)| change.is_regression(bar));
-    if common.json {
+    if session.json {
         let rows: Vec<_> = changes
             .iter()
             .map(|(bench, change)| {
@@ -71,7 +61,7 @@ pub(crate) fn bench(common: &Common, arguments: &BenchArguments) -> Result<Statu
             "schema": 1, "point": point.name, "baseline": baseline, "changes": rows,
         });
         output::line(&value.to_string())?;
-    } else if !common.quiet {
+    } else if !session.quiet {
         print(&point, baseline.as_deref(), &changes, bar)?;
         if !found.outdated.is_empty() {
             output::line(&format!(
@@ -80,36 +70,7 @@ pub(crate) fn bench(common: &Common, arguments: &BenchArguments) -> Result<Statu
             ))?;
         }
     }
-    Ok(Status::fine_if(!slower))
-}
-
-/// Where the performance report stands.
-pub(crate) fn folder(project: &Project) -> PathBuf {
-    project.root.join("reports").join("performance")
-}
-
-fn point(project: &Project, save: Option<&str>) -> Result<Point> {
-    let (commit, dirty) = revision(&project.root);
-    let mut short = commit.get(..10).unwrap_or("unknown").to_owned();
-    if dirty {
-        short.push('+');
-    }
-    let plain = |c: char| c.is_ascii_alphanumeric() || "._+-".contains(c);
-    if let Some(name) = save
-        && (name.is_empty() || !name.chars().all(plain))
-    {
-        return wrong(format!(
-            "--save {name}: a name is made of letters, digits and `.`, `_`, `+`, `-`"
-        ));
-    }
-    Ok(Point {
-        name: save.map_or_else(|| short.clone(), str::to_owned),
-        saved: save.is_some(),
-        date: commit_date(&project.root),
-        revision: short,
-        toolchain: facts().toolchain.to_owned(),
-        cpu: cpu(),
-    })
+    Ok(Status::success_if(!slower))
 }
 
 /// The point to compare with: the one asked for, or the last saved one.
@@ -117,11 +78,11 @@ fn baseline(history: &History, point: &Point, asked: Option<&str>) -> Result<Opt
     let known = history.points(&point.cpu);
     match asked {
         Some(name) if known.contains(&name) => Ok(Some(name.to_owned())),
-        Some(name) if known.is_empty() => wrong(format!(
+        Some(name) if known.is_empty() => usage_error(format!(
             "--compare {name}: the history holds no point of this processor ({})",
             point.cpu
         )),
-        Some(name) => wrong(unknown("point", name, &known)),
+        Some(name) => usage_error(unknown("point", name, &known)),
         None => Ok(history
             .last_saved(&point.cpu, &point.name)
             .map(str::to_owned)),
@@ -191,9 +152,9 @@ fn print(
 }
 
 /// The gate: counted instructions against their limits.
-fn count(common: &Common, project: &Project, target: &Path, accept: bool) -> Result<Status> {
+fn count(session: &Session, project: &Project, target: &Path, accept: bool) -> Result<Status> {
     let counts = instructions::read_counts(&target.join("gungraun"))?;
-    let folder = folder(project);
+    let folder = project.performance_folder();
     let limits = instructions::read_limits(&folder)?;
     if accept {
         let mut kept = instructions::of_other_crates(&limits, &counts);
@@ -201,10 +162,10 @@ fn count(common: &Common, project: &Project, target: &Path, accept: bool) -> Res
         let bytes = instructions::limits_csv(&kept)?;
         write_atomically(&folder.join(LIMITS_FILE), &bytes)?;
         performance_page(project, false)?;
-        if !common.quiet {
+        if !session.quiet {
             output::line(&format!("{} limits written", counts.len()))?;
         }
-        return Ok(Status::Fine);
+        return Ok(Status::Success);
     }
     let breaches = instructions::breaches(&limits, &counts);
     for breach in &breaches {
@@ -216,54 +177,26 @@ fn count(common: &Common, project: &Project, target: &Path, accept: bool) -> Res
         );
         return Ok(Status::Difference);
     }
-    if !common.quiet {
+    if !session.quiet {
         output::line(&format!(
             "{} benchmarks within {:.0} % of their instruction limits",
             counts.len(),
             100.0 * ALLOWED_GROWTH
         ))?;
     }
-    Ok(Status::Fine)
+    Ok(Status::Success)
 }
 
-/// Writes the page again from the files beside it, or says which files would change.
-pub(crate) fn performance_page(project: &Project, check: bool) -> Result<Vec<PathBuf>> {
-    let folder = folder(project);
-    if !folder.is_dir() {
-        return Ok(Vec::new());
+/// Records the durations of the cached cells.
+fn seconds(session: &Session, project: &Project) -> Result<Status> {
+    let missing = record_seconds(project)?;
+    if !session.quiet {
+        let count = text::count(project.papers().len() - missing.len(), "paper");
+        let left = match missing.as_slice() {
+            [] => String::new(),
+            missing => format!("; not all cells are stored of {}", missing.join(", ")),
+        };
+        output::line(&format!("the seconds of {count} are written{left}"))?;
     }
-    renew([(folder.join(PAGE_FILE), page(project)?.text)], check)
-}
-
-fn page(project: &Project) -> Result<Page> {
-    let folder = folder(project);
-    let page = render(&Input {
-        history: &History::read(&folder)?,
-        instructions: &instructions::read_limits(&folder)?,
-        notes: &notes(project)?,
-        seconds: &recorded::read(&folder)?,
-        peers: &peers::read(&folder)?,
-        bar: BAR,
-    })?;
-    Ok(page)
-}
-
-/// What the harness and the papers say about their benchmarks, in the registry's order.
-fn notes(project: &Project) -> Result<Vec<Note>> {
-    let mut notes = Vec::new();
-    let mut folders = vec!["harness/engine".to_owned()];
-    folders.extend(
-        papers()
-            .iter()
-            .map(|paper| format!("papers/{}", paper.slug)),
-    );
-    for folder in folders {
-        let path = format!("{folder}/benches/notes.md");
-        let file = project.root.join(&path);
-        if file.is_file() {
-            let text = fs::read_to_string(&file)?;
-            notes.push(Note { path, text });
-        }
-    }
-    Ok(notes)
+    Ok(Status::Success)
 }

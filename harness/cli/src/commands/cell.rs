@@ -6,24 +6,28 @@ use anyhow::Result;
 use harness_core::run::Curve;
 use harness_core::{Outcome, RunTable};
 use harness_engine::Execution;
+use harness_project::usage_error;
 use harness_report::json_number;
 use serde_json::{Value, json};
 
-use crate::Status;
-use crate::args::Common;
+use crate::exit::Status;
 use crate::output;
-use crate::project::wrong;
+use crate::session::Session;
 
 /// Prints everything that the cells recorded.
-pub(crate) fn print_cells(common: &Common, digits: &str, execution: &Execution) -> Result<Status> {
-    let mut status = Status::Fine;
+pub(crate) fn print_cells(
+    session: &Session,
+    digits: &str,
+    execution: &Execution,
+) -> Result<Status> {
+    let mut status = Status::Success;
     let mut cells = Vec::new();
     for run in execution.tables.values().flat_map(RunTable::runs) {
         if matches!(run.outcome, Outcome::Failed { .. }) {
             status = Status::Difference;
         }
         let digest = run.records.digest(&run.outcome);
-        if common.json {
+        if session.json {
             let scalars: BTreeMap<&str, Value> = run
                 .records
                 .scalars
@@ -67,9 +71,9 @@ pub(crate) fn print_cells(common: &Common, digits: &str, execution: &Execution) 
         .values()
         .all(|table| table.runs().is_empty())
     {
-        return wrong(format!("no cell starts with `{digits}`"));
+        return usage_error(format!("no cell starts with `{digits}`"));
     }
-    if common.json {
+    if session.json {
         output::json(&json!({ "schema": 1, "cells": cells }))?;
     }
     Ok(status)

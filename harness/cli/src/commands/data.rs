@@ -6,36 +6,37 @@ use anyhow::Result;
 use harness_core::Dataset;
 use harness_core::dataset::DatasetError;
 use harness_engine::{Clients, Datasets, FetchError, Meta};
+use harness_project::{unknown, usage_error};
 use serde_json::{Value, json};
 
-use crate::Status;
-use crate::args::{Common, DataCommand};
+use crate::args::DataCommand;
+use crate::exit::Status;
 use crate::output;
-use crate::project::{Project, unknown, wrong};
+use crate::session::Session;
 
 /// Lists data sets, says where they are, or puts optional ones in place.
-pub(crate) fn data(common: &Common, command: &DataCommand) -> Result<Status> {
-    let project = Project::find(common.root.as_deref())?;
+pub(crate) fn data(session: &Session, command: &DataCommand) -> Result<Status> {
+    let project = session.project()?;
     let datasets = Datasets::new(project.datasets());
     match command {
-        DataCommand::List => list(common, &datasets),
+        DataCommand::List => list(session, &datasets),
         DataCommand::Path { name } => {
             known(&datasets, name)?;
             let folder = datasets.directory().join(name).display().to_string();
-            if common.json {
-                in_json(common, &[json!({ "name": name, "path": folder })])?;
+            if session.json {
+                in_json(session, &[json!({ "name": name, "path": folder })])?;
             } else {
                 output::line(&folder)?;
             }
-            Ok(Status::Fine)
+            Ok(Status::Success)
         }
-        DataCommand::Import { name, file } => import(common, &datasets, name, file),
-        DataCommand::Fetch { names } => fetch(common, &datasets, names),
+        DataCommand::Import { name, file } => import(session, &datasets, name, file),
+        DataCommand::Fetch { names } => fetch(session, &datasets, names),
     }
 }
 
-fn list(common: &Common, datasets: &Datasets) -> Result<Status> {
-    let mut status = Status::Fine;
+fn list(session: &Session, datasets: &Datasets) -> Result<Status> {
+    let mut status = Status::Success;
     let mut rows = vec![
         ["data set", "state", "rows", "columns", "title"]
             .map(str::to_owned)
@@ -74,8 +75,8 @@ fn list(common: &Common, datasets: &Datasets) -> Result<Status> {
         rows.push(vec![name, state.to_owned(), count, columns, meta.title]);
         remarks.extend(remark);
     }
-    if common.json {
-        in_json(common, &listed)?;
+    if session.json {
+        in_json(session, &listed)?;
     } else {
         output::line(output::columns(&rows).trim_end())?;
         for remark in remarks {
@@ -85,24 +86,24 @@ fn list(common: &Common, datasets: &Datasets) -> Result<Status> {
     Ok(status)
 }
 
-fn import(common: &Common, datasets: &Datasets, name: &str, file: &Path) -> Result<Status> {
+fn import(session: &Session, datasets: &Datasets, name: &str, file: &Path) -> Result<Status> {
     known(datasets, name)?;
     match datasets.import(name, file) {
         Ok(dataset) => {
-            let done = said(common, &dataset, "imported")?;
-            in_json(common, &[done])?;
-            Ok(Status::Fine)
+            let done = said(session, &dataset, "imported")?;
+            in_json(session, &[done])?;
+            Ok(Status::Success)
         }
         // What the system refuses is nobody's input.
         Err(error @ FetchError::Write(_)) => Err(error.into()),
-        Err(error) => wrong(error.to_string()),
+        Err(error) => usage_error(error.to_string()),
     }
 }
 
 /// Fetches each named data set that is not whole already; all optional ones if none is named. One
 /// failure does not keep the others from being fetched.
-fn fetch(common: &Common, datasets: &Datasets, names: &[String]) -> Result<Status> {
-    let mut status = Status::Fine;
+fn fetch(session: &Session, datasets: &Datasets, names: &[String]) -> Result<Status> {
+    let mut status = Status::Success;
     let mut metas: Vec<Meta> = Vec::new();
     if names.is_empty() {
         for name in datasets.names() {
@@ -126,19 +127,19 @@ fn fetch(common: &Common, datasets: &Datasets, names: &[String]) -> Result<Statu
             && datasets.check_size(name).is_ok()
             && let Ok(dataset) = datasets.load(name)
         {
-            done.push(said(common, &dataset, "already here")?);
+            done.push(said(session, &dataset, "already here")?);
             continue;
         }
-        if let (Some(origin), false) = (&meta.fetch, common.quiet) {
+        if let (Some(origin), false) = (&meta.fetch, session.quiet) {
             let (megabytes, source) = (origin.bytes as f64 / 1e6, &meta.source);
             output::error_line(&format!("fetching {name} ({megabytes:.1} MB): {source}"));
-        } else if datasets.is_idx(name) && !common.quiet {
+        } else if datasets.is_idx(name) && !session.quiet {
             output::error_line(&format!("fetching {name}: {}", meta.source));
         }
         match datasets.fetch(name, &Clients::default()) {
-            Ok(dataset) => done.push(said(common, &dataset, "fetched")?),
+            Ok(dataset) => done.push(said(session, &dataset, "fetched")?),
             Err(error @ FetchError::NoOrigin(_)) => {
-                return wrong(error.to_string());
+                return usage_error(error.to_string());
             }
             Err(error) => {
                 output::error_line(&format!("error: {error}"));
@@ -147,14 +148,14 @@ fn fetch(common: &Common, datasets: &Datasets, names: &[String]) -> Result<Statu
             }
         }
     }
-    in_json(common, &done)?;
+    in_json(session, &done)?;
     Ok(status)
 }
 
 /// Says what was done with a data set, to people at once; what is given is for machines.
-fn said(common: &Common, dataset: &Dataset, state: &str) -> Result<Value> {
+fn said(session: &Session, dataset: &Dataset, state: &str) -> Result<Value> {
     let (name, rows, columns) = (&dataset.name, dataset.rows, dataset.columns);
-    if !common.quiet && !common.json {
+    if !session.quiet && !session.json {
         output::line(&format!(
             "{name}: {state}, {rows} rows of {columns} numbers"
         ))?;
@@ -162,8 +163,8 @@ fn said(common: &Common, dataset: &Dataset, state: &str) -> Result<Value> {
     Ok(json!({ "name": name, "state": state, "rows": rows, "columns": columns }))
 }
 
-fn in_json(common: &Common, datasets: &[Value]) -> Result<()> {
-    if common.json {
+fn in_json(session: &Session, datasets: &[Value]) -> Result<()> {
+    if session.json {
         output::json(&json!({ "schema": 1, "datasets": datasets }))?;
     }
     Ok(())
@@ -174,9 +175,9 @@ fn known(datasets: &Datasets, name: &str) -> Result<Meta> {
     let names = datasets.names();
     if names.iter().all(|known| known != name) {
         let names: Vec<&str> = names.iter().map(String::as_str).collect();
-        return wrong(unknown("data set", name, &names));
+        return usage_error(unknown("data set", name, &names));
     }
     datasets
         .meta(name)
-        .or_else(|error| wrong(error.to_string()))
+        .or_else(|error| usage_error(error.to_string()))
 }

@@ -6,21 +6,21 @@ use anyhow::Result;
 use harness_core::Size;
 use harness_core::seeds::ROOT_SEED;
 use harness_engine::{Explanation, Reason, Work};
+use harness_project::experiment;
 use serde_json::json;
 
-use crate::args::Common;
+use crate::exit::Status;
 use crate::output;
-use crate::project::{Project, experiment};
-use crate::{Status, program};
+use crate::session::Session;
 
 /// Explains the misses of `PAPER[/EXPERIMENT]`, each or by experiment.
 pub(crate) fn explain(
-    common: &Common,
+    session: &Session,
     what: Option<&str>,
     size: Size,
     list_cells: bool,
 ) -> Result<Status> {
-    let project = Project::find(common.root.as_deref())?;
+    let project = session.project()?;
     let (slug, name) = match what.map(|what| what.split_once('/').unwrap_or((what, ""))) {
         Some((slug, name)) => (Some(slug.to_owned()), name),
         None => (None, ""),
@@ -31,7 +31,7 @@ pub(crate) fn explain(
     {
         experiment(&only.manifest, name)?;
     }
-    let engine = program::engine(project.store(common.store.as_deref()), project.datasets())?;
+    let engine = project.engine(project.store(), project.datasets())?;
     let work = papers.iter().map(|loaded| {
         let mut work = Work::whole(&loaded.paper, &loaded.manifest, size, ROOT_SEED);
         work.cells
@@ -41,7 +41,7 @@ pub(crate) fn explain(
     let plan = engine.plan(work)?;
     let explanations = engine.explain(&plan);
     let (all, hits) = (plan.jobs().len(), plan.hits().count());
-    if common.json {
+    if session.json {
         let misses: Vec<_> = explanations
             .iter()
             .map(|explanation| {
@@ -52,7 +52,7 @@ pub(crate) fn explain(
             })
             .collect();
         output::json(&json!({ "schema": 1, "cells": all, "stored": hits, "misses": misses }))?;
-    } else if !common.quiet {
+    } else if !session.quiet {
         let lines: Vec<String> = explanations.iter().map(ToString::to_string).collect();
         if list_cells {
             lines.iter().try_for_each(|line| output::line(line))?;
@@ -64,7 +64,7 @@ pub(crate) fn explain(
             all - hits
         ))?;
     }
-    Ok(Status::Fine)
+    Ok(Status::Success)
 }
 
 /// For each experiment how many cells have to run for the same reason.

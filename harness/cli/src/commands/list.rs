@@ -2,17 +2,17 @@
 
 use anyhow::Result;
 use harness_core::{Size, grid};
+use harness_project::LoadedPaper;
 use serde_json::json;
 
-use crate::Status;
-use crate::args::Common;
+use crate::exit::Status;
 use crate::output;
-use crate::project::{LoadedPaper, Project};
+use crate::session::Session;
 
 /// Lists papers in short, or the named ones with their experiments and claims.
-pub(crate) fn list(common: &Common, slugs: &[String]) -> Result<Status> {
-    let project = Project::find(common.root.as_deref())?;
-    if common.json {
+pub(crate) fn list(session: &Session, slugs: &[String]) -> Result<Status> {
+    let project = session.project()?;
+    if session.json {
         let papers = project.outlines(slugs)?;
         let papers = papers.iter().map(|(slug, outline)| {
             json!({
@@ -31,7 +31,11 @@ pub(crate) fn list(common: &Common, slugs: &[String]) -> Result<Status> {
         for (slug, outline) in project.outlines(slugs)? {
             rows.push(vec![
                 slug.to_owned(),
-                outline.paper.year.to_string(),
+                outline
+                    .paper
+                    .year
+                    .map(|year| year.to_string())
+                    .unwrap_or_default(),
                 outline.claims.len().to_string(),
                 outline.paper.title,
             ]);
@@ -40,19 +44,20 @@ pub(crate) fn list(common: &Common, slugs: &[String]) -> Result<Status> {
     } else {
         project.load(slugs)?.iter().try_for_each(in_full)?;
     }
-    Ok(Status::Fine)
+    Ok(Status::Success)
 }
 
 fn in_full(paper: &LoadedPaper) -> Result<()> {
     let LoadedPaper { manifest, .. } = paper;
     let info = &manifest.paper;
     let year = info.year.to_string();
-    let published = if info.venue.contains(&year) {
-        info.venue.clone()
-    } else {
-        format!("{}, {year}", info.venue)
+    let published = match (info.venue.as_str(), info.year) {
+        ("", 0) => String::new(),
+        ("", _) => format!(" ({year})"),
+        (venue, number) if number == 0 || venue.contains(&year) => format!(" ({venue})"),
+        (venue, _) => format!(" ({venue}, {year})"),
     };
-    let title = format!("{}: {} ({published})\n", info.slug, info.title);
+    let title = format!("{}: {}{published}\n", info.slug, info.title);
     output::line(&output::wrapped(&title))?;
     let rows: Vec<Vec<String>> = manifest
         .experiments

@@ -1,21 +1,23 @@
 //! `reproduce new`: a paper to begin with, which compiles, conforms and is registered.
 
+mod files;
 mod names;
 mod python;
 mod workspace;
 
-use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
-use anyhow::{Context as _, Result};
+use anyhow::Result;
 use harness_core::manifest;
+use harness_project::usage_error;
 use serde_json::json;
 
+use self::files::{read, write};
 use self::names::{check_name, check_slug};
 use self::workspace::{Sources, workspace};
-use crate::args::{Common, NewArguments};
-use crate::project::{Project, wrong};
-use crate::{Status, output};
+use crate::args::NewArguments;
+use crate::exit::Status;
+use crate::session::Session;
 
 /// The manifest of the paper that CONTRIBUTING builds up, and its other files.
 const MANIFEST: &str = include_str!("../../written/paper/paper.toml");
@@ -31,27 +33,28 @@ const EXAMPLE: [(&str, &str); 3] = [
 const LINTS: &str = "[lints]\nworkspace = true\n\n";
 
 /// Writes a paper into the project at hand, or into a workspace of its own in `outside`.
-pub(crate) fn new(common: &Common, arguments: &NewArguments) -> Result<Status> {
+pub(crate) fn new(session: &Session, arguments: &NewArguments) -> Result<Status> {
     let (slug, outside) = (arguments.slug.as_str(), arguments.outside.as_deref());
     let described = described(arguments)?;
     check_slug(slug)?;
     if arguments.python {
-        return python::new(common, slug);
+        return python::new(session, slug);
     }
-    let root = match outside {
-        Some(folder) => {
-            if !folder.join("reproduce/src/main.rs").is_file() {
-                let sources = Sources::find(arguments.repository.as_deref())?;
-                check_name(&sources.folder, slug)?;
-                workspace(folder, &sources)?;
-            }
-            folder.to_owned()
+    let root = if let Some(folder) = outside {
+        if !folder.join("reproduce/src/main.rs").is_file() {
+            let sources = Sources::find(&session.config, arguments.repository.as_deref())?;
+            check_name(&sources.folder, slug)?;
+            workspace(folder, &sources)?;
         }
-        None => Project::find_own(common.root.as_deref(), "new")?.root,
+        folder.to_owned()
+    } else {
+        let project = session.project()?;
+        project.require_own("new")?;
+        project.root().to_owned()
     };
     let [program, list] = ["reproduce/Cargo.toml", "reproduce/src/main.rs"];
     if !root.join(list).is_file() {
-        return wrong(format!(
+        return usage_error(format!(
             "{} has no program to register a paper in; --outside DIR makes one, and \
              docs/workers.md says how a paper brings its own",
             root.display()
@@ -59,7 +62,7 @@ pub(crate) fn new(common: &Common, arguments: &NewArguments) -> Result<Status> {
     }
     let folder = root.join("papers").join(slug);
     if folder.exists() {
-        return wrong(format!("{} is there already", folder.display()));
+        return usage_error(format!("{} is there already", folder.display()));
     }
     check_name(&root, slug)?;
     let has_lints = read(&root.join("Cargo.toml"))?.contains("[workspace.lints");
@@ -96,8 +99,8 @@ pub(crate) fn new(common: &Common, arguments: &NewArguments) -> Result<Status> {
          {place}cargo reproduce run {slug} --size smoke",
         folder.display()
     );
-    output::done(common, &value, &words)?;
-    Ok(Status::Fine)
+    session.done(&value, &words)?;
+    Ok(Status::Success)
 }
 
 /// The manifest with what the arguments say of the paper.
@@ -113,7 +116,7 @@ fn described(arguments: &NewArguments) -> Result<String> {
         let fits = |c: char| c.is_ascii_alphanumeric() || "./-".contains(c);
         let is_number = number.contains(['.', '/']) && number.chars().all(fits);
         if !is_number || !number.ends_with(|c: char| c.is_ascii_digit()) {
-            return wrong(format!(
+            return usage_error(format!(
                 "--arxiv {given}: a number is expected, such as 2204.07702 or math/0211159"
             ));
         }
@@ -122,7 +125,7 @@ fn described(arguments: &NewArguments) -> Result<String> {
     }
     match manifest::parse("paper.toml", &text) {
         Ok(_) => Ok(text),
-        Err(problems) => wrong(problems.to_string()),
+        Err(problems) => usage_error(problems.to_string()),
     }
 }
 
@@ -131,7 +134,7 @@ fn register(path: &Path, opening: &str, like: &str, line: &str) -> Result<()> {
     let text = read(path)?;
     let mut lines: Vec<&str> = text.lines().collect();
     let Some(start) = lines.iter().position(|line| line.starts_with(opening)) else {
-        return wrong(format!("{}: there is no `{opening}`", path.display()));
+        return usage_error(format!("{}: there is no `{opening}`", path.display()));
     };
     let slug = |line: &str| {
         let name = line
@@ -154,14 +157,4 @@ fn register(path: &Path, opening: &str, like: &str, line: &str) -> Result<()> {
     }
     lines.insert(place, line);
     write(path, &(lines.join("\n") + "\n"))
-}
-
-fn read(path: &Path) -> Result<String> {
-    fs::read_to_string(path).with_context(|| path.display().to_string())
-}
-
-fn write(path: &Path, text: &str) -> Result<()> {
-    let folder = path.parent().map_or_else(PathBuf::new, Path::to_owned);
-    let written = fs::create_dir_all(folder).and_then(|()| fs::write(path, text));
-    written.with_context(|| path.display().to_string())
 }

@@ -1,33 +1,32 @@
 //! What a run will do, before it does it.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
 
 use anyhow::Result;
-use harness_engine::{Estimate, Plan};
+use harness_project::RunPlan;
 use serde_json::json;
 
-use crate::Status;
-use crate::args::Common;
+use crate::exit::Status;
 use crate::output;
-use crate::progress::Display;
+use crate::progress::plan_text;
+use crate::session::Session;
 
 /// Prints the plan of `run --plan`.
-pub(crate) fn print_plan(common: &Common, plan: &Plan<'_>, jobs: usize) -> Result<Status> {
-    if common.json {
+pub(crate) fn print_plan(session: &Session, plan: &RunPlan) -> Result<Status> {
+    if session.json {
         let cells: Vec<_> = plan
-            .jobs()
+            .cells
             .iter()
-            .map(|job| {
+            .map(|(cell, is_stored)| {
                 json!({
-                    "cell": job.cell.to_string(),
-                    "identity": job.cell.id().to_string(),
-                    "stored": job.is_hit(),
+                    "cell": cell.to_string(),
+                    "identity": cell.id().to_string(),
+                    "stored": is_stored,
                 })
             })
             .collect();
         output::json(&json!({ "schema": 1, "cells": cells }))?;
-        return Ok(Status::Fine);
+        return Ok(Status::Success);
     }
     let mut rows = vec![
         ["experiment", "cells", "stored", "to run"]
@@ -35,64 +34,28 @@ pub(crate) fn print_plan(common: &Common, plan: &Plan<'_>, jobs: usize) -> Resul
             .to_vec(),
     ];
     let mut counts: BTreeMap<(&str, &str), (usize, usize)> = BTreeMap::new();
-    for job in plan.jobs() {
+    for (cell, is_stored) in &plan.cells {
         let count = counts
-            .entry((job.cell.paper.as_str(), job.cell.experiment.as_str()))
+            .entry((cell.paper.as_str(), cell.experiment.as_str()))
             .or_default();
         count.0 += 1;
-        count.1 += usize::from(job.is_hit());
+        count.1 += usize::from(*is_stored);
     }
     for ((paper, experiment), (all, hits)) in counts {
         let numbers = [all, hits, all - hits].map(|count| count.to_string());
         rows.push([vec![format!("{paper}/{experiment}")], numbers.to_vec()].concat());
     }
     output::line(output::columns(&rows).trim_end())?;
-    output::line(&plan_text(plan, jobs))?;
-    Ok(Status::Fine)
-}
-
-/// Says on standard error what is about to run.
-pub(crate) fn announce(display: &Display, plan: &Plan<'_>, jobs: usize) {
-    let mut papers: BTreeMap<&str, (usize, Option<Duration>)> = BTreeMap::new();
-    for job in plan.misses() {
-        let paper = papers.entry(&job.cell.paper);
-        let paper = paper.or_insert((0, Some(Duration::ZERO)));
-        paper.0 += 1;
-        // One cell of which nothing is known may be as long as all others.
-        paper.1 = paper.1.zip(job.estimate).map(|(sum, next)| sum + next);
-    }
-    display.say(&plan_text(plan, jobs));
-    for (slug, (cells, expected)) in papers {
-        display.start(slug, cells, expected, jobs);
-    }
-}
-
-fn plan_text(plan: &Plan<'_>, jobs: usize) -> String {
-    let Estimate {
-        wall,
-        unknown,
-        assumed,
-        ..
-    } = plan.estimate(jobs);
-    let all = plan.jobs().len();
-    let misses = plan.misses().count();
-    let threads = if jobs == 1 {
-        "one thread"
-    } else {
-        &format!("{jobs} threads")
-    };
-    let wall = output::time(wall);
-    let judged = if assumed > 0 {
-        " (judged by the recorded runs of these experiments)"
-    } else {
-        ""
-    };
-    let time = match (misses, unknown) {
-        (0, _) => String::new(),
-        (_, 0) => format!(", about {wall} on {threads}{judged}"),
-        (_, n) if n == misses => ", first run: no estimate yet".to_owned(),
-        (_, n) => format!(", at least {wall} on {threads} ({n} never timed){judged}"),
-    };
-    let cells = output::count(all, "cell");
-    format!("{cells}: {} stored, {misses} to run{time}", all - misses)
+    let misses = plan
+        .cells
+        .iter()
+        .filter(|(_, is_stored)| !is_stored)
+        .count();
+    output::line(&plan_text(
+        plan.cells.len(),
+        misses,
+        plan.estimate,
+        plan.jobs,
+    ))?;
+    Ok(Status::Success)
 }

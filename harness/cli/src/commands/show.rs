@@ -1,32 +1,31 @@
 //! `reproduce show`: a paper, an experiment or a cell, exactly as it will be run.
 
 use anyhow::Result;
-use harness_core::axes::AxisProblem;
-use harness_core::experiment::Runner;
 use harness_core::manifest::{ExperimentSpec, Manifest};
 use harness_core::seeds::{ROOT_SEED, Streams};
 use harness_core::{Axes, Cell, Size, grid};
 use harness_engine::Work;
+use harness_project::axes::allowed_on;
+use harness_project::execution::stored;
+use harness_project::text::count;
+use harness_project::{LoadedPaper, Project, experiment, usage_error};
 use serde_json::json;
 
-use crate::Status;
-use crate::args::Common;
 use crate::commands::list::list;
-use crate::execution::stored;
+use crate::exit::Status;
 use crate::output;
 use crate::plot::plot;
-use crate::program::call;
-use crate::project::{LoadedPaper, Project, experiment, wrong};
+use crate::session::Session;
 
 /// Shows what `PAPER[/EXPERIMENT[/CELL]]` names, or lists its cells.
 pub(crate) fn show(
-    common: &Common,
+    session: &Session,
     what: &str,
     size: Size,
     list_cells: bool,
     is_drawn: bool,
 ) -> Result<Status> {
-    let project = Project::find(common.root.as_deref())?;
+    let project = session.project()?;
     let mut parts = what.splitn(3, '/');
     let loaded = project.load_one(parts.next().unwrap_or_default())?;
     let manifest = &loaded.manifest;
@@ -34,15 +33,15 @@ pub(crate) fn show(
     let Some(name) = parts.next() else {
         return if list_cells {
             let all = grid::cells(manifest, size);
-            show_cells(common, &all.iter().collect::<Vec<_>>(), size)
+            show_cells(session, &all.iter().collect::<Vec<_>>(), size)
         } else {
-            list(common, std::slice::from_ref(slug))
+            list(session, std::slice::from_ref(slug))
         };
     };
     let experiment = experiment(manifest, name)?;
     let digits = parts.next();
     if digits.is_none() && !list_cells {
-        return show_experiment(common, &loaded, experiment, size);
+        return show_experiment(session, &loaded, experiment, size);
     }
     let all = grid::cells(manifest, size);
     let own = all.iter().filter(|cell| cell.experiment == name);
@@ -51,19 +50,19 @@ pub(crate) fn show(
         .filter(|cell| cell.id().to_string().starts_with(digits))
         .collect();
     match found.as_slice() {
-        [] => wrong(format!(
+        [] => usage_error(format!(
             "no cell of {slug}/{name} at size {size} starts with `{digits}`; `reproduce show \
              {slug}/{name} --cells --size {size}` lists them"
         )),
-        [cell] if is_drawn => draw(common, &project, &loaded, cell, size),
-        [cell] => show_cell(common, manifest, experiment, cell, size),
-        many => show_cells(common, many, size),
+        [cell] if is_drawn => draw(project, &loaded, cell, size),
+        [cell] => show_cell(session, manifest, experiment, cell, size),
+        many => show_cells(session, many, size),
     }
 }
 
 /// Axes with what they may be, metrics, figures and claims.
 fn show_experiment(
-    common: &Common,
+    session: &Session,
     loaded: &LoadedPaper,
     spec: &ExperimentSpec,
     size: Size,
@@ -92,7 +91,7 @@ fn show_experiment(
         .iter()
         .filter(|claim| claim.tests.iter().any(|test| test.experiment == *name));
     let replicates = *spec.replicates.at(size);
-    if common.json {
+    if session.json {
         let axes = axes.iter().map(|(axis, values, allowed)| {
             let is_of_cases = !spec.axes.contains_key(*axis);
             json!({ "axis": axis, "values": values, "allowed": allowed, "of_cases": is_of_cases })
@@ -106,7 +105,7 @@ fn show_experiment(
             "claims": claims.map(|claim| &claim.id).collect::<Vec<_>>(),
         });
         output::json(&value)?;
-        return Ok(Status::Fine);
+        return Ok(Status::Success);
     }
     let title = format!("{slug}/{name}: {}\n", spec.question);
     output::line(&output::wrapped(&title))?;
@@ -145,76 +144,17 @@ fn show_experiment(
         "{} points × {replicates} replicates at size {size}\n\
          change it: {} run {slug}/{name} --set AXIS=V1,V2 --name NAME",
         points.len(),
-        call()
+        session.project()?.call()
     ))?;
-    Ok(Status::Fine)
+    Ok(Status::Success)
 }
 
-/// What an axis may be.
-fn allowed_on(runner: &Runner, spec: &ExperimentSpec, point: &Axes, axis: &str) -> String {
-    let words = words_allowed_on(runner, spec, point, axis);
-    if takes_files(runner, spec, point, axis) && !words.contains("file:") {
-        format!("{words}, or `file:PATH`")
-    } else {
-        words
-    }
-}
-
-/// Whether an axis takes a file of the user's: then it refuses an unknown word, but not for the same
-/// reason if that follows `file:`.
-pub(crate) fn takes_files(
-    runner: &Runner,
-    spec: &ExperimentSpec,
-    point: &Axes,
-    axis: &str,
-) -> bool {
-    let refused = |word: &str| {
-        let probe = point.clone().with(axis, word);
-        let refused = (runner.validate)(&probe, spec.schedule_axis()).err();
-        refused.map(|refused| refused.to_string().replace(word, ""))
-    };
-    let as_word = refused("no-such-word");
-    as_word.is_some() && as_word != refused("file:no-such-word")
-}
-
-/// The same in the words with which its type refuses a word that means nothing.
-fn words_allowed_on(runner: &Runner, spec: &ExperimentSpec, point: &Axes, axis: &str) -> String {
-    let probe = point.clone().with(axis, "?");
-    let Err(refused) = (runner.validate)(&probe, spec.schedule_axis()) else {
-        return "any word".to_owned();
-    };
-    let message = match refused.problem {
-        AxisProblem::UnknownValue { allowed, .. } => return allowed.join(", "),
-        other => other.to_string(),
-    };
-    // The words before what is wanted, in messages of serde, of range types and of papers.
-    let before = [
-        ", expected ",
-        "allowed: ",
-        "` is not ",
-        "? is not ",
-        "` is neither ",
-    ];
-    let after = |words: &&str| {
-        message
-            .split_once(*words)
-            .map(|(_, wanted)| wanted.to_owned())
-    };
-    let wanted = before.iter().find_map(after).unwrap_or(message.clone());
-    match wanted.as_str() {
-        "f64" | "f32" => "a number".to_owned(),
-        "a boolean" | "bool" => "true, false".to_owned(),
-        "usize" | "u64" | "u32" | "u16" | "u8" => "a whole number, 0 or above".to_owned(),
-        _ => wanted.replace(" nor ", " or "),
-    }
-}
-
-fn show_cells(common: &Common, cells: &[&Cell], size: Size) -> Result<Status> {
-    if common.json {
+fn show_cells(session: &Session, cells: &[&Cell], size: Size) -> Result<Status> {
+    if session.json {
         let cells: Vec<_> = cells.iter().map(|cell| identity(cell)).collect();
         let value = json!({ "schema": 1, "size": size.name(), "cells": cells });
         output::json(&value)?;
-        return Ok(Status::Fine);
+        return Ok(Status::Success);
     }
     let rows: Vec<Vec<String>> = cells
         .iter()
@@ -228,9 +168,9 @@ fn show_cells(common: &Common, cells: &[&Cell], size: Size) -> Result<Status> {
         })
         .collect();
     output::line(output::columns(&rows).trim_end())?;
-    let count = output::count(cells.len(), "cell");
+    let count = count(cells.len(), "cell");
     output::line(&format!("{count} at size {size}"))?;
-    Ok(Status::Fine)
+    Ok(Status::Success)
 }
 
 fn identity(cell: &Cell) -> serde_json::Value {
@@ -241,21 +181,13 @@ fn identity(cell: &Cell) -> serde_json::Value {
 }
 
 /// Draws the curves of a stored cell.
-fn draw(
-    common: &Common,
-    project: &Project,
-    loaded: &LoadedPaper,
-    cell: &Cell,
-    size: Size,
-) -> Result<Status> {
+fn draw(project: &Project, loaded: &LoadedPaper, cell: &Cell, size: Size) -> Result<Status> {
     let work = Work {
         cells: vec![cell.clone()],
         ..Work::whole(&loaded.paper, &loaded.manifest, size, ROOT_SEED)
     };
-    let command = run_alone(&loaded.manifest.paper.slug, cell, size);
-    let Some(table) = stored(common, project, &work, &command)? else {
-        return Ok(Status::Interrupted);
-    };
+    let command = run_alone(project, &loaded.manifest.paper.slug, cell, size);
+    let table = stored(project, &work, &command)?;
     output::line(&format!("{cell}\n"))?;
     for run in table.runs() {
         for (metric, curve) in &run.records.curves {
@@ -265,19 +197,19 @@ fn draw(
             output::line(&format!("{metric}: {}", output::number(*value)))?;
         }
     }
-    Ok(Status::Fine)
+    Ok(Status::Success)
 }
 
-fn run_alone(slug: &str, cell: &Cell, size: Size) -> String {
+fn run_alone(project: &Project, slug: &str, cell: &Cell, size: Size) -> String {
     format!(
         "{} run {slug} --size {size} --cell {}",
-        call(),
+        project.call(),
         cell.id().short()
     )
 }
 
 fn show_cell(
-    common: &Common,
+    session: &Session,
     manifest: &Manifest,
     experiment: &ExperimentSpec,
     cell: &Cell,
@@ -288,13 +220,13 @@ fn show_cell(
         cell,
         scopes: &experiment.streams,
     };
-    let command = run_alone(&manifest.paper.slug, cell, size);
+    let command = run_alone(session.project()?, &manifest.paper.slug, cell, size);
     let paths: Vec<(&str, String)> = experiment
         .streams
         .keys()
         .filter_map(|label| Some((label.as_str(), streams.path(label)?)))
         .collect();
-    if common.json {
+    if session.json {
         let mut value = identity(cell);
         value["streams"] = paths
             .iter()
@@ -303,7 +235,7 @@ fn show_cell(
         value["root_seed"] = json!(ROOT_SEED);
         value["command"] = json!(command);
         output::json(&value)?;
-        return Ok(Status::Fine);
+        return Ok(Status::Success);
     }
     output::line(&format!("{cell}\nidentity  {}\n\nparameters", cell.id()))?;
     let rows: Vec<Vec<String>> = cell
@@ -319,5 +251,5 @@ fn show_cell(
         .collect();
     output::line(&output::columns(&rows))?;
     output::line(&format!("run it alone\n  {command}"))?;
-    Ok(Status::Fine)
+    Ok(Status::Success)
 }

@@ -1,248 +1,35 @@
-//! `reproduce stability`: every claim judged again under other root seeds.
+//! `reproduce stability`: judges every claim under other root seeds.
 
-use std::collections::BTreeSet;
-use std::path::PathBuf;
-
-use anyhow::{Result, bail};
-use harness_core::claims::{self, Kind, Measured, Measurement};
-use harness_core::manifest::Manifest;
-use harness_core::{Cell, RunTable, Size, grid};
-use harness_engine::Work;
-use harness_report::{Stability, StabilityEntry, stability_page, write_atomically};
+use anyhow::Result;
+use harness_project::StabilityRequest;
 use serde_json::json;
 
-use crate::args::{Common, StabilityArguments};
-use crate::committed::{judged_seeds, measurements, renew, stability_table};
-use crate::execution::{execute, threads};
-use crate::interrupt::StopGuard;
-use crate::program;
-use crate::progress::{Display, Mode};
-use crate::project::{LoadedPaper, Project, wrong};
-use crate::room::refusal;
-use crate::{Status, output};
+use crate::args::StabilityArguments;
+use crate::exit::Status;
+use crate::output;
+use crate::session::Session;
 
-/// Runs, judges and writes the tables of the papers named, and the page of all.
-pub(crate) fn stability(common: &Common, arguments: &StabilityArguments) -> Result<Status> {
-    let project = Project::find_own(common.root.as_deref(), "stability")?;
-    let papers = project.load(&arguments.papers)?;
+/// Runs the other seeds and prints the fragile claims.
+pub(crate) fn stability(session: &Session, arguments: StabilityArguments) -> Result<Status> {
     let size = arguments.size;
-    let bare: Vec<Manifest> = papers.iter().map(|loaded| bare(&loaded.manifest)).collect();
-    let jobs = threads(arguments.jobs);
-    // A store of its own: these cells are of no use to anything else.
-    let store = project.root.join("scratch/stability/store");
-    let engine = program::engine(store, project.datasets())?;
-    let mut measured = Vec::new();
-    for (loaded, bare) in papers.iter().zip(&bare) {
-        let slug = loaded.paper.slug;
-        let committed = measurements(&project, size, slug)?;
-        if committed.is_empty() && matches!(size, Size::Quick | Size::Paper) {
-            return wrong(format!(
-                "{slug} has no report of size {size} whose verdicts could flip; \
-                 `{} run {slug} --size {size}` makes it",
-                program::call()
-            ));
-        }
-        measured.push(Stability {
-            cells: digest(bare, size, &committed),
-            seeds: Vec::new(),
-        });
-    }
-    let written = folder(&project, size);
-    if let Some(reason) = refusal(&written) {
-        bail!("cannot write into {}: {reason}", written.display());
-    }
-    let empty = RunTable::default();
-    for seed in 0..u64::from(arguments.seeds) {
-        let work = papers.iter().zip(&bare).map(|(loaded, bare)| Work {
-            paper: &loaded.paper,
-            manifest: bare,
-            cells: cells(bare, size),
-            root_seed: root_seed(seed),
-        });
-        let plan = engine.plan(work.collect::<Vec<_>>())?;
-        let display = Display::new(Mode::choose(common.quiet || common.json));
-        let to_run = plan.misses().count();
-        let stop = StopGuard::new();
-        display.say(&format!(
-            "seed {seed}: {to_run} of {} cells to run",
-            plan.jobs().len()
-        ));
-        let execution = execute(&engine, &plan, jobs, true, &display, stop)?;
-        if execution.summary.interrupted > 0 {
-            let message = "interrupted; the same command continues where it was";
-            output::error_line(message);
-            return Ok(Status::Interrupted);
-        }
-        for ((loaded, bare), measured) in papers.iter().zip(&bare).zip(&mut measured) {
-            let table = execution.tables.get(loaded.paper.slug).unwrap_or(&empty);
-            let rows = claims::measure(bare, loaded.paper.checks, size, table);
-            measured.seeds.push(rows);
-        }
-    }
-    for (loaded, measured) in papers.iter().zip(&measured) {
-        write_atomically(
-            &stability_table(&project, size, loaded.paper.slug),
-            &measured.to_csv(),
-        )?;
-    }
-    pages(&project, false)?;
+    let mut request = StabilityRequest::new(arguments.seeds, size);
+    request.papers = arguments.papers;
+    request.jobs = arguments.jobs;
     let (mut fragile, mut lines) = (Vec::new(), Vec::new());
-    for loaded in &papers {
-        let slug = loaded.paper.slug;
-        let known = known(&project, loaded, size)?;
-        let flips = known.iter().flat_map(|known| &known.flips);
-        for flips in flips.filter(|flips| flips.seeds.is_fragile()) {
-            let (claim, seeds, verdict) = (&flips.claim, flips.words(), flips.committed.name());
-            lines.push(format!(
-                "{slug}: {claim} is fragile: {seeds} seeds flip it from {verdict}"
-            ));
-            fragile.push(json!({
-                "paper": slug, "claim": claim, "verdict": verdict, "flipped": seeds,
-            }));
-        }
+    for found in session.project()?.stability(&request)? {
+        let (slug, claim, seeds) = (found.paper, found.claim, found.flipped);
+        let verdict = found.verdict.name();
+        lines.push(format!(
+            "{slug}: {claim} is fragile: {seeds} seeds flip it from {verdict}"
+        ));
+        fragile
+            .push(json!({ "paper": slug, "claim": claim, "verdict": verdict, "flipped": seeds }));
     }
-    if common.json {
+    if session.json {
         output::line(&json!({ "schema": 1, "size": size.name(), "fragile": fragile }).to_string())?;
-    } else if !common.quiet {
+    } else if !session.quiet {
         lines.iter().try_for_each(|line| output::line(line))?;
         output::line(&format!("written: reports/stability/{size}"))?;
     }
-    Ok(Status::Fine)
-}
-
-/// Writes (or with `check` only compares) the page of each size; gives the files that change.
-pub(crate) fn pages(project: &Project, check: bool) -> Result<Vec<PathBuf>> {
-    let papers = project.load(&[])?;
-    let mut files = Vec::new();
-    for size in Size::ALL {
-        let mut entries = Vec::new();
-        for loaded in &papers {
-            entries.extend(known(project, loaded, size)?);
-        }
-        if entries.is_empty() {
-            continue;
-        }
-        let path = folder(project, size).join("README.md");
-        files.push((path, stability_page(size, &entries)?));
-    }
-    renew(files, check)
-}
-
-/// What is known of one paper at one size; `None` if it was not measured, or has no report.
-pub(crate) fn known<'a>(
-    project: &Project,
-    loaded: &'a LoadedPaper,
-    size: Size,
-) -> Result<Option<StabilityEntry<'a>>> {
-    let (manifest, slug) = (&loaded.manifest, loaded.paper.slug);
-    let measurements = measurements(project, size, slug)?;
-    let Some(judged) = judged_seeds(project, manifest, size)?.filter(|_| !measurements.is_empty())
-    else {
-        return Ok(None);
-    };
-    Ok(Some(StabilityEntry {
-        manifest,
-        flips: judged.flips(&claims::judge(manifest, &measurements)),
-        is_out_of_date: judged.cells != digest(&bare(manifest), size, &measurements),
-    }))
-}
-
-/// What `check` has to say of one paper's table.
-pub(crate) enum Table {
-    /// There is none.
-    Missing,
-    /// It belongs to the committed report, or no headline depends on it.
-    Fine,
-    /// It belongs to another, and headlines are judged by it.
-    OutOfDate(String),
-}
-
-/// Whether a paper's verdicts were measured under other seeds, by the code that made its report.
-pub(crate) fn state(project: &Project, loaded: &LoadedPaper, size: Size) -> Result<Table> {
-    let slug = loaded.paper.slug;
-    let Some(stability) = Stability::read(&stability_table(project, size, slug))? else {
-        return Ok(Table::Missing);
-    };
-    let committed = measurements(project, size, slug)?;
-    let mut claims = loaded.manifest.claims.iter();
-    let has_headline = claims.any(|claim| claim.kind == Kind::Headline);
-    let is_current = stability.cells == digest(&bare(&loaded.manifest), size, &committed);
-    if !has_headline || is_current {
-        return Ok(Table::Fine);
-    }
-    Ok(Table::OutOfDate(format!(
-        "reports/stability/{size}/{slug}.csv is out of date: cells or their numbers have changed; \
-         `{} stability {slug} --size {size}` measures it again",
-        program::call()
-    )))
-}
-
-fn folder(project: &Project, size: Size) -> PathBuf {
-    project.root.join("reports/stability").join(size.name())
-}
-
-/// The manifest without controls: a verdict does not depend on them.
-fn bare(manifest: &Manifest) -> Manifest {
-    let mut bare = manifest.clone();
-    for claim in &mut bare.claims {
-        claim.controls.clear();
-    }
-    bare
-}
-
-/// The cells that some claim reads.
-fn cells(bare: &Manifest, size: Size) -> Vec<Cell> {
-    let claims = bare.claims.iter();
-    let cells: BTreeSet<Cell> = claims
-        .flat_map(|claim| grid::claim_cells(bare, claim, size))
-        .collect();
-    cells.into_iter().collect()
-}
-
-/// A digest of the cells and of what the committed report measured in them. Sources that change no
-/// number there are taken to change none under other seeds.
-fn digest(bare: &Manifest, size: Size, committed: &[Measurement]) -> String {
-    let mut hasher = blake3::Hasher::new_derive_key("optimisation-claims stability v2");
-    for experiment in &bare.experiments {
-        let drawn = format!("{:?} {:?}", experiment.streams, experiment.record);
-        hasher.update(drawn.as_bytes());
-    }
-    for cell in cells(bare, size) {
-        hasher.update(&cell.id().0);
-    }
-    for row in committed.iter().filter(|row| row.control.is_none()) {
-        hasher.update(written(row).as_bytes());
-    }
-    hasher.finalize().to_hex()[..32].to_owned()
-}
-
-/// A measurement as the first version wrote it, whose digests stand in users' tables.
-fn written(row: &Measurement) -> String {
-    let Measurement {
-        claim,
-        test,
-        group,
-        replicate,
-        value,
-        ..
-    } = row;
-    let value = match value {
-        Measured::OutOfBudget(reason) => format!("Worst({reason:?})"),
-        Measured::NotComputable(reason) => format!("Failed({reason:?})"),
-        other => format!("{other:?}"),
-    };
-    format!(
-        "Measurement {{ claim: {claim:?}, test: {test:?}, group: {group:?}, ablation: None, \
-         replicate: {replicate}, value: {value} }}"
-    )
-}
-
-/// The root seed of a number: the first eight bytes of BLAKE3 of `stability` and the number.
-fn root_seed(number: u64) -> u64 {
-    let mut hasher = blake3::Hasher::new();
-    hasher.update(b"stability");
-    hasher.update(&number.to_le_bytes());
-    let mut bytes = [0; 8];
-    bytes.copy_from_slice(&hasher.finalize().as_bytes()[..8]);
-    u64::from_le_bytes(bytes)
+    Ok(Status::Success)
 }

@@ -14,6 +14,8 @@ mod sources;
 mod unlisted;
 mod watch;
 
+use std::fmt;
+use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -43,13 +45,22 @@ pub(crate) static EXTERNAL_RUNNER: Runner = Runner {
     shares: [None; 4],
 };
 
+/// Recognises the files and folders that the harness itself writes.
+struct OutputFilter(Box<dyn Fn(&Path) -> bool + Send + Sync + RefUnwindSafe + UnwindSafe>);
+
+impl fmt::Debug for OutputFilter {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("OutputFilter")
+    }
+}
+
 /// The program of a paper: its processes, and what keys hold of it.
 #[derive(Debug)]
 pub struct Program {
     slug: &'static str,
     folder: PathBuf,
     worker: Worker,
-    is_output: fn(&Path) -> bool,
+    is_output: OutputFilter,
     /// As they were when the command began, and what keys hold of them.
     sources: Result<(Sources, PaperFacts), String>,
     /// Names of data sets that its experiments declare.
@@ -69,8 +80,18 @@ impl Program {
         worker: Worker,
         is_output: fn(&Path) -> bool,
     ) -> Self {
+        Self::with_output_filter(slug, folder, worker, is_output)
+    }
+
+    /// Like [`Self::new`], with a closure, so that the outputs can differ between projects.
+    pub fn with_output_filter(
+        slug: &'static str,
+        folder: impl Into<PathBuf>,
+        worker: Worker,
+        is_output: impl Fn(&Path) -> bool + Send + Sync + RefUnwindSafe + UnwindSafe + 'static,
+    ) -> Self {
         let folder = folder.into();
-        let sources = Sources::read(&folder, &worker, is_output).and_then(|sources| {
+        let sources = Sources::read(&folder, &worker, &is_output).and_then(|sources| {
             let facts = sources::facts(slug, &folder, &worker, &sources)?;
             Ok((sources, facts))
         });
@@ -78,7 +99,7 @@ impl Program {
             slug,
             folder,
             worker,
-            is_output,
+            is_output: OutputFilter(Box::new(is_output)),
             sources,
             datasets: Mutex::default(),
             idle: Mutex::default(),
@@ -160,7 +181,7 @@ impl Program {
         let id = cell.id().short();
         let is_left_out = |path: &Path| {
             // Keys hold the data sets; a folder with a manifest is another paper.
-            path == datasets || path.join("paper.toml").is_file() || (self.is_output)(path)
+            path == datasets || path.join("paper.toml").is_file() || (self.is_output.0)(path)
         };
         let experiment = &point.experiment.runs;
         let watch = self.unlisted.watch(experiment, &self.folder, is_left_out);
@@ -215,7 +236,7 @@ impl Program {
 
     fn start(&self) -> Result<Process, Ending> {
         let now =
-            Sources::read(&self.folder, &self.worker, self.is_output).map_err(Ending::Late)?;
+            Sources::read(&self.folder, &self.worker, &self.is_output.0).map_err(Ending::Late)?;
         if let Ok((before, _)) = &self.sources
             && before.digest != now.digest
         {

@@ -41,7 +41,7 @@ impl Sources {
     pub(super) fn read(
         folder: &Path,
         worker: &Worker,
-        is_output: fn(&Path) -> bool,
+        is_output: &dyn Fn(&Path) -> bool,
     ) -> Result<Self, String> {
         let mut hasher = blake3::Hasher::new();
         let mut add = |bytes: &[u8]| {
@@ -88,7 +88,7 @@ impl Sources {
 fn files(
     folder: &Path,
     worker: &Worker,
-    is_output: fn(&Path) -> bool,
+    is_output: &dyn Fn(&Path) -> bool,
 ) -> Result<BTreeMap<String, PathBuf>, String> {
     let mut files = BTreeMap::new();
     for name in &worker.command {

@@ -58,6 +58,16 @@ pub fn write_parquet(folder: &Path, runs: &RunTable) -> Result<(), ReportError> 
     Ok(())
 }
 
+/// Returns the table with one row per cell, as in [`CELLS_FILE`].
+pub fn cells_frame(runs: &RunTable) -> DataFrame {
+    cells(runs.runs(), &axes(runs.runs()), None)
+}
+
+/// Returns the table with one row per recorded value, as in [`VALUES_FILE`].
+pub fn values_frame(runs: &RunTable) -> DataFrame {
+    values(runs.runs())
+}
+
 /// Both tables as Parquet files. With `grids`, the cells get a `control` column.
 pub(crate) fn as_parquet(runs: &RunTable, grids: Option<&Grids<'_>>) -> Result<Files, ReportError> {
     let [cells, values] = parts(runs.runs(), grids);

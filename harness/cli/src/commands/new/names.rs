@@ -5,9 +5,9 @@ use std::path::Path;
 
 use anyhow::Result;
 use clap::CommandFactory as _;
+use harness_project::usage_error;
 
 use crate::args::Arguments;
-use crate::project::wrong;
 
 /// The most characters of a slug; registries take no longer names of packages.
 const LONGEST: usize = 64;
@@ -41,7 +41,7 @@ pub(super) fn check_slug(slug: &str) -> Result<()> {
         && !slug.ends_with('-')
         && slug.len() <= LONGEST;
     if !is_name {
-        return wrong(format!(
+        return usage_error(format!(
             "`{slug}` is not a slug: lower-case letters, digits and hyphens, a letter first, at most \
              {LONGEST} of them"
         ));
@@ -59,7 +59,7 @@ pub(super) fn check_slug(slug: &str) -> Result<()> {
     } else {
         return Ok(());
     };
-    wrong(format!("a paper cannot be called `{slug}`: {reason}"))
+    usage_error(format!("a paper cannot be called `{slug}`: {reason}"))
 }
 
 /// Refuses the name of a package that the workspace in `root` uses. To Rust `a-b` and `a_b` are one.
@@ -67,7 +67,7 @@ pub(super) fn check_name(root: &Path, slug: &str) -> Result<()> {
     let lock = fs::read_to_string(root.join("Cargo.lock")).unwrap_or_default();
     let line = format!("name = \"{slug}\"").replace('-', "_");
     if lock.lines().any(|other| other.replace('-', "_") == line) {
-        return wrong(format!("a package is called `{slug}` already"));
+        return usage_error(format!("a package is called `{slug}` already"));
     }
     Ok(())
 }

@@ -4,12 +4,12 @@ use std::path::{Path, PathBuf, absolute};
 
 use anyhow::Result;
 use harness_core::manifest;
+use harness_project::usage_error;
 use serde_json::json;
 
-use super::{read, write};
-use crate::args::Common;
-use crate::project::{Project, wrong};
-use crate::{Status, output};
+use super::files::{read, write};
+use crate::exit::Status;
+use crate::session::Session;
 
 /// The example in the repository, with the files that it consists of.
 const EXAMPLE: &str = "examples/python-paper";
@@ -21,11 +21,11 @@ const FILES: [&str; 4] = [
 ];
 
 /// Writes the example into a new folder of this name.
-pub(super) fn new(common: &Common, slug: &str) -> Result<Status> {
-    let example = example(common)?;
+pub(super) fn new(session: &Session, slug: &str) -> Result<Status> {
+    let example = example(session)?;
     let folder = Path::new(slug);
     if folder.exists() {
-        return wrong(format!("{slug} is there already"));
+        return usage_error(format!("{slug} is there already"));
     }
     for name in FILES {
         let text = read(&example.join(name))?
@@ -39,14 +39,14 @@ pub(super) fn new(common: &Common, slug: &str) -> Result<Status> {
          pip install -r {slug}/requirements.txt\n\
          cargo reproduce --root {slug} run"
     );
-    output::done(common, &value, &words)?;
-    Ok(Status::Fine)
+    session.done(&value, &words)?;
+    Ok(Status::Success)
 }
 
-fn example(common: &Common) -> Result<PathBuf> {
-    let example = Project::find(common.root.as_deref())?.root.join(EXAMPLE);
+fn example(session: &Session) -> Result<PathBuf> {
+    let example = session.project()?.root().join(EXAMPLE);
     if example.is_dir() {
         return Ok(example);
     }
-    wrong("this project has no example in Python; call this outside of it")
+    usage_error("this project has no example in Python; call this outside of it")
 }

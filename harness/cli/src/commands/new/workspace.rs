@@ -5,11 +5,9 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Result;
 use harness_core::manifest;
+use harness_project::{Config, FRONT_PAGE, Installation, usage_error};
 
-use super::{read, write};
-use crate::commands::overview::FRONT_PAGE;
-use crate::project::wrong;
-use crate::release::{self, Places};
+use super::files::{read, write};
 
 /// What the workspace takes over of the repository's `Cargo.toml`, besides the harness.
 const PACKAGES: [&str; 5] = ["faer", "libm", "rand", "rand_chacha", "serde"];
@@ -25,22 +23,23 @@ pub(super) struct Sources {
 impl Sources {
     /// The address given, or the folder that this program was built in, or the address that it was
     /// installed from.
-    pub(super) fn find(address: Option<&str>) -> Result<Self> {
+    pub(super) fn find(config: &Config, address: Option<&str>) -> Result<Self> {
         let built = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
-        let carried = release::carried();
+        let carried = config.release;
         // What cargo has cloned for an installation, it removes some day.
         let is_kept = carried.is_none() || !built.join(".cargo-ok").exists();
         if let (None, true, Ok(folder)) = (address, is_kept, built.canonicalize()) {
             return Ok(Self { folder, git: None });
         }
-        let (Some(carried), Some(places)) = (carried, Places::open(Path::new(""))?) else {
-            return wrong(
+        let (Some(carried), Some(places)) = (carried, Installation::open(config, Path::new(""))?)
+        else {
+            return usage_error(
                 "only the repository's own program can name it by an address; build it in a clone",
             );
         };
         let address = address.unwrap_or(carried.repository);
         if address.is_empty() {
-            return wrong(
+            return usage_error(
                 "nobody has said where this program's repository is; --repository URL does",
             );
         }
@@ -59,7 +58,7 @@ impl Sources {
 /// built there need not be built again.
 pub(super) fn workspace(folder: &Path, sources: &Sources) -> Result<()> {
     if fs::read_dir(folder).is_ok_and(|mut entries| entries.next().is_some()) {
-        return wrong(format!("--outside {}: not empty", folder.display()));
+        return usage_error(format!("--outside {}: not empty", folder.display()));
     }
     let shared = match sources.git {
         Some(_) => String::new(),

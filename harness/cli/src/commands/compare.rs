@@ -1,0 +1,116 @@
+//! `reproduce compare`: what moved between reports.
+
+use anyhow::Result;
+use harness_project::Comparison;
+use serde_json::{Map, Value, json};
+
+use crate::exit::Status;
+use crate::output;
+use crate::session::Session;
+
+/// Compares the first of several sets of reports with each of the others.
+pub(crate) fn compare(session: &Session, names: &[String], markdown: bool) -> Result<Status> {
+    let comparisons = session.project()?.compare(&names[0], &names[1..])?;
+    if session.json {
+        let documents: Vec<Value> = comparisons.iter().map(as_json).collect();
+        output::json(&json!({ "schema": 1, "comparisons": documents }))?;
+    } else if !session.quiet {
+        for comparison in &comparisons {
+            output::line(as_text(comparison, markdown).trim_end())?;
+        }
+    }
+    let is_same = |comparison: &Comparison| comparison.changed_verdicts() == 0;
+    Ok(Status::success_if(comparisons.iter().all(is_same)))
+}
+
+fn as_json(comparison: &Comparison) -> Value {
+    let Comparison {
+        was,
+        is,
+        reports,
+        tables,
+        ..
+    } = comparison;
+    let mut value = json!({ "was": was, "is": is, "reports": reports });
+    for table in tables {
+        let names = table.columns();
+        let object = |row: Vec<Value>| -> Map<String, Value> {
+            let names = names.iter().map(|name| (*name).to_owned());
+            names.zip(row).collect()
+        };
+        value[table.title] = table.rows().into_iter().map(object).collect();
+    }
+    value
+}
+
+/// A field for people.
+fn field(value: &Value) -> String {
+    match value {
+        Value::String(text) => text.clone(),
+        Value::Array(items) => {
+            let items: Vec<String> = items.iter().map(field).collect();
+            format!("[{}]", items.join(", "))
+        }
+        Value::Number(number) if number.is_f64() => {
+            output::number(number.as_f64().unwrap_or(f64::NAN))
+        }
+        other => other.to_string(),
+    }
+}
+
+fn as_text(comparison: &Comparison, markdown: bool) -> String {
+    let Comparison {
+        was,
+        is,
+        reports,
+        tables,
+        ..
+    } = comparison;
+    let only = |title: &str, names: &[String]| {
+        let text = format!("only {title}: {}", names.join(", "));
+        let text = if markdown {
+            text
+        } else {
+            output::wrapped(&text)
+        };
+        (!names.is_empty()).then(|| text + "\n")
+    };
+    let mut text = format!(
+        "{}{was} → {is}: verdicts moved: {}; reports compared: {reports}\n\n",
+        if markdown { "### " } else { "" },
+        comparison.changed_verdicts()
+    );
+    for (place, table) in tables.iter().enumerate() {
+        let columns = table.columns().into_iter().map(str::to_owned).collect();
+        let rows = table.rows().into_iter();
+        let mut rows: Vec<Vec<String>> = rows.map(|row| row.iter().map(field).collect()).collect();
+        if rows.is_empty() {
+            continue;
+        }
+        rows.insert(0, columns);
+        if markdown {
+            let (open, close, end) = if place == 0 {
+                ("**", "**\n\n", "\n")
+            } else {
+                ("<details><summary>", "</summary>\n\n", "\n</details>\n\n")
+            };
+            text.extend([open, table.title, close]);
+            for (place, row) in rows.iter().enumerate() {
+                let fields: Vec<String> = row.iter().map(|text| text.replace('|', "\\|")).collect();
+                text.extend(["| ", &fields.join(" | "), " |\n"]);
+                if place == 0 {
+                    text.extend(["|", &" --- |".repeat(row.len()), "\n"]);
+                }
+            }
+            text.push_str(end);
+        } else {
+            for row in &mut rows {
+                row[0].insert_str(0, "  ");
+            }
+            text.extend([table.title, "\n", &output::columns(&rows), "\n"]);
+        }
+    }
+    text.extend(only(was, &comparison.only_was));
+    text.extend(only(is, &comparison.only_is));
+    text
+}

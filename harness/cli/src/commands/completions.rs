@@ -1,0 +1,57 @@
+//! `reproduce completions`: a completion script for a shell.
+
+use std::collections::BTreeSet;
+
+use anyhow::Result;
+use clap::CommandFactory as _;
+use clap::builder::PossibleValuesParser;
+use harness_core::{Paper, Size};
+
+use crate::args::Arguments;
+use crate::exit::Status;
+use crate::output;
+use crate::session::Session;
+
+/// Prints the script.
+pub(crate) fn completions(session: &Session, shell: clap_complete::Shell) -> Result<Status> {
+    let mut command = with_names(Arguments::command(), &session.config.papers);
+    let mut script = Vec::new();
+    clap_complete::generate(shell, &mut command, "reproduce", &mut script);
+    output::line(String::from_utf8_lossy(&script).trim_end())?;
+    Ok(Status::Success)
+}
+
+/// The command line with the names of papers, experiments, axes and sizes as possible values, for
+/// completion.
+fn with_names(command: clap::Command, compiled: &[&Paper]) -> clap::Command {
+    let papers = compiled.iter().map(|paper| paper.slug);
+    let (mut places, mut axes) = (Vec::new(), BTreeSet::new());
+    for paper in compiled {
+        let manifest = harness_core::manifest::read(paper);
+        for experiment in manifest.iter().flat_map(|manifest| &manifest.experiments) {
+            places.push(format!("{}/{}", paper.slug, experiment.name));
+            axes.extend(
+                experiment
+                    .axis_names()
+                    .iter()
+                    .map(|axis| format!("{axis}=")),
+            );
+        }
+    }
+    // The process ends when the script is printed.
+    let kept = |name: String| -> &'static str { name.leak() };
+    let axes = PossibleValuesParser::new(axes.into_iter().map(kept));
+    let places = PossibleValuesParser::new(papers.clone().chain(places.into_iter().map(kept)));
+    let papers = PossibleValuesParser::new(papers);
+    let sizes = PossibleValuesParser::new(Size::ALL.map(Size::name));
+    command.mut_subcommands(|verb| {
+        let takes_experiments = ["run", "show", "explain", "submit"].contains(&verb.get_name());
+        verb.mut_args(|argument| match argument.get_id().as_str() {
+            "papers" | "what" if takes_experiments => argument.value_parser(places.clone()),
+            "papers" => argument.value_parser(papers.clone()),
+            "size" => argument.value_parser(sizes.clone()),
+            "set" => argument.value_parser(axes.clone()),
+            _ => argument,
+        })
+    })
+}

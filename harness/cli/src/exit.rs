@@ -1,0 +1,22 @@
+//! Exit statuses.
+
+/// How a command ended that returned no error.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Status {
+    /// Exit code 0.
+    Success,
+    /// Exit code 1: a difference, a failed cell or a vacuous claim.
+    Difference,
+    /// Exit code 128 plus the number of the signal.
+    Interrupted,
+}
+
+impl Status {
+    pub(crate) const fn success_if(is_success: bool) -> Self {
+        if is_success {
+            Self::Success
+        } else {
+            Self::Difference
+        }
+    }
+}

@@ -1,0 +1,68 @@
+//! The global options and the project of one invocation.
+
+use std::cell::OnceCell;
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use anyhow::Result;
+use harness_project::{Config, Project};
+use serde_json::Value;
+
+use crate::args::Common;
+use crate::output;
+use crate::progress::Terminal;
+
+/// The state that every command receives.
+pub(crate) struct Session {
+    pub(crate) quiet: bool,
+    pub(crate) json: bool,
+    pub(crate) config: Config,
+    root: Option<PathBuf>,
+    project: OnceCell<Project>,
+}
+
+impl Session {
+    pub(crate) fn new(common: Common, mut config: Config) -> Self {
+        let Common {
+            root,
+            store,
+            quiet,
+            json,
+        } = common;
+        config.store = store;
+        config.observer = Arc::new(Terminal { quiet, json });
+        Self {
+            quiet,
+            json,
+            config,
+            root,
+            project: OnceCell::new(),
+        }
+    }
+
+    /// Returns the project, which is opened on first use.
+    pub(crate) fn project(&self) -> Result<&Project> {
+        if let Some(project) = self.project.get() {
+            return Ok(project);
+        }
+        let project = match &self.root {
+            Some(root) => Project::open(root, self.config.clone())?,
+            None => Project::discover(self.config.clone())?,
+        };
+        if project.is_release() {
+            output::omit_cargo();
+        }
+        Ok(self.project.get_or_init(|| project))
+    }
+
+    /// Prints a command's result as JSON or as text, or not at all in quiet mode.
+    pub(crate) fn done(&self, value: &Value, text: &str) -> Result<()> {
+        if self.json {
+            output::json(value)
+        } else if self.quiet {
+            Ok(())
+        } else {
+            output::line(text)
+        }
+    }
+}

@@ -1,0 +1,93 @@
+//! The file through which a run tells other terminals its progress.
+
+use std::fs::{self, File, TryLockError};
+use std::io::{Seek as _, SeekFrom, Write as _};
+use std::path::{Path, PathBuf};
+use std::sync::Mutex;
+use std::time::{Duration, Instant};
+
+use serde_json::{Value, json};
+
+/// A file in the store, `status-PROCESS.json`, that says how far a run is. It is locked for as long as
+/// the process lives, so that one left behind is known.
+pub(crate) struct StatusFile {
+    path: PathBuf,
+    /// And when it was written last.
+    file: Mutex<(File, Option<Instant>)>,
+}
+
+impl StatusFile {
+    /// `None` where it cannot be written: nobody can look on then.
+    pub(crate) fn create(store: &Path) -> Option<Self> {
+        fs::create_dir_all(store).ok()?;
+        active_runs(store);
+        let path = store.join(format!("status-{}.json", std::process::id()));
+        let file = File::create(&path).ok()?;
+        file.try_lock().ok()?;
+        Some(Self {
+            path,
+            file: Mutex::new((file, None)),
+        })
+    }
+
+    /// Replaces what it says by one row for each paper, if it is older than this.
+    pub(crate) fn write_after(&self, age: Duration, rows: impl FnOnce() -> Vec<[String; 3]>) {
+        let Ok(mut board) = self.file.lock() else {
+            return;
+        };
+        let (file, written) = &mut *board;
+        if written.is_some_and(|written| written.elapsed() < age) {
+            return;
+        }
+        *written = Some(now());
+        let text = json!({ "schema": 1, "papers": rows() }).to_string();
+        // A board that cannot be written is out of date, and harms nothing.
+        let begun = file.seek(SeekFrom::Start(0));
+        drop(begun.and_then(|_| file.write_all(text.as_bytes())));
+        drop(file.set_len(text.len() as u64));
+    }
+}
+
+impl Drop for StatusFile {
+    fn drop(&mut self) {
+        drop(fs::remove_file(&self.path));
+    }
+}
+
+/// The boards of living processes, each with the number of its process; those of dead ones go.
+pub(crate) fn active_runs(store: &Path) -> Vec<(String, Value)> {
+    let mut found = Vec::new();
+    for entry in fs::read_dir(store).into_iter().flatten().flatten() {
+        let name = entry.file_name();
+        let process = name
+            .to_str()
+            .and_then(|name| name.strip_prefix("status-"))
+            .and_then(|name| name.strip_suffix(".json"));
+        let is_number = |name: &&str| name.bytes().all(|byte| byte.is_ascii_digit());
+        let Some(process) = process.filter(is_number) else {
+            continue;
+        };
+        let text = fs::read_to_string(entry.path()).unwrap_or_default();
+        match File::open(entry.path()).map(|file| file.try_lock()) {
+            // A file of somebody else's stays.
+            Ok(Ok(())) if text.is_empty() || text.contains("\"papers\":") => {
+                drop(fs::remove_file(entry.path()));
+            }
+            Ok(Err(TryLockError::WouldBlock)) => {
+                let value = serde_json::from_str(&text).unwrap_or_default();
+                found.push((process.to_owned(), value));
+            }
+            Ok(Ok(()) | Err(TryLockError::Error(_))) | Err(_) => {}
+        }
+    }
+    found.sort_by(|a, b| a.0.cmp(&b.0));
+    found
+}
+
+#[expect(
+    clippy::disallowed_methods,
+    reason = "for progress and provenance: it enters no result"
+)]
+pub(crate) fn now() -> Instant {
+    Instant::now()
+}

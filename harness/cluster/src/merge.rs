@@ -1,0 +1,115 @@
+//! Imports results from other stores, and reports a submitted run.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+
+use anyhow::{Result, bail};
+use harness_engine::{Engine, Merged, Store};
+use harness_project::selection::{select, work};
+use harness_project::{Project, RunOutcome, RunRequest, own_data, usage_error};
+
+use super::shards::{Submitted, digits};
+
+/// Gathers results in a project's store.
+pub struct Merger<'a> {
+    project: &'a Project,
+    engine: Engine,
+    submitted: Option<Submitted>,
+    allow_mixed: bool,
+}
+
+impl<'a> Merger<'a> {
+    /// Opens the store, and the plan that [`submit`](crate::submit) wrote, if one is given.
+    /// `allow_mixed` accepts results of other toolchains and revisions.
+    pub fn open(project: &'a Project, plan: Option<&Path>, allow_mixed: bool) -> Result<Self> {
+        let store = project.store();
+        let submitted = plan.map(|path| Submitted::read(project, path, allow_mixed));
+        let mut submitted = submitted.transpose()?;
+        let datasets = match &mut submitted {
+            Some(submitted) => {
+                submitted.request.allow_mixed |= allow_mixed;
+                own_data::datasets(project, &store, &submitted.request)?
+            }
+            None => project.datasets(),
+        };
+        Ok(Self {
+            project,
+            engine: project.engine(&store, datasets)?,
+            submitted,
+            allow_mixed,
+        })
+    }
+
+    /// Imports the results of another store. The observer is warned of any that are left out.
+    pub fn import(&self, other: &Path) -> Result<Merged> {
+        let (name, observer) = (other.display(), self.project.observer());
+        if !Store::is_in(other) {
+            return usage_error(format!("{name} is no run store"));
+        }
+        let merged = self.engine.merge(other, self.allow_mixed)?;
+        for damage in &merged.damages {
+            observer.warning(&damage.to_string());
+        }
+        let is_empty =
+            merged.foreign.is_empty() && merged.taken + merged.known + merged.snapshots == 0;
+        if is_empty && !merged.damages.is_empty() {
+            return usage_error(format!("{name} holds nothing that can be read"));
+        }
+        for ((origin, component), count) in &merged.foreign {
+            let own = self.project.origin();
+            observer.warning(&format!(
+                "{name}: {count} results left out: they are of {origin}, and this program, {own}, differs \
+                 in {component}; --allow-mixed takes them too"
+            ));
+        }
+        Ok(merged)
+    }
+
+    /// Writes the plan's reports and removes the plan. Returns `None` if no plan was given.
+    pub fn report(self) -> Result<Option<RunOutcome>> {
+        let project = self.project;
+        self.finish(|request| project.run(request))
+    }
+
+    /// Like [`Self::report`], but calls `run` with the submitted request instead of running it.
+    pub fn finish<T>(self, run: impl FnOnce(&RunRequest) -> Result<T>) -> Result<Option<T>> {
+        let Some(submitted) = self.submitted else {
+            return Ok(None);
+        };
+        find_missing(self.project, &self.engine, &submitted)?;
+        drop(self.engine);
+        let outcome = run(&submitted.request)?;
+        submitted.remove();
+        Ok(Some(outcome))
+    }
+}
+
+/// Fails if a shard has not come to its end and has left cells. Those that a shard could not store,
+/// because they failed or lack their data, are for the run to tell of.
+fn find_missing(project: &Project, engine: &Engine, submitted: &Submitted) -> Result<()> {
+    let mut selection = select(project, &submitted.request)?;
+    let cells = selection.take_cells();
+    let mut plan = engine.plan(work(&selection, cells))?;
+    if submitted.request.allow_mixed {
+        engine.adopt(&mut plan);
+    }
+    let missing: BTreeSet<String> = plan.misses().map(|job| digits(&job.cell)).collect();
+    let (mut cells, mut shards) = (0, Vec::new());
+    for (number, line) in (1..).zip(&submitted.shards) {
+        let left = line
+            .split(' ')
+            .filter(|cell| missing.contains(*cell))
+            .count();
+        if left > 0 && !submitted.has_ended(number) {
+            cells += left;
+            shards.push(number.to_string());
+        }
+    }
+    if cells > 0 {
+        let shards = shards.join(", ");
+        bail!(
+            "{cells} cells are missing, of shards {shards}; submit the same again, and only these run"
+        );
+    }
+    Ok(())
+}

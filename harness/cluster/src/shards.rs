@@ -1,0 +1,191 @@
+//! The file that tells every machine what to run.
+//!
+//! `shards/DIGEST.plan` in the run store: a line of JSON with the arguments of `run` and what each
+//! paper is made from, then a line for each shard with the identities of its cells. Beside it stands an
+//! empty `DIGEST.I.ended` for each shard that has come to its end, and `DIGEST.cluster` with the name
+//! of the Slurm cluster that has the jobs.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::str::FromStr;
+
+use anyhow::{Context as _, Result};
+use harness_core::Cell;
+use harness_project::layout::SHARDS;
+use harness_project::{Project, RunRequest, usage_error};
+use harness_report::write_atomically;
+use serde_json::{Value, json};
+
+/// What the name of the file ends in that names a cluster.
+const CLUSTER: &str = "cluster";
+
+/// Notes which cluster has the jobs of a plan.
+pub(super) fn note_cluster(plan: &Path, name: &str) -> Result<()> {
+    write_atomically(&plan.with_extension(CLUSTER), name.as_bytes())?;
+    Ok(())
+}
+
+/// The cluster that has the jobs of a plan, if that is known.
+pub(super) fn cluster(plan: &Path) -> Option<String> {
+    fs::read_to_string(plan.with_extension(CLUSTER)).ok()
+}
+
+/// What is kept of a cell's identity: enough to tell a billion cells apart.
+pub(super) fn digits(cell: &Cell) -> String {
+    cell.id().to_string()[..16].to_owned()
+}
+
+/// One part of a plan; counts from 1.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Shard {
+    pub(crate) number: usize,
+    pub(crate) of: usize,
+}
+
+impl FromStr for Shard {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        let numbers = text
+            .split_once('/')
+            .and_then(|(number, of)| number.parse().ok().zip(of.parse().ok()));
+        match numbers {
+            Some((number, of)) if (1..=of).contains(&number) => Ok(Self { number, of }),
+            _ => Err("must be I/N with I from 1 to N, such as 3/20".to_owned()),
+        }
+    }
+}
+
+impl fmt::Display for Shard {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}/{}", self.number, self.of)
+    }
+}
+
+/// A plan as it was submitted.
+pub(super) struct Submitted {
+    path: PathBuf,
+    pub(super) request: RunRequest,
+    /// The cells of each shard, parted by spaces.
+    pub(super) shards: Vec<String>,
+}
+
+/// Writes a plan for these papers; the same plan has the same file.
+pub(super) fn write<'a>(
+    project: &Project,
+    store: &Path,
+    request: &RunRequest,
+    papers: impl Iterator<Item = &'a str>,
+    shards: &[Vec<String>],
+) -> Result<PathBuf> {
+    let papers: BTreeMap<&str, [String; 2]> = papers
+        .map(|slug| (slug, made_from(project, slug)))
+        .collect();
+    let mut words = request.to_words();
+    if let Some(out) = &request.out {
+        words.extend(["--out".to_owned(), out.display().to_string()]);
+    }
+    if request.fail_on_change {
+        words.push("--fail-on-change".to_owned());
+    }
+    let head = json!({ "schema": 2, "papers": papers, "arguments": words });
+    let lines = shards.iter().map(|cells| cells.join(" "));
+    let lines: Vec<String> = std::iter::once(head.to_string()).chain(lines).collect();
+    let text = lines.join("\n");
+    let digest = &blake3::hash(text.as_bytes()).to_hex()[..12];
+    let path = store.join(SHARDS).join(format!("{digest}.plan"));
+    write_atomically(&path, text.as_bytes())?;
+    Submitted::forget_ends(&path, shards.len());
+    Ok(path)
+}
+
+/// The compiler of a paper's code, or the versions that its own program names; and its sources.
+fn made_from(project: &Project, slug: &str) -> [String; 2] {
+    [project.toolchain(slug), project.source_digest(slug)]
+}
+
+impl Submitted {
+    /// Reads a plan that this very program could have made, or any one where results may be mixed.
+    pub(super) fn read(project: &Project, path: &Path, allow_mixed: bool) -> Result<Self> {
+        let name = path.display();
+        // A pipe or a device may have no end.
+        let is_file = fs::metadata(path).map(|there| there.is_file());
+        let text = match is_file {
+            Ok(false) => Ok(String::new()),
+            _ => fs::read_to_string(path),
+        };
+        let text = text.or_else(|error| usage_error(format!("{name}: {error}")))?;
+        let mut lines = text.lines();
+        let head: Value =
+            serde_json::from_str(lines.next().unwrap_or_default()).unwrap_or_default();
+        let (Some(words), Some(papers)) =
+            (head["arguments"].as_array(), head["papers"].as_object())
+        else {
+            return usage_error(format!("{name} is no plan that `submit` has written"));
+        };
+        for (slug, made) in papers.iter().filter(|_| !allow_mixed) {
+            let [toolchain, sources] = made_from(project, slug);
+            let difference = if made[0] != toolchain {
+                let before = made[0].as_str().unwrap_or_default();
+                format!("was made with {before}, and here is {toolchain}")
+            } else if made[1] != sources {
+                format!("was made from other sources of `{slug}`")
+            } else {
+                continue;
+            };
+            return usage_error(format!(
+                "{name} {difference}; use the program that submitted it, submit again, or \
+                 `merge --allow-mixed`"
+            ));
+        }
+        let words = words.iter().filter_map(Value::as_str).map(str::to_owned);
+        Ok(Self {
+            path: path.to_owned(),
+            request: RunRequest::from_words(words)?,
+            shards: lines.map(str::to_owned).collect(),
+        })
+    }
+
+    /// The cells of one shard.
+    pub(super) fn cells(&self, shard: Shard) -> Result<BTreeSet<&str>> {
+        match self.shards.get(shard.number - 1) {
+            Some(line) if shard.of == self.shards.len() => Ok(line.split(' ').collect()),
+            _ => usage_error(format!(
+                "{} has {} shards, not {}",
+                self.path.display(),
+                self.shards.len(),
+                shard.of
+            )),
+        }
+    }
+
+    /// Notes that a shard has come to its end: what it has not stored can't be had.
+    pub(super) fn end(&self, number: usize) -> Result<()> {
+        let path = ended(&self.path, number);
+        fs::write(&path, "").with_context(|| path.display().to_string())
+    }
+
+    pub(super) fn has_ended(&self, number: usize) -> bool {
+        ended(&self.path, number).exists()
+    }
+
+    /// Removes the plan, of which nothing is left to do.
+    pub(super) fn remove(&self) {
+        Self::forget_ends(&self.path, self.shards.len());
+        // One left behind is only a file too many.
+        drop(fs::remove_file(self.path.with_extension(CLUSTER)));
+        drop(fs::remove_file(&self.path));
+    }
+
+    fn forget_ends(path: &Path, shards: usize) {
+        for number in 1..=shards {
+            drop(fs::remove_file(ended(path, number)));
+        }
+    }
+}
+
+fn ended(plan: &Path, number: usize) -> PathBuf {
+    plan.with_extension(format!("{number}.ended"))
+}

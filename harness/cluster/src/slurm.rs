@@ -1,0 +1,75 @@
+//! Slurm's own programs.
+
+use std::io::{ErrorKind, Write as _};
+use std::process::{Command, Stdio};
+
+use anyhow::{Context as _, Result, bail};
+use harness_project::usage_error;
+
+use super::jobs::Job;
+
+/// What a cluster says of itself.
+pub(super) struct Cluster {
+    pub(super) name: String,
+    /// An array's tasks have numbers below this.
+    pub(super) array_size: Option<usize>,
+}
+
+impl Cluster {
+    /// Asks the cluster of this name, by default the current one; `None` without an answer.
+    pub(super) fn ask(name: Option<&str>) -> Option<Self> {
+        let mut command = Command::new("scontrol");
+        command.args(name.map(|name| format!("--clusters={name}")));
+        let output = command.args(["show", "config"]).output().ok()?;
+        let text = String::from_utf8_lossy(&output.stdout);
+        let value = |wanted: &str| {
+            let mut pairs = text.lines().filter_map(|line| line.split_once('='));
+            let (_, value) = pairs.find(|(key, _)| key.trim() == wanted)?;
+            Some(value.trim().to_owned())
+        };
+        Some(Self {
+            name: value("ClusterName")?,
+            array_size: value("MaxArraySize").and_then(|size| size.parse().ok()),
+        })
+    }
+}
+
+/// A job that waits or runs.
+pub(super) struct Accepted {
+    pub(super) number: String,
+    /// Where it was submitted to another cluster than the current one, or to a federation.
+    pub(super) cluster: Option<String>,
+}
+
+/// Submits a job.
+pub(super) fn sbatch(job: &Job, more: &[String]) -> Result<Accepted> {
+    let mut command = Command::new("sbatch");
+    // `Job` says which of them are arrays.
+    command.env_remove("SBATCH_ARRAY_INX");
+    command.arg("--parsable").args(&job.options).args(more);
+    command.stdin(Stdio::piped()).stdout(Stdio::piped());
+    let mut child = match command.spawn() {
+        Err(error) if error.kind() == ErrorKind::NotFound => {
+            return usage_error(
+                "Slurm's `sbatch` is not on this machine; `--plan` prints the calls without it",
+            );
+        }
+        other => other.context("sbatch")?,
+    };
+    if let Some(mut input) = child.stdin.take() {
+        // If it does not read, it says why.
+        drop(input.write_all(job.script.as_bytes()));
+    }
+    let output = child.wait_with_output().context("sbatch")?;
+    let text = String::from_utf8_lossy(&output.stdout);
+    let mut parts = text.trim().split(';').map(str::to_owned);
+    // With `--wait` its exit code is the job's.
+    let number = parts.next().filter(|number| number.parse::<u64>().is_ok());
+    let Some(number) = number else {
+        bail!("sbatch has not taken the job ({})", output.status);
+    };
+    Ok(Accepted {
+        number,
+        cluster: parts.next(),
+    })
+}

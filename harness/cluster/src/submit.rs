@@ -1,0 +1,198 @@
+//! Splits the missing cells of a run into shards and submits them to Slurm.
+
+use std::cmp::Reverse;
+use std::collections::BinaryHeap;
+use std::path::{PathBuf, absolute};
+use std::time::Duration;
+use std::{env, io};
+
+use anyhow::{Context as _, Result};
+use harness_engine::{Job, Plan};
+use harness_project::selection::{planned, select};
+use harness_project::{Project, RunRequest, own_data, usage_error, variant};
+
+use super::jobs::Jobs;
+use super::options::take;
+use super::shards;
+use super::slurm::{Cluster, sbatch};
+
+/// A run to submit to Slurm.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct SubmitRequest {
+    /// The cells to run.
+    pub run: RunRequest,
+    /// The maximum number of shards.
+    pub shards: u32,
+    /// Whether each task keeps its results on its node until it ends.
+    pub local_store: bool,
+    /// Options for both calls of `sbatch`.
+    pub options: Vec<String>,
+    /// Returns a shell script instead of calling `sbatch`.
+    pub dry_run: bool,
+}
+
+impl SubmitRequest {
+    /// Creates a request without `sbatch` options.
+    pub const fn new(run: RunRequest, shards: u32) -> Self {
+        Self {
+            run,
+            shards,
+            local_store: false,
+            options: Vec::new(),
+            dry_run: false,
+        }
+    }
+}
+
+/// The result of [`submit`].
+#[derive(Clone, Debug)]
+pub enum Submission {
+    /// Every cell is cached, so nothing was submitted.
+    Cached,
+    /// The shell script that would submit both jobs.
+    Script(String),
+    /// Slurm accepted both jobs.
+    Queued {
+        /// The id of the array job.
+        array: String,
+        /// The id of the job that writes the reports.
+        merge: String,
+        /// The cluster that has the jobs, if it is not the current one.
+        cluster: Option<String>,
+        /// The plan file.
+        plan: PathBuf,
+        /// The number of cells to run.
+        cells: usize,
+        /// The number of shards.
+        shards: usize,
+    },
+}
+
+/// Submits an array job with one task per shard, and a dependent job that writes the reports. Both
+/// start the current executable, which must have the `work` and `merge` commands of `harness-cli`.
+pub fn submit(project: &Project, request: &SubmitRequest) -> Result<Submission> {
+    if request.shards == 0 {
+        return usage_error("--shards 0: expected at least 1");
+    }
+    let program = program_file()?;
+    let mut run = request.run.resolved()?;
+    let store = absolute(project.store())?;
+    let datasets = own_data::datasets(project, &store, &run)?;
+    // All machines read what was read here.
+    run.data = own_data::copies(&datasets, &run)?;
+    let engine = project.engine(&store, &datasets)?;
+    if engine.store().is_temporary() {
+        return usage_error("such results cannot be gathered from several machines");
+    }
+    let mut selection = select(project, &run)?;
+    let cells = selection.take_cells();
+    let plan = planned(project, &engine, &selection, cells, &run)?;
+    let shards = balanced(&plan, request.shards as usize);
+    if shards.is_empty() {
+        return Ok(Submission::Cached);
+    }
+    let cluster = if request.dry_run {
+        None
+    } else {
+        cluster(&request.options, shards.len())?
+    };
+    variant::record(&store, &datasets, &run)?;
+    let papers = selection.papers.iter().map(|selected| selected.paper.slug);
+    let file = shards::write(project, &store, &run, papers, &shards)?;
+    let jobs = Jobs {
+        program,
+        // A release is unpacked wherever a task runs, and reported in the folder that this is called in.
+        root: if project.is_release() {
+            None
+        } else {
+            Some(absolute(project.root())?)
+        },
+        store: &store,
+        plan: &file,
+        shards: shards.len(),
+        processors: run.jobs,
+        local_store: request.local_store,
+        options: &request.options,
+    };
+    if request.dry_run {
+        return Ok(Submission::Script(jobs.shell_script()));
+    }
+    let array = sbatch(&jobs.array(), &[])?;
+    let (array, elsewhere) = (array.number, array.cluster);
+    let on = elsewhere.as_ref().map(|name| format!("--clusters={name}"));
+    if let Some(name) = elsewhere.as_ref().or(cluster.as_ref()) {
+        shards::note_cluster(&file, name)?;
+    }
+    let after = format!("--dependency=afterany:{array}");
+    let after: Vec<String> = on.into_iter().chain([after]).collect();
+    let merge = sbatch(&jobs.merge(), &after)
+        .with_context(|| format!("job {array} is submitted, but not the one that reports"))?
+        .number;
+    Ok(Submission::Queued {
+        array,
+        merge,
+        cluster: elsewhere,
+        plan: file,
+        cells: plan.misses().count(),
+        shards: shards.len(),
+    })
+}
+
+/// The missing cells in at most so many lists that take about equally long: the longest cell first,
+/// each to the list that has least to do.
+fn balanced(plan: &Plan<'_>, count: usize) -> Vec<Vec<String>> {
+    let mut misses: Vec<&Job> = plan.misses().collect();
+    let known: Vec<Duration> = misses.iter().filter_map(|job| job.estimate).collect();
+    let sum: Duration = known.iter().sum();
+    // A cell of which nothing is known is taken for an average one.
+    let average = sum / u32::try_from(known.len().max(1)).unwrap_or(u32::MAX);
+    let least = Duration::from_nanos(1);
+    let length = |job: &Job| job.estimate.unwrap_or(average).max(least);
+    misses.sort_by_key(|job| Reverse(length(job)));
+    let mut shards = vec![Vec::new(); count.min(misses.len())];
+    let empty = (0..shards.len()).map(|shard| Reverse((Duration::ZERO, shard)));
+    let mut loads: BinaryHeap<_> = empty.collect();
+    for job in misses {
+        if let Some(mut lightest) = loads.peek_mut() {
+            lightest.0.0 += length(job);
+            shards[lightest.0.1].push(shards::digits(&job.cell));
+        }
+    }
+    shards
+}
+
+/// The name of the cluster that will have the jobs, if it says so.
+///
+/// # Errors
+/// It takes no array of so many tasks.
+fn cluster(options: &[String], shards: usize) -> Result<Option<String>> {
+    let (_, name) = take(options, 'M', "clusters");
+    let name = name.or_else(|| env::var_os("SBATCH_CLUSTERS")?.into_string().ok());
+    let Some(cluster) = Cluster::ask(name.as_deref()) else {
+        return Ok(None);
+    };
+    let (_, own) = take(options, 'a', "array");
+    match cluster.array_size {
+        Some(size) if own.is_none() && shards >= size => usage_error(format!(
+            "--shards {shards}: the cluster `{}` takes arrays of at most {} tasks (`scontrol show \
+             config` says MaxArraySize = {size})",
+            cluster.name,
+            size.saturating_sub(1)
+        )),
+        _ => Ok(Some(cluster.name)),
+    }
+}
+
+/// Where this program stands. Once a build has put a new one there, Linux calls the old one
+/// `NAME (deleted)`.
+fn program_file() -> io::Result<PathBuf> {
+    let path = env::current_exe()?;
+    let there = path
+        .to_str()
+        .and_then(|path| path.strip_suffix(" (deleted)"));
+    Ok(match there {
+        Some(there) if !path.exists() => there.into(),
+        _ => path,
+    })
+}

@@ -1,0 +1,65 @@
+//! The values that an axis accepts, found by probing the experiment's validation.
+
+use harness_core::Axes;
+use harness_core::axes::AxisProblem;
+use harness_core::experiment::Runner;
+use harness_core::manifest::ExperimentSpec;
+
+/// What an axis may be.
+pub fn allowed_on(runner: &Runner, spec: &ExperimentSpec, point: &Axes, axis: &str) -> String {
+    let words = words_allowed_on(runner, spec, point, axis);
+    if takes_files(runner, spec, point, axis) && !words.contains("file:") {
+        format!("{words}, or `file:PATH`")
+    } else {
+        words
+    }
+}
+
+/// Whether an axis takes a file of the user's: then it refuses an unknown word, but not for the same
+/// reason if that follows `file:`.
+pub(crate) fn takes_files(
+    runner: &Runner,
+    spec: &ExperimentSpec,
+    point: &Axes,
+    axis: &str,
+) -> bool {
+    let refused = |word: &str| {
+        let probe = point.clone().with(axis, word);
+        let refused = (runner.validate)(&probe, spec.schedule_axis()).err();
+        refused.map(|refused| refused.to_string().replace(word, ""))
+    };
+    let as_word = refused("no-such-word");
+    as_word.is_some() && as_word != refused("file:no-such-word")
+}
+
+/// The same in the words with which its type refuses a word that means nothing.
+fn words_allowed_on(runner: &Runner, spec: &ExperimentSpec, point: &Axes, axis: &str) -> String {
+    let probe = point.clone().with(axis, "?");
+    let Err(refused) = (runner.validate)(&probe, spec.schedule_axis()) else {
+        return "any word".to_owned();
+    };
+    let message = match refused.problem {
+        AxisProblem::UnknownValue { allowed, .. } => return allowed.join(", "),
+        other => other.to_string(),
+    };
+    // The words before what is wanted, in messages of serde, of range types and of papers.
+    let before = [
+        ", expected ",
+        "allowed: ",
+        "` is not ",
+        "? is not ",
+        "` is neither ",
+    ];
+    let after = |words: &&str| {
+        message
+            .split_once(*words)
+            .map(|(_, wanted)| wanted.to_owned())
+    };
+    let wanted = before.iter().find_map(after).unwrap_or(message.clone());
+    match wanted.as_str() {
+        "f64" | "f32" => "a number".to_owned(),
+        "a boolean" | "bool" => "true, false".to_owned(),
+        "usize" | "u64" | "u32" | "u16" | "u8" => "a whole number, 0 or above".to_owned(),
+        _ => wanted.replace(" nor ", " or "),
+    }
+}

@@ -1,0 +1,116 @@
+//! Validates a project without running cells.
+
+use anyhow::Result;
+use harness_core::{Size, grid, manifest};
+use harness_report::{Context, Provenance, Results};
+
+use crate::committed::committed_folder;
+use crate::layout::COMMITTED;
+use crate::project::{LoadedPaper, Project};
+use crate::stability::{self, Table};
+
+/// The result of validating a project.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Checked {
+    /// The number of papers.
+    pub papers: usize,
+    /// The number of claims.
+    pub claims: usize,
+    /// The number of cells at size quick.
+    pub cells: usize,
+    /// One message per problem.
+    pub problems: Vec<String>,
+    /// Papers whose verdicts have not been tested under other root seeds.
+    pub without_stability: Vec<&'static str>,
+}
+
+impl Project {
+    /// Validates the manifests, datasets and committed reports of some papers, or of all.
+    pub fn check(&self, slugs: &[String]) -> Result<Checked> {
+        check(self, slugs)
+    }
+}
+
+fn check(project: &Project, slugs: &[String]) -> Result<Checked> {
+    let papers = project.load(slugs)?;
+    let mut problems = Vec::new();
+    let datasets = harness_engine::Datasets::new(project.datasets());
+    for name in datasets.names() {
+        match datasets
+            .check_size(&name)
+            .and_then(|()| datasets.load(&name))
+        {
+            Ok(_) | Err(harness_core::dataset::DatasetError::Absent { .. }) => {}
+            Err(error) => problems.push(error.to_string()),
+        }
+    }
+    let mut unmeasured = Vec::new();
+    for loaded in &papers {
+        let slug = loaded.paper.slug;
+        let file = project.manifest_name(slug);
+        let evidence = manifest::evidence(&loaded.paper, &file);
+        problems.extend(evidence.err().map(|found| found.to_string()));
+        for size in COMMITTED {
+            problems.extend(report_problems(project, loaded, size)?);
+            match stability::state(project, loaded, size)? {
+                Table::OutOfDate(problem) => problems.push(problem),
+                Table::Missing if size == Size::Quick => unmeasured.push(slug),
+                Table::Missing | Table::Fine => {}
+            }
+        }
+    }
+    let cells: usize = papers
+        .iter()
+        .map(|p| grid::cells(&p.manifest, Size::Quick).len())
+        .sum();
+    let claims: usize = papers.iter().map(|p| p.manifest.claims.len()).sum();
+    Ok(Checked {
+        papers: papers.len(),
+        claims,
+        cells,
+        problems,
+        without_stability: unmeasured,
+    })
+}
+
+/// What is wrong with one committed report: other cells than the manifest's, other sources, or
+/// claims that are no evidence.
+fn report_problems(project: &Project, loaded: &LoadedPaper, size: Size) -> Result<Vec<String>> {
+    let slug = loaded.paper.slug;
+    let folder = committed_folder(project, size, slug);
+    let command = format!(
+        "`{} run {slug} --size {size}` makes it again",
+        project.call()
+    );
+    if !folder.is_dir() && size == Size::Paper {
+        // Hours of work may stand between a new paper and its report; the index shows the gap.
+        return Ok(Vec::new());
+    }
+    if !folder.is_dir() {
+        return Ok(vec![format!("reports/{size}/{slug} is missing; {command}")]);
+    }
+    let results = Results::read(&loaded.manifest, size, &folder, &Context::default())?;
+    let report = &results.report;
+    let cells: Vec<_> = report.cells.iter().map(|row| row.cell(slug)).collect();
+    let mut problems = Vec::new();
+    if cells != grid::cells(&loaded.manifest, size) {
+        problems.push(format!(
+            "reports/{size}/{slug} holds other cells than the manifest; {command}"
+        ));
+    }
+    let wrong = results.problems(size).into_iter();
+    problems.extend(wrong.map(|problem| format!("{slug} at size {size}: {problem}")));
+    if size == Size::Paper {
+        let provenance = Provenance::read(&folder)?;
+        if !provenance.stands_for(&project.source_digest(slug)) {
+            problems.push(format!(
+                "reports/{size}/{slug} is stale: sources have changed; {command}, or \
+                 `{} verify {slug} --size {size} --minutes 3 --stamp` shows on a sample of cells \
+                 that the change moved no bit",
+                project.call()
+            ));
+        }
+    }
+    Ok(problems)
+}

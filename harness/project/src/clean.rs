@@ -1,0 +1,176 @@
+//! Deletes cached results.
+
+use std::collections::BTreeSet;
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context as _, Result};
+use harness_core::seeds::ROOT_SEED;
+use harness_core::{Size, user_file};
+use harness_engine::{Cleaned, Engine, Identity, Key, Store, Work};
+
+use crate::error::usage_error;
+use crate::layout::{VARIANTS, pending_plans};
+use crate::project::Project;
+use crate::request::RunRequest;
+use crate::selection::{planned, select};
+use crate::{own_data, variant};
+
+/// What cleaning removed.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Cleanup {
+    /// Counts of results and snapshots.
+    pub store: Cleaned,
+    /// The number of removed files of cluster jobs.
+    pub shards: usize,
+    /// An installed program's cache folder, with its size in bytes before and after.
+    pub cache: Option<(PathBuf, u64, u64)>,
+}
+
+impl Project {
+    /// Deletes all cached results or, if `stale`, those that no paper or recorded variant needs.
+    ///
+    /// `clean_shards` removes the files of finished cluster jobs from the store and counts them.
+    /// Pass `harness_cluster::clean_shards`, or `|_| Ok(0)` to keep them.
+    pub fn clean(
+        &self,
+        stale: bool,
+        clean_shards: impl FnOnce(&Path) -> Result<usize>,
+    ) -> Result<Cleanup> {
+        let directory = self.store();
+        let installed = self.installed.as_ref();
+        let before = installed.map(|installed| (installed, installed.size()));
+        let store = if stale {
+            let wanted = wanted(self, &directory)?;
+            Store::clean_stale(
+                &directory,
+                |key| wanted.keys.contains(key),
+                &wanted.unfinished,
+            )?
+        } else {
+            Store::clean(&directory)?
+        };
+        // A process may be working on a plan without Slurm.
+        let shards = match store.in_use {
+            0 => clean_shards(&directory),
+            _ => Ok(0),
+        };
+        let shards = shards.unwrap_or_else(|error| {
+            self.warn(&format!("{error:#}"));
+            0
+        });
+        // Running and queued jobs still need their variant's record and data.
+        if store.in_use == 0 && pending_plans(&directory).next().is_none() {
+            if !stale {
+                forget_variants(&directory)?;
+            }
+            remove_unused_data(&directory)?;
+            if let Some(installed) = installed {
+                installed.clean(stale)?;
+            }
+        }
+        Ok(Cleanup {
+            store,
+            shards,
+            cache: before.map(|(own, before)| (own.cache().to_owned(), before, own.size())),
+        })
+    }
+}
+
+/// Removes the copies of user data that no recorded variant reads.
+fn remove_unused_data(store: &Path) -> Result<()> {
+    let recorded = variant::recorded(store)?;
+    let entries = fs::read_dir(store.join(VARIANTS));
+    for entry in entries.into_iter().flatten().flatten() {
+        let name = entry.file_name().to_string_lossy().into_owned();
+        let digest = name.strip_prefix(own_data::PREFIX).unwrap_or_default();
+        let is_ours = digest.len() == 12 && digest.bytes().all(|digit| digit.is_ascii_hexdigit());
+        let folder = format!("/{name}/");
+        let mut data = recorded.iter().flat_map(|(_, request)| &request.data);
+        let is_read = data.any(|given| given.contains(&folder));
+        if is_ours && !is_read && entry.file_type().is_ok_and(|kind| kind.is_dir()) {
+            // What is left is only a folder too many. Links are not followed.
+            drop(fs::remove_dir_all(entry.path()));
+        }
+    }
+    Ok(())
+}
+
+/// Removes what says that the cells of variants are wanted.
+fn forget_variants(store: &Path) -> Result<()> {
+    for (record, request) in variant::recorded(store)? {
+        fs::remove_file(&record).with_context(|| record.display().to_string())?;
+        // Several variants may have been made with the same file.
+        drop(request.with.map(|copy| fs::remove_file(copy.path)));
+    }
+    Ok(())
+}
+
+/// The cells that somebody wants: the papers' own at any size, and those of all variants that were run.
+struct Wanted {
+    keys: BTreeSet<Key>,
+    /// Cells of variants without a result of this version; an earlier version's stays until then.
+    unfinished: BTreeSet<Identity>,
+}
+
+fn wanted(project: &Project, store: &Path) -> Result<Wanted> {
+    let papers = project.load(&[])?;
+    let engine = project.engine(store, project.datasets())?;
+    let own = papers.iter().flat_map(|loaded| {
+        Size::ALL.map(|size| Work::whole(&loaded.paper, &loaded.manifest, size, ROOT_SEED))
+    });
+    let mut wanted = Wanted {
+        keys: engine.plan(own)?.jobs().iter().map(|job| job.key).collect(),
+        unfinished: BTreeSet::new(),
+    };
+    for (record, request) in variant::recorded(store)? {
+        let variant = (&*record, &request);
+        want_variant(&mut wanted, project, &engine, store, variant).with_context(|| {
+            format!(
+                "{}: the variant that it names cannot be planned; nothing was removed, and without \
+                 this file nothing is kept of the variant",
+                record.display()
+            )
+        })?;
+    }
+    Ok(wanted)
+}
+
+fn want_variant(
+    wanted: &mut Wanted,
+    project: &Project,
+    engine: &Engine,
+    store: &Path,
+    (record, request): (&Path, &RunRequest),
+) -> Result<()> {
+    if let Some(path) = variant::changed_file(record, request)? {
+        return usage_error(format!("`{path}` is not the file that it was run with"));
+    }
+    let mut selection = select(project, request)?;
+    let cells = selection.take_cells();
+    for cell in cells.iter().flatten() {
+        let words = cell.axes.iter().filter_map(|(_, value)| value.as_text());
+        for path in words.filter_map(|word| word.strip_prefix("file:")) {
+            // Its cells have other keys without it.
+            user_file::bytes(path).or_else(|problem| usage_error(format!("`{path}` {problem}")))?;
+        }
+    }
+    let own = if request.data.is_empty() {
+        None
+    } else {
+        let datasets = own_data::datasets(project, store, request)?;
+        Some(project.engine(store, datasets)?)
+    };
+    let plan = planned(
+        project,
+        own.as_ref().unwrap_or(engine),
+        &selection,
+        cells,
+        request,
+    )?;
+    wanted.keys.extend(plan.jobs().iter().map(|job| job.key));
+    let unfinished = plan.misses().map(|job| Identity::from(&job.cell));
+    wanted.unfinished.extend(unfinished);
+    Ok(())
+}

@@ -1,0 +1,89 @@
+//! Compares sets of reports.
+
+mod side;
+
+use std::collections::BTreeSet;
+
+use anyhow::Result;
+use harness_report::{Differences, Pair, differences};
+
+use self::side::Side;
+use crate::project::Project;
+
+/// The differences between two sets of reports.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Comparison {
+    /// The name of the baseline.
+    pub was: String,
+    /// The name of the other set.
+    pub is: String,
+    /// The number of reports that both sets have.
+    pub reports: usize,
+    /// Tables of differences. The first lists the changed verdicts.
+    pub tables: Vec<Differences>,
+    /// Papers that only the baseline has.
+    pub only_was: Vec<String>,
+    /// Papers that only the other set has.
+    pub only_is: Vec<String>,
+}
+
+impl Comparison {
+    /// Returns the number of verdicts that changed.
+    pub fn changed_verdicts(&self) -> usize {
+        self.tables.first().map_or(0, |table| table.rows().len())
+    }
+}
+
+impl Project {
+    /// Compares a baseline with each of the others, or with the working tree's reports if there are
+    /// none. Each is a size, the name of a variant, a folder or a git revision.
+    pub fn compare(&self, baseline: &str, others: &[String]) -> Result<Vec<Comparison>> {
+        let first = Side::find(self, baseline)?;
+        let sides = others.iter().map(|name| Side::find(self, name));
+        let mut sides: Vec<Side> = sides.collect::<Result<_>>()?;
+        if sides.is_empty() {
+            let mut present = Side::find(self, &self.root.join("reports").to_string_lossy())?;
+            "the present reports".clone_into(&mut present.label);
+            sides.push(present);
+        }
+        Ok(sides.iter().map(|other| compare(&first, other)).collect())
+    }
+}
+
+fn compare(one: &Side, other: &Side) -> Comparison {
+    let papers = |side: &Side| -> BTreeSet<String> {
+        side.reports
+            .keys()
+            .map(|(paper, _)| paper.clone())
+            .collect()
+    };
+    let (was, is) = (papers(one), papers(other));
+    let pairs = pairs(one, other);
+    Comparison {
+        was: one.label.clone(),
+        is: other.label.clone(),
+        reports: pairs.len(),
+        tables: differences(&pairs),
+        only_was: was.difference(&is).cloned().collect(),
+        only_is: is.difference(&was).cloned().collect(),
+    }
+}
+
+/// The reports of all papers that both sides have.
+fn pairs<'a>(one: &'a Side, other: &'a Side) -> Vec<Pair<'a>> {
+    let pair = |(key, is): (&(String, String), &'a _)| {
+        let (paper, size) = key;
+        let sizes = other.reports.keys().filter(|(own, _)| own == paper);
+        Some(Pair {
+            was: one.beside(other, key)?,
+            is,
+            paper: if sizes.count() > 1 {
+                format!("{paper} {size}")
+            } else {
+                paper.clone()
+            },
+        })
+    };
+    other.reports.iter().filter_map(pair).collect()
+}

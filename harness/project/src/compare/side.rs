@@ -1,0 +1,144 @@
+//! What is compared: reports of a size, a variant, a folder or a git revision.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context as _, Result};
+use harness_core::Size;
+use harness_report::{Compared, Report};
+
+use crate::error::usage_error;
+use crate::layout::COMMITTED;
+use crate::project::Project;
+use crate::provenance::committed_reports;
+use crate::scratch::Scratch;
+use crate::variant::{self, PREFIX};
+use crate::verdicts::verdicts;
+
+/// One of the things compared.
+pub(super) struct Side {
+    /// As it was asked for.
+    pub(super) label: String,
+    /// By paper and size.
+    pub(super) reports: BTreeMap<(String, String), Compared>,
+}
+
+impl Side {
+    /// Finds the reports that a word stands for. Those of a revision are unpacked in the store meanwhile.
+    pub(super) fn find(project: &Project, word: &str) -> Result<Self> {
+        let mut side = Self {
+            label: word.to_owned(),
+            reports: BTreeMap::new(),
+        };
+        if let Some(folders) = folders(project, word) {
+            for folder in folders {
+                side.add(&folder, 2);
+            }
+        } else if let Some(archive) = committed_reports(&project.root, word) {
+            let scratch = Scratch::new(&project.store(), project.observer())?;
+            let unpacked = tar::Archive::new(archive.as_slice()).unpack(scratch.path());
+            unpacked.with_context(|| format!("the reports of {word}"))?;
+            side.add(&scratch.path().join("reports"), 2);
+        } else {
+            return usage_error(unknown(project, word));
+        }
+        if side.reports.is_empty() {
+            return usage_error(format!("there are no reports of `{word}`"));
+        }
+        Ok(side)
+    }
+
+    /// Adds the report in a folder, or those below it.
+    fn add(&mut self, folder: &Path, depth: usize) {
+        if folder.join("claims.csv").is_file() {
+            let text = fs::read_to_string(folder.join("claims.json")).unwrap_or_default();
+            let stated: serde_json::Value = serde_json::from_str(&text).unwrap_or_default();
+            let word = |key: &str| stated[key].as_str().unwrap_or_default().to_owned();
+            let mut above = folder.ancestors();
+            let report = Compared {
+                verdicts: verdicts(folder),
+                is_variant: above.any(is_variant),
+                report: Report::read(folder).ok(),
+            };
+            self.reports.insert((word("paper"), word("size")), report);
+            return;
+        }
+        let entries = fs::read_dir(folder).into_iter().flatten().flatten();
+        // A variant stands beside the whole run of its size, and is no part of it.
+        let below = entries
+            .map(|entry| entry.path())
+            .filter(|path| !is_variant(path));
+        for path in below.filter(|path| depth > 0 && path.is_dir()) {
+            self.add(&path, depth - 1);
+        }
+    }
+
+    fn sizes(&self) -> BTreeSet<&str> {
+        self.reports.keys().map(|(_, size)| size.as_str()).collect()
+    }
+
+    /// The report to compare with that of a paper and size of another side: of the same size, unless
+    /// each side is of one size.
+    pub(super) fn beside(&self, other: &Self, key: &(String, String)) -> Option<&Compared> {
+        let (own, others) = (self.sizes(), other.sizes());
+        let size = match (own.len(), others.len()) {
+            (1, 1) => own.first().copied()?,
+            _ => &key.1,
+        };
+        self.reports.get(&(key.0.clone(), size.to_owned()))
+    }
+}
+
+fn is_variant(path: &Path) -> bool {
+    let name = path.file_name().unwrap_or_default();
+    name.to_string_lossy().starts_with(PREFIX)
+}
+
+/// The folders that hold the reports of a word; `None` for a git revision or nothing at all.
+fn folders(project: &Project, word: &str) -> Option<Vec<PathBuf>> {
+    let size = word.parse::<Size>().ok();
+    if let Some(size) = size.filter(|size| size.name() == word) {
+        return Some(of_size(project, size));
+    }
+    if Path::new(word).is_dir() {
+        return Some(vec![word.into()]);
+    }
+    let variants = variant::folders(project.above_scratch(), word);
+    if !variants.is_empty() {
+        return Some(variants);
+    }
+    // A variant may be called `full`, too.
+    size.map(|size| of_size(project, size))
+}
+
+fn of_size(project: &Project, size: Size) -> Vec<PathBuf> {
+    if COMMITTED.contains(&size) {
+        // Of two reports of the same paper, the later one counts.
+        vec![project.reports(size), project.own_reports(size)]
+    } else {
+        vec![project.scratch(size)]
+    }
+}
+
+fn unknown(project: &Project, word: &str) -> String {
+    let all = Size::ALL
+        .map(|size| fs::read_dir(project.scratch(size)))
+        .into_iter()
+        .flatten()
+        .flatten()
+        .flatten();
+    let names: BTreeSet<String> = all
+        .map(|entry| entry.file_name())
+        .filter_map(|name| name.to_str()?.strip_prefix(PREFIX).map(str::to_owned))
+        .collect();
+    let known: Vec<&str> = names.iter().map(String::as_str).collect();
+    format!(
+        "`{word}` is no size, folder, variant or git revision with reports; variants: {}",
+        if known.is_empty() {
+            "none".to_owned()
+        } else {
+            known.join(", ")
+        }
+    )
+}

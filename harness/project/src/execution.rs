@@ -1,0 +1,158 @@
+//! Executes plans and reads cached results.
+
+use std::collections::BTreeMap;
+use std::num::NonZeroUsize;
+use std::sync::{Mutex, PoisonError};
+use std::time::Duration;
+
+use anyhow::Result;
+use harness_core::{Cell, RunTable};
+use harness_engine::{Engine, Execution, Finished, Options, Plan, Progress, Work};
+
+use crate::error::{Interrupted, usage_error};
+use crate::observer::{Batch, Monitor, Purpose};
+use crate::project::Project;
+use crate::text::count;
+
+/// CPU time by paper and experiment. Durations are integers, so sums do not depend on the order.
+type Durations = BTreeMap<String, BTreeMap<String, Duration>>;
+
+/// A finished batch.
+pub struct Executed {
+    /// The runs and their counts.
+    pub execution: Execution,
+    pub(crate) durations: Durations,
+    /// Kept while reports are written, so that the run still counts as active.
+    pub(crate) monitor: Box<dyn Monitor>,
+}
+
+/// Adds up durations and forwards every event to a monitor.
+struct Timer<'a> {
+    monitor: &'a dyn Monitor,
+    durations: Mutex<Durations>,
+}
+
+impl Progress for Timer<'_> {
+    fn started(&self, cell: &Cell) {
+        self.monitor.started(cell);
+    }
+
+    fn finished(&self, finished: &Finished<'_>) {
+        let cell = finished.cell;
+        if let Ok(mut durations) = self.durations.lock() {
+            let paper = durations.entry(cell.paper.to_string()).or_default();
+            *paper.entry(cell.experiment.to_string()).or_default() += finished.duration;
+        }
+        self.monitor.finished(finished);
+    }
+
+    fn notice(&self, message: &str) {
+        self.monitor.notice(message);
+    }
+
+    fn warning(&self, message: &str) {
+        self.monitor.warning(message);
+    }
+}
+
+/// Executes a plan under the project's observer. `notes` are shown before the first cell starts.
+pub fn execute(
+    project: &Project,
+    engine: &Engine,
+    plan: &Plan<'_>,
+    jobs: usize,
+    purpose: Purpose,
+    notes: &[String],
+) -> Result<Executed> {
+    let mut monitor = project.observer().monitor(&Batch {
+        plan,
+        jobs,
+        purpose,
+        store: &project.store(),
+        notes,
+    });
+    let timer = Timer {
+        monitor: &*monitor,
+        durations: Mutex::default(),
+    };
+    let options = Options {
+        threads: NonZeroUsize::new(jobs).unwrap_or(NonZeroUsize::MIN),
+        progress: &timer,
+        share: purpose != Purpose::Verify,
+        ..Options::new(monitor.stop_flag())
+    };
+    let execution = engine.execute(plan, &options);
+    let durations = timer.durations.into_inner();
+    let left = execution
+        .as_ref()
+        .map_or(0, |done| done.summary.interrupted);
+    monitor.end(left > 0);
+    let execution = execution?;
+    let failed = execution.summary.failed;
+    if failed > 1 {
+        project.warn(&format!(
+            "{failed} cells have failed; one of each kind is named above"
+        ));
+    }
+    if left > 0 {
+        return Err(Interrupted(interruption(purpose, left)).into());
+    }
+    Ok(Executed {
+        execution,
+        durations: durations.unwrap_or_else(PoisonError::into_inner),
+        monitor,
+    })
+}
+
+fn interruption(purpose: Purpose, left: usize) -> String {
+    const RESUME: &str = "the same command continues where it was";
+    match purpose {
+        Purpose::Run => format!("interrupted with {left} cells left; {RESUME}"),
+        Purpose::Shard => format!("interrupted with {left} cells left"),
+        Purpose::Verify => "interrupted; nothing was compared".to_owned(),
+        Purpose::Stability => format!("interrupted; {RESUME}"),
+        Purpose::Read => "interrupted".to_owned(),
+    }
+}
+
+/// Reads the cached results of some cells. If only some are cached, the observer is warned that
+/// `command` runs the rest. If none is, that is an error.
+pub fn stored(project: &Project, work: &Work<'_>, command: &str) -> Result<RunTable> {
+    let engine = project.engine(project.store(), project.datasets())?;
+    stored_in(project, &engine, work, command)
+}
+
+/// Like [`stored`], for an engine with other datasets.
+pub(crate) fn stored_in(
+    project: &Project,
+    engine: &Engine,
+    work: &Work<'_>,
+    command: &str,
+) -> Result<RunTable> {
+    let slug = work.paper.slug;
+    let mut plan = engine.plan([work.clone()])?;
+    let missing = plan.misses().count();
+    if missing > 0 {
+        let cells: Vec<Cell> = plan.hits().map(|job| job.cell.clone()).collect();
+        let missing = count(missing, "cell");
+        let message = format!("not stored: {missing}; `{command}` runs what is missing");
+        if cells.is_empty() {
+            return usage_error(message);
+        }
+        project.warn(&message);
+        let work = Work {
+            cells,
+            ..work.clone()
+        };
+        plan = engine.plan([work])?;
+    }
+    let mut execution =
+        execute(project, engine, &plan, threads(None), Purpose::Read, &[])?.execution;
+    Ok(execution.tables.remove(slug).unwrap_or_default())
+}
+
+/// Returns the requested number of jobs, or one per core.
+pub fn threads(asked: Option<u32>) -> usize {
+    let cores = || std::thread::available_parallelism().map_or(1, NonZeroUsize::get);
+    asked.map_or_else(cores, |jobs| jobs as usize)
+}

@@ -1,0 +1,204 @@
+//! Exports cached results for other tools.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::time::SystemTime;
+
+use anyhow::Result;
+use chrono::{DateTime, Utc};
+use harness_core::seeds::ROOT_SEED;
+use harness_core::{RunTable, Size};
+use harness_engine::Work;
+use harness_report::{Context, Files, Format, Results, RoCrate, export as exported, write_export};
+
+use crate::committed::{committed_origin, context};
+use crate::error::usage_error;
+use crate::execution::{stored, stored_in};
+use crate::project::{LoadedPaper, Project};
+use crate::provenance::commit_date;
+use crate::request::RunRequest;
+use crate::selection::{Selected, select};
+use crate::{own_data, variant};
+
+/// What to export.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct ExportRequest {
+    /// A slug, the name of a variant, or `NAME/PAPER` for a variant with several papers.
+    pub paper: String,
+    /// A new or empty folder.
+    pub folder: PathBuf,
+    /// The file format.
+    pub format: Format,
+    /// The problem size.
+    pub size: Size,
+}
+
+impl ExportRequest {
+    /// Creates a request at size quick.
+    pub fn new(paper: &str, format: Format, folder: impl Into<PathBuf>) -> Self {
+        Self {
+            paper: paper.to_owned(),
+            folder: folder.into(),
+            format,
+            size: Size::Quick,
+        }
+    }
+}
+
+/// What an export wrote.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Exported {
+    /// The file names, relative to the folder.
+    pub files: Vec<String>,
+    /// The number of cells.
+    pub cells: usize,
+}
+
+impl Project {
+    /// Writes the cached results of a paper or a named variant to a folder.
+    pub fn export(&self, request: &ExportRequest) -> Result<Exported> {
+        export(self, request)
+    }
+}
+
+fn export(project: &Project, request: &ExportRequest) -> Result<Exported> {
+    let ExportRequest {
+        paper,
+        format,
+        size,
+        ..
+    } = request;
+    if let Some(variant) = named_variant(project, paper, *size)? {
+        return export_variant(project, request, &variant);
+    }
+    let loaded = project.load_one(paper)?;
+    let work = Work::whole(&loaded.paper, &loaded.manifest, *size, ROOT_SEED);
+    // It is read anywhere, without the project around it.
+    let anywhere = Path::new("");
+    let origin = committed_origin(project, anywhere, loaded.paper.slug, *size);
+    let table = stored(project, &work, &origin.command)?;
+    let manifest = &loaded.manifest;
+    let context = context(project, manifest, *size)?;
+    let results = Results::of_runs(manifest, loaded.paper.checks, *size, &table, &context);
+    let mut about = RoCrate::default();
+    if *format == Format::RoCrate {
+        let pages = results.render(&origin)?;
+        about = RoCrate {
+            command: origin.command,
+            date: match commit_date(&project.root) {
+                date if date.is_empty() => today(),
+                date => date,
+            },
+            revision: project.revision().0,
+            toolchain: project.toolchain(loaded.paper.slug),
+            files: documents(project, &loaded)?,
+        };
+        let report = results.report.files().into_iter().chain(pages);
+        let report = report.map(|(name, bytes)| (format!("report/{name}"), bytes));
+        about.files.extend(report);
+    }
+    let files = exported(&results, &table, *format, &about)?;
+    write(&request.folder, &files, &table)
+}
+
+/// The last run that was given a name, at this size if there is one; `NAME/PAPER` is one paper of it.
+/// `None` for a paper's name.
+fn named_variant(project: &Project, asked: &str, size: Size) -> Result<Option<RunRequest>> {
+    let name = asked.split('/').next().unwrap_or(asked);
+    if project.has_paper(name) {
+        return Ok(None);
+    }
+    let written = |record: &Path| record.metadata().and_then(|file| file.modified()).ok();
+    Ok(variant::recorded(&project.store())?
+        .into_iter()
+        .filter(|(_, run)| run.name.as_deref() == Some(name))
+        .max_by_key(|(record, run)| (run.size == size, written(record)))
+        .map(|(_, run)| run))
+}
+
+/// Writes the stored cells of a run with other values or other data.
+fn export_variant(
+    project: &Project,
+    request: &ExportRequest,
+    run: &RunRequest,
+) -> Result<Exported> {
+    let asked = &request.paper;
+    if request.format == Format::RoCrate {
+        return usage_error(format!(
+            "`{asked}` is a variant, and ro-crate is for a paper's own run; allowed: parquet, csv, json, junit"
+        ));
+    }
+    let selection = select(project, run)?;
+    let (name, slug) = asked.split_once('/').unwrap_or((asked, ""));
+    let is_asked = |selected: &&Selected| slug.is_empty() || selected.paper.slug == slug;
+    let chosen: Vec<&Selected> = selection.papers.iter().filter(is_asked).collect();
+    let [
+        Selected {
+            paper,
+            manifest,
+            cells,
+            is_changed,
+        },
+    ] = chosen[..]
+    else {
+        let all = selection
+            .papers
+            .iter()
+            .map(|own| format!("{name}/{}", own.paper.slug));
+        let all = all.collect::<Vec<_>>().join(", ");
+        return usage_error(format!(
+            "`{asked}` is not one paper of that run; allowed: {all}"
+        ));
+    };
+    let work = Work {
+        paper,
+        manifest,
+        cells: cells.clone(),
+        root_seed: selection.root_seed,
+    };
+    let store = project.store();
+    let engine = project.engine(&store, own_data::datasets(project, &store, run)?)?;
+    let command = variant::command(project, paper.slug, run);
+    let table = stored_in(project, &engine, &work, &command)?;
+    let context = Context {
+        is_changed_grid: *is_changed,
+        ..Context::default()
+    };
+    let results = Results::of_runs(manifest, paper.checks, run.size, &table, &context);
+    let files = exported(&results, &table, request.format, &RoCrate::default())?;
+    write(&request.folder, &files, &table)
+}
+
+fn write(folder: &Path, files: &Files, table: &RunTable) -> Result<Exported> {
+    write_export(folder, files).or_else(|error| usage_error(error.to_string()))?;
+    Ok(Exported {
+        files: files.keys().cloned().collect(),
+        cells: table.runs().len(),
+    })
+}
+
+/// The manifest, and under which licences the project is.
+fn documents(project: &Project, loaded: &LoadedPaper) -> Result<Files> {
+    let manifest = loaded.paper.manifest.as_bytes().to_owned();
+    let mut files = Files::from([("paper.toml".to_owned(), manifest)]);
+    for entry in fs::read_dir(&project.root)?.flatten() {
+        let name = entry.file_name().to_string_lossy().into_owned();
+        if name.starts_with("LICENSE") && entry.path().is_file() {
+            files.insert(name, fs::read(entry.path())?);
+        }
+    }
+    Ok(files)
+}
+
+/// The day in the world's time, `2026-01-31`.
+#[expect(
+    clippy::disallowed_methods,
+    reason = "an archive asks for the day of publication, which enters no result"
+)]
+fn today() -> String {
+    DateTime::<Utc>::from(SystemTime::now())
+        .date_naive()
+        .to_string()
+}

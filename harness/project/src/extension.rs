@@ -1,0 +1,88 @@
+//! `--with FILE.toml`: more of a manifest, against the paper's compiled code.
+
+use std::path::PathBuf;
+
+use anyhow::Result;
+use harness_core::manifest::{Extends, Manifest, check_extended, extends};
+use harness_core::{Paper, Size, grid, user_file};
+use harness_engine::Datasets;
+
+use crate::error::usage_error;
+use crate::project::Project;
+
+/// A file laid over a paper's manifest.
+#[derive(Clone, Debug)]
+pub struct Extension {
+    pub(crate) path: PathBuf,
+    pub(crate) text: String,
+    pub(crate) extends: Extends,
+}
+
+impl Extension {
+    /// Reads an extension from a file.
+    pub fn read(path: &str) -> Result<Self, String> {
+        let text = user_file::text(path)?;
+        Ok(Self {
+            path: path.into(),
+            extends: extends(&text),
+            text,
+        })
+    }
+
+    /// The slug that the file gives.
+    pub(crate) fn paper(&self) -> Result<String> {
+        if self.extends.paper.is_empty() {
+            let path = self.path.display();
+            return usage_error(format!(
+                "{path} does not say which paper it is for; write `paper.slug = \"…\"` into it"
+            ));
+        }
+        Ok(self.extends.paper.clone())
+    }
+
+    /// The paper's manifest with the file laid over it.
+    pub(crate) fn over(&self, project: &Project, paper: &Paper) -> Result<Manifest> {
+        let own = project.manifest_name(paper.slug);
+        let path = self.path.display().to_string();
+        let datasets = Datasets::new(project.datasets()).names();
+        let manifest = check_extended(paper, &own, (&path, &self.text), &datasets);
+        manifest.or_else(|problems| usage_error(problems.to_string()))
+    }
+
+    /// The experiments that it changes, or whose claims it changes; none if it changes all.
+    pub(crate) fn touches(&self, manifest: &Manifest) -> Vec<String> {
+        let claims = manifest
+            .claims
+            .iter()
+            .filter(|claim| self.extends.claims.contains(&claim.id));
+        let read = claims
+            .flat_map(|claim| &claim.tests)
+            .map(|test| test.experiment.clone());
+        read.chain(self.extends.experiments.iter().cloned())
+            .collect()
+    }
+}
+
+/// The result of validating a file for `run --with`.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct CheckedExtension {
+    /// The paper, experiments and claims that the file changes.
+    pub extends: Extends,
+    /// The number of cells at size quick.
+    pub cells: usize,
+}
+
+impl Project {
+    /// Validates a file for `run --with` against the paper that it names.
+    pub fn check_extension(&self, path: &str) -> Result<CheckedExtension> {
+        let read = Extension::read(path);
+        let extension = read.or_else(|error| usage_error(format!("{path}: {error}")))?;
+        let loaded = self.load_one(&extension.paper()?)?;
+        let manifest = extension.over(self, &loaded.paper)?;
+        Ok(CheckedExtension {
+            cells: grid::cells(&manifest, Size::Quick).len(),
+            extends: extension.extends,
+        })
+    }
+}

@@ -1,0 +1,94 @@
+//! Opens a project and runs, verifies, compares and exports its papers.
+//!
+//! This is the `reproduce` command as a library. Operations are methods of [`Project`] that return
+//! values. Nothing is printed and there is no global state; to follow or stop a run, set an
+//! [`Observer`] in the [`Config`].
+//!
+//! # Example
+//!
+//! Run one experiment with another step size, and read its losses as a polars [`DataFrame`]:
+//!
+//! ```
+//! use harness_project::{BuildFacts, Config, Project, RunRequest, Size};
+//!
+//! # let folder = harness_testkit::tempfile::tempdir()?;
+//! # let root = folder.path();
+//! # std::fs::create_dir_all(root.join("papers/my-paper"))?;
+//! # std::fs::write(root.join("papers/my-paper/paper.toml"), example_paper::PAPER.manifest)?;
+//! // `root` contains papers/my-paper/paper.toml.
+//! let config = Config::new(&[&example_paper::PAPER], BuildFacts::UNSTATED);
+//! let project = Project::open(root, config)?;
+//!
+//! let mut request = RunRequest::new("my-paper/rates", Size::Smoke);
+//! request.set.push("step-size=0.05".to_owned());
+//! let outcome = project.run(&request)?;
+//!
+//! let paper = &outcome.papers[0];
+//! assert_eq!(paper.cells().height(), 4); // two methods, two replicates
+//! let values = paper.values();
+//! let losses = values.column("value")?.f64()?;
+//! assert!(losses.into_no_null_iter().all(|loss| loss > 0.0));
+//! assert_eq!(paper.claims[0].claim, "C1");
+//! # anyhow::Ok(())
+//! ```
+//!
+//! Results are cached between runs if the [`BuildFacts`] come from a build script that calls
+//! `harness_build::state_facts`. Errors carry a complete message; [`ErrorKind`] classifies them.
+//!
+//! The public modules hold the individual steps, for tools that combine them differently, such as
+//! `harness-cluster`.
+
+pub mod axes;
+mod check;
+mod clean;
+mod committed;
+mod compare;
+mod config;
+mod error;
+mod estimates;
+pub mod execution;
+mod export;
+mod extension;
+pub mod layout;
+mod observer;
+pub mod outline;
+mod overview;
+pub mod own_data;
+mod papers;
+pub mod performance;
+mod project;
+mod provenance;
+mod release;
+mod render;
+mod request;
+mod run;
+mod scratch;
+pub mod selection;
+mod site;
+mod stability;
+pub mod text;
+pub mod variant;
+mod verdicts;
+mod verify;
+mod writable;
+
+pub use check::Checked;
+pub use clean::Cleanup;
+pub use compare::Comparison;
+pub use config::{Config, Release};
+pub use error::{ErrorKind, error_text, unknown, usage_error};
+pub use export::{ExportRequest, Exported};
+pub use extension::{CheckedExtension, Extension};
+pub use harness_core::{Paper, Size};
+pub use harness_engine::{BuildFacts, Finished, PaperFacts, Progress};
+pub use harness_report::Format;
+pub use observer::{Batch, Monitor, Observer, Purpose};
+pub use overview::FRONT_PAGE;
+pub use polars::prelude::DataFrame;
+pub use project::{LoadedPaper, Project, experiment};
+pub use release::Installation;
+pub use request::{GeneratedManifest, RunRequest, variant_name};
+pub use run::{PaperRun, RunOutcome, RunPlan};
+pub use stability::{FragileClaim, StabilityRequest};
+pub use verdicts::Verdicts;
+pub use verify::{Verification, VerifyRequest};

@@ -1,0 +1,9 @@
+//! A project's performance report.
+
+mod outdated;
+mod page;
+mod seconds;
+
+pub use outdated::outdated;
+pub use page::{BAR, performance_page, point};
+pub use seconds::record_seconds;

@@ -1,0 +1,61 @@
+//! Which figures of the performance page are older than the code that they are about.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use anyhow::Result;
+use harness_performance::origin::Origin;
+
+use super::page::page;
+use crate::project::Project;
+use crate::provenance::changed_since;
+
+/// Returns a message for each group of timings whose code has changed since. Covers the given papers, or
+/// everything if there are none.
+pub fn outdated(project: &Project, slugs: &[String]) -> Result<Vec<String>> {
+    let mut messages = Vec::new();
+    if project.is_release() || !project.performance_folder().is_dir() {
+        return Ok(messages);
+    }
+    let mut measured: BTreeMap<Origin, Vec<String>> = BTreeMap::new();
+    for (about, origin) in page(project)?.origins {
+        if slugs.is_empty() || slugs.contains(&about) {
+            measured.entry(origin).or_default().push(about);
+        }
+    }
+    for (origin, abouts) in measured {
+        let revision = origin.revision.trim_end_matches('+');
+        let changed = changed_since(
+            &project.root,
+            revision,
+            &origin.date,
+            &["papers", "harness"],
+        );
+        let is_outdated = |about: &String| {
+            let code = code_of(&project.root, about);
+            changed.iter().any(|file| file.starts_with(&code))
+        };
+        let outdated: Vec<String> = abouts.into_iter().filter(is_outdated).collect();
+        if !outdated.is_empty() {
+            messages.push(format!(
+                "older than the code: the times in reports/performance that were measured {origin}, of {}",
+                outdated.join(", ")
+            ));
+        }
+    }
+    Ok(messages)
+}
+
+/// The folder with the code of a paper or crate, by the name that its benchmarks begin with.
+fn code_of(root: &Path, about: &str) -> String {
+    let kit = about.strip_prefix("kit-").unwrap_or(about);
+    let folders = [
+        format!("papers/{about}/src/"),
+        format!("harness/{about}/src/"),
+        format!("harness/kits/{kit}/src/"),
+    ];
+    let mut folders = folders.into_iter();
+    let own = folders.find(|folder| root.join(folder).is_dir());
+    // Benchmarks of the harness as a whole.
+    own.unwrap_or_else(|| "harness/engine/src/".to_owned())
+}

@@ -1,0 +1,86 @@
+//! The performance page and the points of its history.
+
+use std::fs;
+use std::path::PathBuf;
+
+use anyhow::Result;
+use harness_performance::history::{History, Point};
+use harness_performance::notes::Note;
+use harness_performance::page::{Input, PAGE_FILE, Page, render};
+use harness_performance::{instructions, peers, seconds as recorded};
+
+use crate::committed::renew;
+use crate::error::usage_error;
+use crate::project::Project;
+use crate::provenance::{commit_date, cpu, revision};
+
+/// A change below this share is within what benchmarks vary by from day to day.
+pub const BAR: f64 = 0.1;
+
+/// Describes the current revision and machine as a point of the benchmark history.
+pub fn point(project: &Project, save: Option<&str>) -> Result<Point> {
+    let (commit, dirty) = revision(&project.root);
+    let mut short = commit.get(..10).unwrap_or("unknown").to_owned();
+    if dirty {
+        short.push('+');
+    }
+    let plain = |c: char| c.is_ascii_alphanumeric() || "._+-".contains(c);
+    if let Some(name) = save
+        && (name.is_empty() || !name.chars().all(plain))
+    {
+        return usage_error(format!(
+            "--save {name}: a name is made of letters, digits and `.`, `_`, `+`, `-`"
+        ));
+    }
+    Ok(Point {
+        name: save.map_or_else(|| short.clone(), str::to_owned),
+        saved: save.is_some(),
+        date: commit_date(&project.root),
+        revision: short,
+        toolchain: project.config.facts.toolchain.to_owned(),
+        cpu: cpu(),
+    })
+}
+
+/// Writes the page again from the files beside it, or says which files would change.
+pub fn performance_page(project: &Project, check: bool) -> Result<Vec<PathBuf>> {
+    let folder = project.performance_folder();
+    if !folder.is_dir() {
+        return Ok(Vec::new());
+    }
+    renew([(folder.join(PAGE_FILE), page(project)?.text)], check)
+}
+
+pub(super) fn page(project: &Project) -> Result<Page> {
+    let folder = project.performance_folder();
+    let page = render(&Input {
+        history: &History::read(&folder)?,
+        instructions: &instructions::read_limits(&folder)?,
+        notes: &notes(project)?,
+        seconds: &recorded::read(&folder)?,
+        peers: &peers::read(&folder)?,
+        bar: BAR,
+    })?;
+    Ok(page)
+}
+
+/// What the harness and the papers say about their benchmarks, in the registry's order.
+fn notes(project: &Project) -> Result<Vec<Note>> {
+    let mut notes = Vec::new();
+    let mut folders = vec!["harness/engine".to_owned()];
+    folders.extend(
+        project
+            .papers()
+            .iter()
+            .map(|paper| format!("papers/{}", paper.slug)),
+    );
+    for folder in folders {
+        let path = format!("{folder}/benches/notes.md");
+        let file = project.root.join(&path);
+        if file.is_file() {
+            let text = fs::read_to_string(&file)?;
+            notes.push(Note { path, text });
+        }
+    }
+    Ok(notes)
+}

@@ -1,0 +1,60 @@
+//! `bench --seconds`: how long the cells of each experiment take.
+
+use std::time::Duration;
+
+use anyhow::Result;
+use harness_core::Size;
+use harness_core::seeds::ROOT_SEED;
+use harness_engine::{Job, Work};
+use harness_performance::seconds::{self, ExperimentSeconds, SECONDS_FILE};
+use harness_report::write_atomically;
+
+use super::page::{performance_page, point};
+use crate::error::usage_error;
+use crate::project::Project;
+
+/// Takes over the durations in the store, of every paper all of whose cells at size quick are there; what was
+/// known of the others stays.
+/// Returns the slugs of those others.
+pub fn record_seconds(project: &Project) -> Result<Vec<&'static str>> {
+    let papers = project.load(&[])?;
+    let engine = project.engine(project.store(), project.datasets())?;
+    let work = papers
+        .iter()
+        .map(|loaded| Work::whole(&loaded.paper, &loaded.manifest, Size::Quick, ROOT_SEED));
+    let plan = engine.plan(work)?;
+    let folder = project.performance_folder();
+    let known = seconds::read(&folder)?;
+    let here = point(project, None)?;
+    let (mut rows, mut missing) = (Vec::new(), Vec::new());
+    for loaded in &papers {
+        let slug = loaded.paper.slug;
+        let jobs = plan.of_paper(slug);
+        if !jobs.iter().all(Job::is_hit) {
+            missing.push(slug);
+            rows.extend(known.iter().filter(|row| row.paper == slug).cloned());
+            continue;
+        }
+        let experiments = jobs.chunk_by(|a, b| a.cell.experiment == b.cell.experiment);
+        rows.extend(experiments.map(|jobs| {
+            let time: Duration = jobs.iter().filter_map(|job| job.estimate).sum();
+            ExperimentSeconds {
+                paper: slug.to_owned(),
+                experiment: jobs[0].cell.experiment.to_string(),
+                // More digits would only make the file longer.
+                seconds: libm::round(time.as_secs_f64() * 1e3) / 1e3,
+                date: here.date.clone(),
+                revision: here.revision.clone(),
+                cpu: here.cpu.clone(),
+            }
+        }));
+    }
+    if missing.len() == papers.len() {
+        return usage_error(
+            "no paper has all its cells of size quick in the store; `cargo reproduce run` runs them",
+        );
+    }
+    write_atomically(&folder.join(SECONDS_FILE), &seconds::to_csv(&rows)?)?;
+    performance_page(project, false)?;
+    Ok(missing)
+}

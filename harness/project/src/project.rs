@@ -1,0 +1,455 @@
+//! A project: its folders, its papers and their manifests.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex, PoisonError};
+
+use anyhow::{Context as _, Result};
+use harness_core::manifest::{self, ExperimentSpec, Manifest};
+use harness_core::{Paper, Size, user_file};
+use harness_engine::{BuildFacts, Datasets, Engine, StoreError, par_map};
+use harness_report::JudgedSeeds;
+
+use crate::config::Config;
+use crate::error::{UsageError, unknown, usage_error};
+use crate::observer::Observer;
+use crate::outline::Outline;
+use crate::papers::{Papers, is_project};
+use crate::provenance::{self, cpu_level};
+use crate::release::Installation;
+
+/// Stability results by paper and size; `None` where none were measured.
+type KnownSeeds = BTreeMap<(String, Size), Option<Arc<JudgedSeeds>>>;
+
+/// A folder with papers, datasets and reports.
+///
+/// Each manifest is read once, so that all operations see the same one. Open the project again to
+/// pick up edits.
+#[derive(Debug)]
+pub struct Project {
+    pub(crate) root: PathBuf,
+    pub(crate) config: Config,
+    /// Where an installed program writes if the user has no project. Otherwise it writes to `root`.
+    pub(crate) installed: Option<Installation>,
+    papers: Papers,
+    /// Papers with validated manifests, by slug.
+    loaded: Mutex<BTreeMap<&'static str, LoadedPaper>>,
+    /// Manifest texts that were leaked, so that each is leaked only once.
+    texts: Mutex<Vec<&'static str>>,
+    pub(crate) judged_seeds: Mutex<KnownSeeds>,
+}
+
+/// A paper and its validated manifest.
+#[derive(Clone, Debug)]
+pub struct LoadedPaper {
+    /// The code, with the text that the manifest was parsed from.
+    pub paper: Paper,
+    /// The parsed manifest.
+    pub manifest: Manifest,
+}
+
+impl Project {
+    /// Opens the project in a folder.
+    pub fn open(root: impl AsRef<Path>, config: Config) -> Result<Self> {
+        let root = root.as_ref();
+        if !is_project(root) {
+            return usage_error(format!("--root {}: no papers there", root.display()));
+        }
+        Self::new(root, config, None)
+    }
+
+    /// Opens the nearest project at or above the current folder, or else [`Config::release`].
+    pub fn discover(config: Config) -> Result<Self> {
+        let here = std::env::current_dir().context("cannot tell the current folder")?;
+        if let Some(root) = here.ancestors().find(|path| is_project(path)) {
+            return Self::new(root, config, None);
+        }
+        let Some(installed) = Installation::open(&config, &here)? else {
+            return usage_error(format!(
+                "no papers in {} or above it: neither papers/*/paper.toml nor a paper.toml with \
+                 [worker]; run inside a project or give --root",
+                here.display()
+            ));
+        };
+        Self::new(&installed.release.clone(), config, Some(installed))
+    }
+
+    fn new(root: &Path, config: Config, installed: Option<Installation>) -> Result<Self> {
+        Ok(Self {
+            root: root.to_owned(),
+            papers: Papers::scan(root, &config.papers)?,
+            config,
+            installed,
+            loaded: Mutex::default(),
+            texts: Mutex::default(),
+            judged_seeds: Mutex::default(),
+        })
+    }
+
+    /// Returns the folder that holds the manifests, datasets and committed reports.
+    pub fn root(&self) -> &Path {
+        &self.root
+    }
+
+    /// Returns whether this is the unpacked release of an installed program.
+    pub const fn is_release(&self) -> bool {
+        self.installed.is_some()
+    }
+
+    /// Fails in an unpacked release, which `command` would have to modify.
+    pub fn require_own(&self, command: &str) -> Result<()> {
+        if self.is_release() {
+            return usage_error(format!(
+                "`{command}` is for a clone of the repository or a project of your own, and there is \
+                 none here"
+            ));
+        }
+        Ok(())
+    }
+
+    /// Returns all papers, sorted by slug.
+    pub fn papers(&self) -> &[Paper] {
+        &self.papers.all
+    }
+
+    /// Returns whether the project has a paper with this slug.
+    pub fn has_paper(&self, slug: &str) -> bool {
+        self.papers().iter().any(|paper| paper.slug == slug)
+    }
+
+    /// Returns the command that starts the program in this project, for messages.
+    pub const fn call(&self) -> &'static str {
+        if self.papers.has_compiled && !self.is_release() {
+            "cargo reproduce"
+        } else {
+            "reproduce"
+        }
+    }
+
+    /// Returns the observer of this project.
+    pub fn observer(&self) -> &dyn Observer {
+        &*self.config.observer
+    }
+
+    pub(crate) fn notice(&self, message: &str) {
+        self.observer().notice(message);
+    }
+
+    pub(crate) fn warn(&self, message: &str) {
+        self.observer().warning(message);
+    }
+
+    /// Creates an engine for the project's papers. If the build states no source digests for one of
+    /// them, results are not cached and the observer is warned.
+    pub fn engine(
+        &self,
+        store: impl Into<PathBuf>,
+        datasets: impl Into<PathBuf>,
+    ) -> Result<Engine, StoreError> {
+        let (facts, programs) = (self.config.facts, self.papers.programs());
+        let mut compiled = self.config.papers.iter();
+        let Some(unknown) = compiled.find(|paper| facts.of_paper(paper.slug).is_none()) else {
+            let engine = Engine::open(store, datasets, facts)?;
+            return Ok(engine.with_programs(programs).signed(self.origin()));
+        };
+        self.warn(&format!(
+            "the build does not say what `{}` is made from, so results are kept until this command \
+             ends; the program's build script calls `harness_build::state_facts()`, and a paper's slug \
+             is the name of its package",
+            unknown.slug
+        ));
+        Ok(Engine::open(store, datasets, BuildFacts::UNSTATED)?.with_programs(programs))
+    }
+
+    /// Describes the program that produces results. Its revision is a digest of the sources that it
+    /// was built from, regardless of what is checked out now.
+    pub fn origin(&self) -> String {
+        let BuildFacts {
+            papers, toolchain, ..
+        } = self.config.facts;
+        let sources = papers.iter().map(|paper| self.source_digest(paper.slug));
+        let sources = blake3::hash(sources.collect::<String>().as_bytes()).to_hex();
+        format!("{toolchain}, revision {}, {}", &sources[..12], cpu_level())
+    }
+
+    /// Returns a digest of all sources that a paper's results depend on.
+    pub fn source_digest(&self, slug: &str) -> String {
+        let facts = match self.papers.program(slug) {
+            Some(program) => program.facts().ok().copied(),
+            None => self.config.facts.of_paper(slug).copied(),
+        };
+        let text = facts.map(|paper| format!("{}-{}", paper.shared, paper.sources));
+        blake3::hash(text.unwrap_or_default().as_bytes()).to_hex()[..32].to_owned()
+    }
+
+    /// Returns the compiler of a paper's code, or the versions that its worker reports.
+    pub fn toolchain(&self, slug: &str) -> String {
+        match self.papers.program(slug) {
+            Some(program) => program.versions(),
+            None => self.config.facts.toolchain.to_owned(),
+        }
+    }
+
+    /// Returns the path of a paper's manifest.
+    pub fn manifest_file(&self, slug: &str) -> PathBuf {
+        self.papers.folder(slug).join("paper.toml")
+    }
+
+    /// Returns the path of a paper's manifest relative to the root, for messages.
+    pub(crate) fn manifest_name(&self, slug: &str) -> String {
+        let file = self.manifest_file(slug);
+        let name = file.strip_prefix(&self.root).unwrap_or(&file);
+        name.display().to_string()
+    }
+
+    /// The folder of the data sets.
+    pub fn datasets(&self) -> PathBuf {
+        self.root.join("datasets")
+    }
+
+    /// Returns the folder of the result cache.
+    pub fn store(&self) -> PathBuf {
+        match (&self.config.store, &self.installed) {
+            (Some(given), _) => given.clone(),
+            (None, Some(installed)) => installed.store(),
+            (None, None) => self.root.join("runs"),
+        }
+    }
+
+    /// The folder of the committed reports of one size.
+    pub fn reports(&self, size: Size) -> PathBuf {
+        self.root.join("reports").join(size.name())
+    }
+
+    /// Where runs of the papers' own cells are reported: over the committed reports, in a project.
+    pub(crate) fn own_reports(&self, size: Size) -> PathBuf {
+        match &self.installed {
+            Some(places) => places.reports.join(size.name()),
+            None => self.reports(size),
+        }
+    }
+
+    /// The folder that `scratch` stands in, with the reports of all other runs.
+    pub(crate) fn above_scratch(&self) -> &Path {
+        let places = self.installed.as_ref();
+        places.map_or(&self.root, |places| &places.reports)
+    }
+
+    /// The reports of all other runs of one size.
+    pub(crate) fn scratch(&self, size: Size) -> PathBuf {
+        self.above_scratch().join("scratch").join(size.name())
+    }
+
+    /// Returns the folder of the performance report.
+    pub fn performance_folder(&self) -> PathBuf {
+        self.root.join("reports/performance")
+    }
+
+    /// Where the website is made unless the user says where.
+    pub fn site_folder(&self) -> PathBuf {
+        let places = self.installed.as_ref();
+        places.map_or_else(|| self.root.join("scratch/site"), Installation::site)
+    }
+
+    /// The commit of the sources and whether files differ from it, as [`provenance::revision`] gives it.
+    pub(crate) fn revision(&self) -> (String, bool) {
+        match self.config.release {
+            Some(release) if self.installed.is_some() => (release.revision.to_owned(), false),
+            _ => provenance::revision(&self.root),
+        }
+    }
+
+    /// What papers (all if none is named) say of themselves, in the registry's order; nothing else of their
+    /// manifests is checked.
+    pub fn outlines(&self, slugs: &[String]) -> Result<Vec<(&'static str, Outline)>> {
+        let (mut outlines, mut unreadable) = (Vec::new(), Vec::new());
+        for paper in self.known(slugs)? {
+            let file = self.manifest_file(paper.slug);
+            let text = manifest_text(&file).unwrap_or_default();
+            match toml::from_str(&text) {
+                Ok(outline) => outlines.push((paper.slug, outline)),
+                Err(_) => unreadable.push(paper.slug.to_owned()),
+            }
+        }
+        // Whoever checks them says what is wrong.
+        if !unreadable.is_empty() {
+            self.load(&unreadable)?;
+        }
+        Ok(outlines)
+    }
+
+    /// Papers by slug (all if none is named), in the registry's order, with valid manifests.
+    pub fn load(&self, slugs: &[String]) -> Result<Vec<LoadedPaper>> {
+        let wanted = self.known(slugs)?;
+        let datasets = Datasets::new(self.datasets()).names();
+        let mut loaded = Vec::new();
+        let mut problems = Vec::new();
+        for paper in par_map(wanted, |paper| self.read(paper, &datasets)) {
+            match paper {
+                Ok(paper) => loaded.push(paper),
+                Err(problem) => problems.push(problem),
+            }
+        }
+        if problems.is_empty() {
+            Ok(loaded)
+        } else {
+            usage_error(problems.join("\n"))
+        }
+    }
+
+    /// One paper's manifest from the disk, or what is wrong with it. Read once in the life of the
+    /// process: all that is said of one run is said of one manifest.
+    fn read(&self, paper: &Paper, datasets: &[String]) -> Result<LoadedPaper, String> {
+        let known = |papers: &BTreeMap<_, LoadedPaper>| papers.get(paper.slug).cloned();
+        if let Some(loaded) = known(&self.loaded.lock().unwrap_or_else(PoisonError::into_inner)) {
+            return Ok(loaded);
+        }
+        let file = self.manifest_name(paper.slug);
+        let text = manifest_text(&self.root.join(&file))
+            .map_err(|problem| format!("{file}: {problem}"))?;
+        let loaded = self.parse(paper, text, datasets)?;
+        let mut known = self.loaded.lock().unwrap_or_else(PoisonError::into_inner);
+        known.insert(paper.slug, loaded.clone());
+        Ok(loaded)
+    }
+
+    /// The one paper of a slug.
+    pub fn load_one(&self, slug: &str) -> Result<LoadedPaper> {
+        let mut loaded = self.load(&[slug.to_owned()])?;
+        loaded
+            .pop()
+            .ok_or_else(|| UsageError(self.unknown_paper(slug)).into())
+    }
+
+    /// Loads a paper's code with a generated manifest instead of the one on disk.
+    pub fn load_generated(&self, slug: &str, manifest: &str) -> Result<LoadedPaper> {
+        let Some(paper) = self.papers().iter().find(|paper| paper.slug == slug) else {
+            return usage_error(self.unknown_paper(slug));
+        };
+        let datasets = Datasets::new(self.datasets()).names();
+        self.parse(paper, manifest.to_owned(), &datasets)
+            .or_else(usage_error)
+    }
+
+    /// Validates a manifest against a paper's code.
+    fn parse(
+        &self,
+        paper: &Paper,
+        text: String,
+        datasets: &[String],
+    ) -> Result<LoadedPaper, String> {
+        let mut paper = *paper;
+        if paper.manifest != text {
+            paper.manifest = self.intern(text);
+        }
+        let manifest = manifest::check(&paper, &self.manifest_name(paper.slug), datasets)
+            .map_err(|diagnostics| diagnostics.to_string())?;
+        Ok(LoadedPaper { paper, manifest })
+    }
+
+    /// Returns the text with the static lifetime that [`Paper`] requires.
+    fn intern(&self, text: String) -> &'static str {
+        let mut texts = self.texts.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(known) = texts.iter().find(|known| **known == text) {
+            return known;
+        }
+        let leaked = &*text.leak();
+        texts.push(leaked);
+        leaked
+    }
+
+    /// The papers of these slugs, or all if none is given.
+    fn known(&self, slugs: &[String]) -> Result<Vec<&Paper>> {
+        if let Some(slug) = slugs.iter().find(|slug| !self.has_paper(slug)) {
+            return usage_error(self.unknown_paper(slug));
+        }
+        let wanted =
+            |paper: &&Paper| slugs.is_empty() || slugs.iter().any(|slug| slug == paper.slug);
+        Ok(self.papers().iter().filter(wanted).collect())
+    }
+
+    fn unknown_paper(&self, slug: &str) -> String {
+        let known: Vec<&str> = self.papers().iter().map(|paper| paper.slug).collect();
+        let text = unknown("paper", slug, &known);
+        // No slug has a capital letter, and claims begin with one.
+        if slug.starts_with(|c: char| c.is_ascii_uppercase()) {
+            format!("{text}; a claim is `--claim {slug}`")
+        } else {
+            text
+        }
+    }
+}
+
+/// The text of a manifest, or why it has none.
+fn manifest_text(path: &Path) -> Result<String, String> {
+    let bytes =
+        user_file::read(&path.to_string_lossy()).map_err(|problem| match fs::read_link(path) {
+            Ok(target) if !path.exists() => {
+                format!("is a link to {}, which is not there", target.display())
+            }
+            _ => problem,
+        })?;
+    let text = user_file::decoded(&bytes).map(str::to_owned);
+    text.map_err(|problem| match undecoded(&bytes) {
+        Some(words) if problem.starts_with("line ") => {
+            format!("{problem}: `{words}`; save the file as UTF-8")
+        }
+        _ => problem,
+    })
+}
+
+/// The first place that is not UTF-8, with what stands around it on its line.
+fn undecoded(bytes: &[u8]) -> Option<String> {
+    const AROUND: usize = 16;
+    let start = std::str::from_utf8(bytes).err()?.valid_up_to();
+    let before = String::from_utf8_lossy(&bytes[..start]);
+    let after = String::from_utf8_lossy(&bytes[start..]);
+    let before: Vec<char> = before
+        .lines()
+        .next_back()
+        .filter(|_| !before.ends_with('\n'))
+        .unwrap_or_default()
+        .chars()
+        .collect();
+    let before = &before[before.len().saturating_sub(AROUND)..];
+    let after = after.lines().next()?.chars().take(AROUND);
+    Some(before.iter().copied().chain(after).collect())
+}
+
+/// The experiment of a name, or which there are.
+pub fn experiment<'a>(manifest: &'a Manifest, name: &str) -> Result<&'a ExperimentSpec> {
+    let unknown = || {
+        let specs = manifest.experiments.iter();
+        let known: Vec<&str> = specs.map(|spec| spec.name.as_str()).collect();
+        UsageError(unknown("experiment", name, &known))
+    };
+    Ok(manifest.experiment(name).ok_or_else(unknown)?)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_manifest_that_is_no_text_is_named_with_its_line() {
+        let folder = harness_testkit::tempfile::tempdir().expect("a folder");
+        let path = folder.path().join("paper.toml");
+        let problem = |bytes: &[u8]| {
+            fs::write(&path, bytes).expect("written");
+            manifest_text(&path).expect_err("no text")
+        };
+        assert_eq!(
+            problem(b"schema = 2\npaper = { authors = [\"J. M\xfcller\"], year = 2020 }\n"),
+            "line 2: not text in UTF-8: `authors = [\"J. M\u{fffd}ller\"], year = `; save the file as UTF-8"
+        );
+        assert!(problem(b"1\n\xfc\n").starts_with("line 2: not text in UTF-8: `\u{fffd}`"));
+        assert!(problem(b"\xff\xfes\0").contains("UTF-16"));
+        fs::write(&path, b"\xef\xbb\xbfschema = 2\n").expect("written");
+        assert_eq!(manifest_text(&path), Ok("schema = 2\n".to_owned()));
+        fs::remove_file(&path).expect("removed");
+        std::os::unix::fs::symlink("gone.toml", &path).expect("a link");
+        let problem = manifest_text(&path).expect_err("no file");
+        assert_eq!(problem, "is a link to gone.toml, which is not there");
+    }
+}

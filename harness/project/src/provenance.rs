@@ -1,0 +1,170 @@
+//! What differs between machines: revision, toolchain, processor, durations.
+
+use std::io::Read;
+use std::path::Path;
+use std::process::{Command, Stdio};
+use std::sync::mpsc;
+use std::time::Duration;
+
+/// How long git may take to answer, and how often somebody looks: a pause does not count.
+const PATIENCE: Duration = Duration::from_secs(10);
+const LOOK: Duration = Duration::from_millis(100);
+
+/// The commit checked out in `root` and whether files differ from it, which they do as far as
+/// nobody says that they do not; empty if `root` is no repository of its own.
+pub(crate) fn revision(root: &Path) -> (String, bool) {
+    if !is_repository(root) {
+        return (String::new(), true);
+    }
+    let revision = git(root, "rev-parse HEAD", &[]).unwrap_or_default();
+    // The reports are what a run writes, so they do not count.
+    let changes = git(root, "status --porcelain -- . :!reports :!README.md", &[]);
+    (revision, changes.is_none_or(|text| !text.is_empty()))
+}
+
+/// Whether `root` itself is checked out, not only a folder inside something else.
+fn is_repository(root: &Path) -> bool {
+    let top = git(root, "rev-parse --show-toplevel", &[]);
+    let real = |path: &Path| path.canonicalize().ok();
+    top.is_some_and(|top| real(Path::new(&top)).is_some_and(|top| Some(top) == real(root)))
+}
+
+/// The day of the commit checked out, `2026-01-31`; empty outside a repository.
+pub(crate) fn commit_date(root: &Path) -> String {
+    if !is_repository(root) {
+        return String::new();
+    }
+    git(root, "show --no-patch --format=%cs HEAD", &[]).unwrap_or_default()
+}
+
+/// The files below some folders that differ from those of a commit; where it is not known, those that were
+/// committed after its day. Empty where there is no repository.
+pub(crate) fn changed_since(
+    root: &Path,
+    revision: &str,
+    date: &str,
+    folders: &[&str],
+) -> Vec<String> {
+    if !is_repository(root) {
+        return Vec::new();
+    }
+    let since = format!("--since={date}T23:59:59");
+    let named = |words: &str, first: &str| git(root, words, &[&[first, "--"], folders].concat());
+    let names = named("diff --name-only --end-of-options", revision)
+        .or_else(|| named("log --format= --name-only", &since))
+        .unwrap_or_default();
+    names.lines().map(str::to_owned).collect()
+}
+
+/// The tables and verdicts that were committed at a revision, as a tar archive; `None` if there is no
+/// such revision of `root`, or no report in it.
+pub(crate) fn committed_reports(root: &Path, revision: &str) -> Option<Vec<u8>> {
+    if !is_repository(root) {
+        return None;
+    }
+    let verify = "rev-parse --verify --quiet --end-of-options";
+    let commit = git(root, verify, &[&format!("{revision}^{{commit}}")])?;
+    let files = ":(glob)reports/*/*/claims.* :(glob)reports/*/*/cells.csv";
+    let archive = format!("archive --format=tar {commit} -- {files}");
+    output(root, &archive, &[])
+}
+
+/// What git prints as text, without white space around it.
+fn git(root: &Path, words: &str, more: &[&str]) -> Option<String> {
+    let text = String::from_utf8(output(root, words, more)?).ok()?;
+    Some(text.trim().to_owned())
+}
+
+/// What git prints when it is called with words and more arguments, which may hold spaces. It is asked about
+/// `root` alone: no variable leads it elsewhere, it runs no program of the repository's and takes no lock.
+/// `None` if it fails or does not answer.
+fn output(root: &Path, words: &str, more: &[&str]) -> Option<Vec<u8>> {
+    let mut command = Command::new("git");
+    for variable in [
+        "GIT_DIR",
+        "GIT_WORK_TREE",
+        "GIT_INDEX_FILE",
+        "GIT_COMMON_DIR",
+        "GIT_OBJECT_DIRECTORY",
+        "GIT_NAMESPACE",
+        "GIT_PREFIX",
+    ] {
+        command.env_remove(variable);
+    }
+    command
+        .args(["--no-optional-locks", "-c", "core.fsmonitor=false", "-C"])
+        .arg(root)
+        .args(words.split(' '))
+        .args(more)
+        .stdin(Stdio::null())
+        .stdout(Stdio::piped())
+        .stderr(Stdio::null());
+    output_in_time(&mut command, PATIENCE)
+}
+
+/// What a program writes to its piped output, if it succeeds. One that takes too long is ended.
+fn output_in_time(command: &mut Command, patience: Duration) -> Option<Vec<u8>> {
+    let mut child = command.spawn().ok()?;
+    let mut pipe = child.stdout.take()?;
+    let (sender, receiver) = mpsc::channel();
+    let read = move || {
+        let mut bytes = Vec::new();
+        // Nobody may be waiting any more.
+        drop(sender.send(pipe.read_to_end(&mut bytes).map(|_| bytes)));
+    };
+    let mut looks = 0..patience.as_millis() / LOOK.as_millis();
+    let reader = std::thread::Builder::new().spawn(read).ok();
+    let output = reader.and_then(|_| looks.find_map(|_| receiver.recv_timeout(LOOK).ok()));
+    if output.is_none() {
+        child.kill().ok()?;
+    }
+    let has_succeeded = child.wait().ok()?.success();
+    output?.ok().filter(|_| has_succeeded)
+}
+
+/// The processor's name, where the system says it.
+pub(crate) fn cpu() -> String {
+    let text = std::fs::read_to_string("/proc/cpuinfo").unwrap_or_default();
+    let name = text
+        .lines()
+        .find_map(|line| line.strip_prefix("model name"));
+    name.map_or(std::env::consts::ARCH, |name| {
+        name.trim_start_matches([' ', '\t', ':'])
+    })
+    .to_owned()
+}
+
+/// The level of instructions that the processor has, such as `x86-64-v3`. No result depends on it.
+pub(crate) fn cpu_level() -> String {
+    #[cfg(target_arch = "x86_64")]
+    {
+        let has = [
+            is_x86_feature_detected!("sse4.2") && is_x86_feature_detected!("popcnt"),
+            is_x86_feature_detected!("avx2") && is_x86_feature_detected!("fma"),
+            is_x86_feature_detected!("avx512f") && is_x86_feature_detected!("avx512vl"),
+        ];
+        let above = has.iter().take_while(|has| **has).count();
+        format!("x86-64-v{}", 1 + above)
+    }
+    #[cfg(not(target_arch = "x86_64"))]
+    {
+        std::env::consts::ARCH.to_owned()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_program_that_does_not_answer_is_ended() {
+        let folder = harness_testkit::tempfile::tempdir().expect("a folder");
+        let number = folder.path().join("process");
+        let mut command = Command::new("sh");
+        command.args(["-c", "echo $$ >\"$0\"; exec sleep 600"]);
+        command.arg(&number).stdout(Stdio::piped());
+        assert_eq!(output_in_time(&mut command, 20 * LOOK), None);
+        let number = std::fs::read_to_string(number).expect("written at its start");
+        assert!(!Path::new("/proc").join(number.trim()).exists());
+    }
+}

@@ -1,0 +1,72 @@
+//! Renders pages and figures from the committed CSV files.
+
+use std::path::PathBuf;
+
+use anyhow::Result;
+use harness_core::Size;
+
+use crate::committed::{committed_folder, committed_origin, committed_results, renew};
+use crate::error::usage_error;
+use crate::layout::COMMITTED;
+use crate::overview::overview;
+use crate::performance::performance_page;
+use crate::project::{LoadedPaper, Project};
+use crate::stability;
+
+impl Project {
+    /// Renders the committed reports of some papers, or of all, from their CSV files. Returns the files that
+    /// changed, relative to the root. With `check`, nothing is written.
+    pub fn render(
+        &self,
+        slugs: &[String],
+        size: Option<Size>,
+        check: bool,
+    ) -> Result<Vec<PathBuf>> {
+        let sizes = match size {
+            None => COMMITTED.to_vec(),
+            Some(size) if COMMITTED.contains(&size) => vec![size],
+            Some(size) => {
+                return usage_error(format!(
+                    "--size {size}: only quick and full reports are committed"
+                ));
+            }
+        };
+        self.require_own("report")?;
+        let mut changed = Vec::new();
+        for loaded in self.load(slugs)? {
+            for size in &sizes {
+                if !committed_folder(self, *size, loaded.paper.slug).is_dir() {
+                    continue;
+                }
+                changed.extend(render_again(self, &loaded, *size, check)?);
+            }
+        }
+        changed.extend(overview(self, check)?);
+        changed.extend(performance_page(self, check)?);
+        changed.extend(stability::pages(self, check)?);
+        let relative = |path: &PathBuf| path.strip_prefix(&self.root).unwrap_or(path).to_owned();
+        Ok(changed.iter().map(relative).collect())
+    }
+}
+
+/// Renders one committed report again; gives the files that change.
+pub(crate) fn render_again(
+    project: &Project,
+    loaded: &LoadedPaper,
+    size: Size,
+    check: bool,
+) -> Result<Vec<PathBuf>> {
+    let slug = loaded.paper.slug;
+    let folder = &committed_folder(project, size, slug);
+    let results = committed_results(project, &loaded.manifest, size)?;
+    let origin = committed_origin(project, folder, slug, size);
+    if !check {
+        let synced = results.write(folder, &origin)?;
+        let names = synced.written.into_iter().chain(synced.removed);
+        return Ok(names.map(|name| folder.join(name)).collect());
+    }
+    let mut files = results.report.files();
+    files.extend(results.render(&origin)?);
+    let files = files.iter().map(|(name, bytes)| (folder.join(name), bytes));
+    renew(files, true)
+}

@@ -1,0 +1,151 @@
+//! Turns finished cells into reports, provenance and an outcome.
+
+use std::collections::BTreeMap;
+
+use anyhow::Result;
+use harness_core::{Size, claims};
+use harness_engine::{join, par_map};
+use harness_report::Provenance;
+
+use super::outcome::{PaperRun, RunOutcome};
+use super::places::Destination;
+use super::writing::Written;
+use crate::committed::committed_origin;
+use crate::error::error_text;
+use crate::execution::{Executed, threads};
+use crate::overview::overview;
+use crate::project::Project;
+use crate::provenance::cpu;
+use crate::render::render_again;
+use crate::selection::{Selected, Selection};
+use crate::variant;
+use crate::verdicts::{Verdicts, verdicts};
+
+/// Judges the claims and writes the reports.
+pub(super) fn conclude(
+    destination: &Destination<'_>,
+    selection: Selection,
+    executed: Executed,
+) -> Result<RunOutcome> {
+    let (project, request) = (destination.project, destination.request);
+    let Executed {
+        mut execution,
+        durations,
+        monitor,
+    } = executed;
+    let (size, summary) = (request.size, execution.summary);
+    // Read them first: the new reports may replace them.
+    let committed = |paper: &Selected| match request.generated {
+        Some(_) => Verdicts::new(),
+        None => verdicts(&project.reports(size).join(paper.paper.slug)),
+    };
+    let committed: Vec<Verdicts> = selection.papers.iter().map(committed).collect();
+    let write = |paper| destination.write(paper, selection.root_seed, &execution);
+    let ((revision, dirty), written) =
+        join(|| project.revision(), || par_map(&selection.papers, write));
+    let (mut is_success, mut unwritten, mut papers) = (true, None, Vec::new());
+    for ((selected, written), committed) in selection.papers.into_iter().zip(written).zip(committed)
+    {
+        let Written {
+            place,
+            report,
+            findings,
+            tables,
+        } = written?;
+        let slug = selected.paper.slug;
+        let runs = execution.tables.remove(slug).unwrap_or_default();
+        let times = durations.get(slug).into_iter().flatten();
+        let seconds = times.map(|(experiment, time)| (experiment.clone(), time.as_secs_f64()));
+        let provenance = Provenance {
+            schema: 2,
+            paper: slug.to_owned(),
+            size: size.name().to_owned(),
+            command: variant::command(project, slug, request),
+            revision: revision.clone(),
+            dirty,
+            source_digest: project.source_digest(slug),
+            toolchain: project.toolchain(slug),
+            target: project.config.facts.target.to_owned(),
+            cpu: cpu(),
+            jobs: threads(request.jobs),
+            cells: runs.runs().len(),
+            experiment_seconds: seconds.collect::<BTreeMap<_, _>>(),
+            verified: None,
+        };
+        let tables = tables.and_then(|()| provenance.write(&destination.tables_folder(slug)));
+        unwritten = unwritten.or(tables.err());
+        if destination.is_committed && size == Size::Paper {
+            provenance.write(&place)?;
+        }
+        // A changed grid only has to meet the requirements of the smallest size.
+        let strictness = if selected.is_changed {
+            Size::Smoke
+        } else {
+            size
+        };
+        for problem in claims::problems(&selected.manifest, &findings, strictness) {
+            project.warn(&format!("{slug}: {problem}"));
+            is_success = false;
+        }
+        let paper = PaperRun {
+            paper: selected.paper,
+            manifest: selected.manifest,
+            size,
+            runs,
+            report,
+            claims: findings,
+            committed,
+            is_own: destination.is_committed,
+            folder: place,
+        };
+        // A paper's own run has just overwritten the committed verdicts.
+        if destination.is_committed || request.fail_on_change {
+            is_success &= paper.changed_verdicts().is_empty();
+        }
+        papers.push(paper);
+    }
+    let mut is_complete = unwritten.is_none();
+    if destination.is_committed && !project.is_release() {
+        is_complete &= renew_other_pages(project, size, &papers)?;
+    }
+    if let Some(problem) = &unwritten {
+        project.warn(&format!(
+            "the tables of all numbers are not written: {problem}"
+        ));
+    }
+    // Missing tables are no failure if the store was only read.
+    if summary.failed > 0 || unwritten.is_some() && summary.ran > 0 {
+        is_success = false;
+    }
+    drop(monitor);
+    Ok(RunOutcome {
+        size,
+        folder: destination.folder.clone(),
+        summary,
+        papers,
+        is_success,
+        is_settled: is_complete && is_success,
+        segment: None,
+    })
+}
+
+/// Renews the pages that speak of the reports just written; whether all could be.
+fn renew_other_pages(project: &Project, size: Size, papers: &[PaperRun]) -> Result<bool> {
+    // Those of the other size say that there is a report of this one now.
+    for paper in papers.iter().filter(|paper| paper.committed.is_empty()) {
+        let slug = &paper.manifest.paper.slug;
+        let folder = project.reports(size).join(slug);
+        if let Some(other) = committed_origin(project, &folder, slug, size).also {
+            render_again(project, &project.load_one(slug)?, other, false)?;
+        }
+    }
+    let renewed = overview(project, false);
+    if let Err(error) = &renewed {
+        // Another paper's report may be damaged; this run's are written.
+        let error = error_text(error);
+        project.warn(&format!(
+            "{error}; the pages over all papers are not rewritten"
+        ));
+    }
+    Ok(renewed.is_ok())
+}

@@ -1,0 +1,46 @@
+//! Whether a run has anything to do.
+
+use std::fs;
+use std::path::PathBuf;
+
+use harness_engine::LastRun;
+
+use crate::layout::COMMITTED;
+use crate::project::Project;
+use crate::request::RunRequest;
+
+impl Project {
+    /// Returns the state in which the same run left its input and output files, so that a caller can skip
+    /// a run that would change nothing. `style` distinguishes ways of displaying the outcome.
+    ///
+    /// Returns `None` for variants, and if a paper has an external worker, which may read any file.
+    pub fn last_run(&self, request: &RunRequest, style: &str) -> Option<LastRun> {
+        let request = request.resolved().ok()?;
+        let size = request.size;
+        let papers = self.papers();
+        let is_own = COMMITTED.contains(&size)
+            && !request.is_variant()
+            && papers.iter().all(|paper| !paper.experiments.is_empty());
+        if !is_own || request.out.is_some() {
+            return None;
+        }
+        let (root, store) = (&self.root, self.store());
+        let program = fs::metadata(std::env::current_exe().ok()?).ok()?;
+        let facts = format!("{} {:?}", program.len(), program.modified().ok()?);
+        let mut reads = vec![
+            self.datasets(),
+            root.join("reports"),
+            store.join("segments"),
+        ];
+        let manifests = papers.iter();
+        reads.extend(manifests.map(|paper| self.manifest_file(paper.slug)));
+        let mut writes: Vec<PathBuf> = ["README.md", "ARTIFACT.md", "docs", "reports/README.md"]
+            .map(|page| root.join(page))
+            .into();
+        writes.push(self.own_reports(size));
+        writes.push(store.join("tables").join(size.name()));
+        let command = format!("{:?}", (size, &request.papers, style));
+        let name = &blake3::hash(command.as_bytes()).to_hex()[..12];
+        LastRun::look(store.join("last-run").join(name), facts, reads, writes)
+    }
+}

@@ -1,0 +1,142 @@
+//! Runs cells, judges claims and writes reports.
+
+mod conclude;
+mod last;
+mod outcome;
+mod places;
+mod writing;
+
+use std::path::PathBuf;
+
+use anyhow::Result;
+use harness_core::Cell;
+use harness_engine::{Engine, Execution, Plan, join};
+
+use self::conclude::conclude;
+pub use self::outcome::{PaperRun, RunOutcome, RunPlan};
+use self::places::Destination;
+use crate::error::usage_error;
+use crate::estimates::estimate;
+use crate::execution::{Executed, execute, threads};
+use crate::observer::Purpose;
+use crate::project::Project;
+use crate::request::RunRequest;
+use crate::selection::{Selection, planned, select};
+use crate::{own_data, variant};
+
+impl Project {
+    /// Runs the cells that are not cached, judges the claims and writes the reports.
+    pub fn run(&self, request: &RunRequest) -> Result<RunOutcome> {
+        let request = &request.resolved()?;
+        if request.cell.is_some() {
+            return usage_error("single cells have no report; use `Project::run_cells`");
+        }
+        let (runner, mut selection) = Runner::open(self, request)?;
+        let destination = Destination::new(self, request, &selection);
+        destination.check_places()?;
+        let is_sound = runner.report_store();
+        let cells = selection.take_cells();
+        let executed = runner.execute(&runner.plan(&selection, cells)?, Some(&destination))?;
+        let segment = runner.engine.store().own_segment();
+        // Large reports need the memory.
+        drop(runner);
+        let mut outcome = conclude(&destination, selection, executed)?;
+        // Damage is reported again on every run.
+        outcome.is_settled &= is_sound;
+        outcome.segment = segment;
+        Ok(outcome)
+    }
+
+    /// Runs the cells that are not cached and returns all selected runs, without judging or reporting.
+    pub fn run_cells(&self, request: &RunRequest) -> Result<Execution> {
+        let request = &request.resolved()?;
+        let (runner, mut selection) = Runner::open(self, request)?;
+        runner.report_store();
+        let cells = selection.take_cells();
+        let executed = runner.execute(&runner.plan(&selection, cells)?, None)?;
+        Ok(executed.execution)
+    }
+
+    /// Returns the cells that [`Self::run`] would run and a time estimate, without running them.
+    pub fn plan(&self, request: &RunRequest) -> Result<RunPlan> {
+        let request = &request.resolved()?;
+        let (runner, mut selection) = Runner::open(self, request)?;
+        runner.report_store();
+        let cells = selection.take_cells();
+        let plan = runner.plan(&selection, cells)?;
+        let (jobs, cells) = (threads(request.jobs), plan.jobs().iter());
+        Ok(RunPlan {
+            cells: cells.map(|job| (job.cell.clone(), job.is_hit())).collect(),
+            jobs,
+            estimate: plan.estimate(jobs),
+        })
+    }
+}
+
+/// An engine that is set up for one request.
+struct Runner<'a> {
+    project: &'a Project,
+    request: &'a RunRequest,
+    engine: Engine,
+    /// The datasets, including the user's replacements.
+    datasets: PathBuf,
+}
+
+impl<'a> Runner<'a> {
+    /// Opens the store and selects the cells, in parallel.
+    fn open(project: &'a Project, request: &'a RunRequest) -> Result<(Self, Selection)> {
+        let open = || {
+            let store = project.store();
+            let datasets = own_data::datasets(project, &store, request)?;
+            anyhow::Ok(Self {
+                project,
+                request,
+                engine: project.engine(&store, &datasets)?,
+                datasets,
+            })
+        };
+        let (runner, selection) = join(open, || select(project, request));
+        let selection = selection?;
+        Ok((runner?, selection))
+    }
+
+    /// Tells the observer where results go and what is damaged. Returns whether the store is intact.
+    fn report_store(&self) -> bool {
+        let (project, store) = (self.project, self.engine.store());
+        if let Some(installed) = &project.installed {
+            project.notice(&installed.said());
+        }
+        for damage in store.damages() {
+            project.notice(&damage.to_string());
+        }
+        for problem in store.unread() {
+            project.notice(&format!("{problem}; what it holds is run again"));
+        }
+        store.damages().is_empty() && store.unread().is_empty()
+    }
+
+    fn plan<'s>(&self, selection: &'s Selection, cells: Vec<Vec<Cell>>) -> Result<Plan<'s>> {
+        let mut plan = planned(self.project, &self.engine, selection, cells, self.request)?;
+        estimate(self.project, &self.datasets, self.request.size, &mut plan)?;
+        Ok(plan)
+    }
+
+    /// Checks that results and reports can be written, then executes the plan.
+    fn execute(&self, plan: &Plan<'_>, destination: Option<&Destination<'_>>) -> Result<Executed> {
+        let has_misses = plan.misses().next().is_some();
+        if has_misses {
+            self.engine.store().prepare_to_write()?;
+        }
+        if let Some(destination) = destination {
+            destination.check_writable()?;
+            destination.warn_replaced();
+        }
+        let recorded = variant::record(&self.project.store(), &self.datasets, self.request);
+        // A run that only reads the store also works on a read-only one.
+        if has_misses {
+            recorded?;
+        }
+        let jobs = threads(self.request.jobs);
+        execute(self.project, &self.engine, plan, jobs, Purpose::Run, &[])
+    }
+}

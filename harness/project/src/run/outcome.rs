@@ -1,0 +1,111 @@
+//! The values that a run returns.
+
+use std::path::PathBuf;
+
+use harness_core::claims::Verdict;
+use harness_core::manifest::Manifest;
+use harness_core::{Cell, Paper, RunTable, Size};
+use harness_engine::{Estimate, LastRun, Summary};
+use harness_report::{JudgedClaim, Report, Results, cells_frame, values_frame};
+use polars::prelude::DataFrame;
+
+use crate::verdicts::Verdicts;
+
+/// What a run would do.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct RunPlan {
+    /// Every selected cell, and whether its result is cached.
+    pub cells: Vec<(Cell, bool)>,
+    /// The number of parallel jobs.
+    pub jobs: usize,
+    /// The expected time for the cells that are not cached.
+    pub estimate: Estimate,
+}
+
+/// The results of a run whose reports have been written.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct RunOutcome {
+    /// The problem size.
+    pub size: Size,
+    /// The folder that holds one report per paper.
+    pub folder: PathBuf,
+    /// How many cells were cached, ran, failed and were skipped.
+    pub summary: Summary,
+    /// The results of each paper, sorted by slug.
+    pub papers: Vec<PaperRun>,
+    /// False if a cell failed, a claim is vacuous, a committed verdict changed or tables could not
+    /// be written. A claim that is not reproduced is a result, not a failure.
+    pub is_success: bool,
+    /// Whether repeating the run would neither change a file nor report a problem.
+    pub(super) is_settled: bool,
+    /// The segment of the store that the run wrote.
+    pub(super) segment: Option<PathBuf>,
+}
+
+impl RunOutcome {
+    /// Saves the text shown for this run, for [`Project::last_run`](crate::Project::last_run).
+    pub fn remember(&self, last: LastRun, shown: &str) {
+        if self.is_settled {
+            last.remember(self.segment.clone(), shown);
+        }
+    }
+}
+
+/// The results of one paper.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct PaperRun {
+    /// The paper's code.
+    pub paper: Paper,
+    /// The manifest, restricted to the selection and with a variant's changes.
+    pub manifest: Manifest,
+    /// The problem size.
+    pub size: Size,
+    /// Everything that the cells recorded.
+    pub runs: RunTable,
+    /// The numbers behind the report's tables and figures.
+    pub report: Report,
+    /// The verdict of each claim.
+    pub claims: Vec<JudgedClaim>,
+    /// The verdicts of the committed report before this run; empty if there is none.
+    pub committed: Verdicts,
+    /// Whether these are the paper's own cells at a committed size.
+    pub is_own: bool,
+    /// The folder of the report.
+    pub folder: PathBuf,
+}
+
+impl PaperRun {
+    /// Returns a table with one row per cell: its id, replicate, outcome and axes.
+    pub fn cells(&self) -> DataFrame {
+        cells_frame(&self.runs)
+    }
+
+    /// Returns a table with one row per recorded value: `cell`, `experiment`, `metric`, `step`, `value`.
+    pub fn values(&self) -> DataFrame {
+        values_frame(&self.runs)
+    }
+
+    /// Returns the results in the form that `harness_report` renders and exports.
+    pub fn results(&self) -> Results<'_> {
+        Results {
+            manifest: &self.manifest,
+            size: self.size,
+            report: self.report.clone(),
+            claims: self.claims.clone(),
+        }
+    }
+
+    /// Returns the claims whose verdict differs from the committed one: id, before, now. Claims
+    /// that a variant cannot test do not count.
+    pub fn changed_verdicts(&self) -> Vec<(&str, &str, &'static str)> {
+        let changed = self.claims.iter().filter_map(|finding| {
+            let (before, now) = (self.committed.get(&finding.claim)?, finding.verdict.name());
+            let counts = self.is_own || finding.verdict != Verdict::Untested;
+            (before != now && counts).then_some((finding.claim.as_str(), before.as_str(), now))
+        });
+        changed.collect()
+    }
+}

@@ -1,0 +1,101 @@
+//! A run that was asked for: where its reports are written, and whether they can be, found out before
+//! anything is computed.
+
+use std::path::PathBuf;
+
+use anyhow::{Result, bail};
+use harness_report::{Provenance, check_place};
+
+use crate::error::usage_error;
+use crate::layout::COMMITTED;
+use crate::project::Project;
+use crate::request::RunRequest;
+use crate::selection::Selection;
+use crate::variant;
+use crate::writable::unwritable;
+
+/// Where the reports of a run are written.
+pub(super) struct Destination<'a> {
+    pub(super) project: &'a Project,
+    pub(super) request: &'a RunRequest,
+    slugs: Vec<&'static str>,
+    /// Whether it is of what is committed.
+    pub(super) is_committed: bool,
+    /// Holds a folder for the report of each paper.
+    pub(super) folder: PathBuf,
+}
+
+impl<'a> Destination<'a> {
+    pub(super) fn new(
+        project: &'a Project,
+        request: &'a RunRequest,
+        selection: &Selection,
+    ) -> Self {
+        let size = request.size;
+        let is_committed = selection.is_whole && COMMITTED.contains(&size) && request.out.is_none();
+        let folder = match (&request.out, variant::folder_name(request)) {
+            (Some(out), _) => out.clone(),
+            (None, Some(name)) => project.scratch(size).join(name),
+            (None, None) if is_committed => project.own_reports(size),
+            (None, None) => project.scratch(size),
+        };
+        Self {
+            project,
+            request,
+            slugs: selection
+                .papers
+                .iter()
+                .map(|selected| selected.paper.slug)
+                .collect(),
+            is_committed,
+            folder,
+        }
+    }
+
+    /// Refuses folders that hold something else than a report.
+    pub(super) fn check_places(&self) -> Result<()> {
+        for slug in &self.slugs {
+            let place = self.folder.join(slug);
+            check_place(&place).or_else(|error| usage_error(error.to_string()))?;
+        }
+        Ok(())
+    }
+
+    /// Refuses folders that cannot be written, or that have no room left.
+    pub(super) fn check_writable(&self) -> Result<()> {
+        let slugs = self.slugs.iter();
+        let mut refusals = slugs.filter_map(|slug| unwritable(&self.folder.join(slug)));
+        match (refusals.next(), &self.request.out) {
+            (None, _) => Ok(()),
+            (Some(reason), Some(out)) => usage_error(format!("--out {}: {reason}", out.display())),
+            (Some(reason), None) => bail!("cannot write into {}: {reason}", self.folder.display()),
+        }
+    }
+
+    /// Says which reports of the same name, but of other runs, will be replaced.
+    pub(super) fn warn_replaced(&self) {
+        let (Some(name), None) = (&self.request.name, &self.request.out) else {
+            return;
+        };
+        for slug in &self.slugs {
+            if let Ok(Provenance { command, .. }) = Provenance::read(&self.tables_folder(slug))
+                && command != variant::command(self.project, slug, self.request)
+                && self.folder.join(slug).is_dir()
+            {
+                self.project.warn(&format!(
+                    "`--name {name}` stood for another run until now, whose report is replaced: {command}"
+                ));
+            }
+        }
+    }
+
+    /// Where the tables of all numbers of a paper are kept.
+    pub(super) fn tables_folder(&self, slug: &str) -> PathBuf {
+        let store = self.project.store();
+        let tables = store.join("tables").join(self.request.size.name());
+        match variant::folder_name(self.request) {
+            Some(name) => tables.join(name).join(slug),
+            None => tables.join(slug),
+        }
+    }
+}

@@ -1,0 +1,92 @@
+//! From finished cells to reports and tables.
+
+use std::path::PathBuf;
+
+use anyhow::Result;
+use harness_core::{Outcome, RunTable};
+use harness_engine::{Execution, join};
+use harness_report::{Context, JudgedClaim, Origin, Report, ReportError, Results, write_parquet};
+
+use super::places::Destination;
+use crate::committed::{committed_origin, context, method};
+use crate::selection::Selected;
+use crate::variant;
+
+/// What was written of one paper.
+pub(super) struct Written {
+    /// The folder of its report.
+    pub(super) place: PathBuf,
+    pub(super) report: Report,
+    pub(super) findings: Vec<JudgedClaim>,
+    /// Why the tables in the store are not written, if so.
+    pub(super) tables: Result<(), ReportError>,
+}
+
+impl Destination<'_> {
+    /// Writes the report of a paper, and the tables of all its numbers at the same time.
+    pub(super) fn write(
+        &self,
+        selected: &Selected,
+        root_seed: u64,
+        execution: &Execution,
+    ) -> Result<Written> {
+        let Selected {
+            paper, manifest, ..
+        } = selected;
+        let (slug, size) = (paper.slug, self.request.size);
+        let empty = RunTable::default();
+        let table = execution.tables.get(slug).unwrap_or(&empty);
+        let place = self.place(slug, table);
+        let report = || {
+            let context = if self.is_committed {
+                context(self.project, manifest, size)?
+            } else {
+                Context {
+                    is_changed_grid: selected.is_changed,
+                    ..Context::default()
+                }
+            };
+            let results = Results::of_runs(manifest, paper.checks, size, table, &context);
+            let origin = if self.is_committed && place.starts_with(&self.folder) {
+                committed_origin(self.project, &place, slug, size)
+            } else {
+                Origin {
+                    command: variant::command(self.project, slug, self.request),
+                    root_seed,
+                    also: None,
+                    method: method(self.project, &place),
+                }
+            };
+            results.write(&place, &origin)?;
+            anyhow::Ok((results.report, results.claims))
+        };
+        let tables = || write_parquet(&self.tables_folder(slug), table);
+        let (tables, results) = join(tables, report);
+        let (report, findings) = results?;
+        Ok(Written {
+            place,
+            report,
+            findings,
+            tables,
+        })
+    }
+
+    /// Where a paper's report is written. One of which every cell has failed takes no committed report's
+    /// place.
+    fn place(&self, slug: &str, table: &RunTable) -> PathBuf {
+        let (place, size) = (self.folder.join(slug), self.request.size);
+        let failed = |outcome: &Outcome| matches!(outcome, Outcome::Failed { .. });
+        let is_lost = table.runs().iter().all(|run| failed(&run.outcome));
+        let is_better = |report: Report| !report.cells.iter().all(|row| failed(&row.outcome));
+        let is_own = self.folder == self.project.own_reports(size);
+        if !(is_lost && is_own && Report::read(&place).is_ok_and(is_better)) {
+            return place;
+        }
+        let place = self.project.scratch(size).join(slug);
+        self.project.warn(&format!(
+            "every cell of {slug} has failed: its committed report stays, this one is in {}",
+            place.display()
+        ));
+        place
+    }
+}

@@ -1,0 +1,231 @@
+//! Which cells a command is about, and whether they are a paper's own.
+
+use std::collections::BTreeSet;
+use std::mem::take;
+
+use anyhow::Result;
+use harness_core::manifest::{Manifest, leave_untested};
+use harness_core::seeds::ROOT_SEED;
+use harness_core::{Cell, Paper, grid};
+use harness_engine::{Engine, EngineError, Plan, PlanError, Work, par_map};
+
+use crate::axes::takes_files;
+use crate::error::{UsageError, unknown, usage_error};
+use crate::project::{LoadedPaper, Project};
+use crate::request::RunRequest;
+use crate::variant::{Change, disclaim, forget_others, known_experiment, restrict, vary};
+
+/// The most cells that the experiments of one command may have.
+const MOST_CELLS: u64 = 5_000_000;
+
+/// A paper with the cells to be run.
+#[derive(Clone, Debug)]
+pub struct Selected {
+    /// The paper's code.
+    pub paper: Paper,
+    /// The manifest, restricted to what is selected.
+    pub manifest: Manifest,
+    /// The selected cells.
+    pub cells: Vec<Cell>,
+    /// Whether axes, cases, experiments or claims are others than the paper's own.
+    pub is_changed: bool,
+}
+
+/// What the request of `run` select.
+#[derive(Clone, Debug)]
+pub struct Selection {
+    /// The papers that have selected cells.
+    pub papers: Vec<Selected>,
+    /// The root seed.
+    pub root_seed: u64,
+    /// Whether these are exactly the papers' own cells.
+    pub is_whole: bool,
+}
+
+impl Selection {
+    /// The cells of each paper, which a plan takes over.
+    pub fn take_cells(&mut self) -> Vec<Vec<Cell>> {
+        let papers = self.papers.iter_mut();
+        papers.map(|paper| take(&mut paper.cells)).collect()
+    }
+}
+
+/// Loads the papers, applies what is changed and filters.
+pub fn select(project: &Project, request: &RunRequest) -> Result<Selection> {
+    let size = request.size;
+    let root_seed = request.seed.unwrap_or(ROOT_SEED);
+    let mut papers = match (&request.generated, request.papers.as_slice()) {
+        (None, slugs) => project.load(slugs)?,
+        (Some(generated), [slug]) => vec![project.load_generated(slug, &generated.text)?],
+        (Some(_), _) => return usage_error("a generated manifest needs exactly one paper"),
+    };
+    let changes = Change::asked(request)?;
+    let is_changed = request.with.is_some() || !changes.is_empty();
+    let is_varied = is_changed || request.replicates.is_some() || root_seed != ROOT_SEED;
+    if is_varied {
+        papers = varied(project, &papers, request, &changes)?;
+    }
+    let asked = papers
+        .iter()
+        .map(|paper| grid::count(&paper.manifest, size))
+        .fold(0, u64::saturating_add);
+    if asked > MOST_CELLS {
+        return usage_error(format!(
+            "{asked} cells at size {size} are too many; at most {MOST_CELLS} are planned at once"
+        ));
+    }
+    let filtered = par_map(papers, |paper| filter(paper, request, is_changed));
+    let mut selected: Vec<Selected> = filtered.into_iter().collect::<Result<_>>()?;
+    selected.retain(|paper| !paper.cells.is_empty());
+    let is_found = |digits: &&str| {
+        let mut cells = selected.iter().flat_map(|paper| &paper.cells);
+        cells.any(|cell| starts_with(cell, digits))
+    };
+    let mut asked = request.cell.iter().flat_map(|cells| cells.split(','));
+    let missing = asked.find(|digits| !is_found(digits));
+    if selected.is_empty() || missing.is_some() {
+        let what = missing
+            .or(request.claim.as_deref())
+            .or(request.experiment.as_deref());
+        return usage_error(format!(
+            "`{}` is in none of the selected papers at size {size}",
+            what.unwrap_or_default()
+        ));
+    }
+    Ok(Selection {
+        papers: selected,
+        root_seed,
+        is_whole: !request.is_variant(),
+    })
+}
+
+/// The work that a selection asks for; `cells` are those of each paper.
+pub fn work(selection: &Selection, cells: Vec<Vec<Cell>>) -> impl Iterator<Item = Work<'_>> {
+    let papers = selection.papers.iter().zip(cells);
+    papers.map(|(selected, cells)| Work {
+        paper: &selected.paper,
+        manifest: &selected.manifest,
+        cells,
+        root_seed: selection.root_seed,
+    })
+}
+
+/// The plan of a selection. Results of other programs count as stored only where that is asked for,
+/// and it is said where they come from.
+pub fn planned<'a>(
+    project: &Project,
+    engine: &Engine,
+    selection: &'a Selection,
+    cells: Vec<Vec<Cell>>,
+    request: &RunRequest,
+) -> Result<Plan<'a>> {
+    let mut plan = engine
+        .plan(work(selection, cells))
+        .map_err(|error| with_files(selection, error))?;
+    if request.allow_mixed {
+        for (origin, count) in engine.adopt(&mut plan) {
+            project.warn(&format!("{count} results of {origin}"));
+        }
+    }
+    Ok(plan)
+}
+
+/// The error with what it leaves out: that the axis takes a file, too.
+fn with_files(selection: &Selection, error: EngineError) -> anyhow::Error {
+    let text = error.to_string();
+    if let EngineError::Plan(PlanError::Axes { cell, problem }) = &error
+        && let Some(axis) = &problem.axis
+        && let mut papers = selection.papers.iter()
+        && let Some(selected) = papers.find(|selected| cell.paper == selected.paper.slug)
+        && let Some(spec) = selected.manifest.experiment(&cell.experiment)
+        && let Some(runner) = selected.paper.runner(&spec.runs)
+        && takes_files(runner, spec, &cell.axes, axis)
+        && !text.contains("file:")
+    {
+        return UsageError(format!("{text}, or `file:PATH`")).into();
+    }
+    error.into()
+}
+
+/// The manifests with all changes; a paper that none of them touches is left out.
+fn varied(
+    project: &Project,
+    papers: &[LoadedPaper],
+    request: &RunRequest,
+    changes: &[Change],
+) -> Result<Vec<LoadedPaper>> {
+    let mut used = vec![false; changes.len()];
+    let mut varied = Vec::new();
+    for own in papers {
+        let Some(mut manifest) = vary(project, own, request, changes, &mut used)? else {
+            continue;
+        };
+        if let Some(replicates) = request.replicates {
+            let only = request.experiment.as_ref();
+            let specs = manifest.experiments.iter_mut();
+            for spec in specs.filter(|spec| only.is_none_or(|only| spec.name == *only)) {
+                spec.replicates.set(request.size, replicates);
+            }
+        }
+        // A generated manifest already describes this run.
+        if request.generated.is_none() {
+            disclaim(project, &own.manifest, &mut manifest, request);
+        }
+        varied.push(LoadedPaper {
+            paper: own.paper,
+            manifest,
+        });
+    }
+    let mut unused = changes.iter().zip(used).filter(|(_, used)| !used);
+    match unused.next() {
+        Some((change, _)) => change.unused(papers, request.size).map(|()| varied),
+        None => Ok(varied),
+    }
+}
+
+fn filter(loaded: LoadedPaper, request: &RunRequest, is_changed: bool) -> Result<Selected> {
+    let LoadedPaper {
+        paper,
+        mut manifest,
+    } = loaded;
+    let size = request.size;
+    let only_one = request.papers.len() == 1;
+    if let Some(name) = request.experiment.as_ref().filter(|_| !is_changed) {
+        known_experiment(&manifest, request)?;
+        restrict(&mut manifest, |experiment| experiment == name);
+        leave_untested(&mut manifest, size);
+    }
+    let mut cells = grid::cells(&manifest, size);
+    if let Some(id) = &request.claim {
+        if only_one && !manifest.claims.iter().any(|claim| claim.id == *id) {
+            let claims = manifest.claims.iter();
+            let known: Vec<&str> = claims.map(|claim| claim.id.as_str()).collect();
+            return usage_error(unknown("claim", id, &known));
+        }
+        manifest.claims.retain(|claim| claim.id == *id);
+        let tests = manifest.claims.iter().flat_map(|claim| &claim.tests);
+        let names: BTreeSet<String> = tests.map(|test| test.experiment.clone()).collect();
+        let specs = &mut manifest.experiments;
+        specs.retain(|spec| names.contains(&spec.name));
+        let claims = manifest.claims.iter();
+        let read = claims.flat_map(|claim| grid::claim_cells(&manifest, claim, size));
+        cells = read.collect::<BTreeSet<Cell>>().into_iter().collect();
+    }
+    if let Some(digits) = &request.cell {
+        cells.retain(|cell| digits.split(',').any(|digits| starts_with(cell, digits)));
+    }
+    if is_changed || request.experiment.is_some() || request.claim.is_some() {
+        forget_others(&mut manifest);
+    }
+    Ok(Selected {
+        paper,
+        manifest,
+        cells,
+        is_changed,
+    })
+}
+
+/// Whether a cell's identity starts with these digits.
+fn starts_with(cell: &Cell, digits: &str) -> bool {
+    cell.id().to_string().starts_with(digits)
+}

@@ -1,0 +1,318 @@
+//! What `--set`, `--case`, `--data` and `--with` make of a paper's own manifest.
+
+use std::collections::BTreeSet;
+
+use anyhow::Result;
+use harness_core::manifest::{
+    ExperimentSpec, Manifest, add_case, drop_controls, judge_apart, leave_untested, override_axis,
+};
+use harness_core::{Axes, Paper, Size, Value, grid};
+use harness_report::code;
+
+use super::record::command;
+use crate::error::{unknown, usage_error};
+use crate::own_data::Given;
+use crate::project::{LoadedPaper, Project, experiment};
+use crate::request::RunRequest;
+use crate::text::split;
+
+/// Something changed on the command line.
+pub(crate) struct Change {
+    /// As it was typed, for messages.
+    flag: String,
+    experiment: Option<String>,
+    what: What,
+}
+
+enum What {
+    Values(String, Vec<Value>),
+    Case(Axes),
+    /// Other numbers for a data set.
+    Data(String),
+}
+
+impl Change {
+    /// All that the request ask for.
+    pub(crate) fn asked(request: &RunRequest) -> Result<Vec<Self>> {
+        let sets = request.set.iter().map(|text| {
+            let flag = format!("--set {text}");
+            let Some((name, values)) = text
+                .split_once('=')
+                .filter(|(_, values)| !values.is_empty())
+            else {
+                return usage_error(format!("{flag}: expected AXIS=V1,V2"));
+            };
+            let (experiment, axis) = in_experiment(name);
+            let is_same =
+                |other: &&String| other.split_once('=').is_some_and(|(own, _)| own == name);
+            if request.set.iter().filter(is_same).count() > 1 {
+                return usage_error(format!(
+                    "{flag}: `{name}` is set twice; several values stand together: {name}=V1,V2"
+                ));
+            }
+            let values = split(values)
+                .iter()
+                .map(|text| Value::parse(text))
+                .collect();
+            Ok(Self {
+                flag,
+                experiment,
+                what: What::Values(axis.to_owned(), values),
+            })
+        });
+        let cases = request.case.iter().map(|text| {
+            let flag = format!("--case {text}");
+            let (mut experiment, mut case) = (None, Axes::new());
+            for pair in split(text) {
+                let Some((name, value)) = pair.split_once('=') else {
+                    return usage_error(format!("{flag}: expected AXIS=V,AXIS=V"));
+                };
+                let (own, axis) = in_experiment(name);
+                experiment = experiment.or(own);
+                case.set(axis, Value::parse(value));
+            }
+            Ok(Self {
+                flag,
+                experiment,
+                what: What::Case(case),
+            })
+        });
+        let data = request.data.iter().map(|text| {
+            Ok(Self {
+                flag: format!("--data {text}"),
+                experiment: None,
+                what: What::Data(Given::parse(text)?.name),
+            })
+        });
+        sets.chain(cases).chain(data).collect()
+    }
+
+    /// The experiments that it is about: the one named, else all that have its axes.
+    fn experiments(&self, paper: &Paper, manifest: &Manifest, request: &RunRequest) -> Vec<String> {
+        let named = self.experiment.as_ref().or(request.experiment.as_ref());
+        if let (Some(name), What::Values(..) | What::Case(_)) = (named, &self.what) {
+            let is_there = manifest.experiment(name).is_some();
+            // Where one paper is asked for, its lack of the experiment is the answer.
+            let is_asked = is_there || request.papers.len() == 1;
+            return is_asked.then(|| name.clone()).into_iter().collect();
+        }
+        let is_asked = |spec: &&ExperimentSpec| named.is_none_or(|name| spec.name == *name);
+        let specs = manifest
+            .experiments
+            .iter()
+            .filter(is_asked)
+            .filter(|spec| self.fits(paper, manifest, spec, request.size));
+        specs.map(|spec| spec.name.clone()).collect()
+    }
+
+    fn fits(&self, paper: &Paper, manifest: &Manifest, spec: &ExperimentSpec, size: Size) -> bool {
+        match &self.what {
+            What::Values(axis, _) => {
+                let mut controls = manifest.claims.iter().flat_map(|claim| &claim.controls);
+                let added = (spec.name.clone(), axis.clone());
+                spec.axis_names().contains(&axis.as_str())
+                    || controls.any(|control| control.adds.contains(&added))
+            }
+            What::Case(case) => {
+                let first = spec.cases.first();
+                first.is_some_and(|first| case.names().all(|name| first.get(name).is_some()))
+            }
+            What::Data(name) => spec.datasets.contains(name) && reads(paper, spec, size, name),
+        }
+    }
+
+    fn apply(&self, manifest: &mut Manifest, size: Size, experiment: &str) -> Result<()> {
+        let applied = match &self.what {
+            What::Values(axis, values) => {
+                override_axis(manifest, size, experiment, axis, values.clone())
+            }
+            What::Case(case) => add_case(manifest, experiment, case),
+            What::Data(_) => Ok(()),
+        };
+        applied.or_else(|message| usage_error(format!("{}: {message}", self.flag)))
+    }
+
+    /// That no selected paper has an experiment for it.
+    pub(crate) fn unused(&self, papers: &[LoadedPaper], size: Size) -> Result<()> {
+        let specs = papers.iter().flat_map(|paper| &paper.manifest.experiments);
+        let flag = &self.flag;
+        let axis = match &self.what {
+            What::Values(axis, _) => axis.as_str(),
+            What::Case(case) => case.names().next().unwrap_or_default(),
+            What::Data(name) => {
+                let known: BTreeSet<&str> = specs
+                    .flat_map(|spec| &spec.datasets)
+                    .map(String::as_str)
+                    .collect();
+                let known: Vec<&str> = known.into_iter().collect();
+                return usage_error(if known.contains(&name.as_str()) {
+                    format!("{flag}: no selected experiment reads `{name}` at size {size}")
+                } else {
+                    format!("{flag}: {}", unknown("data set", name, &known))
+                });
+            }
+        };
+        let known: BTreeSet<&str> = specs.flat_map(ExperimentSpec::axis_names).collect();
+        let known: Vec<&str> = known.into_iter().collect();
+        match (&self.experiment, known.contains(&axis)) {
+            (None, false) => usage_error(format!("{flag}: {}", unknown("axis", axis, &known))),
+            (None, true) => usage_error(format!("{flag}: no experiment has such cases")),
+            (Some(_), _) => {
+                usage_error(format!("{flag}: no selected paper has such an experiment"))
+            }
+        }
+    }
+}
+
+/// Whether some cell reads a data set that its experiment declares; a program in another language may
+/// always.
+fn reads(paper: &Paper, spec: &ExperimentSpec, size: Size, name: &str) -> bool {
+    if spec.waits_for(size).is_some() {
+        return false;
+    }
+    let Some(runner) = paper.runner(&spec.runs) else {
+        return true;
+    };
+    let mut points = grid::points(spec, size).into_iter();
+    points.any(|point| (runner.datasets)(&point, spec.schedule_axis()).contains(&name))
+}
+
+/// `EXPERIMENT.AXIS` or `AXIS`.
+fn in_experiment(name: &str) -> (Option<String>, &str) {
+    match name.split_once('.') {
+        Some((experiment, axis)) => (Some(experiment.to_owned()), axis),
+        None => (None, name),
+    }
+}
+
+/// A paper's manifest after all changes, restricted to the experiments that they touch; `None` if
+/// they touch none of it. Counts which changes were of use.
+pub(crate) fn vary(
+    project: &Project,
+    own: &LoadedPaper,
+    request: &RunRequest,
+    changes: &[Change],
+    used: &mut [bool],
+) -> Result<Option<Manifest>> {
+    if changes.is_empty() && request.with.is_none() {
+        return Ok(Some(own.manifest.clone()));
+    }
+    let (size, paper) = (request.size, &own.paper);
+    let written = match &request.with {
+        Some(with) => with.over(project, paper)?,
+        None => own.manifest.clone(),
+    };
+    known_experiment(&written, request)?;
+    let mut touched: BTreeSet<String> = BTreeSet::new();
+    if let Some(with) = &request.with {
+        touched.extend(with.touches(&written));
+    }
+    let mut manifest = written.clone();
+    let mut is_touched = changes.is_empty();
+    for (change, used) in changes.iter().zip(used) {
+        for name in change.experiments(paper, &written, request) {
+            change.apply(&mut manifest, size, &name)?;
+            touched.insert(name);
+            (*used, is_touched) = (true, true);
+        }
+    }
+    if !is_touched {
+        return Ok(None);
+    }
+    judge_apart(&written, &mut manifest, size);
+    let only = request.experiment.as_deref();
+    restrict(&mut manifest, |name| {
+        let is_touched = touched.is_empty() || touched.contains(name);
+        is_touched && only.is_none_or(|only| only == name)
+    });
+    leave_untested(&mut manifest, size);
+    drop_controls(&mut manifest, paper, size);
+    Ok(Some(manifest))
+}
+
+/// Keeps some experiments and the claims that read one of them.
+pub(crate) fn restrict(manifest: &mut Manifest, keep: impl Fn(&str) -> bool) {
+    manifest.experiments.retain(|spec| keep(&spec.name));
+    manifest
+        .claims
+        .retain(|claim| claim.tests.iter().any(|test| keep(&test.experiment)));
+}
+
+/// Drops what is said of claims that are not there.
+pub(crate) fn forget_others(manifest: &mut Manifest) {
+    manifest.coverage.clear();
+    let claims = &manifest.claims;
+    manifest.deviations.retain_mut(|deviation| {
+        let touched_all = deviation.claims.is_empty();
+        deviation
+            .claims
+            .retain(|id| claims.iter().any(|claim| claim.id == *id));
+        touched_all || !deviation.claims.is_empty()
+    });
+}
+
+/// Takes out what was written about the paper's own results, and says what this is instead.
+pub(crate) fn disclaim(
+    project: &Project,
+    own: &Manifest,
+    manifest: &mut Manifest,
+    request: &RunRequest,
+) {
+    let command = code(&command(project, &own.paper.slug, request));
+    let with = request.with.as_ref().map(|with| &with.extends.claims);
+    let other: Vec<&str> = with.into_iter().flatten().map(String::as_str).collect();
+    let but = match other.as_slice() {
+        [] => String::new(),
+        ids => format!(", but for {}", ids.join(", ")),
+    };
+    let title = &own.paper.title;
+    manifest.paper.title = match &request.name {
+        Some(name) => format!("Variant {name} of “{title}”"),
+        None => format!("A variant of “{title}”"),
+    };
+    manifest.paper.summary = format!(
+        "> [!IMPORTANT]\n\
+         > **This is not the paper's own experiment**, but a variant of it: {command}. The criteria \
+         are the paper's own{but}; nothing here was written after looking at these results."
+    );
+    manifest.paper.answers = None;
+    manifest.paper.formula = None;
+    for spec in &mut manifest.experiments {
+        let Some(own) = own.experiment(&spec.name) else {
+            continue;
+        };
+        if spec.analysis == own.analysis {
+            spec.analysis.clear();
+        }
+        for figure in &mut spec.figures {
+            let same = own.figures.iter().find(|own| own.id == figure.id);
+            if same.is_some_and(|own| own.title == figure.title) {
+                figure.title = format!("{} against {}", figure.y_label, figure.x_label);
+            }
+            if same.is_some_and(|own| own.caption == figure.caption) {
+                figure.caption.clear();
+            }
+        }
+        for table in &mut spec.tables {
+            let same = own.tables.iter().find(|own| own.id == table.id);
+            if same.is_some_and(|own| own.title == table.title) {
+                table.title = table.metrics.join(", ");
+            }
+        }
+    }
+    for control in manifest
+        .claims
+        .iter_mut()
+        .flat_map(|claim| &mut claim.controls)
+    {
+        control.finding = None;
+    }
+}
+
+/// Refuses an experiment that the one paper asked for does not have.
+pub(crate) fn known_experiment(manifest: &Manifest, request: &RunRequest) -> Result<()> {
+    match &request.experiment {
+        Some(name) if request.papers.len() == 1 => experiment(manifest, name).map(drop),
+        _ => Ok(()),
+    }
+}

@@ -1,0 +1,258 @@
+//! How a variant is named and remembered.
+//!
+//! Each variant has a place of its own for its report and tables, so that it overwrites neither the whole
+//! run's nor another's, and a record in the store, `variants/DIGEST.json`, by which `clean` knows that its
+//! cells are still wanted.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::io::ErrorKind;
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context as _, Result};
+use harness_core::{Size, user_file};
+use harness_report::write_atomically;
+use serde_json::{Value, json};
+
+use crate::layout::VARIANTS;
+use crate::own_data;
+use crate::project::Project;
+use crate::request::RunRequest;
+use crate::text::{quoted, split};
+
+/// The command that makes one paper's report again.
+pub(crate) fn command(project: &Project, slug: &str, request: &RunRequest) -> String {
+    if let Some(generated) = &request.generated {
+        return generated.command.clone();
+    }
+    let size = request.size;
+    let mut flags = request.flags();
+    let mut place = slug.to_owned();
+    if let Some(experiment) = &request.experiment {
+        place = format!("{slug}/{experiment}");
+        flags.drain(..2);
+    }
+    let command = format!("{} run {place} --size {size}", project.call());
+    flags.iter().fold(command, |command, word| {
+        format!("{command} {}", quoted(word))
+    })
+}
+
+/// The name of a variant's folder; `None` for a paper's own cells. It is the one that the user gave;
+/// a run that differs in its seed alone is `seed-N`, any other a digest of what it changes.
+pub(crate) fn folder_name(request: &RunRequest) -> Option<String> {
+    let flags = request.flags();
+    let name = match (&request.name, flags.as_slice()) {
+        (_, []) => return None,
+        (Some(name), _) => name.clone(),
+        (None, [flag, seed]) if flag == "--seed" => format!("seed-{seed}"),
+        _ => digest(&flags, request),
+    };
+    Some(format!("{PREFIX}{name}"))
+}
+
+/// Before the names of variants' folders, which stand beside those of whole runs.
+pub(crate) const PREFIX: &str = "variant-";
+
+/// The folders that hold the reports of a variant, of the smallest size first.
+pub(crate) fn folders(root: &Path, name: &str) -> Vec<PathBuf> {
+    let place = |size: Size| root.join("scratch").join(size.name());
+    let folders = Size::ALL.map(|size| place(size).join(format!("{PREFIX}{name}")));
+    folders.into_iter().filter(|path| path.is_dir()).collect()
+}
+
+fn digest(words: &[String], request: &RunRequest) -> String {
+    let mut hasher = blake3::Hasher::new();
+    if let Some(with) = &request.with {
+        hasher.update(with.text.as_bytes());
+    }
+    for word in words {
+        hasher.update(&(word.len() as u64).to_le_bytes());
+        hasher.update(word.as_bytes());
+    }
+    hasher.finalize().to_hex()[..12].to_owned()
+}
+
+/// Notes in a store that the cells of a variant are wanted; `datasets` is where it has its data.
+pub fn record(store: &Path, datasets: &Path, request: &RunRequest) -> Result<()> {
+    if !request.is_variant() {
+        return Ok(());
+    }
+    let mut words = RunRequest {
+        data: own_data::copies(datasets, request)?,
+        ..request.clone()
+    }
+    .to_words();
+    let folder = store.join(VARIANTS);
+    if let Some(with) = &request.with {
+        // The file may change or go; what it said is what was run.
+        let copy = format!("{}.toml", blake3::hash(with.text.as_bytes()).to_hex());
+        write_atomically(&folder.join(&copy), with.text.as_bytes())?;
+        let own = with.path.display().to_string();
+        for word in words.iter_mut().filter(|word| **word == own) {
+            word.clone_from(&copy);
+        }
+    }
+    let path = folder.join(format!("{}.json", digest(&words, request)));
+    let files = files(request);
+    let text = json!({ "schema": 1, "arguments": words, "files": files }).to_string();
+    write_atomically(&path, text.as_bytes())?;
+    Ok(())
+}
+
+/// What the files held that axes name as `file:PATH`, as digests.
+fn files(request: &RunRequest) -> BTreeMap<String, String> {
+    let texts = request.set.iter().chain(&request.case);
+    let values = texts.flat_map(|text| split(text));
+    let paths = values.filter_map(|value| Some(value.split_once("file:")?.1.to_owned()));
+    let with = request.with.iter();
+    let strings = with.flat_map(|with| with.text.split(['"', '\'']));
+    let named = strings.filter_map(|text| Some(text.strip_prefix("file:")?.to_owned()));
+    let paths = paths.chain(named);
+    let digest = |path: &str| Some(blake3::hash(&user_file::bytes(path).ok()?).to_string());
+    paths
+        .filter_map(|path| digest(&path).map(|digest| (path, digest)))
+        .collect()
+}
+
+/// A file that a recorded variant was run with and that holds something else now, or is another one
+/// because the path starts from another folder.
+pub(crate) fn changed_file(record: &Path, request: &RunRequest) -> Result<Option<String>> {
+    let value: Value = serde_json::from_str(&fs::read_to_string(record)?)?;
+    let mut now = files(request).into_iter();
+    let changed = now.find(|(path, digest)| {
+        let then = value["files"][path].as_str();
+        then.is_some_and(|then| then != digest)
+    });
+    Ok(changed.map(|(path, _)| path))
+}
+
+/// The variants recorded in a store, each with the file that says so.
+pub(crate) fn recorded(store: &Path) -> Result<Vec<(PathBuf, RunRequest)>> {
+    let folder = store.join(VARIANTS);
+    let entries = match fs::read_dir(&folder) {
+        Ok(entries) => entries,
+        Err(error) if error.kind() == ErrorKind::NotFound => return Ok(Vec::new()),
+        Err(error) => return Err(error).with_context(|| folder.display().to_string()),
+    };
+    let mut recorded = Vec::new();
+    for entry in entries {
+        let path = entry.with_context(|| folder.display().to_string())?.path();
+        if path
+            .extension()
+            .is_some_and(|extension| extension == "json")
+            && let Some(request) = read(&path)
+        {
+            recorded.push((path, request));
+        }
+    }
+    recorded.sort_by(|a, b| a.0.cmp(&b.0));
+    Ok(recorded)
+}
+
+/// Whether a name is one of those under which `--with` files are kept: what is called otherwise is
+/// neither read nor removed.
+fn is_copy(name: &str) -> bool {
+    let digits = name.strip_suffix(".toml").unwrap_or_default();
+    digits.len() == 64 && digits.bytes().all(|digit| digit.is_ascii_hexdigit())
+}
+
+/// A record of ours; `None` for anything else.
+fn read(path: &Path) -> Option<RunRequest> {
+    let value: Value = serde_json::from_str(&fs::read_to_string(path).ok()?).ok()?;
+    let words: Option<Vec<&str>> = value
+        .get("arguments")?
+        .as_array()?
+        .iter()
+        .map(Value::as_str)
+        .collect();
+    let mut words: Vec<String> = words?.into_iter().map(str::to_owned).collect();
+    if let Some(flag) = words.iter().position(|word| word == "--with") {
+        let copy = words.get(flag + 1).filter(|copy| is_copy(copy))?;
+        let copy = path.with_file_name(copy);
+        copy.to_str()?.clone_into(&mut words[flag + 1]);
+    }
+    for place in 1..words.len() {
+        if words[place - 1] == "--data" {
+            // The tables stand beside the record, wherever the project has been moved.
+            let (name, copy) = words[place].split_once('=')?;
+            let (_, below) = copy.rsplit_once(&format!("/{VARIANTS}/"))?;
+            let copy = path.with_file_name(below);
+            words[place] = format!("{name}={}", copy.to_str()?.replace(',', "\\,"));
+        }
+    }
+    RunRequest::from_words(words).ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use harness_core::seeds::ROOT_SEED;
+
+    use super::*;
+
+    #[test]
+    fn a_variant_is_known_by_what_it_changes() {
+        let own = RunRequest::default();
+        let seed = |seed| RunRequest {
+            seed: Some(seed),
+            ..RunRequest::default()
+        };
+        assert_eq!(folder_name(&own), None);
+        assert_eq!(folder_name(&seed(ROOT_SEED)), None, "the paper's own seed");
+        let jobs = RunRequest {
+            jobs: Some(3),
+            ..seed(7)
+        };
+        assert_eq!(folder_name(&jobs), folder_name(&seed(7)));
+        assert_ne!(folder_name(&seed(7)), folder_name(&seed(8)));
+        let set = |texts: &[&str]| {
+            folder_name(&RunRequest {
+                set: texts.iter().map(|text| (*text).to_owned()).collect(),
+                ..RunRequest::default()
+            })
+        };
+        assert_ne!(set(&["a.b=1", "c.d=2"]), set(&["a.b=1--setc.d=2"]));
+    }
+
+    #[test]
+    fn a_record_gives_the_arguments_back() {
+        let folder = harness_testkit::tempfile::tempdir().expect("a folder");
+        let request = RunRequest {
+            papers: vec!["p".into()],
+            size: Size::Smoke,
+            set: vec!["a.b=file:x y,-1".into()],
+            seed: Some(7),
+            ..RunRequest::default()
+        };
+        let note = |request| record(folder.path(), Path::new(""), request);
+        note(&request).expect("written");
+        note(&RunRequest::default()).expect("nothing to write");
+        fs::write(folder.path().join("variants/mine.json"), "{}").expect("written");
+        // No record leads to a file elsewhere, which cleaning would remove.
+        let other = json!({ "arguments": ["run", "--with", "../other.toml"] }).to_string();
+        fs::write(folder.path().join("variants/other.json"), other).expect("written");
+        fs::write(folder.path().join("other.toml"), "").expect("written");
+        let recorded = recorded(folder.path()).expect("readable");
+        let [(_, found)] = recorded.as_slice() else {
+            panic!("one variant: {recorded:?}");
+        };
+        assert_eq!(format!("{found:?}"), format!("{request:?}"));
+    }
+
+    #[test]
+    fn the_tables_of_a_variant_are_found_where_the_project_is_now() {
+        let folder = harness_testkit::tempfile::tempdir().expect("a folder");
+        let [old, new] = ["old", "new"].map(|name| folder.path().join(name));
+        let request = RunRequest {
+            data: vec!["iris=mine.csv".into(), "wine=other.csv".into()],
+            ..RunRequest::default()
+        };
+        let datasets = old.join(VARIANTS).join("data-0123456789ab");
+        record(&old, &datasets, &request).expect("written");
+        fs::rename(&old, &new).expect("a new name");
+        let recorded = recorded(&new).expect("readable");
+        let datasets = new.join(VARIANTS).join("data-0123456789ab");
+        let copies = own_data::copies(&datasets, &request).expect("well-formed");
+        assert_eq!(recorded[0].1.data, copies);
+    }
+}

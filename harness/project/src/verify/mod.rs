@@ -1,0 +1,263 @@
+//! Reruns cells without the cache and compares them with the committed reports.
+
+mod comparison;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use anyhow::Result;
+use harness_core::seeds::ROOT_SEED;
+use harness_core::{Cell, Outcome, Run, RunTable, Size, grid};
+use harness_engine::{Execution, Work};
+use harness_report::{PROVENANCE_FILE, Provenance, Verified};
+
+use crate::committed::committed_folder;
+use crate::error::usage_error;
+use crate::execution::{execute, threads};
+use crate::observer::Purpose;
+use crate::project::{LoadedPaper, Project};
+use crate::scratch::Scratch;
+use comparison::Comparison;
+
+/// What to verify. The default is every paper at size quick.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct VerifyRequest {
+    /// Slugs; all papers if empty.
+    pub papers: Vec<String>,
+    /// Quick or full.
+    pub size: Size,
+    /// Reruns only a sample of cells worth about this many CPU minutes.
+    pub minutes: Option<f64>,
+    /// Seeds the choice of that sample.
+    pub pick: String,
+    /// Records a successful verification in each report's provenance.
+    pub stamp: bool,
+    /// The number of parallel jobs; one per core by default.
+    pub jobs: Option<u32>,
+}
+
+/// The result of a verification.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct Verification {
+    /// The number of cells compared.
+    pub cells: usize,
+    /// The number of report files compared.
+    pub files: usize,
+    /// What could not be compared, such as cells whose dataset is absent.
+    pub not_compared: Vec<String>,
+    /// One line per difference.
+    pub differences: Vec<String>,
+    /// Papers that could not be stamped, with the reason.
+    pub unstamped: Vec<(&'static str, String)>,
+}
+
+impl Verification {
+    /// Returns whether something was compared, nothing differed and no stamp was refused.
+    pub const fn is_success(&self) -> bool {
+        self.cells > 0 && self.differences.is_empty() && self.unstamped.is_empty()
+    }
+}
+
+impl Project {
+    /// Reruns all committed cells, or a sample, and returns every difference.
+    pub fn verify(&self, request: &VerifyRequest) -> Result<Verification> {
+        verify(self, request)
+    }
+}
+
+fn verify(project: &Project, request: &VerifyRequest) -> Result<Verification> {
+    let size = request.size;
+    if !matches!(size, Size::Quick | Size::Paper) {
+        return usage_error(format!(
+            "--size {size}: only quick and full reports are committed"
+        ));
+    }
+    let mut papers = project.load(&request.papers)?;
+    let mut without = Vec::new();
+    papers.retain(|loaded| {
+        let slug = loaded.paper.slug;
+        let is_there = committed_folder(project, size, slug).is_dir();
+        without.extend((!is_there).then_some(slug));
+        is_there
+    });
+    if !request.papers.is_empty() && !without.is_empty() {
+        let names = without.join(", ");
+        return usage_error(format!("no report of size {size} of {names}"));
+    }
+    if papers.is_empty() {
+        return usage_error(format!("none of these papers has a report of size {size}"));
+    }
+    let sample = request.minutes.map(|minutes| Sample {
+        seconds: 60.0 * minutes,
+        pick: &request.pick,
+        every_experiment: request.stamp,
+    });
+    let work: Vec<Work<'_>> = match &sample {
+        None => papers
+            .iter()
+            .map(|p| Work::whole(&p.paper, &p.manifest, size, ROOT_SEED))
+            .collect(),
+        Some(sample) => sample.choose(project, &papers, size)?,
+    };
+    let scratch = Scratch::new(&project.store(), project.observer())?;
+    let engine = project.engine(scratch.path().join("store"), project.datasets())?;
+    let plan = engine.plan(work)?;
+    if plan.jobs().is_empty() {
+        return match request.minutes {
+            Some(minutes) => usage_error(format!(
+                "--minutes {minutes}: no cell is as short, so nothing would be compared"
+            )),
+            None => usage_error("the papers have no cells, so nothing would be compared"),
+        };
+    }
+    let mut notes = vec![format!(
+        "{} cells to compare at size {size}",
+        plan.jobs().len()
+    )];
+    let left_out = |slug| format!("{slug} has no report of size {size}, so it is left out");
+    notes.extend(without.iter().map(left_out));
+    let jobs = threads(request.jobs);
+    let execution = execute(project, &engine, &plan, jobs, Purpose::Verify, &notes)?.execution;
+    let mut comparison = Comparison::default();
+    for loaded in &papers {
+        comparison.cells(project, loaded, size, &execution)?;
+        if sample.is_none() {
+            comparison.files(project, loaded, size, &execution, scratch.path())?;
+        }
+    }
+    let mut verification = Verification {
+        cells: comparison.cells,
+        files: comparison.files,
+        not_compared: comparison.not_compared(),
+        differences: comparison.differences,
+        unstamped: Vec::new(),
+    };
+    if request.stamp && verification.is_success() {
+        for loaded in &papers {
+            let problem = stamp(project, loaded, size, &execution)?;
+            verification
+                .unstamped
+                .extend(problem.map(|problem| (loaded.paper.slug, problem)));
+        }
+    }
+    Ok(verification)
+}
+
+/// Notes in a report's provenance how much of it was run again from the present sources; gives the
+/// reason if that is too little to stand for them.
+fn stamp(
+    project: &Project,
+    loaded: &LoadedPaper,
+    size: Size,
+    execution: &Execution,
+) -> Result<Option<String>> {
+    let slug = loaded.paper.slug;
+    let folder = committed_folder(project, size, slug);
+    if !folder.join(PROVENANCE_FILE).exists() {
+        return Ok(Some("a report of this size has no provenance".into()));
+    }
+    let runs = execution.tables.get(slug).map_or(&[][..], RunTable::runs);
+    // What is skipped here for want of data cannot be compared; a skipped cell was looked at.
+    let looked_at: BTreeSet<&str> = runs.iter().map(|run| &*run.cell.experiment).collect();
+    let all = grid::cells(&loaded.manifest, size);
+    if let Some(cell) = all
+        .iter()
+        .find(|cell| !looked_at.contains(&*cell.experiment))
+    {
+        let experiment = &cell.experiment;
+        return Ok(Some(format!("no cell of `{experiment}` was compared")));
+    }
+    let is_skipped = |run: &&Run| matches!(run.outcome, Outcome::Skipped { .. });
+    let cells = runs.len() - runs.iter().filter(is_skipped).count();
+    if cells == 0 {
+        return Ok(Some("no cell was compared".into()));
+    }
+    let mut provenance = Provenance::read(&folder)?;
+    provenance.verified = Some(Verified {
+        source_digest: project.source_digest(slug),
+        revision: project.revision().0,
+        cells,
+        of: all.len(),
+    });
+    provenance.write(&folder)?;
+    Ok(None)
+}
+
+/// Which cells are run again when there is no time for all.
+struct Sample<'a> {
+    seconds: f64,
+    pick: &'a str,
+    /// Whether one cell of every experiment is taken, whatever time it needs.
+    every_experiment: bool,
+}
+
+impl Sample<'_> {
+    /// Cells in the order of a hash of their identity and of `pick`, until the time is used up.
+    /// Times are the experiments' means in the committed provenance, if there is one.
+    fn choose<'p>(
+        &self,
+        project: &Project,
+        papers: &'p [LoadedPaper],
+        size: Size,
+    ) -> Result<Vec<Work<'p>>> {
+        let mut cells = Vec::new();
+        for (place, loaded) in papers.iter().enumerate() {
+            let folder = committed_folder(project, size, loaded.paper.slug);
+            let times = if folder.join(PROVENANCE_FILE).exists() {
+                Provenance::read(&folder)?.experiment_seconds
+            } else {
+                BTreeMap::new()
+            };
+            let own = grid::cells(&loaded.manifest, size);
+            let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
+            for cell in &own {
+                *counts.entry(&cell.experiment).or_default() += 1;
+            }
+            let seconds = |cell: &Cell| {
+                let all = times.get(cell.experiment.as_str()).copied();
+                // The set-ups that it shared in that run are made for it alone here.
+                (all.unwrap_or(1.0) / counts[cell.experiment.as_str()] as f64).max(0.05)
+            };
+            cells.extend(own.iter().map(|cell| {
+                let mut hasher = blake3::Hasher::new();
+                hasher.update(&cell.id().0);
+                hasher.update(self.pick.as_bytes());
+                (
+                    *hasher.finalize().as_bytes(),
+                    seconds(cell),
+                    place,
+                    cell.clone(),
+                )
+            }));
+        }
+        cells.sort_by_key(|(hash, ..)| *hash);
+        let mut left = self.seconds;
+        let mut chosen: Vec<Vec<Cell>> = vec![Vec::new(); papers.len()];
+        let mut seen = BTreeSet::new();
+        for (_, seconds, place, cell) in cells {
+            let is_first = seen.insert((place, cell.experiment.to_string()));
+            if seconds <= left || is_first && self.every_experiment {
+                left -= seconds;
+                chosen[place].push(cell);
+            }
+        }
+        let work = papers.iter().zip(chosen).map(|(loaded, cells)| Work {
+            paper: &loaded.paper,
+            manifest: &loaded.manifest,
+            cells,
+            root_seed: ROOT_SEED,
+        });
+        Ok(work.collect())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Verification;
+
+    #[test]
+    fn comparing_nothing_is_no_success() {
+        assert!(!Verification::default().is_success());
+    }
+}

@@ -1,0 +1,172 @@
+//! The library used without the command line.
+
+use std::fs;
+use std::sync::atomic::AtomicBool;
+use std::sync::{Arc, Mutex};
+
+use example_paper::PAPER;
+use harness_project::{
+    Batch, BuildFacts, Config, ErrorKind, ExportRequest, Format, GeneratedManifest, Monitor,
+    Observer, PaperFacts, Progress, Project, RunRequest, Size, VerifyRequest,
+};
+use harness_testkit::tempfile::{TempDir, tempdir};
+
+const FACTS: BuildFacts = BuildFacts {
+    papers: &[PaperFacts {
+        slug: "my-paper",
+        sources: "sources",
+        shared: "shared",
+        packages: "packages",
+    }],
+    toolchain: "toolchain",
+    ..BuildFacts::UNSTATED
+};
+
+/// The example's manifest with a problem that is small at every size.
+fn manifest(dimension: usize) -> String {
+    let text = PAPER.manifest.replace("quick = 1e4", "quick = 300");
+    text.replace("dimension = 1000", &format!("dimension = {dimension}"))
+}
+
+fn open(dimension: usize, config: Config) -> (TempDir, Project) {
+    let folder = tempdir().expect("a folder");
+    let paper = folder.path().join("papers/my-paper");
+    fs::create_dir_all(&paper).expect("a folder");
+    fs::write(paper.join("paper.toml"), manifest(dimension)).expect("written");
+    let project = Project::open(folder.path(), config).expect("a project");
+    (folder, project)
+}
+
+fn config() -> Config {
+    Config::new(&[&PAPER], FACTS)
+}
+
+fn smoke() -> RunRequest {
+    RunRequest::new("my-paper", Size::Smoke)
+}
+
+#[test]
+fn two_projects_are_independent() {
+    let projects = [3, 5].map(|dimension| (dimension, open(dimension, config())));
+    std::thread::scope(|scope| {
+        for (dimension, (folder, project)) in &projects {
+            scope.spawn(move || {
+                let outcome = project.run(&smoke()).expect("it runs");
+                assert!(outcome.folder.starts_with(folder.path()));
+                assert_eq!((outcome.summary.ran, outcome.summary.cached), (4, 0));
+                for run in outcome.papers[0].runs.runs() {
+                    let value = run.cell.axes.get("dimension").expect("an axis");
+                    assert_eq!(value.to_string(), dimension.to_string());
+                }
+                assert_eq!(project.run(&smoke()).expect("it runs").summary.cached, 4);
+            });
+        }
+    });
+}
+
+#[test]
+fn a_report_can_be_verified_and_compared() {
+    let (_folder, project) = open(3, config());
+    let mut request = RunRequest::new("my-paper", Size::Quick);
+    project.run(&request).expect("it runs");
+    let verification = project.verify(&VerifyRequest::default()).expect("it runs");
+    assert_eq!(verification.differences, [""; 0]);
+    assert_eq!(verification.cells, 20);
+    request.seed = Some(7);
+    project.run(&request).expect("it runs");
+    let comparisons = project.compare("quick", &["seed-7".to_owned()]);
+    assert_eq!(comparisons.expect("both exist")[0].reports, 1);
+}
+
+#[test]
+fn a_generated_manifest_is_a_variant_like_any_other() {
+    let (folder, project) = open(3, config());
+    let mut request = smoke();
+    request.name = Some("mine".to_owned());
+    request.generated = Some(GeneratedManifest {
+        text: manifest(7),
+        command: "reproduce mine".to_owned(),
+    });
+    let outcome = project.run(&request).expect("it runs");
+    assert!(outcome.folder.ends_with("scratch/smoke/variant-mine"));
+    let cleanup = project.clean(true, |_| Ok(0)).expect("cleaned");
+    assert_eq!((cleanup.store.kept, cleanup.store.removed), (4, 0));
+    let export = ExportRequest::new("mine", Format::Csv, folder.path().join("out"));
+    assert_eq!(project.export(&export).expect("exported").cells, 4);
+    let cells = fs::read_to_string(folder.path().join("out/cells.csv")).expect("a file");
+    assert!(
+        cells.lines().skip(1).all(|row| row.contains(",7,")),
+        "{cells}"
+    );
+}
+
+#[test]
+fn a_manifest_is_kept_in_memory_once() {
+    let (_folder, project) = open(3, config());
+    let load = |text: &str| {
+        project
+            .load_generated("my-paper", text)
+            .expect("valid")
+            .paper
+            .manifest
+    };
+    assert!(std::ptr::eq(load(&manifest(7)), load(&manifest(7))));
+    assert!(std::ptr::eq(load(PAPER.manifest), PAPER.manifest));
+}
+
+/// Collects warnings and stops every batch at once.
+#[derive(Default)]
+struct Impatient(Mutex<Vec<String>>);
+
+struct Stopped(AtomicBool);
+
+impl Progress for Stopped {}
+
+impl Monitor for Stopped {
+    fn stop_flag(&self) -> &AtomicBool {
+        &self.0
+    }
+}
+
+impl Observer for Impatient {
+    fn warning(&self, message: &str) {
+        self.0.lock().expect("no panic").push(message.to_owned());
+    }
+
+    fn monitor(&self, _: &Batch<'_, '_>) -> Box<dyn Monitor> {
+        Box::new(Stopped(AtomicBool::new(true)))
+    }
+}
+
+#[test]
+fn an_observer_can_stop_a_run() {
+    let mut config = config();
+    config.observer = Arc::new(Impatient::default());
+    let (folder, project) = open(3, config);
+    let error = project.run(&smoke()).expect_err("stopped");
+    assert_eq!(ErrorKind::of(&error), ErrorKind::Interrupted);
+    assert!(!folder.path().join("scratch/smoke/my-paper").exists());
+}
+
+#[test]
+fn results_of_an_unknown_build_are_not_cached() {
+    let observer = Arc::new(Impatient::default());
+    let mut config = config();
+    config.facts.papers = &[];
+    config.observer = observer.clone();
+    let (_folder, project) = open(3, config);
+    let engine = project.engine(project.store(), project.datasets());
+    assert!(engine.expect("it opens").store().is_temporary());
+    assert!(observer.0.lock().expect("no panic")[0].contains("state_facts"));
+}
+
+#[test]
+fn invalid_requests_are_usage_errors() {
+    let (_folder, project) = open(3, config());
+    let mut escaping = smoke();
+    escaping.name = Some("../elsewhere".to_owned());
+    for request in [escaping, RunRequest::new("no-paper", Size::Smoke)] {
+        let error = project.run(&request).expect_err("refused");
+        assert_eq!(ErrorKind::of(&error), ErrorKind::Usage, "{error}");
+    }
+}

@@ -308,7 +308,13 @@ impl Project {
         let file = self.manifest_name(paper.slug);
         let text = manifest_text(&self.root.join(&file))
             .map_err(|problem| format!("{file}: {problem}"))?;
-        let loaded = self.parse(paper, text, datasets)?;
+        let mut loaded = self.parse(paper, text, datasets)?;
+        if let Ok(example) = fs::read_to_string(self.root.join(&file).with_file_name("EXAMPLE.md"))
+        {
+            let mut annotations = loaded.manifest.annotations();
+            annotations.example = example;
+            loaded.manifest.set_annotations(&annotations);
+        }
         let mut known = self.loaded.lock().unwrap_or_else(PoisonError::into_inner);
         known.insert(paper.slug, loaded.clone());
         Ok(loaded)

@@ -1,4 +1,4 @@
-//! The command line.
+//! Command-line arguments and help texts.
 
 use std::env;
 use std::path::PathBuf;
@@ -13,23 +13,23 @@ mod run;
 pub(crate) use self::cluster::{MergeArguments, Scheduler, SubmitArguments, WorkArguments};
 pub(crate) use self::run::RunArguments;
 
-/// Runs published optimisation and learning-theory results again and judges their claims
+/// Reproduce published results in optimisation and learning theory, and test their claims
 #[derive(Debug, Parser)]
 #[command(
     name = "reproduce",
     version,
     disable_help_subcommand = true,
-    after_help = "Without a command: run every paper at size quick and rewrite reports/quick.\n\
+    after_help = "Without a command, runs every paper at size quick and rewrites reports/quick.\n\
         `reproduce PAPER` is short for `reproduce run PAPER`.\n\n\
         Examples:\n  \
         cargo reproduce                                 all papers at size quick\n  \
         cargo reproduce sgd-max-margin                  one paper\n  \
         cargo reproduce run sgd-max-margin --claim C2   one claim\n  \
-        cargo reproduce show sgd-max-margin/rates       what can be set\n  \
+        cargo reproduce show sgd-max-margin/rates       the axes that --set can change\n  \
         cargo reproduce run sgd-max-margin/rates --set step-factor=0.5,1 --name steps\n  \
-        cargo reproduce compare quick steps             what that variant changes\n\n\
-        Exit codes: 0 all is well, 1 a difference or a failed cell, 2 wrong input,\n\
-        128 and the signal's number if it was interrupted (130 after Ctrl-C)."
+        cargo reproduce compare quick steps             compare that variant with the paper's run\n\n\
+        Exit codes: 0 success, 1 a difference or a failed cell, 2 invalid input,\n\
+        128 plus the signal number if interrupted (130 after Ctrl-C)."
 )]
 pub(crate) struct Arguments {
     #[command(subcommand)]
@@ -39,7 +39,7 @@ pub(crate) struct Arguments {
     pub(crate) common: Common,
 }
 
-/// The command line, with examples that call the program as the reader does: through cargo, or by its name.
+/// Returns the parser. Its examples omit `cargo` unless the program was started through it.
 pub(crate) fn command() -> clap::Command {
     let command = Arguments::command();
     if env::var_os("CARGO").is_some() {
@@ -55,22 +55,26 @@ pub(crate) fn command() -> clap::Command {
     named(command).mut_subcommands(named)
 }
 
-/// What every command takes.
+/// Options that every command accepts.
 #[derive(Clone, Debug, Args)]
 pub(crate) struct Common {
-    /// The repository; by default the nearest one above
+    /// Project folder [default: the nearest one at or above the current folder]
     #[arg(long, global = true, value_name = "DIR")]
     pub(crate) root: Option<PathBuf>,
 
-    /// Where finished cells are kept; by default runs/, without a repository the user's cache folder
+    /// Result cache [default: runs/ in the project, or the user's cache folder]
     #[arg(long, global = true, value_name = "DIR")]
     pub(crate) store: Option<PathBuf>,
 
-    /// No progress and no summary; errors only
+    /// Print errors only
     #[arg(long, short, global = true)]
     pub(crate) quiet: bool,
 
-    /// Machine-readable results on standard output
+    /// Print every claim, in `run` and `search`
+    #[arg(long, short, global = true, conflicts_with = "quiet")]
+    pub(crate) verbose: bool,
+
+    /// Print results as JSON
     #[arg(long, global = true, conflicts_with = "quiet")]
     pub(crate) json: bool,
 }
@@ -80,15 +84,25 @@ pub(crate) enum Command {
     /// List papers, experiments and claims
     #[command(after_help = "Example: cargo reproduce list sgd-max-margin")]
     List {
-        /// Only these papers, in full
+        /// Papers to list with their experiments and claims
         papers: Vec<String>,
     },
-    /// Validate manifests, data sets and committed reports; run nothing
+    /// Find papers and claims by keyword
+    #[command(after_help = "Examples:\n  \
+        cargo reproduce search error feedback\n  \
+        cargo reproduce search learning rate --verbose\n\n\
+        Searches titles, authors, keywords, answers and claims. Exits with code 1 if nothing matches.")]
+    Search {
+        /// Words that must all occur, each as the start of a word
+        #[arg(required = true)]
+        words: Vec<String>,
+    },
+    /// Validate manifests, datasets and committed reports without running anything
     #[command(after_help = "Examples:\n  \
         cargo reproduce check\n  \
         cargo reproduce check mine.toml")]
     Check {
-        /// Only these papers, or files for `run --with`
+        /// Papers, or files for `run --with` [default: all papers]
         #[arg(value_name = "PAPER|FILE.toml")]
         papers: Vec<String>,
     },
@@ -99,120 +113,121 @@ pub(crate) enum Command {
         cargo reproduce show sgd-max-margin/rates --cells --size full\n  \
         cargo reproduce show sgd-max-margin/rates/3f2a91c0d4e5 --plot")]
     Show {
-        /// PAPER, PAPER/EXPERIMENT or PAPER/EXPERIMENT/CELL (the first digits of its identity)
+        /// PAPER, PAPER/EXPERIMENT or PAPER/EXPERIMENT/CELL, where CELL is a prefix of the cell's id
         what: String,
-        /// smoke, quick, full or large
+        /// Problem size: smoke, quick, full or large
         #[arg(long, default_value = "quick")]
         size: Size,
-        /// List every cell
+        /// List every cell (one run of one parameter combination)
         #[arg(long)]
         cells: bool,
-        /// Draw what a stored cell has recorded
+        /// Plot the curves of a cached cell
         #[arg(long, conflicts_with = "cells")]
         plot: bool,
     },
-    /// Run papers, judge their claims and write their reports
+    /// Run experiments, test their claims and write reports
     #[command(after_help = "Examples:\n  \
         cargo reproduce run sgd-max-margin --size full\n  \
         cargo reproduce run sgd-max-margin --claim C2 --replicates 20\n  \
         cargo reproduce run sgd-max-margin/rates --set step-factor=0.5,1 --name steps\n  \
         cargo reproduce run sgd-max-margin --with mine.toml\n\n\
-        Whatever is not a paper's own set of cells is reported under scratch/ (or --out), never\n\
-        in the committed reports. `show PAPER/EXPERIMENT` says what can be set.")]
+        A run that changes or narrows a paper's cells is a variant. It is reported under scratch/\n\
+        (or --out), never in the committed reports. `show PAPER/EXPERIMENT` lists the axes.")]
     Run(RunArguments),
-    /// Say what moved between reports
+    /// Compare two or more reports
     ///
-    /// Exits with code 1 if a verdict did.
+    /// Exits with code 1 if a verdict changed.
     #[command(after_help = "Examples:\n  \
-        cargo reproduce compare quick paper             two sizes\n  \
+        cargo reproduce compare quick full              two sizes\n  \
         cargo reproduce compare quick steps             a variant, by its name\n  \
         cargo reproduce compare quick seed-7            another root seed\n  \
-        cargo reproduce compare v0.1.0 HEAD             what two revisions have committed\n  \
-        cargo reproduce compare HEAD                    and what has changed since")]
+        cargo reproduce compare v0.1.0 HEAD             two git revisions\n  \
+        cargo reproduce compare HEAD                    a revision and the working tree")]
     Compare {
-        /// Sizes, names of variants, folders of reports or git revisions; the first is compared with
-        /// each of the others, or with the present reports
+        /// Sizes, variant names, report folders or git revisions. The first is compared with each of
+        /// the others, or with the working tree if it is the only one
         #[arg(required = true, value_name = "REPORTS")]
         reports: Vec<String>,
-        /// Print Markdown, for a comment
+        /// Print Markdown, such as for a pull request comment
         #[arg(long, conflicts_with = "json")]
         markdown: bool,
     },
-    /// Render the committed reports again from their CSV files
+    /// Regenerate the committed reports from their CSV files
     #[command(after_help = "Example: cargo reproduce report --size full")]
     Report {
-        /// Only these papers
+        /// Papers to include [default: all]
         papers: Vec<String>,
-        /// Only this size: quick or full
+        /// Size to include: quick or full [default: both]
         #[arg(long)]
         size: Option<Size>,
-        /// Write nothing; exit 1 if a file would change
+        /// Write nothing, and exit with code 1 if a file would change
         #[arg(long)]
         check: bool,
     },
-    /// Make a website of the committed pages, to search, filter and compare claims
+    /// Build a static website of the reports and the manual
     #[command(after_help = "Example: cargo reproduce site --out public")]
     Site {
-        /// A new or empty folder, or one that holds the site already; by default scratch/site
+        /// A new or empty folder, or an earlier build of the site [default: scratch/site in the
+        /// project, or site/ in the user's cache folder]
         #[arg(long, value_name = "DIR")]
         out: Option<PathBuf>,
     },
-    /// Open the page of a paper or of a variant, or the whole website, in the browser
+    /// Open the page of a paper or a variant, or the website, in a browser
     #[command(after_help = "Example: cargo reproduce open sgd-max-margin")]
     Open {
-        /// A paper, or the name that a variant was run with
+        /// A paper, or the --name of a variant
         what: Option<String>,
     },
-    /// Run everything anew and compare it with the committed reports
+    /// Rerun experiments without the cache and compare with the committed reports
     #[command(after_help = "Examples:\n  \
         cargo reproduce verify\n  \
         cargo reproduce verify sgd-max-margin --size full --minutes 2 --pick 1a2b3c")]
     Verify(VerifyArguments),
-    /// Judge every claim again under other root seeds
+    /// Test every claim again with other random seeds
     #[command(
         after_help = "Example: cargo reproduce stability sgd-max-margin --seeds 20\n\n\
-        Writes reports/stability/SIZE: a CSV file for each paper with every number measured, and\n\
-        a page. Takes as long as that many runs; an interrupted one continues where it was."
+        Writes reports/stability/SIZE: one CSV file of measurements per paper, and a summary\n\
+        page. Each seed takes as long as one run. An interrupted check resumes."
     )]
     Stability(StabilityArguments),
-    /// Say why cells have to run: which part of their keys is new
+    /// Explain why results are not cached
     #[command(after_help = "Example: cargo reproduce explain sgd-max-margin/rates")]
     Explain {
-        /// PAPER or PAPER/EXPERIMENT; all papers by default
+        /// PAPER or PAPER/EXPERIMENT [default: all papers]
         what: Option<String>,
-        /// smoke, quick, full or large
+        /// Problem size: smoke, quick, full or large
         #[arg(long, default_value = "quick")]
         size: Size,
-        /// List every cell
+        /// List every cell (one run of one parameter combination)
         #[arg(long)]
         cells: bool,
     },
-    /// Say how far a run is that another terminal has started
+    /// Show the progress of runs in other terminals and on the cluster
     #[command(after_help = "Example: cargo reproduce status --watch")]
     Status {
-        /// Look again every second until nothing runs any more
+        /// Refresh every second until all runs have ended
         #[arg(long)]
         watch: bool,
     },
-    /// Run the missing cells on a cluster, as an array job, then report
+    /// Run the uncached cells as a cluster array job, then write the reports
     ///
-    /// With --plan the scripts are printed and nothing is submitted.
+    /// With --plan, prints the scripts and submits nothing.
     #[command(after_help = "Examples:\n  \
         cargo reproduce submit slurm sgd-max-margin --size large --shards 20\n  \
         cargo reproduce submit slurm sgd-max-margin --size full --shards 4 --plan\n\n\
-        Options of sbatch stand at the end, after `--`. Submitting again runs what is missing.")]
+        Pass sbatch options last, after `--`. Submitting again runs only the missing cells.")]
     Submit(SubmitArguments),
-    /// Run one shard of what `submit` has planned
+    /// Run one shard of a plan written by `submit`
     #[command(
         after_help = "Example: cargo reproduce work --plan runs/shards/NAME.plan --shard 3/20"
     )]
     Work(WorkArguments),
-    /// Take over the results of other run stores, or report what was submitted
+    /// Merge result caches, or write the reports of a submitted run
     #[command(after_help = "Examples:\n  \
         cargo reproduce merge other/runs\n  \
         cargo reproduce merge --plan runs/shards/NAME.plan")]
     Merge(MergeArguments),
-    /// List data sets, or fetch the optional ones
+    /// List, fetch or import datasets
     #[command(after_help = "Examples:\n  \
         cargo reproduce data list\n  \
         cargo reproduce data fetch mnist-10k\n  \
@@ -221,35 +236,35 @@ pub(crate) enum Command {
         #[command(subcommand)]
         command: DataCommand,
     },
-    /// Write what a run has measured, for other tools
+    /// Export results for other tools
     #[command(after_help = "Examples:\n  \
         cargo reproduce export sgd-max-margin --format csv tables\n  \
         cargo reproduce export sgd-max-margin --format ro-crate --size full crate\n\n\
-        docs/tables.md says what each column is.")]
+        docs/tables.md describes the columns.")]
     Export(ExportArguments),
-    /// Write a paper to begin with: it compiles, conforms and is registered
+    /// Create a new paper from a working template
     #[command(after_help = "Examples:\n  \
         cargo reproduce new my-paper\n  \
         cargo reproduce new my-paper --outside ../my-papers\n  \
         cargo reproduce new my-paper --arxiv 2204.07702\n  \
         cargo reproduce new my-paper --python\n\n\
-        docs/workers.md is about papers in Python and other languages.")]
+        docs/workers.md describes papers in Python and other languages.")]
     New(NewArguments),
-    /// Turn the estimates of `just bench` into a history and a page
+    /// Record the results of `just bench` and update the performance page
     ///
-    /// Exits with code 1 if something is slower.
+    /// Exits with code 1 if a benchmark regressed.
     #[command(after_help = "Examples:\n  \
         cargo reproduce bench --dry-run\n  \
         cargo reproduce bench --save 2026-01\n  \
         cargo reproduce bench --instructions\n  \
         cargo reproduce bench --seconds\n\n\
-        A benchmark is slower if its median grew by more than the bar and the confidence intervals\n\
-        of both points are apart. Points are compared on one processor only.")]
+        A benchmark regressed if its median grew by more than --bar and the two confidence\n\
+        intervals do not overlap. Only results from the same processor model are compared.")]
     Bench(BenchArguments),
-    /// Delete the store, or only what nobody needs any more
+    /// Delete cached results
     #[command(after_help = "Example: cargo reproduce clean --stale")]
     Clean {
-        /// Keep every result that a paper or a variant still needs
+        /// Delete only results that no paper or variant needs
         #[arg(long)]
         stale: bool,
     },
@@ -257,7 +272,7 @@ pub(crate) enum Command {
     #[command(
         after_help = "Example: cargo reproduce completions bash > ~/.local/share/\
         bash-completion/completions/reproduce\n\n\
-        With `alias reproduce='cargo reproduce'` it completes the command from the sources."
+        In a clone, also set `alias reproduce='cargo reproduce'`."
     )]
     Completions {
         /// bash, zsh, fish, elvish or powershell
@@ -267,67 +282,65 @@ pub(crate) enum Command {
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum DataCommand {
-    /// Say of every data set whether it is here and whole
+    /// List the datasets and check their files
     List,
-    /// Print the folder of a data set
+    /// Print the folder of a dataset
     Path {
-        /// The data set
+        /// Name of the dataset
         name: String,
     },
-    /// Put an optional data set in place from a file that would otherwise be fetched
+    /// Install an optional dataset from a downloaded file
     Import {
-        /// The data set
+        /// Name of the dataset
         name: String,
-        /// The package or archive as it is published
+        /// The package or archive, as published
         file: PathBuf,
     },
-    /// Fetch optional data sets: packages by `npm` or `pip`, other files over HTTPS
+    /// Download optional datasets, with `npm`, `pip` or HTTPS
     Fetch {
-        /// The data sets; all optional ones by default
+        /// Datasets to fetch [default: all optional ones]
         names: Vec<String>,
     },
 }
 
 #[derive(Clone, Debug, Args)]
 pub(crate) struct VerifyArguments {
-    /// Only these papers
+    /// Papers to include [default: all]
     pub(crate) papers: Vec<String>,
-    /// quick or full
+    /// Problem size: quick or full
     #[arg(long, default_value = "quick")]
     pub(crate) size: Size,
-    /// Run only a sample of cells of about this many minutes of one core
+    /// Rerun only a sample of cells worth about this many CPU minutes
     #[arg(long, value_name = "MINUTES", value_parser = positive)]
     pub(crate) minutes: Option<f64>,
-    /// Any text that decides which cells are in the sample, such as a commit's hash
+    /// Seed for the sample: any text, such as a commit hash
     #[arg(long, default_value = "", requires = "minutes")]
     pub(crate) pick: String,
-    /// Write into the provenance of each report that was compared without a difference that it
-    /// stands for the present sources too
+    /// If nothing differs, record in each report's provenance that it is valid for the current sources
     #[arg(long)]
     pub(crate) stamp: bool,
-    /// Cells at the same time; by default one per core
+    /// Number of parallel jobs [default: one per core]
     #[arg(long, short, value_parser = clap::value_parser!(u32).range(1..=1024))]
     pub(crate) jobs: Option<u32>,
 }
 
 #[derive(Clone, Debug, Args)]
 pub(crate) struct NewArguments {
-    /// Its name: lower-case letters, digits and hyphens
+    /// Name of the paper: lower-case letters, digits and hyphens
     pub(crate) slug: String,
-    /// Write it into a workspace of its own, made there unless there is one
+    /// Create the paper in a separate Cargo workspace in DIR, which is set up if necessary
     #[arg(long, value_name = "DIR")]
     pub(crate) outside: Option<PathBuf>,
-    /// Where cargo fetches the harness from; by default the clone or the address that this program was
-    /// installed from
+    /// Git URL of the harness [default: the clone or URL that this program was installed from]
     #[arg(long, value_name = "URL", requires = "outside")]
     pub(crate) repository: Option<String>,
-    /// Write a folder of this name with a paper in Python, which needs neither Rust nor a workspace
+    /// Create a Python paper in a new folder; needs no Rust toolchain
     #[arg(long, conflicts_with_all = ["outside", "title", "arxiv"])]
     pub(crate) python: bool,
-    /// The title of the published paper
+    /// Title of the publication
     #[arg(long)]
     pub(crate) title: Option<String>,
-    /// Its number at arXiv or its address there
+    /// arXiv identifier or URL
     #[arg(long, value_name = "NUMBER")]
     pub(crate) arxiv: Option<String>,
 }
@@ -335,29 +348,28 @@ pub(crate) struct NewArguments {
 #[derive(Clone, Debug, Args)]
 #[expect(clippy::struct_excessive_bools, reason = "a flag each")]
 pub(crate) struct BenchArguments {
-    /// Name this point, so that later ones are compared with it
+    /// Save the results as a named baseline for later comparisons
     #[arg(long, value_name = "NAME")]
     pub(crate) save: Option<String>,
-    /// Compare with this point instead of the last saved one
+    /// Compare with this baseline [default: the last saved one]
     #[arg(long, value_name = "NAME")]
     pub(crate) compare: Option<String>,
-    /// Changes of less than this many per cent do not count; by default 10
+    /// Ignore changes below this percentage [default: 10]
     #[arg(long, value_name = "PERCENT", value_parser = positive)]
     pub(crate) bar: Option<f64>,
     /// Compare only; write nothing
     #[arg(long, conflicts_with = "save")]
     pub(crate) dry_run: bool,
-    /// Hold the instruction counts of `just instructions` against their limits instead
+    /// Check the instruction counts of `just instructions` against their limits instead
     #[arg(long, conflicts_with_all = ["save", "compare", "bar", "dry_run"])]
     pub(crate) instructions: bool,
-    /// Make the present instruction counts the limits
+    /// Make the current instruction counts the new limits
     #[arg(long, requires = "instructions")]
     pub(crate) accept: bool,
-    /// Take over how long the stored cells of each experiment took at size quick: on a machine where
-    /// nothing was run yet, the time left is judged by this
+    /// Record each experiment's CPU time at size quick from the cache, for time estimates on other machines
     #[arg(long, conflicts_with_all = ["save", "compare", "bar", "dry_run", "instructions"])]
     pub(crate) seconds: bool,
-    /// Where cargo builds
+    /// Cargo's target folder
     #[arg(long, value_name = "DIR", default_value = "target")]
     pub(crate) target: PathBuf,
 }
@@ -365,31 +377,31 @@ pub(crate) struct BenchArguments {
 fn positive(text: &str) -> Result<f64, String> {
     match text.parse::<f64>() {
         Ok(value) if value > 0.0 && value.is_finite() => Ok(value),
-        _ => Err("must be a number above 0".into()),
+        _ => Err("expected a positive number".into()),
     }
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct StabilityArguments {
-    /// Only these papers
+    /// Papers to include [default: all]
     pub(crate) papers: Vec<String>,
 
-    /// How many root seeds
+    /// Number of root seeds
     #[arg(long, default_value_t = 20, value_parser = clap::value_parser!(u32).range(1..=1000))]
     pub(crate) seeds: u32,
 
-    /// smoke, quick, full or large
+    /// Problem size: smoke, quick, full or large
     #[arg(long, default_value = "quick")]
     pub(crate) size: Size,
 
-    /// Threads; one for each core by default
+    /// Number of parallel jobs [default: one per core]
     #[arg(long, value_parser = clap::value_parser!(u32).range(1..))]
     pub(crate) jobs: Option<u32>,
 }
 
 #[derive(Clone, Debug, Args)]
 pub(crate) struct ExportArguments {
-    /// The paper, or the name of a variant (NAME/PAPER if it ran several); its cells must be stored
+    /// A paper or a variant's name (NAME/PAPER if it ran several papers); its results must be cached
     pub(crate) paper: String,
     /// A new or an empty folder
     #[arg(value_name = "DIR")]
@@ -397,7 +409,7 @@ pub(crate) struct ExportArguments {
     /// parquet, csv, json, junit or ro-crate
     #[arg(long, default_value = "parquet")]
     pub(crate) format: Format,
-    /// smoke, quick, full or large
+    /// Problem size: smoke, quick, full or large
     #[arg(long, default_value = "quick")]
     pub(crate) size: Size,
 }

@@ -1,7 +1,7 @@
-//! Signals that ask the process to end: Ctrl-C, a polite request, a terminal that went away.
+//! Handles SIGINT, SIGTERM and SIGHUP.
 //!
-//! While a [`StopGuard`] exists, the first signal stops the run cleanly and the second ends the process at
-//! once. Otherwise the first one does, which harms nothing: what is on disk is always whole.
+//! While a [`StopGuard`] exists, the first signal stops the run cleanly and the second exits at once.
+//! Otherwise the first one exits, which is safe because files are written atomically.
 
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, AtomicI32, AtomicUsize, Ordering};
@@ -12,7 +12,7 @@ use signal_hook::consts::{SIGHUP, SIGINT, SIGTERM, SIGXFSZ};
 use signal_hook::iterator::Signals;
 
 static STOP: AtomicBool = AtomicBool::new(false);
-/// The first signal heard; 0 for none.
+/// The first signal received; 0 for none.
 static SIGNAL: AtomicI32 = AtomicI32::new(0);
 /// How many [`StopGuard`]s exist.
 static GUARDS: AtomicUsize = AtomicUsize::new(0);
@@ -40,12 +40,12 @@ pub(crate) const fn stop_flag() -> &'static AtomicBool {
     &STOP
 }
 
-/// Whether the process was asked to end.
-pub(crate) fn is_asked() -> bool {
+/// Returns whether a signal was received.
+pub(crate) fn is_signalled() -> bool {
     STOP.load(Ordering::SeqCst)
 }
 
-/// The exit code of a process that a signal ended: 130 after Ctrl-C.
+/// Returns 128 plus the signal's number: 130 after Ctrl-C.
 pub(crate) fn exit_code() -> u8 {
     let signal = match SIGNAL.load(Ordering::SeqCst) {
         0 => SIGINT,
@@ -54,26 +54,26 @@ pub(crate) fn exit_code() -> u8 {
     128 + u8::try_from(signal).unwrap_or_default()
 }
 
-/// Removes a folder when the process ends before the folder's owner could.
-pub(crate) fn remove_at_end(folder: PathBuf) {
+/// Registers a folder to remove if a signal ends the process.
+pub(crate) fn remove_on_signal(folder: PathBuf) {
     let mut scratch = SCRATCH.lock().unwrap_or_else(PoisonError::into_inner);
     scratch.push(folder);
 }
 
-/// Listens to all signals that are not being ignored, as `nohup` asks for. A file that grows beyond
-/// the limit of the shell becomes an error like a full disk.
+/// Installs the handlers, except for signals that are ignored, as under `nohup`. Exceeding the file
+/// size limit becomes an I/O error instead of a signal.
 pub(crate) fn listen() -> Result<()> {
     signal_hook::flag::register(SIGXFSZ, Arc::new(AtomicBool::new(false)))?;
     let ignored = ignored();
     let asked = [SIGINT, SIGTERM, SIGHUP].into_iter();
     let mut signals = Signals::new(asked.filter(|signal| (ignored >> (signal - 1)) & 1 == 0))?;
-    let hear = move || signals.forever().for_each(heard);
-    // Without a thread to spare, a signal still ends the process; only less cleanly.
-    drop(std::thread::Builder::new().spawn(hear));
+    let listener = move || signals.forever().for_each(handle);
+    // If no thread can be spawned, the program runs without a clean stop.
+    drop(std::thread::Builder::new().spawn(listener));
     Ok(())
 }
 
-/// The set of ignored signals, a bit for each; none where the system does not say.
+/// Returns the bit mask of ignored signals, or 0 if the system does not report it.
 fn ignored() -> u64 {
     let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
     let mut lines = status.lines();
@@ -82,21 +82,20 @@ fn ignored() -> u64 {
         .unwrap_or_default()
 }
 
-fn heard(signal: i32) {
+fn handle(signal: i32) {
     let is_first = SIGNAL
         .compare_exchange(0, signal, Ordering::SeqCst, Ordering::SeqCst)
         .is_ok();
     STOP.store(true, Ordering::SeqCst);
     if is_first && GUARDS.load(Ordering::SeqCst) > 0 {
         crate::output::error_line(
-            "stopping after the next checkpoint of each cell; a second signal ends at once",
+            "stopping after the next checkpoint of each cell; a second signal exits at once",
         );
         return;
     }
     let scratch = SCRATCH.lock().unwrap_or_else(PoisonError::into_inner);
     for folder in scratch.iter() {
-        // A run that still writes can add a file between the look at the folder and its removal. What
-        // is left in the end is cleared by the next command that makes one.
+        // Retry, since a running cell can add a file during the removal. The next command removes any leftovers.
         let is_gone = |_| std::fs::remove_dir_all(folder).is_ok() || !folder.exists();
         let _ = (0..100).any(is_gone);
     }

@@ -18,6 +18,7 @@ mod progress;
 mod session;
 mod shorthand;
 mod status_file;
+mod summary;
 mod verdicts;
 
 use std::process::ExitCode;
@@ -33,7 +34,7 @@ use args::{Arguments, Command};
 use exit::Status;
 use session::Session;
 
-/// What the program's build script found out about it.
+/// Expands to the [`BuildFacts`] that the program's build script generated.
 #[macro_export]
 macro_rules! facts {
     () => {
@@ -41,12 +42,12 @@ macro_rules! facts {
     };
 }
 
-/// Does what the command line says, with these papers, sorted by slug.
+/// Runs the command line with these papers, which must be sorted by slug.
 pub fn main(papers: &'static [&'static Paper], facts: BuildFacts) -> ExitCode {
     run(Config::new(papers, facts))
 }
 
-/// As [`main`], for a program that also works where there is no project: on the files that it carries.
+/// Like [`main`], but falls back to the embedded `release` where there is no project.
 pub fn main_anywhere(
     papers: &'static [&'static Paper],
     facts: BuildFacts,
@@ -62,7 +63,7 @@ fn run(config: Config) -> ExitCode {
     let (words, first) = shorthand::expand(std::env::args_os().collect());
     let matches = args::command().get_matches_from(words);
     let arguments = Arguments::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
-    // A fetch holds nothing that a sudden end could damage, so Ctrl-C may end it at once.
+    // A download leaves nothing inconsistent, so Ctrl-C may end it at once.
     let listening = match &arguments.command {
         Some(Command::Data { .. }) => Ok(()),
         _ => interrupt::listen(),
@@ -92,6 +93,7 @@ fn dispatch(session: &Session, command: Option<Command>) -> Result<Status> {
         None => commands::run::run(session, args::RunArguments::default()),
         Some(Command::Run(run)) => commands::run::run(session, run),
         Some(Command::List { papers }) => commands::list::list(session, &papers),
+        Some(Command::Search { words }) => commands::search::search(session, &words),
         Some(Command::Check { papers }) => commands::check::check(session, papers),
         Some(Command::Show {
             what,

@@ -1,4 +1,4 @@
-//! What the command prints on standard output.
+//! Terminal output: lines, colours, columns and numbers.
 
 use std::borrow::Cow;
 use std::env;
@@ -15,7 +15,7 @@ use serde_json::Value;
 /// The progress bars on the terminal, if any are drawn.
 static BARS: Mutex<Option<MultiProgress>> = Mutex::new(None);
 
-/// Sees to it that `CLICOLOR_FORCE=0` forces no colours, which the library takes for yes.
+/// Stops `CLICOLOR_FORCE=0` from forcing colours; `anstream` treats any value as true.
 pub(crate) fn respect_unforced_colours() {
     if env::var_os("CLICOLOR_FORCE").is_some_and(|value| value == "0")
         && !io::stdout().is_terminal()
@@ -27,13 +27,13 @@ pub(crate) fn respect_unforced_colours() {
 /// Prints a line; a closed pipe is not an error.
 pub(crate) fn line(text: &str) -> Result<()> {
     let mut out = anstream::stdout().lock();
-    match writeln!(out, "{}", harmless(&called(text))).and_then(|()| out.flush()) {
+    match writeln!(out, "{}", sanitise(&adapt_commands(text))).and_then(|()| out.flush()) {
         Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(()),
-        other => other.context("cannot write what is printed"),
+        other => other.context("cannot write to standard output"),
     }
 }
 
-/// Prints a document for other programs.
+/// Prints a JSON document.
 pub(crate) fn json(value: &Value) -> Result<()> {
     line(&format!("{value:#}"))
 }
@@ -47,7 +47,7 @@ pub(crate) fn omit_cargo() {
 }
 
 /// Adapts the commands in a message to how the user starts the program.
-fn called(text: &str) -> Cow<'_, str> {
+fn adapt_commands(text: &str) -> Cow<'_, str> {
     if IS_INSTALLED.load(Ordering::Relaxed) {
         text.replace("cargo reproduce", "reproduce").into()
     } else {
@@ -55,22 +55,22 @@ fn called(text: &str) -> Cow<'_, str> {
     }
 }
 
-/// What every line on standard error begins with; nothing as a rule.
-static BEGINNING: OnceLock<String> = OnceLock::new();
+/// The prefix of every line on standard error; usually unset.
+static PREFIX: OnceLock<String> = OnceLock::new();
 
-/// Says whose lines on standard error these are, where those of several processes run together.
-pub(crate) fn begin_lines_with(text: String) {
-    // A process is one thing for as long as it lives.
-    drop(BEGINNING.set(text));
+/// Sets that prefix, to tell apart processes that share a log.
+pub(crate) fn set_line_prefix(text: String) {
+    // The prefix is set once per process.
+    drop(PREFIX.set(text));
 }
 
-/// Prints a line on standard error, whatever the mode, between the bars if any are drawn.
+/// Prints a line on standard error in every mode, above any progress bars.
 pub(crate) fn error_line(text: &str) {
     let write = || {
-        // There is nowhere left to say that standard error is gone.
-        let beginning = BEGINNING.get().map_or("", String::as_str);
-        let text = harmless(&called(text));
-        drop(writeln!(anstream::stderr().lock(), "{beginning}{text}"));
+        // A failure to write to standard error cannot be reported.
+        let prefix = PREFIX.get().map_or("", String::as_str);
+        let text = sanitise(&adapt_commands(text));
+        drop(writeln!(anstream::stderr().lock(), "{prefix}{text}"));
     };
     match &*BARS.lock().unwrap_or_else(PoisonError::into_inner) {
         Some(bars) => bars.suspend(write),
@@ -78,22 +78,22 @@ pub(crate) fn error_line(text: &str) {
     }
 }
 
-/// Says which bars are drawn from now on.
+/// Registers the progress bars that [`error_line`] must not overwrite.
 pub(crate) fn draw(bars: &MultiProgress) {
     *BARS.lock().unwrap_or_else(PoisonError::into_inner) = Some(bars.clone());
 }
 
-/// Text in which a terminal obeys nothing but our colours: words come from files, archives and names too.
-fn harmless(text: &str) -> String {
-    let obeyed = |c: char| c.is_control() && !matches!(c, '\n' | '\t');
-    let text = text.replace(obeyed, "\u{fffd}");
-    // The end of a colour, and those that there are.
+/// Replaces control characters other than our colours, since text may come from users' files.
+fn sanitise(text: &str) -> String {
+    let is_control = |c: char| c.is_control() && !matches!(c, '\n' | '\t');
+    let text = text.replace(is_control, "\u{fffd}");
+    // Restore the reset code and the codes of `Colour`.
     [0, 2, 31, 32, 33].iter().fold(text, |text, code| {
         text.replace(&format!("\u{fffd}[{code}m"), &format!("\u{1b}[{code}m"))
     })
 }
 
-/// A colour of text, by its number in the escape sequence.
+/// A text colour, numbered by its ANSI code.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Colour {
     Dim = 2,
@@ -102,26 +102,26 @@ pub(crate) enum Colour {
     Yellow = 33,
 }
 
-/// Text in a colour, as far as the terminal has any and the user wants it.
+/// Colours text. The codes are stripped on output if colours are disabled.
 pub(crate) fn paint(colour: Colour, text: &str) -> String {
     format!("\u{1b}[{}m{text}\u{1b}[0m", colour as u8)
 }
 
-/// How many columns the terminal has; `None` where the text goes elsewhere and is not broken.
+/// Returns the terminal's width, or `None` if standard output is not a terminal.
 pub(crate) fn width() -> Option<usize> {
     let term = console::Term::stdout();
     let size = term.is_term().then(|| term.size_checked()).flatten();
     size.map(|(_, columns)| usize::from(columns))
 }
 
-/// Lines of at most so many characters, broken between words; all begin as far in as the first.
-fn broken(text: &str, room: usize) -> Vec<String> {
+/// Wraps text at spaces, repeating its indentation on every line.
+fn wrap(text: &str, span: usize) -> Vec<String> {
     let words = text.trim_start_matches(' ');
     let indent = &text[..text.len() - words.len()];
     let mut lines: Vec<String> = Vec::new();
     for word in words.split(' ') {
         match lines.last_mut() {
-            Some(line) if measure_text_width(line) + 1 + measure_text_width(word) <= room => {
+            Some(line) if measure_text_width(line) + 1 + measure_text_width(word) <= span => {
                 line.push(' ');
                 line.push_str(word);
             }
@@ -131,55 +131,59 @@ fn broken(text: &str, room: usize) -> Vec<String> {
     lines
 }
 
-/// The least room in which no word is broken, nor anything that has a colour.
-fn least_room(text: &str) -> usize {
+/// Returns the smallest width that splits no word and no coloured text.
+fn min_width(text: &str) -> usize {
     if text.contains('\u{1b}') {
         return measure_text_width(text);
     }
-    let lines = broken(text, 0);
+    let lines = wrap(text, 0);
     let widths = lines.iter().map(|line| measure_text_width(line));
     widths.max().unwrap_or(0)
 }
 
-/// Text broken between words where the terminal ends.
+/// Wraps text to the terminal's width.
 pub(crate) fn wrapped(text: &str) -> String {
-    width().map_or_else(|| text.to_owned(), |width| broken(text, width).join("\n"))
+    width().map_or_else(|| text.to_owned(), |width| wrap(text, width).join("\n"))
 }
 
-/// Rows of text as columns, each as wide as its widest entry; where the terminal is narrower, the
-/// widest are broken between words.
+/// Joins the lines of a multi-line manifest string.
+pub(crate) fn one_line(text: &str) -> String {
+    text.split_whitespace().collect::<Vec<_>>().join(" ")
+}
+
+/// Aligns rows in columns, wrapping the widest columns to fit the terminal.
 pub(crate) fn columns(rows: &[Vec<String>]) -> String {
-    laid_out(rows, width().unwrap_or(usize::MAX))
+    layout(rows, width().unwrap_or(usize::MAX))
 }
 
-fn laid_out(rows: &[Vec<String>], width: usize) -> String {
+fn layout(rows: &[Vec<String>], width: usize) -> String {
     /// Spaces between two columns.
     const GAP: usize = 2;
-    // The room that each column takes, and the least that it can do with.
+    // Each column's current and minimum width.
     let mut columns: Vec<(usize, usize)> = Vec::new();
     for row in rows {
         columns.resize(columns.len().max(row.len()), (0, 0));
-        for ((room, least), text) in columns.iter_mut().zip(row) {
-            *room = measure_text_width(text).max(*room);
-            *least = least_room(text).max(*least);
+        for ((span, least), text) in columns.iter_mut().zip(row) {
+            *span = measure_text_width(text).max(*span);
+            *least = min_width(text).max(*least);
         }
     }
-    let all: usize = columns.iter().map(|(room, _)| room + GAP).sum();
+    let all: usize = columns.iter().map(|(span, _)| span + GAP).sum();
     for _ in width.saturating_add(GAP)..all {
-        let narrower = columns.iter_mut().filter(|(room, least)| room > least);
-        let Some((room, _)) = narrower.max_by_key(|(room, _)| *room) else {
+        let narrower = columns.iter_mut().filter(|(span, least)| span > least);
+        let Some((span, _)) = narrower.max_by_key(|(span, _)| *span) else {
             break;
         };
-        *room -= 1;
+        *span -= 1;
     }
     let mut text = String::new();
     for row in rows {
-        let broken = |(text, (room, _)): (&String, &(usize, usize))| broken(text, *room);
-        let entries: Vec<_> = row.iter().zip(&columns).map(broken).collect();
+        let wrap = |(text, (span, _)): (&String, &(usize, usize))| wrap(text, *span);
+        let entries: Vec<_> = row.iter().zip(&columns).map(wrap).collect();
         for line in 0..entries.iter().map(Vec::len).max().unwrap_or(1) {
-            let parts = entries.iter().zip(&columns).map(|(entry, (room, _))| {
+            let parts = entries.iter().zip(&columns).map(|(entry, (span, _))| {
                 let part = entry.get(line).map_or("", String::as_str);
-                pad_str(part, room + GAP, Alignment::Left, None)
+                pad_str(part, span + GAP, Alignment::Left, None)
             });
             text.push_str(parts.collect::<String>().trim_end());
             text.push('\n');
@@ -188,7 +192,7 @@ fn laid_out(rows: &[Vec<String>], width: usize) -> String {
     text
 }
 
-/// A duration as people say it.
+/// Formats an approximate duration.
 pub(crate) fn time(duration: Duration) -> String {
     if duration < Duration::from_secs(1) {
         "a second".to_owned()
@@ -197,14 +201,14 @@ pub(crate) fn time(duration: Duration) -> String {
     }
 }
 
-/// Four significant digits, for people.
+/// Formats a number with four significant digits.
 pub(crate) fn number(value: f64) -> String {
     with_digits(value, 4)
 }
 
-/// At least four significant digits, and as many as tell the number from a bound.
+/// Formats a number with at least four significant digits, and enough to distinguish it from the bounds.
 pub(crate) fn number_beside(value: f64, bounds: [f64; 2]) -> String {
-    let is_told_apart = |text: &String| {
+    let is_distinct = |text: &String| {
         let shown: f64 = text.parse().unwrap_or(value);
         let is_same = |bound: &f64| shown.partial_cmp(bound) == value.partial_cmp(bound);
         bounds.iter().all(is_same)
@@ -212,7 +216,7 @@ pub(crate) fn number_beside(value: f64, bounds: [f64; 2]) -> String {
     // Seventeen digits are exact.
     let mut texts = (4..17)
         .map(|digits| with_digits(value, digits))
-        .filter(is_told_apart);
+        .filter(is_distinct);
     texts.next().unwrap_or_else(|| with_digits(value, 17))
 }
 
@@ -257,7 +261,7 @@ mod tests {
 
     #[test]
     fn a_terminal_obeys_nothing_that_is_printed() {
-        assert_eq!(harmless("a\u{1b}[2Jb\r\n\tc"), "a\u{fffd}[2Jb\u{fffd}\n\tc");
+        assert_eq!(sanitise("a\u{1b}[2Jb\r\n\tc"), "a\u{fffd}[2Jb\u{fffd}\n\tc");
     }
 
     #[test]
@@ -266,7 +270,7 @@ mod tests {
             vec!["a".into(), "long".into(), "x".into()],
             vec!["bcd".into(), "é".into()],
         ];
-        assert_eq!(laid_out(&rows, usize::MAX), "a    long  x\nbcd  é\n");
+        assert_eq!(layout(&rows, usize::MAX), "a    long  x\nbcd  é\n");
     }
 
     #[test]
@@ -277,7 +281,7 @@ mod tests {
             row(["  C2", "five", "6"]),
         ];
         assert_eq!(
-            laid_out(&rows, 26),
+            layout(&rows, 26),
             "  C1  one two   [1.25,2.5]\n      three\n      four\n  C2  five      6\n"
         );
     }
@@ -288,9 +292,9 @@ mod tests {
             paint(Colour::Red, "C1"),
             "one two three four five six".into(),
         ]];
-        let text = laid_out(&rows, 28);
+        let text = layout(&rows, 28);
         assert_eq!(
-            harmless(&text),
+            sanitise(&text),
             "\u{1b}[31mC1\u{1b}[0m  one two three four five\n    six\n"
         );
     }

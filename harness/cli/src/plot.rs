@@ -1,4 +1,4 @@
-//! A curve on the terminal.
+//! Plots a curve in the terminal.
 
 use harness_core::run::Curve;
 
@@ -9,7 +9,7 @@ const HEIGHT: usize = 6;
 /// Eighths of a character's height.
 const BARS: [char; 9] = [' ', '▁', '▂', '▃', '▄', '▅', '▆', '▇', '█'];
 
-/// A curve as bars under its name. Steps and values are logarithmic where they span two decades.
+/// Draws a curve as bars. Each axis is logarithmic if it spans at min two decades.
 pub(crate) fn plot(metric: &str, curve: &Curve) -> String {
     let points = curve.points().filter(|(_, value)| value.is_finite());
     let (steps, values): (Vec<f64>, Vec<f64>) =
@@ -19,10 +19,10 @@ pub(crate) fn plot(metric: &str, curve: &Curve) -> String {
     };
     let (from, to) = (number(values[0]), number(values[values.len() - 1]));
     let mut text = format!("{metric}: {from} at step {first}, {to} at step {last}\n");
-    let (places, heights) = (scaled(&steps), scaled(&values));
+    let (positions, heights) = (scaled(&steps), scaled(&values));
     let bars = (0..WIDTH).map(|column| {
-        let place = column as f64 / (WIDTH - 1) as f64;
-        let before = places.partition_point(|other| *other <= place);
+        let position = column as f64 / (WIDTH - 1) as f64;
+        let before = positions.partition_point(|other| *other <= position);
         let height = heights[before.saturating_sub(1)];
         1 + (height * (8 * HEIGHT - 1) as f64) as usize
     });
@@ -37,23 +37,23 @@ pub(crate) fn plot(metric: &str, curve: &Curve) -> String {
     text
 }
 
-/// Numbers from 0 for the least to 1 for the largest.
+/// Scales values to the range from 0 to 1.
 fn scaled(values: &[f64]) -> Vec<f64> {
-    let least = values.iter().copied().fold(f64::INFINITY, f64::min);
-    let most = values.iter().copied().fold(f64::NEG_INFINITY, f64::max);
-    let is_logarithmic = least > 0.0 && most / least >= 100.0;
-    let place = |value: f64| {
+    let min = values.iter().copied().fold(f64::INFINITY, f64::min);
+    let max = values.iter().copied().fold(f64::NEG_INFINITY, f64::max);
+    let is_logarithmic = min > 0.0 && max / min >= 100.0;
+    let position = |value: f64| {
         if is_logarithmic {
             libm::log(value)
         } else {
             value
         }
     };
-    let span = place(most) - place(least);
+    let span = position(max) - position(min);
     let scaled = values.iter().map(|value| {
-        let share = (place(*value) - place(least)) / span;
-        // All are the same, or further apart than a number can say.
-        if share.is_finite() { share } else { 0.0 }
+        let fraction = (position(*value) - position(min)) / span;
+        // The values are all equal, or their range overflows.
+        if fraction.is_finite() { fraction } else { 0.0 }
     });
     scaled.collect()
 }

@@ -1,4 +1,4 @@
-//! How far a run is: a bar per paper on a terminal, plain lines elsewhere.
+//! Progress display: one bar per paper on a terminal, plain lines otherwise.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::IsTerminal as _;
@@ -17,14 +17,14 @@ use crate::interrupt::{self, StopGuard};
 use crate::output;
 use crate::status_file::{StatusFile, now};
 
-/// Where progress goes.
+/// How progress is shown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Mode {
     /// Bars on a terminal.
     Bars,
-    /// A line now and then.
+    /// A line every few seconds.
     Lines,
-    /// Nowhere.
+    /// Not at all.
     Silent,
 }
 
@@ -58,7 +58,7 @@ impl Observer for Terminal {
     }
 
     fn temporary_folder(&self, path: &Path) {
-        interrupt::remove_at_end(path.to_owned());
+        interrupt::remove_on_signal(path.to_owned());
     }
 
     fn monitor(&self, batch: &Batch<'_, '_>) -> Box<dyn Monitor> {
@@ -80,14 +80,14 @@ impl Observer for Terminal {
             display.status_file = StatusFile::create(batch.store);
         }
         if matches!(purpose, Purpose::Run | Purpose::Shard) {
-            display.say(&plan_text(
+            display.print(&plan_text(
                 plan.jobs().len(),
                 misses,
                 plan.estimate(jobs),
                 jobs,
             ));
         }
-        batch.notes.iter().for_each(|note| display.say(note));
+        batch.notes.iter().for_each(|note| display.print(note));
         if purpose != Purpose::Stability {
             let mut papers: BTreeMap<&str, (usize, Option<Duration>)> = BTreeMap::new();
             for job in plan.misses() {
@@ -108,36 +108,35 @@ impl Observer for Terminal {
 /// Shows the progress and the failures of one batch.
 struct Display {
     mode: Mode,
-    /// Where `status` reads how far it is.
+    /// The file that `status` reads.
     status_file: Option<StatusFile>,
     bars: MultiProgress,
     papers: Mutex<BTreeMap<String, PaperProgress>>,
     /// Makes the first signal stop the run cleanly; released when the cells have ended.
     guard: Option<StopGuard>,
-    /// How cells have failed or were skipped.
-    said: Mutex<BTreeSet<String>>,
+    /// The failures and skips that have been printed.
+    reported: Mutex<BTreeSet<String>>,
 }
 
 struct PaperProgress {
     bar: ProgressBar,
     total: usize,
     done: usize,
-    /// How long all cells take together, judging by earlier runs; `None` if one is unknown.
+    /// The expected CPU time of all cells; `None` if one has no estimate.
     expected: Option<Duration>,
-    /// The same of the finished ones.
+    /// The expected CPU time of the finished cells.
     expected_so_far: Duration,
-    /// How long these took.
+    /// The actual CPU time of the finished cells.
     taken: Duration,
     threads: u32,
     began: Instant,
-    spoke: Instant,
+    last_printed: Instant,
 }
 
-/// How old a board may be.
-const FRESH: Duration = Duration::from_secs(1);
+/// The minimum time between updates of the status file.
+const STATUS_INTERVAL: Duration = Duration::from_secs(1);
 
-/// How long the cells of all papers take from now on, judging by earlier runs and by how much slower those
-/// cells were that have ended; `None` as long as nobody can say.
+/// Estimates the remaining time from earlier runs, scaled by this run's speed so far.
 fn left(papers: &BTreeMap<String, PaperProgress>) -> Option<Duration> {
     let papers = || papers.values();
     let threads = papers().map(|paper| paper.threads).max()?;
@@ -147,8 +146,8 @@ fn left(papers: &BTreeMap<String, PaperProgress>) -> Option<Duration> {
     {
         let so_far: Duration = papers().map(|paper| paper.expected_so_far).sum();
         let taken: Duration = papers().map(|paper| paper.taken).sum();
-        // The cells of an experiment differ, and of an earlier run only their sum may be known. So the first
-        // ones say little: a tenth of the whole counts as if it had taken as long as expected.
+        // Only an experiment's total time may be known, so the first cells print little about speed. As a
+        // prior, a tenth of the work counts as having taken the expected time.
         let tenth = expected / 10;
         let slower = match so_far + tenth {
             Duration::ZERO => 1.0,
@@ -159,7 +158,7 @@ fn left(papers: &BTreeMap<String, PaperProgress>) -> Option<Duration> {
     let elapsed = papers().map(|paper| paper.began.elapsed()).max()?;
     let total: usize = papers().map(|paper| paper.total).sum();
     let done: usize = papers().map(|paper| paper.done).sum();
-    // The longest cells run first, so the average of the first ones says nothing.
+    // The longest cells run first, so the early average is misleading.
     (done > total / 2).then(|| elapsed.mul_f64((total - done) as f64 / done as f64))
 }
 
@@ -185,12 +184,11 @@ impl Display {
             bars,
             papers: Mutex::default(),
             guard: Some(StopGuard::new()),
-            said: Mutex::default(),
+            reported: Mutex::default(),
         }
     }
 
-    /// Announces the cells of a paper that will be run, and about how long they take one after another,
-    /// if that is known.
+    /// Adds a paper with its number of cells to run and their expected CPU time.
     fn start(&self, slug: &str, cells: usize, expected: Option<Duration>, threads: usize) {
         let bar = match self.mode {
             Mode::Bars => self
@@ -208,7 +206,7 @@ impl Display {
             taken: Duration::ZERO,
             threads: u32::try_from(threads.max(1)).unwrap_or(u32::MAX),
             began: now(),
-            spoke: now(),
+            last_printed: now(),
         };
         if let Ok(mut papers) = self.papers.lock() {
             papers.insert(slug.to_owned(), progress);
@@ -216,7 +214,7 @@ impl Display {
             for paper in papers.values() {
                 paper.bar.set_message(paper.message(left));
             }
-            self.tell(&papers);
+            self.write_status(&papers);
         }
     }
 
@@ -231,7 +229,7 @@ impl Display {
             paper.expected_so_far += finished.estimate.unwrap_or_default();
             paper.taken += finished.duration;
         }
-        self.tell(&papers);
+        self.write_status(&papers);
         let left = left(&papers);
         let Some(paper) = papers.get_mut(slug) else {
             return;
@@ -240,10 +238,12 @@ impl Display {
         paper.bar.set_message(message.clone());
         paper.bar.inc(1);
         let last = paper.done == paper.total;
-        if self.mode == Mode::Lines && (last || paper.spoke.elapsed() > Duration::from_secs(5)) {
-            paper.spoke = now();
+        if self.mode == Mode::Lines
+            && (last || paper.last_printed.elapsed() > Duration::from_secs(5))
+        {
+            paper.last_printed = now();
             let comma = if message.is_empty() { "" } else { ", " };
-            self.say(&format!(
+            self.print(&format!(
                 "{slug}: {}/{} cells{comma}{message}",
                 paper.done, paper.total
             ));
@@ -253,8 +253,8 @@ impl Display {
         }
     }
 
-    /// Writes the board, if it has not been written for a while.
-    fn tell(&self, papers: &BTreeMap<String, PaperProgress>) {
+    /// Updates the status file unless it is recent.
+    fn write_status(&self, papers: &BTreeMap<String, PaperProgress>) {
         let Some(file) = &self.status_file else {
             return;
         };
@@ -263,20 +263,22 @@ impl Display {
             let cells = format!("{}/{} cells", paper.done, paper.total);
             [slug.clone(), cells, paper.message(left)]
         });
-        file.write_after(FRESH, || rows.collect());
+        file.write_after(STATUS_INTERVAL, || rows.collect());
     }
 
-    /// Prints a line between the bars.
-    fn say(&self, text: &str) {
+    /// Prints a line above the bars, unless silent.
+    fn print(&self, text: &str) {
         if self.mode != Mode::Silent {
             output::error_line(text);
         }
     }
 
-    /// Whether this is the first cell of an experiment to end so.
+    /// Returns whether this is the first cell of its experiment to end with this message.
     fn is_new(&self, cell: &Cell, text: &str) -> bool {
         let text = format!("{}/{}: {text}", cell.paper, cell.experiment);
-        self.said.lock().is_ok_and(|mut said| said.insert(text))
+        self.reported
+            .lock()
+            .is_ok_and(|mut reported| reported.insert(text))
     }
 }
 
@@ -293,14 +295,14 @@ impl Progress for Display {
             }
             Outcome::Skipped { reason } if self.is_new(cell, reason) => {
                 let text = format!("skipped: {}/{}: {reason}", cell.paper, cell.experiment);
-                self.say(&text);
+                self.print(&text);
             }
             _ => {}
         }
     }
 
     fn notice(&self, message: &str) {
-        self.say(message);
+        self.print(message);
     }
 
     fn warning(&self, message: &str) {
@@ -343,16 +345,16 @@ pub(crate) fn plan_text(all: usize, misses: usize, estimate: Estimate, jobs: usi
     };
     let wall = output::time(wall);
     let judged = if assumed > 0 {
-        " (judged by the recorded runs of these experiments)"
+        " (estimated from recorded runs)"
     } else {
         ""
     };
     let time = match (misses, unknown) {
         (0, _) => String::new(),
         (_, 0) => format!(", about {wall} on {threads}{judged}"),
-        (_, n) if n == misses => ", first run: no estimate yet".to_owned(),
+        (_, n) if n == misses => ", no time estimate yet".to_owned(),
         (_, n) => format!(", at least {wall} on {threads} ({n} never timed){judged}"),
     };
     let cells = count(all, "cell");
-    format!("{cells}: {} stored, {misses} to run{time}", all - misses)
+    format!("{cells}: {} cached, {misses} to run{time}", all - misses)
 }

@@ -15,6 +15,7 @@ use crate::progress::Terminal;
 /// The state that every command receives.
 pub(crate) struct Session {
     pub(crate) quiet: bool,
+    pub(crate) verbose: bool,
     pub(crate) json: bool,
     pub(crate) config: Config,
     root: Option<PathBuf>,
@@ -27,12 +28,14 @@ impl Session {
             root,
             store,
             quiet,
+            verbose,
             json,
         } = common;
         config.store = store;
         config.observer = Arc::new(Terminal { quiet, json });
         Self {
             quiet,
+            verbose,
             json,
             config,
             root,

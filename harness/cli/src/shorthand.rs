@@ -9,20 +9,19 @@ use harness_project::{unknown, usage_error};
 use crate::args::Arguments;
 use crate::session::Session;
 
-/// The arguments of the process as the command line is parsed: `run` stands before a first word that
-/// is no command. That word is returned, too, to be checked by [`check`].
+/// Inserts `run` before a first word that is not a command. Also returns that word, for [`check`].
 pub(crate) fn expand(mut arguments: Vec<OsString>) -> (Vec<OsString>, Option<String>) {
-    let mut place = 1;
-    while let Some(argument) = arguments.get(place).and_then(|argument| argument.to_str()) {
+    let mut index = 1;
+    while let Some(argument) = arguments.get(index).and_then(|argument| argument.to_str()) {
         match argument {
-            "--root" | "--store" => place += 2,
-            "--quiet" | "-q" | "--json" => place += 1,
-            _ if argument.starts_with("--root=") || argument.starts_with("--store=") => place += 1,
+            "--root" | "--store" => index += 2,
+            "--quiet" | "-q" | "--verbose" | "-v" | "--json" => index += 1,
+            _ if argument.starts_with("--root=") || argument.starts_with("--store=") => index += 1,
             "--help" | "-h" | "--version" | "-V" | "--" => break,
             _ if commands().any(|command| command == argument) => break,
             _ => {
                 let word = (!argument.starts_with('-')).then(|| argument.to_owned());
-                arguments.insert(place, "run".into());
+                arguments.insert(index, "run".into());
                 return (arguments, word);
             }
         }
@@ -30,7 +29,7 @@ pub(crate) fn expand(mut arguments: Vec<OsString>) -> (Vec<OsString>, Option<Str
     (arguments, None)
 }
 
-/// Refuses a word that is neither a command nor a paper, and suggests the nearest of both.
+/// Rejects a word that is neither a command nor a paper, and suggests the nearest one.
 pub(crate) fn check(session: &Session, word: &str) -> Result<()> {
     let slug = word.split('/').next().unwrap_or(word);
     let mut papers: Vec<&str> = session

@@ -8,16 +8,15 @@ use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 
-/// A file in the store, `status-PROCESS.json`, that says how far a run is. It is locked for as long as
-/// the process lives, so that one left behind is known.
+/// `status-PID.json` in the store. It stays locked while the process lives, which identifies stale files.
 pub(crate) struct StatusFile {
     path: PathBuf,
-    /// And when it was written last.
+    /// The file and the time of its last update.
     file: Mutex<(File, Option<Instant>)>,
 }
 
 impl StatusFile {
-    /// `None` where it cannot be written: nobody can look on then.
+    /// Creates the file; returns `None` if the store is not writable.
     pub(crate) fn create(store: &Path) -> Option<Self> {
         fs::create_dir_all(store).ok()?;
         active_runs(store);
@@ -30,18 +29,18 @@ impl StatusFile {
         })
     }
 
-    /// Replaces what it says by one row for each paper, if it is older than this.
+    /// Writes one row per paper, unless the last update is more recent than `age`.
     pub(crate) fn write_after(&self, age: Duration, rows: impl FnOnce() -> Vec<[String; 3]>) {
-        let Ok(mut board) = self.file.lock() else {
+        let Ok(mut state) = self.file.lock() else {
             return;
         };
-        let (file, written) = &mut *board;
+        let (file, written) = &mut *state;
         if written.is_some_and(|written| written.elapsed() < age) {
             return;
         }
         *written = Some(now());
         let text = json!({ "schema": 1, "papers": rows() }).to_string();
-        // A board that cannot be written is out of date, and harms nothing.
+        // A failed write only leaves the status out of date.
         let begun = file.seek(SeekFrom::Start(0));
         drop(begun.and_then(|_| file.write_all(text.as_bytes())));
         drop(file.set_len(text.len() as u64));
@@ -54,7 +53,7 @@ impl Drop for StatusFile {
     }
 }
 
-/// The boards of living processes, each with the number of its process; those of dead ones go.
+/// Returns the id and status of each live process, and removes the files of dead ones.
 pub(crate) fn active_runs(store: &Path) -> Vec<(String, Value)> {
     let mut found = Vec::new();
     for entry in fs::read_dir(store).into_iter().flatten().flatten() {
@@ -69,7 +68,7 @@ pub(crate) fn active_runs(store: &Path) -> Vec<(String, Value)> {
         };
         let text = fs::read_to_string(entry.path()).unwrap_or_default();
         match File::open(entry.path()).map(|file| file.try_lock()) {
-            // A file of somebody else's stays.
+            // Remove only files that look like ours.
             Ok(Ok(())) if text.is_empty() || text.contains("\"papers\":") => {
                 drop(fs::remove_file(entry.path()));
             }
@@ -84,10 +83,7 @@ pub(crate) fn active_runs(store: &Path) -> Vec<(String, Value)> {
     found
 }
 
-#[expect(
-    clippy::disallowed_methods,
-    reason = "for progress and provenance: it enters no result"
-)]
+#[expect(clippy::disallowed_methods, reason = "only used to display progress")]
 pub(crate) fn now() -> Instant {
     Instant::now()
 }

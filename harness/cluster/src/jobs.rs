@@ -1,4 +1,4 @@
-//! The two jobs of a plan, as `sbatch` takes them.
+//! The `sbatch` scripts and options of a plan's two jobs.
 
 use std::path::{Path, PathBuf};
 
@@ -8,14 +8,13 @@ use super::options::take;
 
 /// What one call of `sbatch` submits.
 pub(super) struct Job {
-    /// For the command line. In a script they would give way to variables such as
-    /// `SBATCH_PARTITION`.
+    /// Passed on the command line, because variables such as `SBATCH_PARTITION` override options in the script.
     pub(super) options: Vec<String>,
     pub(super) script: String,
 }
 
 impl Job {
-    /// The call as a shell takes it.
+    /// Returns the call as shell text.
     fn call(&self, more: &str) -> String {
         let options: Vec<String> = self.options.iter().map(|option| quoted(option)).collect();
         let options = options.join(" \\\n  ");
@@ -26,7 +25,7 @@ impl Job {
     }
 }
 
-/// What both jobs are made from.
+/// The settings of both jobs.
 pub(super) struct Jobs<'a> {
     pub(super) program: PathBuf,
     /// The project; `None` for an installed program without one.
@@ -34,7 +33,7 @@ pub(super) struct Jobs<'a> {
     pub(super) store: &'a Path,
     pub(super) plan: &'a Path,
     pub(super) shards: usize,
-    /// Cells at the same time in one task, if the user says so.
+    /// The number of CPUs per task, if the user set one.
     pub(super) processors: Option<u32>,
     /// Whether each task keeps its results on its node until it ends.
     pub(super) local_store: bool,
@@ -43,8 +42,8 @@ pub(super) struct Jobs<'a> {
 }
 
 impl Jobs<'_> {
-    /// One task for each shard. The program takes the script's place, so that it hears the signal
-    /// that Slurm sends before the time is up.
+    /// Returns the array job, with one task per shard. The script uses `exec`, so that the program
+    /// receives the signal that Slurm sends before the time limit.
     pub(super) fn array(&self) -> Job {
         let shards = self.shards;
         let own = [
@@ -70,13 +69,13 @@ impl Jobs<'_> {
         self.job("%a", options, "work", &shard)
     }
 
-    /// Gathers and reports.
+    /// Returns the job that writes the reports.
     pub(super) fn merge(&self) -> Job {
         let (options, _) = take(self.options, 'a', "array");
         self.job("merge", options.into_iter(), "merge", "")
     }
 
-    /// A shell script that submits both.
+    /// Returns a shell script that submits both jobs.
     pub(super) fn shell_script(&self) -> String {
         let array = self.array().call("");
         let merge = self.merge().call("--dependency=\"afterany:${array%;*}\" ");
@@ -86,7 +85,7 @@ impl Jobs<'_> {
     fn job(&self, log: &str, options: impl Iterator<Item = String>, verb: &str, rest: &str) -> Job {
         let log = format!("--output={}", self.log(log));
         let own = [log, "--open-mode=append".to_owned()].into_iter();
-        // Last, so that no other name holds.
+        // Last, so that it overrides a name in the user's options.
         let name = format!("--job-name={}", job_name(self.plan));
         let word = |path: &Path| quoted(&path.display().to_string());
         let root = self.root.as_ref();
@@ -103,18 +102,18 @@ impl Jobs<'_> {
         }
     }
 
-    /// The pattern of a log's path; `%a` stands for the number of the task.
+    /// Returns the path pattern of a log; `%a` stands for the task's number.
     fn log(&self, number: &str) -> String {
         let path = self.plan.with_extension("").display().to_string();
         if path.contains('\\') {
-            // Such a pattern is a path, but for the backslashes: one log for all tasks.
+            // Slurm expands no `%` in a pattern with a backslash, so all tasks share one log.
             return format!("{}.{number}.log", path.replace('\\', r"\\"));
         }
         format!("{}.{number}.log", path.replace('%', "%%"))
     }
 }
 
-/// The name of both jobs of a plan, by which `status` finds them.
+/// Returns the name of a plan's jobs, by which `status` finds them.
 pub(super) fn job_name(plan: &Path) -> String {
     let digest = plan.file_stem().unwrap_or_default().to_string_lossy();
     format!("reproduce-{digest}")

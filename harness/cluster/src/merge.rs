@@ -44,7 +44,7 @@ impl<'a> Merger<'a> {
     pub fn import(&self, other: &Path) -> Result<Merged> {
         let (name, observer) = (other.display(), self.project.observer());
         if !Store::is_in(other) {
-            return usage_error(format!("{name} is no run store"));
+            return usage_error(format!("{name} is not a result cache"));
         }
         let merged = self.engine.merge(other, self.allow_mixed)?;
         for damage in &merged.damages {
@@ -53,13 +53,13 @@ impl<'a> Merger<'a> {
         let is_empty =
             merged.foreign.is_empty() && merged.taken + merged.known + merged.snapshots == 0;
         if is_empty && !merged.damages.is_empty() {
-            return usage_error(format!("{name} holds nothing that can be read"));
+            return usage_error(format!("{name} holds no readable results"));
         }
         for ((origin, component), count) in &merged.foreign {
             let own = self.project.origin();
             observer.warning(&format!(
-                "{name}: {count} results left out: they are of {origin}, and this program, {own}, differs \
-                 in {component}; --allow-mixed takes them too"
+                "{name}: {count} results left out: they come from {origin}, and this program, {own}, differs in \
+                 {component}; pass --allow-mixed to import them"
             ));
         }
         Ok(merged)
@@ -84,8 +84,8 @@ impl<'a> Merger<'a> {
     }
 }
 
-/// Fails if a shard has not come to its end and has left cells. Those that a shard could not store,
-/// because they failed or lack their data, are for the run to tell of.
+/// Fails if a shard that has not ended has uncached cells. Cells that failed or lack data in a finished
+/// shard are reported by the run.
 fn find_missing(project: &Project, engine: &Engine, submitted: &Submitted) -> Result<()> {
     let mut selection = select(project, &submitted.request)?;
     let cells = selection.take_cells();
@@ -107,9 +107,7 @@ fn find_missing(project: &Project, engine: &Engine, submitted: &Submitted) -> Re
     }
     if cells > 0 {
         let shards = shards.join(", ");
-        bail!(
-            "{cells} cells are missing, of shards {shards}; submit the same again, and only these run"
-        );
+        bail!("{cells} cells are missing, of shards {shards}; submit again to run only these");
     }
     Ok(())
 }

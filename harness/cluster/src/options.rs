@@ -1,10 +1,10 @@
-//! Options that the user gives for `sbatch`, in every form that it takes.
+//! Parses the user's `sbatch` options.
 
-/// The letters of those that take no value, so that others may follow in the same word.
+/// Short options without a value, which can be combined in one word.
 const FLAGS: &str = "HOQVWhksuv";
 
-/// Takes an option out of words, and gives the rest and its value: for `--array` that is `-a 1-4`,
-/// `-a1-4`, `-Ha1-4`, `--array=1-4`, `--array 1-4` or, shortened, `--arr=1-4`. The last one counts.
+/// Removes an option and returns the remaining words and its last value. For `--array`, it accepts `-a
+/// 1-4`, `-a1-4`, `-Ha1-4`, `--array=1-4`, `--array 1-4` and prefixes such as `--arr=1-4`.
 pub(super) fn take(words: &[String], letter: char, name: &str) -> (Vec<String>, Option<String>) {
     let (mut rest, mut value) = (Vec::new(), None);
     let mut words = words.iter();
@@ -13,7 +13,7 @@ pub(super) fn take(words: &[String], letter: char, name: &str) -> (Vec<String>, 
             let (long, given) = long
                 .split_once('=')
                 .map_or((long, None), |(long, given)| (long, Some(given)));
-            // Other options share the first letter.
+            // A single letter is ambiguous.
             let is_it = long.len() > 1 && name.starts_with(long);
             ("", is_it.then_some(given))
         } else {

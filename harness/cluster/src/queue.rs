@@ -1,4 +1,4 @@
-//! What Slurm says of the jobs that were submitted from a store.
+//! Queries Slurm for the jobs that were submitted from a store.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
@@ -14,17 +14,16 @@ use super::jobs::job_name;
 use super::shards::cluster;
 use super::slurm::Cluster;
 
-/// The name of a task's job, its number, its state, its time, and where it runs or why it waits.
+/// A task's job name, id, state, elapsed time, and its nodes or the reason it is pending.
 pub type Task = [String; 5];
 
-/// The names of jobs by the cluster that has them; `None` for the current one.
+/// Job names by cluster; `None` is the current cluster.
 type Names = BTreeMap<Option<String>, Vec<String>>;
 
-/// Every task that waits or runs, then those that ended badly, where Slurm keeps accounts; none
-/// where nothing was submitted.
+/// Returns the pending and running tasks, then the failed ones if the cluster keeps accounts.
 pub fn queue(store: &Path) -> Result<Vec<Task>> {
     let names = names(store);
-    // Without Slurm nothing of it waits or runs.
+    // Without Slurm there are no tasks.
     let mut tasks = squeue(&names)?.unwrap_or_default();
     let ended = [
         "--noheader",
@@ -33,7 +32,7 @@ pub fn queue(store: &Path) -> Result<Vec<Task>> {
         "--starttime=now-7days",
         "--format=JobName,JobID,State,Elapsed,NodeList",
     ];
-    // Many clusters keep none.
+    // Many clusters have no accounting.
     let mut ended = ask("sacct", &ended, &names)
         .ok()
         .flatten()
@@ -43,19 +42,17 @@ pub fn queue(store: &Path) -> Result<Vec<Task>> {
     Ok(tasks)
 }
 
-/// Removes the plans, notes and logs of all jobs that Slurm no longer has: so many files.
-///
-/// # Errors
-/// Nobody can say which jobs it has; all files are then still there.
+/// Removes the plans, markers and logs of jobs that have left the queue, and returns the number of
+/// files. Removes nothing and fails if the queue cannot be read.
 pub fn clean_shards(store: &Path) -> Result<usize> {
     let stays = || {
         format!(
-            "what was submitted stays in {}",
+            "the files of submitted runs stay in {}",
             store.join(SHARDS).display()
         )
     };
     let Some(queued) = squeue(&names(store)).with_context(stays)? else {
-        let why = "`squeue` is not on this machine, and only it knows which jobs wait or run";
+        let why = "`squeue` is not installed, so active jobs cannot be identified";
         bail!("{}: {why}", stays());
     };
     let queued: BTreeSet<&String> = queued.iter().map(|[name, ..]| name).collect();
@@ -78,7 +75,7 @@ fn files(store: &Path) -> impl Iterator<Item = PathBuf> {
     entries.flatten().map(|entry| entry.path())
 }
 
-/// The names of the jobs of all plans that are not done.
+/// Returns the job names of all unfinished plans.
 fn names(store: &Path) -> Names {
     let mut names = Names::new();
     for plan in pending_plans(store) {
@@ -87,7 +84,7 @@ fn names(store: &Path) -> Names {
             .or_default()
             .push(job_name(&plan));
     }
-    // It answers without its name, too, and then needs no database.
+    // The current cluster can be queried without its name, which needs no accounting database.
     if names.keys().any(Option::is_some)
         && let Some(current) = Cluster::ask(None)
         && let Some(mut here) = names.remove(&Some(current.name))
@@ -98,17 +95,17 @@ fn names(store: &Path) -> Names {
 }
 
 fn squeue(names: &Names) -> Result<Option<Vec<Task>>> {
-    // Those in hidden partitions too.
+    // `--all` includes hidden partitions.
     let arguments = ["--noheader", "--all", "--format=%j|%i|%T|%M|%R"];
     ask("squeue", &arguments, names)
 }
 
-/// Asks a program of Slurm's for the jobs of these names; `None` where it is not installed.
+/// Runs `squeue` or `sacct` for these jobs; returns `None` if it is not installed.
 fn ask(program: &str, arguments: &[&str], names: &Names) -> Result<Option<Vec<Task>>> {
     let mut tasks = Vec::new();
     for (cluster, names) in names {
         let mut command = Command::new(program);
-        // `SQUEUE_STATES=RUNNING`, and its like, would hide jobs that wait.
+        // Variables such as `SQUEUE_STATES=RUNNING` would hide pending jobs.
         let is_filter = |name: &OsString| name.to_string_lossy().starts_with("SQUEUE_");
         for (name, _) in env::vars_os().filter(|(name, _)| is_filter(name)) {
             command.env_remove(name);

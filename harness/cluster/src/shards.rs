@@ -1,9 +1,8 @@
-//! The file that tells every machine what to run.
+//! The plan file, which tells every machine what to run.
 //!
-//! `shards/DIGEST.plan` in the run store: a line of JSON with the arguments of `run` and what each
-//! paper is made from, then a line for each shard with the identities of its cells. Beside it stands an
-//! empty `DIGEST.I.ended` for each shard that has come to its end, and `DIGEST.cluster` with the name
-//! of the Slurm cluster that has the jobs.
+//! `shards/DIGEST.plan` in the store has a line of JSON with the request and each paper's toolchain and
+//! source digest, then one line of cell ids per shard. An empty `DIGEST.I.ended` marks a finished
+//! shard, and `DIGEST.cluster` names the Slurm cluster.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -18,26 +17,26 @@ use harness_project::{Project, RunRequest, usage_error};
 use harness_report::write_atomically;
 use serde_json::{Value, json};
 
-/// What the name of the file ends in that names a cluster.
+/// The extension of the file that names the cluster.
 const CLUSTER: &str = "cluster";
 
-/// Notes which cluster has the jobs of a plan.
+/// Records which cluster has a plan's jobs.
 pub(super) fn note_cluster(plan: &Path, name: &str) -> Result<()> {
     write_atomically(&plan.with_extension(CLUSTER), name.as_bytes())?;
     Ok(())
 }
 
-/// The cluster that has the jobs of a plan, if that is known.
+/// Returns the cluster that has a plan's jobs, if known.
 pub(super) fn cluster(plan: &Path) -> Option<String> {
     fs::read_to_string(plan.with_extension(CLUSTER)).ok()
 }
 
-/// What is kept of a cell's identity: enough to tell a billion cells apart.
+/// Returns the prefix of a cell's id that a plan stores, enough for a billion cells.
 pub(super) fn digits(cell: &Cell) -> String {
     cell.id().to_string()[..16].to_owned()
 }
 
-/// One part of a plan; counts from 1.
+/// A shard of a plan, written `I/N` and counted from 1.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Shard {
     pub(crate) number: usize,
@@ -53,7 +52,7 @@ impl FromStr for Shard {
             .and_then(|(number, of)| number.parse().ok().zip(of.parse().ok()));
         match numbers {
             Some((number, of)) if (1..=of).contains(&number) => Ok(Self { number, of }),
-            _ => Err("must be I/N with I from 1 to N, such as 3/20".to_owned()),
+            _ => Err("expected I/N with I from 1 to N, such as 3/20".to_owned()),
         }
     }
 }
@@ -68,11 +67,11 @@ impl fmt::Display for Shard {
 pub(super) struct Submitted {
     path: PathBuf,
     pub(super) request: RunRequest,
-    /// The cells of each shard, parted by spaces.
+    /// The space-separated cell ids of each shard.
     pub(super) shards: Vec<String>,
 }
 
-/// Writes a plan for these papers; the same plan has the same file.
+/// Writes a plan, named by a digest of its contents.
 pub(super) fn write<'a>(
     project: &Project,
     store: &Path,
@@ -80,9 +79,8 @@ pub(super) fn write<'a>(
     papers: impl Iterator<Item = &'a str>,
     shards: &[Vec<String>],
 ) -> Result<PathBuf> {
-    let papers: BTreeMap<&str, [String; 2]> = papers
-        .map(|slug| (slug, made_from(project, slug)))
-        .collect();
+    let papers: BTreeMap<&str, [String; 2]> =
+        papers.map(|slug| (slug, build_of(project, slug))).collect();
     let mut words = request.to_words();
     if let Some(out) = &request.out {
         words.extend(["--out".to_owned(), out.display().to_string()]);
@@ -101,16 +99,16 @@ pub(super) fn write<'a>(
     Ok(path)
 }
 
-/// The compiler of a paper's code, or the versions that its own program names; and its sources.
-fn made_from(project: &Project, slug: &str) -> [String; 2] {
+/// Returns a paper's toolchain and source digest.
+fn build_of(project: &Project, slug: &str) -> [String; 2] {
     [project.toolchain(slug), project.source_digest(slug)]
 }
 
 impl Submitted {
-    /// Reads a plan that this very program could have made, or any one where results may be mixed.
+    /// Reads a plan. Unless `allow_mixed`, it must come from the same toolchain and sources.
     pub(super) fn read(project: &Project, path: &Path, allow_mixed: bool) -> Result<Self> {
         let name = path.display();
-        // A pipe or a device may have no end.
+        // A pipe or a device may never end.
         let is_file = fs::metadata(path).map(|there| there.is_file());
         let text = match is_file {
             Ok(false) => Ok(String::new()),
@@ -123,13 +121,13 @@ impl Submitted {
         let (Some(words), Some(papers)) =
             (head["arguments"].as_array(), head["papers"].as_object())
         else {
-            return usage_error(format!("{name} is no plan that `submit` has written"));
+            return usage_error(format!("{name} is not a plan written by `submit`"));
         };
         for (slug, made) in papers.iter().filter(|_| !allow_mixed) {
-            let [toolchain, sources] = made_from(project, slug);
+            let [toolchain, sources] = build_of(project, slug);
             let difference = if made[0] != toolchain {
                 let before = made[0].as_str().unwrap_or_default();
-                format!("was made with {before}, and here is {toolchain}")
+                format!("was made with {before}, but this program uses {toolchain}")
             } else if made[1] != sources {
                 format!("was made from other sources of `{slug}`")
             } else {
@@ -148,7 +146,7 @@ impl Submitted {
         })
     }
 
-    /// The cells of one shard.
+    /// Returns the cell ids of one shard.
     pub(super) fn cells(&self, shard: Shard) -> Result<BTreeSet<&str>> {
         match self.shards.get(shard.number - 1) {
             Some(line) if shard.of == self.shards.len() => Ok(line.split(' ').collect()),
@@ -161,7 +159,7 @@ impl Submitted {
         }
     }
 
-    /// Notes that a shard has come to its end: what it has not stored can't be had.
+    /// Marks a shard as finished: cells that it did not cache have failed or were skipped.
     pub(super) fn end(&self, number: usize) -> Result<()> {
         let path = ended(&self.path, number);
         fs::write(&path, "").with_context(|| path.display().to_string())
@@ -171,10 +169,10 @@ impl Submitted {
         ended(&self.path, number).exists()
     }
 
-    /// Removes the plan, of which nothing is left to do.
+    /// Removes a completed plan.
     pub(super) fn remove(&self) {
         Self::forget_ends(&self.path, self.shards.len());
-        // One left behind is only a file too many.
+        // A leftover file is harmless.
         drop(fs::remove_file(self.path.with_extension(CLUSTER)));
         drop(fs::remove_file(&self.path));
     }

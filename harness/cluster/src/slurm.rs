@@ -1,4 +1,4 @@
-//! Slurm's own programs.
+//! Calls `scontrol` and `sbatch`.
 
 use std::io::{ErrorKind, Write as _};
 use std::process::{Command, Stdio};
@@ -8,15 +8,15 @@ use harness_project::usage_error;
 
 use super::jobs::Job;
 
-/// What a cluster says of itself.
+/// A cluster's configuration.
 pub(super) struct Cluster {
     pub(super) name: String,
-    /// An array's tasks have numbers below this.
+    /// `MaxArraySize`: task numbers must be below it.
     pub(super) array_size: Option<usize>,
 }
 
 impl Cluster {
-    /// Asks the cluster of this name, by default the current one; `None` without an answer.
+    /// Queries the named or the current cluster; returns `None` on failure.
     pub(super) fn ask(name: Option<&str>) -> Option<Self> {
         let mut command = Command::new("scontrol");
         command.args(name.map(|name| format!("--clusters={name}")));
@@ -34,39 +34,39 @@ impl Cluster {
     }
 }
 
-/// A job that waits or runs.
+/// A job that `sbatch` accepted.
 pub(super) struct Accepted {
     pub(super) number: String,
-    /// Where it was submitted to another cluster than the current one, or to a federation.
+    /// The cluster, if the job went to another one or to a federation.
     pub(super) cluster: Option<String>,
 }
 
 /// Submits a job.
 pub(super) fn sbatch(job: &Job, more: &[String]) -> Result<Accepted> {
     let mut command = Command::new("sbatch");
-    // `Job` says which of them are arrays.
+    // Only `Job`'s options decide whether it is an array.
     command.env_remove("SBATCH_ARRAY_INX");
     command.arg("--parsable").args(&job.options).args(more);
     command.stdin(Stdio::piped()).stdout(Stdio::piped());
     let mut child = match command.spawn() {
         Err(error) if error.kind() == ErrorKind::NotFound => {
             return usage_error(
-                "Slurm's `sbatch` is not on this machine; `--plan` prints the calls without it",
+                "Slurm's `sbatch` is not installed; `--plan` prints the calls instead",
             );
         }
         other => other.context("sbatch")?,
     };
     if let Some(mut input) = child.stdin.take() {
-        // If it does not read, it says why.
+        // If `sbatch` exits early, it prints the reason itself.
         drop(input.write_all(job.script.as_bytes()));
     }
     let output = child.wait_with_output().context("sbatch")?;
     let text = String::from_utf8_lossy(&output.stdout);
     let mut parts = text.trim().split(';').map(str::to_owned);
-    // With `--wait` its exit code is the job's.
+    // The exit code is ignored, because with `--wait` it is the job's.
     let number = parts.next().filter(|number| number.parse::<u64>().is_ok());
     let Some(number) = number else {
-        bail!("sbatch has not taken the job ({})", output.status);
+        bail!("sbatch rejected the job ({})", output.status);
     };
     Ok(Accepted {
         number,

@@ -75,15 +75,22 @@ pub fn submit(project: &Project, request: &SubmitRequest) -> Result<Submission> 
     if request.shards == 0 {
         return usage_error("--shards 0: expected at least 1");
     }
+    if request.run.until_decided {
+        return usage_error(
+            "--until-decided cannot be submitted: each look depends on the last; use `run`",
+        );
+    }
     let program = program_file()?;
     let mut run = request.run.resolved()?;
     let store = absolute(project.store())?;
     let datasets = own_data::datasets(project, &store, &run)?;
-    // All machines read what was read here.
+    // Every node reads the copies made here.
     run.data = own_data::copies(&datasets, &run)?;
     let engine = project.engine(&store, &datasets)?;
     if engine.store().is_temporary() {
-        return usage_error("such results cannot be gathered from several machines");
+        return usage_error(
+            "this build caches no results, so they cannot be gathered from several machines",
+        );
     }
     let mut selection = select(project, &run)?;
     let cells = selection.take_cells();
@@ -102,7 +109,7 @@ pub fn submit(project: &Project, request: &SubmitRequest) -> Result<Submission> 
     let file = shards::write(project, &store, &run, papers, &shards)?;
     let jobs = Jobs {
         program,
-        // A release is unpacked wherever a task runs, and reported in the folder that this is called in.
+        // Without a project, each task unpacks the release and reports in the submitting folder.
         root: if project.is_release() {
             None
         } else {
@@ -127,7 +134,7 @@ pub fn submit(project: &Project, request: &SubmitRequest) -> Result<Submission> 
     let after = format!("--dependency=afterany:{array}");
     let after: Vec<String> = on.into_iter().chain([after]).collect();
     let merge = sbatch(&jobs.merge(), &after)
-        .with_context(|| format!("job {array} is submitted, but not the one that reports"))?
+        .with_context(|| format!("job {array} was submitted, but the reporting job was not"))?
         .number;
     Ok(Submission::Queued {
         array,
@@ -139,13 +146,13 @@ pub fn submit(project: &Project, request: &SubmitRequest) -> Result<Submission> 
     })
 }
 
-/// The missing cells in at most so many lists that take about equally long: the longest cell first,
-/// each to the list that has least to do.
+/// Splits the uncached cells into at most `count` shards of about equal duration, by assigning the
+/// longest remaining cell to the least loaded shard.
 fn balanced(plan: &Plan<'_>, count: usize) -> Vec<Vec<String>> {
     let mut misses: Vec<&Job> = plan.misses().collect();
     let known: Vec<Duration> = misses.iter().filter_map(|job| job.estimate).collect();
     let sum: Duration = known.iter().sum();
-    // A cell of which nothing is known is taken for an average one.
+    // A cell without an estimate counts as average.
     let average = sum / u32::try_from(known.len().max(1)).unwrap_or(u32::MAX);
     let least = Duration::from_nanos(1);
     let length = |job: &Job| job.estimate.unwrap_or(average).max(least);
@@ -162,10 +169,7 @@ fn balanced(plan: &Plan<'_>, count: usize) -> Vec<Vec<String>> {
     shards
 }
 
-/// The name of the cluster that will have the jobs, if it says so.
-///
-/// # Errors
-/// It takes no array of so many tasks.
+/// Returns the target cluster's name, if known. Fails if it does not allow an array this large.
 fn cluster(options: &[String], shards: usize) -> Result<Option<String>> {
     let (_, name) = take(options, 'M', "clusters");
     let name = name.or_else(|| env::var_os("SBATCH_CLUSTERS")?.into_string().ok());
@@ -184,8 +188,7 @@ fn cluster(options: &[String], shards: usize) -> Result<Option<String>> {
     }
 }
 
-/// Where this program stands. Once a build has put a new one there, Linux calls the old one
-/// `NAME (deleted)`.
+/// Returns the path of this executable. After a rebuild, Linux reports the old one as `NAME (deleted)`.
 fn program_file() -> io::Result<PathBuf> {
     let path = env::current_exe()?;
     let there = path

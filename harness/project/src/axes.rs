@@ -5,7 +5,7 @@ use harness_core::axes::AxisProblem;
 use harness_core::experiment::Runner;
 use harness_core::manifest::ExperimentSpec;
 
-/// What an axis may be.
+/// Describes the values that an axis accepts.
 pub fn allowed_on(runner: &Runner, spec: &ExperimentSpec, point: &Axes, axis: &str) -> String {
     let words = words_allowed_on(runner, spec, point, axis);
     if takes_files(runner, spec, point, axis) && !words.contains("file:") {
@@ -15,8 +15,8 @@ pub fn allowed_on(runner: &Runner, spec: &ExperimentSpec, point: &Axes, axis: &s
     }
 }
 
-/// Whether an axis takes a file of the user's: then it refuses an unknown word, but not for the same
-/// reason if that follows `file:`.
+/// Returns whether an axis accepts `file:PATH`. Such an axis rejects an unknown word for a different
+/// reason when it follows `file:`.
 pub(crate) fn takes_files(
     runner: &Runner,
     spec: &ExperimentSpec,
@@ -32,17 +32,17 @@ pub(crate) fn takes_files(
     as_word.is_some() && as_word != refused("file:no-such-word")
 }
 
-/// The same in the words with which its type refuses a word that means nothing.
+/// Extracts the allowed values from the error that the axis gives for an invalid word.
 fn words_allowed_on(runner: &Runner, spec: &ExperimentSpec, point: &Axes, axis: &str) -> String {
     let probe = point.clone().with(axis, "?");
     let Err(refused) = (runner.validate)(&probe, spec.schedule_axis()) else {
-        return "any word".to_owned();
+        return "any text".to_owned();
     };
     let message = match refused.problem {
         AxisProblem::UnknownValue { allowed, .. } => return allowed.join(", "),
         other => other.to_string(),
     };
-    // The words before what is wanted, in messages of serde, of range types and of papers.
+    // The phrases that precede the expected value in the errors of serde, range types and papers.
     let before = [
         ", expected ",
         "allowed: ",
@@ -59,7 +59,7 @@ fn words_allowed_on(runner: &Runner, spec: &ExperimentSpec, point: &Axes, axis: 
     match wanted.as_str() {
         "f64" | "f32" => "a number".to_owned(),
         "a boolean" | "bool" => "true, false".to_owned(),
-        "usize" | "u64" | "u32" | "u16" | "u8" => "a whole number, 0 or above".to_owned(),
+        "usize" | "u64" | "u32" | "u16" | "u8" => "a non-negative integer".to_owned(),
         _ => wanted.replace(" nor ", " or "),
     }
 }

@@ -74,17 +74,17 @@ fn check(project: &Project, slugs: &[String]) -> Result<Checked> {
     })
 }
 
-/// What is wrong with one committed report: other cells than the manifest's, other sources, or
-/// claims that are no evidence.
+/// Checks that a committed report matches the manifest's cells and the current sources, and that its
+/// claims are not vacuous.
 fn report_problems(project: &Project, loaded: &LoadedPaper, size: Size) -> Result<Vec<String>> {
     let slug = loaded.paper.slug;
     let folder = committed_folder(project, size, slug);
     let command = format!(
-        "`{} run {slug} --size {size}` makes it again",
+        "`{} run {slug} --size {size}` regenerates it",
         project.call()
     );
     if !folder.is_dir() && size == Size::Paper {
-        // Hours of work may stand between a new paper and its report; the index shows the gap.
+        // A new paper's full report may take hours, so it is optional; the index shows the gap.
         return Ok(Vec::new());
     }
     if !folder.is_dir() {
@@ -96,7 +96,7 @@ fn report_problems(project: &Project, loaded: &LoadedPaper, size: Size) -> Resul
     let mut problems = Vec::new();
     if cells != grid::cells(&loaded.manifest, size) {
         problems.push(format!(
-            "reports/{size}/{slug} holds other cells than the manifest; {command}"
+            "reports/{size}/{slug} has different cells than the manifest; {command}"
         ));
     }
     let wrong = results.problems(size).into_iter();
@@ -106,8 +106,7 @@ fn report_problems(project: &Project, loaded: &LoadedPaper, size: Size) -> Resul
         if !provenance.stands_for(&project.source_digest(slug)) {
             problems.push(format!(
                 "reports/{size}/{slug} is stale: sources have changed; {command}, or \
-                 `{} verify {slug} --size {size} --minutes 3 --stamp` shows on a sample of cells \
-                 that the change moved no bit",
+                 `{} verify {slug} --size {size} --minutes 3 --stamp` checks on a sample of cells that the results are unchanged",
                 project.call()
             ));
         }

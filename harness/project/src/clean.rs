@@ -90,27 +90,27 @@ fn remove_unused_data(store: &Path) -> Result<()> {
         let mut data = recorded.iter().flat_map(|(_, request)| &request.data);
         let is_read = data.any(|given| given.contains(&folder));
         if is_ours && !is_read && entry.file_type().is_ok_and(|kind| kind.is_dir()) {
-            // What is left is only a folder too many. Links are not followed.
+            // A leftover folder is harmless. Links are not followed.
             drop(fs::remove_dir_all(entry.path()));
         }
     }
     Ok(())
 }
 
-/// Removes what says that the cells of variants are wanted.
+/// Removes the records of all variants.
 fn forget_variants(store: &Path) -> Result<()> {
     for (record, request) in variant::recorded(store)? {
         fs::remove_file(&record).with_context(|| record.display().to_string())?;
-        // Several variants may have been made with the same file.
+        // Several variants may share the file.
         drop(request.with.map(|copy| fs::remove_file(copy.path)));
     }
     Ok(())
 }
 
-/// The cells that somebody wants: the papers' own at any size, and those of all variants that were run.
+/// The cells to keep: the papers' own at every size, and those of all recorded variants.
 struct Wanted {
     keys: BTreeSet<Key>,
-    /// Cells of variants without a result of this version; an earlier version's stays until then.
+    /// Cells of variants with no current result. An earlier version's result is kept until there is one.
     unfinished: BTreeSet<Identity>,
 }
 
@@ -128,8 +128,8 @@ fn wanted(project: &Project, store: &Path) -> Result<Wanted> {
         let variant = (&*record, &request);
         want_variant(&mut wanted, project, &engine, store, variant).with_context(|| {
             format!(
-                "{}: the variant that it names cannot be planned; nothing was removed, and without \
-                 this file nothing is kept of the variant",
+                "{}: cannot plan this variant, so nothing was removed; delete the file to discard \
+                 the variant's results",
                 record.display()
             )
         })?;
@@ -145,14 +145,20 @@ fn want_variant(
     (record, request): (&Path, &RunRequest),
 ) -> Result<()> {
     if let Some(path) = variant::changed_file(record, request)? {
-        return usage_error(format!("`{path}` is not the file that it was run with"));
+        return usage_error(format!("`{path}` has changed since the variant was run"));
     }
     let mut selection = select(project, request)?;
+    if request.until_decided {
+        selection
+            .papers
+            .iter_mut()
+            .for_each(|paper| paper.all_looks(request));
+    }
     let cells = selection.take_cells();
     for cell in cells.iter().flatten() {
         let words = cell.axes.iter().filter_map(|(_, value)| value.as_text());
         for path in words.filter_map(|word| word.strip_prefix("file:")) {
-            // Its cells have other keys without it.
+            // Without the file, the cells' keys cannot be computed.
             user_file::bytes(path).or_else(|problem| usage_error(format!("`{path}` {problem}")))?;
         }
     }

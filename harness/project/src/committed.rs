@@ -1,4 +1,4 @@
-//! Committed reports: where they are, what they say, and what else the repository knows of a paper.
+//! Locates and reads committed reports.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -14,8 +14,7 @@ use harness_report::{Context, JudgedSeeds, Origin, Report, Results, Stability, w
 use crate::layout::COMMITTED;
 use crate::project::Project;
 
-/// The folder of a paper's committed report, or of the user's own run of the same cells if there is no
-/// project to commit it to.
+/// Returns the folder of a paper's committed report. In an installed program, the user's own run takes precedence.
 pub(crate) fn committed_folder(project: &Project, size: Size, slug: &str) -> PathBuf {
     let own = project.own_reports(size).join(slug);
     if own.is_dir() {
@@ -24,7 +23,7 @@ pub(crate) fn committed_folder(project: &Project, size: Size, slug: &str) -> Pat
     project.reports(size).join(slug)
 }
 
-/// What the repository knows of a paper besides its report of one size.
+/// Returns the quick measurements and stability results that a report of this size refers to.
 pub(crate) fn context(project: &Project, manifest: &Manifest, size: Size) -> Result<Context> {
     let at_quick = match size {
         Size::Paper => measurements(project, Size::Quick, &manifest.paper.slug)?,
@@ -41,7 +40,7 @@ pub(crate) fn context(project: &Project, manifest: &Manifest, size: Size) -> Res
     })
 }
 
-/// The claims judged under other root seeds; `None` where that was not measured. Each table is judged once.
+/// Returns the claims judged under other root seeds, if that was measured. The result is cached.
 pub(crate) fn judged_seeds(
     project: &Project,
     manifest: &Manifest,
@@ -61,13 +60,13 @@ pub(crate) fn judged_seeds(
     Ok(judged)
 }
 
-/// Where it is kept how the claims of a paper were measured under other root seeds.
+/// Returns the path of a paper's measurements under other root seeds.
 pub(crate) fn stability_table(project: &Project, size: Size, slug: &str) -> PathBuf {
     let folder = project.root.join("reports/stability").join(size.name());
     folder.join(format!("{slug}.csv"))
 }
 
-/// What a committed report measured; nothing if there is none.
+/// Returns a committed report's measurements; empty if there is no report.
 pub(crate) fn measurements(project: &Project, size: Size, slug: &str) -> Result<Vec<Measurement>> {
     let folder = committed_folder(project, size, slug);
     Ok(if folder.is_dir() {
@@ -77,7 +76,7 @@ pub(crate) fn measurements(project: &Project, size: Size, slug: &str) -> Result<
     })
 }
 
-/// The results in a committed report, with its tables and figures.
+/// Reads a committed report, with its tables and figures.
 pub(crate) fn committed_results<'a>(
     project: &Project,
     manifest: &'a Manifest,
@@ -88,7 +87,7 @@ pub(crate) fn committed_results<'a>(
     Ok(Results::read(manifest, size, &folder, &context)?)
 }
 
-/// How the report of a paper's own cells in a folder says that it came about.
+/// Returns the command, seed and links that the report of a paper's own cells shows.
 pub(crate) fn committed_origin(project: &Project, folder: &Path, slug: &str, size: Size) -> Origin {
     let sizes = folder.ancestors().nth(2).unwrap_or(folder);
     let mut others = COMMITTED.into_iter().filter(|other| *other != size);
@@ -100,8 +99,8 @@ pub(crate) fn committed_origin(project: &Project, folder: &Path, slug: &str, siz
     }
 }
 
-/// Where a reader of the report in a folder finds how verdicts come about: a link from there on; outside of
-/// the project its address, if that is known.
+/// Returns the link from a report's folder to the methodology. Outside the project, this is the
+/// repository's URL, if known.
 pub(crate) fn method(project: &Project, folder: &Path) -> String {
     match folder.strip_prefix(&project.root) {
         Ok(below) => "../".repeat(below.components().count()) + "docs/methodology.md",
@@ -112,7 +111,7 @@ pub(crate) fn method(project: &Project, folder: &Path) -> String {
     }
 }
 
-/// Writes files, or with `check` only looks at them; gives those that change.
+/// Writes files or, with `check`, only compares them. Returns those that differ.
 pub(crate) fn renew<T: AsRef<[u8]>>(
     files: impl IntoIterator<Item = (PathBuf, T)>,
     check: bool,

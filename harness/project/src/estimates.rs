@@ -1,5 +1,5 @@
-//! How long cells may take where none like them was ever run here: judged by the seconds that were recorded of
-//! their experiment, at size quick in `reports/performance`, at size paper with the committed report.
+//! Estimates the duration of cells that never ran on this machine, from the times recorded in
+//! `reports/performance` (quick) and in the committed reports (full).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -14,11 +14,7 @@ use harness_report::Provenance;
 
 use crate::project::Project;
 
-/// Fills in what the store does not know: seconds by the steps of a cell, and by how many numbers the user's
-/// own data have beside those whose place they take.
-///
-/// # Errors
-/// A manifest that is not valid.
+/// Fills in missing estimates, scaled by each cell's number of steps and by the size of the user's data.
 pub(crate) fn estimate(
     project: &Project,
     datasets: &Path,
@@ -33,7 +29,7 @@ pub(crate) fn estimate(
         meta.map(|meta| (meta.rows() * meta.columns()) as f64)
     };
     let larger = |name: &String| Some(numbers(&own, name)? / numbers(&shipped, name)?);
-    // An estimate is worth no failure.
+    // A missing estimate must not fail the run.
     let recorded = seconds::read(&project.performance_folder()).unwrap_or_default();
     let mut papers: BTreeMap<String, (Manifest, BTreeMap<String, f64>)> = BTreeMap::new();
     for slug in slugs {
@@ -43,31 +39,31 @@ pub(crate) fn estimate(
         let full = Provenance::read(&project.reports(Size::Paper).join(&slug));
         let full = full.map_or_else(|_| BTreeMap::new(), |read| read.experiment_seconds);
         let mut known = [(Size::Paper, full), (Size::Quick, quick.collect())];
-        // Cells are most like those of the nearer size, which counts because it comes last.
+        // The nearer size comes last, so that it overrides the other.
         if size >= Size::Paper {
             known.reverse();
         }
-        let mut paces = BTreeMap::new();
+        let mut rates = BTreeMap::new();
         for (size, seconds) in known {
-            paces.extend(per_step(&manifest, size, &seconds));
+            rates.extend(per_step(&manifest, size, &seconds));
         }
         for spec in &manifest.experiments {
             let larger = spec.datasets.iter().filter_map(larger).fold(1.0, f64::max);
-            paces
+            rates
                 .entry(spec.name.clone())
-                .and_modify(|pace| *pace *= larger);
+                .and_modify(|rate| *rate *= larger);
         }
-        papers.insert(slug, (manifest, paces));
+        papers.insert(slug, (manifest, rates));
     }
     plan.assume(|cell| {
-        let (manifest, paces) = papers.get(cell.paper.as_str())?;
-        let pace = paces.get(cell.experiment.as_str())?;
-        Duration::try_from_secs_f64(pace * steps(manifest, cell)).ok()
+        let (manifest, rates) = papers.get(cell.paper.as_str())?;
+        let rate = rates.get(cell.experiment.as_str())?;
+        Duration::try_from_secs_f64(rate * steps(manifest, cell)).ok()
     });
     Ok(())
 }
 
-/// Seconds for one step of each experiment, by the seconds of all its cells at one size.
+/// Returns each experiment's seconds per step, given its total seconds at one size.
 fn per_step(
     manifest: &Manifest,
     size: Size,
@@ -80,14 +76,14 @@ fn per_step(
     for cell in &grid::cells(manifest, size) {
         *all_steps.entry(cell.experiment.to_string()).or_default() += steps(manifest, cell);
     }
-    let paces = all_steps.into_iter().filter_map(|(name, steps)| {
-        let pace = seconds.get(&name)? / steps;
-        Some((name, pace))
+    let rates = all_steps.into_iter().filter_map(|(name, steps)| {
+        let rate = seconds.get(&name)? / steps;
+        Some((name, rate))
     });
-    paces.collect()
+    rates.collect()
 }
 
-/// The last step of a cell, which stands on an axis; 1 where nothing is recorded over steps.
+/// Returns a cell's number of steps; 1 if it records no curves.
 fn steps(manifest: &Manifest, cell: &Cell) -> f64 {
     let spec = manifest.experiment(&cell.experiment);
     let axis = spec.and_then(|spec| spec.schedule_axis());

@@ -91,7 +91,7 @@ pub fn execute(
     let failed = execution.summary.failed;
     if failed > 1 {
         project.warn(&format!(
-            "{failed} cells have failed; one of each kind is named above"
+            "{failed} cells failed; each distinct error is shown above"
         ));
     }
     if left > 0 {
@@ -105,7 +105,7 @@ pub fn execute(
 }
 
 fn interruption(purpose: Purpose, left: usize) -> String {
-    const RESUME: &str = "the same command continues where it was";
+    const RESUME: &str = "run the same command to resume";
     match purpose {
         Purpose::Run => format!("interrupted with {left} cells left; {RESUME}"),
         Purpose::Shard => format!("interrupted with {left} cells left"),
@@ -135,7 +135,7 @@ pub(crate) fn stored_in(
     if missing > 0 {
         let cells: Vec<Cell> = plan.hits().map(|job| job.cell.clone()).collect();
         let missing = count(missing, "cell");
-        let message = format!("not stored: {missing}; `{command}` runs what is missing");
+        let message = format!("not cached: {missing}; run `{command}` first");
         if cells.is_empty() {
             return usage_error(message);
         }

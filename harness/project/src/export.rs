@@ -75,7 +75,7 @@ fn export(project: &Project, request: &ExportRequest) -> Result<Exported> {
     }
     let loaded = project.load_one(paper)?;
     let work = Work::whole(&loaded.paper, &loaded.manifest, *size, ROOT_SEED);
-    // It is read anywhere, without the project around it.
+    // An export is read outside the project, so it has no relative links.
     let anywhere = Path::new("");
     let origin = committed_origin(project, anywhere, loaded.paper.slug, *size);
     let table = stored(project, &work, &origin.command)?;
@@ -103,8 +103,7 @@ fn export(project: &Project, request: &ExportRequest) -> Result<Exported> {
     write(&request.folder, &files, &table)
 }
 
-/// The last run that was given a name, at this size if there is one; `NAME/PAPER` is one paper of it.
-/// `None` for a paper's name.
+/// Returns the latest variant with this name, preferring this size. Returns `None` for a paper's slug.
 fn named_variant(project: &Project, asked: &str, size: Size) -> Result<Option<RunRequest>> {
     let name = asked.split('/').next().unwrap_or(asked);
     if project.has_paper(name) {
@@ -118,7 +117,7 @@ fn named_variant(project: &Project, asked: &str, size: Size) -> Result<Option<Ru
         .map(|(_, run)| run))
 }
 
-/// Writes the stored cells of a run with other values or other data.
+/// Exports the cached results of a variant.
 fn export_variant(
     project: &Project,
     request: &ExportRequest,
@@ -127,41 +126,46 @@ fn export_variant(
     let asked = &request.paper;
     if request.format == Format::RoCrate {
         return usage_error(format!(
-            "`{asked}` is a variant, and ro-crate is for a paper's own run; allowed: parquet, csv, json, junit"
+            "`{asked}` is a variant, and ro-crate is only for a paper's own run; allowed: parquet, csv, json, junit"
         ));
     }
     let selection = select(project, run)?;
     let (name, slug) = asked.split_once('/').unwrap_or((asked, ""));
     let is_asked = |selected: &&Selected| slug.is_empty() || selected.paper.slug == slug;
     let chosen: Vec<&Selected> = selection.papers.iter().filter(is_asked).collect();
-    let [
-        Selected {
-            paper,
-            manifest,
-            cells,
-            is_changed,
-        },
-    ] = chosen[..]
-    else {
+    let [selected] = chosen[..] else {
         let all = selection
             .papers
             .iter()
             .map(|own| format!("{name}/{}", own.paper.slug));
         let all = all.collect::<Vec<_>>().join(", ");
         return usage_error(format!(
-            "`{asked}` is not one paper of that run; allowed: {all}"
+            "`{asked}` does not select exactly one paper of that run; allowed: {all}"
         ));
-    };
-    let work = Work {
-        paper,
-        manifest,
-        cells: cells.clone(),
-        root_seed: selection.root_seed,
     };
     let store = project.store();
     let engine = project.engine(&store, own_data::datasets(project, &store, run)?)?;
-    let command = variant::command(project, paper.slug, run);
-    let table = stored_in(project, &engine, &work, &command)?;
+    let mut selected = selected.clone();
+    let command = variant::command(project, selected.paper.slug, run);
+    // A sequential run is replayed, because only its results say how many looks it took.
+    let table = loop {
+        let work = Work {
+            paper: &selected.paper,
+            manifest: &selected.manifest,
+            cells: selected.cells.clone(),
+            root_seed: selection.root_seed,
+        };
+        let table = stored_in(project, &engine, &work, &command)?;
+        if !(run.until_decided && selected.next_look(run, &table)) {
+            break table;
+        }
+    };
+    let Selected {
+        paper,
+        manifest,
+        is_changed,
+        ..
+    } = &selected;
     let context = Context {
         is_changed_grid: *is_changed,
         ..Context::default()
@@ -179,7 +183,7 @@ fn write(folder: &Path, files: &Files, table: &RunTable) -> Result<Exported> {
     })
 }
 
-/// The manifest, and under which licences the project is.
+/// Returns the manifest and the project's licence files.
 fn documents(project: &Project, loaded: &LoadedPaper) -> Result<Files> {
     let manifest = loaded.paper.manifest.as_bytes().to_owned();
     let mut files = Files::from([("paper.toml".to_owned(), manifest)]);
@@ -192,10 +196,10 @@ fn documents(project: &Project, loaded: &LoadedPaper) -> Result<Files> {
     Ok(files)
 }
 
-/// The day in the world's time, `2026-01-31`.
+/// Returns today's date in UTC, as `2026-01-31`.
 #[expect(
     clippy::disallowed_methods,
-    reason = "an archive asks for the day of publication, which enters no result"
+    reason = "an archive needs a publication date, which affects no result"
 )]
 fn today() -> String {
     DateTime::<Utc>::from(SystemTime::now())

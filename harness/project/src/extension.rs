@@ -1,4 +1,4 @@
-//! `--with FILE.toml`: more of a manifest, against the paper's compiled code.
+//! `--with FILE.toml`: extends a paper's manifest.
 
 use std::path::PathBuf;
 
@@ -10,7 +10,7 @@ use harness_engine::Datasets;
 use crate::error::usage_error;
 use crate::project::Project;
 
-/// A file laid over a paper's manifest.
+/// A file that adds to or overrides parts of a manifest.
 #[derive(Clone, Debug)]
 pub struct Extension {
     pub(crate) path: PathBuf,
@@ -29,18 +29,18 @@ impl Extension {
         })
     }
 
-    /// The slug that the file gives.
+    /// Returns the slug of the paper that the file names.
     pub(crate) fn paper(&self) -> Result<String> {
         if self.extends.paper.is_empty() {
             let path = self.path.display();
             return usage_error(format!(
-                "{path} does not say which paper it is for; write `paper.slug = \"…\"` into it"
+                "{path} names no paper; add `paper.slug = \"…\"` to it"
             ));
         }
         Ok(self.extends.paper.clone())
     }
 
-    /// The paper's manifest with the file laid over it.
+    /// Returns the paper's manifest with this file applied.
     pub(crate) fn over(&self, project: &Project, paper: &Paper) -> Result<Manifest> {
         let own = project.manifest_name(paper.slug);
         let path = self.path.display().to_string();
@@ -49,7 +49,7 @@ impl Extension {
         manifest.or_else(|problems| usage_error(problems.to_string()))
     }
 
-    /// The experiments that it changes, or whose claims it changes; none if it changes all.
+    /// Returns the experiments that the file changes, directly or through a claim. Empty means all.
     pub(crate) fn touches(&self, manifest: &Manifest) -> Vec<String> {
         let claims = manifest
             .claims

@@ -1,4 +1,4 @@
-//! What `list` says of a paper: read from its manifest, and nothing else of it checked.
+//! The outline of a manifest, read without validation, for listing papers quickly.
 
 use serde::{Deserialize, Serialize};
 

@@ -1,4 +1,4 @@
-//! The pages over all papers: the index of reports, and the generated parts of README and docs/artifact.
+//! The pages that cover all papers: the report index and the generated parts of the documents.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -14,8 +14,7 @@ use crate::committed::{committed_folder, context, renew};
 use crate::layout::COMMITTED;
 use crate::project::{LoadedPaper, Project};
 
-/// Writes (or with `check` only compares) the index of all reports and the generated parts of the
-/// pages at the root; gives the files that change.
+/// Writes those pages or, with `check`, only compares them. Returns the files that differ.
 pub(crate) fn overview(project: &Project, check: bool) -> Result<Vec<PathBuf>> {
     if !check {
         documents(project)?;
@@ -44,7 +43,7 @@ pub(crate) fn overview(project: &Project, check: bool) -> Result<Vec<PathBuf>> {
             Err(error) if error.kind() == ErrorKind::NotFound => continue,
             Err(error) => return Err(error).with_context(|| path.display().to_string()),
         };
-        // A page of the user's own has no place for it.
+        // A page without the marker is left alone.
         if text.contains(&format!("<!-- begin {name} (")) {
             let mut part = part(which)?;
             if page.starts_with("docs/") {
@@ -63,8 +62,7 @@ pub const FRONT_PAGE: &str = "# Papers, run again
 <!-- end papers -->
 ";
 
-/// Puts the front page in place, and the documents that every report leads to, where the project lacks
-/// them.
+/// Creates the front page and the documents that reports link to, if they are missing.
 fn documents(project: &Project) -> Result<()> {
     for (name, text) in [
         ("README.md", FRONT_PAGE),
@@ -106,7 +104,7 @@ fn entry<'a>(project: &Project, loaded: &'a LoadedPaper) -> Result<IndexEntry<'a
     Ok(IndexEntry {
         manifest: &loaded.manifest,
         results,
-        // Only how long it took is read here; `check` says if the file is damaged.
+        // Only the durations are used here; `check` reports a damaged file.
         provenance: Provenance::read(&paper).ok(),
     })
 }

@@ -48,7 +48,7 @@ impl Papers {
             };
             if let Some(first) = found.insert(slug, folder.clone()) {
                 return usage_error(format!(
-                    "{} and {} both hold the paper `{slug}`; `slug` in [paper] gives one another name",
+                    "{} and {} both hold the paper `{slug}`; rename one with `slug` in [paper]",
                     first.display(),
                     folder.display()
                 ));
@@ -156,7 +156,7 @@ fn external(folder: &Path) -> Option<(Paper, Worker)> {
     Some((paper, worker))
 }
 
-/// Whether the command itself writes a file or folder: the project's own, any store and any report.
+/// Returns whether a path is written by the harness: a generated page, a store or a report.
 fn is_output(root: &Path, path: &Path) -> bool {
     let names = [
         "runs",
@@ -166,7 +166,7 @@ fn is_output(root: &Path, path: &Path) -> bool {
         "docs/artifact.md",
         "docs/methodology.md",
         "docs/glossary.md",
-        // Where earlier versions put these.
+        // Locations used by earlier versions.
         "ARTIFACT.md",
         "METHODOLOGY.md",
         "GLOSSARY.md",

@@ -54,21 +54,21 @@ impl Project {
     pub fn open(root: impl AsRef<Path>, config: Config) -> Result<Self> {
         let root = root.as_ref();
         if !is_project(root) {
-            return usage_error(format!("--root {}: no papers there", root.display()));
+            return usage_error(format!("--root {}: no papers found", root.display()));
         }
         Self::new(root, config, None)
     }
 
     /// Opens the nearest project at or above the current folder, or else [`Config::release`].
     pub fn discover(config: Config) -> Result<Self> {
-        let here = std::env::current_dir().context("cannot tell the current folder")?;
+        let here = std::env::current_dir().context("cannot determine the current folder")?;
         if let Some(root) = here.ancestors().find(|path| is_project(path)) {
             return Self::new(root, config, None);
         }
         let Some(installed) = Installation::open(&config, &here)? else {
             return usage_error(format!(
                 "no papers in {} or above it: neither papers/*/paper.toml nor a paper.toml with \
-                 [worker]; run inside a project or give --root",
+                 [worker]; run inside a project or pass --root",
                 here.display()
             ));
         };
@@ -101,8 +101,8 @@ impl Project {
     pub fn require_own(&self, command: &str) -> Result<()> {
         if self.is_release() {
             return usage_error(format!(
-                "`{command}` is for a clone of the repository or a project of your own, and there is \
-                 none here"
+                "`{command}` needs a clone of the repository or a project of your own; run it there \
+                 or pass --root"
             ));
         }
         Ok(())
@@ -154,9 +154,9 @@ impl Project {
             return Ok(engine.with_programs(programs).signed(self.origin()));
         };
         self.warn(&format!(
-            "the build does not say what `{}` is made from, so results are kept until this command \
-             ends; the program's build script calls `harness_build::state_facts()`, and a paper's slug \
-             is the name of its package",
+            "results are not cached, because the build has no source digest for `{}`; call \
+             `harness_build::state_facts()` in the build script, and name the paper's package after \
+             its slug",
             unknown.slug
         ));
         Ok(Engine::open(store, datasets, BuildFacts::UNSTATED)?.with_programs(programs))
@@ -203,7 +203,7 @@ impl Project {
         name.display().to_string()
     }
 
-    /// The folder of the data sets.
+    /// Returns the folder of the datasets.
     pub fn datasets(&self) -> PathBuf {
         self.root.join("datasets")
     }
@@ -217,12 +217,12 @@ impl Project {
         }
     }
 
-    /// The folder of the committed reports of one size.
+    /// Returns the folder of the committed reports of one size.
     pub fn reports(&self, size: Size) -> PathBuf {
         self.root.join("reports").join(size.name())
     }
 
-    /// Where runs of the papers' own cells are reported: over the committed reports, in a project.
+    /// Returns the folder to which the papers' own runs report. In a project, they replace the committed reports.
     pub(crate) fn own_reports(&self, size: Size) -> PathBuf {
         match &self.installed {
             Some(places) => places.reports.join(size.name()),
@@ -230,15 +230,15 @@ impl Project {
         }
     }
 
-    /// The folder that `scratch` stands in, with the reports of all other runs.
-    pub(crate) fn above_scratch(&self) -> &Path {
+    /// Returns the parent of `scratch`.
+    pub(crate) fn scratch_parent(&self) -> &Path {
         let places = self.installed.as_ref();
         places.map_or(&self.root, |places| &places.reports)
     }
 
-    /// The reports of all other runs of one size.
+    /// Returns the folder for variants and uncommitted sizes.
     pub(crate) fn scratch(&self, size: Size) -> PathBuf {
-        self.above_scratch().join("scratch").join(size.name())
+        self.scratch_parent().join("scratch").join(size.name())
     }
 
     /// Returns the folder of the performance report.
@@ -246,13 +246,13 @@ impl Project {
         self.root.join("reports/performance")
     }
 
-    /// Where the website is made unless the user says where.
+    /// Returns the default folder of the website.
     pub fn site_folder(&self) -> PathBuf {
         let places = self.installed.as_ref();
         places.map_or_else(|| self.root.join("scratch/site"), Installation::site)
     }
 
-    /// The commit of the sources and whether files differ from it, as [`provenance::revision`] gives it.
+    /// Returns the commit of the sources, and whether the working tree differs from it.
     pub(crate) fn revision(&self) -> (String, bool) {
         match self.config.release {
             Some(release) if self.installed.is_some() => (release.revision.to_owned(), false),
@@ -260,8 +260,7 @@ impl Project {
         }
     }
 
-    /// What papers (all if none is named) say of themselves, in the registry's order; nothing else of their
-    /// manifests is checked.
+    /// Returns the outlines of the named papers, or of all, sorted by slug.
     pub fn outlines(&self, slugs: &[String]) -> Result<Vec<(&'static str, Outline)>> {
         let (mut outlines, mut unreadable) = (Vec::new(), Vec::new());
         for paper in self.known(slugs)? {
@@ -272,14 +271,14 @@ impl Project {
                 Err(_) => unreadable.push(paper.slug.to_owned()),
             }
         }
-        // Whoever checks them says what is wrong.
+        // Loading them produces the proper error.
         if !unreadable.is_empty() {
             self.load(&unreadable)?;
         }
         Ok(outlines)
     }
 
-    /// Papers by slug (all if none is named), in the registry's order, with valid manifests.
+    /// Loads and validates the named papers, or all, sorted by slug.
     pub fn load(&self, slugs: &[String]) -> Result<Vec<LoadedPaper>> {
         let wanted = self.known(slugs)?;
         let datasets = Datasets::new(self.datasets()).names();
@@ -298,8 +297,7 @@ impl Project {
         }
     }
 
-    /// One paper's manifest from the disk, or what is wrong with it. Read once in the life of the
-    /// process: all that is said of one run is said of one manifest.
+    /// Reads and validates a paper's manifest on first use.
     fn read(&self, paper: &Paper, datasets: &[String]) -> Result<LoadedPaper, String> {
         let known = |papers: &BTreeMap<_, LoadedPaper>| papers.get(paper.slug).cloned();
         if let Some(loaded) = known(&self.loaded.lock().unwrap_or_else(PoisonError::into_inner)) {
@@ -320,7 +318,7 @@ impl Project {
         Ok(loaded)
     }
 
-    /// The one paper of a slug.
+    /// Loads and validates one paper.
     pub fn load_one(&self, slug: &str) -> Result<LoadedPaper> {
         let mut loaded = self.load(&[slug.to_owned()])?;
         loaded
@@ -365,7 +363,7 @@ impl Project {
         leaked
     }
 
-    /// The papers of these slugs, or all if none is given.
+    /// Returns the named papers, or all.
     fn known(&self, slugs: &[String]) -> Result<Vec<&Paper>> {
         if let Some(slug) = slugs.iter().find(|slug| !self.has_paper(slug)) {
             return usage_error(self.unknown_paper(slug));
@@ -378,7 +376,7 @@ impl Project {
     fn unknown_paper(&self, slug: &str) -> String {
         let known: Vec<&str> = self.papers().iter().map(|paper| paper.slug).collect();
         let text = unknown("paper", slug, &known);
-        // No slug has a capital letter, and claims begin with one.
+        // Slugs are lower case, while claim ids start with a capital.
         if slug.starts_with(|c: char| c.is_ascii_uppercase()) {
             format!("{text}; a claim is `--claim {slug}`")
         } else {
@@ -387,12 +385,12 @@ impl Project {
     }
 }
 
-/// The text of a manifest, or why it has none.
+/// Reads a manifest as UTF-8.
 fn manifest_text(path: &Path) -> Result<String, String> {
     let bytes =
         user_file::read(&path.to_string_lossy()).map_err(|problem| match fs::read_link(path) {
             Ok(target) if !path.exists() => {
-                format!("is a link to {}, which is not there", target.display())
+                format!("is a link to {}, which does not exist", target.display())
             }
             _ => problem,
         })?;
@@ -405,7 +403,7 @@ fn manifest_text(path: &Path) -> Result<String, String> {
     })
 }
 
-/// The first place that is not UTF-8, with what stands around it on its line.
+/// Returns the text around the first invalid UTF-8 byte.
 fn undecoded(bytes: &[u8]) -> Option<String> {
     const AROUND: usize = 16;
     let start = std::str::from_utf8(bytes).err()?.valid_up_to();
@@ -423,7 +421,7 @@ fn undecoded(bytes: &[u8]) -> Option<String> {
     Some(before.iter().copied().chain(after).collect())
 }
 
-/// The experiment of a name, or which there are.
+/// Returns the named experiment, or a usage error that lists the experiments.
 pub fn experiment<'a>(manifest: &'a Manifest, name: &str) -> Result<&'a ExperimentSpec> {
     let unknown = || {
         let specs = manifest.experiments.iter();
@@ -456,6 +454,6 @@ mod tests {
         fs::remove_file(&path).expect("removed");
         std::os::unix::fs::symlink("gone.toml", &path).expect("a link");
         let problem = manifest_text(&path).expect_err("no file");
-        assert_eq!(problem, "is a link to gone.toml, which is not there");
+        assert_eq!(problem, "is a link to gone.toml, which does not exist");
     }
 }

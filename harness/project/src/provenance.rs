@@ -1,4 +1,4 @@
-//! What differs between machines: revision, toolchain, processor, durations.
+//! Facts about the checkout and the machine, for provenance.
 
 use std::io::Read;
 use std::path::Path;
@@ -6,30 +6,30 @@ use std::process::{Command, Stdio};
 use std::sync::mpsc;
 use std::time::Duration;
 
-/// How long git may take to answer, and how often somebody looks: a pause does not count.
-const PATIENCE: Duration = Duration::from_secs(10);
-const LOOK: Duration = Duration::from_millis(100);
+/// How long git may take, counted in polls so that a suspended process does not time out.
+const TIMEOUT: Duration = Duration::from_secs(10);
+const POLL: Duration = Duration::from_millis(100);
 
-/// The commit checked out in `root` and whether files differ from it, which they do as far as
-/// nobody says that they do not; empty if `root` is no repository of its own.
+/// Returns the commit checked out in `root` and whether the tree is dirty. The commit is empty, and the
+/// tree counts as dirty, if `root` is not a repository.
 pub(crate) fn revision(root: &Path) -> (String, bool) {
     if !is_repository(root) {
         return (String::new(), true);
     }
     let revision = git(root, "rev-parse HEAD", &[]).unwrap_or_default();
-    // The reports are what a run writes, so they do not count.
+    // Reports are a run's output, so changes to them do not count.
     let changes = git(root, "status --porcelain -- . :!reports :!README.md", &[]);
     (revision, changes.is_none_or(|text| !text.is_empty()))
 }
 
-/// Whether `root` itself is checked out, not only a folder inside something else.
+/// Returns whether `root` is the top level of a repository.
 fn is_repository(root: &Path) -> bool {
     let top = git(root, "rev-parse --show-toplevel", &[]);
     let real = |path: &Path| path.canonicalize().ok();
     top.is_some_and(|top| real(Path::new(&top)).is_some_and(|top| Some(top) == real(root)))
 }
 
-/// The day of the commit checked out, `2026-01-31`; empty outside a repository.
+/// Returns the date of `HEAD`, as `2026-01-31`; empty outside a repository.
 pub(crate) fn commit_date(root: &Path) -> String {
     if !is_repository(root) {
         return String::new();
@@ -37,8 +37,7 @@ pub(crate) fn commit_date(root: &Path) -> String {
     git(root, "show --no-patch --format=%cs HEAD", &[]).unwrap_or_default()
 }
 
-/// The files below some folders that differ from those of a commit; where it is not known, those that were
-/// committed after its day. Empty where there is no repository.
+/// Returns the files in `folders` that changed since a revision or, if it is unknown, since a date.
 pub(crate) fn changed_since(
     root: &Path,
     revision: &str,
@@ -56,8 +55,7 @@ pub(crate) fn changed_since(
     names.lines().map(str::to_owned).collect()
 }
 
-/// The tables and verdicts that were committed at a revision, as a tar archive; `None` if there is no
-/// such revision of `root`, or no report in it.
+/// Returns the claims and cells committed at a revision as a tar archive; `None` if there are none.
 pub(crate) fn committed_reports(root: &Path, revision: &str) -> Option<Vec<u8>> {
     if !is_repository(root) {
         return None;
@@ -69,15 +67,14 @@ pub(crate) fn committed_reports(root: &Path, revision: &str) -> Option<Vec<u8>> 
     output(root, &archive, &[])
 }
 
-/// What git prints as text, without white space around it.
+/// Runs git and returns its trimmed output.
 fn git(root: &Path, words: &str, more: &[&str]) -> Option<String> {
     let text = String::from_utf8(output(root, words, more)?).ok()?;
     Some(text.trim().to_owned())
 }
 
-/// What git prints when it is called with words and more arguments, which may hold spaces. It is asked about
-/// `root` alone: no variable leads it elsewhere, it runs no program of the repository's and takes no lock.
-/// `None` if it fails or does not answer.
+/// Runs git in `root` with space-separated `words` and verbatim `more`. Variables that redirect git,
+/// the file system monitor and optional locks are disabled. Returns `None` on failure or timeout.
 fn output(root: &Path, words: &str, more: &[&str]) -> Option<Vec<u8>> {
     let mut command = Command::new("git");
     for variable in [
@@ -99,22 +96,22 @@ fn output(root: &Path, words: &str, more: &[&str]) -> Option<Vec<u8>> {
         .stdin(Stdio::null())
         .stdout(Stdio::piped())
         .stderr(Stdio::null());
-    output_in_time(&mut command, PATIENCE)
+    output_with_timeout(&mut command, TIMEOUT)
 }
 
-/// What a program writes to its piped output, if it succeeds. One that takes too long is ended.
-fn output_in_time(command: &mut Command, patience: Duration) -> Option<Vec<u8>> {
+/// Returns a command's output if it succeeds. Kills it on timeout.
+fn output_with_timeout(command: &mut Command, timeout: Duration) -> Option<Vec<u8>> {
     let mut child = command.spawn().ok()?;
     let mut pipe = child.stdout.take()?;
     let (sender, receiver) = mpsc::channel();
     let read = move || {
         let mut bytes = Vec::new();
-        // Nobody may be waiting any more.
+        // The receiver may have timed out.
         drop(sender.send(pipe.read_to_end(&mut bytes).map(|_| bytes)));
     };
-    let mut looks = 0..patience.as_millis() / LOOK.as_millis();
+    let mut polls = 0..timeout.as_millis() / POLL.as_millis();
     let reader = std::thread::Builder::new().spawn(read).ok();
-    let output = reader.and_then(|_| looks.find_map(|_| receiver.recv_timeout(LOOK).ok()));
+    let output = reader.and_then(|_| polls.find_map(|_| receiver.recv_timeout(POLL).ok()));
     if output.is_none() {
         child.kill().ok()?;
     }
@@ -122,7 +119,7 @@ fn output_in_time(command: &mut Command, patience: Duration) -> Option<Vec<u8>> 
     output?.ok().filter(|_| has_succeeded)
 }
 
-/// The processor's name, where the system says it.
+/// Returns the processor's model name, or else the architecture.
 pub(crate) fn cpu() -> String {
     let text = std::fs::read_to_string("/proc/cpuinfo").unwrap_or_default();
     let name = text
@@ -134,7 +131,7 @@ pub(crate) fn cpu() -> String {
     .to_owned()
 }
 
-/// The level of instructions that the processor has, such as `x86-64-v3`. No result depends on it.
+/// Returns the instruction set level, such as `x86-64-v3`. No result depends on it.
 pub(crate) fn cpu_level() -> String {
     #[cfg(target_arch = "x86_64")]
     {
@@ -163,7 +160,7 @@ mod tests {
         let mut command = Command::new("sh");
         command.args(["-c", "echo $$ >\"$0\"; exec sleep 600"]);
         command.arg(&number).stdout(Stdio::piped());
-        assert_eq!(output_in_time(&mut command, 20 * LOOK), None);
+        assert_eq!(output_with_timeout(&mut command, 20 * POLL), None);
         let number = std::fs::read_to_string(number).expect("written at its start");
         assert!(!Path::new("/proc").join(number.trim()).exists());
     }

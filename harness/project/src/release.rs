@@ -1,6 +1,7 @@
-//! What an installed program works on where there is no project: the papers, reports and data sets of its
-//! release. They are unpacked once into the user's cache folder, where finished cells are kept, too; what
-//! the user runs is reported in the current folder.
+//! Lets an installed program work without a project.
+//!
+//! Its embedded papers, reports and datasets are unpacked once into the user's cache folder, which also
+//! holds the results. Reports of the user's runs go to the current folder.
 
 use std::collections::BTreeSet;
 use std::ffi::OsString;
@@ -18,26 +19,23 @@ use crate::observer::Observer;
 use crate::scratch::Scratch;
 use crate::writable::unwritable;
 
-/// The start of the names of unpacked releases; a digest follows.
+/// The prefix of an unpacked release's folder; a digest follows.
 const UNPACKED: &str = "release-";
-/// The folder in the cache with the website that `open` makes.
+/// The website's folder in the cache.
 const SITE: &str = "site";
 
-/// Where an installed program works without a project.
+/// The folders of an installed program that has no project.
 #[derive(Clone, Debug)]
 pub struct Installation {
     /// The unpacked release, which is only read.
     pub release: PathBuf,
-    /// For the reports of this user's runs.
+    /// The folder for the reports of the user's runs.
     pub(crate) reports: PathBuf,
     cache: PathBuf,
 }
 
 impl Installation {
-    /// Unpacks the release if that has not been done; `None` if this program carries none.
-    ///
-    /// # Errors
-    /// A cache folder that cannot be written, with the variable that names another.
+    /// Unpacks the release if necessary. Returns `None` if the program embeds none.
     pub fn open(config: &Config, here: &Path) -> Result<Option<Self>> {
         let Some(carried) = &config.release else {
             return Ok(None);
@@ -45,7 +43,7 @@ impl Installation {
         let cache = cache()?;
         if let Some(reason) = unwritable(&cache) {
             return usage_error(format!(
-                "cannot write into {}: {reason}; set XDG_CACHE_HOME to a folder that can be written",
+                "cannot write into {}: {reason}; set XDG_CACHE_HOME to a writable folder",
                 cache.display()
             ));
         }
@@ -58,27 +56,27 @@ impl Installation {
         }))
     }
 
-    /// The folder of finished cells, for all folders that this user works in.
+    /// Returns the result cache, which all working folders share.
     pub(crate) fn store(&self) -> PathBuf {
         self.cache.join("runs")
     }
 
-    /// The folder of the website.
+    /// Returns the folder of the website.
     pub(crate) fn site(&self) -> PathBuf {
         self.cache.join(SITE)
     }
 
-    /// Both places, for whoever runs something.
-    pub(crate) fn said(&self) -> String {
+    /// Describes where reports and results go.
+    pub(crate) fn describe(&self) -> String {
         format!(
-            "reports go to {}, finished cells to {}",
+            "reports go to {}, cached results to {}",
             self.reports.display(),
             self.cache.display()
         )
     }
 
-    /// Removes the releases that other versions have unpacked; all of them and the website if nothing
-    /// is to stay. The next command unpacks its own again.
+    /// Removes the releases of other versions. Unless `only_others`, also removes this one, the website
+    /// and the tables.
     pub(crate) fn clean(&self, only_others: bool) -> Result<()> {
         for entry in fs::read_dir(&self.cache)?.flatten() {
             let (path, name) = (entry.path(), entry.file_name());
@@ -104,13 +102,12 @@ impl Installation {
         &self.cache
     }
 
-    /// How many bytes the files of the cache have.
+    /// Returns the size of the cache in bytes.
     pub(crate) fn size(&self) -> u64 {
         size(&self.cache)
     }
 
-    /// A folder in which the release's pages and the user's reports stand as in a clone, by links; it is
-    /// gone with the first of both.
+    /// Links the release's pages and the user's reports into a temporary folder laid out like a clone.
     pub(crate) fn joined(&self, observer: &dyn Observer) -> Result<(Scratch, PathBuf)> {
         let scratch = Scratch::new(&self.cache, observer)?;
         let root = scratch.path().join("reports");
@@ -131,7 +128,7 @@ impl Installation {
     }
 }
 
-/// Links to everything in some folders, of equal names to the first one's, but for those left out.
+/// Links the entries of `folders` into `into`, except `left_out`. The first entry of each name wins.
 fn link(folders: &[&Path], into: &Path, left_out: &[&str]) -> Result<()> {
     fs::create_dir_all(into).with_context(|| into.display().to_string())?;
     let mut seen: BTreeSet<OsString> = left_out.iter().map(OsString::from).collect();
@@ -145,7 +142,7 @@ fn link(folders: &[&Path], into: &Path, left_out: &[&str]) -> Result<()> {
     Ok(())
 }
 
-/// The folder of this program in the user's cache.
+/// Returns this program's folder in the user's cache.
 fn cache() -> Result<PathBuf> {
     let folder = |name: &str| {
         let path = std::env::var_os(name).map(PathBuf::from);
@@ -155,14 +152,13 @@ fn cache() -> Result<PathBuf> {
     match folder("XDG_CACHE_HOME").or_else(home) {
         Some(cache) => Ok(cache.join("reproduce")),
         None => usage_error(
-            "there is no folder for finished cells: set XDG_CACHE_HOME to one that can be written, as \
-             an absolute path",
+            "no cache folder is known; set XDG_CACHE_HOME to the absolute path of a writable folder",
         ),
     }
 }
 
-/// The folder of a release in the cache. It gets its name once it is whole, so that a process that was
-/// killed or another one at the same time does no harm.
+/// Unpacks a release unless it is there, and returns its folder. The folder is renamed into target when
+/// complete, so a killed or concurrent process does no harm.
 fn unpacked(release: &Release, config: &Config, cache: &Path) -> Result<PathBuf> {
     let mut hasher = blake3::Hasher::new();
     hasher.update(release.files);
@@ -171,9 +167,9 @@ fn unpacked(release: &Release, config: &Config, cache: &Path) -> Result<PathBuf>
         hasher.update(paper.manifest.as_bytes());
     }
     let digest = &hasher.finalize().to_hex()[..12];
-    let place = cache.join(format!("{UNPACKED}{digest}"));
-    if place.is_dir() {
-        return Ok(place);
+    let target = cache.join(format!("{UNPACKED}{digest}"));
+    if target.is_dir() {
+        return Ok(target);
     }
     let scratch = Scratch::new(cache, &*config.observer)?;
     let new = scratch.path().join("reports");
@@ -188,9 +184,9 @@ fn unpacked(release: &Release, config: &Config, cache: &Path) -> Result<PathBuf>
         fs::create_dir_all(&folder)?;
         fs::write(folder.join("paper.toml"), paper.manifest)?;
     }
-    match fs::rename(&new, &place) {
-        Err(error) if !place.is_dir() => Err(error.into()),
-        _ => Ok(place),
+    match fs::rename(&new, &target) {
+        Err(error) if !target.is_dir() => Err(error.into()),
+        _ => Ok(target),
     }
 }
 

@@ -49,7 +49,7 @@ impl Project {
     }
 }
 
-/// Renders one committed report again; gives the files that change.
+/// Renders one committed report and returns the files that differ.
 pub(crate) fn render_again(
     project: &Project,
     loaded: &LoadedPaper,

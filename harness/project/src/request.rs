@@ -43,6 +43,8 @@ pub struct RunRequest {
     pub with: Option<Extension>,
     /// A manifest that replaces the one on disk. Requires exactly one paper.
     pub generated: Option<GeneratedManifest>,
+    /// Doubles the replicates of inconclusive claims until they are decided or no look is left.
+    pub until_decided: bool,
     /// The name of the variant.
     pub name: Option<String>,
     /// Accepts cached results of other toolchains and revisions.
@@ -84,6 +86,11 @@ impl RunRequest {
         if self.replicates == Some(0) {
             return usage_error("--replicates 0: expected at least 1");
         }
+        if self.until_decided && self.cell.is_some() {
+            return usage_error(
+                "--until-decided needs whole claims and cannot be combined with --cell",
+            );
+        }
         if let (Some(with), []) = (&self.with, self.papers.as_slice()) {
             request.papers.push(with.paper()?);
         }
@@ -93,7 +100,9 @@ impl RunRequest {
         let (paper, experiment) = both.split_once('/').unwrap_or_default();
         let is_other = |other: &String| other != experiment;
         if self.papers.len() > 1 || self.experiment.as_ref().is_some_and(is_other) {
-            return usage_error(format!("{both}: one experiment can be named at a time"));
+            return usage_error(format!(
+                "{both}: only one experiment can be selected at a time"
+            ));
         }
         request.experiment = Some(experiment.to_owned());
         request.papers = vec![paper.to_owned()];
@@ -133,6 +142,7 @@ impl RunRequest {
             add("--generated-by", Some(generated.command.clone()));
         }
         add("--name", self.name.clone());
+        flags.extend(self.until_decided.then(|| "--until-decided".to_owned()));
         flags.extend(self.allow_mixed.then(|| "--allow-mixed".to_owned()));
         flags
     }
@@ -154,6 +164,7 @@ impl RunRequest {
         while let Some(word) = words.next() {
             match word.as_str() {
                 "--allow-mixed" => request.allow_mixed = true,
+                "--until-decided" => request.until_decided = true,
                 "--fail-on-change" => request.fail_on_change = true,
                 flag if flag.starts_with('-') => {
                     let value = words.next().ok_or_else(|| "missing value".to_owned());
@@ -200,11 +211,11 @@ fn parse<T: std::str::FromStr<Err: ToString>>(text: &str) -> Result<T, String> {
 /// Validates the name of a variant, which becomes part of a folder name.
 pub fn variant_name(text: &str) -> Result<String, String> {
     if Size::ALL.iter().any(|size| size.name() == text) {
-        return Err("sizes have these names".to_owned());
+        return Err("this name is reserved for a size".to_owned());
     }
     let fits = |c: char| c.is_ascii_alphanumeric() || "-_.".contains(c);
     let is_name = text.starts_with(|c: char| c.is_ascii_alphanumeric()) && text.chars().all(fits);
-    let allowed = "letters, digits and any of - _ . are allowed, a letter or digit first";
+    let allowed = "expected letters, digits and any of - _ . starting with a letter or digit";
     is_name
         .then(|| text.to_owned())
         .ok_or_else(|| allowed.to_owned())

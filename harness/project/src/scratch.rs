@@ -1,4 +1,4 @@
-//! A folder that is gone when the command ends.
+//! Temporary folders.
 
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
@@ -7,19 +7,18 @@ use anyhow::{Context as _, Result};
 
 use crate::observer::Observer;
 
-/// What a scratch folder holds, so that no other folder is taken for one.
+/// The only entries that a scratch folder has, so that no other folder is mistaken for one.
 const HELD: [&str; 2] = ["store", "reports"];
 
-/// A new folder, locked as long as its process lives.
+/// A temporary folder, locked while it exists and removed on drop.
 pub(crate) struct Scratch {
     path: PathBuf,
-    /// `None` where the file system has no locks.
+    /// `None` if the file system has no locks.
     _lock: Option<File>,
 }
 
 impl Scratch {
-    /// Makes a folder in the run store that nobody else uses, or in the temporary folder where the store
-    /// cannot be written.
+    /// Creates a folder in the store or, if that is read-only, in the system's temporary folder.
     pub(crate) fn new(store: &Path, observer: &dyn Observer) -> Result<Self> {
         let made = fs::create_dir_all(store)
             .with_context(|| failed(store))
@@ -29,7 +28,7 @@ impl Scratch {
         Ok(made)
     }
 
-    /// Clears the folders of processes that were killed, and makes one.
+    /// Removes the folders of killed processes and creates a new one.
     fn within(store: &Path) -> Result<Self> {
         clear(store);
         let process = std::process::id();
@@ -39,14 +38,14 @@ impl Scratch {
             number += 1;
             match fs::create_dir(&path) {
                 Ok(()) => {}
-                // Another process has this number, in another container.
+                // A process in another container has the same id.
                 Err(_) if path.exists() => continue,
                 Err(error) => return Err(error).with_context(|| failed(&path)),
             }
             let lock = File::open(&path)
                 .ok()
                 .filter(|folder| folder.try_lock().is_ok());
-            // Between the two, somebody may have taken it for a dead one's.
+            // Another process may have removed it as stale before it was locked.
             if path.is_dir() {
                 return Ok(Self { path, _lock: lock });
             }
@@ -60,16 +59,16 @@ impl Scratch {
 
 impl Drop for Scratch {
     fn drop(&mut self) {
-        // A folder that cannot be removed is cleared by the next.
+        // If this fails, the next process removes it.
         drop(fs::remove_dir_all(&self.path));
     }
 }
 
 fn failed(path: &Path) -> String {
-    format!("cannot make {}", path.display())
+    format!("cannot create {}", path.display())
 }
 
-/// Removes what killed processes left; whatever cannot be removed is only a folder too many.
+/// Removes the folders of killed processes, ignoring errors.
 fn clear(store: &Path) {
     for entry in fs::read_dir(store).into_iter().flatten().flatten() {
         let path = entry.path();
@@ -82,7 +81,7 @@ fn clear(store: &Path) {
     }
 }
 
-/// Whether a real folder is called as ours are and holds nothing but what ours hold.
+/// Returns whether a path is a real folder with the name and contents of a scratch folder.
 fn is_scratch(path: &Path) -> bool {
     let name = path.file_name().and_then(|name| name.to_str());
     let numbers = name.and_then(|name| name.strip_prefix("verify-"));

@@ -1,4 +1,4 @@
-//! Which cells a command is about, and whether they are a paper's own.
+//! Selects the cells of a request.
 
 use std::collections::BTreeSet;
 use std::mem::take;
@@ -6,7 +6,7 @@ use std::mem::take;
 use anyhow::Result;
 use harness_core::manifest::{Manifest, leave_untested};
 use harness_core::seeds::ROOT_SEED;
-use harness_core::{Cell, Paper, grid};
+use harness_core::{Cell, Paper, RunTable, claims, grid};
 use harness_engine::{Engine, EngineError, Plan, PlanError, Work, par_map};
 
 use crate::axes::takes_files;
@@ -15,8 +15,11 @@ use crate::project::{LoadedPaper, Project};
 use crate::request::RunRequest;
 use crate::variant::{Change, disclaim, forget_others, known_experiment, restrict, vary};
 
-/// The most cells that the experiments of one command may have.
-const MOST_CELLS: u64 = 5_000_000;
+/// The maximum number of cells in one request.
+const MAX_CELLS: u64 = 5_000_000;
+
+/// The looks that `until_decided` gives an experiment that declares none.
+const DEFAULT_LOOKS: u32 = 4;
 
 /// A paper with the cells to be run.
 #[derive(Clone, Debug)]
@@ -27,11 +30,11 @@ pub struct Selected {
     pub manifest: Manifest,
     /// The selected cells.
     pub cells: Vec<Cell>,
-    /// Whether axes, cases, experiments or claims are others than the paper's own.
+    /// Whether the axes, cases, experiments or claims differ from the paper's own.
     pub is_changed: bool,
 }
 
-/// What the request of `run` select.
+/// The cells that a request selects.
 #[derive(Clone, Debug)]
 pub struct Selection {
     /// The papers that have selected cells.
@@ -42,18 +45,36 @@ pub struct Selection {
     pub is_whole: bool,
 }
 
+impl Selected {
+    /// Judges the runs and, if a claim is inconclusive and has a look left, doubles the replicates that it
+    /// reads. Returns whether it did. In either case, [`Self::cells`] is filled again.
+    pub(crate) fn next_look(&mut self, request: &RunRequest, runs: &RunTable) -> bool {
+        let rows = claims::measure(&self.manifest, self.paper.checks, request.size, runs);
+        let findings = claims::judge_at(&self.manifest, request.size, &rows);
+        let has_next = claims::next_look(&mut self.manifest, &findings);
+        self.cells = cells(&self.manifest, request);
+        has_next
+    }
+
+    /// Selects the cells of every look that could be run.
+    pub(crate) fn all_looks(&mut self, request: &RunRequest) {
+        self.manifest.set_looks(u32::MAX);
+        self.cells = cells(&self.manifest, request);
+    }
+}
+
 impl Selection {
-    /// The cells of each paper, which a plan takes over.
+    /// Moves out each paper's cells, for a plan.
     pub fn take_cells(&mut self) -> Vec<Vec<Cell>> {
         let papers = self.papers.iter_mut();
         papers.map(|paper| take(&mut paper.cells)).collect()
     }
 }
 
-/// Loads the papers, applies what is changed and filters.
+/// Loads the papers, applies the request's changes and filters the cells.
 pub fn select(project: &Project, request: &RunRequest) -> Result<Selection> {
     let size = request.size;
-    let root_seed = request.seed.unwrap_or(ROOT_SEED);
+    let mut root_seed = request.seed.unwrap_or(ROOT_SEED);
     let mut papers = match (&request.generated, request.papers.as_slice()) {
         (None, slugs) => project.load(slugs)?,
         (Some(generated), [slug]) => vec![project.load_generated(slug, &generated.text)?],
@@ -61,7 +82,10 @@ pub fn select(project: &Project, request: &RunRequest) -> Result<Selection> {
     };
     let changes = Change::asked(request)?;
     let is_changed = request.with.is_some() || !changes.is_empty();
-    let is_varied = is_changed || request.replicates.is_some() || root_seed != ROOT_SEED;
+    let is_varied = is_changed
+        || request.replicates.is_some()
+        || root_seed != ROOT_SEED
+        || request.until_decided;
     if is_varied {
         papers = varied(project, &papers, request, &changes)?;
     }
@@ -69,14 +93,24 @@ pub fn select(project: &Project, request: &RunRequest) -> Result<Selection> {
         .iter()
         .map(|paper| grid::count(&paper.manifest, size))
         .fold(0, u64::saturating_add);
-    if asked > MOST_CELLS {
+    if asked > MAX_CELLS {
         return usage_error(format!(
-            "{asked} cells at size {size} are too many; at most {MOST_CELLS} are planned at once"
+            "{asked} cells at size {size} are too many; at most {MAX_CELLS} are planned at once"
         ));
     }
     let filtered = par_map(papers, |paper| filter(paper, request, is_changed));
     let mut selected: Vec<Selected> = filtered.into_iter().collect::<Result<_>>()?;
     selected.retain(|paper| !paper.cells.is_empty());
+    if request.until_decided {
+        let mut is_redesigned = false;
+        for paper in &mut selected {
+            is_redesigned |= paper.manifest.declare_looks(DEFAULT_LOOKS);
+        }
+        // The ordinary run has already used the whole error rate on these streams.
+        if is_redesigned {
+            root_seed = fresh_seed(root_seed);
+        }
+    }
     let is_found = |digits: &&str| {
         let mut cells = selected.iter().flat_map(|paper| &paper.cells);
         cells.any(|cell| starts_with(cell, digits))
@@ -99,7 +133,7 @@ pub fn select(project: &Project, request: &RunRequest) -> Result<Selection> {
     })
 }
 
-/// The work that a selection asks for; `cells` are those of each paper.
+/// Pairs each selected paper with its `cells`.
 pub fn work(selection: &Selection, cells: Vec<Vec<Cell>>) -> impl Iterator<Item = Work<'_>> {
     let papers = selection.papers.iter().zip(cells);
     papers.map(|(selected, cells)| Work {
@@ -110,8 +144,7 @@ pub fn work(selection: &Selection, cells: Vec<Vec<Cell>>) -> impl Iterator<Item 
     })
 }
 
-/// The plan of a selection. Results of other programs count as stored only where that is asked for,
-/// and it is said where they come from.
+/// Plans a selection. With `allow_mixed`, results of other builds count as cached, with a warning.
 pub fn planned<'a>(
     project: &Project,
     engine: &Engine,
@@ -130,7 +163,7 @@ pub fn planned<'a>(
     Ok(plan)
 }
 
-/// The error with what it leaves out: that the axis takes a file, too.
+/// Adds `file:PATH` to the allowed values in an error, if the axis accepts files.
 fn with_files(selection: &Selection, error: EngineError) -> anyhow::Error {
     let text = error.to_string();
     if let EngineError::Plan(PlanError::Axes { cell, problem }) = &error
@@ -147,7 +180,7 @@ fn with_files(selection: &Selection, error: EngineError) -> anyhow::Error {
     error.into()
 }
 
-/// The manifests with all changes; a paper that none of them touches is left out.
+/// Returns the manifests with all changes applied, without the papers that no change touches.
 fn varied(
     project: &Project,
     papers: &[LoadedPaper],
@@ -195,7 +228,6 @@ fn filter(loaded: LoadedPaper, request: &RunRequest, is_changed: bool) -> Result
         restrict(&mut manifest, |experiment| experiment == name);
         leave_untested(&mut manifest, size);
     }
-    let mut cells = grid::cells(&manifest, size);
     if let Some(id) = &request.claim {
         if only_one && !manifest.claims.iter().any(|claim| claim.id == *id) {
             let claims = manifest.claims.iter();
@@ -207,10 +239,8 @@ fn filter(loaded: LoadedPaper, request: &RunRequest, is_changed: bool) -> Result
         let names: BTreeSet<String> = tests.map(|test| test.experiment.clone()).collect();
         let specs = &mut manifest.experiments;
         specs.retain(|spec| names.contains(&spec.name));
-        let claims = manifest.claims.iter();
-        let read = claims.flat_map(|claim| grid::claim_cells(&manifest, claim, size));
-        cells = read.collect::<BTreeSet<Cell>>().into_iter().collect();
     }
+    let mut cells = cells(&manifest, request);
     if let Some(digits) = &request.cell {
         cells.retain(|cell| digits.split(',').any(|digits| starts_with(cell, digits)));
     }
@@ -225,7 +255,23 @@ fn filter(loaded: LoadedPaper, request: &RunRequest, is_changed: bool) -> Result
     })
 }
 
-/// Whether a cell's identity starts with these digits.
+/// Returns whether a cell's id starts with these digits.
 fn starts_with(cell: &Cell, digits: &str) -> bool {
     cell.id().to_string().starts_with(digits)
+}
+
+/// Returns all cells of a restricted manifest or, if a claim was requested, only those that it reads.
+fn cells(manifest: &Manifest, request: &RunRequest) -> Vec<Cell> {
+    if request.claim.is_none() {
+        return grid::cells(manifest, request.size);
+    }
+    let claims = manifest.claims.iter();
+    let read = claims.flat_map(|claim| grid::claim_cells(manifest, claim, request.size));
+    read.collect::<BTreeSet<Cell>>().into_iter().collect()
+}
+
+/// Derives the root seed of a sequential run from that of the ordinary run.
+fn fresh_seed(seed: u64) -> u64 {
+    let digest = blake3::derive_key("until decided v1", &seed.to_le_bytes());
+    u64::from_le_bytes(std::array::from_fn(|index| digest[index]))
 }

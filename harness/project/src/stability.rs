@@ -71,7 +71,7 @@ fn stability(project: &Project, request: &StabilityRequest) -> Result<Vec<Fragil
     let size = request.size;
     let bare: Vec<Manifest> = papers.iter().map(|loaded| bare(&loaded.manifest)).collect();
     let jobs = threads(request.jobs);
-    // A store of its own: these cells are of no use to anything else.
+    // These cells get a separate store, since nothing else uses them.
     let store = project.root.join("scratch/stability/store");
     let engine = project.engine(store, project.datasets())?;
     let mut measured = Vec::new();
@@ -80,8 +80,8 @@ fn stability(project: &Project, request: &StabilityRequest) -> Result<Vec<Fragil
         let committed = measurements(project, size, slug)?;
         if committed.is_empty() && matches!(size, Size::Quick | Size::Paper) {
             return usage_error(format!(
-                "{slug} has no report of size {size} whose verdicts could flip; \
-                 `{} run {slug} --size {size}` makes it",
+                "{slug} has no report of size {size} to compare with; run `{} run \
+                 {slug} --size {size}` first",
                 project.call()
             ));
         }
@@ -137,7 +137,7 @@ fn stability(project: &Project, request: &StabilityRequest) -> Result<Vec<Fragil
     Ok(fragile)
 }
 
-/// Writes (or with `check` only compares) the page of each size; gives the files that change.
+/// Writes each size's page or, with `check`, only compares it. Returns the files that differ.
 pub(crate) fn pages(project: &Project, check: bool) -> Result<Vec<PathBuf>> {
     let papers = project.load(&[])?;
     let mut files = Vec::new();
@@ -155,7 +155,7 @@ pub(crate) fn pages(project: &Project, check: bool) -> Result<Vec<PathBuf>> {
     renew(files, check)
 }
 
-/// What is known of one paper at one size; `None` if it was not measured, or has no report.
+/// Returns a paper's stability results; `None` if it has none or no report.
 pub(crate) fn known<'a>(
     project: &Project,
     loaded: &'a LoadedPaper,
@@ -174,17 +174,17 @@ pub(crate) fn known<'a>(
     }))
 }
 
-/// What `check` has to say of one paper's table.
+/// The state of a paper's stability table.
 pub(crate) enum Table {
-    /// There is none.
+    /// There is no table.
     Missing,
-    /// It belongs to the committed report, or no headline depends on it.
+    /// The table matches the committed report, or no main claim depends on it.
     Fine,
-    /// It belongs to another, and headlines are judged by it.
+    /// The table belongs to an older report; holds the message.
     OutOfDate(String),
 }
 
-/// Whether a paper's verdicts were measured under other seeds, by the code that made its report.
+/// Checks whether a paper's stability table matches its committed report.
 pub(crate) fn state(project: &Project, loaded: &LoadedPaper, size: Size) -> Result<Table> {
     let slug = loaded.paper.slug;
     let Some(stability) = Stability::read(&stability_table(project, size, slug))? else {
@@ -208,7 +208,7 @@ fn folder(project: &Project, size: Size) -> PathBuf {
     project.root.join("reports/stability").join(size.name())
 }
 
-/// The manifest without controls: a verdict does not depend on them.
+/// Returns the manifest without controls, which do not affect verdicts.
 fn bare(manifest: &Manifest) -> Manifest {
     let mut bare = manifest.clone();
     for claim in &mut bare.claims {
@@ -217,7 +217,7 @@ fn bare(manifest: &Manifest) -> Manifest {
     bare
 }
 
-/// The cells that some claim reads.
+/// Returns the cells that any claim reads.
 fn cells(bare: &Manifest, size: Size) -> Vec<Cell> {
     let claims = bare.claims.iter();
     let cells: BTreeSet<Cell> = claims
@@ -226,8 +226,8 @@ fn cells(bare: &Manifest, size: Size) -> Vec<Cell> {
     cells.into_iter().collect()
 }
 
-/// A digest of the cells and of what the committed report measured in them. Sources that change no
-/// number there are taken to change none under other seeds.
+/// Returns a digest of the cells and their committed measurements. A source change that alters none of
+/// these is assumed to alter nothing under other seeds.
 fn digest(bare: &Manifest, size: Size, committed: &[Measurement]) -> String {
     let mut hasher = blake3::Hasher::new_derive_key("optimisation-claims stability v2");
     for experiment in &bare.experiments {
@@ -243,7 +243,7 @@ fn digest(bare: &Manifest, size: Size, committed: &[Measurement]) -> String {
     hasher.finalize().to_hex()[..32].to_owned()
 }
 
-/// A measurement as the first version wrote it, whose digests stand in users' tables.
+/// Formats a measurement as the first release did, since users' tables hold digests of that form.
 fn written(row: &Measurement) -> String {
     let Measurement {
         claim,
@@ -264,7 +264,7 @@ fn written(row: &Measurement) -> String {
     )
 }
 
-/// The root seed of a number: the first eight bytes of BLAKE3 of `stability` and the number.
+/// Returns the root seed with this index: the first eight bytes of BLAKE3 of `stability` and the index.
 fn root_seed(number: u64) -> u64 {
     let mut hasher = blake3::Hasher::new();
     hasher.update(b"stability");

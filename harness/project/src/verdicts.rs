@@ -8,7 +8,7 @@ use serde_json::Value;
 /// Verdicts by claim, as a report's `claims.json` states them.
 pub type Verdicts = BTreeMap<String, String>;
 
-/// Those that `claims.json` states; none if the text is no such file.
+/// Parses the verdicts in a `claims.json`; empty if the text is invalid.
 fn stated(text: &str) -> Verdicts {
     let value: Value = serde_json::from_str(text).unwrap_or_default();
     let claims = value["claims"].as_array().into_iter().flatten();
@@ -18,7 +18,7 @@ fn stated(text: &str) -> Verdicts {
         .collect()
 }
 
-/// Those of a report on disk; none if there is no such report.
+/// Reads a report's verdicts; empty if there is no report.
 pub(crate) fn verdicts(folder: &Path) -> Verdicts {
     stated(&std::fs::read_to_string(folder.join("claims.json")).unwrap_or_default())
 }

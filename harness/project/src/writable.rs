@@ -1,4 +1,4 @@
-//! Whether a folder can be written, found out before hours are spent on what is to stand in it.
+//! Checks that a folder is writable before hours are spent on its contents.
 
 use std::fs;
 use std::io::{self, ErrorKind};
@@ -6,27 +6,27 @@ use std::path::Path;
 
 use harness_engine::dead_link;
 
-/// How many bytes are written to see whether there is room left.
+/// The size of the file that tests for free space.
 const PROBE: usize = 1 << 16;
 
-/// Why nothing can be written into a folder, which need not exist yet; `None` if all is well.
+/// Returns the reason why a folder, which need not exist yet, is not writable.
 pub(crate) fn unwritable(folder: &Path) -> Option<String> {
     let error = probe(folder).err()?;
     Some(match dead_link(folder) {
-        Some(link) => format!("{} is a link that leads nowhere", link.display()),
+        Some(link) => format!("{} is a dangling link", link.display()),
         None => error.to_string(),
     })
 }
 
-/// Writes a file into the folder, or where it will be made, and removes it.
+/// Writes and removes a file in the folder or its nearest existing ancestor.
 fn probe(folder: &Path) -> io::Result<()> {
     let mut above = folder.ancestors().map(|path| match path.as_os_str().len() {
         0 => Path::new("."),
         _ => path,
     });
-    // A link is there, too, even if it leads nowhere.
+    // A dangling link counts as existing.
     let there = above.find(|path| path.is_symlink() || path.exists());
-    // What a killed process leaves, the next report of its folder removes.
+    // With this name, the next report in the folder removes the file if the process is killed.
     let name = format!(".probe.csv.{}.tmp", std::process::id());
     let file = there.unwrap_or(folder).join(name);
     let written = fs::write(&file, vec![b'.'; PROBE]);

@@ -62,10 +62,10 @@ fn a_new_paper_is_registered_in_its_place() {
     assert!(packages.is_sorted(), "{packages:?}");
     assert_eq!(packages, papers);
     let refused = |slug: &str| world.fail(2, &["new", slug]);
-    assert!(refused("aa-first").contains("is there already"));
-    assert!(refused("serde").contains("a package is called `serde` already"));
+    assert!(refused("aa-first").contains("already exists"));
+    assert!(refused("serde").contains("a package named `serde` already exists"));
     assert!(refused("My Paper").contains("is not a slug"));
-    assert!(refused("rand-chacha").contains("called `rand-chacha` already"));
+    assert!(refused("rand-chacha").contains("named `rand-chacha` already"));
 }
 
 #[test]
@@ -73,15 +73,15 @@ fn a_name_that_is_taken_is_refused_and_nothing_is_written() {
     let world = World::new();
     let before = files(world.path());
     for (slug, reason) in [
-        ("type", "a keyword of Rust"),
-        ("gen", "a keyword of Rust"),
+        ("type", "a Rust keyword"),
+        ("gen", "a Rust keyword"),
         ("test", "Rust has a crate"),
         ("std", "Rust has a crate"),
         ("build", "cargo has a folder"),
         ("com1", "a device on Windows"),
         ("run", "a command of `reproduce`"),
         ("list", "a command of `reproduce`"),
-        (&"a".repeat(65), "at most 64"),
+        (&"a".repeat(65), "up to 64"),
     ] {
         for place in [&[][..], &["--outside", "mine"]] {
             let refused = world.fail(2, &[&["new", slug], place].concat());
@@ -107,7 +107,7 @@ fn a_workspace_outside_takes_over_packages_and_profile() {
     assert_eq!(lines(&list, "../papers/").len(), 2, "{list}");
     world.succeed(&["new", "my-paper", "--outside", "printed"]);
     let refused = world.fail(2, &["new", "serde", "--outside", "half"]);
-    assert!(refused.contains("called `serde` already"), "{refused}");
+    assert!(refused.contains("named `serde` already"), "{refused}");
     assert!(!world.path().join("half").exists());
     let refused = world.fail(2, &["new", "third", "--outside", "datasets"]);
     assert!(refused.contains("not empty"), "{refused}");

@@ -53,7 +53,7 @@ fn a_regression_must_be_large_and_sure() {
     estimate(&world, "toy/kernel [2 flop]/b", 100.0, 0.2);
     let (code, text) = outcome(&world, &["bench", "--save", "first"]);
     assert_eq!(code, 0, "{text}");
-    assert!(text.contains("no saved point"), "{text}");
+    assert!(text.contains("no saved baseline"), "{text}");
 
     // 15 % slower: beyond the bar, and for `a` beyond its interval; `b` is too uncertain.
     estimate(&world, "toy/kernel [2 flop]/a", 115.0, 0.01);
@@ -126,7 +126,7 @@ fn wrong_input_is_named() {
     estimate(&world, "toy/kernel/a", 100.0, 0.01);
     let (code, text) = outcome(&world, &["bench", "--compare", "frist"]);
     assert_eq!(code, 2, "{text}");
-    assert!(text.contains("no point of this processor"), "{text}");
+    assert!(text.contains("no results for this processor"), "{text}");
     outcome(&world, &["bench", "--save", "first"]);
     let (code, text) = outcome(&world, &["bench", "--compare", "frist"]);
     assert_eq!(code, 2, "{text}");
@@ -186,10 +186,7 @@ fn the_time_of_a_first_run_is_judged_by_recorded_seconds() {
     assert_eq!(code, Some(2), "{errors}");
     folder.succeed(&["run"]);
     let told = folder.succeed(&["bench", "--seconds"]);
-    assert!(
-        told.contains("the seconds of 1 paper are written"),
-        "{told}"
-    );
+    assert!(told.contains("recorded the durations of 1 paper"), "{told}");
     let seconds = folder.path().join("reports/performance/seconds.csv");
     let text = fs::read_to_string(&seconds).expect("a table");
     let row = text.lines().nth(1).expect("a row");

@@ -20,9 +20,9 @@ fn papers_that_are_named_must_have_a_report() {
     fs::create_dir_all(world.path().join("reports/quick/lpi-gd")).expect("a new folder");
     let errors = world.fail(2, &["verify", "lpi-gd", "mspd"]);
     assert!(
-        errors.contains("no report of size quick of mspd"),
+        errors.contains("no report of size quick for mspd"),
         "{errors}"
     );
     let errors = world.fail(2, &["verify", "mspd"]);
-    assert!(errors.contains("of mspd"), "{errors}");
+    assert!(errors.contains("for mspd"), "{errors}");
 }

@@ -82,16 +82,13 @@ fn a_mistake_is_one_message() {
     assert!(work("4/3").contains("I from 1 to N"));
     assert!(work("1/2").contains("has 3 shards, not 2"));
     let endless = world.fail(2, &["merge", "--plan", "/dev/zero"]);
-    assert!(endless.contains("/dev/zero is no plan"), "{endless}");
+    assert!(endless.contains("/dev/zero is not a plan"), "{endless}");
     let words = [&["submit", "slurm"], &WHAT[..], &["--shards", "2"]].concat();
     let output = world.command(&words).env("PATH", "").output();
     let output = output.expect("the binary starts");
     let errors = String::from_utf8_lossy(&output.stderr).into_owned();
     assert_eq!(output.status.code(), Some(2), "{errors}");
-    assert!(
-        errors.contains("`sbatch` is not on this machine"),
-        "{errors}"
-    );
+    assert!(errors.contains("`sbatch` is not installed"), "{errors}");
 }
 
 #[test]
@@ -137,7 +134,7 @@ fn plans_that_slurm_still_has_are_shown_and_never_cleaned() {
     let unheard = unheard.expect("the binary starts").stderr;
     let unheard = String::from_utf8_lossy(&unheard);
     assert!(
-        plan.exists() && unheard.contains("`squeue` is not on this machine"),
+        plan.exists() && unheard.contains("`squeue` is not installed"),
         "{unheard}"
     );
     let task = |rest: &str| format!("reproduce-{digest}|{rest}");
@@ -207,5 +204,8 @@ fn a_store_without_results_is_merged_and_no_store_is_not() {
     fs::write(world.path().join("noise/segments/000001.log"), [7; 500]).expect("written");
     world.fail(2, &["merge", "noise"]);
     let refused = world.fail(2, &["merge", "papers"]);
-    assert!(refused.contains("papers is no run store"), "{refused}");
+    assert!(
+        refused.contains("papers is not a result cache"),
+        "{refused}"
+    );
 }

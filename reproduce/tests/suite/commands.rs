@@ -42,7 +42,7 @@ fn a_stored_cell_is_drawn() {
     let draw = ["show", &place, "--size", "smoke", "--plot"];
     let missing = world.fail(2, &draw);
     assert!(
-        missing.contains("not stored: 1 cell; `cargo reproduce run"),
+        missing.contains("not cached: 1 cell; run `cargo reproduce run"),
         "{missing}"
     );
     world.succeed(&["run", SLUG, "--size", "smoke", "--cell", identity]);
@@ -62,26 +62,24 @@ fn open_shows_a_papers_page() {
         let output = command.env("BROWSER", browser).output();
         String::from_utf8(output.expect("it starts").stdout).expect("UTF-8")
     };
-    let page = open("echo");
+    let printed = open("echo");
+    let page = printed.lines().last().expect("the browser's line");
     assert!(
-        page.ends_with("index.html\n") && Path::new(page.trim()).is_file(),
+        page.ends_with("index.html") && Path::new(page).is_file(),
         "{page}"
     );
-    assert_eq!(
-        open("no-such-browser"),
-        format!("open {} in a browser\n", page.trim())
-    );
+    assert_eq!(open("no-such-browser"), format!("opening {page}\n"));
     let rates = format!("{SLUG}/rates");
     let told = world.succeed(&["run", &rates, "--size", "smoke", "--name", "mine"]);
     let report = told
         .lines()
         .last()
-        .and_then(|line| line.strip_prefix("report: "));
+        .and_then(|line| line.strip_prefix("Report: "));
     assert!(
         report.is_some_and(|page| Path::new(page).is_file()),
         "{told}"
     );
-    let mut command = world.command(&["open", "mine"]);
+    let mut command = world.command(&["open", "mine", "--quiet"]);
     let output = command.env("BROWSER", "echo").output().expect("it starts");
     let page = String::from_utf8(output.stdout).expect("UTF-8");
     assert!(

@@ -41,7 +41,7 @@ fn a_variant_against_the_whole_run() {
     assert_eq!(change["shared replicates"], 2);
     let same = world.succeed(&["compare", "smoke", "smoke"]);
     assert!(
-        same.contains("verdicts moved: 0;") && !same.contains("changed most"),
+        same.contains("verdicts changed: 0;") && !same.contains("changed most"),
         "{same}"
     );
     let errors = world.fail(2, &["compare", "smoke", "stesp"]);

@@ -70,9 +70,9 @@ fn only_the_right_file_is_imported() {
     assert!(message.contains("part of the repository"), "{message}");
     fs::write(&file, TABLE).expect("writable");
     let shown = world.succeed(&["data", "import", "far", given]);
-    assert_eq!(shown, "far: imported, 2 rows of 2 numbers\n");
+    assert_eq!(shown, "far: imported, 2 rows, 2 columns\n");
     let shown = world.succeed(&["data", "fetch", "far"]);
-    assert_eq!(shown, "far: already here, 2 rows of 2 numbers\n");
+    assert_eq!(shown, "far: already here, 2 rows, 2 columns\n");
 }
 
 #[test]

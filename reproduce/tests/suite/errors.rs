@@ -71,7 +71,7 @@ fn what_nobody_can_hold_is_refused_before_it_is_made() {
     // The experiments that are not asked for do not count.
     let many = ["run", "mspd/frontier", "--replicates=30000", "--plan"];
     let planned = world.succeed(&many);
-    assert!(planned.contains("cells: 0 stored"), "{planned}");
+    assert!(planned.contains("cells: 0 cached"), "{planned}");
     let many: Vec<String> = (1..=1000).map(|value| value.to_string()).collect();
     let [steps, times] = ["step-factor", "time"].map(|axis| format!("{axis}={}", many.join(",")));
     let errors = refused(&["--set", &steps, "--set", &times]);
@@ -105,7 +105,7 @@ fn a_missing_manifest_or_folder_is_named() {
     );
     let nowhere = world.fail(2, &["check", "--root", "datasets"]);
     assert!(
-        nowhere.contains("--root datasets: no papers there"),
+        nowhere.contains("--root datasets: no papers found"),
         "{nowhere}"
     );
 }
@@ -198,7 +198,7 @@ fn a_manifest_that_cannot_be_read_is_named_and_hides_no_other_paper() {
     refused("UTF-16");
     fs::remove_file(&manifest).expect("removed");
     symlink("elsewhere.toml", &manifest).expect("a link");
-    refused("is a link to elsewhere.toml, which is not there");
+    refused("is a link to elsewhere.toml, which does not exist");
     fs::remove_file(&manifest).expect("removed");
     fs::create_dir(&manifest).expect("made");
     refused("is not a regular file");

@@ -32,7 +32,7 @@ fn while_cells_are_missing_the_others_are_exported() {
     let output = world.run(&["export", SLUG, "some", "--size", "smoke", "--format", "csv"]);
     let errors = String::from_utf8_lossy(&output.stderr);
     assert!(output.status.success(), "{errors}");
-    assert!(errors.starts_with("not stored: "), "{errors}");
+    assert!(errors.starts_with("not cached: "), "{errors}");
     let cells =
         String::from_utf8_lossy(&files(&world.path().join("some"))["cells.csv"]).into_owned();
     assert!(
@@ -53,7 +53,7 @@ fn every_format_has_every_cell() {
     };
     let missing = world.fail(2, &["export", SLUG, "csv", "--size", "smoke"]);
     assert!(
-        missing.contains(" cells; `cargo reproduce run"),
+        missing.contains(" cells; run `cargo reproduce run"),
         "{missing}"
     );
     let run = ["run", SLUG, "--size", "smoke", "--quiet"];

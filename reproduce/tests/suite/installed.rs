@@ -7,7 +7,7 @@ use std::thread;
 
 use harness_testkit::tempfile::{TempDir, tempdir};
 
-use crate::world::{files, script};
+use crate::world::{files, json, script};
 
 const SLUG: &str = "sgd-max-margin";
 
@@ -66,7 +66,7 @@ fn a_paper_is_run_compared_and_opened() {
 
     let [_, places] = user.succeed("relu-prime-backprop/programs --size smoke --name small");
     assert!(
-        places.contains("/work/reports, finished cells to "),
+        places.contains("/work/reports, cached results to "),
         "{places}"
     );
     assert!(places.contains("/home/.cache/reproduce"), "{places}");
@@ -81,7 +81,7 @@ fn a_paper_is_run_compared_and_opened() {
     let sizes = user.run("compare quick paper").stdout;
     let sizes = String::from_utf8_lossy(&sizes);
     assert!(
-        sizes.starts_with("quick → paper: verdicts moved: "),
+        sizes.starts_with("quick → paper: verdicts changed: "),
         "{sizes}"
     );
     script(
@@ -112,11 +112,9 @@ fn a_paper_is_run_compared_and_opened() {
 #[test]
 fn verdicts_are_compared_with_the_release() {
     let user = User::new();
-    let [verdicts, _] = user.succeed("mspd/hinge");
-    assert!(
-        verdicts.contains("verdicts as in the release"),
-        "{verdicts}"
-    );
+    let [verdicts, _] = user.succeed("mspd/hinge --json");
+    let claim = &json(&verdicts)["papers"][0]["claims"][0];
+    assert!(claim["committed"].is_string(), "{verdicts}");
     assert!(!user.work().join("README.md").exists());
 }
 
@@ -172,7 +170,7 @@ fn what_changes_a_repository_is_refused_without_one() {
         let output = user.run(line);
         let errors = String::from_utf8_lossy(&output.stderr).into_owned();
         assert_eq!(output.status.code(), Some(2), "{errors}");
-        assert!(errors.contains("is for a clone"), "{errors}");
+        assert!(errors.contains("needs a clone"), "{errors}");
     }
 }
 

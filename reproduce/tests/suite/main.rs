@@ -24,6 +24,7 @@ mod released;
 mod repository;
 mod signals;
 mod submitting;
+mod summary;
 mod unwritable;
 mod variants;
 mod walks;

@@ -199,3 +199,28 @@ fn a_variant_is_exported_by_its_name() {
         "{refused}"
     );
 }
+
+#[test]
+fn the_summary_shows_no_measurement_of_another_dataset() {
+    let world = World::new();
+    fs::write(world.path().join("mine.csv"), table(3.0)).expect("written");
+    // F3 has one part on iris and two on digits, and at this size it fails on digits.
+    let run = [
+        "sgd-max-margin/divided-steps",
+        "--size",
+        "smoke",
+        "--data",
+        "iris=mine.csv",
+    ];
+    let output = world.run(&run);
+    let text = String::from_utf8_lossy(&output.stdout);
+    let measured: Vec<&str> = text.split("Measured: ").skip(1).collect();
+    assert!(
+        measured.len() == 1 && measured[0].contains("data=iris: "),
+        "{text}"
+    );
+    assert!(
+        !text.contains("Same verdicts") && !text.contains("Does it hold"),
+        "{text}"
+    );
+}

@@ -155,7 +155,7 @@ fn a_report_is_not_replaced_by_one_in_which_all_has_failed() {
     folder.write("experiment.py", &EXPERIMENT.replace("/= 2", "/= 0"));
     let (code, told, errors) = folder.run(&["run"]);
     assert_eq!(code, Some(1), "{told}");
-    assert!(errors.contains("its committed report stays"), "{errors}");
+    assert!(errors.contains("its committed report is kept"), "{errors}");
     assert_same_files(&good, &files(&report));
     assert!(
         folder
@@ -205,7 +205,7 @@ fn the_file_that_a_variant_reads_must_be_there_to_clean() {
     folder.write("mine", "2");
     let (code, _, errors) = folder.run(&["clean", "--stale"]);
     assert_eq!(code, Some(2), "{errors}");
-    assert!(errors.contains("`mine` is not the file"), "{errors}");
+    assert!(errors.contains("`mine` has changed since"), "{errors}");
     fs::remove_file(folder.path().join("mine")).expect("removed");
     let (code, _, errors) = folder.run(&["clean", "--stale"]);
     assert_eq!(code, Some(2), "{errors}");

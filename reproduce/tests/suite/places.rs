@@ -165,7 +165,7 @@ fn a_damaged_report_of_one_paper_does_not_fail_a_run_of_another() {
     let errors = String::from_utf8_lossy(&output.stderr);
     assert!(errors.contains("lpi-gd/claims.csv"), "{errors}");
     assert!(
-        errors.contains("the pages over all papers are not rewritten"),
+        errors.contains("the overview pages were not updated"),
         "{errors}"
     );
     assert!(

@@ -45,7 +45,7 @@ fn what_cannot_be_printed_is_said() {
     let errors = String::from_utf8_lossy(&output.stderr);
     assert_eq!(output.status.code(), Some(1), "{errors}");
     assert!(
-        errors.starts_with("error: cannot write what is printed: No space"),
+        errors.starts_with("error: cannot write to standard output: No space"),
         "{errors}"
     );
 }
@@ -238,5 +238,8 @@ fn a_number_that_misses_its_bound_is_told_apart_from_it() {
     let text = fs::read_to_string(&program).expect("a program");
     fs::write(program, text.replace("rest=rest", "rest=0.01000004")).expect("written");
     let (_, told, _) = folder.run(&["run", "--size", "smoke"]);
-    assert!(told.contains("0.01000004, asked at most 0.01"), "{told}");
+    assert!(
+        told.contains("0.01000004. Criterion: at most 0.01"),
+        "{told}"
+    );
 }

@@ -92,7 +92,7 @@ fn a_second_signal_ends_the_process_at_once_and_leaves_no_scratch() {
     errors.read_to_string(&mut text).expect("UTF-8");
     let code = child.wait().expect("it ends").code();
     assert!(matches!(code, Some(130 | 143)), "{code:?} {text}");
-    assert!(text.contains("; a second signal ends at once"), "{text}");
+    assert!(text.contains("; a second signal exits at once"), "{text}");
     assert_eq!(scratch(), 0, "{text}");
 }
 
@@ -217,7 +217,7 @@ fn a_file_that_may_not_grow_is_an_error_and_not_the_end() {
 fn another_terminal_is_told_how_far_a_run_is() {
     let world = World::new();
     let nothing = world.succeed(&["status"]);
-    assert!(nothing.contains("nothing is running"), "{nothing}");
+    assert!(nothing.contains("no run is using"), "{nothing}");
     let (mut child, _errors) = start(&mut attentive(&world, &LONG), " to run");
     let mut status = String::new();
     for _ in 0..500 {

@@ -135,10 +135,7 @@ fn a_report_that_cannot_be_written_is_refused_before_anything_is_run() {
     symlink("/gone/scratch", world.path().join("scratch")).expect("a link");
     let errors = world.fail(1, &["run", "sgd-max-margin", "--size", "smoke"]);
     assert_eq!(errors.lines().count(), 1, "{errors}");
-    assert!(
-        errors.contains("scratch is a link that leads nowhere"),
-        "{errors}"
-    );
+    assert!(errors.contains("scratch is a dangling link"), "{errors}");
 }
 
 /// A limit for the size of files stands for a disk that is full when some cells have been stored.

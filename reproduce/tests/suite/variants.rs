@@ -74,7 +74,7 @@ fn the_report_of_another_run_is_not_replaced_without_a_word() {
         let told = run(value);
         let line = told
             .lines()
-            .find(|line| line.contains("stood for another run"));
+            .find(|line| line.contains("replaces the report of a different run"));
         assert_eq!(line.is_some(), was.is_some(), "{told}");
         assert!(was.is_none_or(|was| told.contains(was)), "{told}");
     }

@@ -1,4 +1,4 @@
-//! What `submit`, `work` and `merge` take.
+//! Arguments of `submit`, `work` and `merge`.
 
 use std::path::PathBuf;
 
@@ -7,23 +7,23 @@ use harness_cluster::Shard;
 
 use super::run::RunArguments;
 
-/// What spreads shards over machines.
+/// A cluster's job scheduler.
 #[derive(Clone, Copy, Debug, ValueEnum)]
 pub(crate) enum Scheduler {
-    /// An array job and a dependent one, submitted with `sbatch`
+    /// Submit an array job and a dependent reporting job with `sbatch`
     Slurm,
 }
 
 #[derive(Clone, Debug, Args)]
 pub(crate) struct SubmitArguments {
-    /// Who runs the shards
+    /// The cluster's job scheduler
     pub(crate) scheduler: Scheduler,
     #[command(flatten)]
     pub(crate) run: RunArguments,
-    /// Into how many parts of about equal length the missing cells are split
+    /// Number of shards of about equal duration
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=100_000))]
     pub(crate) shards: u32,
-    /// Each task keeps its results on its node, in $TMPDIR, and brings them home when it ends
+    /// Keep each task's results in its node's $TMPDIR and copy them to the cache when it ends
     #[arg(long)]
     pub(crate) local_store: bool,
     /// Options of `sbatch`, for both jobs
@@ -33,29 +33,29 @@ pub(crate) struct SubmitArguments {
 
 #[derive(Clone, Debug, Args)]
 pub(crate) struct WorkArguments {
-    /// The file that `submit` has written
+    /// Plan file written by `submit`
     #[arg(long, value_name = "FILE")]
     pub(crate) plan: PathBuf,
-    /// Which shard of how many, such as 3/20
+    /// Shard number and total, such as 3/20
     #[arg(long, value_name = "I/N")]
     pub(crate) shard: Shard,
-    /// Cells at the same time; by default one per core
+    /// Number of parallel jobs [default: one per core]
     #[arg(long, short, value_parser = clap::value_parser!(u32).range(1..=1024))]
     pub(crate) jobs: Option<u32>,
-    /// Keep the results in $TMPDIR and bring them home when the shard ends, finished or not
+    /// Keep results in $TMPDIR and copy them to the cache when the shard ends or is interrupted
     #[arg(long)]
     pub(crate) local_store: bool,
 }
 
 #[derive(Clone, Debug, Args)]
 pub(crate) struct MergeArguments {
-    /// Run stores whose results are taken over
+    /// Result caches to import
     #[arg(value_name = "STORE", required_unless_present = "plan")]
     pub(crate) stores: Vec<PathBuf>,
-    /// The file that `submit` has written: once its shards have ended, write the reports
+    /// Plan file written by `submit`; writes its reports once all shards have ended
     #[arg(long, value_name = "FILE")]
     pub(crate) plan: Option<PathBuf>,
-    /// Take results of other toolchains and revisions too; the report says so
+    /// Also import results from other toolchains and revisions; the report states this
     #[arg(long)]
     pub(crate) allow_mixed: bool,
 }

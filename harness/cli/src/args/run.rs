@@ -1,4 +1,4 @@
-//! What `run` takes.
+//! Arguments of `run`.
 
 use std::path::PathBuf;
 
@@ -7,57 +7,63 @@ use harness_core::Size;
 use harness_project::{Extension, RunRequest, variant_name};
 
 #[derive(Clone, Debug, Default, Args)]
+#[expect(clippy::struct_excessive_bools, reason = "one per flag")]
 pub(crate) struct RunArguments {
-    /// PAPER or PAPER/EXPERIMENT; all papers by default
+    /// PAPER or PAPER/EXPERIMENT [default: all papers]
     pub(crate) papers: Vec<String>,
-    /// smoke, quick, full or large
+    /// Problem size: smoke, quick, full or large
     #[arg(long, default_value = "quick")]
     pub(crate) size: Size,
-    /// Only the cells of this experiment
+    /// Run only this experiment
     #[arg(long)]
     pub(crate) experiment: Option<String>,
-    /// Only the cells that this claim reads, controls included
+    /// Run only what this claim needs, including its controls
     #[arg(long)]
     pub(crate) claim: Option<String>,
-    /// Only the cell whose identity starts with these digits; several with commas between
+    /// Run and print only the cells whose ids start with these comma-separated prefixes
     #[arg(long, conflicts_with = "claim")]
     pub(crate) cell: Option<String>,
-    /// Replicates of every cell, instead of the manifest's
+    /// Override the number of replicates (independent repetitions)
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
     pub(crate) replicates: Option<u32>,
-    /// Another root seed
+    /// Override the root random seed
     #[arg(long)]
     pub(crate) seed: Option<u64>,
-    /// Cells at the same time; by default one per core
+    /// Number of parallel jobs [default: one per core]
     #[arg(long, short, value_parser = clap::value_parser!(u32).range(1..=1024))]
     pub(crate) jobs: Option<u32>,
-    /// Other values of an axis, in every experiment that has it; a comma inside a value is written
-    /// `\,`
+    /// Override the values of an axis in every experiment that has it; write `\,` for a literal comma
     #[arg(long, value_name = "[EXPERIMENT.]AXIS=V1,V2")]
     pub(crate) set: Vec<String>,
-    /// One more case of an experiment that lists its cases
+    /// Add a case to an experiment that lists its cases
     #[arg(long, value_name = "AXIS=V,AXIS=V")]
     pub(crate) case: Vec<String>,
     /// A table or texts of your own in the place of a data set: CSV, Parquet, LIBSVM or a folder of
     /// texts. Options may follow: `,label=COLUMN`, `,text=COLUMN`, `,header=no`, `,standardise=yes`
     #[arg(long, value_name = "NAME=FILE")]
     pub(crate) data: Vec<String>,
-    /// Experiments, figures, claims or tolerances to add or to change, written as in `paper.toml`
+    /// Add or change experiments, figures, claims or tolerances, in the format of `paper.toml`
     #[arg(long, value_name = "FILE.toml", value_parser = Extension::read)]
     pub(crate) with: Option<Extension>,
-    /// A name that keeps the report and the tables of this run apart from all others
+    /// Double the replicates of inconclusive claims until they are decided, up to 8 times as many
+    ///
+    /// Confidence intervals are widened to allow for the repeated testing. Experiments that declare no
+    /// `looks` start again on new random streams. The result is reported as a variant.
+    #[arg(long, conflicts_with = "cell")]
+    pub(crate) until_decided: bool,
+    /// Name this variant, for `open`, `compare` and `export`
     #[arg(long, value_parser = variant_name)]
     pub(crate) name: Option<String>,
-    /// Use results of other toolchains or revisions for what is not stored; the report says so
+    /// Accept cached results from other toolchains or revisions; the report states this
     #[arg(long)]
     pub(crate) allow_mixed: bool,
-    /// Where the report is written, instead of reports/SIZE
+    /// Write the report to DIR instead of reports/SIZE
     #[arg(long, value_name = "DIR")]
     pub(crate) out: Option<PathBuf>,
-    /// Say what would be run and about how long it takes; run nothing
+    /// Print the number of cells and a time estimate without running anything
     #[arg(long)]
     pub(crate) plan: bool,
-    /// Exit with code 1 if a verdict is another one than in the committed report
+    /// Exit with code 1 if a verdict differs from the committed report
     #[arg(long)]
     pub(crate) fail_on_change: bool,
 }
@@ -77,6 +83,7 @@ impl From<RunArguments> for RunRequest {
         request.case = arguments.case;
         request.data = arguments.data;
         request.with = arguments.with;
+        request.until_decided = arguments.until_decided;
         request.name = arguments.name;
         request.allow_mixed = arguments.allow_mixed;
         request.out = arguments.out;

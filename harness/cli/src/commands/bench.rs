@@ -1,4 +1,4 @@
-//! `reproduce bench`: from benchmark estimates to a history, a page and an exit code.
+//! `reproduce bench`: records benchmark results and detects regressions.
 
 use std::path::Path;
 
@@ -65,7 +65,7 @@ pub(crate) fn bench(session: &Session, arguments: &BenchArguments) -> Result<Sta
         print(&point, baseline.as_deref(), &changes, bar)?;
         if !found.outdated.is_empty() {
             output::line(&format!(
-                "left out, since an earlier run made them: {}",
+                "ignored results of an earlier run: {}",
                 found.outdated.join(", ")
             ))?;
         }
@@ -73,13 +73,13 @@ pub(crate) fn bench(session: &Session, arguments: &BenchArguments) -> Result<Sta
     Ok(Status::success_if(!slower))
 }
 
-/// The point to compare with: the one asked for, or the last saved one.
+/// Returns the requested baseline, or else the last saved one.
 fn baseline(history: &History, point: &Point, asked: Option<&str>) -> Result<Option<String>> {
     let known = history.points(&point.cpu);
     match asked {
         Some(name) if known.contains(&name) => Ok(Some(name.to_owned())),
         Some(name) if known.is_empty() => usage_error(format!(
-            "--compare {name}: the history holds no point of this processor ({})",
+            "--compare {name}: the history has no results for this processor ({})",
             point.cpu
         )),
         Some(name) => usage_error(unknown("point", name, &known)),
@@ -116,11 +116,11 @@ fn print(
 ) -> Result<()> {
     let Some(baseline) = baseline else {
         return output::line(&format!(
-            "{}: no saved point of this processor to compare with",
+            "{}: no saved baseline for this processor",
             point.name
         ));
     };
-    let percent = |share: f64| format!("{:+.1} %", 100.0 * share);
+    let percent = |fraction: f64| format!("{:+.1} %", 100.0 * fraction);
     let word = |change: &Change| {
         if change.is_regression(bar) {
             "slower"
@@ -139,7 +139,7 @@ fn print(
         })
         .collect();
     output::line(&format!(
-        "{} against {baseline}: {} benchmarks, {} beyond {:.0} % and surely",
+        "{} against {baseline}: {} benchmarks, {} significantly changed by more than {:.0} %",
         point.name,
         changes.len(),
         rows.len(),
@@ -151,7 +151,7 @@ fn print(
     Ok(())
 }
 
-/// The gate: counted instructions against their limits.
+/// Checks the instruction counts against their limits, or accepts them.
 fn count(session: &Session, project: &Project, target: &Path, accept: bool) -> Result<Status> {
     let counts = instructions::read_counts(&target.join("gungraun"))?;
     let folder = project.performance_folder();
@@ -173,7 +173,7 @@ fn count(session: &Session, project: &Project, target: &Path, accept: bool) -> R
     }
     if !breaches.is_empty() {
         output::error_line(
-            "`cargo reproduce bench --instructions --accept` makes the present counts the limits",
+            "`cargo reproduce bench --instructions --accept` makes the current counts the limits",
         );
         return Ok(Status::Difference);
     }
@@ -194,9 +194,9 @@ fn seconds(session: &Session, project: &Project) -> Result<Status> {
         let count = text::count(project.papers().len() - missing.len(), "paper");
         let left = match missing.as_slice() {
             [] => String::new(),
-            missing => format!("; not all cells are stored of {}", missing.join(", ")),
+            missing => format!("; not fully cached: {}", missing.join(", ")),
         };
-        output::line(&format!("the seconds of {count} are written{left}"))?;
+        output::line(&format!("recorded the durations of {count}{left}"))?;
     }
     Ok(Status::Success)
 }

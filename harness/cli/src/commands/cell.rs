@@ -1,4 +1,4 @@
-//! One cell's result in full, for `run --cell`.
+//! Prints the full results of `run --cell`.
 
 use std::collections::BTreeMap;
 
@@ -71,7 +71,7 @@ pub(crate) fn print_cells(
         .values()
         .all(|table| table.runs().is_empty())
     {
-        return usage_error(format!("no cell starts with `{digits}`"));
+        return usage_error(format!("no cell id starts with `{digits}`"));
     }
     if session.json {
         output::json(&json!({ "schema": 1, "cells": cells }))?;

@@ -42,7 +42,7 @@ fn check_papers(session: &Session, slugs: &[String]) -> Result<Status> {
     let mut text = format!("{} at size quick: {found}", counts.join(", "));
     if !checked.without_stability.is_empty() {
         let (call, papers) = (project.call(), checked.without_stability.join(" "));
-        text = format!("verdicts not tried under other seeds: `{call} stability {papers}`\n{text}");
+        text = format!("verdicts not tested with other seeds: `{call} stability {papers}`\n{text}");
     }
     session.done(&value, &text)?;
     if !session.quiet {
@@ -72,7 +72,7 @@ fn check_files(session: &Session, paths: &[String]) -> Result<()> {
             _ => Vec::from_iter(names).join(", "),
         });
         lines.push(format!(
-            "{path} fits {paper}; experiments: {experiments}; claims: {claims}"
+            "{path} is valid for {paper}; experiments: {experiments}; claims: {claims}"
         ));
     }
     session.done(&json!({ "schema": 1, "files": files }), &lines.join("\n"))

@@ -37,7 +37,7 @@ pub(crate) fn clean(session: &Session, stale: bool) -> Result<Status> {
     lines.extend((shards > 0).then(|| format!("{shards} files of submitted runs removed")));
     for (count, reason) in [
         (in_use, "are in use by another process"),
-        (foreign, "are another user's or none of ours"),
+        (foreign, "belong to another user or program"),
     ] {
         let line = || format!("{count} segments {reason} and were left alone");
         lines.extend((count > 0).then(line));

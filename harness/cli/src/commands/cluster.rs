@@ -20,7 +20,7 @@ pub(crate) fn submit(session: &Session, arguments: SubmitArguments) -> Result<St
     request.options = arguments.options;
     request.dry_run = dry_run;
     let text = match harness_cluster::submit(session.project()?, &request)? {
-        Submission::Cached => "every cell is stored: `run` writes the reports at once".to_owned(),
+        Submission::Cached => "every cell is cached; use `run` to write the reports".to_owned(),
         Submission::Script(script) => script.trim_end().to_owned(),
         Submission::Queued {
             array, merge, plan, ..
@@ -54,7 +54,7 @@ pub(crate) fn work(session: &Session, arguments: &WorkArguments) -> Result<Statu
         jobs,
         local_store,
     } = arguments;
-    output::begin_lines_with(format!("shard {shard}: "));
+    output::set_line_prefix(format!("shard {shard}: "));
     let summary = run_shard(session.project()?, plan, *shard, *jobs, *local_store)?;
     Ok(Status::success_if(summary.failed == 0))
 }
@@ -75,7 +75,7 @@ pub(crate) fn merge(session: &Session, arguments: &MergeArguments) -> Result<Sta
         let name = other.display().to_string();
         if !session.quiet && !session.json {
             output::line(&format!(
-                "{name}: {taken} results and {snapshots} snapshots taken over, {known} known"
+                "{name}: {taken} results and {snapshots} snapshots imported, {known} already cached"
             ))?;
         }
         stores.push(json!({ "store": name, "taken": taken }));

@@ -1,4 +1,4 @@
-//! `reproduce compare`: what moved between reports.
+//! `reproduce compare`: prints the differences between reports.
 
 use anyhow::Result;
 use harness_project::Comparison;
@@ -43,7 +43,7 @@ fn as_json(comparison: &Comparison) -> Value {
     value
 }
 
-/// A field for people.
+/// Formats a field of a table.
 fn field(value: &Value) -> String {
     match value {
         Value::String(text) => text.clone(),
@@ -67,7 +67,7 @@ fn as_text(comparison: &Comparison, markdown: bool) -> String {
         ..
     } = comparison;
     let only = |title: &str, names: &[String]| {
-        let text = format!("only {title}: {}", names.join(", "));
+        let text = format!("only in {title}: {}", names.join(", "));
         let text = if markdown {
             text
         } else {
@@ -76,11 +76,11 @@ fn as_text(comparison: &Comparison, markdown: bool) -> String {
         (!names.is_empty()).then(|| text + "\n")
     };
     let mut text = format!(
-        "{}{was} → {is}: verdicts moved: {}; reports compared: {reports}\n\n",
+        "{}{was} → {is}: verdicts changed: {}; reports compared: {reports}\n\n",
         if markdown { "### " } else { "" },
         comparison.changed_verdicts()
     );
-    for (place, table) in tables.iter().enumerate() {
+    for (index, table) in tables.iter().enumerate() {
         let columns = table.columns().into_iter().map(str::to_owned).collect();
         let rows = table.rows().into_iter();
         let mut rows: Vec<Vec<String>> = rows.map(|row| row.iter().map(field).collect()).collect();
@@ -89,16 +89,16 @@ fn as_text(comparison: &Comparison, markdown: bool) -> String {
         }
         rows.insert(0, columns);
         if markdown {
-            let (open, close, end) = if place == 0 {
+            let (open, close, end) = if index == 0 {
                 ("**", "**\n\n", "\n")
             } else {
                 ("<details><summary>", "</summary>\n\n", "\n</details>\n\n")
             };
             text.extend([open, table.title, close]);
-            for (place, row) in rows.iter().enumerate() {
+            for (index, row) in rows.iter().enumerate() {
                 let fields: Vec<String> = row.iter().map(|text| text.replace('|', "\\|")).collect();
                 text.extend(["| ", &fields.join(" | "), " |\n"]);
-                if place == 0 {
+                if index == 0 {
                     text.extend(["|", &" --- |".repeat(row.len()), "\n"]);
                 }
             }

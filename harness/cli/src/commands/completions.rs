@@ -21,15 +21,14 @@ pub(crate) fn completions(session: &Session, shell: clap_complete::Shell) -> Res
     Ok(Status::Success)
 }
 
-/// The command line with the names of papers, experiments, axes and sizes as possible values, for
-/// completion.
+/// Adds the names of papers, experiments, axes and sizes as possible values.
 fn with_names(command: clap::Command, compiled: &[&Paper]) -> clap::Command {
     let papers = compiled.iter().map(|paper| paper.slug);
-    let (mut places, mut axes) = (Vec::new(), BTreeSet::new());
+    let (mut targets, mut axes) = (Vec::new(), BTreeSet::new());
     for paper in compiled {
         let manifest = harness_core::manifest::read(paper);
         for experiment in manifest.iter().flat_map(|manifest| &manifest.experiments) {
-            places.push(format!("{}/{}", paper.slug, experiment.name));
+            targets.push(format!("{}/{}", paper.slug, experiment.name));
             axes.extend(
                 experiment
                     .axis_names()
@@ -38,16 +37,16 @@ fn with_names(command: clap::Command, compiled: &[&Paper]) -> clap::Command {
             );
         }
     }
-    // The process ends when the script is printed.
-    let kept = |name: String| -> &'static str { name.leak() };
-    let axes = PossibleValuesParser::new(axes.into_iter().map(kept));
-    let places = PossibleValuesParser::new(papers.clone().chain(places.into_iter().map(kept)));
+    // Leaking is fine: the process exits after printing the script.
+    let leak = |name: String| -> &'static str { name.leak() };
+    let axes = PossibleValuesParser::new(axes.into_iter().map(leak));
+    let targets = PossibleValuesParser::new(papers.clone().chain(targets.into_iter().map(leak)));
     let papers = PossibleValuesParser::new(papers);
     let sizes = PossibleValuesParser::new(Size::ALL.map(Size::name));
-    command.mut_subcommands(|verb| {
-        let takes_experiments = ["run", "show", "explain", "submit"].contains(&verb.get_name());
-        verb.mut_args(|argument| match argument.get_id().as_str() {
-            "papers" | "what" if takes_experiments => argument.value_parser(places.clone()),
+    command.mut_subcommands(|command| {
+        let takes_experiments = ["run", "show", "explain", "submit"].contains(&command.get_name());
+        command.mut_args(|argument| match argument.get_id().as_str() {
+            "papers" | "what" if takes_experiments => argument.value_parser(targets.clone()),
             "papers" => argument.value_parser(papers.clone()),
             "size" => argument.value_parser(sizes.clone()),
             "set" => argument.value_parser(axes.clone()),

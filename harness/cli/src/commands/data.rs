@@ -1,4 +1,4 @@
-//! `reproduce data`: the data sets, and how optional ones get here.
+//! `reproduce data`: lists, fetches and imports datasets.
 
 use std::path::Path;
 
@@ -14,7 +14,7 @@ use crate::exit::Status;
 use crate::output;
 use crate::session::Session;
 
-/// Lists data sets, says where they are, or puts optional ones in place.
+/// Runs a `data` subcommand.
 pub(crate) fn data(session: &Session, command: &DataCommand) -> Result<Status> {
     let project = session.project()?;
     let datasets = Datasets::new(project.datasets());
@@ -24,7 +24,7 @@ pub(crate) fn data(session: &Session, command: &DataCommand) -> Result<Status> {
             known(&datasets, name)?;
             let folder = datasets.directory().join(name).display().to_string();
             if session.json {
-                in_json(session, &[json!({ "name": name, "path": folder })])?;
+                print_json(session, &[json!({ "name": name, "path": folder })])?;
             } else {
                 output::line(&folder)?;
             }
@@ -38,7 +38,7 @@ pub(crate) fn data(session: &Session, command: &DataCommand) -> Result<Status> {
 fn list(session: &Session, datasets: &Datasets) -> Result<Status> {
     let mut status = Status::Success;
     let mut rows = vec![
-        ["data set", "state", "rows", "columns", "title"]
+        ["dataset", "state", "rows", "columns", "title"]
             .map(str::to_owned)
             .to_vec(),
     ];
@@ -76,7 +76,7 @@ fn list(session: &Session, datasets: &Datasets) -> Result<Status> {
         remarks.extend(remark);
     }
     if session.json {
-        in_json(session, &listed)?;
+        print_json(session, &listed)?;
     } else {
         output::line(output::columns(&rows).trim_end())?;
         for remark in remarks {
@@ -90,18 +90,17 @@ fn import(session: &Session, datasets: &Datasets, name: &str, file: &Path) -> Re
     known(datasets, name)?;
     match datasets.import(name, file) {
         Ok(dataset) => {
-            let done = said(session, &dataset, "imported")?;
-            in_json(session, &[done])?;
+            let done = report_state(session, &dataset, "imported")?;
+            print_json(session, &[done])?;
             Ok(Status::Success)
         }
-        // What the system refuses is nobody's input.
+        // A write failure is not a usage error.
         Err(error @ FetchError::Write(_)) => Err(error.into()),
         Err(error) => usage_error(error.to_string()),
     }
 }
 
-/// Fetches each named data set that is not whole already; all optional ones if none is named. One
-/// failure does not keep the others from being fetched.
+/// Fetches the named datasets, or all optional ones, unless they are intact. Continues after a failure.
 fn fetch(session: &Session, datasets: &Datasets, names: &[String]) -> Result<Status> {
     let mut status = Status::Success;
     let mut metas: Vec<Meta> = Vec::new();
@@ -127,7 +126,7 @@ fn fetch(session: &Session, datasets: &Datasets, names: &[String]) -> Result<Sta
             && datasets.check_size(name).is_ok()
             && let Ok(dataset) = datasets.load(name)
         {
-            done.push(said(session, &dataset, "already here")?);
+            done.push(report_state(session, &dataset, "already here")?);
             continue;
         }
         if let (Some(origin), false) = (&meta.fetch, session.quiet) {
@@ -137,7 +136,7 @@ fn fetch(session: &Session, datasets: &Datasets, names: &[String]) -> Result<Sta
             output::error_line(&format!("fetching {name}: {}", meta.source));
         }
         match datasets.fetch(name, &Clients::default()) {
-            Ok(dataset) => done.push(said(session, &dataset, "fetched")?),
+            Ok(dataset) => done.push(report_state(session, &dataset, "fetched")?),
             Err(error @ FetchError::NoOrigin(_)) => {
                 return usage_error(error.to_string());
             }
@@ -148,34 +147,32 @@ fn fetch(session: &Session, datasets: &Datasets, names: &[String]) -> Result<Sta
             }
         }
     }
-    in_json(session, &done)?;
+    print_json(session, &done)?;
     Ok(status)
 }
 
-/// Says what was done with a data set, to people at once; what is given is for machines.
-fn said(session: &Session, dataset: &Dataset, state: &str) -> Result<Value> {
+/// Prints a dataset's new state, and returns it as JSON.
+fn report_state(session: &Session, dataset: &Dataset, state: &str) -> Result<Value> {
     let (name, rows, columns) = (&dataset.name, dataset.rows, dataset.columns);
     if !session.quiet && !session.json {
-        output::line(&format!(
-            "{name}: {state}, {rows} rows of {columns} numbers"
-        ))?;
+        output::line(&format!("{name}: {state}, {rows} rows, {columns} columns"))?;
     }
     Ok(json!({ "name": name, "state": state, "rows": rows, "columns": columns }))
 }
 
-fn in_json(session: &Session, datasets: &[Value]) -> Result<()> {
+fn print_json(session: &Session, datasets: &[Value]) -> Result<()> {
     if session.json {
         output::json(&json!({ "schema": 1, "datasets": datasets }))?;
     }
     Ok(())
 }
 
-/// What a data set says of itself, if there is one of this name.
+/// Returns a dataset's metadata, or a usage error for an unknown name.
 fn known(datasets: &Datasets, name: &str) -> Result<Meta> {
     let names = datasets.names();
     if names.iter().all(|known| known != name) {
         let names: Vec<&str> = names.iter().map(String::as_str).collect();
-        return usage_error(unknown("data set", name, &names));
+        return usage_error(unknown("dataset", name, &names));
     }
     datasets
         .meta(name)

@@ -1,4 +1,4 @@
-//! `reproduce explain`: what would run again, and which part of its key is new.
+//! `reproduce explain`: shows which part of a cache key changed.
 
 use std::collections::BTreeMap;
 
@@ -13,7 +13,7 @@ use crate::exit::Status;
 use crate::output;
 use crate::session::Session;
 
-/// Explains the misses of `PAPER[/EXPERIMENT]`, each or by experiment.
+/// Explains the cache misses of `PAPER[/EXPERIMENT]`, per cell or per experiment.
 pub(crate) fn explain(
     session: &Session,
     what: Option<&str>,
@@ -60,29 +60,29 @@ pub(crate) fn explain(
             output::line(&summary(&explanations))?;
         }
         output::line(&format!(
-            "{all} cells: {hits} stored, {} to run",
+            "{all} cells: {hits} cached, {} to run",
             all - hits
         ))?;
     }
     Ok(Status::Success)
 }
 
-/// For each experiment how many cells have to run for the same reason.
+/// Counts the misses by experiment and reason.
 fn summary(explanations: &[Explanation]) -> String {
     let mut counts: BTreeMap<(String, String), usize> = BTreeMap::new();
     for explanation in explanations {
         let cell = &explanation.cell;
         let reason = if let Reason::New { .. } = explanation.reason {
-            "other values than those stored (`--cells` says which)".to_owned()
+            "axis values differ from the cached ones (see `--cells`)".to_owned()
         } else {
             let text = explanation.to_string();
             let reason = text.strip_prefix(&format!("{cell}: ")).unwrap_or(&text);
             reason.to_owned()
         };
-        let place = format!("{}/{}", cell.paper, cell.experiment);
-        *counts.entry((place, reason)).or_default() += 1;
+        let target = format!("{}/{}", cell.paper, cell.experiment);
+        *counts.entry((target, reason)).or_default() += 1;
     }
     let counts = counts.into_iter();
-    let rows = counts.map(|((place, reason), count)| vec![place, count.to_string(), reason]);
+    let rows = counts.map(|((target, reason), count)| vec![target, count.to_string(), reason]);
     output::columns(&rows.collect::<Vec<_>>())
 }

@@ -1,4 +1,4 @@
-//! `reproduce list`: what there is.
+//! `reproduce list`: lists papers, experiments and claims.
 
 use anyhow::Result;
 use harness_core::{Size, grid};
@@ -8,8 +8,9 @@ use serde_json::json;
 use crate::exit::Status;
 use crate::output;
 use crate::session::Session;
+use crate::summary::citation;
 
-/// Lists papers in short, or the named ones with their experiments and claims.
+/// Lists all papers briefly, or the named ones with their experiments and claims.
 pub(crate) fn list(session: &Session, slugs: &[String]) -> Result<Status> {
     let project = session.project()?;
     if session.json {
@@ -42,22 +43,14 @@ pub(crate) fn list(session: &Session, slugs: &[String]) -> Result<Status> {
         }
         output::line(output::columns(&rows).trim_end())?;
     } else {
-        project.load(slugs)?.iter().try_for_each(in_full)?;
+        project.load(slugs)?.iter().try_for_each(print_details)?;
     }
     Ok(Status::Success)
 }
 
-fn in_full(paper: &LoadedPaper) -> Result<()> {
+fn print_details(paper: &LoadedPaper) -> Result<()> {
     let LoadedPaper { manifest, .. } = paper;
-    let info = &manifest.paper;
-    let year = info.year.to_string();
-    let published = match (info.venue.as_str(), info.year) {
-        ("", 0) => String::new(),
-        ("", _) => format!(" ({year})"),
-        (venue, number) if number == 0 || venue.contains(&year) => format!(" ({venue})"),
-        (venue, _) => format!(" ({venue}, {year})"),
-    };
-    let title = format!("{}: {}{published}\n", info.slug, info.title);
+    let title = format!("{}: {}\n", manifest.paper.slug, citation(manifest));
     output::line(&output::wrapped(&title))?;
     let rows: Vec<Vec<String>> = manifest
         .experiments

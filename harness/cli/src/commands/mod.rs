@@ -1,4 +1,4 @@
-//! One file per verb.
+//! One module per command.
 
 pub(crate) mod bench;
 pub(crate) mod cell;
@@ -16,6 +16,7 @@ pub(crate) mod open;
 pub(crate) mod plan;
 pub(crate) mod report;
 pub(crate) mod run;
+pub(crate) mod search;
 pub(crate) mod show;
 pub(crate) mod site;
 pub(crate) mod stability;

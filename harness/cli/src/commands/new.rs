@@ -1,4 +1,4 @@
-//! `reproduce new`: a paper to begin with, which compiles, conforms and is registered.
+//! `reproduce new`: creates a paper from a template and registers it.
 
 mod files;
 mod names;
@@ -19,7 +19,7 @@ use crate::args::NewArguments;
 use crate::exit::Status;
 use crate::session::Session;
 
-/// The manifest of the paper that CONTRIBUTING builds up, and its other files.
+/// The template: the example paper of CONTRIBUTING.md.
 const MANIFEST: &str = include_str!("../../written/paper/paper.toml");
 const EXAMPLE: [(&str, &str); 3] = [
     (
@@ -32,7 +32,7 @@ const EXAMPLE: [(&str, &str); 3] = [
 
 const LINTS: &str = "[lints]\nworkspace = true\n\n";
 
-/// Writes a paper into the project at hand, or into a workspace of its own in `outside`.
+/// Creates a paper in the current project, or in the workspace given by `--outside`.
 pub(crate) fn new(session: &Session, arguments: &NewArguments) -> Result<Status> {
     let (slug, outside) = (arguments.slug.as_str(), arguments.outside.as_deref());
     let described = described(arguments)?;
@@ -55,14 +55,14 @@ pub(crate) fn new(session: &Session, arguments: &NewArguments) -> Result<Status>
     let [program, list] = ["reproduce/Cargo.toml", "reproduce/src/main.rs"];
     if !root.join(list).is_file() {
         return usage_error(format!(
-            "{} has no program to register a paper in; --outside DIR makes one, and \
-             docs/workers.md says how a paper brings its own",
+            "{} has no Rust program to register a paper in; create one with \
+             --outside DIR, or use --python",
             root.display()
         ));
     }
     let folder = root.join("papers").join(slug);
     if folder.exists() {
-        return usage_error(format!("{} is there already", folder.display()));
+        return usage_error(format!("{} already exists", folder.display()));
     }
     check_name(&root, slug)?;
     let has_lints = read(&root.join("Cargo.toml"))?.contains("[workspace.lints");
@@ -95,7 +95,7 @@ pub(crate) fn new(session: &Session, arguments: &NewArguments) -> Result<Status>
     let value = json!({ "schema": 1, "root": root, "paper": slug, "folder": folder });
     let place = outside.map_or_else(String::new, |folder| format!("cd {}\n", folder.display()));
     let words = format!(
-        "wrote {}: an algorithm, an experiment, a figure, a claim and a control to replace\n\
+        "wrote {}: an example algorithm, experiment, figure, claim and control\n\
          {place}cargo reproduce run {slug} --size smoke",
         folder.display()
     );
@@ -103,11 +103,11 @@ pub(crate) fn new(session: &Session, arguments: &NewArguments) -> Result<Status>
     Ok(Status::Success)
 }
 
-/// The manifest with what the arguments say of the paper.
+/// Returns the template's manifest with the given title and arXiv link.
 fn described(arguments: &NewArguments) -> Result<String> {
     let mut text = MANIFEST.to_owned();
     if let Some(title) = &arguments.title {
-        // A string of JSON is one of TOML, too.
+        // A JSON string is also a valid TOML string.
         let title = json!(title).to_string();
         text = text.replacen("\"Acceleration by averaging\"", &title, 1);
     }
@@ -117,7 +117,7 @@ fn described(arguments: &NewArguments) -> Result<String> {
         let is_number = number.contains(['.', '/']) && number.chars().all(fits);
         if !is_number || !number.ends_with(|c: char| c.is_ascii_digit()) {
             return usage_error(format!(
-                "--arxiv {given}: a number is expected, such as 2204.07702 or math/0211159"
+                "--arxiv {given}: expected an identifier such as 2204.07702 or math/0211159"
             ));
         }
         let links = format!("\nlinks = {{ arxiv = \"{number}\" }}\nbasis = ");
@@ -129,12 +129,12 @@ fn described(arguments: &NewArguments) -> Result<String> {
     }
 }
 
-/// Puts a line among its like, which stand after `opening` in alphabetical order.
+/// Inserts a line into the alphabetical list that follows `opening`.
 fn register(path: &Path, opening: &str, like: &str, line: &str) -> Result<()> {
     let text = read(path)?;
     let mut lines: Vec<&str> = text.lines().collect();
     let Some(start) = lines.iter().position(|line| line.starts_with(opening)) else {
-        return usage_error(format!("{}: there is no `{opening}`", path.display()));
+        return usage_error(format!("{}: `{opening}` not found", path.display()));
     };
     let slug = |line: &str| {
         let name = line

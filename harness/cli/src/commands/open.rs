@@ -1,17 +1,21 @@
-//! `reproduce open`: the site in a browser.
+//! `reproduce open`: opens the website in a browser.
 
 use std::ffi::OsString;
 use std::process::{Command, Stdio};
 
 use anyhow::Result;
+use serde_json::json;
 
 use crate::exit::Status;
 use crate::output;
 use crate::session::Session;
 
-/// Makes the site and opens it at the page of a paper or of a variant, or at its beginning.
+/// Opens the page of a paper or a variant, or the start page.
 pub(crate) fn open(session: &Session, what: Option<&str>) -> Result<Status> {
     let page = session.project()?.site_page(what)?;
+    // Printed first, because a terminal browser keeps running.
+    let value = json!({ "schema": 1, "page": page });
+    session.done(&value, &format!("opening {}", page.display()))?;
     let usual = if cfg!(target_os = "macos") {
         "open"
     } else {
@@ -21,7 +25,10 @@ pub(crate) fn open(session: &Session, what: Option<&str>) -> Result<Status> {
     let mut command = Command::new(browser);
     let opened = command.arg(&page).stderr(Stdio::null()).status();
     if !opened.is_ok_and(|status| status.success()) {
-        output::line(&format!("open {} in a browser", page.display()))?;
+        output::error_line(&format!(
+            "could not start a browser; open {} yourself, or set BROWSER",
+            page.display()
+        ));
     }
     Ok(Status::Success)
 }

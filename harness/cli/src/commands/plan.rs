@@ -1,4 +1,4 @@
-//! What a run will do, before it does it.
+//! Prints the output of `run --plan`.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +11,7 @@ use crate::output;
 use crate::progress::plan_text;
 use crate::session::Session;
 
-/// Prints the plan of `run --plan`.
+/// Prints the cell counts per experiment and the time estimate.
 pub(crate) fn print_plan(session: &Session, plan: &RunPlan) -> Result<Status> {
     if session.json {
         let cells: Vec<_> = plan
@@ -29,7 +29,7 @@ pub(crate) fn print_plan(session: &Session, plan: &RunPlan) -> Result<Status> {
         return Ok(Status::Success);
     }
     let mut rows = vec![
-        ["experiment", "cells", "stored", "to run"]
+        ["experiment", "cells", "cached", "to run"]
             .map(str::to_owned)
             .to_vec(),
     ];

@@ -32,7 +32,7 @@ pub(crate) fn report(
         }
     }
     if check && !changed.is_empty() {
-        output::error_line(&format!("`{} report` writes them again", project.call()));
+        output::error_line(&format!("`{} report` regenerates them", project.call()));
         return Ok(Status::Difference);
     }
     Ok(Status::Success)

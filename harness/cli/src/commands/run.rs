@@ -10,7 +10,7 @@ use crate::args::RunArguments;
 use crate::exit::Status;
 use crate::output;
 use crate::session::Session;
-use crate::verdicts::{changes, compared_with, summary};
+use crate::summary::{changes, compared_with, summary};
 
 /// Runs the selected cells, or prints the plan.
 pub(crate) fn run(session: &Session, arguments: RunArguments) -> Result<Status> {
@@ -28,13 +28,13 @@ pub(crate) fn run_request(session: &Session, request: &RunRequest) -> Result<Sta
     if let Some(cell) = &request.cell {
         return print_cells(session, cell, &project.run_cells(request)?);
     }
-    let style = format!("{:?}", (session.quiet, output::width()));
+    let style = format!("{:?}", (session.quiet, session.verbose, output::width()));
     let last = (!session.json)
         .then(|| project.last_run(request, &style))
         .flatten();
     if let Some(printed) = last.as_ref().and_then(LastRun::printed) {
         if !session.quiet {
-            output::error_line("nothing has changed since this was run last");
+            output::error_line("nothing has changed since the last run");
             output::line(&printed)?;
         }
         return Ok(Status::Success);
@@ -49,7 +49,7 @@ pub(crate) fn run_request(session: &Session, request: &RunRequest) -> Result<Sta
         let (slug, changes) = (paper.paper.slug, changes(paper));
         if !changes.is_empty() {
             output::error_line(&format!(
-                "{slug} against {}: {changes}",
+                "{slug} differs from {}: {changes}",
                 compared_with(project)
             ));
         }

@@ -1,4 +1,4 @@
-//! `reproduce show`: a paper, an experiment or a cell, exactly as it will be run.
+//! `reproduce show`: describes a paper, an experiment or a cell.
 
 use anyhow::Result;
 use harness_core::manifest::{ExperimentSpec, Manifest};
@@ -60,7 +60,7 @@ pub(crate) fn show(
     }
 }
 
-/// Axes with what they may be, metrics, figures and claims.
+/// Prints an experiment's axes, metrics, figures and claims.
 fn show_experiment(
     session: &Session,
     loaded: &LoadedPaper,
@@ -94,7 +94,7 @@ fn show_experiment(
     if session.json {
         let axes = axes.iter().map(|(axis, values, allowed)| {
             let is_of_cases = !spec.axes.contains_key(*axis);
-            json!({ "axis": axis, "values": values, "allowed": allowed, "of_cases": is_of_cases })
+            json!({ "axis": axis, "values": values, "allowed": allowed, "of_cases": is_of_cases, "description": describe_axis(manifest, name, axis) })
         });
         let cases = spec.cases.iter().map(Axes::to_string);
         let value = json!({
@@ -109,14 +109,24 @@ fn show_experiment(
     }
     let title = format!("{slug}/{name}: {}\n", spec.question);
     output::line(&output::wrapped(&title))?;
-    let mut rows: Vec<Vec<String>> = axes
-        .iter()
-        .map(|(axis, values, allowed)| {
-            vec![format!("  {axis}"), values.join(", "), allowed.clone()]
-        })
-        .collect();
-    rows.insert(0, ["  axis", "is", "may be"].map(str::to_owned).to_vec());
-    output::line(&output::columns(&rows))?;
+    let mut rows = Vec::new();
+    for (axis, values, allowed) in &axes {
+        let named = |value: &String| match manifest.names.get(value) {
+            Some(name) if name != value => format!("{value} ({name})"),
+            _ => value.clone(),
+        };
+        let values: Vec<String> = values.iter().map(named).collect();
+        let lines = [
+            ("", describe_axis(manifest, name, axis)),
+            ("values: ", values.join(", ")),
+            ("allowed: ", allowed.clone()),
+        ];
+        let mut label = format!("  {axis}");
+        for (prefix, text) in lines.into_iter().filter(|(_, text)| !text.is_empty()) {
+            rows.push(vec![std::mem::take(&mut label), format!("{prefix}{text}")]);
+        }
+    }
+    output::line(&format!("axes\n{}", output::columns(&rows)))?;
     let section = |title: &str, rows: Vec<Vec<String>>| {
         if rows.is_empty() {
             return Ok(());
@@ -125,7 +135,7 @@ fn show_experiment(
     };
     let cases = spec.cases.iter().map(|case| vec![format!("  {case}")]);
     section(
-        "cases, each with all values of the other axes",
+        "cases (each combined with all values of the other axes)",
         cases.collect(),
     )?;
     let row = |name: &str, text: &str| vec![format!("  {name}"), text.to_owned()];
@@ -147,6 +157,20 @@ fn show_experiment(
         session.project()?.call()
     ))?;
     Ok(Status::Success)
+}
+
+/// Returns an axis's description or else its display name, with its unit; empty if it has none.
+fn describe_axis(manifest: &Manifest, experiment: &str, axis: &str) -> String {
+    let mut all = manifest.annotations().axis_help;
+    let help = all
+        .remove(&format!("{experiment}.{axis}"))
+        .or_else(|| all.remove(axis));
+    let text = help.or_else(|| manifest.names.get(axis).cloned());
+    match (text, manifest.units.get(axis)) {
+        (Some(text), Some(unit)) => format!("{text} ({unit})"),
+        (None, Some(unit)) => format!("in {unit}"),
+        (text, None) => text.unwrap_or_default(),
+    }
 }
 
 fn show_cells(session: &Session, cells: &[&Cell], size: Size) -> Result<Status> {
@@ -180,7 +204,7 @@ fn identity(cell: &Cell) -> serde_json::Value {
     })
 }
 
-/// Draws the curves of a stored cell.
+/// Plots the curves of a cached cell.
 fn draw(project: &Project, loaded: &LoadedPaper, cell: &Cell, size: Size) -> Result<Status> {
     let work = Work {
         cells: vec![cell.clone()],
@@ -250,6 +274,6 @@ fn show_cell(
         .map(|(label, path)| vec![format!("  {label}"), path])
         .collect();
     output::line(&output::columns(&rows))?;
-    output::line(&format!("run it alone\n  {command}"))?;
+    output::line(&format!("run only this cell\n  {command}"))?;
     Ok(Status::Success)
 }

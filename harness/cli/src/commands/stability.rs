@@ -20,7 +20,7 @@ pub(crate) fn stability(session: &Session, arguments: StabilityArguments) -> Res
         let (slug, claim, seeds) = (found.paper, found.claim, found.flipped);
         let verdict = found.verdict.name();
         lines.push(format!(
-            "{slug}: {claim} is fragile: {seeds} seeds flip it from {verdict}"
+            "{slug}: {claim} is fragile: {seeds} seeds change it from {verdict}"
         ));
         fragile
             .push(json!({ "paper": slug, "claim": claim, "verdict": verdict, "flipped": seeds }));

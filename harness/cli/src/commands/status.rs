@@ -1,4 +1,4 @@
-//! `reproduce status`: how far the runs are that use a store, seen from another terminal.
+//! `reproduce status`: shows the progress of the runs that use a store.
 
 use std::time::Duration;
 
@@ -13,14 +13,14 @@ use crate::output;
 use crate::session::Session;
 use crate::status_file::active_runs;
 
-/// Between two looks of `--watch`.
-const PAUSE: Duration = Duration::from_secs(1);
+/// The refresh interval of `--watch`.
+const REFRESH: Duration = Duration::from_secs(1);
 
-/// Says how far each run is, once or until none is left.
+/// Prints the progress of each run, once or until none is left.
 pub(crate) fn status(session: &Session, watch: bool) -> Result<Status> {
     let project = session.project()?;
     let store = project.store();
-    // Slurm is asked once: it has a `squeue --iterate` of its own.
+    // Slurm is not polled; `squeue --iterate` does that.
     let tasks = if watch {
         Vec::new()
     } else {
@@ -43,7 +43,7 @@ pub(crate) fn status(session: &Session, watch: bool) -> Result<Status> {
             let (runs, tasks): (Vec<_>, Vec<_>) = (runs.collect(), tasks.collect());
             json!({ "schema": 1, "runs": runs, "tasks": tasks }).to_string()
         } else {
-            said(&runs, &tasks)
+            as_text(&runs, &tasks)
         };
         let terminal = console::Term::stdout();
         if terminal.is_term() && !console::is_dumb() {
@@ -54,8 +54,8 @@ pub(crate) fn status(session: &Session, watch: bool) -> Result<Status> {
         if !watch || runs.is_empty() {
             break;
         }
-        std::thread::sleep(PAUSE);
-        if interrupt::is_asked() {
+        std::thread::sleep(REFRESH);
+        if interrupt::is_signalled() {
             return Ok(Status::Interrupted);
         }
     }
@@ -63,7 +63,7 @@ pub(crate) fn status(session: &Session, watch: bool) -> Result<Status> {
     Ok(Status::Success)
 }
 
-fn said(runs: &[(String, Value)], tasks: &[[String; 5]]) -> String {
+fn as_text(runs: &[(String, Value)], tasks: &[[String; 5]]) -> String {
     let rows = runs.iter().flat_map(|(process, run)| {
         let papers = run["papers"].as_array().into_iter().flatten();
         papers.map(move |row| {
@@ -78,7 +78,7 @@ fn said(runs: &[(String, Value)], tasks: &[[String; 5]]) -> String {
     let tasks = tasks.iter().map(|task| task[1..].to_vec());
     let rows: Vec<Vec<String>> = rows.chain(tasks).collect();
     match output::columns(&rows).trim_end() {
-        "" => "nothing is running on this store".to_owned(),
+        "" => "no run is using this cache".to_owned(),
         text => text.to_owned(),
     }
 }

@@ -18,8 +18,17 @@ const LISTS: [(&str, &str); 5] = [
 ];
 
 /// Tables whose entries are changed one by one.
-const TABLES: [&str; 9] = [
-    "paper", "metrics", "scalars", "axes", "defaults", "names", "units", "streams", "links",
+const TABLES: [&str; 10] = [
+    "paper",
+    "metrics",
+    "scalars",
+    "axes",
+    "defaults",
+    "names",
+    "units",
+    "streams",
+    "links",
+    "axis-help",
 ];
 
 /// What an extension is about.

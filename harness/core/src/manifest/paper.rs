@@ -89,6 +89,7 @@ pub(super) fn draft<'a>(node: Node<'a>, otherwise: &str) -> Draft<'a> {
     draft.manifest.worker = file.get("worker").map(worker::read);
     draft.manifest.names = lines(&file, "names");
     draft.manifest.units = lines(&file, "units");
+    notes.axis_help = lines(&file, "axis-help");
     let coverage = file.tables("coverage", &COVERAGE).into_iter();
     draft.coverage = coverage.map(|table| covered(&table)).collect();
     let shared = Shared::read(&file);

@@ -31,6 +31,8 @@ pub struct Annotations {
     pub example: String,
     /// What the code was validated against, one sentence each.
     pub validated: Vec<String>,
+    /// What each axis means, by `AXIS` or `EXPERIMENT.AXIS`.
+    pub axis_help: BTreeMap<String, String>,
     /// Numbers from the paper, each with the corresponding measurement.
     pub published: Vec<Published>,
     /// Changes made after results were seen, by claim id, oldest first.
@@ -152,6 +154,21 @@ impl Manifest {
         let is_complete = annotations.scoped_claims == self.claims.len();
         let scope = annotations.scopes[size as usize].take();
         scope.filter(|scope| is_complete || matches!(scope, Scope::NotRun(_)))
+    }
+
+    /// Declares `count` looks for every experiment that declares none. Returns whether there was one.
+    pub fn declare_looks(&mut self, count: u32) -> bool {
+        let mut annotations = self.annotations();
+        let before = annotations.looks.len();
+        let looks = Looks {
+            declared: count.clamp(1, 8),
+            planned: 1,
+        };
+        for spec in &self.experiments {
+            annotations.looks.entry(spec.name.clone()).or_insert(looks);
+        }
+        self.set_annotations(&annotations);
+        annotations.looks.len() > before
     }
 
     /// Sets how many looks the grid runs; a parsed manifest runs one.

@@ -184,7 +184,7 @@ mod tests {
             ..Worker::default()
         };
         let of = |worker: &Worker| {
-            let sources = Sources::read(folder.path(), worker, |path| path.ends_with("runs"));
+            let sources = Sources::read(folder.path(), worker, &|path| path.ends_with("runs"));
             sources.map(|sources| sources.digest)
         };
         let some = worker(&["*.py", "tables"]);

@@ -44,7 +44,7 @@ impl Project {
         let mut sides: Vec<Side> = sides.collect::<Result<_>>()?;
         if sides.is_empty() {
             let mut present = Side::find(self, &self.root.join("reports").to_string_lossy())?;
-            "the present reports".clone_into(&mut present.label);
+            "the current reports".clone_into(&mut present.label);
             sides.push(present);
         }
         Ok(sides.iter().map(|other| compare(&first, other)).collect())
@@ -70,7 +70,7 @@ fn compare(one: &Side, other: &Side) -> Comparison {
     }
 }
 
-/// The reports of all papers that both sides have.
+/// Pairs the reports of the papers that both sides have.
 fn pairs<'a>(one: &'a Side, other: &'a Side) -> Vec<Pair<'a>> {
     let pair = |(key, is): (&(String, String), &'a _)| {
         let (paper, size) = key;

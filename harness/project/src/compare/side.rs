@@ -1,4 +1,4 @@
-//! What is compared: reports of a size, a variant, a folder or a git revision.
+//! One side of a comparison: the reports of a size, a variant, a folder or a git revision.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -16,16 +16,16 @@ use crate::scratch::Scratch;
 use crate::variant::{self, PREFIX};
 use crate::verdicts::verdicts;
 
-/// One of the things compared.
+/// A set of reports.
 pub(super) struct Side {
-    /// As it was asked for.
+    /// The name that the user gave.
     pub(super) label: String,
     /// By paper and size.
     pub(super) reports: BTreeMap<(String, String), Compared>,
 }
 
 impl Side {
-    /// Finds the reports that a word stands for. Those of a revision are unpacked in the store meanwhile.
+    /// Finds the reports with this name. Those of a git revision are unpacked into a temporary folder.
     pub(super) fn find(project: &Project, word: &str) -> Result<Self> {
         let mut side = Self {
             label: word.to_owned(),
@@ -65,7 +65,7 @@ impl Side {
             return;
         }
         let entries = fs::read_dir(folder).into_iter().flatten().flatten();
-        // A variant stands beside the whole run of its size, and is no part of it.
+        // Variants share a parent folder with ordinary reports but are not part of that set.
         let below = entries
             .map(|entry| entry.path())
             .filter(|path| !is_variant(path));
@@ -78,8 +78,7 @@ impl Side {
         self.reports.keys().map(|(_, size)| size.as_str()).collect()
     }
 
-    /// The report to compare with that of a paper and size of another side: of the same size, unless
-    /// each side is of one size.
+    /// Returns the counterpart of another side's report. Sizes must match, unless each side has a single size.
     pub(super) fn beside(&self, other: &Self, key: &(String, String)) -> Option<&Compared> {
         let (own, others) = (self.sizes(), other.sizes());
         let size = match (own.len(), others.len()) {
@@ -95,7 +94,7 @@ fn is_variant(path: &Path) -> bool {
     name.to_string_lossy().starts_with(PREFIX)
 }
 
-/// The folders that hold the reports of a word; `None` for a git revision or nothing at all.
+/// Returns the folders with this name's reports; `None` for a git revision or an unknown name.
 fn folders(project: &Project, word: &str) -> Option<Vec<PathBuf>> {
     let size = word.parse::<Size>().ok();
     if let Some(size) = size.filter(|size| size.name() == word) {
@@ -104,17 +103,17 @@ fn folders(project: &Project, word: &str) -> Option<Vec<PathBuf>> {
     if Path::new(word).is_dir() {
         return Some(vec![word.into()]);
     }
-    let variants = variant::folders(project.above_scratch(), word);
+    let variants = variant::folders(project.scratch_parent(), word);
     if !variants.is_empty() {
         return Some(variants);
     }
-    // A variant may be called `full`, too.
+    // A variant named `full` takes precedence over the size.
     size.map(|size| of_size(project, size))
 }
 
 fn of_size(project: &Project, size: Size) -> Vec<PathBuf> {
     if COMMITTED.contains(&size) {
-        // Of two reports of the same paper, the later one counts.
+        // If both hold a paper's report, the second wins.
         vec![project.reports(size), project.own_reports(size)]
     } else {
         vec![project.scratch(size)]
@@ -134,7 +133,7 @@ fn unknown(project: &Project, word: &str) -> String {
         .collect();
     let known: Vec<&str> = names.iter().map(String::as_str).collect();
     format!(
-        "`{word}` is no size, folder, variant or git revision with reports; variants: {}",
+        "`{word}` is not a size, folder, variant or git revision with reports; variants: {}",
         if known.is_empty() {
             "none".to_owned()
         } else {

@@ -1,4 +1,4 @@
-//! Which figures of the performance page are older than the code that they are about.
+//! Finds timings on the performance page that are older than the code they measure.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -38,7 +38,7 @@ pub fn outdated(project: &Project, slugs: &[String]) -> Result<Vec<String>> {
         let outdated: Vec<String> = abouts.into_iter().filter(is_outdated).collect();
         if !outdated.is_empty() {
             messages.push(format!(
-                "older than the code: the times in reports/performance that were measured {origin}, of {}",
+                "older than the code: timings in reports/performance measured {origin}, for {}",
                 outdated.join(", ")
             ));
         }
@@ -46,7 +46,7 @@ pub fn outdated(project: &Project, slugs: &[String]) -> Result<Vec<String>> {
     Ok(messages)
 }
 
-/// The folder with the code of a paper or crate, by the name that its benchmarks begin with.
+/// Returns the source folder of a paper or crate, given the prefix of its benchmarks.
 fn code_of(root: &Path, about: &str) -> String {
     let kit = about.strip_prefix("kit-").unwrap_or(about);
     let folders = [

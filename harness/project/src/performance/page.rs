@@ -14,7 +14,7 @@ use crate::error::usage_error;
 use crate::project::Project;
 use crate::provenance::{commit_date, cpu, revision};
 
-/// A change below this share is within what benchmarks vary by from day to day.
+/// The default regression threshold. Benchmarks vary by about this fraction from day to day.
 pub const BAR: f64 = 0.1;
 
 /// Describes the current revision and machine as a point of the benchmark history.
@@ -29,7 +29,7 @@ pub fn point(project: &Project, save: Option<&str>) -> Result<Point> {
         && (name.is_empty() || !name.chars().all(plain))
     {
         return usage_error(format!(
-            "--save {name}: a name is made of letters, digits and `.`, `_`, `+`, `-`"
+            "--save {name}: expected letters, digits and `.`, `_`, `+`, `-`"
         ));
     }
     Ok(Point {
@@ -42,7 +42,7 @@ pub fn point(project: &Project, save: Option<&str>) -> Result<Point> {
     })
 }
 
-/// Writes the page again from the files beside it, or says which files would change.
+/// Regenerates the performance page or, with `check`, only compares it. Returns the files that differ.
 pub fn performance_page(project: &Project, check: bool) -> Result<Vec<PathBuf>> {
     let folder = project.performance_folder();
     if !folder.is_dir() {
@@ -64,7 +64,7 @@ pub(super) fn page(project: &Project) -> Result<Page> {
     Ok(page)
 }
 
-/// What the harness and the papers say about their benchmarks, in the registry's order.
+/// Reads the benchmark notes of the engine and of each paper.
 fn notes(project: &Project) -> Result<Vec<Note>> {
     let mut notes = Vec::new();
     let mut folders = vec!["harness/engine".to_owned()];

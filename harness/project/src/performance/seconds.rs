@@ -1,4 +1,4 @@
-//! `bench --seconds`: how long the cells of each experiment take.
+//! Records the CPU time of each experiment.
 
 use std::time::Duration;
 
@@ -13,9 +13,8 @@ use super::page::{performance_page, point};
 use crate::error::usage_error;
 use crate::project::Project;
 
-/// Takes over the durations in the store, of every paper all of whose cells at size quick are there; what was
-/// known of the others stays.
-/// Returns the slugs of those others.
+/// Records the durations of every paper whose quick cells are all cached. Returns the slugs of the
+/// other papers, which keep their earlier rows.
 pub fn record_seconds(project: &Project) -> Result<Vec<&'static str>> {
     let papers = project.load(&[])?;
     let engine = project.engine(project.store(), project.datasets())?;
@@ -51,7 +50,7 @@ pub fn record_seconds(project: &Project) -> Result<Vec<&'static str>> {
     }
     if missing.len() == papers.len() {
         return usage_error(
-            "no paper has all its cells of size quick in the store; `cargo reproduce run` runs them",
+            "no paper is fully cached at size quick; run `cargo reproduce run` first",
         );
     }
     write_atomically(&folder.join(SECONDS_FILE), &seconds::to_csv(&rows)?)?;

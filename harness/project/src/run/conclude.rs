@@ -14,6 +14,7 @@ use crate::committed::committed_origin;
 use crate::error::error_text;
 use crate::execution::{Executed, threads};
 use crate::overview::overview;
+use crate::own_data::Given;
 use crate::project::Project;
 use crate::provenance::cpu;
 use crate::render::render_again;
@@ -43,6 +44,8 @@ pub(super) fn conclude(
     let write = |paper| destination.write(paper, selection.root_seed, &execution);
     let ((revision, dirty), written) =
         join(|| project.revision(), || par_map(&selection.papers, write));
+    let replaced = request.data.iter().map(|text| Ok(Given::parse(text)?.name));
+    let replaced: Vec<String> = replaced.collect::<Result<_>>()?;
     let (mut is_success, mut unwritten, mut papers) = (true, None, Vec::new());
     for ((selected, written), committed) in selection.papers.into_iter().zip(written).zip(committed)
     {
@@ -78,7 +81,7 @@ pub(super) fn conclude(
             provenance.write(&place)?;
         }
         // A changed grid only has to meet the requirements of the smallest size.
-        let strictness = if selected.is_changed {
+        let strictness = if selected.is_changed || request.until_decided {
             Size::Smoke
         } else {
             size
@@ -96,6 +99,7 @@ pub(super) fn conclude(
             claims: findings,
             committed,
             is_own: destination.is_committed,
+            replaced: replaced.clone(),
             folder: place,
         };
         // A paper's own run has just overwritten the committed verdicts.
@@ -109,9 +113,7 @@ pub(super) fn conclude(
         is_complete &= renew_other_pages(project, size, &papers)?;
     }
     if let Some(problem) = &unwritten {
-        project.warn(&format!(
-            "the tables of all numbers are not written: {problem}"
-        ));
+        project.warn(&format!("cannot write the Parquet tables: {problem}"));
     }
     // Missing tables are no failure if the store was only read.
     if summary.failed > 0 || unwritten.is_some() && summary.ran > 0 {
@@ -119,6 +121,7 @@ pub(super) fn conclude(
     }
     drop(monitor);
     Ok(RunOutcome {
+        request: request.clone(),
         size,
         folder: destination.folder.clone(),
         summary,
@@ -129,9 +132,9 @@ pub(super) fn conclude(
     })
 }
 
-/// Renews the pages that speak of the reports just written; whether all could be.
+/// Regenerates the pages that refer to the new reports. Returns whether that succeeded.
 fn renew_other_pages(project: &Project, size: Size, papers: &[PaperRun]) -> Result<bool> {
-    // Those of the other size say that there is a report of this one now.
+    // The report of the other size links to a report that is new.
     for paper in papers.iter().filter(|paper| paper.committed.is_empty()) {
         let slug = &paper.manifest.paper.slug;
         let folder = project.reports(size).join(slug);
@@ -141,11 +144,9 @@ fn renew_other_pages(project: &Project, size: Size, papers: &[PaperRun]) -> Resu
     }
     let renewed = overview(project, false);
     if let Err(error) = &renewed {
-        // Another paper's report may be damaged; this run's are written.
+        // Another paper's report may be damaged, which must not fail this run.
         let error = error_text(error);
-        project.warn(&format!(
-            "{error}; the pages over all papers are not rewritten"
-        ));
+        project.warn(&format!("{error}; the overview pages were not updated"));
     }
     Ok(renewed.is_ok())
 }

@@ -1,4 +1,4 @@
-//! Whether a run has anything to do.
+//! Detects a run that would change nothing.
 
 use std::fs;
 use std::path::PathBuf;

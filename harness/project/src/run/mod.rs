@@ -36,7 +36,10 @@ impl Project {
         destination.check_places()?;
         let is_sound = runner.report_store();
         let cells = selection.take_cells();
-        let executed = runner.execute(&runner.plan(&selection, cells)?, Some(&destination))?;
+        let mut executed = runner.execute(&runner.plan(&selection, cells)?, Some(&destination))?;
+        if request.until_decided {
+            executed = runner.more_looks(&mut selection, executed)?;
+        }
         let segment = runner.engine.store().own_segment();
         // Large reports need the memory.
         drop(runner);
@@ -55,6 +58,15 @@ impl Project {
         let cells = selection.take_cells();
         let executed = runner.execute(&runner.plan(&selection, cells)?, None)?;
         Ok(executed.execution)
+    }
+
+    /// Returns the command that adds replicates to an inconclusive claim of a finished run.
+    pub fn command_to_decide(&self, request: &RunRequest, slug: &str, claim: &str) -> String {
+        let mut request = request.clone();
+        request.claim = Some(claim.to_owned());
+        request.until_decided = true;
+        request.name = None;
+        variant::command(self, slug, &request)
     }
 
     /// Returns the cells that [`Self::run`] would run and a time estimate, without running them.
@@ -104,13 +116,13 @@ impl<'a> Runner<'a> {
     fn report_store(&self) -> bool {
         let (project, store) = (self.project, self.engine.store());
         if let Some(installed) = &project.installed {
-            project.notice(&installed.said());
+            project.notice(&installed.describe());
         }
         for damage in store.damages() {
             project.notice(&damage.to_string());
         }
         for problem in store.unread() {
-            project.notice(&format!("{problem}; what it holds is run again"));
+            project.notice(&format!("{problem}; its cells will run again"));
         }
         store.damages().is_empty() && store.unread().is_empty()
     }
@@ -119,6 +131,38 @@ impl<'a> Runner<'a> {
         let mut plan = planned(self.project, &self.engine, selection, cells, self.request)?;
         estimate(self.project, &self.datasets, self.request.size, &mut plan)?;
         Ok(plan)
+    }
+
+    /// Runs further looks while a claim is inconclusive and no cell has failed.
+    fn more_looks(&self, selection: &mut Selection, mut executed: Executed) -> Result<Executed> {
+        for look in 2.. {
+            let Execution {
+                tables, summary, ..
+            } = &executed.execution;
+            let mut has_next = false;
+            for paper in selection.papers.iter_mut().filter(|_| summary.failed == 0) {
+                if let Some(runs) = tables.get(paper.paper.slug) {
+                    has_next |= paper.next_look(self.request, runs);
+                }
+            }
+            if !has_next {
+                break;
+            }
+            let ran = summary.ran;
+            // The next monitor takes over this one's status file.
+            drop(executed);
+            self.project.notice(&format!(
+                "look {look}: doubling the replicates of inconclusive claims"
+            ));
+            let cells = selection.take_cells();
+            executed = self.execute(&self.plan(selection, cells)?, None)?;
+            // Earlier looks' cells were computed by this run, although the last look found them cached.
+            let summary = &mut executed.execution.summary;
+            let earlier = ran.min(summary.cached);
+            summary.cached -= earlier;
+            summary.ran += earlier;
+        }
+        Ok(executed)
     }
 
     /// Checks that results and reports can be written, then executes the plan.

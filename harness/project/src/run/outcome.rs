@@ -2,13 +2,14 @@
 
 use std::path::PathBuf;
 
-use harness_core::claims::Verdict;
+use harness_core::claims::{Claim, Conclusion, Part, Verdict};
 use harness_core::manifest::Manifest;
-use harness_core::{Cell, Paper, RunTable, Size};
+use harness_core::{Cell, Paper, RunTable, Size, grid};
 use harness_engine::{Estimate, LastRun, Summary};
 use harness_report::{JudgedClaim, Report, Results, cells_frame, values_frame};
 use polars::prelude::DataFrame;
 
+use crate::request::RunRequest;
 use crate::verdicts::Verdicts;
 
 /// What a run would do.
@@ -27,6 +28,8 @@ pub struct RunPlan {
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct RunOutcome {
+    /// The request, [resolved](RunRequest::resolved).
+    pub request: RunRequest,
     /// The problem size.
     pub size: Size,
     /// The folder that holds one report per paper.
@@ -73,6 +76,8 @@ pub struct PaperRun {
     pub committed: Verdicts,
     /// Whether these are the paper's own cells at a committed size.
     pub is_own: bool,
+    /// The datasets that the user replaced.
+    pub replaced: Vec<String>,
     /// The folder of the report.
     pub folder: PathBuf,
 }
@@ -96,6 +101,37 @@ impl PaperRun {
             report: self.report.clone(),
             claims: self.claims.clone(),
         }
+    }
+
+    /// Returns the answer to "Does it hold?" and the counts of claims.
+    pub fn conclusion(&self) -> Conclusion {
+        Conclusion::new(&self.manifest, &self.claims, self.size)
+    }
+
+    /// Returns whether a part of a claim was measured on one of the [replaced](Self::replaced) datasets.
+    pub fn reads_replaced(&self, claim: &Claim, part: &Part) -> bool {
+        let Some(test) = claim.tests.iter().find(|test| test.name == part.test) else {
+            return false;
+        };
+        let Some(spec) = self.manifest.experiment(&test.experiment) else {
+            return false;
+        };
+        let is_replaced = |name: &str| self.replaced.iter().any(|own| own == name);
+        let Some(runner) = self.paper.runner(&spec.runs) else {
+            // An external worker may read any dataset that its experiment declares.
+            return spec.datasets.iter().any(|name| is_replaced(name));
+        };
+        let mut points = grid::points(spec, self.size).into_iter();
+        points.any(|point| {
+            test.select.takes(&point)
+                && part
+                    .group
+                    .iter()
+                    .all(|(axis, value)| point.get(axis) == Some(value))
+                && (runner.datasets)(&point, spec.schedule_axis())
+                    .into_iter()
+                    .any(is_replaced)
+        })
     }
 
     /// Returns the claims whose verdict differs from the committed one: id, before, now. Claims

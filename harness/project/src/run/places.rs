@@ -1,5 +1,4 @@
-//! A run that was asked for: where its reports are written, and whether they can be, found out before
-//! anything is computed.
+//! Chooses the folder of a run's reports, and checks it before anything is computed.
 
 use std::path::PathBuf;
 
@@ -19,9 +18,9 @@ pub(super) struct Destination<'a> {
     pub(super) project: &'a Project,
     pub(super) request: &'a RunRequest,
     slugs: Vec<&'static str>,
-    /// Whether it is of what is committed.
+    /// Whether the run replaces committed reports.
     pub(super) is_committed: bool,
-    /// Holds a folder for the report of each paper.
+    /// The parent of each paper's report.
     pub(super) folder: PathBuf,
 }
 
@@ -52,7 +51,7 @@ impl<'a> Destination<'a> {
         }
     }
 
-    /// Refuses folders that hold something else than a report.
+    /// Rejects folders that hold something other than a report.
     pub(super) fn check_places(&self) -> Result<()> {
         for slug in &self.slugs {
             let place = self.folder.join(slug);
@@ -61,7 +60,7 @@ impl<'a> Destination<'a> {
         Ok(())
     }
 
-    /// Refuses folders that cannot be written, or that have no room left.
+    /// Rejects folders that are read-only or full.
     pub(super) fn check_writable(&self) -> Result<()> {
         let slugs = self.slugs.iter();
         let mut refusals = slugs.filter_map(|slug| unwritable(&self.folder.join(slug)));
@@ -72,7 +71,7 @@ impl<'a> Destination<'a> {
         }
     }
 
-    /// Says which reports of the same name, but of other runs, will be replaced.
+    /// Warns if a different variant of the same name is about to be replaced.
     pub(super) fn warn_replaced(&self) {
         let (Some(name), None) = (&self.request.name, &self.request.out) else {
             return;
@@ -83,13 +82,13 @@ impl<'a> Destination<'a> {
                 && self.folder.join(slug).is_dir()
             {
                 self.project.warn(&format!(
-                    "`--name {name}` stood for another run until now, whose report is replaced: {command}"
+                    "`--name {name}` replaces the report of a different run: {command}"
                 ));
             }
         }
     }
 
-    /// Where the tables of all numbers of a paper are kept.
+    /// Returns the folder of a paper's Parquet tables.
     pub(super) fn tables_folder(&self, slug: &str) -> PathBuf {
         let store = self.project.store();
         let tables = store.join("tables").join(self.request.size.name());

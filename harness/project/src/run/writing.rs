@@ -1,4 +1,4 @@
-//! From finished cells to reports and tables.
+//! Writes a paper's report and Parquet tables.
 
 use std::path::PathBuf;
 
@@ -12,18 +12,18 @@ use crate::committed::{committed_origin, context, method};
 use crate::selection::Selected;
 use crate::variant;
 
-/// What was written of one paper.
+/// A paper's written report.
 pub(super) struct Written {
     /// The folder of its report.
     pub(super) place: PathBuf,
     pub(super) report: Report,
     pub(super) findings: Vec<JudgedClaim>,
-    /// Why the tables in the store are not written, if so.
+    /// The outcome of writing the Parquet tables.
     pub(super) tables: Result<(), ReportError>,
 }
 
 impl Destination<'_> {
-    /// Writes the report of a paper, and the tables of all its numbers at the same time.
+    /// Writes a paper's report and its Parquet tables in parallel.
     pub(super) fn write(
         &self,
         selected: &Selected,
@@ -71,8 +71,7 @@ impl Destination<'_> {
         })
     }
 
-    /// Where a paper's report is written. One of which every cell has failed takes no committed report's
-    /// place.
+    /// Returns the folder of a paper's report. A run in which every cell failed does not replace a committed report.
     fn place(&self, slug: &str, table: &RunTable) -> PathBuf {
         let (place, size) = (self.folder.join(slug), self.request.size);
         let failed = |outcome: &Outcome| matches!(outcome, Outcome::Failed { .. });
@@ -84,7 +83,7 @@ impl Destination<'_> {
         }
         let place = self.project.scratch(size).join(slug);
         self.project.warn(&format!(
-            "every cell of {slug} has failed: its committed report stays, this one is in {}",
+            "every cell of {slug} failed; its committed report is kept, and this one is in {}",
             place.display()
         ));
         place

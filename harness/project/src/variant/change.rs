@@ -1,4 +1,4 @@
-//! What `--set`, `--case`, `--data` and `--with` make of a paper's own manifest.
+//! Applies `--set`, `--case`, `--data` and `--with` to a manifest.
 
 use std::collections::BTreeSet;
 
@@ -16,23 +16,23 @@ use crate::project::{LoadedPaper, Project, experiment};
 use crate::request::RunRequest;
 use crate::text::split;
 
-/// Something changed on the command line.
+/// One requested change.
 pub(crate) struct Change {
-    /// As it was typed, for messages.
+    /// The option as typed, for messages.
     flag: String,
     experiment: Option<String>,
-    what: What,
+    what: Kind,
 }
 
-enum What {
+enum Kind {
     Values(String, Vec<Value>),
     Case(Axes),
-    /// Other numbers for a data set.
+    /// Replaces the named dataset.
     Data(String),
 }
 
 impl Change {
-    /// All that the request ask for.
+    /// Parses all changes of a request.
     pub(crate) fn asked(request: &RunRequest) -> Result<Vec<Self>> {
         let sets = request.set.iter().map(|text| {
             let flag = format!("--set {text}");
@@ -47,7 +47,7 @@ impl Change {
                 |other: &&String| other.split_once('=').is_some_and(|(own, _)| own == name);
             if request.set.iter().filter(is_same).count() > 1 {
                 return usage_error(format!(
-                    "{flag}: `{name}` is set twice; several values stand together: {name}=V1,V2"
+                    "{flag}: `{name}` is set twice; list the values together: {name}=V1,V2"
                 ));
             }
             let values = split(values)
@@ -57,7 +57,7 @@ impl Change {
             Ok(Self {
                 flag,
                 experiment,
-                what: What::Values(axis.to_owned(), values),
+                what: Kind::Values(axis.to_owned(), values),
             })
         });
         let cases = request.case.iter().map(|text| {
@@ -74,25 +74,25 @@ impl Change {
             Ok(Self {
                 flag,
                 experiment,
-                what: What::Case(case),
+                what: Kind::Case(case),
             })
         });
         let data = request.data.iter().map(|text| {
             Ok(Self {
                 flag: format!("--data {text}"),
                 experiment: None,
-                what: What::Data(Given::parse(text)?.name),
+                what: Kind::Data(Given::parse(text)?.name),
             })
         });
         sets.chain(cases).chain(data).collect()
     }
 
-    /// The experiments that it is about: the one named, else all that have its axes.
+    /// Returns the experiments to change: the named one, or else all that the change fits.
     fn experiments(&self, paper: &Paper, manifest: &Manifest, request: &RunRequest) -> Vec<String> {
         let named = self.experiment.as_ref().or(request.experiment.as_ref());
-        if let (Some(name), What::Values(..) | What::Case(_)) = (named, &self.what) {
+        if let (Some(name), Kind::Values(..) | Kind::Case(_)) = (named, &self.what) {
             let is_there = manifest.experiment(name).is_some();
-            // Where one paper is asked for, its lack of the experiment is the answer.
+            // With a single paper, a missing experiment is an error.
             let is_asked = is_there || request.papers.len() == 1;
             return is_asked.then(|| name.clone()).into_iter().collect();
         }
@@ -107,39 +107,39 @@ impl Change {
 
     fn fits(&self, paper: &Paper, manifest: &Manifest, spec: &ExperimentSpec, size: Size) -> bool {
         match &self.what {
-            What::Values(axis, _) => {
+            Kind::Values(axis, _) => {
                 let mut controls = manifest.claims.iter().flat_map(|claim| &claim.controls);
                 let added = (spec.name.clone(), axis.clone());
                 spec.axis_names().contains(&axis.as_str())
                     || controls.any(|control| control.adds.contains(&added))
             }
-            What::Case(case) => {
+            Kind::Case(case) => {
                 let first = spec.cases.first();
                 first.is_some_and(|first| case.names().all(|name| first.get(name).is_some()))
             }
-            What::Data(name) => spec.datasets.contains(name) && reads(paper, spec, size, name),
+            Kind::Data(name) => spec.datasets.contains(name) && reads(paper, spec, size, name),
         }
     }
 
     fn apply(&self, manifest: &mut Manifest, size: Size, experiment: &str) -> Result<()> {
         let applied = match &self.what {
-            What::Values(axis, values) => {
+            Kind::Values(axis, values) => {
                 override_axis(manifest, size, experiment, axis, values.clone())
             }
-            What::Case(case) => add_case(manifest, experiment, case),
-            What::Data(_) => Ok(()),
+            Kind::Case(case) => add_case(manifest, experiment, case),
+            Kind::Data(_) => Ok(()),
         };
         applied.or_else(|message| usage_error(format!("{}: {message}", self.flag)))
     }
 
-    /// That no selected paper has an experiment for it.
+    /// Fails with the reason why the change fits no selected experiment.
     pub(crate) fn unused(&self, papers: &[LoadedPaper], size: Size) -> Result<()> {
         let specs = papers.iter().flat_map(|paper| &paper.manifest.experiments);
         let flag = &self.flag;
         let axis = match &self.what {
-            What::Values(axis, _) => axis.as_str(),
-            What::Case(case) => case.names().next().unwrap_or_default(),
-            What::Data(name) => {
+            Kind::Values(axis, _) => axis.as_str(),
+            Kind::Case(case) => case.names().next().unwrap_or_default(),
+            Kind::Data(name) => {
                 let known: BTreeSet<&str> = specs
                     .flat_map(|spec| &spec.datasets)
                     .map(String::as_str)
@@ -148,7 +148,7 @@ impl Change {
                 return usage_error(if known.contains(&name.as_str()) {
                     format!("{flag}: no selected experiment reads `{name}` at size {size}")
                 } else {
-                    format!("{flag}: {}", unknown("data set", name, &known))
+                    format!("{flag}: {}", unknown("dataset", name, &known))
                 });
             }
         };
@@ -164,8 +164,7 @@ impl Change {
     }
 }
 
-/// Whether some cell reads a data set that its experiment declares; a program in another language may
-/// always.
+/// Returns whether any cell reads a declared dataset. An external worker is assumed to.
 fn reads(paper: &Paper, spec: &ExperimentSpec, size: Size, name: &str) -> bool {
     if spec.waits_for(size).is_some() {
         return false;
@@ -177,7 +176,7 @@ fn reads(paper: &Paper, spec: &ExperimentSpec, size: Size, name: &str) -> bool {
     points.any(|point| (runner.datasets)(&point, spec.schedule_axis()).contains(&name))
 }
 
-/// `EXPERIMENT.AXIS` or `AXIS`.
+/// Splits `EXPERIMENT.AXIS` or `AXIS`.
 fn in_experiment(name: &str) -> (Option<String>, &str) {
     match name.split_once('.') {
         Some((experiment, axis)) => (Some(experiment.to_owned()), axis),
@@ -185,8 +184,8 @@ fn in_experiment(name: &str) -> (Option<String>, &str) {
     }
 }
 
-/// A paper's manifest after all changes, restricted to the experiments that they touch; `None` if
-/// they touch none of it. Counts which changes were of use.
+/// Returns the manifest with all changes applied, restricted to the experiments that they touch; `None`
+/// if they touch none. Marks the applied changes in `used`.
 pub(crate) fn vary(
     project: &Project,
     own: &LoadedPaper,
@@ -238,7 +237,7 @@ pub(crate) fn restrict(manifest: &mut Manifest, keep: impl Fn(&str) -> bool) {
         .retain(|claim| claim.tests.iter().any(|test| keep(&test.experiment)));
 }
 
-/// Drops what is said of claims that are not there.
+/// Removes the coverage and deviations that refer to removed claims.
 pub(crate) fn forget_others(manifest: &mut Manifest) {
     manifest.coverage.clear();
     let claims = &manifest.claims;
@@ -251,7 +250,7 @@ pub(crate) fn forget_others(manifest: &mut Manifest) {
     });
 }
 
-/// Takes out what was written about the paper's own results, and says what this is instead.
+/// Removes the text written about the paper's own results, and labels the manifest as a variant.
 pub(crate) fn disclaim(
     project: &Project,
     own: &Manifest,
@@ -309,7 +308,7 @@ pub(crate) fn disclaim(
     }
 }
 
-/// Refuses an experiment that the one paper asked for does not have.
+/// Rejects an experiment that the single requested paper does not have.
 pub(crate) fn known_experiment(manifest: &Manifest, request: &RunRequest) -> Result<()> {
     match &request.experiment {
         Some(name) if request.papers.len() == 1 => experiment(manifest, name).map(drop),

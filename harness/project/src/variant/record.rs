@@ -1,8 +1,7 @@
-//! How a variant is named and remembered.
+//! Names and records variants.
 //!
-//! Each variant has a place of its own for its report and tables, so that it overwrites neither the whole
-//! run's nor another's, and a record in the store, `variants/DIGEST.json`, by which `clean` knows that its
-//! cells are still wanted.
+//! Each variant has its own folder for reports and tables. Its record in the store,
+//! `variants/DIGEST.json`, tells `clean` to keep its cells.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -20,7 +19,7 @@ use crate::project::Project;
 use crate::request::RunRequest;
 use crate::text::{quoted, split};
 
-/// The command that makes one paper's report again.
+/// Returns the command that repeats a request for one paper.
 pub(crate) fn command(project: &Project, slug: &str, request: &RunRequest) -> String {
     if let Some(generated) = &request.generated {
         return generated.command.clone();
@@ -38,23 +37,24 @@ pub(crate) fn command(project: &Project, slug: &str, request: &RunRequest) -> St
     })
 }
 
-/// The name of a variant's folder; `None` for a paper's own cells. It is the one that the user gave;
-/// a run that differs in its seed alone is `seed-N`, any other a digest of what it changes.
+/// Returns the name of a variant's folder, or `None` for a paper's own cells. Unnamed variants get
+/// `seed-N` or `until-decided` if that is their only change, and otherwise a digest of their options.
 pub(crate) fn folder_name(request: &RunRequest) -> Option<String> {
     let flags = request.flags();
     let name = match (&request.name, flags.as_slice()) {
         (_, []) => return None,
         (Some(name), _) => name.clone(),
         (None, [flag, seed]) if flag == "--seed" => format!("seed-{seed}"),
+        (None, [flag]) if flag == "--until-decided" => "until-decided".to_owned(),
         _ => digest(&flags, request),
     };
     Some(format!("{PREFIX}{name}"))
 }
 
-/// Before the names of variants' folders, which stand beside those of whole runs.
+/// The prefix of variants' folders.
 pub(crate) const PREFIX: &str = "variant-";
 
-/// The folders that hold the reports of a variant, of the smallest size first.
+/// Returns the folders of a variant's reports, smallest size first.
 pub(crate) fn folders(root: &Path, name: &str) -> Vec<PathBuf> {
     let place = |size: Size| root.join("scratch").join(size.name());
     let folders = Size::ALL.map(|size| place(size).join(format!("{PREFIX}{name}")));
@@ -73,7 +73,7 @@ fn digest(words: &[String], request: &RunRequest) -> String {
     hasher.finalize().to_hex()[..12].to_owned()
 }
 
-/// Notes in a store that the cells of a variant are wanted; `datasets` is where it has its data.
+/// Records a variant in a store, so that its cells are kept. `datasets` is the folder of its data.
 pub fn record(store: &Path, datasets: &Path, request: &RunRequest) -> Result<()> {
     if !request.is_variant() {
         return Ok(());
@@ -85,7 +85,7 @@ pub fn record(store: &Path, datasets: &Path, request: &RunRequest) -> Result<()>
     .to_words();
     let folder = store.join(VARIANTS);
     if let Some(with) = &request.with {
-        // The file may change or go; what it said is what was run.
+        // Keep a copy, since the file may change or disappear.
         let copy = format!("{}.toml", blake3::hash(with.text.as_bytes()).to_hex());
         write_atomically(&folder.join(&copy), with.text.as_bytes())?;
         let own = with.path.display().to_string();
@@ -100,7 +100,7 @@ pub fn record(store: &Path, datasets: &Path, request: &RunRequest) -> Result<()>
     Ok(())
 }
 
-/// What the files held that axes name as `file:PATH`, as digests.
+/// Returns the digests of the files that axes name as `file:PATH`.
 fn files(request: &RunRequest) -> BTreeMap<String, String> {
     let texts = request.set.iter().chain(&request.case);
     let values = texts.flat_map(|text| split(text));
@@ -115,8 +115,8 @@ fn files(request: &RunRequest) -> BTreeMap<String, String> {
         .collect()
 }
 
-/// A file that a recorded variant was run with and that holds something else now, or is another one
-/// because the path starts from another folder.
+/// Returns an input file of a recorded variant whose contents differ now, perhaps because its path is
+/// relative to another folder.
 pub(crate) fn changed_file(record: &Path, request: &RunRequest) -> Result<Option<String>> {
     let value: Value = serde_json::from_str(&fs::read_to_string(record)?)?;
     let mut now = files(request).into_iter();
@@ -127,7 +127,7 @@ pub(crate) fn changed_file(record: &Path, request: &RunRequest) -> Result<Option
     Ok(changed.map(|(path, _)| path))
 }
 
-/// The variants recorded in a store, each with the file that says so.
+/// Returns the variants recorded in a store, each with the path of its record.
 pub(crate) fn recorded(store: &Path) -> Result<Vec<(PathBuf, RunRequest)>> {
     let folder = store.join(VARIANTS);
     let entries = match fs::read_dir(&folder) {
@@ -150,14 +150,13 @@ pub(crate) fn recorded(store: &Path) -> Result<Vec<(PathBuf, RunRequest)>> {
     Ok(recorded)
 }
 
-/// Whether a name is one of those under which `--with` files are kept: what is called otherwise is
-/// neither read nor removed.
+/// Returns whether a name is that of a copied `--with` file. No other file is read or removed.
 fn is_copy(name: &str) -> bool {
     let digits = name.strip_suffix(".toml").unwrap_or_default();
     digits.len() == 64 && digits.bytes().all(|digit| digit.is_ascii_hexdigit())
 }
 
-/// A record of ours; `None` for anything else.
+/// Reads a record; returns `None` for any other file.
 fn read(path: &Path) -> Option<RunRequest> {
     let value: Value = serde_json::from_str(&fs::read_to_string(path).ok()?).ok()?;
     let words: Option<Vec<&str>> = value
@@ -174,7 +173,7 @@ fn read(path: &Path) -> Option<RunRequest> {
     }
     for place in 1..words.len() {
         if words[place - 1] == "--data" {
-            // The tables stand beside the record, wherever the project has been moved.
+            // Resolve the tables relative to the record, since the project may have moved.
             let (name, copy) = words[place].split_once('=')?;
             let (_, below) = copy.rsplit_once(&format!("/{VARIANTS}/"))?;
             let copy = path.with_file_name(below);
@@ -228,7 +227,7 @@ mod tests {
         note(&request).expect("written");
         note(&RunRequest::default()).expect("nothing to write");
         fs::write(folder.path().join("variants/mine.json"), "{}").expect("written");
-        // No record leads to a file elsewhere, which cleaning would remove.
+        // A record must not point outside the folder, since cleaning would remove that file.
         let other = json!({ "arguments": ["run", "--with", "../other.toml"] }).to_string();
         fs::write(folder.path().join("variants/other.json"), other).expect("written");
         fs::write(folder.path().join("other.toml"), "").expect("written");

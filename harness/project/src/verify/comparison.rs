@@ -1,4 +1,4 @@
-//! What `verify` compares and what it finds.
+//! Compares fresh runs and report files with the committed ones.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -18,8 +18,7 @@ use crate::project::{LoadedPaper, Project};
 pub(super) struct Comparison {
     pub(super) cells: usize,
     pub(super) files: usize,
-    /// Cells that could not be run here though they were when the report was made: how many, by
-    /// paper, experiment and reason.
+    /// Counts of cells that ran for the report but are skipped here, by paper, experiment and reason.
     skipped: BTreeMap<(String, String, String), usize>,
     /// Files that hold results of such cells.
     files_with_skipped: Vec<String>,
@@ -64,13 +63,13 @@ impl Comparison {
                 let message = format!("{}: not in the committed report", run.cell);
                 self.differences.push(message);
             } else if !same {
-                self.differences.push(format!("{}: other bits", run.cell));
+                self.differences
+                    .push(format!("{}: results differ", run.cell));
             }
         }
     }
 
-    /// Whether a file of a report holds results of cells that could not be run: a page or table of
-    /// the whole paper, or a figure or table of such an experiment.
+    /// Returns whether a report file depends on skipped cells: it covers the whole paper, or such an experiment.
     fn holds_skipped(&self, slug: &str, file: &str) -> bool {
         let mut skipped = self.skipped.keys().filter(|(paper, ..)| paper == slug);
         match file.rsplit_once('/') {
@@ -105,19 +104,19 @@ impl Comparison {
             .keys()
             .chain(committed.keys().filter(|name| !fresh.contains_key(*name)))
         {
-            let place = format!("reports/{size}/{slug}/{name}");
+            let path = format!("reports/{size}/{slug}/{name}");
             if self.holds_skipped(slug, name) {
-                self.files_with_skipped.push(place);
+                self.files_with_skipped.push(path);
                 continue;
             }
             self.files += 1;
             match (fresh.get(name), committed.get(name)) {
                 (Some(a), Some(b)) if a == b => {}
-                (Some(_), Some(_)) => self.differences.push(format!("{place}: other bytes")),
-                (Some(_), None) => self.differences.push(format!("{place}: not committed")),
+                (Some(_), Some(_)) => self.differences.push(format!("{path}: contents differ")),
+                (Some(_), None) => self.differences.push(format!("{path}: not committed")),
                 (None, _) => self
                     .differences
-                    .push(format!("{place}: nothing makes it any more")),
+                    .push(format!("{path}: no longer generated")),
             }
         }
         Ok(())
@@ -131,13 +130,12 @@ impl Comparison {
         let files = self
             .files_with_skipped
             .iter()
-            .map(|place| format!("{place}: it holds results of such cells"));
+            .map(|path| format!("{path}: depends on skipped cells"));
         cells.chain(files).collect()
     }
 }
 
-/// All files below a folder by relative name that a report may consist of; empty if there is none.
-/// The provenance is not compared, and what programs leave beside a report is no part of it.
+/// Reads the files of a report by relative path, without the provenance and without hidden or foreign files.
 fn files_in(folder: &Path) -> Result<BTreeMap<String, Vec<u8>>> {
     let mut files = BTreeMap::new();
     let mut folders = vec![folder.to_owned()];
@@ -239,7 +237,7 @@ mod tests {
         assert_eq!(
             comparison.differences,
             [
-                "paper/c k=1 replicate=1: other bits",
+                "paper/c k=1 replicate=1: results differ",
                 "paper/c k=1 replicate=2: not in the committed report"
             ]
         );

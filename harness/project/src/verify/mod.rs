@@ -83,7 +83,7 @@ fn verify(project: &Project, request: &VerifyRequest) -> Result<Verification> {
     });
     if !request.papers.is_empty() && !without.is_empty() {
         let names = without.join(", ");
-        return usage_error(format!("no report of size {size} of {names}"));
+        return usage_error(format!("no report of size {size} for {names}"));
     }
     if papers.is_empty() {
         return usage_error(format!("none of these papers has a report of size {size}"));
@@ -106,7 +106,7 @@ fn verify(project: &Project, request: &VerifyRequest) -> Result<Verification> {
     if plan.jobs().is_empty() {
         return match request.minutes {
             Some(minutes) => usage_error(format!(
-                "--minutes {minutes}: no cell is as short, so nothing would be compared"
+                "--minutes {minutes}: no cell fits in the time budget, so nothing would be compared"
             )),
             None => usage_error("the papers have no cells, so nothing would be compared"),
         };
@@ -144,8 +144,7 @@ fn verify(project: &Project, request: &VerifyRequest) -> Result<Verification> {
     Ok(verification)
 }
 
-/// Notes in a report's provenance how much of it was run again from the present sources; gives the
-/// reason if that is too little to stand for them.
+/// Records the verification in a report's provenance. Returns the reason if too little was compared.
 fn stamp(
     project: &Project,
     loaded: &LoadedPaper,
@@ -158,7 +157,7 @@ fn stamp(
         return Ok(Some("a report of this size has no provenance".into()));
     }
     let runs = execution.tables.get(slug).map_or(&[][..], RunTable::runs);
-    // What is skipped here for want of data cannot be compared; a skipped cell was looked at.
+    // An experiment that is skipped for lack of data counts as examined, though not as compared.
     let looked_at: BTreeSet<&str> = runs.iter().map(|run| &*run.cell.experiment).collect();
     let all = grid::cells(&loaded.manifest, size);
     if let Some(cell) = all
@@ -184,17 +183,17 @@ fn stamp(
     Ok(None)
 }
 
-/// Which cells are run again when there is no time for all.
+/// A sample of cells that fits a time budget.
 struct Sample<'a> {
     seconds: f64,
     pick: &'a str,
-    /// Whether one cell of every experiment is taken, whatever time it needs.
+    /// Whether to include one cell of every experiment, regardless of the budget.
     every_experiment: bool,
 }
 
 impl Sample<'_> {
-    /// Cells in the order of a hash of their identity and of `pick`, until the time is used up.
-    /// Times are the experiments' means in the committed provenance, if there is one.
+    /// Takes cells in the order of a hash of their id and `pick` until the budget is used. A cell's
+    /// cost is its experiment's mean time in the committed provenance.
     fn choose<'p>(
         &self,
         project: &Project,
@@ -202,7 +201,7 @@ impl Sample<'_> {
         size: Size,
     ) -> Result<Vec<Work<'p>>> {
         let mut cells = Vec::new();
-        for (place, loaded) in papers.iter().enumerate() {
+        for (index, loaded) in papers.iter().enumerate() {
             let folder = committed_folder(project, size, loaded.paper.slug);
             let times = if folder.join(PROVENANCE_FILE).exists() {
                 Provenance::read(&folder)?.experiment_seconds
@@ -216,7 +215,7 @@ impl Sample<'_> {
             }
             let seconds = |cell: &Cell| {
                 let all = times.get(cell.experiment.as_str()).copied();
-                // The set-ups that it shared in that run are made for it alone here.
+                // The minimum accounts for set-ups, which are not shared here.
                 (all.unwrap_or(1.0) / counts[cell.experiment.as_str()] as f64).max(0.05)
             };
             cells.extend(own.iter().map(|cell| {
@@ -226,7 +225,7 @@ impl Sample<'_> {
                 (
                     *hasher.finalize().as_bytes(),
                     seconds(cell),
-                    place,
+                    index,
                     cell.clone(),
                 )
             }));
@@ -235,11 +234,11 @@ impl Sample<'_> {
         let mut left = self.seconds;
         let mut chosen: Vec<Vec<Cell>> = vec![Vec::new(); papers.len()];
         let mut seen = BTreeSet::new();
-        for (_, seconds, place, cell) in cells {
-            let is_first = seen.insert((place, cell.experiment.to_string()));
+        for (_, seconds, index, cell) in cells {
+            let is_first = seen.insert((index, cell.experiment.to_string()));
             if seconds <= left || is_first && self.every_experiment {
                 left -= seconds;
-                chosen[place].push(cell);
+                chosen[index].push(cell);
             }
         }
         let work = papers.iter().zip(chosen).map(|(loaded, cells)| Work {

@@ -1,4 +1,4 @@
-//! A workspace of the user's own, for papers outside the repository.
+//! Creates a workspace for papers outside the repository.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -9,24 +9,23 @@ use harness_project::{Config, FRONT_PAGE, Installation, usage_error};
 
 use super::files::{read, write};
 
-/// What the workspace takes over of the repository's `Cargo.toml`, besides the harness.
+/// The dependencies copied from the repository's `Cargo.toml`, besides the harness.
 const PACKAGES: [&str; 5] = ["faer", "libm", "rand", "rand_chacha", "serde"];
 
 /// Where the workspace finds the harness.
 pub(super) struct Sources {
-    /// The repository, or those of its files that an installed program carries.
+    /// The repository, or an installed program's unpacked release.
     pub(super) folder: PathBuf,
-    /// Where cargo fetches the crates from, as in `Cargo.toml`; `None` for the folder itself.
+    /// The git source in `Cargo.toml` syntax; `None` for a path dependency on `folder`.
     git: Option<String>,
 }
 
 impl Sources {
-    /// The address given, or the folder that this program was built in, or the address that it was
-    /// installed from.
+    /// Uses the given URL, else the folder that the program was built in, else the URL it was installed from.
     pub(super) fn find(config: &Config, address: Option<&str>) -> Result<Self> {
         let built = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
         let carried = config.release;
-        // What cargo has cloned for an installation, it removes some day.
+        // Cargo eventually deletes the checkouts that it makes for `cargo install`.
         let is_kept = carried.is_none() || !built.join(".cargo-ok").exists();
         if let (None, true, Ok(folder)) = (address, is_kept, built.canonicalize()) {
             return Ok(Self { folder, git: None });
@@ -34,14 +33,12 @@ impl Sources {
         let (Some(carried), Some(places)) = (carried, Installation::open(config, Path::new(""))?)
         else {
             return usage_error(
-                "only the repository's own program can name it by an address; build it in a clone",
+                "this program embeds no release, so it cannot use a repository URL; build it in a clone",
             );
         };
         let address = address.unwrap_or(carried.repository);
         if address.is_empty() {
-            return usage_error(
-                "nobody has said where this program's repository is; --repository URL does",
-            );
+            return usage_error("repository URL is unknown; pass `--repository URL`");
         }
         let revision = match carried.revision {
             "" => String::new(),
@@ -54,8 +51,7 @@ impl Sources {
     }
 }
 
-/// Makes a workspace whose packages, compiler and profile are the repository's, so that what is
-/// built there need not be built again.
+/// Creates a workspace with the repository's packages, compiler and profile, so that build products are shared.
 pub(super) fn workspace(folder: &Path, sources: &Sources) -> Result<()> {
     if fs::read_dir(folder).is_ok_and(|mut entries| entries.next().is_some()) {
         return usage_error(format!("--outside {}: not empty", folder.display()));
@@ -95,7 +91,7 @@ pub(super) fn workspace(folder: &Path, sources: &Sources) -> Result<()> {
     Ok(())
 }
 
-/// The repository's `Cargo.toml` for another workspace.
+/// Adapts the repository's `Cargo.toml` to another workspace.
 fn manifest_outside(manifest: &str, sources: &Sources) -> String {
     let mut text =
         "[workspace]\nresolver = \"3\"\nmembers = [\"papers/*\", \"reproduce\"]\n".to_owned();
@@ -121,7 +117,7 @@ fn manifest_outside(manifest: &str, sources: &Sources) -> String {
     text
 }
 
-/// A line of `Cargo.toml` with the place where the other workspace finds the crate.
+/// Rewrites a path dependency so that the other workspace finds the crate.
 fn found_at(line: &str, sources: &Sources) -> String {
     let Some((before, path)) = line.split_once("path = \"harness/") else {
         return line.to_owned();

@@ -26,6 +26,8 @@ pub(in crate::manifest) static FILE: Form = Form {
         optional("names", Map(&Line), "Display names of axes and axis values.",
             "{ mspd = \"MSPD\" }"),
         optional("units", Map(&Line), "Units of axes, for labels.", "{ delay = \"steps\" }"),
+        optional("axis-help", Map(&Line), "What each axis means, as `show` prints it. A key `\"EXPERIMENT.AXIS\"` applies to one experiment.",
+            "{ delay = \"time that one message takes\" }"),
         optional("coverage", List(&Table(&COVERAGE)), "The abstract, sentence by sentence.",
             "[{ sentence = \"…\", claims = \"C1\" }]"),
         required("experiment", List(&Table(&EXPERIMENT)), "What is run; at least one.",

@@ -14,6 +14,8 @@ use crate::size::Size;
 
 /// A manifest that uses every key.
 const MORE: &str = r#"
+axis-help = { steps = "number of iterations" }
+
 [paper]
 says = "Either order will do."
 topic = "Toys"

@@ -1,0 +1,277 @@
+//! The summary that is printed after a run.
+
+use std::collections::BTreeMap;
+
+use anyhow::Result;
+use harness_core::Size;
+use harness_core::claims::{Claim, Counts, Kind, Verdict, undecided};
+use harness_core::manifest::Manifest;
+use harness_project::{PaperRun, Project, RunOutcome, RunRequest};
+use serde_json::{Value, json};
+
+use crate::output::{self, Colour};
+use crate::session::Session;
+use crate::verdicts::rows;
+
+/// A run with at most this many claims prints all of them.
+const FEW_CLAIMS: usize = 5;
+
+/// Names the report that a run's verdicts are compared with.
+pub(crate) const fn compared_with(project: &Project) -> &'static str {
+    if project.is_release() {
+        "the release"
+    } else {
+        "the committed report"
+    }
+}
+
+fn is_judged(paper: &PaperRun) -> bool {
+    let mut findings = paper.claims.iter();
+    findings.any(|finding| finding.verdict != Verdict::Untested)
+}
+
+/// Groups the changed verdicts, as in `reproduced → inconclusive: C2, C4`.
+pub(crate) fn changes(paper: &PaperRun) -> String {
+    let mut groups: BTreeMap<(&str, &str), Vec<&str>> = BTreeMap::new();
+    for (claim, before, now) in paper.changed_verdicts() {
+        groups.entry((before, now)).or_default().push(claim);
+    }
+    let groups = groups
+        .iter()
+        .map(|((before, now), ids)| format!("{before} → {now}: {}", ids.join(", ")));
+    groups.collect::<Vec<_>>().join("; ")
+}
+
+fn as_json(paper: &PaperRun) -> Value {
+    let claims = paper.claims.iter().map(|finding| {
+        json!({
+            "id": finding.claim, "verdict": finding.verdict.name(), "reason": finding.reason,
+            "committed": paper.committed.get(&finding.claim),
+        })
+    });
+    json!({ "paper": paper.manifest.paper.slug, "claims": claims.collect::<Vec<_>>() })
+}
+
+/// Formats the outcome of a run as text or JSON; empty in quiet mode.
+pub(crate) fn summary(session: &Session, outcome: &RunOutcome) -> Result<String> {
+    let project = session.project()?;
+    let (size, folder, summary) = (outcome.size, &outcome.folder, &outcome.summary);
+    let papers = outcome.papers.as_slice();
+    if session.json {
+        let cells = json!({
+            "cached": summary.cached, "ran": summary.ran,
+            "failed": summary.failed, "skipped": summary.skipped,
+        });
+        let value = json!({
+            "schema": 1, "size": size.name(), "reports": folder.display().to_string(),
+            "cells": cells, "papers": papers.iter().map(as_json).collect::<Vec<_>>(),
+        });
+        return Ok(serde_json::to_string_pretty(&value)?);
+    }
+    if session.quiet {
+        return Ok(String::new());
+    }
+    let request = &outcome.request;
+    let mut lines = match papers {
+        [paper] => one_paper(project, request, paper, session.verbose),
+        _ => many_papers(request, papers, session.verbose),
+    };
+    let baseline = compared_with(project);
+    let compared: Vec<_> = papers
+        .iter()
+        .filter(|paper| !paper.committed.is_empty())
+        .collect();
+    let mut is_same = !request.is_variant() && compared.iter().any(|paper| is_judged(paper));
+    for paper in compared {
+        let (slug, changes) = (paper.paper.slug, changes(paper));
+        if !changes.is_empty() {
+            let text = format!("{slug} differs from {baseline}: {changes}");
+            lines.push(output::paint(Colour::Yellow, &output::wrapped(&text)));
+            is_same = false;
+        }
+    }
+    lines.extend(is_same.then(|| format!("Same verdicts as {baseline}.")));
+    if size == Size::Smoke {
+        lines.push(
+            "Size smoke only checks that the code runs; its verdicts mean nothing.".to_owned(),
+        );
+    }
+    match papers {
+        [paper] => {
+            lines.push(format!(
+                "Report: {}",
+                paper.folder.join("README.md").display()
+            ));
+            if paper.is_own && project.is_release() {
+                lines.push(format!(
+                    "`reproduce open {}` shows it in a browser.",
+                    paper.paper.slug
+                ));
+            }
+        }
+        _ => lines.push(format!("Reports: {}", folder.display())),
+    }
+    Ok(lines.join("\n"))
+}
+
+/// Returns whether a run answers "Does it hold?". A variant or a smoke test does not.
+fn has_answer(request: &RunRequest) -> bool {
+    !request.is_variant() && request.size != Size::Smoke
+}
+
+/// Formats the answer, the main claims that failed or are open, and the counts.
+fn one_paper(
+    project: &Project,
+    request: &RunRequest,
+    paper: &PaperRun,
+    verbose: bool,
+) -> Vec<String> {
+    let mut lines = vec![output::wrapped(&citation(&paper.manifest)) + "\n"];
+    if has_answer(request) {
+        let answer = format!("Does it hold? {}", paper.results().answer());
+        lines.push(output::wrapped(&answer) + "\n");
+    }
+    let conclusion = paper.conclusion();
+    let shows_all = verbose || paper.claims.len() <= FEW_CLAIMS;
+    let deciding = match conclusion.main.total() {
+        0 => Kind::Secondary,
+        _ => Kind::Headline,
+    };
+    let rows = rows(paper, |claim, verdict| {
+        shows_all
+            || claim.kind == deciding && verdict != Verdict::Reproduced
+            || claim.kind == Kind::SelfTest && verdict == Verdict::NotReproduced
+    });
+    lines.extend((!rows.is_empty()).then(|| output::columns(&rows)));
+    lines.extend(totals(
+        &conclusion.main,
+        &conclusion.other,
+        with_ids(&conclusion.other),
+    ));
+    let mut open = undecided(&paper.manifest, &paper.claims);
+    open.sort_by_key(|claim| claim.kind != Kind::Headline);
+    lines.extend(advice(project, request, paper, &open));
+    lines
+}
+
+/// Says how to decide inconclusive claims.
+fn advice(
+    project: &Project,
+    request: &RunRequest,
+    paper: &PaperRun,
+    open: &[&Claim],
+) -> Option<String> {
+    let ids: Vec<&str> = open.iter().map(|claim| claim.id.as_str()).collect();
+    let (first, others) = ids.split_first().filter(|_| request.size != Size::Smoke)?;
+    if request.until_decided {
+        return Some(format!(
+            "Still inconclusive after the last look: {}",
+            ids.join(", ")
+        ));
+    }
+    let others = match others {
+        [] => String::new(),
+        ids => format!(" (likewise {})", ids.join(", ")),
+    };
+    let command = project.command_to_decide(request, paper.paper.slug, first);
+    Some(format!(
+        "More replicates may decide {first}{others}:\n  {command}"
+    ))
+}
+
+/// Formats one row per paper, and the counts over all papers.
+fn many_papers(request: &RunRequest, papers: &[PaperRun], verbose: bool) -> Vec<String> {
+    let mut lines = Vec::new();
+    let mut table = vec![
+        ["Paper", "Does it hold?", "Main claims"]
+            .map(str::to_owned)
+            .to_vec(),
+    ];
+    let (mut main, mut other) = (Counts::default(), Counts::default());
+    for paper in papers {
+        let (slug, conclusion) = (paper.paper.slug, paper.conclusion());
+        if verbose {
+            lines.push(format!(
+                "{slug}\n{}",
+                output::columns(&rows(paper, |_, _| true))
+            ));
+        }
+        let answer = conclusion.answer.name().to_owned();
+        table.push(vec![slug.to_owned(), answer, with_ids(&conclusion.main)]);
+        add(&mut main, conclusion.main);
+        add(&mut other, conclusion.other);
+    }
+    if !has_answer(request) {
+        table.iter_mut().for_each(|row| drop(row.remove(1)));
+    }
+    lines.push(output::columns(&table));
+    lines.extend(totals(&main, &other, other.to_string()));
+    lines
+}
+
+fn add(total: &mut Counts, more: Counts) {
+    total.reproduced.extend(more.reproduced);
+    total.not_reproduced.extend(more.not_reproduced);
+    total.inconclusive.extend(more.inconclusive);
+    total.untested.extend(more.untested);
+    total.revised.extend(more.revised);
+}
+
+/// Formats the counts of main and other claims, leaving out an empty group.
+fn totals(main: &Counts, other: &Counts, other_text: String) -> Option<String> {
+    let groups = [
+        ("Main claims", main, main.to_string()),
+        ("Other claims", other, other_text),
+    ];
+    let groups = groups
+        .into_iter()
+        .filter(|(_, counts, _)| counts.total() > 0);
+    let rows: Vec<_> = groups
+        .map(|(name, _, text)| vec![name.to_owned(), text])
+        .collect();
+    (!rows.is_empty()).then(|| output::columns(&rows).trim_end().to_owned())
+}
+
+/// Formats counts as in `6 of 7 reproduced, 1 inconclusive (C4)`.
+fn with_ids(counts: &Counts) -> String {
+    let mut parts = vec![format!(
+        "{} of {} reproduced",
+        counts.reproduced.len(),
+        counts.total()
+    )];
+    for (verdict, ids) in counts.by_verdict() {
+        if verdict != Verdict::Reproduced && !ids.is_empty() {
+            parts.push(format!(
+                "{} {} ({})",
+                ids.len(),
+                verdict.name(),
+                ids.join(", ")
+            ));
+        }
+    }
+    parts.join(", ")
+}
+
+/// Formats a title with whatever is known of its authors, venue and year.
+pub(crate) fn citation(manifest: &Manifest) -> String {
+    let paper = &manifest.paper;
+    let surname = |name: &str| name.rsplit(' ').next().unwrap_or_default().to_owned();
+    let authors = match paper.authors.as_slice() {
+        [] => String::new(),
+        [one] => surname(one),
+        [one, two] => format!("{} and {}", surname(one), surname(two)),
+        [first, ..] => format!("{} et al.", surname(first)),
+    };
+    let year = paper.year.to_string();
+    let venue = if paper.year == 0 || paper.venue.contains(&year) {
+        paper.venue.clone()
+    } else {
+        format!("{} {year}", paper.venue)
+    };
+    let mut parts = vec![authors.as_str(), venue.trim()];
+    parts.retain(|part| !part.is_empty());
+    match parts.as_slice() {
+        [] => paper.title.clone(),
+        _ => format!("{} ({})", paper.title, parts.join(", ")),
+    }
+}

@@ -6,8 +6,41 @@ use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-/// The command in the paper's folder, with one thread for mathematics: every core has a process
-/// already. It speaks UTF-8, whatever the terminal does.
+/// The variables that set the thread count of numerical libraries. A library's own variable overrides
+/// `OMP_NUM_THREADS`, and the thread count changes the order of sums, so all of them are set.
+const THREAD_COUNTS: [&str; 17] = [
+    "BLIS_NUM_THREADS",
+    "GOTO_NUM_THREADS",
+    "JULIA_NUM_THREADS",
+    "MKL_NUM_THREADS",
+    "NUMBA_NUM_THREADS",
+    "NUMEXPR_MAX_THREADS",
+    "NUMEXPR_NUM_THREADS",
+    "OMP_NUM_THREADS",
+    "OMP_THREAD_LIMIT",
+    "OPENBLAS_DEFAULT_NUM_THREADS",
+    "OPENBLAS_NUM_THREADS",
+    "OPENCV_FOR_THREADS_NUM",
+    "POLARS_MAX_THREADS",
+    "RAYON_NUM_THREADS",
+    "TF_NUM_INTEROP_THREADS",
+    "TF_NUM_INTRAOP_THREADS",
+    "VECLIB_MAXIMUM_THREADS",
+];
+
+/// Variables that would override those counts for parts of a library.
+const THREAD_OVERRIDES: [&str; 7] = [
+    "BLIS_IC_NT",
+    "BLIS_IR_NT",
+    "BLIS_JC_NT",
+    "BLIS_JR_NT",
+    "BLIS_PC_NT",
+    "MKL_DOMAIN_NUM_THREADS",
+    "MKL_NUM_STRIPES",
+];
+
+/// Returns the command, to be run in the paper's folder, in UTF-8 and with single-threaded numerical
+/// libraries: every core already has a process.
 pub(super) fn prepared(command: &[String], folder: &Path) -> Command {
     let (program, arguments) = command
         .split_first()
@@ -19,11 +52,14 @@ pub(super) fn prepared(command: &[String], folder: &Path) -> Command {
     prepared
         .args(arguments)
         .current_dir(folder)
-        .env("OMP_NUM_THREADS", "1")
+        .envs(THREAD_COUNTS.map(|name| (name, "1")))
         // Else a set of words has another order in every process.
         .env("PYTHONHASHSEED", "0")
         .env("PYTHONUTF8", "1")
         .env("PYTHONIOENCODING", "utf-8:surrogateescape");
+    for name in THREAD_OVERRIDES {
+        prepared.env_remove(name);
+    }
     if !is_utf8_locale() {
         prepared.env("LC_ALL", "C.UTF-8");
     }

@@ -38,7 +38,7 @@ pub use fetch::{Clients, FetchError};
 pub use key::{BuildFacts, Component, Key, KeyParts, PaperFacts};
 pub use last_run::LastRun;
 pub use parallel::{join, par_map};
-pub use plan::{Estimate, Job, Plan, Work};
+pub use plan::{Estimate, Job, Plan, Work, check_data};
 pub use progress::{Finished, Progress, Quiet};
 pub use store::{Cleaned, Damage, Identity, Merged, Store, Stored, dead_link};
 pub use worker::Program;

@@ -1,5 +1,6 @@
 //! What there is to do: which cells are stored already, which have to run, and for how long.
 
+mod data_check;
 mod point;
 
 use std::sync::Arc;
@@ -9,6 +10,7 @@ use harness_core::grid;
 use harness_core::manifest::Manifest;
 use harness_core::{Cell, Paper, Size};
 
+pub use self::data_check::check_data;
 use self::point::Maker;
 pub(crate) use self::point::Point;
 use crate::datasets::Datasets;

@@ -53,6 +53,12 @@ pub(super) fn run(draft: &Draft<'_>, grids: &Grids, paper: &Paper, datasets: &[S
     }
 }
 
+/// The name of a runner that is not an experiment: it checks a user's data before any cell runs.
+///
+/// It gets the axes and datasets of each grid point that reads such data, and refuses them by returning
+/// `Outcome::Skipped` with the reason.
+pub const DATA_CHECK: &str = "check-data";
+
 /// Experiments must be on both sides.
 fn names(draft: &Draft<'_>, paper: &Paper) {
     for experiment in &draft.experiments {
@@ -71,7 +77,8 @@ fn names(draft: &Draft<'_>, paper: &Paper) {
     }
     for runner in paper.experiments {
         let mut specs = draft.experiments.iter();
-        if !specs.any(|experiment| experiment.spec.runs == runner.name) {
+        let is_run = specs.any(|experiment| experiment.spec.runs == runner.name);
+        if !is_run && runner.name != DATA_CHECK {
             let place = draft.node.child("paper");
             let message = format!("the manifest has no experiment that runs `{}`", runner.name);
             let problem = Problem::new(place.span, message);

@@ -29,6 +29,7 @@ mod values;
 mod variation;
 mod worker;
 
+pub use binding::DATA_CHECK;
 pub use extension::{Extends, extends};
 pub use keys::schema;
 pub use overrides::{add_case, override_axis};

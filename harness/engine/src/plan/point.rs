@@ -6,12 +6,12 @@ use std::sync::Arc;
 use blake3::Hasher;
 use harness_core::cell::{CellId, hash_text};
 use harness_core::experiment::Runner;
-use harness_core::manifest::{ExperimentSpec, Manifest, Spacing};
+use harness_core::manifest::{DATA_CHECK, ExperimentSpec, Manifest, Spacing};
 use harness_core::seeds::Streams;
 use harness_core::setup::SetupKey;
 use harness_core::{Cell, Paper, Value};
 
-use super::{BuildInfo, Job, Work};
+use super::{BuildInfo, Job, Work, check_data};
 use crate::datasets::Datasets;
 use crate::error::{MOST_CHECKPOINTS, PlanError};
 use crate::key::{
@@ -158,6 +158,16 @@ impl<'a, 'b> Maker<'a, 'b> {
         };
         ingredients.set(Component::Datasets, data);
         let own_data = self.datasets.own_sizes(&datasets);
+        if !own_data.is_empty() && self.paper.runner(DATA_CHECK).is_some() {
+            let group = self.datasets.group(&datasets)?;
+            check_data(self.paper, experiment, cell, &group).map_err(|reason| {
+                PlanError::Mismatch(format!(
+                    "{}/{} cannot use the table given with --data: {reason}; nothing was run, and other \
+                     experiments can be named as PAPER/EXPERIMENT",
+                    cell.paper, cell.experiment
+                ))
+            })?;
+        }
         Ok(Point {
             runner,
             program: self.program.clone(),

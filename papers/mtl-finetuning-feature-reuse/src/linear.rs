@@ -16,7 +16,7 @@ use serde::Deserialize;
 
 use crate::diagonal::{Descent, Trained, finetuned};
 use crate::penalty::{
-    Finetuning, distance, finetuning_order, least_joint_norm, measured, mixed_decades,
+    Finetuning, checked, distance, finetuning_order, least_joint_norm, measured, mixed_decades,
     multi_task_order, readout_only,
 };
 use crate::tasks::{Counts, Tasks};
@@ -154,9 +154,11 @@ impl Experiment for Learn {
         let strength = *self.strength;
         let auxiliary = scaled(&tasks.auxiliary, strength);
         let zero = vec![0.0; auxiliary.len()];
-        let direct = |solution| Trained {
-            solution,
-            ..Trained::default()
+        let direct = |solution| {
+            checked(samples, solution).map(|solution| Trained {
+                solution,
+                ..Trained::default()
+            })
         };
         let trained = match self.method {
             Method::MultiTask if strength > NEGLIGIBLE => {
@@ -172,12 +174,12 @@ impl Experiment for Learn {
                 let descent = Descent::new(step_size, TOLERANCE, 200_000);
                 descent.train::<f32>(samples, &start, &zero)
             }
-            Method::ReadoutOnly => direct(readout_only(samples, &tasks.auxiliary, SMALL)),
+            Method::ReadoutOnly => direct(readout_only(samples, &tasks.auxiliary, SMALL))?,
             Method::LeastNorm => {
                 let find = || least_joint_norm(samples, &zero);
-                direct(made.least_norm.get_or_init(find).clone())
+                direct(made.least_norm.get_or_init(find).clone())?
             }
-            Method::LeastJointNorm => direct(least_joint_norm(samples, &auxiliary)),
+            Method::LeastJointNorm => direct(least_joint_norm(samples, &auxiliary))?,
         };
         let known = trained.solution.iter().zip(&auxiliary);
         let known: Vec<f64> = known
@@ -223,7 +225,7 @@ impl Experiment for Minimise {
         let start = finetuned(&tasks.auxiliary, SMALL, *self.scaling);
         let mut penalty = Finetuning::new(&start);
         penalty.k = scaled(&penalty.k, *self.factor);
-        let minimiser = penalty.minimiser(&tasks.samples);
+        let minimiser = checked(&tasks.samples, penalty.minimiser(&tasks.samples))?;
         let descent = Descent::new(*self.step / tasks.samples.curvature, 1e-12, 400_000);
         let zero = vec![0.0; start.len()];
         let trained = descent.train::<f64>(&tasks.samples, &start, &zero);
@@ -246,6 +248,7 @@ impl Experiment for Decay {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let tasks = with_uneven_auxiliary(cell, &cell.shared::<Pair>()?.tasks)?;
         let minimiser = least_joint_norm(&tasks.samples, &tasks.auxiliary);
+        let minimiser = checked(&tasks.samples, minimiser)?;
         let decay = *self.weight_decay;
         // The less it decays, the longer it takes.
         let steps = if decay > 0.0 { 120.0 / decay } else { 4e4 };

@@ -4,12 +4,42 @@
 //! u asinh(u/2); k and h come from the weights that it starts with. Two tasks at once with a little
 //! weight decay end at the least Σ √(β² + a²).
 
+use harness_cell::CellError;
+use harness_cell::user_file::remark;
 use harness_numerics::dense::solve_positive_definite;
 use harness_numerics::elementary::exp;
 use harness_numerics::kernels::{axpy, dot, matrix_vector, norm, transposed_vector};
 use libm::{asinh, log, sqrt};
 
 use crate::diagonal::{Samples, Weights, pretrained};
+
+/// The largest ‖Xβ − y‖/‖y‖ at which β counts as fitting the samples.
+const MAX_MISFIT: f64 = 1e-3;
+
+fn misfit(samples: &Samples, solution: &[f64]) -> f64 {
+    let mut outputs = vec![0.0; samples.targets.len()];
+    matrix_vector(&samples.inputs, solution, &mut outputs);
+    distance(&outputs, &samples.targets)
+}
+
+/// Returns the solution of a solver in this module if it satisfies Xβ = y.
+///
+/// # Errors
+/// The solver did not converge.
+pub fn checked(samples: &Samples, solution: Vec<f64>) -> Result<Vec<f64>, CellError> {
+    let misfit = misfit(samples, &solution);
+    if misfit <= MAX_MISFIT {
+        return Ok(solution);
+    }
+    let remedy = if samples.targets.len() > samples.dimension() {
+        "; it needs no more samples than inputs"
+    } else {
+        ""
+    };
+    Err(CellError::Bug(format!(
+        "the interpolating solver did not converge: the relative residual is {misfit:.1e}{remedy}"
+    )))
+}
 
 /// k and h of each coordinate.
 #[derive(Clone, Debug)]
@@ -89,8 +119,17 @@ fn minimise_dual(
         matrix_vector(&samples.inputs, &solution, &mut gradient);
         axpy(-1.0, &samples.targets, &mut gradient);
         let mut step = gradient.clone();
-        if !solve_positive_definite(&gram(samples, &curvatures), &mut step) {
-            break;
+        let mut hessian = gram(samples, &curvatures);
+        if !solve_positive_definite(&hessian, &mut step) {
+            // A solution with fewer entries than samples makes the Hessian singular to working
+            // precision. Unless the samples are already fitted, continue with a ridge.
+            let diagonal = hessian.iter_mut().step_by(nu.len() + 1);
+            diagonal.for_each(|entry| *entry *= 1.0 + 1e-13);
+            if misfit(samples, &solution) <= MAX_MISFIT
+                || !solve_positive_definite(&hessian, &mut step)
+            {
+                break;
+            }
         }
         // Far from the minimum the second derivatives hold for small changes of Xᵀν only.
         let mut change = vec![0.0; d];
@@ -192,7 +231,7 @@ pub fn measured(a: f64, beta: f64, readout: f64) -> [f64; 2] {
     let (mut output, mut slope, mut penalty) = (wp * vp - wm * vm, 0.0, 0.0);
     for _ in 0..MOST_STEPS {
         if (beta - output).abs() < 1e-9 * beta {
-            break;
+            return [penalty, slope];
         }
         let step = step_size * (beta - output);
         [wp, wm, vp, vm] = [
@@ -206,5 +245,7 @@ pub fn measured(a: f64, beta: f64, readout: f64) -> [f64; 2] {
         slope += 2.0 * step;
         output = next;
     }
+    let message = format!("a measured penalty did not converge in {MOST_STEPS} steps");
+    remark("mtl-finetuning-feature-reuse", &message);
     [penalty, slope]
 }

@@ -8,6 +8,7 @@
 //!
 //! which is convex, and least where the rescaled diagonal is closest to a multiple of the identity.
 
+use harness_cell::user_file::remark;
 use harness_numerics::elementary::{exp, ln};
 use harness_numerics::kernels::{matrix_vector, transposed_vector};
 
@@ -152,6 +153,20 @@ impl Criterion {
 
     /// At most so many sweeps from z = 0, until one moves z by less than the tolerance.
     pub fn minimise(&self, sweeps: usize, tolerance: f64) -> Rescaling {
+        self.iterate(sweeps, tolerance).0
+    }
+
+    /// Like [`Criterion::minimise`], for a reference solution: warns if the sweeps run out.
+    pub(crate) fn solve(&self, sweeps: usize, tolerance: f64) -> Rescaling {
+        let (z, has_converged) = self.iterate(sweeps, tolerance);
+        if !has_converged {
+            let message = format!("the criterion's minimiser did not converge in {sweeps} sweeps");
+            remark("path-conditioned-training", &message);
+        }
+        z
+    }
+
+    fn iterate(&self, sweeps: usize, tolerance: f64) -> (Rescaling, bool) {
         let mut z: Rescaling = self
             .into
             .iter()
@@ -159,10 +174,10 @@ impl Criterion {
             .collect();
         for _ in 0..sweeps {
             if self.sweep(&mut z) < tolerance {
-                break;
+                return (z, true);
             }
         }
-        z
+        (z, false)
     }
 
     /// `PathCond` as released: ten sweeps.
@@ -172,7 +187,7 @@ impl Criterion {
 
     /// The minimiser.
     pub fn converged(&self) -> Rescaling {
-        self.minimise(500, 1e-3)
+        self.solve(500, 1e-3)
     }
 
     /// Steps of gradient descent from z = 0, in units of (hidden neurons)/p.

@@ -117,6 +117,9 @@ pub(crate) struct Digits {
     last_loss: OpenFraction,
 }
 
+/// The range of random factors on the digits, as on the moons.
+const LARGEST_FACTOR: f64 = 8.0;
+
 /// Three hidden layers of one width, from 8 × 8 pixels to ten classes.
 fn digits_widths(width: usize) -> [usize; 5] {
     [64, width, width, width, 10]
@@ -141,7 +144,7 @@ impl Experiment for Digits {
         let steps = steps_on_batches(
             &self
                 .method
-                .start(&network, 1.0, &mut cell.stream("factors")?),
+                .start(&network, LARGEST_FACTOR, &mut cell.stream("factors")?),
             [first(images.rows()), first(200)],
             *self.step_size as f32,
             *self.last_loss,
@@ -326,7 +329,7 @@ impl Experiment for Solvers {
         .map(|(widths, initial)| {
             let network = ReluNetwork::random(&widths, initial, 1.0, &mut rng);
             let criterion = Criterion::of(&network);
-            let best = criterion.minimise(300, 1e-4);
+            let best = criterion.solve(300, 1e-4);
             (criterion, best)
         })
         .collect();

@@ -1,5 +1,6 @@
 //! `PathCond` and its rivals: networks with the same function from which training starts.
 
+use harness_cell::user_file::remark;
 use harness_numerics::elementary::{exp, ln};
 use harness_numerics::kernels::{matrix_vector, transposed_vector};
 use harness_numerics::random::{shuffle, uniform};
@@ -111,8 +112,10 @@ pub fn equal_norms(network: &ReluNetwork) -> Rescaling {
             }
         }
         if largest_change < 1e-4 {
-            break;
+            return z;
         }
     }
+    let message = format!("equal norms were not reached in {SWEEPS} sweeps");
+    remark("path-conditioned-training", &message);
     z
 }

@@ -8,7 +8,7 @@ use libm::{asinh, sqrt};
 use mtl_finetuning_feature_reuse::PAPER;
 use mtl_finetuning_feature_reuse::diagonal::{Descent, Samples, finetuned, pretrained};
 use mtl_finetuning_feature_reuse::penalty::{
-    Finetuning, distance, finetuning_order, least_joint_norm, measured, multi_task_order,
+    Finetuning, checked, distance, finetuning_order, least_joint_norm, measured, multi_task_order,
     readout_only,
 };
 use mtl_finetuning_feature_reuse::relu::{Examples, random_weights, relative_error, train};
@@ -105,6 +105,30 @@ fn the_least_norm_has_a_certificate() {
     let mut certificate = vec![0.0; d];
     transposed_vector(&samples.inputs, &nu, &mut certificate);
     assert!(certificate.iter().all(|z| z.abs() < 1.0 + 1e-9));
+}
+
+/// With 36 samples, ℓ1 minimisation recovers 6 of 40 features exactly, and its dual is degenerate.
+#[test]
+fn the_minimum_l1_norm_recovers_a_sparse_vector() {
+    let counts = Counts {
+        dimension: 40,
+        auxiliary: 40,
+        main: 6,
+        common: 6,
+    };
+    for seed in 0..40 {
+        let tasks = Tasks::draw(counts, 36, &mut ChaCha8Rng::seed_from_u64(seed)).expect("finite");
+        let solution = least_joint_norm(&tasks.samples, &[0.0; 40]);
+        let error = tasks.error(&checked(&tasks.samples, solution).expect("it converges"));
+        assert!(error < 1e-5, "seed {seed}: {error}");
+    }
+}
+
+#[test]
+fn a_solution_that_misses_the_samples_is_an_error() {
+    let samples = tasks(30, 10).samples;
+    let error = checked(&samples, vec![0.0; 30]).expect_err("0 does not fit");
+    assert!(error.to_string().contains("did not converge"), "{error}");
 }
 
 /// The gradient by difference quotients.

@@ -357,7 +357,14 @@ pub(crate) struct Axes {
 
 impl Experiment for Axes {
     fn validate(&self) -> Result<(), AxisError> {
-        refuse(self.method, &[Method::Unit])
+        // With b₀ = 10⁻⁶, a first step of η/b₀ diverges for every η that is tried.
+        let unsuitable = [
+            Method::Unit,
+            Method::Late,
+            Method::Constant,
+            Method::Decaying,
+        ];
+        refuse(self.method, &unsuitable)
     }
 
     fn run(&self, cell: &CellContext<'_>) -> CellResult {

@@ -22,6 +22,7 @@ pub static PAPER: Paper = Paper {
         Runner::on::<Setting, Onward>("onward"),
         Runner::on::<Setting, Restart>("restart"),
         Runner::of::<Photographs>("photographs"),
+        Runner::of::<photographs::DataCheck>("check-data"),
     ],
     checks: &[],
 };

@@ -15,6 +15,7 @@ use crate::training::{Family, Loss, train};
 
 /// Of a photograph, in pixels.
 const WIDTH: usize = 640;
+const HEIGHT: usize = 427;
 
 /// α.
 const WEIGHT: f64 = 1.0;
@@ -189,6 +190,25 @@ impl Experiment for Photographs {
         };
         for (step, state) in states.iter().enumerate() {
             cell.at(step as u64, &[("psnr", test.psnr(&state.r))])?;
+        }
+        Ok(Outcome::Done)
+    }
+}
+
+/// Refuses a user's photograph of another size: a table of pixels does not say where its lines end.
+#[derive(Debug, Deserialize)]
+pub(crate) struct DataCheck {}
+
+impl Experiment for DataCheck {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
+        for name in ["china", "flower"] {
+            let pixels = cell.dataset(name)?.rows;
+            if pixels != WIDTH * HEIGHT {
+                let reason = format!(
+                    "`{name}` has {pixels} pixels; resize it to {HEIGHT} lines of {WIDTH} pixels"
+                );
+                return Ok(Outcome::Skipped { reason });
+            }
         }
         Ok(Outcome::Done)
     }

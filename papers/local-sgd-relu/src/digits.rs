@@ -36,11 +36,11 @@ pub(crate) struct Digits {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum Clients {
-    /// Images of all classes, on 10 clients.
+    /// Images of all classes, on as many clients as there are classes.
     AllClasses,
-    /// About two classes, on 5 clients.
+    /// About two classes, on half as many clients.
     TwoClasses,
-    /// About one class, on 10 clients.
+    /// About one class per client.
     OneClass,
 }
 
@@ -66,10 +66,15 @@ impl Experiment for Digits {
             rows.sort_by_key(|row| all.classes[*row as usize]);
         }
         let images = all.select(&rows);
+        let classes = all
+            .classes
+            .iter()
+            .max()
+            .map_or(1, |last| *last as usize + 1);
         let count = if self.clients == Clients::TwoClasses {
-            5
+            classes.div_ceil(2)
         } else {
-            10
+            classes
         };
         let relu = Activation::Relu { slope_at_zero: 0.0 };
         let network = Network::dense(&[images.width, self.hidden.size(), CLASSES], relu);

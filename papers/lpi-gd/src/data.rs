@@ -1,7 +1,7 @@
 //! Where data points come from: drawn, the colours of a photograph, or a user's own table.
 
 use harness_cell::user_file::{self, excerpt};
-use harness_cell::{AxisError, Dataset};
+use harness_cell::{AxisError, CellContext, CellResult, Dataset, Experiment, Outcome};
 use kit_files::axis::{Numbers, numbers};
 use serde::Deserialize;
 
@@ -68,6 +68,32 @@ impl Data {
                 Err(AxisError::invalid("samples", message))
             }
         }
+    }
+}
+
+/// Refuses a user's photograph unless `samples` covers all of its pixels.
+#[derive(Debug, Deserialize)]
+pub(crate) struct DataCheck {
+    data: Data,
+    samples: u64,
+}
+
+impl Experiment for DataCheck {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
+        let Data::Photograph(name) = self.data else {
+            return Ok(Outcome::Done);
+        };
+        let (pixels, samples) = (cell.dataset(name)?.rows as u64, self.samples);
+        if pixels == samples {
+            return Ok(Outcome::Done);
+        }
+        let remedy = if pixels <= PIXELS {
+            format!("add --set samples={pixels}")
+        } else {
+            format!("resize it to {PIXELS} pixels, or pass its colours with --set data=file:PATH")
+        };
+        let reason = format!("it reads {samples} pixels, and `{name}` has {pixels}; {remedy}");
+        Ok(Outcome::Skipped { reason })
     }
 }
 

@@ -144,7 +144,7 @@ impl Shared for Setting {
         let loss = self.draw_loss(&mut setup.stream("loss")?, points.dimension());
         let (rows, order) = (loss.rows(&points), order.collect());
         let mean = Mean::new(loss.sum(&rows, &weights), rows.width);
-        let mean = mean.ok_or_else(|| bug("the mean over the data is not convex"))?;
+        let mean = mean.ok_or_else(|| bug("Newton's method found no minimum of the mean loss"))?;
         let method = |rule| Method::new(rule, loss.constants(), rows.width);
         let rules = [Rule::Gd, Rule::Agd, Rule::Stm];
         let svrg = Svrg::grid(&setup.substream("draws", "svrg")?, &rows, loss.constants());

@@ -38,6 +38,7 @@ pub static PAPER: Paper = Paper {
         Runner::on::<Setting, bounds::Bounds>("bounds"),
         Runner::of::<quadratic::Descent>("descent"),
         Runner::of::<quadratic::Priori>("priori"),
+        Runner::of::<data::DataCheck>("check-data"),
     ],
     checks: &[],
 };

@@ -298,9 +298,12 @@ pub struct Mean {
 }
 
 impl Mean {
-    /// `None` for a sum that is not convex.
+    /// Returns `None` if the sum is not convex or Newton's method does not converge.
     pub fn new(mut sum: Sum, parameters: usize) -> Option<Self> {
         let minimiser = minimise(&mut sum, vec![0.0; parameters])?;
+        let mut gradient = vec![0.0; parameters];
+        Smooth::gradient(&mut sum, &minimiser, &mut gradient);
+        (norm(&gradient) <= 1e-7).then_some(())?;
         let mut curvature = vec![0.0; parameters * parameters];
         sum.hessian(&minimiser, &mut curvature);
         Some(Self {

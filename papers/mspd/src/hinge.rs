@@ -6,7 +6,9 @@
 )]
 
 use harness_cell::ranges::BoundedInt;
-use harness_cell::{AxisError, CellError, Dataset, Setup, Shared};
+use harness_cell::{
+    AxisError, CellContext, CellError, CellResult, Dataset, Experiment, Outcome, Setup, Shared,
+};
 use harness_numerics::kernels::inlined::{axpy, dot};
 use harness_numerics::kernels::norm;
 use harness_numerics::random::shuffle;
@@ -250,5 +252,27 @@ impl Shared for RealData {
 
     fn bytes((graph, problem): &Self::Made) -> usize {
         8 * (graph.nodes * graph.nodes + problem.rows.len())
+    }
+}
+
+/// Refuses a user's images that lack one of the two classes.
+#[derive(Debug, Deserialize)]
+pub(crate) struct DataCheck {
+    table: Option<Table>,
+}
+
+impl Experiment for DataCheck {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
+        if self.table != Some(Table::Digits) {
+            return Ok(Outcome::Done);
+        }
+        let data = cell.dataset(Table::Digits.dataset())?;
+        let has = |class: u32| (0..data.rows).any(|row| data.label(row) as u32 == class);
+        if has(4) && has(9) {
+            return Ok(Outcome::Done);
+        }
+        let reason =
+            "it separates class 4 of `digits` from class 9, so it needs ten classes".to_owned();
+        Ok(Outcome::Skipped { reason })
     }
 }

@@ -52,6 +52,7 @@ pub static PAPER: Paper = Paper {
         Runner::on::<RealData, EqualTime<RealData>>("real-data"),
         Runner::of::<smoothing::Rounds>("smoothing"),
         Runner::of::<smoothing::Tilts>("tilts"),
+        Runner::of::<hinge::DataCheck>("check-data"),
     ],
     checks: statistics::ALL,
 };

@@ -1,7 +1,9 @@
 //! Real data: least squares from the pixels of handwritten digits to "is it this digit?".
 
 use harness_cell::ranges::BoundedInt;
-use harness_cell::{AxisError, CellContext, CellError, CellResult, Experiment, Setup, Shared};
+use harness_cell::{
+    AxisError, CellContext, CellError, CellResult, Dataset, Experiment, Outcome, Setup, Shared,
+};
 use harness_numerics::dense::{cholesky, solve_lower};
 use harness_numerics::kernels::{dot, norm, transposed_vector};
 use harness_numerics::random::below;
@@ -55,6 +57,34 @@ fn standardised(values: impl Iterator<Item = f64>) -> Vec<f64> {
     values
 }
 
+/// Returns the standardised values of each pixel that varies, one pixel after another.
+fn pixels(images: &Dataset) -> Vec<f64> {
+    let pixel = |index: usize| (0..images.rows).map(move |row| images.features(row)[index]);
+    let columns = (0..images.columns - 1).flat_map(|index| standardised(pixel(index)));
+    columns.collect()
+}
+
+/// Refuses a user's images whose pixels are linearly dependent: the rates need a finite κ.
+#[derive(Debug, Deserialize)]
+pub(crate) struct DataCheck {}
+
+impl Experiment for DataCheck {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
+        let images = cell.dataset("digits")?;
+        let pixels = pixels(images);
+        if !pixels.is_empty() {
+            let [smallest, largest] = ends(&inner_products(&pixels, images.rows))?;
+            if smallest > 1e-12 * largest {
+                return Ok(Outcome::Done);
+            }
+        }
+        let reason = "its least-squares problem needs linearly independent pixels, but some are \
+                      copies or combinations of others";
+        let reason = reason.to_owned();
+        Ok(Outcome::Skipped { reason })
+    }
+}
+
 /// A race on the digits. A replicate draws the digit that is asked for, and the weights.
 #[derive(Debug, Deserialize)]
 pub(crate) struct Digits {
@@ -80,12 +110,12 @@ impl Shared for Digits {
 
     fn make(&self, setup: &Setup<'_, '_>) -> Result<Race, CellError> {
         let images = setup.dataset("digits")?;
-        let digit = below(&mut setup.stream("data")?, 10);
+        let classes = (0..images.rows)
+            .map(|row| images.label(row) as u32 + 1)
+            .max();
+        let digit = below(&mut setup.stream("data")?, classes.unwrap_or(1));
         let is_it = |row| f64::from(images.label(row) as u32 == digit);
-        let pixel = |place: usize| (0..images.rows).map(move |row| images.features(row)[place]);
-        let pixels = (0..images.columns - 1).flat_map(|place| standardised(pixel(place)));
-        let pixels: Vec<f64> = pixels.collect();
-        let problem = Condensed::new(&pixels, &standardised((0..images.rows).map(is_it)))?;
+        let problem = Condensed::new(&pixels(images), &standardised((0..images.rows).map(is_it)))?;
         // The network for X = I; its first matrix is then multiplied by R.
         let inputs = problem.target.len();
         let unit = Data {

@@ -1,7 +1,7 @@
 //! A run beside the bound and beside the linear recursion: one struct for each question.
 
 use harness_cell::follow::End;
-use harness_cell::{CellContext, CellError, CellResult, Experiment, Outcome};
+use harness_cell::{AxisError, CellContext, CellError, CellResult, Experiment, Outcome};
 use harness_numerics::kernels::norm;
 use libm::{exp, log, pow};
 use serde::Deserialize;
@@ -68,6 +68,10 @@ pub(crate) struct Bound {
 }
 
 impl Experiment for Bound {
+    fn validate(&self) -> Result<(), AxisError> {
+        self.method.check_untuned()
+    }
+
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let start = &cell.shared::<Setting>()?[0];
         let seen = Bounded::run(cell, start, self.method)?;
@@ -85,6 +89,10 @@ pub(crate) struct Narrow {
 }
 
 impl Experiment for Narrow {
+    fn validate(&self) -> Result<(), AxisError> {
+        self.method.check_untuned()
+    }
+
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let starts = cell.shared::<Setting>()?;
         let mut kept = 0;
@@ -104,6 +112,10 @@ pub(crate) struct Dynamics {
 }
 
 impl Experiment for Dynamics {
+    fn validate(&self) -> Result<(), AxisError> {
+        self.method.check_untuned()
+    }
+
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let starts = cell.shared::<Setting>()?;
         // Sums of logarithms: geometric means over draws of weights.
@@ -159,6 +171,10 @@ pub(crate) struct Course {
 }
 
 impl Experiment for Course {
+    fn validate(&self) -> Result<(), AxisError> {
+        self.method.check_untuned()
+    }
+
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let start = &cell.shared::<Setting>()?[0];
         let mut both = start.both(self.method);

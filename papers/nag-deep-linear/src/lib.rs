@@ -29,6 +29,7 @@ pub static PAPER: Paper = Paper {
         Runner::on::<Digits, Regression>("digits"),
         Runner::on::<Setting, Dynamics>("dynamics"),
         Runner::on::<Setting, Course>("course"),
+        Runner::of::<digits::DataCheck>("check-data"),
     ],
     checks: &[],
 };

@@ -1,6 +1,7 @@
 //! Constant step sizes and momenta: from the data and the shape of the network, or tuned to the first
 //! Gram matrix.
 
+use harness_cell::AxisError;
 use serde::Deserialize;
 
 use crate::descent::{Memory, Method};
@@ -41,6 +42,18 @@ pub enum Choice {
 }
 
 impl Choice {
+    /// Refuses tuned methods, for experiments that follow a single run.
+    pub(crate) fn check_untuned(self) -> Result<(), AxisError> {
+        if matches!(
+            self,
+            Self::TunedDescent | Self::TunedNesterov | Self::TunedHeavyBall
+        ) {
+            let message = "this experiment does not tune; the experiment `tuned` does";
+            return Err(AxisError::invalid("method", message));
+        }
+        Ok(())
+    }
+
     /// The method; several where the best of them counts.
     pub fn methods(self, known: &Known) -> Vec<Method> {
         let [smallest, largest] = known.ends;

@@ -33,7 +33,8 @@ pub fn target(z: &mut [f64]) {
 
 /// To unit length and single precision.
 fn unit<const D: usize>(row: &[f64]) -> [f32; D] {
-    let length = norm(row);
+    // A blank image stays 0.
+    let length = norm(row).max(f64::MIN_POSITIVE);
     std::array::from_fn(|place| (row[place] / length) as f32)
 }
 

@@ -109,7 +109,16 @@ impl Shared for Sets {
         let sized = self.data.is_planar().is_err();
         let planted = sized && self.data != Kind::Gaussian;
         let wrong = |axis: &str, says: &str| Err(AxisError::invalid(axis, says));
+        let touches = matches!(self.change, Change::Touching | Change::TouchingDoubled);
         match (self.dimension, self.rows) {
+            _ if touches && self.data != Kind::PlantedPart => wrong(
+                "change",
+                "a row off the support's span needs the data `planted-part`",
+            ),
+            _ if sized && self.change == Change::Opposed => wrong(
+                "change",
+                "opposed rows need points of the plane, so that all sets stay equally long",
+            ),
             (None, _) if sized => wrong("dimension", "these data need it"),
             (Some(_), _) if !sized => wrong("dimension", "these data are points of the plane"),
             (_, None) if planted => wrong("rows", "these data need it"),

@@ -69,7 +69,7 @@ pub struct Sampler {
 }
 
 impl Sampler {
-    /// Batches of rows 0..count; `batch` must divide `count`, and a full batch ignores it.
+    /// Batches of rows 0..count; the last one is shorter if `batch` does not divide `count`.
     pub fn new(order: Order, count: usize, batch: usize, random: ChaCha8Rng) -> Self {
         let rows: Vec<u32> = (0..count as u32).collect();
         Self {
@@ -94,7 +94,7 @@ impl Sampler {
                 }
             }
             Order::WithReplacement => {
-                for batch in self.epoch.chunks_exact_mut(self.batch) {
+                for batch in self.epoch.chunks_mut(self.batch) {
                     select_front(random, &mut self.arrangement, batch.len());
                     batch.copy_from_slice(&self.arrangement[..batch.len()]);
                 }

@@ -13,13 +13,13 @@
 use std::f64::consts::LN_10;
 
 use harness_cell::ranges::BoundedInt;
-use harness_cell::{CellContext, CellError, CellResult, Experiment, Outcome};
+use harness_cell::{AxisError, CellContext, CellError, CellResult, Experiment, Outcome};
 use harness_numerics::elementary::{exp, ln, sigmoid, softplus};
 use harness_numerics::kernels::{axpy, dot, inlined, norm, vectorised_call};
 use harness_numerics::newton::{Smooth, minimise};
 use serde::Deserialize;
 
-use crate::data::{Eight, SETS, Sets};
+use crate::data::{Change, Eight, SETS, Sets};
 use crate::descent::{Descent, Order, Sampler};
 use crate::losses::Loss;
 use crate::pool::{error, pooled, typical};
@@ -28,6 +28,14 @@ use crate::theory::{StepUnit, distance};
 
 /// A step of the method as a share of τ.
 const WIDTH: f64 = 0.03;
+
+/// Minimises a convex function by Newton's method, or returns `None` if it does not converge.
+pub(crate) fn converged_minimiser(function: &mut impl Smooth, start: Vec<f64>) -> Option<Vec<f64>> {
+    let point = minimise(function, start)?;
+    let mut gradient = point.clone();
+    function.gradient(&point, &mut gradient);
+    (norm(&gradient) <= 1e-4 * (1.0 + norm(&point))).then_some(point)
+}
 
 /// ½‖w − from‖² + e^force Σ ln(1 + e^(−w·xₙ)); without `from` the sum alone.
 #[derive(Clone, Debug)]
@@ -175,8 +183,10 @@ impl<'a> Flow<'a> {
             let mut step = Proximal::new(self.rows, Some(&self.weights), force);
             let mut guess = self.weights.clone();
             axpy(width, &self.slope, &mut guess);
-            let failed = || CellError::Bug("the flow has no next step".to_owned());
-            let next = minimise(&mut step, guess).ok_or_else(failed)?;
+            let failed = || {
+                CellError::Bug("Newton's method did not converge in a step of the flow".to_owned())
+            };
+            let next = converged_minimiser(&mut step, guess).ok_or_else(failed)?;
             let both = next.iter().zip(&self.weights);
             self.slope = both.map(|(next, last)| (next - last) / width).collect();
             self.weights = next;
@@ -193,9 +203,19 @@ impl<'a> Flow<'a> {
 pub(crate) struct LogTime {
     sampler: Order,
     epochs_before: BoundedInt<2, 1_000_000_000>,
+    #[serde(default)]
+    change: Change,
 }
 
 impl Experiment for LogTime {
+    fn validate(&self) -> Result<(), AxisError> {
+        if matches!(self.change, Change::Contradicted | Change::Opposed) {
+            let message = "the flow in logarithmic time needs separable data";
+            return Err(AxisError::invalid("change", message));
+        }
+        Ok(())
+    }
+
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let sets = cell.shared::<Sets>()?;
         let sets = &sets[..];

@@ -33,6 +33,7 @@ pub static PAPER: Paper = Paper {
         Runner::on::<Sets, single::Inequalities>("inequalities"),
         Runner::on::<single::Separated, single::RealData>("real-data"),
         Runner::of::<network::Digits>("network"),
+        Runner::of::<single::DataCheck>("check-data"),
     ],
     checks: &[],
 };

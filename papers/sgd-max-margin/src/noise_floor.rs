@@ -1,15 +1,15 @@
 //! Where a fixed step stops if the data cannot be separated.
 
 use harness_cell::ranges::{AtLeastOne, Positive};
-use harness_cell::{CellContext, CellResult, Experiment, Outcome};
+use harness_cell::{AxisError, CellContext, CellError, CellResult, Experiment, Outcome};
 use harness_numerics::kernels::squared_norm;
-use harness_numerics::newton::minimise;
 use serde::Deserialize;
 
-use crate::data::{SETS, Sets};
+use crate::data::{Change, Kind, SETS, Sets};
 use crate::descent::{Descent, Order, Sampler};
-use crate::flow::Proximal;
+use crate::flow::{Proximal, converged_minimiser};
 use crate::losses::Loss;
+use crate::separator::{Rows, separate};
 
 /// Descent with replacement, one row at a time, on eight data sets.
 #[derive(Clone, Copy, Debug, Deserialize)]
@@ -17,31 +17,52 @@ use crate::losses::Loss;
 pub(crate) struct NoiseFloor {
     step: Positive,
     epochs: AtLeastOne,
+    data: Kind,
+    #[serde(default)]
+    change: Change,
 }
 
 /// The loss is looked at after so many epochs.
 const EPOCHS_BETWEEN: u64 = 50;
 
+/// Returns the minimiser of the logistic loss on non-separable rows.
+fn loss_minimiser(rows: &Rows) -> Result<Vec<f64>, CellError> {
+    let message = "Newton's method found no minimum of the loss on non-separable data";
+    let optimum = converged_minimiser(&mut Proximal::loss(rows), vec![0.0; rows.dimension]);
+    optimum.ok_or_else(|| CellError::Bug(message.to_owned()))
+}
+
 impl Experiment for NoiseFloor {
+    fn validate(&self) -> Result<(), AxisError> {
+        if self.change == Change::Contradicted {
+            let message =
+                "with one contradicting row the loss need not have a minimum; use `opposed`";
+            return Err(AxisError::invalid("change", message));
+        }
+        if (self.data, self.change) == (Kind::Stretched, Change::Opposed) {
+            let message = "these data have one support vector, so opposing it leaves the loss without a minimum";
+            return Err(AxisError::invalid("data", message));
+        }
+        Ok(())
+    }
+
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let sets = cell.shared::<Sets>()?;
         let sets = &sets[..];
         let loss = Loss::Logistic;
-        // Separable data have no minimum: the infimum is 0, and so is the predicted floor.
         let minima = sets.iter().map(|set| {
-            let start = vec![0.0; set.rows.dimension];
-            let optimum = minimise(&mut Proximal::loss(&set.rows), start);
-            let optimum = optimum.filter(|w| set.place(w).smallest < 0.0);
-            optimum.map_or((0.0, 0.0), |optimum| {
-                let margins = set.rows.margins(&optimum);
-                let least: f64 = margins.iter().map(|u| loss.value(*u)).sum();
-                let pulls = set.rows.each().zip(&margins);
-                let squares =
-                    pulls.map(|(row, u)| squared_norm(row) * loss.pull(*u) * loss.pull(*u));
-                (least, 0.25 * *self.step * squares.sum::<f64>())
-            })
+            // Separable data have no minimum: the infimum is 0, and so is the predicted floor.
+            if separate(&set.rows).is_ok() {
+                return Ok((0.0, 0.0));
+            }
+            let optimum = loss_minimiser(&set.rows)?;
+            let margins = set.rows.margins(&optimum);
+            let least: f64 = margins.iter().map(|u| loss.value(*u)).sum();
+            let pulls = set.rows.each().zip(&margins);
+            let squares = pulls.map(|(row, u)| squared_norm(row) * loss.pull(*u) * loss.pull(*u));
+            Ok::<_, CellError>((least, 0.25 * *self.step * squares.sum::<f64>()))
         });
-        let minima: Vec<(f64, f64)> = minima.collect();
+        let minima: Vec<(f64, f64)> = minima.collect::<Result<_, _>>()?;
         let origin = sets.iter().map(|set| vec![0.0; set.rows.dimension]);
         let mut descent = Descent::new(sets, origin.collect());
         let count = sets[0].rows.count();

@@ -11,7 +11,7 @@ use harness_cell::ranges::{BoundedInt, NonNegative, Positive};
 use harness_cell::{AxisError, CellContext, CellError, CellResult, Experiment, Outcome};
 use harness_numerics::elementary::ln;
 use harness_numerics::kernels::{axpy, dot, norm, vectorised_call};
-use harness_numerics::newton::{Smooth, minimise};
+use harness_numerics::newton::Smooth;
 use harness_numerics::statistics::median;
 use kit_optimisers::{Adam, HeavyBall, Memories};
 use serde::Deserialize;
@@ -19,6 +19,7 @@ use serde::Deserialize;
 use crate::data::{Eight, Instance, Kind, SETS, Sets};
 use crate::descent::{Order, each};
 use crate::flow::Flow;
+use crate::flow::converged_minimiser;
 use crate::losses::{Loss, with_pull};
 use crate::pool::{Reading, pooled, typical};
 use crate::separator::Rows;
@@ -270,8 +271,8 @@ pub fn polynomial_limit(set: &Instance) -> Vec<f64> {
             }
         }
     }
-    let limit = minimise(&mut Barrier(&set.rows), set.separator.weights.clone());
-    // Data that cannot be separated have none.
+    let limit = converged_minimiser(&mut Barrier(&set.rows), set.separator.weights.clone());
+    // Non-separable data have no limit, and an unconverged point is not one.
     limit.unwrap_or_else(|| vec![f64::NAN; set.rows.dimension])
 }
 

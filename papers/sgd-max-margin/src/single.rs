@@ -2,7 +2,7 @@
 
 use harness_cell::ranges::{AtLeastOne, BoundedInt, Positive};
 use harness_cell::{
-    AxisError, CellContext, CellError, CellResult, End, Experiment, Outcome, Setup, Shared,
+    AxisError, CellContext, CellError, CellResult, Dataset, End, Experiment, Outcome, Setup, Shared,
 };
 use harness_numerics::elementary::exp;
 use harness_numerics::kernels::squared_norm;
@@ -40,12 +40,15 @@ impl Table {
         }
     }
 
-    const fn rows(self) -> u64 {
-        match self {
-            Self::Iris => 150,
-            Self::Digits => 360,
-            Self::Mnist => 2128,
-        }
+    /// Returns the table's two classes with their separator, or why there is none.
+    fn instance(self, data: &Dataset) -> Result<Instance, String> {
+        let classes = self.name_and_view().1.of(data);
+        let rows = Rows {
+            dimension: classes.width,
+            values: classes.absorbed(),
+        };
+        // Nothing is changed, so nothing is drawn.
+        Instance::new(rows, Change::None, &mut ChaCha8Rng::seed_from_u64(0))
     }
 }
 
@@ -71,15 +74,8 @@ impl Shared for Separated {
     }
 
     fn make(&self, setup: &Setup<'_, '_>) -> Result<Instance, CellError> {
-        let (name, view) = self.data.name_and_view();
-        let classes = view.of(setup.dataset(name)?);
-        let rows = Rows {
-            dimension: classes.width,
-            values: classes.absorbed(),
-        };
-        // Nothing is changed, so nothing is drawn.
-        let unused = &mut ChaCha8Rng::seed_from_u64(0);
-        Instance::new(rows, Change::None, unused).map_err(CellError::Bug)
+        let data = setup.dataset(self.data.name_and_view().0)?;
+        self.data.instance(data).map_err(CellError::Bug)
     }
 
     fn bytes(made: &Instance) -> usize {
@@ -87,14 +83,42 @@ impl Shared for Separated {
     }
 }
 
+/// Refuses a user's table whose classes are not linearly separable.
+#[derive(Debug, Deserialize)]
+pub(crate) struct DataCheck {
+    data: Option<Table>,
+}
+
+impl Experiment for DataCheck {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
+        let Some(table) = self.data else {
+            return Ok(Outcome::Done);
+        };
+        let name = table.name_and_view().0;
+        let other = if table == Table::Iris {
+            "the rest"
+        } else {
+            "class 1"
+        };
+        Ok(match table.instance(cell.dataset(name)?) {
+            Ok(_) => Outcome::Done,
+            Err(problem) => Outcome::Skipped {
+                reason: format!(
+                    "class 0 of `{name}` must be separable from {other}, but {problem}"
+                ),
+            },
+        })
+    }
+}
+
 /// Descent on real data with a multiple of the practical step.
 #[derive(Clone, Copy, Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct RealData {
-    data: Table,
     #[serde(default)]
     loss: Loss,
     sampler: Order,
+    /// The last batch of an epoch takes the remaining rows.
     batch: AtLeastOne,
     /// Multiplies the step; 1 if left out.
     step_factor: Option<Positive>,
@@ -113,18 +137,15 @@ impl Experiment for RealData {
             let message = "such steps take all rows: the sampler must be `full-batch`";
             return Err(AxisError::invalid("divided", message));
         }
-        let rows = self.data.rows();
-        if self.sampler == Order::FullBatch || rows.is_multiple_of(*self.batch) {
-            return Ok(());
-        }
-        let message = format!("{} does not divide the {rows} rows", *self.batch);
-        Err(AxisError::invalid("batch", message))
+        Ok(())
     }
 
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let set = cell.shared::<Separated>()?;
         let (rows, margin) = (&set.rows, set.separator.margin);
-        let batch = self.sampler.batch(self.batch.size(), rows.count());
+        let batch = self
+            .sampler
+            .batch(self.batch.size().min(rows.count()), rows.count());
         let unit = if self.divided {
             // ln Σ e^(−w·xₙ) has a Hessian of at most max ‖xₙ‖².
             1.0 / rows.each().map(squared_norm).fold(0.0, f64::max)
@@ -143,7 +164,12 @@ impl Experiment for RealData {
                 if self.divided {
                     divided_step(rows, step, &mut shares, weights);
                 } else {
-                    epoch(rows, self.loss, step, batch, sampler.next_epoch(), weights);
+                    let order = sampler.next_epoch();
+                    let (whole, rest) = order.split_at(order.len() - order.len() % batch);
+                    epoch(rows, self.loss, step, batch, whole, weights);
+                    if !rest.is_empty() {
+                        epoch(rows, self.loss, step, rest.len(), rest, weights);
+                    }
                 }
                 (!squared_norm(weights).is_finite()).then_some(End::Diverged)
             },

@@ -67,7 +67,7 @@ pub fn limit(set: &Instance, loss: Loss, order: Order, batch: usize) -> f64 {
         Order::FullBatch => 2.0 / bend,
         Order::WithReplacement | Order::Skewed => 2.0 * margin * margin / (bend * sigma * sigma),
         Order::Reshuffled | Order::Cyclic | Order::Adverse => {
-            let steps = (set.rows.count() / batch) as f64;
+            let steps = set.rows.count().div_ceil(batch) as f64;
             let descends = margin / (2.0 * bend * sigma * (steps + sigma / margin));
             descends.min(1.0 / (2.0 * steps * bend))
         }

@@ -247,6 +247,17 @@ fn poisson(mean: f64, random: &mut ChaCha8Rng) -> u32 {
 /// m)/(1 + df)) + 1) over all documents, unit rows; classes 0 and 4 (business and technology) are
 /// +1. Every fifth document is left out, for testing.
 pub fn news(dataset: &Dataset) -> (Csr, Vec<f64>) {
+    weighted(dataset, true)
+}
+
+/// Returns [`news`] for the shipped corpus. A user's corpus keeps all of its documents, since no
+/// experiment has a test set.
+pub(crate) fn corpus(dataset: &Dataset) -> (Csr, Vec<f64>) {
+    const SHIPPED_WORD_COUNTS: usize = 426_166;
+    weighted(dataset, dataset.rows == SHIPPED_WORD_COUNTS)
+}
+
+fn weighted(dataset: &Dataset, holds_out: bool) -> (Csr, Vec<f64>) {
     let mut documents: BTreeMap<usize, (Vec<(u32, f64)>, f64)> = BTreeMap::new();
     let mut frequency: BTreeMap<u32, f64> = BTreeMap::new();
     for row in 0..dataset.rows {
@@ -261,7 +272,7 @@ pub fn news(dataset: &Dataset) -> (Csr, Vec<f64>) {
     let count = documents.len() as f64;
     let (mut features, mut labels) = (Csr::new(columns), Vec::new());
     for (place, (mut terms, class)) in documents.into_values().enumerate() {
-        if place % 5 == 4 {
+        if holds_out && place % 5 == 4 {
             continue;
         }
         terms.sort_by_key(|(term, _)| *term);

@@ -37,6 +37,16 @@ impl SparseLogistic {
         self.share() * (losses.iter().sum::<f64>() + 0.5 * squared_norm(at))
     }
 
+    /// Returns ‖∇f(at)‖.
+    pub(crate) fn gradient_norm(&self, at: &[f64]) -> f64 {
+        let mut sum = at.to_vec();
+        for (row, margin) in self.margins(at).into_iter().enumerate() {
+            let factor = -self.labels[row] * elementary::sigmoid(-margin);
+            self.features.add_row(row, factor, &mut sum);
+        }
+        self.share() * norm(&sum)
+    }
+
     /// Where f is least, by Newton's method with conjugate gradients, until ‖∇f‖ ≤ 1e-8 (so that f is
     /// exact to m/2 · 1e-16) or rounding stops all progress.
     pub fn minimiser(&self) -> Vec<f64> {

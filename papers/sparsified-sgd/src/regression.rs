@@ -1,5 +1,6 @@
 //! Linear regression with dense rows of unit length, and exact numbers of it.
 
+use harness_cell::user_file::remark;
 use harness_numerics::kernels::{self, Code, axpy, inlined, norm, squared_norm, vectorised};
 use harness_numerics::random;
 use kit_tables::unit_rows;
@@ -48,6 +49,14 @@ impl Regression {
         kernels::transposed_vector(&drawn.matrix, &drawn.targets, &mut right);
         scale(1.0 / rows as f64, &mut right);
         drawn.minimiser = solve(|x, out| drawn.curve(x, out), &right, 1e-13 * norm(&right));
+        let mut residual = vec![0.0; dimension];
+        drawn.curve(&drawn.minimiser, &mut residual);
+        axpy(-1.0, &right, &mut residual);
+        if norm(&residual) > 1e-8 * norm(&right) {
+            let message =
+                "conjugate gradients did not converge; distances to the minimiser are inexact";
+            remark("sparsified-sgd", message);
+        }
         drawn
     }
 

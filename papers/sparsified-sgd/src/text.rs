@@ -7,7 +7,7 @@ use serde::Deserialize;
 
 use crate::cluster::{Cluster, Draws, Streams, dealt, dealt_sorted};
 use crate::compressors::{Method, Percent, VALUE_BITS, index_bits, kept};
-use crate::documents::{news, read, text_like};
+use crate::documents::{corpus, read, text_like};
 use crate::logistic::SparseLogistic;
 use crate::watch::{Watch, Watched};
 
@@ -50,7 +50,7 @@ impl Text {
             return rows.map_err(CellError::Bug);
         }
         let (features, labels) = if self.corpus == NEWS {
-            news(setup.dataset(NEWS)?)
+            corpus(setup.dataset(NEWS)?)
         } else {
             let (terms, documents) = (self.terms.size(), self.documents.size());
             text_like(
@@ -110,6 +110,12 @@ impl Shared for Text {
     fn make(&self, setup: &Setup<'_, '_>) -> Result<Documents, CellError> {
         let model = self.draw(setup)?;
         let minimiser = model.minimiser();
+        let residual = model.gradient_norm(&minimiser);
+        if residual.is_nan() || residual > 1e-6 {
+            let message =
+                format!("Newton's method did not converge: the gradient's norm is {residual:e}");
+            return Err(CellError::Bug(message));
+        }
         Ok(Documents { model, minimiser })
     }
 

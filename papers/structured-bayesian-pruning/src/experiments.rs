@@ -89,7 +89,10 @@ impl Shared for Trained {
         let mut images = images.select(&(0..self.images.get() as u32).collect::<Vec<_>>());
         if self.labels == Labels::Random {
             let mut rng = setup.substream("images", "labels")?;
-            images.classes.fill_with(|| below(&mut rng, 10));
+            let classes = (0..data.rows).map(|row| data.label(row) as u32 + 1).max();
+            images
+                .classes
+                .fill_with(|| below(&mut rng, classes.unwrap_or(1)));
         }
         let network = relu_network(&self.widths(&mut setup.stream("shape")?));
         let start = network.normal(2.0, &mut setup.stream("start")?);

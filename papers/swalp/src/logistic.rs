@@ -157,9 +157,13 @@ impl Shared for Chains {
     fn make(&self, setup: &Setup<'_, '_>) -> Result<LogisticEnds, CellError> {
         let data = two_groups_of_digits(setup)?;
         let mut function = data.clone();
-        let minimiser = newton::minimise(&mut function, vec![0.0; data.dimension])
-            .ok_or_else(|| CellError::Bug("Newton's method failed".to_owned()))?;
         let mut gradient = vec![0.0; data.dimension];
+        let minimiser = newton::minimise(&mut function, vec![0.0; data.dimension])
+            .filter(|weights| {
+                function.gradient(weights, &mut gradient);
+                squared_norm(&gradient) <= 1e-14
+            })
+            .ok_or_else(|| CellError::Bug("Newton's method did not converge".to_owned()))?;
         let mut measure = |weights: &[f64]| {
             function.gradient(weights, &mut gradient);
             [
@@ -208,14 +212,15 @@ impl Shared for Chains {
     }
 }
 
-/// Means of 2×2 pixels, centred, and a constant; five random classes against the other five.
+/// Means of 2×2 pixels, centred, and a constant; a random half of the classes against the rest.
 fn two_groups_of_digits(setup: &Setup<'_, '_>) -> Result<Logistic, CellError> {
     let mut images = Labelled::of(setup.dataset("digits")?, 16.0).pooled(2);
     Moments::of(16, images.inputs.chunks_exact(16)).centre(&mut images.inputs);
-    let mut classes: Vec<u32> = (0..10).collect();
+    let last = images.classes.iter().max().copied().unwrap_or(0);
+    let mut classes: Vec<u32> = (0..=last).collect();
     shuffle(&mut setup.stream("instance")?, &mut classes);
     let row = |image: usize| {
-        let first = classes[..5].contains(&images.classes[image]);
+        let first = classes[..classes.len() / 2].contains(&images.classes[image]);
         let sign = if first { 1.0 } else { -1.0 };
         let mut row = [0.0; 4 * BLOCK];
         for (entry, feature) in row.iter_mut().zip(images.row(image).iter().chain([&1.0])) {

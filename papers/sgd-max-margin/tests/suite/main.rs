@@ -41,11 +41,21 @@ fn fixed() -> Instance {
 }
 
 #[test]
-fn a_batch_divides_the_rows() {
-    let uneven = point(&PAPER, "real-data", &[("batch", "7")]);
-    let runner = PAPER.runner("real-data").expect("the code has it");
-    let refusal = (runner.validate)(&uneven, Some("epochs")).expect_err("iris has 150 rows");
-    assert_eq!(refusal.axis.as_deref(), Some("batch"));
+fn the_last_batch_takes_the_remaining_rows() {
+    let loss = |sampler, batch| {
+        let axes = [
+            ("sampler", sampler),
+            ("batch", batch),
+            ("step-factor", "1e-6"),
+            ("epochs", "1"),
+        ];
+        let run = run(&PAPER, "real-data", &axes);
+        let last = run.records.curves["loss"].values.last().copied();
+        150.0 * std::f64::consts::LN_2 - last.expect("one epoch is recorded")
+    };
+    // To first order in the step, an epoch over all 150 rows is a step of gradient descent.
+    let ratio = loss("cyclic", "100") / loss("full-batch", "1");
+    assert!((ratio - 1.0).abs() < 1e-4, "{ratio}");
 }
 
 #[test]
@@ -89,7 +99,6 @@ fn axes_that_do_not_go_together_are_refused() {
         ("adaptive", "step-unit=practical", "step-unit`: ADAM's"),
         ("batch-size", "batch=5", "batch`: 5 does not divide"),
         ("network", "sampler=adverse", "sampler`: the adverse"),
-        ("real-data", "batch=7", "batch`: 7 does not divide"),
         ("real-data", "divided=true", "divided`: such steps take"),
     ] {
         let axes: Vec<_> = axes

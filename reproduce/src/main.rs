@@ -48,6 +48,9 @@ fn main() -> ExitCode {
 }
 
 #[cfg(test)]
+mod off_grid;
+
+#[cfg(test)]
 mod tests {
     use super::PAPERS;
 

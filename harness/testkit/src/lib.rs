@@ -5,11 +5,17 @@
 
 mod compare;
 pub mod conformance;
+mod named_values;
 pub mod one;
+mod own_data;
+mod probe;
+mod tables;
 
 pub use compare::near;
 pub use conformance::{conform, conform_all};
+pub use named_values::{Identical, named_values_run};
 pub use one::run;
+pub use own_data::all_rows_are_used;
 pub use {proptest, statrs, tempfile};
 
 /// The examples in the crates' READMEs, which are compiled and run with the documentation tests.

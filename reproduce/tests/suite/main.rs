@@ -10,6 +10,7 @@ mod comparing;
 mod contributing;
 mod cpu_levels;
 mod data;
+mod data_checks;
 mod errors;
 mod exporting;
 mod faults;

@@ -18,6 +18,7 @@ mod installed;
 mod kill;
 mod own_data;
 mod own_programs;
+mod pages;
 mod places;
 mod printing;
 mod programs_disturbed;

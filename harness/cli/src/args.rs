@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use clap::{Args, CommandFactory as _, Parser, Subcommand};
 use harness_core::Size;
-use harness_report::Format;
+use harness_report::ExportFormat;
 
 mod cluster;
 mod run;
@@ -239,6 +239,7 @@ pub(crate) enum Command {
     /// Export results for other tools
     #[command(after_help = "Examples:\n  \
         cargo reproduce export sgd-max-margin --format csv tables\n  \
+        cargo reproduce export sgd-max-margin/rates --format latex latex\n  \
         cargo reproduce export sgd-max-margin --format ro-crate --size full crate\n\n\
         docs/tables.md describes the columns.")]
     Export(ExportArguments),
@@ -335,7 +336,7 @@ pub(crate) struct NewArguments {
     #[arg(long, value_name = "URL", requires = "outside")]
     pub(crate) repository: Option<String>,
     /// Create a Python paper in a new folder; needs no Rust toolchain
-    #[arg(long, conflicts_with_all = ["outside", "title", "arxiv"])]
+    #[arg(long, conflicts_with_all = ["outside", "arxiv"])]
     pub(crate) python: bool,
     /// Title of the publication
     #[arg(long)]
@@ -401,14 +402,14 @@ pub(crate) struct StabilityArguments {
 
 #[derive(Clone, Debug, Args)]
 pub(crate) struct ExportArguments {
-    /// A paper or a variant's name (NAME/PAPER if it ran several papers); its results must be cached
+    /// PAPER, PAPER/EXPERIMENT or the name of a variant (NAME/PAPER if it ran several); must be cached
     pub(crate) paper: String,
     /// A new or an empty folder
     #[arg(value_name = "DIR")]
     pub(crate) folder: PathBuf,
-    /// parquet, csv, json, junit or ro-crate
+    /// parquet, csv, json, latex, junit or ro-crate
     #[arg(long, default_value = "parquet")]
-    pub(crate) format: Format,
+    pub(crate) format: ExportFormat,
     /// Problem size: smoke, quick, full or large
     #[arg(long, default_value = "quick")]
     pub(crate) size: Size,

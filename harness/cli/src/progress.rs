@@ -40,6 +40,11 @@ impl Mode {
     }
 }
 
+/// Returns whether `REPRODUCE_PROGRESS` asks for progress despite `--json`, as the Python package does.
+fn is_progress_requested() -> bool {
+    std::env::var_os("REPRODUCE_PROGRESS").is_some_and(|value| value == "1")
+}
+
 /// Shows a project's messages and progress on standard error.
 pub(crate) struct Terminal {
     pub(crate) quiet: bool,
@@ -71,7 +76,7 @@ impl Observer for Terminal {
         let mode = match purpose {
             Purpose::Shard if !self.quiet => Mode::Lines,
             Purpose::Shard | Purpose::Read => Mode::Silent,
-            _ => Mode::choose(self.quiet || self.json),
+            _ => Mode::choose(self.quiet || self.json && !is_progress_requested()),
         };
         // This installs the stop guard before anything is printed, so an early Ctrl-C still reports progress.
         let mut display = Display::new(mode);

@@ -9,7 +9,9 @@ use chrono::{DateTime, Utc};
 use harness_core::seeds::ROOT_SEED;
 use harness_core::{RunTable, Size};
 use harness_engine::Work;
-use harness_report::{Context, Files, Format, Results, RoCrate, export as exported, write_export};
+use harness_report::{
+    Context, ExportFormat, Files, Format, Results, RoCrate, export_as, write_export,
+};
 
 use crate::committed::{committed_origin, context};
 use crate::error::usage_error;
@@ -24,23 +26,23 @@ use crate::{own_data, variant};
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct ExportRequest {
-    /// A slug, the name of a variant, or `NAME/PAPER` for a variant with several papers.
+    /// A slug, `PAPER/EXPERIMENT`, the name of a variant, or `NAME/PAPER` for a variant with several papers.
     pub paper: String,
     /// A new or empty folder.
     pub folder: PathBuf,
     /// The file format.
-    pub format: Format,
+    pub format: ExportFormat,
     /// The problem size.
     pub size: Size,
 }
 
 impl ExportRequest {
     /// Creates a request at size quick.
-    pub fn new(paper: &str, format: Format, folder: impl Into<PathBuf>) -> Self {
+    pub fn new(paper: &str, format: impl Into<ExportFormat>, folder: impl Into<PathBuf>) -> Self {
         Self {
             paper: paper.to_owned(),
             folder: folder.into(),
-            format,
+            format: format.into(),
             size: Size::Quick,
         }
     }
@@ -73,6 +75,9 @@ fn export(project: &Project, request: &ExportRequest) -> Result<Exported> {
     if let Some(variant) = named_variant(project, paper, *size)? {
         return export_variant(project, request, &variant);
     }
+    if paper.contains('/') {
+        return export_variant(project, request, &RunRequest::new(paper, *size).resolved()?);
+    }
     let loaded = project.load_one(paper)?;
     let work = Work::whole(&loaded.paper, &loaded.manifest, *size, ROOT_SEED);
     // An export is read outside the project, so it has no relative links.
@@ -83,7 +88,7 @@ fn export(project: &Project, request: &ExportRequest) -> Result<Exported> {
     let context = context(project, manifest, *size)?;
     let results = Results::of_runs(manifest, loaded.paper.checks, *size, &table, &context);
     let mut about = RoCrate::default();
-    if *format == Format::RoCrate {
+    if *format == Format::RoCrate.into() {
         let pages = results.render(&origin)?;
         about = RoCrate {
             command: origin.command,
@@ -99,7 +104,7 @@ fn export(project: &Project, request: &ExportRequest) -> Result<Exported> {
         let report = report.map(|(name, bytes)| (format!("report/{name}"), bytes));
         about.files.extend(report);
     }
-    let files = exported(&results, &table, *format, &about)?;
+    let files = export_as(&results, &table, *format, &about)?;
     write(&request.folder, &files, &table)
 }
 
@@ -124,14 +129,15 @@ fn export_variant(
     run: &RunRequest,
 ) -> Result<Exported> {
     let asked = &request.paper;
-    if request.format == Format::RoCrate {
+    if request.format == Format::RoCrate.into() {
         return usage_error(format!(
-            "`{asked}` is a variant, and ro-crate is only for a paper's own run; allowed: parquet, csv, json, junit"
+            "`{asked}` is a variant, and ro-crate is only for a paper's own run; allowed: parquet, csv, json, junit, latex"
         ));
     }
     let selection = select(project, run)?;
     let (name, slug) = asked.split_once('/').unwrap_or((asked, ""));
-    let is_asked = |selected: &&Selected| slug.is_empty() || selected.paper.slug == slug;
+    let is_asked =
+        |selected: &&Selected| slug.is_empty() || [name, slug].contains(&selected.paper.slug);
     let chosen: Vec<&Selected> = selection.papers.iter().filter(is_asked).collect();
     let [selected] = chosen[..] else {
         let all = selection
@@ -171,7 +177,7 @@ fn export_variant(
         ..Context::default()
     };
     let results = Results::of_runs(manifest, paper.checks, run.size, &table, &context);
-    let files = exported(&results, &table, request.format, &RoCrate::default())?;
+    let files = export_as(&results, &table, request.format, &RoCrate::default())?;
     write(&request.folder, &files, &table)
 }
 

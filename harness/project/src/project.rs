@@ -33,6 +33,7 @@ pub struct Project {
     /// Where an installed program writes if the user has no project. Otherwise it writes to `root`.
     pub(crate) installed: Option<Installation>,
     papers: Papers,
+    datasets: PathBuf,
     /// Papers with validated manifests, by slug.
     loaded: Mutex<BTreeMap<&'static str, LoadedPaper>>,
     /// Manifest texts that were leaked, so that each is leaked only once.
@@ -76,9 +77,11 @@ impl Project {
     }
 
     fn new(root: &Path, config: Config, installed: Option<Installation>) -> Result<Self> {
+        let papers = Papers::scan(root, &config.papers)?;
         Ok(Self {
             root: root.to_owned(),
-            papers: Papers::scan(root, &config.papers)?,
+            datasets: crate::datasets::folder(root, &papers, &config)?,
+            papers,
             config,
             installed,
             loaded: Mutex::default(),
@@ -203,9 +206,9 @@ impl Project {
         name.display().to_string()
     }
 
-    /// Returns the folder of the datasets.
+    /// Returns the folder of the datasets. In a project of external workers, it includes the shipped ones.
     pub fn datasets(&self) -> PathBuf {
-        self.root.join("datasets")
+        self.datasets.clone()
     }
 
     /// Returns the folder of the result cache.

@@ -43,6 +43,21 @@ fn while_cells_are_missing_the_others_are_exported() {
 }
 
 #[test]
+fn one_experiment_is_exported_alone() {
+    let world = World::new();
+    world.run(&["run", SLUG, "--size", "smoke", "--quiet"]);
+    let rates = format!("{SLUG}/rates");
+    world.succeed(&[
+        "export", &rates, "one", "--size", "smoke", "--format", "csv",
+    ]);
+    let mut experiments = column_of(&files(&world.path().join("one"))["cells.csv"], "experiment");
+    experiments.dedup();
+    assert_eq!(experiments, ["rates"]);
+    let unknown = world.fail(2, &["export", &format!("{SLUG}/none"), "two"]);
+    assert!(unknown.contains("`none`"), "{unknown}");
+}
+
+#[test]
 fn every_format_has_every_cell() {
     let world = World::new();
     let export = |format: &str| {
@@ -59,7 +74,7 @@ fn every_format_has_every_cell() {
     let run = ["run", SLUG, "--size", "smoke", "--quiet"];
     world.run(&[&run[..], &["--out", "reports/smoke"]].concat());
     world.succeed(&["stability", SLUG, "--size", "smoke", "--seeds", "2"]);
-    for format in ["parquet", "csv", "json", "junit", "ro-crate"] {
+    for format in ["parquet", "csv", "json", "latex", "junit", "ro-crate"] {
         export(format);
         // Again into the same folder.
         export(format);

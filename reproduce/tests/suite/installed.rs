@@ -7,7 +7,7 @@ use std::thread;
 
 use harness_testkit::tempfile::{TempDir, tempdir};
 
-use crate::world::{files, json, script};
+use crate::world::{copy_folder, files, json, repository, script};
 
 const SLUG: &str = "sgd-max-margin";
 
@@ -121,9 +121,45 @@ fn verdicts_are_compared_with_the_release() {
 #[test]
 fn a_paper_in_python_needs_no_clone() {
     let user = User::new();
-    user.succeed("new mine --python");
+    user.succeed("new mine --python --title Mine\"s");
     let [list, _] = user.succeed("list --root mine");
-    assert!(list.contains("\nmine "), "{list}");
+    assert!(
+        list.contains("\nmine ") && list.contains("Mine\"s"),
+        "{list}"
+    );
+}
+
+#[test]
+fn a_paper_in_python_reads_shipped_datasets_and_its_own() {
+    let user = User::new();
+    user.succeed("new mine --python");
+    let folder = user.work().join("mine");
+    let run = |names: &str| {
+        let manifest = format!(
+            "schema = 2\npaper.title = 'Rows'\nworker = {{ command = ['python3', 'rows.py'], sources = '*.py' }}\n\
+             [[experiment]]\nname = 'count'\nreplicates = 1\ndatasets = [{names}]\nscalars = {{ rows = 'rows' }}\n\
+             [[claim]]\nid = 'C1'\nsays = 'All rows are read.'\nexperiment = 'count'\nestimand = 'deterministic'\n\
+             all = [{{ metric = 'rows', at-least = 150 }}]\n"
+        );
+        fs::write(folder.join("paper.toml"), manifest).expect("written");
+        let [printed, _] = user.succeed("run --root mine --json");
+        assert!(printed.contains("\"verdict\": \"reproduced\""), "{printed}");
+    };
+    let program = "import worker\n\
+        def count(cell): cell.once(rows=min(len(list(open(f + '/iris.csv'))) for f in cell.datasets.values()))\n\
+        worker.serve(count)\n";
+    fs::write(folder.join("rows.py"), program).expect("written");
+    run("'iris'");
+
+    let own = folder.join("datasets/flowers");
+    copy_folder(&repository().join("datasets/iris"), &own);
+    let meta = fs::read_to_string(own.join("meta.toml")).expect("copied");
+    fs::write(
+        own.join("meta.toml"),
+        meta.replacen("\"iris\"", "\"flowers\"", 1),
+    )
+    .expect("written");
+    run("'iris', 'flowers'");
 }
 
 #[test]

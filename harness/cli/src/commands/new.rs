@@ -38,7 +38,7 @@ pub(crate) fn new(session: &Session, arguments: &NewArguments) -> Result<Status>
     let described = described(arguments)?;
     check_slug(slug)?;
     if arguments.python {
-        return python::new(session, slug);
+        return python::new(session, slug, arguments.title.as_deref());
     }
     let root = if let Some(folder) = outside {
         if !folder.join("reproduce/src/main.rs").is_file() {

@@ -1,41 +1,50 @@
-//! A paper in Python: a folder that needs neither Rust nor a workspace.
+//! `reproduce new --python`: a paper that needs neither Rust nor a workspace.
 
 use std::path::{Path, PathBuf, absolute};
 
 use anyhow::Result;
 use harness_core::manifest;
-use harness_project::usage_error;
+use harness_project::{Installation, usage_error};
 use serde_json::json;
 
 use super::files::{read, write};
 use crate::exit::Status;
 use crate::session::Session;
 
-/// The example in the repository, with the files that it consists of.
-const EXAMPLE: &str = "examples/python-paper";
-const FILES: [&str; 4] = [
-    "experiment.py",
-    "paper.toml",
-    "requirements.txt",
-    "worker.py",
+/// The manifest that a new paper starts from, below `examples/`, and its title.
+const MANIFEST: &str = "python-starter/paper.toml";
+const TITLE: &str = "\"Averaged SGD on a noisy quadratic\"";
+/// The files that are copied unchanged, each with its folder below `examples/`.
+const FILES: [(&str, &str); 3] = [
+    ("python-starter", "experiment.py"),
+    ("python-paper", "requirements.txt"),
+    ("python-paper", "worker.py"),
 ];
 
-/// Writes the example into a new folder of this name.
-pub(super) fn new(session: &Session, slug: &str) -> Result<Status> {
-    let example = example(session)?;
+/// Writes a small paper into a new folder with this name.
+pub(super) fn new(session: &Session, slug: &str, title: Option<&str>) -> Result<Status> {
+    let examples = examples(session)?;
     let folder = Path::new(slug);
     if folder.exists() {
-        return usage_error(format!("{slug} is there already"));
+        return usage_error(format!("{slug} already exists"));
     }
-    for name in FILES {
-        let text = read(&example.join(name))?
-            .replace("../../manifest.schema.json", "manifest.schema.json");
-        write(&folder.join(name), &text.replace("slug = \"fista\"\n", ""))?;
+    let mut text = read(&examples.join(MANIFEST))?.replacen("../../", "", 1);
+    if let Some(title) = title {
+        // A JSON string is also a TOML string.
+        text = text.replacen(TITLE, &json!(title).to_string(), 1);
     }
+    write(&folder.join("paper.toml"), &text)?;
+    for (example, name) in FILES {
+        write(
+            &folder.join(name),
+            &read(&examples.join(example).join(name))?,
+        )?;
+    }
+    write(&folder.join(".gitignore"), "/runs\n/scratch\n__pycache__\n")?;
     write(&folder.join("manifest.schema.json"), &manifest::schema())?;
     let value = json!({ "schema": 1, "paper": slug, "folder": absolute(folder)? });
     let words = format!(
-        "wrote {slug}: a paper in Python to replace by yours\n\
+        "wrote {slug}; edit its paper.toml and experiment.py, and run it with\n\
          pip install -r {slug}/requirements.txt\n\
          cargo reproduce --root {slug} run"
     );
@@ -43,10 +52,14 @@ pub(super) fn new(session: &Session, slug: &str) -> Result<Status> {
     Ok(Status::Success)
 }
 
-fn example(session: &Session) -> Result<PathBuf> {
-    let example = session.project()?.root().join(EXAMPLE);
-    if example.is_dir() {
-        return Ok(example);
+/// Returns the project's `examples` folder, or else that of the release.
+fn examples(session: &Session) -> Result<PathBuf> {
+    let own = session.project()?.root().join("examples");
+    if own.join(MANIFEST).is_file() {
+        return Ok(own);
     }
-    usage_error("this project has no example in Python; call this outside of it")
+    match Installation::open(&session.config, Path::new(""))? {
+        Some(installation) => Ok(installation.release.join("examples")),
+        None => usage_error("this program contains no Python example; use a released one"),
+    }
 }

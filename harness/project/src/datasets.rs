@@ -1,0 +1,79 @@
+//! Makes the shipped datasets available to a project that has only external workers.
+
+use std::fs;
+use std::io::ErrorKind;
+use std::os::unix::fs::symlink;
+use std::path::{Path, PathBuf, absolute};
+
+use anyhow::{Context as _, Result};
+use harness_engine::Datasets;
+
+use crate::config::Config;
+use crate::papers::Papers;
+use crate::release::Installation;
+
+/// Returns the project's `datasets` folder or, if its workers name a dataset that is not there, a folder
+/// in the cache with links to the project's datasets and the shipped ones.
+pub(crate) fn folder(root: &Path, papers: &Papers, config: &Config) -> Result<PathBuf> {
+    let own = root.join("datasets");
+    if papers.has_compiled {
+        return Ok(own);
+    }
+    let own_names = Datasets::new(&own).names();
+    let mut manifests = papers
+        .all
+        .iter()
+        .filter_map(|paper| toml::from_str(paper.manifest).ok());
+    if !manifests.any(|manifest| names_another(&manifest, &own_names)) {
+        return Ok(own);
+    }
+    let Some(installation) = Installation::open(config, root)? else {
+        return Ok(own);
+    };
+    let shipped = installation.release.join("datasets");
+    if own_names.is_empty() {
+        return Ok(shipped);
+    }
+    let own = absolute(own)?;
+    let digest = blake3::hash(format!("{}\n{}", own.display(), own_names.join("\n")).as_bytes());
+    // Inside the release, so that `clean` removes both together.
+    let linked = installation
+        .release
+        .join(format!("datasets-{}", &digest.to_hex()[..12]));
+    fs::create_dir_all(&linked).with_context(|| linked.display().to_string())?;
+    // The project's own datasets come first, and so override shipped ones of the same name.
+    for source in [own, shipped] {
+        for name in Datasets::new(&source).names() {
+            match symlink(source.join(&name), linked.join(&name)) {
+                Err(error) if error.kind() != ErrorKind::AlreadyExists => {
+                    return Err(error).with_context(|| linked.display().to_string());
+                }
+                _ => {}
+            }
+        }
+    }
+    Ok(linked)
+}
+
+/// Returns whether a `datasets` key anywhere in a manifest names a dataset that is not `known`.
+fn names_another(value: &toml::Value, known: &[String]) -> bool {
+    match value {
+        toml::Value::Table(table) => table.iter().any(|(key, value)| match key.as_str() {
+            "datasets" => has_other_text(value, known),
+            _ => names_another(value, known),
+        }),
+        toml::Value::Array(items) => items.iter().any(|item| names_another(item, known)),
+        _ => false,
+    }
+}
+
+fn has_other_text(value: &toml::Value, known: &[String]) -> bool {
+    match value {
+        toml::Value::String(name) => !known.contains(name),
+        toml::Value::Array(items) => items.iter().any(|item| has_other_text(item, known)),
+        toml::Value::Table(table) => table
+            .get("name")
+            .is_some_and(|name| has_other_text(name, known)),
+        _ => false,
+    }
+}

@@ -16,6 +16,7 @@ mod exporting;
 mod faults;
 mod installed;
 mod kill;
+mod manual;
 mod own_data;
 mod own_programs;
 mod pages;

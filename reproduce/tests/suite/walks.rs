@@ -6,8 +6,6 @@ use std::fs;
 use std::path::Path;
 use std::process::Command;
 
-use harness_testkit::tempfile::tempdir;
-
 use crate::own_programs::{Folder, MANIFEST};
 use crate::world::{World, repository, script};
 
@@ -177,23 +175,4 @@ fn a_maintainer_with_a_new_paper() {
     let steps = walk(&folder.path(), changed);
     ended(&steps, &[1, 1]);
     assert!(steps[1].1.contains("not reproduced"), "{steps:?}");
-}
-
-/// `docs/workers.md`, with another paper in the place of the example, which needs numpy.
-#[test]
-fn an_author_in_python_with_the_program_alone() {
-    let (empty, other) = (tempdir().expect("a folder"), Folder::new());
-    let page = page("docs/workers.md");
-    let commands = blocks(&page, "sh").concat();
-    let (begin, run) = commands.split_once("pip install").expect("a package");
-    ended(&walk(empty.path(), begin.lines()), &[0]);
-    let paper = empty.path().join("my-paper");
-    for file in ["paper.toml", "experiment.py"] {
-        fs::copy(other.path().join(file), paper.join(file)).expect("copied");
-    }
-    let run = run.lines().skip(1).filter(|line| !line.starts_with("cd "));
-    assert!(page.contains("`reproduce verify`"));
-    ended(&walk(&paper, run.chain(["reproduce verify"])), &[0; 2]);
-    let page = paper.join("reports/quick/my-paper/README.md");
-    assert!(page.is_file());
 }

@@ -5,9 +5,6 @@
 //! cell that it was asked for fails: it is then killed with everything that it has started, and the
 //! next cell gets a new one.
 
-mod command;
-mod group;
-mod guard;
 mod process;
 mod protocol;
 mod sources;

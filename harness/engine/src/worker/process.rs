@@ -10,8 +10,8 @@ use std::time::Duration;
 
 use harness_core::CellError;
 
-use super::command::{cannot_start, prepared};
-use super::group::Group;
+use kit_process::Group;
+use kit_process::{cannot_start, prepared};
 
 /// The longest line that is read.
 const LONGEST_LINE: u64 = 1 << 26;

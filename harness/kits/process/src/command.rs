@@ -41,7 +41,7 @@ const THREAD_OVERRIDES: [&str; 7] = [
 
 /// Returns the command, to be run in the paper's folder, in UTF-8 and with single-threaded numerical
 /// libraries: every core already has a process.
-pub(super) fn prepared(command: &[String], folder: &Path) -> Command {
+pub fn prepared(command: &[String], folder: &Path) -> Command {
     let (program, arguments) = command
         .split_first()
         .map_or(("", command), |(first, rest)| (first.as_str(), rest));
@@ -84,7 +84,7 @@ fn is_utf8_locale() -> bool {
 
 /// Says that a command cannot be started, and what is missing: the system has the same few words for
 /// everything.
-pub(super) fn cannot_start(command: &[String], folder: &Path, error: &io::Error) -> String {
+pub fn cannot_start(command: &[String], folder: &Path, error: &io::Error) -> String {
     let program = command.first().map_or("", String::as_str);
     let reason = if folder.is_dir() {
         missing(program, folder, error)

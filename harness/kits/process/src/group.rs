@@ -1,4 +1,4 @@
-//! A process with all that it starts: one process group, which never outlives this process.
+//! A process group that never outlives this process.
 
 use std::io;
 use std::os::unix::process::CommandExt as _;
@@ -8,33 +8,34 @@ use std::time::Duration;
 
 use rustix::process::{Pid, Signal, WaitId, WaitIdOptions, kill_process_group, waitid};
 
-use super::guard;
+use crate::guard;
 
-/// Between two looks at a process that is about to end.
+/// Polling interval while waiting for a process to exit.
 const PAUSE: Duration = Duration::from_millis(2);
 
 /// A running process group. It is killed when this is dropped, and when this process ends.
 #[derive(Debug)]
-pub(super) struct Group {
-    pub(super) leader: Child,
+pub struct Group {
+    /// The process that was started.
+    pub leader: Child,
 }
 
 impl Group {
     /// Starts a command as the leader of a new group.
-    pub(super) fn start(command: &mut Command) -> io::Result<Self> {
+    pub fn start(command: &mut Command) -> io::Result<Self> {
         let leader = command.process_group(0).spawn()?;
         guard::add(leader.id());
         Ok(Self { leader })
     }
 
-    /// How the leader has ended, if it has.
-    pub(super) fn ended(&mut self) -> Option<ExitStatus> {
+    /// Returns the leader's exit status, if it has exited.
+    pub fn ended(&mut self) -> Option<ExitStatus> {
         self.leader.try_wait().ok().flatten()
     }
 
-    /// How the leader ends, or `None` if it takes longer than this. The time in which this process
-    /// stands still does not count.
-    pub(super) fn wait(&mut self, patience: Duration) -> Option<ExitStatus> {
+    /// Waits for the leader to exit; returns `None` on timeout. Time during which this process is
+    /// suspended does not count.
+    pub fn wait(&mut self, patience: Duration) -> Option<ExitStatus> {
         let looks = patience.as_millis() / PAUSE.as_millis();
         (0..looks).find_map(|_| {
             let status = self.ended();
@@ -45,11 +46,19 @@ impl Group {
         })
     }
 
-    /// Whether the leader stands still, as after `kill -STOP`.
-    pub(super) fn is_stopped(&self) -> bool {
+    /// Returns whether the leader is suspended, as after `kill -STOP`.
+    pub fn is_stopped(&self) -> bool {
         let options = WaitIdOptions::STOPPED | WaitIdOptions::NOHANG | WaitIdOptions::NOWAIT;
         let stopped = self.pid().map(|pid| waitid(WaitId::Pid(pid), options));
         matches!(stopped, Some(Ok(Some(_))))
+    }
+
+    /// Sends `SIGUSR1` to every process of the group.
+    pub fn send_user_signal(&self) {
+        if let Some(group) = self.pid() {
+            // Fails only if the group has already ended.
+            let _ = kill_process_group(group, Signal::USR1);
+        }
     }
 
     fn pid(&self) -> Option<Pid> {
@@ -59,7 +68,7 @@ impl Group {
 
 impl Drop for Group {
     fn drop(&mut self) {
-        // Whatever of this fails has ended already.
+        // These calls fail only if the processes have already ended.
         if let Some(group) = self.pid() {
             let _ = kill_process_group(group, Signal::KILL);
         }

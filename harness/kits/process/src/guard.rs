@@ -24,12 +24,12 @@ struct Guard {
 }
 
 /// Lets a group end with this process.
-pub(super) fn add(group: u32) {
+pub(crate) fn add(group: u32) {
     change(|groups| groups.insert(group));
 }
 
 /// Forgets a group that was killed. Its number must not have been given to another one yet.
-pub(super) fn remove(group: u32) {
+pub(crate) fn remove(group: u32) {
     change(|groups| groups.remove(&group));
 }
 

@@ -1,0 +1,11 @@
+//! Child processes that never outlive their parent, even after `kill -9`.
+//!
+//! Papers in other languages and race entries both run this way: [`prepared`] builds a command with
+//! a reproducible environment, and [`Group`] runs it in a process group of its own.
+
+mod command;
+mod group;
+mod guard;
+
+pub use command::{cannot_start, prepared};
+pub use group::Group;

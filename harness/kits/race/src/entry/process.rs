@@ -1,0 +1,165 @@
+//! An entry's process, with timeouts and interruption.
+
+use std::io::{self, ErrorKind};
+use std::os::fd::OwnedFd;
+use std::os::unix::net::UnixStream;
+use std::path::Path;
+use std::time::Duration;
+
+use harness_cell::CellError;
+use kit_process::{Group, cannot_start, prepared};
+
+use super::frame::{Channel, Kind};
+use super::{Declaration, Launch};
+
+/// How often a waiting cell checks for an interruption.
+const POLL: Duration = Duration::from_millis(50);
+
+/// How long a dying process gets to say why.
+const GRACE: Duration = Duration::from_secs(2);
+
+/// The runtime travels in an environment variable, so that nothing is written to disk. The current
+/// folder is taken off the module path first, because its files could shadow the standard library.
+const BOOTSTRAP: &str = "import os, sys; sys.path[:] = filter(None, sys.path); exec(os.environ.pop('REPRODUCE_RUNTIME'))";
+
+/// Returns an error if the race is being interrupted.
+pub(super) type CheckStop<'a> = &'a dyn Fn() -> Result<(), CellError>;
+
+/// A running entry. Dropping it kills its process group.
+#[derive(Debug)]
+pub(super) struct Process {
+    pub(super) channel: Channel<UnixStream>,
+    group: Group,
+}
+
+impl Process {
+    /// Starts the program and reads its declaration.
+    pub(super) fn start(
+        launch: &Launch,
+        check_stop: CheckStop<'_>,
+    ) -> Result<(Self, Declaration), CellError> {
+        let failed =
+            |problem: String| CellError::Bug(format!("{}: {problem}", launch.file.display()));
+        let mut process = Self::spawn(launch).map_err(failed)?;
+        process.receive(launch, check_stop)?;
+        let frame = process.channel.frame();
+        let declaration = serde_json::from_slice(frame.payload).ok();
+        match declaration.filter(|_| frame.kind == Kind::Hello) {
+            Some(declaration) => Ok((process, declaration)),
+            None => Err(failed(
+                "not an entry; expected a Python file, or a program that calls `serve`".into(),
+            )),
+        }
+    }
+
+    fn spawn(launch: &Launch) -> Result<Self, String> {
+        let metadata = launch.file.metadata().map_err(|error| error.to_string())?;
+        if !metadata.is_file() {
+            return Err("not a regular file".into());
+        }
+        let here = Path::new(".");
+        let program = if launch.is_python() {
+            launch.python.clone()
+        } else {
+            here.join(&launch.file)
+        };
+        let program = [program.to_string_lossy().into_owned()];
+        let mut command = prepared(&program, here);
+        if launch.is_python() {
+            let role = if launch.is_problem {
+                "problem"
+            } else {
+                "method"
+            };
+            command.args(["-c", BOOTSTRAP, role]).arg(&launch.file);
+            command.env("REPRODUCE_RUNTIME", include_str!("runtime.py"));
+        }
+        let connect = || {
+            let (ours, theirs) = UnixStream::pair()?;
+            ours.set_read_timeout(Some(POLL))?;
+            ours.set_write_timeout(Some(launch.timeout))?;
+            io::Result::Ok((ours, OwnedFd::from(theirs)))
+        };
+        let (ours, theirs) = connect().map_err(|error| error.to_string())?;
+        // The socket is the child's standard input, which leaves printing harmless.
+        command.stdin(theirs).stdout(io::stderr());
+        let group = Group::start(&mut command).map_err(|error| {
+            let remedy = if launch.is_python() {
+                "choose an interpreter with `--python`"
+            } else {
+                "an entry is a Python file ending in `.py`, or an executable"
+            };
+            format!("{}; {remedy}", cannot_start(&program, here, &error))
+        })?;
+        Ok(Self {
+            channel: Channel::new(ours),
+            group,
+        })
+    }
+
+    /// Waits for the next frame. An `Error` frame, a timeout or a closed socket becomes a message.
+    pub(super) fn receive(
+        &mut self,
+        launch: &Launch,
+        check_stop: CheckStop<'_>,
+    ) -> Result<(), CellError> {
+        match self.wait(launch.timeout, check_stop)? {
+            Ok(()) => self
+                .reported()
+                .map_or(Ok(()), |text| Err(CellError::Bug(text))),
+            Err(error) => Err(CellError::Bug(self.diagnose(launch, &error))),
+        }
+    }
+
+    /// Explains a failed read or write.
+    pub(super) fn diagnose(&mut self, launch: &Launch, error: &io::Error) -> String {
+        let file = launch.file.display();
+        match error.kind() {
+            ErrorKind::WouldBlock => {
+                // The Python runtime answers the signal with the current file and line.
+                self.group.send_user_signal();
+                let location = self.last_words().unwrap_or_else(|| file.to_string());
+                let seconds = launch.timeout.as_secs_f64();
+                format!(
+                    "{location}: no response for {seconds} s; fix the hang, or raise `--timeout`"
+                )
+            }
+            ErrorKind::InvalidData => format!("{file}: {error}"),
+            _ => self
+                .last_words()
+                .unwrap_or_else(|| match self.group.wait(GRACE) {
+                    Some(status) => format!("{file}: the program ended unexpectedly ({status})"),
+                    None => format!("{file}: the program closed its connection to the race"),
+                }),
+        }
+    }
+
+    /// Polls for a frame. Counting polls and not the clock means that suspension is not a timeout.
+    pub(super) fn wait(
+        &mut self,
+        timeout: Duration,
+        check_stop: CheckStop<'_>,
+    ) -> Result<io::Result<()>, CellError> {
+        for _ in 0..timeout.as_millis().div_ceil(POLL.as_millis()) {
+            check_stop()?;
+            match self.channel.receive() {
+                Err(error) if error.kind() == ErrorKind::WouldBlock => {}
+                result => return Ok(result),
+            }
+        }
+        Ok(Err(ErrorKind::WouldBlock.into()))
+    }
+
+    fn last_words(&mut self) -> Option<String> {
+        self.wait(GRACE, &|| Ok(())).ok()?.ok()?;
+        self.reported()
+    }
+
+    /// Returns the text of the current frame if it is an error, without terminal control codes.
+    fn reported(&self) -> Option<String> {
+        let frame = self.channel.frame();
+        let is_control = |c: char| c.is_control() && c != '\n';
+        let text = || String::from_utf8_lossy(frame.payload).replace(is_control, " ");
+        (frame.kind == Kind::Error).then(text)
+    }
+}

@@ -1,0 +1,17 @@
+//! The rules that all races share.
+//!
+//! A method gets a budget, spends it through an oracle that counts, and returns an answer. Each
+//! cell tunes one method on one problem and budget, then scores one run on fresh seeds
+//! ([`Contest`]). A method is a built-in baseline or a user's [`Entry`], which runs in a child
+//! process.
+
+mod contest;
+pub mod entry;
+mod method;
+pub mod problem;
+mod tuning;
+
+pub use contest::{Attempt, Contest, MAX_SCORE, Seeds, Stop, finite, seeded};
+pub use entry::Entry;
+pub use method::{Baseline, Method};
+pub use tuning::{Parameter, Range, Settings};

@@ -340,7 +340,11 @@ mod tests {
         let error = |values: &[f64]| Ok(libm::log10(values[1] / 2e-6).abs());
         recentre(&mut ranges, error).expect("no failure");
         assert_eq!(ranges[0].range, Range::Linear(0.0, 1.0));
-        near(&[0.0, 1.0].map(|at| ranges[1].range.at(at)), &[1e-8, 1e-4], 1e-16);
+        near(
+            &[0.0, 1.0].map(|at| ranges[1].range.at(at)),
+            &[1e-8, 1e-4],
+            1e-16,
+        );
     }
 
     #[test]

@@ -18,7 +18,7 @@ pub trait Baseline: Sized + Sync + 'static {
     fn name(&self) -> &'static str;
 
     /// Returns the hyperparameters to tune.
-    fn parameters(&self) -> &'static [Parameter];
+    fn parameters(&self) -> &[Parameter];
 }
 
 /// A competitor in a race.

@@ -57,6 +57,15 @@ pub trait Objective {
     /// A failure of a user's problem.
     fn error(&mut self, x: &[f64]) -> Result<f64, CellError>;
 
+    /// Returns the error at the starting point.
+    ///
+    /// # Errors
+    /// A failure of a user's problem.
+    fn initial_error(&mut self) -> Result<f64, CellError> {
+        let start = self.start().to_vec();
+        self.error(&start)
+    }
+
     /// Returns the test accuracy, for a classifier.
     fn accuracy(&mut self, _x: &[f64]) -> Option<f64> {
         None

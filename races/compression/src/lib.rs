@@ -1,0 +1,99 @@
+//! The `compression` race: train with distributed SGD while sending a fixed number of bytes.
+//!
+//! The race runs SGD and tunes its step size. A method supplies an [`Encoder`] for each node and one
+//! [`Decoder`]; only the message's bytes get from one to the other. To enter your own, write a
+//! program that calls [`serve`] and pass its executable to `reproduce race`:
+//!
+//! ```no_run
+#![doc = include_str!("../../../examples/races/src/half.rs")]
+//! ```
+
+pub mod baselines;
+pub mod bits;
+mod codec;
+mod entry;
+mod training;
+
+use harness_cell::ranges::{AtLeastOne, BoundedInt};
+use harness_cell::{CellContext, CellResult, Experiment, Paper, Runner};
+use kit_race::problem::{ProblemName, ProblemSetup};
+use kit_race::{Contest, Method};
+pub use kit_race::{Parameter, Settings, Stop};
+use serde::Deserialize;
+
+pub use crate::codec::{Codec, Decoder, Encoder, Problem};
+pub use crate::entry::serve;
+
+/// The race as the harness runs it.
+pub static RACE: Paper = Paper {
+    slug: "compression",
+    manifest: include_str!("../paper.toml"),
+    experiments: &[Runner::on::<ProblemSetup, Heat>("leaderboard")],
+    checks: &[],
+};
+
+const NODES: usize = 4;
+
+/// SGD's initial step size, tuned together with the method's own parameters. The hyphen keeps the
+/// name apart from those of Python entries.
+const STEP_SIZE: Parameter = Parameter::log("step-size", 0.03, 30.0);
+
+/// One method on one problem and budget.
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Heat {
+    method: Method<baselines::Compressor>,
+    problem: ProblemName,
+    /// Bits per parameter that each node may send in all.
+    budget: AtLeastOne,
+    /// The largest number of steps.
+    steps: AtLeastOne,
+    trials: BoundedInt<1, 1000>,
+}
+
+impl Experiment for Heat {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
+        let prepared = cell.shared::<ProblemSetup>()?;
+        let check_stop = || cell.check_stop();
+        let own = self.method.parameters();
+        let contest = Contest {
+            problem: self.problem.name(),
+            budget: self.budget.get(),
+            trials: self.trials.size(),
+            parameters: &[&[STEP_SIZE], own].concat(),
+            range_test: self.problem.range_test(self.budget.get()),
+        };
+        contest.run(cell, |all, attempt| {
+            let mut objective = prepared.begin(attempt.seeds.start, &check_stop)?;
+            let settings = Settings::new(own, all.values()[1..].to_vec());
+            let problem = Problem {
+                shapes: objective.shapes().to_vec(),
+                nodes: NODES,
+                node: 0,
+                budget: attempt.budget * objective.start().len() as u64 / 8,
+                // A range test is shorter in steps as in bytes.
+                steps: (self.steps.get() * attempt.budget).div_ceil(contest.budget),
+                seed: attempt.seeds.method,
+            };
+            let nodes = (0..NODES).map(|node| Problem {
+                node,
+                ..problem.clone()
+            });
+            let (encoders, mut decoder) = match &self.method {
+                Method::Baseline(baseline) => (
+                    nodes
+                        .map(|node| (baseline.codec.encoder)(&node, &settings))
+                        .collect(),
+                    (baseline.codec.decoder)(&problem, &settings),
+                ),
+                Method::Entry(entry) => entry::connect(entry, &problem, &settings, &check_stop)?,
+            };
+            let sgd = training::Sgd {
+                problem: &problem,
+                step_size: all.values()[0],
+                check_stop: &check_stop,
+            };
+            sgd.run(&mut *objective, encoders, &mut *decoder, attempt)
+        })
+    }
+}

@@ -11,6 +11,7 @@ use harness_core::size::Size;
 use harness_core::value::Value;
 
 use crate::axes_text::{encode, encode_value};
+use crate::race;
 use crate::results::{Report, file_stem};
 use crate::tables::outcomes::CellRow;
 use crate::tables::summaries::{Band, FigureKind, FigureRow, Summary, TableRow, TableRows};
@@ -55,6 +56,14 @@ pub fn collect(
             let stem = file_stem(&experiment.name, &spec.id);
             report.tables.insert(stem, source.table(spec));
         }
+    }
+    if let Some(source) = sources.first().filter(|_| race::is_race(manifest)) {
+        for figure in race::curve_figures(manifest, size) {
+            let stem = file_stem(race::EXPERIMENT, &figure.id);
+            report.figures.insert(stem, source.figure(&figure));
+        }
+        let runs = source.runs.values().flatten().copied();
+        report.tables.insert(race::RUNS.to_owned(), race::runs_table(runs));
     }
     report
 }

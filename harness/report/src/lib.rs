@@ -19,6 +19,7 @@ mod number;
 mod own_table;
 mod page;
 mod provenance;
+pub mod race;
 mod results;
 mod search;
 mod splice;

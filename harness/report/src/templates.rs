@@ -5,7 +5,8 @@ use minijinja::{AutoEscape, Environment, UndefinedBehavior, Value};
 
 use crate::error::ReportError;
 
-const TEMPLATES: [(&str, &str); 11] = [
+const TEMPLATES: [(&str, &str); 12] = [
+    ("race.md", include_str!("../templates/race.md.j2")),
     ("figure.svg", include_str!("../templates/figure.svg.j2")),
     ("paper.md", include_str!("../templates/paper.md.j2")),
     (

@@ -17,7 +17,7 @@ mod training;
 use harness_cell::ranges::{AtLeastOne, BoundedInt};
 use harness_cell::{CellContext, CellResult, Experiment, Paper, Runner};
 use kit_race::problem::{ProblemName, ProblemSetup};
-use kit_race::{Contest, Method};
+use kit_race::{Contest, Entry, Method};
 pub use kit_race::{Parameter, Settings, Stop};
 use serde::Deserialize;
 
@@ -87,6 +87,7 @@ impl Experiment for Heat {
                     (baseline.codec.decoder)(&problem, &settings),
                 ),
                 Method::Entry(entry) => entry::connect(entry, &problem, &settings, &check_stop)?,
+                Method::Absent(id) => return Err(Entry::absent(id).into()),
             };
             let sgd = training::Sgd {
                 problem: &problem,

@@ -16,7 +16,7 @@ mod problems;
 
 use harness_cell::ranges::{AtLeastOne, BoundedInt};
 use harness_cell::{CellContext, CellResult, Experiment, Paper, Runner};
-use kit_race::{Contest, Method};
+use kit_race::{Contest, Entry, Method};
 pub use kit_race::{Parameter, Settings, Stop};
 use serde::Deserialize;
 
@@ -67,6 +67,7 @@ impl Experiment for Heat {
                     return oracle.error(&answer);
                 }
                 Method::Entry(entry) => entry,
+                Method::Absent(id) => return Err(Entry::absent(id).into()),
             };
             let run = |oracle: &mut dyn Oracle| entry::run(entry, oracle, settings, &check_stop);
             if !is_final {

@@ -15,7 +15,7 @@ mod oracle;
 use harness_cell::ranges::{AtLeastOne, BoundedInt};
 use harness_cell::{CellContext, CellResult, Experiment, Paper, Runner};
 use kit_race::problem::{ProblemName, ProblemSetup};
-use kit_race::{Contest, Method};
+use kit_race::{Contest, Entry, Method};
 pub use kit_race::{Parameter, Settings, Stop};
 use serde::Deserialize;
 
@@ -60,6 +60,7 @@ impl Experiment for Heat {
             let answer = match &self.method {
                 Method::Baseline(baseline) => (baseline.method)(&mut oracle, settings)?,
                 Method::Entry(entry) => entry::run(entry, &mut oracle, settings)?,
+                Method::Absent(id) => return Err(Entry::absent(id).into()),
             };
             oracle.finish(&answer)
         })

@@ -20,10 +20,13 @@ pub struct Declared {
 
 impl Declared {
     /// Drops the metrics that are not declared, and returns the declared ones that were not recorded.
+    ///
+    /// Scalars named `GROUP:NAME` are kept without a declaration. They describe one cell, such as the
+    /// setting that a race chose, and cannot be named by claims.
     pub fn pick(&self, records: &mut Records) -> Vec<&str> {
         records
             .scalars
-            .retain(|name, _| self.scalars.binary_search(name).is_ok());
+            .retain(|name, _| name.contains(':') || self.scalars.binary_search(name).is_ok());
         records
             .curves
             .retain(|name, _| self.curves.binary_search(name).is_ok());

@@ -264,13 +264,13 @@ fn record_settings(
 ) -> Result<(), CellError> {
     for (index, (Parameter { name, range }, value)) in parameters.iter().zip(best).enumerate() {
         if let Range::Choice(choices) = range {
-            cell.scalar(&format!("chosen-{name}={}", choices[*value as usize]), 1.0)?;
+            cell.scalar(&format!("chosen:{name}={}", choices[*value as usize]), 1.0)?;
         } else {
             let is_lowest = tried.iter().all(|other| other[index] >= *value);
             let is_highest = tried.iter().all(|other| other[index] <= *value);
             let edge = f64::from(is_highest) - f64::from(is_lowest);
-            cell.scalar(&format!("tuned-{name}"), *value)?;
-            cell.scalar(&format!("edge-{name}"), edge)?;
+            cell.scalar(&format!("tuned:{name}"), *value)?;
+            cell.scalar(&format!("edge:{name}"), edge)?;
         }
     }
     Ok(())
@@ -297,13 +297,12 @@ fn record_score(
         };
         cell.at(*spent, &[("error", relative)])?;
     }
-    cell.scalars(&[
-        ("score", score(attempt.initial_error, error)),
-        ("diverged", f64::from(error.is_infinite() && !is_overspent)),
-        ("overspent", f64::from(is_overspent)),
-    ])?;
+    cell.scalar("score", score(attempt.initial_error, error))?;
+    if error.is_infinite() {
+        cell.scalar(if is_overspent { "end:overspent" } else { "end:diverged" }, 1.0)?;
+    }
     if let Some(accuracy) = attempt.accuracy {
-        cell.scalar("accuracy", accuracy)?;
+        cell.scalar("test:accuracy", accuracy)?;
     }
     Ok(Outcome::Done)
 }

@@ -27,6 +27,8 @@ pub enum Method<B: 'static> {
     Baseline(&'static B),
     /// A user's program.
     Entry(Arc<Entry>),
+    /// The id of a program that is not loaded. Its cached results can be read, but it cannot run.
+    Absent(String),
 }
 
 impl<B: Baseline> Method<B> {
@@ -35,6 +37,7 @@ impl<B: Baseline> Method<B> {
         match self {
             Self::Baseline(baseline) => baseline.parameters(),
             Self::Entry(entry) => &entry.declaration().tune,
+            Self::Absent(_) => &[],
         }
     }
 }
@@ -45,13 +48,11 @@ impl<'de, B: Baseline> Deserialize<'de> for Method<B> {
         if let Some(baseline) = B::ALL.iter().find(|baseline| baseline.name() == name) {
             return Ok(Self::Baseline(baseline));
         }
-        Entry::find(&name).map(Self::Entry).ok_or_else(|| {
-            let names: Vec<&str> = B::ALL.iter().map(B::name).collect();
-            D::Error::custom(format!(
-                "unknown method `{name}`; expected {}, or a file given with `--entry`",
-                names.join(", ")
-            ))
-        })
+        if name.contains('@') {
+            return Ok(Entry::find(&name).map_or(Self::Absent(name), Self::Entry));
+        }
+        let names: Vec<&str> = B::ALL.iter().map(B::name).collect();
+        Err(D::Error::custom(format!("unknown variant `{name}`, expected one of `{}`", names.join("`, `"))))
     }
 }
 
@@ -60,6 +61,7 @@ impl<B: Baseline> fmt::Debug for Method<B> {
         f.write_str(match self {
             Self::Baseline(baseline) => baseline.name(),
             Self::Entry(entry) => entry.id(),
+            Self::Absent(id) => id,
         })
     }
 }

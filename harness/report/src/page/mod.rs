@@ -28,6 +28,7 @@ use crate::error::ReportError;
 use crate::figure::{self, Looks, Plot, WIDE, WIDTH, forest, series_names, values};
 use crate::files::Files;
 use crate::json;
+use crate::race::{self, Leaderboard};
 use crate::results::{Report, Results, file_stem};
 use crate::templates;
 
@@ -110,7 +111,15 @@ pub(crate) fn render(results: &Results<'_>, origin: &Origin) -> Result<Files, Re
         }
         lead = Some(figure_view(results, experiment, figure));
     }
-    put("README.md".to_owned(), page("paper.md", context! { lead })?);
+    if let Some(leaderboard) = Leaderboard::new(results) {
+        let figures = race::figures(results, &leaderboard);
+        for figure in &figures {
+            put(format!("figures/{}.svg", figure.stem), figure::svg(&environment, &figure.plot, WIDTH)?);
+        }
+        put("README.md".to_owned(), page("race.md", race::view(results, &leaderboard, &figures))?);
+    } else {
+        put("README.md".to_owned(), page("paper.md", context! { lead })?);
+    }
     if !manifest.deviations.is_empty() {
         let text = page("deviations.md", context! {})?;
         put("deviations.md".to_owned(), text);

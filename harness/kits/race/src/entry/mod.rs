@@ -15,6 +15,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError, Weak};
 use std::time::Duration;
 
+use harness_cell::CellError;
 use serde::{Deserialize, Serialize};
 
 pub use self::frame::{Frame, Kind, MAX_PAYLOAD};
@@ -117,6 +118,11 @@ impl Entry {
         let loaded = lock(&LOADED);
         let mut alive = loaded.iter().rev().filter_map(Weak::upgrade);
         alive.find(|entry| entry.id == id)
+    }
+
+    /// Returns the error of a cell whose entry is not loaded.
+    pub fn absent(id: &str) -> CellError {
+        CellError::Bug(format!("`{id}` is not loaded; pass its file to `reproduce race`"))
     }
 
     /// Returns the axis value, `NAME@DIGEST`.

@@ -88,8 +88,8 @@ pub enum ProblemName {
     Quadratic,
     /// A built-in classifier: axis value, dataset and model.
     Classifier(&'static str, &'static str, Model),
-    /// A user's problem.
-    Own(Arc<Entry>),
+    /// The id of a user's problem.
+    Own(String),
 }
 
 impl ProblemName {
@@ -98,7 +98,7 @@ impl ProblemName {
         match self {
             Self::Quadratic => "quadratic",
             Self::Classifier(name, ..) => name,
-            Self::Own(entry) => entry.name(),
+            Self::Own(id) => id.split_once('@').map_or(id, |(name, _)| name),
         }
     }
 
@@ -117,12 +117,11 @@ impl<'de> Deserialize<'de> for ProblemName {
         if let Some((name, dataset, model)) = CLASSIFIERS.into_iter().find(|it| it.0 == text) {
             return Ok(Self::Classifier(name, dataset, model));
         }
-        Entry::find(&text).map(Self::Own).ok_or_else(|| {
-            let names = CLASSIFIERS.map(|it| it.0).join(", ");
-            D::Error::custom(format!(
-                "unknown problem `{text}`; expected quadratic, {names}, or a file given with `--problem`"
-            ))
-        })
+        if text.contains('@') {
+            return Ok(Self::Own(text));
+        }
+        let names = CLASSIFIERS.map(|it| it.0).join("`, `");
+        Err(D::Error::custom(format!("unknown variant `{text}`, expected one of `quadratic`, `{names}`")))
     }
 }
 
@@ -187,7 +186,7 @@ impl Shared for ProblemSetup {
                     Prepared::Single(Classifier::new(data, *model)?)
                 }
             }
-            ProblemName::Own(entry) => Prepared::Own(Arc::clone(entry)),
+            ProblemName::Own(id) => Prepared::Own(Entry::find(id).ok_or_else(|| Entry::absent(id))?),
         }))
     }
 

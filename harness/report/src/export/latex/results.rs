@@ -6,6 +6,7 @@ use super::{Column, Document, LinePlot, Table};
 use crate::figure::Plot;
 use crate::number::significant;
 use crate::page::{plots, text, verdict_word};
+use crate::race::{self, Leaderboard};
 use crate::results::{Results, file_stem};
 use crate::tables::summaries::{Band, Summary, TableRows};
 
@@ -14,6 +15,19 @@ impl Document {
     pub fn of_results(results: &Results<'_>) -> Self {
         let manifest = results.manifest;
         let mut document = Self::new(&manifest.paper.title);
+        if let Some(leaderboard) = Leaderboard::new(results) {
+            for table in race::tables(&leaderboard) {
+                let aligned = |(index, name)| (name, if index == 0 { Column::Left } else { Column::Right });
+                let mut latex = Table::new(&table.caption, table.header.into_iter().enumerate().map(aligned));
+                table.rows.into_iter().for_each(|row| latex.row(row));
+                document.table(table.id, &latex);
+            }
+            for figure in race::figures(results, &leaderboard) {
+                let caption = format!("{}. {}", figure.plot.title, figure.caption);
+                document.plot(&figure.stem, &LinePlot::of_figure(&caption, figure.plot));
+            }
+            return document;
+        }
         if !results.claims.is_empty() {
             document.table("claims", &claims(results));
             document.table("tests", &tests(results));

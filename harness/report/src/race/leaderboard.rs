@@ -1,0 +1,261 @@
+//! Standings and paired comparisons.
+
+use std::collections::BTreeMap;
+
+use harness_core::claims::Verdict;
+use harness_core::manifest::Manifest;
+use harness_core::statistics::{mean, mean_interval};
+use harness_core::value::Value;
+use serde::Serialize;
+
+use super::runs::Runs;
+use super::{EXPERIMENT, RUNS, display_name, is_race, short_name};
+use crate::number::significant;
+use crate::results::Results;
+
+/// The error rate of all looks together.
+const ERROR_RATE: f64 = 0.05;
+
+/// Returns the id of the claim that entry number `index` beats every baseline.
+pub fn entry_claim(index: usize) -> String {
+    format!("E{}", index + 1)
+}
+
+/// One row of a leaderboard.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+#[non_exhaustive]
+pub struct Standing {
+    /// The method's name.
+    pub method: String,
+    /// The mean score over problems, budgets and replicates.
+    pub score: f64,
+    /// The lower end of the score's confidence interval.
+    pub low: f64,
+    /// The upper end of the score's confidence interval.
+    pub high: f64,
+    /// Whether it is a user's method.
+    pub is_entry: bool,
+    /// The axis value, which for an entry includes the digest of its sources.
+    pub id: String,
+}
+
+/// The paired comparison of an entry with a baseline, or of the leader if there is no entry.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+#[non_exhaustive]
+pub struct Comparison {
+    /// The method that is judged.
+    pub entry: String,
+    /// The method that it is compared with.
+    pub baseline: String,
+    /// The geometric mean of the entry's error over the baseline's; below 1 if the entry is better.
+    pub ratio: f64,
+    /// The lower end of the ratio's confidence interval.
+    pub low: f64,
+    /// The upper end of the ratio's confidence interval.
+    pub high: f64,
+    /// `better`, `worse`, `tied` (identical scores) or `undecided`.
+    pub verdict: &'static str,
+}
+
+impl Comparison {
+    /// Formats the ratio with its interval, as in `0.83× [0.78, 0.90]`.
+    pub fn ratio_text(&self) -> String {
+        let number = |value: f64| match value {
+            0.1..100.0 => format!("{value:.2}"),
+            _ => significant(value, 2),
+        };
+        format!("{}× [{}, {}]", number(self.ratio), number(self.low), number(self.high))
+    }
+}
+
+/// The results of a race.
+#[derive(Clone, Debug)]
+pub struct Leaderboard<'a> {
+    /// The methods, best first.
+    pub standings: Vec<Standing>,
+    /// The comparisons, for each judged method in the order of the standings.
+    pub comparisons: Vec<Comparison>,
+    /// The number of replicates.
+    pub replicates: usize,
+    /// One question with its answer for each entry, or one about the leader.
+    pub answers: Vec<String>,
+    /// Whether an answer is undecided and another look is left.
+    pub can_decide: bool,
+    /// The problems, budgets and tuning trials in one line.
+    pub terms: String,
+    pub(super) manifest: &'a Manifest,
+    pub(super) runs: Runs,
+    pub(super) problems: Vec<String>,
+    pub(super) looks: u32,
+}
+
+impl<'a> Leaderboard<'a> {
+    /// Aggregates a race's runs. Returns `None` for a paper, or if no run has a score.
+    pub fn new(results: &Results<'a>) -> Option<Self> {
+        let manifest = results.manifest;
+        let runs = Runs::new(results.report.tables.get(RUNS).filter(|_| is_race(manifest))?);
+        let experiment = manifest.experiment(EXPERIMENT)?;
+        let axis = |name| -> Vec<String> {
+            experiment.axis_values(name, results.size).iter().map(Value::to_string).collect()
+        };
+        let (methods, problems, budgets) = (axis("method"), axis("problem"), axis("budget"));
+        let looks = manifest.annotations().looks(EXPERIMENT);
+        let level = 1.0 - ERROR_RATE / f64::from(looks);
+
+        // A replicate's score is the mean over problems and budgets. Keys sort alike for every
+        // method, so the vectors are paired.
+        let mut scores: BTreeMap<String, Vec<f64>> = BTreeMap::new();
+        let mut run_counts = Vec::new();
+        for ([method, _], values) in runs.grouped("score", ["method", "replicate"]) {
+            scores.entry(method).or_default().push(mean(&values));
+            run_counts.push(values.len());
+        }
+        let replicates = scores.values().next()?.len();
+        let is_complete = run_counts.len() == methods.len() * replicates
+            && run_counts.iter().all(|count| *count == problems.len() * budgets.len());
+        if !is_complete {
+            return None;
+        }
+        let standing = |(id, values): (&String, &Vec<f64>)| {
+            let interval = mean_interval(values, level);
+            Standing {
+                method: short_name(manifest, id).to_owned(),
+                score: mean(values),
+                low: interval.low.max(0.0),
+                high: interval.high.min(6.0),
+                is_entry: id.contains('@'),
+                id: id.clone(),
+            }
+        };
+        let mut standings: Vec<Standing> = scores.iter().map(standing).collect();
+        standings.sort_by(|a, b| b.score.total_cmp(&a.score));
+
+        let mut judged: Vec<&Standing> = standings.iter().filter(|it| it.is_entry).collect();
+        if judged.is_empty() {
+            judged.push(&standings[0]);
+        }
+        let (mut comparisons, mut answers, mut is_open) = (Vec::new(), Vec::new(), false);
+        for own in judged {
+            let others: Vec<&Standing> = standings.iter().filter(|it| !it.is_entry && it.id != own.id).collect();
+            let compare = |other: &&Standing| compare([own, other], &scores, level, others.len());
+            let rows: Vec<Comparison> = others.iter().map(compare).collect();
+            let index = methods.iter().filter(|id| id.contains('@')).position(|id| *id == own.id);
+            let finding = index.and_then(|index| results.finding(&entry_claim(index)));
+            is_open |= finding.is_some_and(|finding| finding.verdict == Verdict::Inconclusive);
+            answers.push(match finding {
+                Some(finding) => entry_answer(own, finding.verdict),
+                None => leader_answer(manifest, own, &rows),
+            });
+            comparisons.extend(rows);
+        }
+        let first_look = manifest.annotations().first_replicates(experiment, results.size) as usize;
+        let unit = manifest.units.get("budget").map_or("units", String::as_str);
+        let plural = |count: usize| if count == 1 { "" } else { "s" };
+        let terms = format!(
+            "{} problem{}, budget{} of {} {unit}, {} tuning trials",
+            problems.len(),
+            plural(problems.len()),
+            plural(budgets.len()),
+            budgets.join(" and "),
+            axis("trials").join(" and "),
+        );
+        Some(Self {
+            standings,
+            comparisons,
+            replicates,
+            answers,
+            can_decide: is_open && replicates < first_look << (looks - 1),
+            terms,
+            manifest,
+            runs,
+            problems,
+            looks,
+        })
+    }
+
+    /// Returns the judged methods: the entries, or else the leader.
+    pub fn judged(&self) -> Vec<&str> {
+        let mut names: Vec<&str> = self.comparisons.iter().map(|row| row.entry.as_str()).collect();
+        names.dedup();
+        names
+    }
+
+    /// Returns the comparison of two methods, by their names.
+    pub fn comparison(&self, entry: &str, baseline: &str) -> Option<&Comparison> {
+        self.comparisons.iter().find(|row| row.entry == entry && row.baseline == baseline)
+    }
+
+    /// Returns one sentence for each of a method's problems: runs that scored 0, and best settings
+    /// that lie at the edge of their range in most replicates.
+    pub fn warnings(&self, standing: &Standing) -> Vec<String> {
+        let Standing { id, method, .. } = standing;
+        let count = |metric| self.runs.grouped(metric, ["method"]).get(std::array::from_ref(id)).map_or(0, Vec::len);
+        let mut warnings = Vec::new();
+        for (metric, what) in [("end:diverged", "diverged"), ("end:overspent", "exceeded the budget")] {
+            if count(metric) > 0 {
+                warnings.push(format!("{method} {what} in {} of {} runs, which score 0.", count(metric), count("score")));
+            }
+        }
+        for metric in self.runs.metrics("edge:") {
+            let groups = self.runs.grouped(&metric, ["method", "problem"]);
+            for (side, sign) in [("lower", -1.0), ("upper", 1.0)] {
+                let at_edge = groups.iter().filter(|([owner, _], edges)| {
+                    owner == id && 2 * edges.iter().filter(|edge| **edge * sign > 0.0).count() > edges.len()
+                });
+                let problems: Vec<&str> = at_edge.map(|([_, problem], _)| short_name(self.manifest, problem)).collect();
+                if !problems.is_empty() {
+                    let (name, problems) = (metric.trim_start_matches("edge:"), problems.join(", "));
+                    warnings.push(format!("{method}'s best `{name}` is mostly at the {side} edge of its range on: {problems}."));
+                }
+            }
+        }
+        warnings
+    }
+}
+
+/// Compares two methods on their paired scores, at the levels at which the entry's claim is judged.
+fn compare([own, other]: [&Standing; 2], scores: &BTreeMap<String, Vec<f64>>, level: f64, baselines: usize) -> Comparison {
+    let pairs = scores[&own.id].iter().zip(&scores[&other.id]);
+    let leads: Vec<f64> = pairs.map(|(own, other)| own - other).collect();
+    let lead = mean(&leads);
+    // One loss refutes "beats every baseline", so a loss is tested with Bonferroni's correction.
+    let level = if lead < 0.0 { 1.0 - (1.0 - level) / baselines as f64 } else { level };
+    let interval = mean_interval(&leads, level);
+    let verdict = match () {
+        () if leads.iter().all(|lead| lead.abs() <= 0.0) => "tied",
+        () if interval.low > 0.0 => "better",
+        () if interval.high < 0.0 => "worse",
+        () => "undecided",
+    };
+    Comparison {
+        entry: own.method.clone(),
+        baseline: other.method.clone(),
+        ratio: libm::exp10(-lead),
+        low: libm::exp10(-interval.high),
+        high: libm::exp10(-interval.low),
+        verdict,
+    }
+}
+
+fn entry_answer(entry: &Standing, verdict: Verdict) -> String {
+    let answer = match verdict {
+        Verdict::Reproduced => "Yes",
+        Verdict::NotReproduced => "No",
+        Verdict::Inconclusive => "Undecided",
+        Verdict::Untested => "Not tested",
+    };
+    format!("Does {} beat every baseline? {answer}.", entry.method)
+}
+
+fn leader_answer(manifest: &Manifest, leader: &Standing, rows: &[Comparison]) -> String {
+    let close = rows.iter().filter(|row| row.verdict != "better");
+    let close: Vec<&str> = close.map(|row| display_name(manifest, &row.baseline)).collect();
+    let name = display_name(manifest, &leader.id);
+    match close.as_slice() {
+        [] => format!("Which method is best? The highest score is that of {name}, clearly ahead of all others."),
+        _ => format!(
+            "Which method is best? The highest score is that of {name}, but its lead over {} is not significant.",
+            close.join(" and ")
+        ),
+    }
+}

@@ -4,6 +4,10 @@
 reproduce *ARGS:
     cargo reproduce {{ARGS}}
 
+# Race your method against tuned baselines: `just race examples/races/lion.py`.
+race *ARGS:
+    cargo reproduce race {{ARGS}}
+
 # Run all tests, or those of one paper: `just test -p mspd`.
 test *ARGS:
     cargo test --release {{ARGS}}

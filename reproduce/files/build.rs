@@ -11,7 +11,7 @@ use flate2::write::GzEncoder;
 
 /// Files at the root besides pages and licences: what a workspace of the user's own takes over.
 const AT_ROOT: [&str; 3] = ["Cargo.toml", "Cargo.lock", "rust-toolchain.toml"];
-const FOLDERS: [&str; 5] = ["datasets", "docs", "examples", "papers", "reports"];
+const FOLDERS: [&str; 6] = ["datasets", "docs", "examples", "papers", "races", "reports"];
 /// Below `papers`, only these: the program has the manifests and the code already.
 const PAGE: &str = "md";
 /// What only a new release changes. A run in a checkout rewrites reports; if these were watched, the
@@ -40,7 +40,11 @@ fn main() -> Result<(), Box<dyn Error>> {
         }
     }
     for folder in FOLDERS {
-        add(&root.join(folder), folder == "papers", &mut files)?;
+        add(
+            &root.join(folder),
+            ["papers", "races"].contains(&folder),
+            &mut files,
+        )?;
     }
     files.sort();
     let out = env::var_os("OUT_DIR").ok_or("cargo sets OUT_DIR")?;

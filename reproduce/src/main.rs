@@ -9,8 +9,11 @@ use harness_cli::Paper;
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
-/// Every paper, sorted by slug.
+/// Every race, then every paper, each sorted by slug.
 const PAPERS: &[&Paper] = &[
+    &compression::RACE,
+    &decentralised::RACE,
+    &optimisers::RACE,
     &adagrad_norm::PAPER,
     &asng_nas::PAPER,
     &benign_overfitting_time_series::PAPER,

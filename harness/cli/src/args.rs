@@ -8,9 +8,11 @@ use harness_core::Size;
 use harness_report::ExportFormat;
 
 mod cluster;
+mod race;
 mod run;
 
 pub(crate) use self::cluster::{MergeArguments, Scheduler, SubmitArguments, WorkArguments};
+pub(crate) use self::race::RaceArguments;
 pub(crate) use self::run::RunArguments;
 
 /// Reproduce published results in optimisation and learning theory, and test their claims
@@ -81,6 +83,14 @@ pub(crate) struct Common {
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
+    /// Race your method against tuned baselines, or the baselines on your problem
+    #[command(after_help = "Examples:\n  \
+        cargo reproduce race                                list the races\n  \
+        cargo reproduce new lion --race optimisers          write lion.py to start from\n  \
+        cargo reproduce race lion.py                        tune it and compare it with the baselines\n  \
+        cargo reproduce race optimisers --problem mine.py   which baseline suits your problem?\n\n\
+        The file formats are described in docs/races.md.")]
+    Race(RaceArguments),
     /// List papers, experiments and claims
     #[command(after_help = "Example: cargo reproduce list sgd-max-margin")]
     List {
@@ -329,6 +339,9 @@ pub(crate) struct VerifyArguments {
 pub(crate) struct NewArguments {
     /// Name of the paper: lower-case letters, digits and hyphens
     pub(crate) slug: String,
+    /// Write SLUG.py, an entry of this race to start from
+    #[arg(long, value_name = "RACE", conflicts_with_all = ["outside", "python", "title", "arxiv"])]
+    pub(crate) race: Option<String>,
     /// Create the paper in a separate Cargo workspace in DIR, which is set up if necessary
     #[arg(long, value_name = "DIR")]
     pub(crate) outside: Option<PathBuf>,

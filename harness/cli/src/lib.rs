@@ -12,6 +12,7 @@ mod args;
 mod commands;
 mod exit;
 mod interrupt;
+mod leaderboard;
 mod output;
 mod plot;
 mod progress;
@@ -92,6 +93,7 @@ fn dispatch(session: &Session, command: Option<Command>) -> Result<Status> {
     match command {
         None => commands::run::run(session, args::RunArguments::default()),
         Some(Command::Run(run)) => commands::run::run(session, run),
+        Some(Command::Race(race)) => commands::race::race(session, race),
         Some(Command::List { papers }) => commands::list::list(session, &papers),
         Some(Command::Search { words }) => commands::search::search(session, &words),
         Some(Command::Check { papers }) => commands::check::check(session, papers),

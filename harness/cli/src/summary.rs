@@ -6,9 +6,11 @@ use anyhow::Result;
 use harness_core::Size;
 use harness_core::claims::{Claim, Counts, Kind, Verdict, undecided};
 use harness_core::manifest::Manifest;
+use harness_project::race::Leaderboard;
 use harness_project::{PaperRun, Project, RunOutcome, RunRequest};
 use serde_json::{Value, json};
 
+use crate::leaderboard::leaderboard_text;
 use crate::output::{self, Colour};
 use crate::session::Session;
 use crate::verdicts::rows;
@@ -73,6 +75,9 @@ pub(crate) fn summary(session: &Session, outcome: &RunOutcome) -> Result<String>
     }
     let request = &outcome.request;
     let mut lines = match papers {
+        [paper] if let Some(board) = Leaderboard::new(&paper.results()) => {
+            vec![leaderboard_text(&paper.results(), &board)]
+        }
         [paper] => one_paper(project, request, paper, session.verbose),
         _ => many_papers(request, papers, session.verbose),
     };

@@ -5,6 +5,7 @@ use std::path::Path;
 use anyhow::Result;
 use harness_engine::Summary;
 use harness_project::execution::{execute, threads};
+use harness_project::race::load_entries;
 use harness_project::selection::{select, work};
 use harness_project::{Project, Purpose, own_data, usage_error};
 
@@ -37,6 +38,7 @@ pub fn run_shard(
     if cells.iter().map(Vec::len).sum::<usize>() != listed.len() {
         return usage_error("a manifest has changed since this was submitted; submit again");
     }
+    let _entries = load_entries(&submitted.request)?;
     let plan = engine.plan(work(&selection, cells))?;
     if plan.misses().next().is_some() {
         let machine = u32::try_from(shard.number).unwrap_or(u32::MAX);

@@ -7,6 +7,7 @@ use harness_report::{Context, Provenance, Results};
 use crate::committed::committed_folder;
 use crate::layout::COMMITTED;
 use crate::project::{LoadedPaper, Project};
+use crate::race::is_race;
 use crate::stability::{self, Table};
 
 /// The result of validating a project.
@@ -55,7 +56,9 @@ fn check(project: &Project, slugs: &[String]) -> Result<Checked> {
             problems.extend(report_problems(project, loaded, size)?);
             match stability::state(project, loaded, size)? {
                 Table::OutOfDate(problem) => problems.push(problem),
-                Table::Missing if size == Size::Quick => unmeasured.push(slug),
+                Table::Missing if size == Size::Quick && !is_race(&loaded.manifest) => {
+                    unmeasured.push(slug)
+                }
                 Table::Missing | Table::Fine => {}
             }
         }

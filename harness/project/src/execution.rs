@@ -2,16 +2,18 @@
 
 use std::collections::BTreeMap;
 use std::num::NonZeroUsize;
-use std::sync::{Mutex, PoisonError};
+use std::sync::atomic::Ordering;
+use std::sync::{Mutex, OnceLock, PoisonError};
 use std::time::Duration;
 
 use anyhow::Result;
-use harness_core::{Cell, RunTable};
+use harness_core::{Cell, Outcome, RunTable};
 use harness_engine::{Engine, Execution, Finished, Options, Plan, Progress, Work};
 
 use crate::error::{Interrupted, usage_error};
 use crate::observer::{Batch, Monitor, Purpose};
 use crate::project::Project;
+use crate::race::entry_failure;
 use crate::text::count;
 
 /// CPU time by paper and experiment. Durations are integers, so sums do not depend on the order.
@@ -30,6 +32,8 @@ pub struct Executed {
 struct Timer<'a> {
     monitor: &'a dyn Monitor,
     durations: Mutex<Durations>,
+    /// The first failure of a race entry, which stops the batch.
+    entry_failure: OnceLock<String>,
 }
 
 impl Progress for Timer<'_> {
@@ -42,6 +46,14 @@ impl Progress for Timer<'_> {
         if let Ok(mut durations) = self.durations.lock() {
             let paper = durations.entry(cell.paper.to_string()).or_default();
             *paper.entry(cell.experiment.to_string()).or_default() += finished.duration;
+        }
+        if let Outcome::Failed { message } = finished.outcome
+            && let Some(message) = entry_failure(cell, message)
+        {
+            // All other cells of the entry would fail alike.
+            self.entry_failure.get_or_init(|| message);
+            self.monitor.stop_flag().store(true, Ordering::Relaxed);
+            return;
         }
         self.monitor.finished(finished);
     }
@@ -74,6 +86,7 @@ pub fn execute(
     let timer = Timer {
         monitor: &*monitor,
         durations: Mutex::default(),
+        entry_failure: OnceLock::new(),
     };
     let options = Options {
         threads: NonZeroUsize::new(jobs).unwrap_or(NonZeroUsize::MIN),
@@ -83,6 +96,11 @@ pub fn execute(
     };
     let execution = engine.execute(plan, &options);
     let durations = timer.durations.into_inner();
+    if let Some(message) = timer.entry_failure.into_inner() {
+        monitor.end(true);
+        monitor.stop_flag().store(false, Ordering::Relaxed);
+        return usage_error(message);
+    }
     let left = execution
         .as_ref()
         .map_or(0, |done| done.summary.interrupted);

@@ -59,6 +59,7 @@ mod papers;
 pub mod performance;
 mod project;
 mod provenance;
+pub mod race;
 mod release;
 mod render;
 mod request;

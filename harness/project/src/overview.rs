@@ -13,6 +13,7 @@ use harness_report::{IndexEntry, Overview, Provenance, Results, splice, write_at
 use crate::committed::{committed_folder, context, renew};
 use crate::layout::COMMITTED;
 use crate::project::{LoadedPaper, Project};
+use crate::race::is_race;
 
 /// Writes those pages or, with `check`, only compares them. Returns the files that differ.
 pub(crate) fn overview(project: &Project, check: bool) -> Result<Vec<PathBuf>> {
@@ -85,6 +86,8 @@ pub(crate) fn entries<'a>(
     project: &Project,
     papers: &'a [LoadedPaper],
 ) -> Result<Vec<IndexEntry<'a>>> {
+    // A race has a leaderboard and no verdict.
+    let papers = papers.iter().filter(|loaded| !is_race(&loaded.manifest));
     let entries = par_map(papers, |loaded| entry(project, loaded));
     entries.into_iter().collect()
 }

@@ -9,6 +9,7 @@ use anyhow::Result;
 use harness_core::manifest::{Worker, extends, worker};
 use harness_core::{Paper, user_file};
 use harness_engine::{Program, Store};
+use harness_report::race::TOPIC;
 
 use crate::error::usage_error;
 use crate::layout::COLLECTIONS;
@@ -58,7 +59,11 @@ impl Papers {
         if has_compiled {
             let is_external = |paper: &Paper| workers.iter().any(|(slug, _)| *slug == paper.slug);
             let compiled = compiled.iter().map(|paper| **paper);
-            all.extend(compiled.filter(|paper| !is_external(paper)));
+            // Projects from before there were races have no folders for them.
+            let race = format!("topic = \"{TOPIC}\"");
+            let is_absent =
+                |paper: &Paper| !found.contains_key(paper.slug) && paper.manifest.contains(&race);
+            all.extend(compiled.filter(|paper| !is_external(paper) && !is_absent(paper)));
         }
         all.sort_by_key(|paper| paper.slug);
         Ok(Self {

@@ -63,7 +63,9 @@ pub fn collect(
             report.figures.insert(stem, source.figure(&figure));
         }
         let runs = source.runs.values().flatten().copied();
-        report.tables.insert(race::RUNS.to_owned(), race::runs_table(runs));
+        report
+            .tables
+            .insert(race::RUNS.to_owned(), race::runs_table(runs));
     }
     report
 }

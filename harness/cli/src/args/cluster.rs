@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use clap::{Args, ValueEnum};
 use harness_cluster::Shard;
 
+use super::race::EntryArguments;
 use super::run::RunArguments;
 
 /// A cluster's job scheduler.
@@ -20,6 +21,8 @@ pub(crate) struct SubmitArguments {
     pub(crate) scheduler: Scheduler,
     #[command(flatten)]
     pub(crate) run: RunArguments,
+    #[command(flatten)]
+    pub(crate) entries: EntryArguments,
     /// Number of shards of about equal duration
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=100_000))]
     pub(crate) shards: u32,

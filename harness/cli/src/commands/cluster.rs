@@ -15,11 +15,20 @@ use crate::session::Session;
 pub(crate) fn submit(session: &Session, arguments: SubmitArguments) -> Result<Status> {
     let Scheduler::Slurm = arguments.scheduler;
     let dry_run = arguments.run.plan;
-    let mut request = SubmitRequest::new(arguments.run.into(), arguments.shards);
+    let project = session.project()?;
+    let race = arguments
+        .entries
+        .request(arguments.run.into(), |name| project.has_paper(name));
+    let run = if race.entries.is_empty() && race.problem.is_none() {
+        race.run
+    } else {
+        project.prepare_race(&race)?.run
+    };
+    let mut request = SubmitRequest::new(run, arguments.shards);
     request.local_store = arguments.local_store;
     request.options = arguments.options;
     request.dry_run = dry_run;
-    let text = match harness_cluster::submit(session.project()?, &request)? {
+    let text = match harness_cluster::submit(project, &request)? {
         Submission::Cached => "every cell is cached; use `run` to write the reports".to_owned(),
         Submission::Script(script) => script.trim_end().to_owned(),
         Submission::Queued {

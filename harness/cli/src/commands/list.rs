@@ -3,6 +3,7 @@
 use anyhow::Result;
 use harness_core::{Size, grid};
 use harness_project::LoadedPaper;
+use harness_report::race::TOPIC;
 use serde_json::json;
 
 use crate::exit::Status;
@@ -13,8 +14,10 @@ use crate::summary::citation;
 /// Lists all papers briefly, or the named ones with their experiments and claims.
 pub(crate) fn list(session: &Session, slugs: &[String]) -> Result<Status> {
     let project = session.project()?;
+    // `reproduce race` lists the races.
+    let mut papers = project.outlines(slugs)?;
+    papers.retain(|(_, outline)| !slugs.is_empty() || outline.paper.topic != TOPIC);
     if session.json {
-        let papers = project.outlines(slugs)?;
         let papers = papers.iter().map(|(slug, outline)| {
             json!({
                 "slug": slug, "title": outline.paper.title, "year": outline.paper.year,
@@ -29,7 +32,7 @@ pub(crate) fn list(session: &Session, slugs: &[String]) -> Result<Status> {
                 .map(str::to_owned)
                 .to_vec(),
         ];
-        for (slug, outline) in project.outlines(slugs)? {
+        for (slug, outline) in papers {
             rows.push(vec![
                 slug.to_owned(),
                 outline

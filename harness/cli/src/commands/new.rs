@@ -1,5 +1,6 @@
 //! `reproduce new`: creates a paper from a template and registers it.
 
+mod entry;
 mod files;
 mod names;
 mod python;
@@ -34,6 +35,9 @@ const LINTS: &str = "[lints]\nworkspace = true\n\n";
 
 /// Creates a paper in the current project, or in the workspace given by `--outside`.
 pub(crate) fn new(session: &Session, arguments: &NewArguments) -> Result<Status> {
+    if let Some(race) = &arguments.race {
+        return entry::new(session, &arguments.slug, race);
+    }
     let (slug, outside) = (arguments.slug.as_str(), arguments.outside.as_deref());
     let described = described(arguments)?;
     check_slug(slug)?;

@@ -299,7 +299,14 @@ fn record_score(
     }
     cell.scalar("score", score(attempt.initial_error, error))?;
     if error.is_infinite() {
-        cell.scalar(if is_overspent { "end:overspent" } else { "end:diverged" }, 1.0)?;
+        cell.scalar(
+            if is_overspent {
+                "end:overspent"
+            } else {
+                "end:diverged"
+            },
+            1.0,
+        )?;
     }
     if let Some(accuracy) = attempt.accuracy {
         cell.scalar("test:accuracy", accuracy)?;

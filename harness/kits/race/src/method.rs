@@ -52,7 +52,10 @@ impl<'de, B: Baseline> Deserialize<'de> for Method<B> {
             return Ok(Entry::find(&name).map_or(Self::Absent(name), Self::Entry));
         }
         let names: Vec<&str> = B::ALL.iter().map(B::name).collect();
-        Err(D::Error::custom(format!("unknown variant `{name}`, expected one of `{}`", names.join("`, `"))))
+        Err(D::Error::custom(format!(
+            "unknown variant `{name}`, expected one of `{}`",
+            names.join("`, `")
+        )))
     }
 }
 

@@ -114,9 +114,15 @@ pub(crate) fn render(results: &Results<'_>, origin: &Origin) -> Result<Files, Re
     if let Some(leaderboard) = Leaderboard::new(results) {
         let figures = race::figures(results, &leaderboard);
         for figure in &figures {
-            put(format!("figures/{}.svg", figure.stem), figure::svg(&environment, &figure.plot, WIDTH)?);
+            put(
+                format!("figures/{}.svg", figure.stem),
+                figure::svg(&environment, &figure.plot, WIDTH)?,
+            );
         }
-        put("README.md".to_owned(), page("race.md", race::view(results, &leaderboard, &figures))?);
+        put(
+            "README.md".to_owned(),
+            page("race.md", race::view(results, &leaderboard, &figures))?,
+        );
     } else {
         put("README.md".to_owned(), page("paper.md", context! { lead })?);
     }

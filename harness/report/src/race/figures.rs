@@ -37,7 +37,9 @@ pub struct CurvePoint {
 
 fn budgets(manifest: &Manifest, size: Size) -> Vec<Value> {
     let experiment = manifest.experiment(EXPERIMENT);
-    experiment.map(|it| it.axis_values("budget", size)).unwrap_or_default()
+    experiment
+        .map(|it| it.axis_values("budget", size))
+        .unwrap_or_default()
 }
 
 /// Returns a figure of convergence curves for each budget.
@@ -63,10 +65,15 @@ pub(crate) fn curve_figures(manifest: &Manifest, size: Size) -> Vec<Figure> {
 pub fn curves(results: &Results<'_>) -> Vec<CurvePoint> {
     let manifest = results.manifest;
     let name = |value: &Value| short_name(manifest, &value.to_string()).to_owned();
-    let figures = budgets(manifest, results.size).into_iter().zip(curve_figures(manifest, results.size));
+    let figures = budgets(manifest, results.size)
+        .into_iter()
+        .zip(curve_figures(manifest, results.size));
     let mut points = Vec::new();
     for (budget, figure) in figures {
-        let rows = results.report.figures.get(&file_stem(EXPERIMENT, &figure.id));
+        let rows = results
+            .report
+            .figures
+            .get(&file_stem(EXPERIMENT, &figure.id));
         points.extend(rows.into_iter().flatten().filter_map(|row| {
             Some(CurvePoint {
                 problem: name(&decode_value(&row.panel).ok()?),
@@ -83,21 +90,28 @@ pub fn curves(results: &Results<'_>) -> Vec<CurvePoint> {
 /// Returns, for each method, the fraction of runs that reach each score.
 fn profile(leaderboard: &Leaderboard<'_>) -> (Figure, Vec<FigureRow>) {
     let scores = leaderboard.runs.grouped("score", ["method"]);
-    let best = scores.values().flatten().fold(0.1, |best, score| score.max(best));
+    let best = scores
+        .values()
+        .flatten()
+        .fold(0.1, |best, score| score.max(best));
     let mut rows = Vec::new();
     for ([method], scores) in scores {
         let series = encode(&harness_core::Axes::new().with("method", method.as_str()));
-        rows.extend((0..=60).map(|index| best * f64::from(index) / 60.0).map(|x| {
-            let reached = scores.iter().filter(|score| **score >= x).count();
-            FigureRow {
-                panel: String::new(),
-                series: series.clone(),
-                kind: FigureKind::Measured,
-                metric: "score".to_owned(),
-                x,
-                y: Summary::of_one(reached as f64 / scores.len() as f64),
-            }
-        }));
+        rows.extend(
+            (0..=60)
+                .map(|index| best * f64::from(index) / 60.0)
+                .map(|x| {
+                    let reached = scores.iter().filter(|score| **score >= x).count();
+                    FigureRow {
+                        panel: String::new(),
+                        series: series.clone(),
+                        kind: FigureKind::Measured,
+                        metric: "score".to_owned(),
+                        x,
+                        y: Summary::of_one(reached as f64 / scores.len() as f64),
+                    }
+                }),
+        );
     }
     let figure = Figure {
         id: "profile".to_owned(),
@@ -119,19 +133,34 @@ pub(crate) fn figures(results: &Results<'_>, leaderboard: &Leaderboard<'_>) -> V
         for panel in &mut plot.panels {
             panel.title = panel.title.replace("problem = ", "");
         }
-        Drawn { stem: file_stem(EXPERIMENT, &figure.id), plot, caption }
+        Drawn {
+            stem: file_stem(EXPERIMENT, &figure.id),
+            plot,
+            caption,
+        }
     };
     let mut drawn = Vec::new();
     for figure in curve_figures(manifest, results.size).iter().rev() {
-        if let Some(rows) = results.report.figures.get(&file_stem(EXPERIMENT, &figure.id)) {
+        if let Some(rows) = results
+            .report
+            .figures
+            .get(&file_stem(EXPERIMENT, &figure.id))
+        {
             // Bands of six or more methods would hide each other.
-            let medians = rows.iter().map(|row| FigureRow { y: Summary::of_one(row.y.median), ..row.clone() });
+            let medians = rows.iter().map(|row| FigureRow {
+                y: Summary::of_one(row.y.median),
+                ..row.clone()
+            });
             let caption = "Medians over the replicates. The error is measured at the points that a method \
                            queries; the last point is its answer.";
             drawn.push(draw(figure, &medians.collect::<Vec<_>>(), caption));
         }
     }
-    drawn.push(draw(&profile, &profile_rows, "The area under a method's curve is its score."));
+    drawn.push(draw(
+        &profile,
+        &profile_rows,
+        "The area under a method's curve is its score.",
+    ));
     drawn.retain(|figure| figure.plot.shows_something());
     drawn
 }

@@ -64,7 +64,12 @@ impl Comparison {
             0.1..100.0 => format!("{value:.2}"),
             _ => significant(value, 2),
         };
-        format!("{}× [{}, {}]", number(self.ratio), number(self.low), number(self.high))
+        format!(
+            "{}× [{}, {}]",
+            number(self.ratio),
+            number(self.low),
+            number(self.high)
+        )
     }
 }
 
@@ -79,6 +84,8 @@ pub struct Leaderboard<'a> {
     pub replicates: usize,
     /// One question with its answer for each entry, or one about the leader.
     pub answers: Vec<String>,
+    /// Whether every claim has a verdict.
+    pub is_decided: bool,
     /// Whether an answer is undecided and another look is left.
     pub can_decide: bool,
     /// The problems, budgets and tuning trials in one line.
@@ -93,10 +100,20 @@ impl<'a> Leaderboard<'a> {
     /// Aggregates a race's runs. Returns `None` for a paper, or if no run has a score.
     pub fn new(results: &Results<'a>) -> Option<Self> {
         let manifest = results.manifest;
-        let runs = Runs::new(results.report.tables.get(RUNS).filter(|_| is_race(manifest))?);
+        let runs = Runs::new(
+            results
+                .report
+                .tables
+                .get(RUNS)
+                .filter(|_| is_race(manifest))?,
+        );
         let experiment = manifest.experiment(EXPERIMENT)?;
         let axis = |name| -> Vec<String> {
-            experiment.axis_values(name, results.size).iter().map(Value::to_string).collect()
+            experiment
+                .axis_values(name, results.size)
+                .iter()
+                .map(Value::to_string)
+                .collect()
         };
         let (methods, problems, budgets) = (axis("method"), axis("problem"), axis("budget"));
         let looks = manifest.annotations().looks(EXPERIMENT);
@@ -112,7 +129,9 @@ impl<'a> Leaderboard<'a> {
         }
         let replicates = scores.values().next()?.len();
         let is_complete = run_counts.len() == methods.len() * replicates
-            && run_counts.iter().all(|count| *count == problems.len() * budgets.len());
+            && run_counts
+                .iter()
+                .all(|count| *count == problems.len() * budgets.len());
         if !is_complete {
             return None;
         }
@@ -134,21 +153,32 @@ impl<'a> Leaderboard<'a> {
         if judged.is_empty() {
             judged.push(&standings[0]);
         }
-        let (mut comparisons, mut answers, mut is_open) = (Vec::new(), Vec::new(), false);
+        let (mut comparisons, mut answers) = (Vec::new(), Vec::new());
         for own in judged {
-            let others: Vec<&Standing> = standings.iter().filter(|it| !it.is_entry && it.id != own.id).collect();
+            let others: Vec<&Standing> = standings
+                .iter()
+                .filter(|it| !it.is_entry && it.id != own.id)
+                .collect();
             let compare = |other: &&Standing| compare([own, other], &scores, level, others.len());
             let rows: Vec<Comparison> = others.iter().map(compare).collect();
-            let index = methods.iter().filter(|id| id.contains('@')).position(|id| *id == own.id);
+            let index = methods
+                .iter()
+                .filter(|id| id.contains('@'))
+                .position(|id| *id == own.id);
             let finding = index.and_then(|index| results.finding(&entry_claim(index)));
-            is_open |= finding.is_some_and(|finding| finding.verdict == Verdict::Inconclusive);
             answers.push(match finding {
                 Some(finding) => entry_answer(own, finding.verdict),
                 None => leader_answer(manifest, own, &rows),
             });
             comparisons.extend(rows);
         }
-        let first_look = manifest.annotations().first_replicates(experiment, results.size) as usize;
+        let mut longest = manifest.clone();
+        longest.set_looks(looks);
+        let most_replicates = *longest.experiments[0].replicates.at(results.size) as usize;
+        let is_open = results
+            .claims
+            .iter()
+            .any(|claim| claim.verdict == Verdict::Inconclusive);
         let unit = manifest.units.get("budget").map_or("units", String::as_str);
         let plural = |count: usize| if count == 1 { "" } else { "s" };
         let terms = format!(
@@ -164,7 +194,8 @@ impl<'a> Leaderboard<'a> {
             comparisons,
             replicates,
             answers,
-            can_decide: is_open && replicates < first_look << (looks - 1),
+            is_decided: !is_open,
+            can_decide: is_open && replicates < most_replicates,
             terms,
             manifest,
             runs,
@@ -175,36 +206,58 @@ impl<'a> Leaderboard<'a> {
 
     /// Returns the judged methods: the entries, or else the leader.
     pub fn judged(&self) -> Vec<&str> {
-        let mut names: Vec<&str> = self.comparisons.iter().map(|row| row.entry.as_str()).collect();
+        let mut names: Vec<&str> = self
+            .comparisons
+            .iter()
+            .map(|row| row.entry.as_str())
+            .collect();
         names.dedup();
         names
     }
 
     /// Returns the comparison of two methods, by their names.
     pub fn comparison(&self, entry: &str, baseline: &str) -> Option<&Comparison> {
-        self.comparisons.iter().find(|row| row.entry == entry && row.baseline == baseline)
+        self.comparisons
+            .iter()
+            .find(|row| row.entry == entry && row.baseline == baseline)
     }
 
     /// Returns one sentence for each of a method's problems: runs that scored 0, and best settings
     /// that lie at the edge of their range in most replicates.
     pub fn warnings(&self, standing: &Standing) -> Vec<String> {
         let Standing { id, method, .. } = standing;
-        let count = |metric| self.runs.grouped(metric, ["method"]).get(std::array::from_ref(id)).map_or(0, Vec::len);
+        let count = |metric| {
+            self.runs
+                .grouped(metric, ["method"])
+                .get(std::array::from_ref(id))
+                .map_or(0, Vec::len)
+        };
         let mut warnings = Vec::new();
-        for (metric, what) in [("end:diverged", "diverged"), ("end:overspent", "exceeded the budget")] {
+        for (metric, what) in [
+            ("end:diverged", "diverged"),
+            ("end:overspent", "exceeded the budget"),
+        ] {
             if count(metric) > 0 {
-                warnings.push(format!("{method} {what} in {} of {} runs, which score 0.", count(metric), count("score")));
+                warnings.push(format!(
+                    "{method} {what} in {} of {} runs, which score 0.",
+                    count(metric),
+                    count("score")
+                ));
             }
         }
         for metric in self.runs.metrics("edge:") {
             let groups = self.runs.grouped(&metric, ["method", "problem"]);
             for (side, sign) in [("lower", -1.0), ("upper", 1.0)] {
                 let at_edge = groups.iter().filter(|([owner, _], edges)| {
-                    owner == id && 2 * edges.iter().filter(|edge| **edge * sign > 0.0).count() > edges.len()
+                    owner == id
+                        && 2 * edges.iter().filter(|edge| **edge * sign > 0.0).count() > edges.len()
                 });
-                let problems: Vec<&str> = at_edge.map(|([_, problem], _)| short_name(self.manifest, problem)).collect();
+                let problems: Vec<&str> = at_edge
+                    .map(|([_, problem], _)| short_name(self.manifest, problem))
+                    .collect();
                 if !problems.is_empty() {
-                    let (name, problems) = (metric.trim_start_matches("edge:"), problems.join(", "));
+                    let (name, problems) =
+                        (metric.trim_start_matches("edge:"), problems.join(", "));
                     warnings.push(format!("{method}'s best `{name}` is mostly at the {side} edge of its range on: {problems}."));
                 }
             }
@@ -214,12 +267,21 @@ impl<'a> Leaderboard<'a> {
 }
 
 /// Compares two methods on their paired scores, at the levels at which the entry's claim is judged.
-fn compare([own, other]: [&Standing; 2], scores: &BTreeMap<String, Vec<f64>>, level: f64, baselines: usize) -> Comparison {
+fn compare(
+    [own, other]: [&Standing; 2],
+    scores: &BTreeMap<String, Vec<f64>>,
+    level: f64,
+    baselines: usize,
+) -> Comparison {
     let pairs = scores[&own.id].iter().zip(&scores[&other.id]);
     let leads: Vec<f64> = pairs.map(|(own, other)| own - other).collect();
     let lead = mean(&leads);
     // One loss refutes "beats every baseline", so a loss is tested with Bonferroni's correction.
-    let level = if lead < 0.0 { 1.0 - (1.0 - level) / baselines as f64 } else { level };
+    let level = if lead < 0.0 {
+        1.0 - (1.0 - level) / baselines as f64
+    } else {
+        level
+    };
     let interval = mean_interval(&leads, level);
     let verdict = match () {
         () if leads.iter().all(|lead| lead.abs() <= 0.0) => "tied",
@@ -249,10 +311,14 @@ fn entry_answer(entry: &Standing, verdict: Verdict) -> String {
 
 fn leader_answer(manifest: &Manifest, leader: &Standing, rows: &[Comparison]) -> String {
     let close = rows.iter().filter(|row| row.verdict != "better");
-    let close: Vec<&str> = close.map(|row| display_name(manifest, &row.baseline)).collect();
+    let close: Vec<&str> = close
+        .map(|row| display_name(manifest, &row.baseline))
+        .collect();
     let name = display_name(manifest, &leader.id);
     match close.as_slice() {
-        [] => format!("Which method is best? The highest score is that of {name}, clearly ahead of all others."),
+        [] => format!(
+            "Which method is best? The highest score is that of {name}, clearly ahead of all others."
+        ),
         _ => format!(
             "Which method is best? The highest score is that of {name}, but its lead over {} is not significant.",
             close.join(" and ")

@@ -11,8 +11,8 @@ mod runs;
 
 use harness_core::manifest::Manifest;
 
-pub(crate) use self::figures::{curve_figures, figures};
 pub use self::figures::{CurvePoint, curves};
+pub(crate) use self::figures::{curve_figures, figures};
 pub use self::leaderboard::{Comparison, Leaderboard, Standing, entry_claim};
 pub(crate) use self::page::{tables, view};
 pub(crate) use self::runs::runs_table;
@@ -28,12 +28,17 @@ pub(crate) const RUNS: &str = "leaderboard-runs";
 
 /// Returns whether a manifest describes a race.
 pub fn is_race(manifest: &Manifest) -> bool {
-    matches!(&manifest.experiments[..], [only] if only.name == EXPERIMENT) && manifest.annotations().topic == TOPIC
+    matches!(&manifest.experiments[..], [only] if only.name == EXPERIMENT)
+        && manifest.annotations().topic == TOPIC
 }
 
 /// Returns the name by which users know an axis value: an entry's id without its digest.
 fn short_name<'a>(manifest: &'a Manifest, value: &'a str) -> &'a str {
-    if value.contains('@') { display_name(manifest, value) } else { value }
+    if value.contains('@') {
+        display_name(manifest, value)
+    } else {
+        value
+    }
 }
 
 fn display_name<'a>(manifest: &'a Manifest, value: &'a str) -> &'a str {

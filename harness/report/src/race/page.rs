@@ -19,7 +19,11 @@ pub(crate) struct TextTable {
 
 /// Returns the leaderboard, the scores by problem and the chosen settings.
 pub(crate) fn tables(leaderboard: &Leaderboard<'_>) -> [TextTable; 3] {
-    [standings(leaderboard), scores(leaderboard), settings(leaderboard)]
+    [
+        standings(leaderboard),
+        scores(leaderboard),
+        settings(leaderboard),
+    ]
 }
 
 fn table(
@@ -41,10 +45,22 @@ fn table(
 }
 
 /// Creates a table with a column for each problem; `cell` receives method and problem.
-fn by_problem(board: &Leaderboard<'_>, id: &'static str, caption: &str, cell: impl Fn(&[String; 2]) -> String) -> TextTable {
-    let header = board.problems.iter().map(|problem| display_name(board.manifest, problem).to_owned());
+fn by_problem(
+    board: &Leaderboard<'_>,
+    id: &'static str,
+    caption: &str,
+    cell: impl Fn(&[String; 2]) -> String,
+) -> TextTable {
+    let header = board
+        .problems
+        .iter()
+        .map(|problem| display_name(board.manifest, problem).to_owned());
     table(board, (id, caption.to_owned()), header, |standing| {
-        board.problems.iter().map(|problem| cell(&[standing.id.clone(), problem.clone()])).collect()
+        board
+            .problems
+            .iter()
+            .map(|problem| cell(&[standing.id.clone(), problem.clone()]))
+            .collect()
     })
 }
 
@@ -58,23 +74,34 @@ fn standings(board: &Leaderboard<'_>) -> TextTable {
         board.replicates,
     );
     let judged = board.judged();
-    let ratios = judged.iter().map(|name| format!("Error ratio of {}", display_name(board.manifest, name)));
+    let ratios = judged
+        .iter()
+        .map(|name| format!("Error ratio of {}", display_name(board.manifest, name)));
     let header = std::iter::once("Score".to_owned()).chain(ratios);
     table(board, ("leaderboard", caption), header, |standing| {
-        let Standing { score, low, high, .. } = standing;
+        let Standing {
+            score, low, high, ..
+        } = standing;
         let ratios = judged.iter().map(|name| {
             let row = board.comparison(name, &standing.method);
-            row.map_or_else(String::new, |row| format!("{} {}", row.ratio_text(), row.verdict))
+            row.map_or_else(String::new, |row| {
+                format!("{} {}", row.ratio_text(), row.verdict)
+            })
         });
-        std::iter::once(format!("{score:.2} [{low:.2}, {high:.2}]")).chain(ratios).collect()
+        std::iter::once(format!("{score:.2} [{low:.2}, {high:.2}]"))
+            .chain(ratios)
+            .collect()
     })
 }
 
 fn scores(board: &Leaderboard<'_>) -> TextTable {
-    let [scores, accuracies] = ["score", "test:accuracy"].map(|metric| board.runs.grouped(metric, ["method", "problem"]));
+    let [scores, accuracies] =
+        ["score", "test:accuracy"].map(|metric| board.runs.grouped(metric, ["method", "problem"]));
     let caption = match accuracies.len() {
         0 => "Mean score on each problem, over budgets and replicates.",
-        _ => "Mean score on each problem, over budgets and replicates, with the mean test accuracy in parentheses.",
+        _ => {
+            "Mean score on each problem, over budgets and replicates, with the mean test accuracy in parentheses."
+        }
     };
     by_problem(board, "scores", caption, |key| {
         let score = scores.get(key).map_or(f64::NAN, |scores| mean(scores));
@@ -88,25 +115,49 @@ fn scores(board: &Leaderboard<'_>) -> TextTable {
 fn settings(board: &Leaderboard<'_>) -> TextTable {
     let groups = |prefix: &'static str| -> Vec<_> {
         let metrics = board.runs.metrics(prefix).into_iter();
-        metrics.map(|metric| (metric[prefix.len()..].to_owned(), board.runs.grouped(&metric, ["method", "problem"]))).collect()
+        metrics
+            .map(|metric| {
+                (
+                    metric[prefix.len()..].to_owned(),
+                    board.runs.grouped(&metric, ["method", "problem"]),
+                )
+            })
+            .collect()
     };
     let (tuned, chosen) = (groups("tuned:"), groups("chosen:"));
     let caption = "The settings that tuning chose: the median over budgets and replicates, or the most frequent choice.";
     by_problem(board, "settings", caption, |key| {
-        let medians = tuned.iter().filter_map(|(name, values)| Some(format!("{name} {}", significant(median(values.get(key)?), 2))));
-        let counts: Vec<_> = chosen.iter().filter_map(|(text, values)| Some((text.split_once('=')?, values.get(key)?.len()))).collect();
+        let medians = tuned.iter().filter_map(|(name, values)| {
+            Some(format!(
+                "{name} {}",
+                significant(median(values.get(key)?), 2)
+            ))
+        });
+        let counts: Vec<_> = chosen
+            .iter()
+            .filter_map(|(text, values)| Some((text.split_once('=')?, values.get(key)?.len())))
+            .collect();
         let by_parameter = counts.chunk_by(|a, b| a.0.0 == b.0.0);
-        let modes = by_parameter.filter_map(|choices| choices.iter().max_by_key(|(_, count)| *count));
+        let modes =
+            by_parameter.filter_map(|choices| choices.iter().max_by_key(|(_, count)| *count));
         let modes = modes.map(|((name, choice), _)| format!("{name} {choice}"));
         let all: Vec<String> = medians.chain(modes).collect();
-        if all.is_empty() { "–".to_owned() } else { all.join(", ") }
+        if all.is_empty() {
+            "–".to_owned()
+        } else {
+            all.join(", ")
+        }
     })
 }
 
 /// Returns what the template `race.md` shows, as Markdown.
 pub(crate) fn view(results: &Results<'_>, board: &Leaderboard<'_>, figures: &[Drawn]) -> Value {
     // Keep an interval, or a number and its unit, on one line.
-    let markdown = |text: &String| literal(text).replace(" %", "\u{a0}%").replace(" [", "\u{a0}[");
+    let markdown = |text: &String| {
+        literal(text)
+            .replace(" %", "\u{a0}%")
+            .replace(" [", "\u{a0}[")
+    };
     let line = |cells: &Vec<String>| cells.iter().map(markdown).collect::<Value>();
     let [standings, scores, settings] = tables(board).map(|table| {
         context! {
@@ -120,7 +171,10 @@ pub(crate) fn view(results: &Results<'_>, board: &Leaderboard<'_>, figures: &[Dr
         let (question, answer) = text.split_once("? ").unwrap_or_default();
         context! { question => literal(question), answer => literal(answer) }
     };
-    let warnings = board.standings.iter().flat_map(|standing| board.warnings(standing));
+    let warnings = board
+        .standings
+        .iter()
+        .flat_map(|standing| board.warnings(standing));
     context! {
         standings,
         scores,

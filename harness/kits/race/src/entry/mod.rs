@@ -45,7 +45,7 @@ pub struct Declaration {
 }
 
 /// How to start a user's file.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Launch {
     /// A Python file, or an executable that calls [`serve`].
     pub file: PathBuf,
@@ -122,7 +122,9 @@ impl Entry {
 
     /// Returns the error of a cell whose entry is not loaded.
     pub fn absent(id: &str) -> CellError {
-        CellError::Bug(format!("`{id}` is not loaded; pass its file to `reproduce race`"))
+        CellError::Bug(format!(
+            "`{id}` is not loaded; pass its file to `reproduce race`"
+        ))
     }
 
     /// Returns the axis value, `NAME@DIGEST`.
@@ -138,6 +140,11 @@ impl Entry {
     /// Returns the file as the user named it.
     pub fn file(&self) -> &Path {
         &self.launch.file
+    }
+
+    /// Returns how the program is started.
+    pub const fn launch(&self) -> &Launch {
+        &self.launch
     }
 
     /// Returns what the program declared.

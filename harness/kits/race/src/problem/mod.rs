@@ -121,7 +121,9 @@ impl<'de> Deserialize<'de> for ProblemName {
             return Ok(Self::Own(text));
         }
         let names = CLASSIFIERS.map(|it| it.0).join("`, `");
-        Err(D::Error::custom(format!("unknown variant `{text}`, expected one of `quadratic`, `{names}`")))
+        Err(D::Error::custom(format!(
+            "unknown variant `{text}`, expected one of `quadratic`, `{names}`"
+        )))
     }
 }
 
@@ -186,7 +188,9 @@ impl Shared for ProblemSetup {
                     Prepared::Single(Classifier::new(data, *model)?)
                 }
             }
-            ProblemName::Own(id) => Prepared::Own(Entry::find(id).ok_or_else(|| Entry::absent(id))?),
+            ProblemName::Own(id) => {
+                Prepared::Own(Entry::find(id).ok_or_else(|| Entry::absent(id))?)
+            }
         }))
     }
 

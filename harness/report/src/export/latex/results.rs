@@ -17,8 +17,20 @@ impl Document {
         let mut document = Self::new(&manifest.paper.title);
         if let Some(leaderboard) = Leaderboard::new(results) {
             for table in race::tables(&leaderboard) {
-                let aligned = |(index, name)| (name, if index == 0 { Column::Left } else { Column::Right });
-                let mut latex = Table::new(&table.caption, table.header.into_iter().enumerate().map(aligned));
+                let aligned = |(index, name)| {
+                    (
+                        name,
+                        if index == 0 {
+                            Column::Left
+                        } else {
+                            Column::Right
+                        },
+                    )
+                };
+                let mut latex = Table::new(
+                    &table.caption,
+                    table.header.into_iter().enumerate().map(aligned),
+                );
                 table.rows.into_iter().for_each(|row| latex.row(row));
                 document.table(table.id, &latex);
             }

@@ -1,0 +1,97 @@
+//! Arguments of `race`.
+
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use clap::Args;
+use harness_core::Size;
+use harness_project::race::RaceRequest;
+use harness_project::{RunRequest, variant_name};
+
+#[derive(Clone, Debug, Args)]
+pub(crate) struct RaceArguments {
+    /// A race, and the Python files or Rust executables to enter [default: list the races]
+    #[arg(value_name = "RACE|FILE")]
+    pub(crate) targets: Vec<String>,
+    #[command(flatten)]
+    pub(crate) entries: EntryArguments,
+    /// Problem size: smoke, quick or full
+    #[arg(long, default_value = "quick")]
+    size: Size,
+    /// Replace a dataset by your own table, with the same options as in `run`
+    #[arg(long, value_name = "NAME=FILE")]
+    data: Vec<String>,
+    /// Override an axis: budget, problem, trials or, in `compression`, steps
+    #[arg(long, value_name = "AXIS=V1,V2")]
+    set: Vec<String>,
+    /// Double the replicates until the answer is decided, up to 8 times as many
+    #[arg(long)]
+    until_decided: bool,
+    /// Override the root random seed, to confirm a result on new randomness
+    #[arg(long)]
+    seed: Option<u64>,
+    /// Name the result, for `open` and `export` [default: the names of the files]
+    #[arg(long, value_parser = variant_name)]
+    name: Option<String>,
+    /// Number of parallel jobs [default: one per core]
+    #[arg(long, short, value_parser = clap::value_parser!(u32).range(1..=1024))]
+    jobs: Option<u32>,
+    /// Print the number of cells and a time estimate without running anything
+    #[arg(long)]
+    pub(crate) plan: bool,
+}
+
+/// Options for users' files in a race.
+#[derive(Clone, Debug, Args)]
+pub(crate) struct EntryArguments {
+    /// Race on the problem in this file instead of the built-in ones
+    #[arg(long, value_name = "FILE.py")]
+    problem: Option<PathBuf>,
+    /// Python interpreter [default: the one that this program is installed in, or python3]
+    #[arg(long, value_name = "EXE")]
+    python: Option<PathBuf>,
+    /// How long a race entry may compute between two oracle calls [default: 60]
+    #[arg(long, value_name = "SECONDS", value_parser = clap::value_parser!(u32).range(1..))]
+    timeout: Option<u32>,
+}
+
+impl EntryArguments {
+    /// Builds a request; those of the run's targets that are files become entries.
+    pub(crate) fn request(
+        self,
+        mut run: RunRequest,
+        is_paper: impl Fn(&str) -> bool,
+    ) -> RaceRequest {
+        let is_file = |target: &String| {
+            let path = Path::new(target);
+            !is_paper(target)
+                && (path.is_file() || path.extension().is_some() || target.starts_with(['.', '/']))
+        };
+        let (files, papers): (Vec<_>, _) = run.papers.into_iter().partition(is_file);
+        run.papers = papers;
+        let mut request = RaceRequest::default();
+        request.run = run;
+        request.entries = files.into_iter().map(PathBuf::from).collect();
+        request.problem = self.problem;
+        request.python = self.python;
+        request.timeout = self
+            .timeout
+            .map(|seconds| Duration::from_secs(seconds.into()));
+        request
+    }
+}
+
+impl RaceArguments {
+    pub(crate) fn request(self, is_paper: impl Fn(&str) -> bool) -> RaceRequest {
+        let mut run = RunRequest::default();
+        run.papers = self.targets;
+        run.size = self.size;
+        run.data = self.data;
+        run.set = self.set;
+        run.until_decided = self.until_decided;
+        run.seed = self.seed;
+        run.name = self.name;
+        run.jobs = self.jobs;
+        self.entries.request(run, is_paper)
+    }
+}

@@ -1,0 +1,98 @@
+//! `reproduce race`: runs a race and prints its leaderboard.
+
+use anyhow::{Result, bail};
+use harness_project::Project;
+use harness_project::race::{Leaderboard, curves};
+use serde_json::json;
+
+use super::plan::print_plan;
+use crate::args::RaceArguments;
+use crate::exit::Status;
+use crate::leaderboard::leaderboard_text;
+use crate::output;
+use crate::session::Session;
+
+/// Runs a race, or lists the races if none is named.
+pub(crate) fn race(session: &Session, arguments: RaceArguments) -> Result<Status> {
+    let project = session.project()?;
+    let only_plan = arguments.plan;
+    let request = arguments.request(|name| project.has_paper(name));
+    if request.run.papers.is_empty() && request.entries.is_empty() && request.problem.is_none() {
+        return list(session, project);
+    }
+    let race = project.prepare_race(&request)?;
+    if only_plan {
+        return print_plan(session, &project.plan(&race.run)?);
+    }
+    let outcome = project.run(&race.run)?;
+    let paper = &outcome.papers[0];
+    let results = paper.results();
+    let Some(board) = Leaderboard::new(&results) else {
+        bail!("there is no leaderboard, because some cells were skipped or failed; see above");
+    };
+    let slug = paper.paper.slug;
+    let name = race.run.name.as_deref();
+    let warnings: Vec<String> = board
+        .standings
+        .iter()
+        .flat_map(|row| board.warnings(row))
+        .collect();
+    let value = json!({
+        "schema": 1, "race": slug, "name": name.unwrap_or(slug), "size": paper.size.name(), "report": paper.folder,
+        "replicates": board.replicates, "answer": board.answers.join(" "), "leaderboard": board.standings,
+        "comparisons": board.comparisons, "warnings": warnings, "curves": curves(&results),
+    });
+    let mut lines = vec![leaderboard_text(&results, &board)];
+    if board.can_decide {
+        lines.push("Add --until-decided to this command to run more replicates.".to_owned());
+    }
+    for entry in race
+        .entries
+        .iter()
+        .filter(|entry| !entry.cpu_time().is_zero())
+    {
+        lines.push(format!(
+            "{} used {} of CPU time.",
+            entry.name(),
+            output::time(entry.cpu_time())
+        ));
+    }
+    lines.push(match name.or(paper.is_own.then_some(slug)) {
+        Some(name) => format!("Report: {} open {name}", project.call()),
+        None => format!("Report: {}", paper.folder.join("README.md").display()),
+    });
+    session.done(&value, &lines.join("\n"))?;
+    Ok(Status::success_if(outcome.is_success))
+}
+
+fn list(session: &Session, project: &Project) -> Result<Status> {
+    let (mut rows, mut races) = (
+        vec![vec!["race".to_owned(), "question".to_owned()]],
+        Vec::new(),
+    );
+    for race in project.races()? {
+        let question = project.load_one(race)?.manifest.paper.says;
+        races.push(json!({ "race": race, "question": question }));
+        rows.push(vec![race.to_owned(), question]);
+    }
+    let call = project.call();
+    let steps = [
+        (format!("{call} race RACE"), "run the baselines"),
+        (
+            format!("{call} new NAME --race RACE"),
+            "write NAME.py to start from",
+        ),
+        (
+            format!("{call} race NAME.py"),
+            "race it against the baselines",
+        ),
+    ];
+    let steps = steps.map(|(command, effect)| vec![command, effect.to_owned()]);
+    let text = format!(
+        "{}\n{}",
+        output::columns(&rows),
+        output::columns(&steps).trim_end()
+    );
+    session.done(&json!({ "schema": 1, "races": races }), &text)?;
+    Ok(Status::Success)
+}

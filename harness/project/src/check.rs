@@ -57,7 +57,7 @@ fn check(project: &Project, slugs: &[String]) -> Result<Checked> {
             match stability::state(project, loaded, size)? {
                 Table::OutOfDate(problem) => problems.push(problem),
                 Table::Missing if size == Size::Quick && !is_race(&loaded.manifest) => {
-                    unmeasured.push(slug)
+                    unmeasured.push(slug);
                 }
                 Table::Missing | Table::Fine => {}
             }

@@ -36,7 +36,7 @@ const NODES: usize = 4;
 
 /// SGD's initial step size, tuned together with the method's own parameters. The hyphen keeps the
 /// name apart from those of Python entries.
-const STEP_SIZE: Parameter = Parameter::log("step-size", 0.03, 30.0);
+const STEP_SIZE: Parameter = Parameter::log("step-size", 0.05, 50.0);
 
 /// One method on one problem and budget.
 #[derive(Debug, Deserialize)]

@@ -38,12 +38,12 @@ impl Optimiser {
 
 impl Baseline for Optimiser {
     const ALL: &'static [Self] = &[
-        Self::new("adagrad-norm", adagrad_norm, 0.1, 30.0),
-        Self::new("adam", adam, 3e-3, 3.0),
-        Self::new("averaged-sgd", averaged_sgd, 1e-2, 10.0),
-        Self::new("muon", muon, 3e-3, 3.0),
+        Self::new("adagrad-norm", adagrad_norm, 0.2, 60.0),
+        Self::new("adam", adam, 2e-3, 6.0),
+        Self::new("averaged-sgd", averaged_sgd, 3e-3, 10.0),
+        Self::new("muon", muon, 2e-3, 6.0),
         Self::new("nesterov", nesterov, 3e-3, 10.0),
-        Self::new("schedule-free", schedule_free, 3e-3, 3.0),
+        Self::new("schedule-free", schedule_free, 2e-3, 6.0),
     ];
 
     fn name(&self) -> &'static str {

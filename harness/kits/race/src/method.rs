@@ -48,7 +48,7 @@ impl<'de, B: Baseline> Deserialize<'de> for Method<B> {
         if let Some(baseline) = B::ALL.iter().find(|baseline| baseline.name() == name) {
             return Ok(Self::Baseline(baseline));
         }
-        if name.contains('@') {
+        if name.contains('+') {
             return Ok(Entry::find(&name).map_or(Self::Absent(name), Self::Entry));
         }
         let names: Vec<&str> = B::ALL.iter().map(B::name).collect();

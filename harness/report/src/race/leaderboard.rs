@@ -84,7 +84,7 @@ pub struct Leaderboard<'a> {
     pub replicates: usize,
     /// One question with its answer for each entry, or one about the leader.
     pub answers: Vec<String>,
-    /// Whether every claim has a verdict.
+    /// Whether every answer is decided.
     pub is_decided: bool,
     /// Whether an answer is undecided and another look is left.
     pub can_decide: bool,
@@ -142,7 +142,7 @@ impl<'a> Leaderboard<'a> {
                 score: mean(values),
                 low: interval.low.max(0.0),
                 high: interval.high.min(6.0),
-                is_entry: id.contains('@'),
+                is_entry: id.contains('+'),
                 id: id.clone(),
             }
         };
@@ -163,7 +163,7 @@ impl<'a> Leaderboard<'a> {
             let rows: Vec<Comparison> = others.iter().map(compare).collect();
             let index = methods
                 .iter()
-                .filter(|id| id.contains('@'))
+                .filter(|id| id.contains('+'))
                 .position(|id| *id == own.id);
             let finding = index.and_then(|index| results.finding(&entry_claim(index)));
             answers.push(match finding {
@@ -175,10 +175,15 @@ impl<'a> Leaderboard<'a> {
         let mut longest = manifest.clone();
         longest.set_looks(looks);
         let most_replicates = *longest.experiments[0].replicates.at(results.size) as usize;
-        let is_open = results
-            .claims
-            .iter()
-            .any(|claim| claim.verdict == Verdict::Inconclusive);
+        // With entries or a user's problem, claims ask whether a method beats all others.
+        let is_open = if results.finding(&entry_claim(0)).is_some() {
+            results
+                .claims
+                .iter()
+                .any(|claim| claim.verdict == Verdict::Inconclusive)
+        } else {
+            comparisons.iter().any(|row| row.verdict == "undecided")
+        };
         let unit = manifest.units.get("budget").map_or("units", String::as_str);
         let plural = |count: usize| if count == 1 { "" } else { "s" };
         let terms = format!(
@@ -195,7 +200,9 @@ impl<'a> Leaderboard<'a> {
             replicates,
             answers,
             is_decided: !is_open,
-            can_decide: is_open && replicates < most_replicates,
+            can_decide: is_open
+                && replicates < most_replicates
+                && results.finding(&entry_claim(0)).is_some(),
             terms,
             manifest,
             runs,
@@ -317,10 +324,10 @@ fn leader_answer(manifest: &Manifest, leader: &Standing, rows: &[Comparison]) ->
     let name = display_name(manifest, &leader.id);
     match close.as_slice() {
         [] => format!(
-            "Which method is best? The highest score is that of {name}, clearly ahead of all others."
+            "Which method is best? The leader is {name}. It is significantly ahead of all others."
         ),
         _ => format!(
-            "Which method is best? The highest score is that of {name}, but its lead over {} is not significant.",
+            "Which method is best? The leader is {name}, but its lead over {} is not significant.",
             close.join(" and ")
         ),
     }

@@ -34,7 +34,7 @@ pub fn is_race(manifest: &Manifest) -> bool {
 
 /// Returns the name by which users know an axis value: an entry's id without its digest.
 fn short_name<'a>(manifest: &'a Manifest, value: &'a str) -> &'a str {
-    if value.contains('@') {
+    if value.contains('+') {
         display_name(manifest, value)
     } else {
         value

@@ -100,7 +100,7 @@ impl Entry {
         hasher.update(format!("{declaration:?} {:?}", processor_features()).as_bytes());
         let digest = hasher.finalize().to_hex();
         let entry = Arc::new(Self {
-            id: format!("{}@{}", name_of(&launch.file), &digest[..16]),
+            id: format!("{}+{}", name_of(&launch.file), &digest[..16]),
             launch,
             declaration,
             idle: Mutex::new(vec![process]),
@@ -127,14 +127,14 @@ impl Entry {
         ))
     }
 
-    /// Returns the axis value, `NAME@DIGEST`.
+    /// Returns the axis value, `NAME+DIGEST`.
     pub fn id(&self) -> &str {
         &self.id
     }
 
     /// Returns the name: the file's stem in lower-case letters, digits and hyphens.
     pub fn name(&self) -> &str {
-        self.id.split_once('@').map_or(&self.id, |(name, _)| name)
+        self.id.split_once('+').map_or(&self.id, |(name, _)| name)
     }
 
     /// Returns the file as the user named it.

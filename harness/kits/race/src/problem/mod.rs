@@ -98,7 +98,7 @@ impl ProblemName {
         match self {
             Self::Quadratic => "quadratic",
             Self::Classifier(name, ..) => name,
-            Self::Own(id) => id.split_once('@').map_or(id, |(name, _)| name),
+            Self::Own(id) => id.split_once('+').map_or(id, |(name, _)| name),
         }
     }
 
@@ -117,7 +117,7 @@ impl<'de> Deserialize<'de> for ProblemName {
         if let Some((name, dataset, model)) = CLASSIFIERS.into_iter().find(|it| it.0 == text) {
             return Ok(Self::Classifier(name, dataset, model));
         }
-        if text.contains('@') {
+        if text.contains('+') {
             return Ok(Self::Own(text));
         }
         let names = CLASSIFIERS.map(|it| it.0).join("`, `");

@@ -1,0 +1,267 @@
+"""`reproduce race` with Python files, at size smoke: fairness, bad entries, caching and interruption."""
+
+from __future__ import annotations
+
+import json
+import os
+import re
+import shutil
+import signal
+import subprocess
+import sys
+import textwrap
+import time
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+ROOT = Path(__file__).parents[3]
+PROGRAM = os.environ.get("REPRODUCE_PROGRAM", "reproduce")
+RUST_ENTRIES = Path(os.environ.get("RUST_ENTRIES", ROOT / "target/release"))
+RACE = [PROGRAM, "race", "--size=smoke", f"--python={sys.executable}"]
+HEADER = 'import numpy as np\nRACE = "optimisers"\n'
+
+
+def write(name: str, source: str, header: str = HEADER) -> str:
+    Path(name).write_text(header + textwrap.dedent(source).lstrip("\n"))
+    return name
+
+
+def new(name: str, race: str) -> str:
+    subprocess.run([PROGRAM, "new", name, "--race", race], check=True)
+    return f"{name}.py"
+
+
+def race(*arguments: str) -> Any:
+    done = subprocess.run([*RACE, "--json", *arguments], capture_output=True, text=True, check=False)
+    assert done.returncode == 0, done.stderr
+    return json.loads(done.stdout)
+
+
+def scores(*arguments: str) -> dict[str, float]:
+    return {row["method"]: row["score"] for row in race(*arguments)["leaderboard"]}
+
+
+def refusal(*arguments: str) -> str:
+    done = subprocess.run([*RACE, "--quiet", *arguments], capture_output=True, text=True, check=False)
+    assert done.returncode == 2, done.stderr
+    return done.stderr
+
+
+@pytest.mark.parametrize(("name", "rust"), [("optimisers", "sgd"), ("decentralised", "diffusion")])
+def test_python_and_rust_give_the_same_bits(name: str, rust: str) -> None:
+    result = race(new("python", name), str(RUST_ENTRIES / rust))
+    curves = {
+        method: [point["error"] for point in result["curves"] if point["method"] == method]
+        for method in ("python", rust)
+    }
+    assert curves["python"] == curves[rust]
+    assert 0 < min(curves[rust]) < 0.5
+
+
+def test_a_baseline_under_another_name_ties_exactly() -> None:
+    source = """
+        TUNE = {"rate": ("log", RANGE)}
+        def method(problem, rate):
+            x, v = problem.start, 0
+            for t in range(problem.budget):
+                g = problem.gradient(x)[1]
+                v = 0.9 * v + g
+                x -= rate * (1 - t / problem.budget) * (g + 0.9 * v)
+            return x
+    """
+    baselines = (ROOT / "races/optimisers/src/baselines.rs").read_text()
+    (bounds,) = re.findall(r'"nesterov", nesterov, (.*)\),', baselines)
+    result = race(write("nesterov.py", source.replace("RANGE", bounds)))
+    (row,) = (row for row in result["comparisons"] if row["baseline"] == "nesterov")
+    assert (row["entry"], row["ratio"], row["verdict"]) == ("my-nesterov", 1, "tied")
+
+
+def test_a_global_variable_does_not_survive_a_run() -> None:
+    source = """
+        TUNE = {"rate": ("log", 0.1, 1)}
+        runs = []
+        def method(problem, rate):
+            runs.append(rate)
+            assert len(runs) == 1
+            return problem.start
+    """
+    assert scores(write("remembers.py", source))["remembers"] == 0
+
+
+def test_a_decoder_cannot_read_an_encoder_and_encoders_share_nothing() -> None:
+    source = """
+        import numpy as np
+        shared = {}
+        class Encoder:
+            def __init__(self, problem):
+                self.node = problem.node
+            def encode(self, gradient):
+                shared[self.node] = gradient
+                assert list(shared) == [self.node]
+                return b""
+        class Decoder:
+            def __init__(self, problem):
+                self.zeros = np.zeros(problem.dimension)
+            def decode(self, node, message):
+                return shared.get(node, self.zeros)
+    """
+    assert scores(write("leaks.py", source, ""))["leaks"] == 0
+
+
+def test_the_bit_packer_carries_a_working_compressor() -> None:
+    found = scores(new("signs", "compression"))
+    assert found["signs"] > 2 * found["dense"] > 0
+
+
+@pytest.mark.parametrize(
+    ("old", "mixing"),
+    [("x -= problem.gossip(x)", "x[:] = x.mean(axis=0)"), ("return x", "return 0 * x + x.mean(axis=0)")],
+)
+def test_mixing_nodes_for_free_is_refused(old: str, mixing: str) -> None:
+    file = Path(new("mixes", "decentralised"))
+    file.write_text(file.read_text().replace(old, mixing))
+    assert "mixes.py: refused: the method mixes nodes without communicating" in refusal("mixes.py")
+
+
+def test_a_batch_can_be_repeated() -> None:
+    source = """
+        def method(problem):
+            x = problem.start
+            first, again, second = problem.gradient(x), problem.gradient(x, batch=0), problem.gradient(x)
+            assert (first[1] == again[1]).all() and first[0] != second[0] == problem.gradient(x, batch=1)[0]
+            return x - 0.01 * first[1]
+    """
+    assert scores(write("repeats.py", source))["repeats"] > 0
+
+
+@pytest.mark.parametrize(
+    ("body", "message"),
+    [
+        ("return (", r"bad.py:4: SyntaxError"),
+        ("import no_such_package", r"bad.py:4: no module named `no_such_package`; install it"),
+        ("problem.gradient(np.zeros(3))", r"bad.py:4: the argument of `problem.gradient` has shape \(3,\); expected"),
+        ("problem.gradient(problem.start + 1j)", r"bad.py:4: .* has dtype complex128"),
+        ("problem.start", r"bad.py:3: the value returned by `method` is None"),
+        ("return 1 / 0", r"bad.py:4: ZeroDivisionError"),
+        ("raise SystemExit", r"bad.py:4: SystemExit"),
+        ("import os; os._exit(0)", r"bad.py: the process exited in the middle of a run"),
+        ("import ctypes; ctypes.string_at(0)", r"bad.py:4: the process crashed"),
+        ("while True: pass", r"bad.py:4: no response for 5 s"),
+    ],
+)
+def test_a_bad_method_gets_one_message_with_its_line(body: str, message: str) -> None:
+    errors = refusal(write("bad.py", f"def method(problem):\n    {body}\n"), "--timeout=5")
+    assert len(re.findall(message, errors)) == 1, errors
+    assert errors.startswith("bad.py"), errors
+
+
+@pytest.mark.parametrize(
+    ("source", "message"),
+    [
+        ("x = 1", "bad.py: `method` is not defined"),
+        ('TUNE = {"rate": ("log", 0, 1)}\ndef method(problem, rate): ...', "bad.py:3: invalid range"),
+        ('TUNE = {"rate": [1, 2]}\ndef method(problem, lr): ...', "bad.py:4: `method` must accept (problem, rate)"),
+        ('RACE = "optimizers"\ndef method(problem): ...', "did you mean `optimisers`?"),
+    ],
+)
+def test_a_bad_declaration_is_refused(source: str, message: str) -> None:
+    assert message in refusal(write("bad.py", source))
+
+
+def test_divergence_and_overspending_score_zero_and_printing_is_harmless() -> None:
+    write("diverges.py", 'print("banner")\ndef method(problem):\n    print("run")\n    return problem.start * np.nan')
+    write("overspends.py", "def method(problem):\n    while True:\n        problem.gradient(problem.start)")
+    result = race("diverges.py", "overspends.py")
+    assert [row["score"] for row in result["leaderboard"] if row["is_entry"]] == [0, 0]
+    assert "diverges diverged in 8 of 8 runs, which score 0." in result["warnings"]
+    assert "overspends exceeded the budget in 8 of 8 runs, which score 0." in result["warnings"]
+
+
+def test_editing_an_imported_module_or_a_data_file_reruns_only_the_entry() -> None:
+    write("step.txt", "0.001", "")
+    write("settings.py", "FACTOR = 1", "")
+    source = """
+        STEP = float(open("step.txt").read())
+        def method(problem):
+            from settings import FACTOR
+            return problem.start - FACTOR * STEP * problem.gradient(problem.start)[1]
+    """
+    seen = [scores(write("mine.py", source))["mine"]]
+    for name, text in [("settings.py", "FACTOR = 2"), ("step.txt", "0.002")]:
+        write(name, text, "")
+        assert " 8 to run" in subprocess.run([*RACE, "--plan", "mine.py"], capture_output=True, check=True).stdout.decode()
+        seen.append(scores("mine.py")["mine"])
+    assert 0 < seen[0] < seen[1] < seen[2]
+    assert not Path("__pycache__").exists()
+
+    # The results outlive the file.
+    Path("mine.py").unlink()
+    subprocess.run([PROGRAM, "export", "mine", "--format", "latex", "latex"], check=True)
+    assert f"mine & {seen[2]:.2f}" in Path("latex/tables/leaderboard.tex").read_text()
+
+
+@pytest.mark.parametrize("name", ["optimisers", "compression"])
+def test_the_range_test_finds_the_scale_of_a_problem(name: str) -> None:
+    shutil.copy(ROOT / "examples/races/regression.py", ".")
+    found = scores(name, "--problem", "regression.py")
+    # Step sizes of about 1e-6 are needed, far below the declared ranges.
+    assert found["nesterov" if name == "optimisers" else "top-k"] > 0.5
+
+
+def test_a_bad_problem_is_blamed_and_not_the_method() -> None:
+    source = (ROOT / "examples/races/regression.py").read_text().replace("residual / 32", "residual[:, None]")
+    errors = refusal(new("good", "optimisers"), "--problem", write("problem.py", source, ""))
+    assert re.match(r"problem.py:\d+: the gradient returned by `gradient` has shape \(20, 1\)", errors), errors
+    assert "has fixed problems" in refusal("decentralised", "--problem", "problem.py")
+
+
+def is_alive(pid: str) -> bool:
+    try:
+        return Path(f"/proc/{pid}/stat").read_text().split()[2] != "Z"
+    except OSError:
+        return False
+
+
+@pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGKILL])
+def test_a_signal_leaves_no_process_and_the_race_resumes(number: int) -> None:
+    source = f"""
+        import os, time
+        def method(problem):  # Signal {number}
+            with open("runs", "a+") as log:
+                log.write(f"{{os.getpid()}} {{os.getppid()}}\\n")
+            if len(open("runs").readlines()) == 4:
+                time.sleep(1000)
+            return problem.start
+    """
+    process = subprocess.Popen([*RACE, "--jobs=1", write("slow.py", source)])
+    log = Path("runs")
+    while not log.exists() or len(log.read_text().splitlines()) < 4:
+        assert process.poll() is None
+        time.sleep(0.05)
+    process.send_signal(number)
+    assert process.wait() in (130, -signal.SIGKILL)
+    pids = log.read_text().split()
+    for _ in range(600):
+        if not any(map(is_alive, pids)):
+            break
+        time.sleep(0.05)
+    assert not any(map(is_alive, pids))
+    race("slow.py")
+    # Three of the eight runs had finished. Results are written in batches, so a kill may lose some.
+    runs = len(log.read_text().splitlines())
+    assert runs == 9 if number == signal.SIGINT else 9 <= runs <= 12
+
+
+def test_until_decided_adds_replicates_up_to_the_last_look() -> None:
+    result = race(new("sgd", "optimisers"), "--until-decided", "--set=problem=quadratic")
+    assert result["replicates"] in (4, 8, 16)
+    assert "Undecided" not in result["answer"] or result["replicates"] == 16
+
+
+def test_the_entries_in_the_manual_run() -> None:
+    lion, half = re.findall(r"(?s)```python\n(.*?)```", (ROOT / "docs/races.md").read_text(encoding="utf-8"))
+    assert scores(write("lion.py", lion, ""))["lion"] > 0
+    found = scores(write("half.py", half, ""))
+    assert found["half"] > found["dense"]

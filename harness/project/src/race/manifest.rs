@@ -57,7 +57,10 @@ impl Field<'_> {
         if let Some(problem) = self.problem {
             replace_problems(&mut manifest, race, problem)?;
         }
-        manifest["experiment"][0]["analysis"] = json!(self.notes());
+        let notes = self.notes();
+        if !notes.is_empty() {
+            manifest["experiment"][0]["analysis"] = json!(notes);
+        }
 
         let mut lines = Vec::new();
         for entry in self.entries() {

@@ -228,15 +228,15 @@ impl Project {
     /// Returns the folder to which the papers' own runs report. In a project, they replace the committed reports.
     pub(crate) fn own_reports(&self, size: Size) -> PathBuf {
         match &self.installed {
-            Some(places) => places.reports.join(size.name()),
+            Some(installed) => installed.reports.join(size.name()),
             None => self.reports(size),
         }
     }
 
     /// Returns the parent of `scratch`.
     pub(crate) fn scratch_parent(&self) -> &Path {
-        let places = self.installed.as_ref();
-        places.map_or(&self.root, |places| &places.reports)
+        let installed = self.installed.as_ref();
+        installed.map_or(&self.root, |installed| &installed.reports)
     }
 
     /// Returns the folder for variants and uncommitted sizes.
@@ -251,8 +251,8 @@ impl Project {
 
     /// Returns the default folder of the website.
     pub fn site_folder(&self) -> PathBuf {
-        let places = self.installed.as_ref();
-        places.map_or_else(|| self.root.join("scratch/site"), Installation::site)
+        let installed = self.installed.as_ref();
+        installed.map_or_else(|| self.root.join("scratch/site"), Installation::site)
     }
 
     /// Returns the commit of the sources, and whether the working tree differs from it.

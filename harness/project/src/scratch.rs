@@ -105,14 +105,14 @@ mod tests {
     #[test]
     fn what_a_killed_process_left_is_cleared_and_nothing_else() {
         let store = harness_testkit::tempfile::tempdir().expect("a folder");
-        let place = |name: &str| store.path().join(name);
+        let inside = |name: &str| store.path().join(name);
         for folder in [
             "verify-7/store/segments",
             "verify-7-0",
             "verify-notes",
             "verify-8/mine",
         ] {
-            fs::create_dir_all(place(folder)).expect("a new folder");
+            fs::create_dir_all(inside(folder)).expect("a new folder");
         }
         let living = Scratch::new(store.path(), &Silent::default()).expect("a new folder");
         let other = Scratch::new(store.path(), &Silent::default()).expect("another one");
@@ -121,8 +121,8 @@ mod tests {
             living.path().is_dir()
                 && fs::read_dir(other.path()).is_ok_and(|mut d| d.next().is_none())
         );
-        assert!(!place("verify-7").exists() && !place("verify-7-0").exists());
-        assert!(place("verify-notes").exists() && place("verify-8/mine").exists());
+        assert!(!inside("verify-7").exists() && !inside("verify-7-0").exists());
+        assert!(inside("verify-notes").exists() && inside("verify-8/mine").exists());
         let path = other.path().to_owned();
         drop(other);
         assert!(!path.exists());

@@ -91,8 +91,8 @@ fn pictures_of(project: &Project, entry: &IndexEntry<'_>) -> Result<Pictures> {
     let mut pictures = Pictures::new();
     for size in entry.results.keys() {
         let numbers = numbers(&committed_results(project, entry.manifest, *size)?)?;
-        let place = |(name, numbers)| (format!("reports/{size}/{slug}/{name}"), numbers);
-        pictures.extend(numbers.into_iter().map(place));
+        let with_path = |(name, numbers)| (format!("reports/{size}/{slug}/{name}"), numbers);
+        pictures.extend(numbers.into_iter().map(with_path));
     }
     Ok(pictures)
 }

@@ -7,8 +7,8 @@ use harness_core::{Size, claims};
 use harness_engine::{join, par_map};
 use harness_report::Provenance;
 
+use super::destination::Destination;
 use super::outcome::{PaperRun, RunOutcome};
-use super::places::Destination;
 use super::writing::Written;
 use crate::committed::committed_origin;
 use crate::error::error_text;
@@ -50,7 +50,7 @@ pub(super) fn conclude(
     for ((selected, written), committed) in selection.papers.into_iter().zip(written).zip(committed)
     {
         let Written {
-            place,
+            folder,
             report,
             findings,
             tables,
@@ -78,7 +78,7 @@ pub(super) fn conclude(
         let tables = tables.and_then(|()| provenance.write(&destination.tables_folder(slug)));
         unwritten = unwritten.or(tables.err());
         if destination.is_committed && size == Size::Paper {
-            provenance.write(&place)?;
+            provenance.write(&folder)?;
         }
         // A changed grid only has to meet the requirements of the smallest size.
         let strictness = if selected.is_changed || request.until_decided {
@@ -100,7 +100,7 @@ pub(super) fn conclude(
             committed,
             is_own: destination.is_committed,
             replaced: replaced.clone(),
-            folder: place,
+            folder,
         };
         // A paper's own run has just overwritten the committed verdicts.
         if destination.is_committed || request.fail_on_change {

@@ -1,9 +1,9 @@
 //! Runs cells, judges claims and writes reports.
 
 mod conclude;
+mod destination;
 mod last;
 mod outcome;
-mod places;
 mod writing;
 
 use std::path::PathBuf;
@@ -13,8 +13,8 @@ use harness_core::Cell;
 use harness_engine::{Engine, Execution, Plan, join};
 
 use self::conclude::conclude;
+use self::destination::Destination;
 pub use self::outcome::{PaperRun, RunOutcome, RunPlan};
-use self::places::Destination;
 use crate::error::usage_error;
 use crate::estimates::estimate;
 use crate::execution::{Executed, execute, threads};
@@ -33,7 +33,7 @@ impl Project {
         }
         let (runner, mut selection) = Runner::open(self, request)?;
         let destination = Destination::new(self, request, &selection);
-        destination.check_places()?;
+        destination.check_folders()?;
         let is_sound = runner.report_store();
         let cells = selection.take_cells();
         let mut executed = runner.execute(&runner.plan(&selection, cells)?, Some(&destination))?;

@@ -7,7 +7,7 @@ use harness_core::{Outcome, RunTable};
 use harness_engine::{Execution, join};
 use harness_report::{Context, JudgedClaim, Origin, Report, ReportError, Results, write_parquet};
 
-use super::places::Destination;
+use super::destination::Destination;
 use crate::committed::{committed_origin, context, method};
 use crate::selection::Selected;
 use crate::variant;
@@ -15,7 +15,7 @@ use crate::variant;
 /// A paper's written report.
 pub(super) struct Written {
     /// The folder of its report.
-    pub(super) place: PathBuf,
+    pub(super) folder: PathBuf,
     pub(super) report: Report,
     pub(super) findings: Vec<JudgedClaim>,
     /// The outcome of writing the Parquet tables.
@@ -36,7 +36,7 @@ impl Destination<'_> {
         let (slug, size) = (paper.slug, self.request.size);
         let empty = RunTable::default();
         let table = execution.tables.get(slug).unwrap_or(&empty);
-        let place = self.place(slug, table);
+        let folder = self.report_folder(slug, table);
         let report = || {
             let context = if self.is_committed {
                 context(self.project, manifest, size)?
@@ -47,24 +47,24 @@ impl Destination<'_> {
                 }
             };
             let results = Results::of_runs(manifest, paper.checks, size, table, &context);
-            let origin = if self.is_committed && place.starts_with(&self.folder) {
-                committed_origin(self.project, &place, slug, size)
+            let origin = if self.is_committed && folder.starts_with(&self.folder) {
+                committed_origin(self.project, &folder, slug, size)
             } else {
                 Origin {
                     command: variant::command(self.project, slug, self.request),
                     root_seed,
                     also: None,
-                    method: method(self.project, &place),
+                    method: method(self.project, &folder),
                 }
             };
-            results.write(&place, &origin)?;
+            results.write(&folder, &origin)?;
             anyhow::Ok((results.report, results.claims))
         };
         let tables = || write_parquet(&self.tables_folder(slug), table);
         let (tables, results) = join(tables, report);
         let (report, findings) = results?;
         Ok(Written {
-            place,
+            folder,
             report,
             findings,
             tables,
@@ -72,20 +72,20 @@ impl Destination<'_> {
     }
 
     /// Returns the folder of a paper's report. A run in which every cell failed does not replace a committed report.
-    fn place(&self, slug: &str, table: &RunTable) -> PathBuf {
-        let (place, size) = (self.folder.join(slug), self.request.size);
+    fn report_folder(&self, slug: &str, table: &RunTable) -> PathBuf {
+        let (folder, size) = (self.folder.join(slug), self.request.size);
         let failed = |outcome: &Outcome| matches!(outcome, Outcome::Failed { .. });
         let is_lost = table.runs().iter().all(|run| failed(&run.outcome));
         let is_better = |report: Report| !report.cells.iter().all(|row| failed(&row.outcome));
         let is_own = self.folder == self.project.own_reports(size);
-        if !(is_lost && is_own && Report::read(&place).is_ok_and(is_better)) {
-            return place;
+        if !(is_lost && is_own && Report::read(&folder).is_ok_and(is_better)) {
+            return folder;
         }
-        let place = self.project.scratch(size).join(slug);
+        let folder = self.project.scratch(size).join(slug);
         self.project.warn(&format!(
             "every cell of {slug} failed; its committed report is kept, and this one is in {}",
-            place.display()
+            folder.display()
         ));
-        place
+        folder
     }
 }

@@ -26,12 +26,12 @@ pub(crate) fn command(project: &Project, slug: &str, request: &RunRequest) -> St
     }
     let size = request.size;
     let mut flags = request.flags();
-    let mut place = slug.to_owned();
+    let mut target = slug.to_owned();
     if let Some(experiment) = &request.experiment {
-        place = format!("{slug}/{experiment}");
+        target = format!("{slug}/{experiment}");
         flags.drain(..2);
     }
-    let command = format!("{} run {place} --size {size}", project.call());
+    let command = format!("{} run {target} --size {size}", project.call());
     flags.iter().fold(command, |command, word| {
         format!("{command} {}", quoted(word))
     })
@@ -56,8 +56,8 @@ pub(crate) const PREFIX: &str = "variant-";
 
 /// Returns the folders of a variant's reports, smallest size first.
 pub(crate) fn folders(root: &Path, name: &str) -> Vec<PathBuf> {
-    let place = |size: Size| root.join("scratch").join(size.name());
-    let folders = Size::ALL.map(|size| place(size).join(format!("{PREFIX}{name}")));
+    let parent = |size: Size| root.join("scratch").join(size.name());
+    let folders = Size::ALL.map(|size| parent(size).join(format!("{PREFIX}{name}")));
     folders.into_iter().filter(|path| path.is_dir()).collect()
 }
 
@@ -171,13 +171,13 @@ fn read(path: &Path) -> Option<RunRequest> {
         let copy = path.with_file_name(copy);
         copy.to_str()?.clone_into(&mut words[flag + 1]);
     }
-    for place in 1..words.len() {
-        if words[place - 1] == "--data" {
+    for index in 1..words.len() {
+        if words[index - 1] == "--data" {
             // Resolve the tables relative to the record, since the project may have moved.
-            let (name, copy) = words[place].split_once('=')?;
+            let (name, copy) = words[index].split_once('=')?;
             let (_, below) = copy.rsplit_once(&format!("/{VARIANTS}/"))?;
             let copy = path.with_file_name(below);
-            words[place] = format!("{name}={}", copy.to_str()?.replace(',', "\\,"));
+            words[index] = format!("{name}={}", copy.to_str()?.replace(',', "\\,"));
         }
     }
     RunRequest::from_words(words).ok()

@@ -52,10 +52,10 @@ impl<'a> Destination<'a> {
     }
 
     /// Rejects folders that hold something other than a report.
-    pub(super) fn check_places(&self) -> Result<()> {
+    pub(super) fn check_folders(&self) -> Result<()> {
         for slug in &self.slugs {
-            let place = self.folder.join(slug);
-            check_place(&place).or_else(|error| usage_error(error.to_string()))?;
+            let folder = self.folder.join(slug);
+            check_place(&folder).or_else(|error| usage_error(error.to_string()))?;
         }
         Ok(())
     }
@@ -63,8 +63,8 @@ impl<'a> Destination<'a> {
     /// Rejects folders that are read-only or full.
     pub(super) fn check_writable(&self) -> Result<()> {
         let slugs = self.slugs.iter();
-        let mut refusals = slugs.filter_map(|slug| unwritable(&self.folder.join(slug)));
-        match (refusals.next(), &self.request.out) {
+        let mut reasons = slugs.filter_map(|slug| unwritable(&self.folder.join(slug)));
+        match (reasons.next(), &self.request.out) {
             (None, _) => Ok(()),
             (Some(reason), Some(out)) => usage_error(format!("--out {}: {reason}", out.display())),
             (Some(reason), None) => bail!("cannot write into {}: {reason}", self.folder.display()),

@@ -224,9 +224,14 @@ fn add(total: &mut Counts, more: Counts) {
 
 /// Formats the counts of main and other claims, leaving out an empty group.
 fn totals(main: &Counts, other: &Counts, other_text: String) -> Option<String> {
+    let other_name = if main.total() == 0 {
+        "Claims"
+    } else {
+        "Other claims"
+    };
     let groups = [
         ("Main claims", main, main.to_string()),
-        ("Other claims", other, other_text),
+        (other_name, other, other_text),
     ];
     let groups = groups
         .into_iter()
@@ -270,6 +275,9 @@ pub(crate) fn citation(manifest: &Manifest) -> String {
     let year = paper.year.to_string();
     let venue = if paper.year == 0 || paper.venue.contains(&year) {
         paper.venue.clone()
+    } else if paper.venue.ends_with(|c: char| c.is_ascii_digit()) {
+        // The year must not run into page numbers.
+        format!("{}, {year}", paper.venue)
     } else {
         format!("{} {year}", paper.venue)
     };

@@ -102,8 +102,8 @@ fn report_problems(project: &Project, loaded: &LoadedPaper, size: Size) -> Resul
             "reports/{size}/{slug} has different cells than the manifest; {command}"
         ));
     }
-    let wrong = results.problems(size).into_iter();
-    problems.extend(wrong.map(|problem| format!("{slug} at size {size}: {problem}")));
+    let found = results.problems(size).into_iter();
+    problems.extend(found.map(|problem| format!("{slug} at size {size}: {problem}")));
     if size == Size::Paper {
         let provenance = Provenance::read(&folder)?;
         if !provenance.stands_for(&project.source_digest(slug)) {

@@ -39,6 +39,18 @@ bench-peers *ARGS:
     python3 harness/performance/peers/run.py {{ARGS}}
     cargo reproduce report
 
+# Time a race's first look, a rerun after an edit, and one oracle call; needs python3 with NumPy.
+bench-races:
+    #!/usr/bin/env bash
+    set -euo pipefail
+    cargo build --release --bin reproduce
+    cargo bench -p kit-race --bench entry -- --noplot
+    folder=$(mktemp -d) && cp examples/races/lion.py "$folder" && cd "$folder"
+    race() { XDG_CACHE_HOME="$folder" "{{justfile_directory()}}/target/release/reproduce" race lion.py --quiet; }
+    time race
+    echo "# edited" >> lion.py
+    time race
+
 # Count instructions and hold them against their limits; needs valgrind.
 instructions:
     bash .ci/instructions

@@ -87,6 +87,20 @@ jobs:
             texlive-latex-base texlive-latex-recommended texlive-pictures python3-numpy
       - run: bash .ci/latex
 
+  # The race examples that need PyTorch.
+  pytorch:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v6
+      - run: rustup show
+      - run: python3 -m venv /tmp/env && /tmp/env/bin/pip install numpy torch
+      - run: |
+          for files in "adamw.py" "optimisers --problem convnet.py" "compression --problem convnet.py"; do
+            # shellcheck disable=SC2086
+            (cd examples/races && cargo reproduce race $files --size smoke --python /tmp/env/bin/python)
+          done
+
   # What programs that use the crates must know before the next release.
   interfaces:
     runs-on: ubuntu-24.04

@@ -154,7 +154,7 @@ def test_a_batch_can_be_repeated() -> None:
 def test_a_bad_method_gets_one_message_with_its_line(body: str, message: str) -> None:
     errors = refusal(write("bad.py", f"def method(problem):\n    {body}\n"), "--timeout=5")
     assert len(re.findall(message, errors)) == 1, errors
-    assert errors.startswith("bad.py"), errors
+    assert errors.startswith("error: bad.py"), errors
 
 
 @pytest.mark.parametrize(
@@ -191,7 +191,9 @@ def test_editing_an_imported_module_or_a_data_file_reruns_only_the_entry() -> No
     seen = [scores(write("mine.py", source))["mine"]]
     for name, text in [("settings.py", "FACTOR = 2"), ("step.txt", "0.002")]:
         write(name, text, "")
-        assert " 8 to run" in subprocess.run([*RACE, "--plan", "mine.py"], capture_output=True, check=True).stdout.decode()
+        assert (
+            " 8 to run" in subprocess.run([*RACE, "--plan", "mine.py"], capture_output=True, check=True).stdout.decode()
+        )
         seen.append(scores("mine.py")["mine"])
     assert 0 < seen[0] < seen[1] < seen[2]
     assert not Path("__pycache__").exists()
@@ -213,7 +215,7 @@ def test_the_range_test_finds_the_scale_of_a_problem(name: str) -> None:
 def test_a_bad_problem_is_blamed_and_not_the_method() -> None:
     source = (ROOT / "examples/races/regression.py").read_text().replace("residual / 32", "residual[:, None]")
     errors = refusal(new("good", "optimisers"), "--problem", write("problem.py", source, ""))
-    assert re.match(r"problem.py:\d+: the gradient returned by `gradient` has shape \(20, 1\)", errors), errors
+    assert re.match(r"error: problem.py:\d+: the gradient returned by `gradient` has shape \(20, 1\)", errors), errors
     assert "has fixed problems" in refusal("decentralised", "--problem", "problem.py")
 
 

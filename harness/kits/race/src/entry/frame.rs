@@ -10,7 +10,7 @@ pub const MAX_PAYLOAD: usize = 256 << 20;
 
 const HEADER: usize = 16;
 
-/// What a frame means. `runtime.py` uses the same numbers.
+/// What a frame means. `runtime/frames.py` uses the same numbers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {
     /// From the entry, once: its [`Declaration`](super::Declaration) as JSON.

@@ -18,9 +18,15 @@ const POLL: Duration = Duration::from_millis(50);
 /// How long a dying process gets to say why.
 const GRACE: Duration = Duration::from_secs(2);
 
-/// The runtime travels in an environment variable, so that nothing is written to disk. The current
-/// folder is taken off the module path first, because its files could shadow the standard library.
-const BOOTSTRAP: &str = "import os, sys; sys.path[:] = filter(None, sys.path); exec(os.environ.pop('REPRODUCE_RUNTIME'))";
+/// The Python runtime: the script that installs the modules, and the modules in import order.
+const BOOTSTRAP: &str = include_str!("../../runtime/__init__.py");
+const MODULES: [(&str, &str); 5] = [
+    ("frames", include_str!("../../runtime/frames.py")),
+    ("errors", include_str!("../../runtime/errors.py")),
+    ("problems", include_str!("../../runtime/problems.py")),
+    ("loading", include_str!("../../runtime/loading.py")),
+    ("runs", include_str!("../../runtime/runs.py")),
+];
 
 /// Returns an error if the race is being interrupted.
 pub(super) type CheckStop<'a> = &'a dyn Fn() -> Result<(), CellError>;
@@ -72,7 +78,7 @@ impl Process {
                 "method"
             };
             command.args(["-c", BOOTSTRAP, role]).arg(&launch.file);
-            command.env("REPRODUCE_RUNTIME", include_str!("runtime.py"));
+            command.env("REPRODUCE_RUNTIME", serde_json::json!(MODULES).to_string());
         }
         let connect = || {
             let (ours, theirs) = UnixStream::pair()?;

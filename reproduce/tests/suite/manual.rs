@@ -26,6 +26,21 @@ const SKIPPED: [(&str, &str); 9] = [
     ("data import ", "needs a downloaded dataset"),
 ];
 
+/// The pages and commands that need NumPy, which a clone's tests must not require.
+const NEEDS_NUMPY: [&str; 3] = ["workers.md", "lion", "regression.py"];
+
+fn has_numpy() -> bool {
+    let output = Command::new("python3")
+        .args(["-c", "import numpy"])
+        .output();
+    let found = output.is_ok_and(|output| output.status.success());
+    assert!(
+        found || std::env::var_os("REQUIRE_NUMPY").is_none(),
+        "NumPy is missing"
+    );
+    found
+}
+
 /// Stands for `reproduce`: makes runs small. A plan runs nothing, and a paper from `new` is small already.
 const SMALL: &str = r#"
 case " $* " in *" --plan "*) exec "$REPRODUCE" "$@" ;; esac
@@ -148,7 +163,16 @@ fn run_page(path: &Path, failures: &mut String) -> usize {
     script(&tools, "reproduce", SMALL);
     script(&tools, "cargo", "[ \"$1\" = reproduce ] && exec \"$@\"");
     let mut count = 0;
+    let has_numpy = has_numpy();
     for command in commands(&page) {
+        let line = format!(
+            "{} {command}",
+            path.file_name().unwrap_or_default().display()
+        );
+        if !has_numpy && NEEDS_NUMPY.iter().any(|text| line.contains(text)) {
+            eprintln!("skipped without NumPy: {command}");
+            continue;
+        }
         if SKIPPED.iter().any(|(text, _)| command.contains(text)) {
             continue;
         }

@@ -41,11 +41,13 @@ fn links_in_written_pages_lead_somewhere() {
         "docs/glossary.md",
         "docs/manifest.md",
         "docs/methodology.md",
+        "docs/races.md",
         "docs/scaling.md",
         "docs/tables.md",
         "docs/workers.md",
         "docs/yours.md",
         "examples/README.md",
+        "examples/races/README.md",
         "examples/python-paper/README.md",
         "reports/README.md",
     ];

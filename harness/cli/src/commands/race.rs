@@ -1,8 +1,8 @@
 //! `reproduce race`: runs a race and prints its leaderboard.
 
 use anyhow::{Result, bail};
-use harness_project::Project;
 use harness_project::race::{Leaderboard, curves};
+use harness_project::{Project, Size};
 use serde_json::json;
 
 use super::plan::print_plan;
@@ -43,7 +43,11 @@ pub(crate) fn race(session: &Session, arguments: RaceArguments) -> Result<Status
         "comparisons": board.comparisons, "warnings": warnings, "curves": curves(&results),
     });
     let mut lines = vec![leaderboard_text(&results, &board)];
-    if board.can_decide {
+    if paper.size == Size::Smoke {
+        lines.push(
+            "Size smoke only checks that the code runs; its results mean nothing.".to_owned(),
+        );
+    } else if board.can_decide {
         lines.push("Add --until-decided to this command to run more replicates.".to_owned());
     }
     for entry in race

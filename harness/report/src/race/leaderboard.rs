@@ -322,13 +322,16 @@ fn leader_answer(manifest: &Manifest, leader: &Standing, rows: &[Comparison]) ->
         .map(|row| display_name(manifest, &row.baseline))
         .collect();
     let name = display_name(manifest, &leader.id);
-    match close.as_slice() {
-        [] => format!(
-            "Which method is best? The leader is {name}. It is significantly ahead of all others."
-        ),
-        _ => format!(
-            "Which method is best? The leader is {name}, but its lead over {} is not significant.",
-            close.join(" and ")
-        ),
-    }
+    let others = match close.as_slice() {
+        [] => {
+            return format!(
+                "Which method is best? The leader is {name}. It is significantly ahead of all others."
+            );
+        }
+        [only] => (*only).to_owned(),
+        [rest @ .., last] => format!("{} and {last}", rest.join(", ")),
+    };
+    format!(
+        "Which method is best? The leader is {name}, but its lead over {others} is not significant."
+    )
 }

@@ -32,6 +32,12 @@ _CLASS_ID = re.compile(r"[0-9a-f]{32}")
 _TEMPLATE = '''\
 """Written by `reproduce.race` for Python {version}."""
 
+import os
+import sys
+
+# This file must not shadow a module of the same name, such as `copy` or `random`.
+sys.path[:] = [path for path in sys.path if path != os.path.dirname(os.path.abspath(__file__))]
+
 import base64
 import pickle
 
@@ -86,9 +92,13 @@ class _StablePickler(cloudpickle.Pickler):  # type: ignore[misc]  # cloudpickle 
     """Leaves out what differs between two sessions with the same code."""
 
     def reducer_override(self, obj: object) -> Any:
-        if isinstance(obj, types.CodeType) and _NOTEBOOK_CELL.fullmatch(obj.co_filename):
-            # A cell's file name holds the kernel's process id.
-            return self.dispatch_table[types.CodeType](obj.replace(co_filename="<notebook>"))
+        if isinstance(obj, types.CodeType):
+            # Tracebacks need the file name, which newer versions of cloudpickle drop. That of a notebook
+            # cell holds the kernel's process id.
+            file = "notebook cell" if _NOTEBOOK_CELL.fullmatch(obj.co_filename) else obj.co_filename
+            constructor, fields = self.dispatch_table[types.CodeType](obj)
+            names = (obj.co_filename, "<dynamic-code>")
+            return constructor, tuple(file if isinstance(item, str) and item in names else item for item in fields)
         reduced = super().reducer_override(obj)
         if isinstance(obj, type) and isinstance(reduced, tuple):
             # cloudpickle tags each class with a random id, which only matters across several pickles.

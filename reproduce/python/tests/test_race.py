@@ -5,6 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
+import numpy as np
 import pytest
 
 import reproduce
@@ -32,6 +33,21 @@ def test_a_function_races_and_ties_with_its_copy() -> None:
     assert len(figure.axes) == result.curves.select("problem", "budget").n_unique()
     assert all(len(axes.lines) == result.leaderboard.height for axes in figure.axes)
     assert any("plain-sgd" in file.read_text() for file in result.export("latex"))
+
+
+def test_classes_race_as_a_compressor() -> None:
+    class Half:
+        def __init__(self, problem: Any) -> None:
+            pass
+
+        def encode(self, gradient: Any) -> bytes:
+            return bytes(gradient.astype(np.float16).tobytes())
+
+        def decode(self, node: int, message: bytes) -> Any:
+            return np.frombuffer(message, np.float16).astype(np.float64)
+
+    result = reproduce.race("compression", (Half, Half), size="smoke", jobs=1)
+    assert result.leaderboard.filter(method="half")["score"].item() > 0
 
 
 def test_a_second_race_is_cached() -> None:

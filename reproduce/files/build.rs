@@ -1,28 +1,31 @@
 //! Packs the files that the installed program needs.
 
+mod revision;
+
 use std::error::Error;
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
-use std::process::Command;
 use std::{env, io};
 
 use flate2::Compression;
 use flate2::write::GzEncoder;
+use revision::{git, head_files};
 
 /// Files at the root besides pages and licences: what a workspace of the user's own takes over.
 const AT_ROOT: [&str; 3] = ["Cargo.toml", "Cargo.lock", "rust-toolchain.toml"];
 const FOLDERS: [&str; 6] = ["datasets", "docs", "examples", "papers", "races", "reports"];
 /// Below `papers`, only these: the program has the manifests and the code already.
 const PAGE: &str = "md";
-/// What only a new release changes. A run in a checkout rewrites reports; if these were watched, the
-/// next command would link the program again.
+/// Files that change with a release, watched in addition to git's `HEAD`. Reports are not watched: a run
+/// in a checkout rewrites them, and the next command would link the program again.
 const WATCHED: [&str; 3] = ["Cargo.toml", "datasets/README.md", "reports/README.md"];
 
 fn main() -> Result<(), Box<dyn Error>> {
     let root = Path::new("../..").canonicalize()?;
-    // What is not there would count as changed by every build.
+    // Cargo treats a missing file as changed in every build.
     let watched = WATCHED.map(|file| root.join(file));
-    for file in watched.iter().filter(|file| file.is_file()) {
+    let watched = watched.into_iter().filter(|file| file.is_file());
+    for file in watched.chain(head_files(&root)) {
         println!("cargo::rerun-if-changed={}", file.display());
     }
     println!("cargo::rerun-if-changed=build.rs");
@@ -120,16 +123,4 @@ fn repository(root: &Path) -> String {
         Some((_, host)) if scheme.starts_with("http") => format!("{scheme}://{host}/{path}"),
         _ => address.clone(),
     }
-}
-
-/// What git says of the repository; nothing where there is none.
-fn git(root: &Path, arguments: &[&str]) -> String {
-    let output = Command::new("git")
-        .arg("-C")
-        .arg(root)
-        .args(arguments)
-        .output();
-    let output = output.ok().filter(|output| output.status.success());
-    let text = output.map(|output| String::from_utf8_lossy(&output.stdout).trim().to_owned());
-    text.unwrap_or_default()
 }

@@ -104,7 +104,7 @@ pub fn submit(project: &Project, request: &SubmitRequest) -> Result<Submission> 
     } else {
         cluster(&request.options, shards.len())?
     };
-    variant::record(&store, &datasets, &run)?;
+    variant::record(project, &datasets, &run)?;
     let papers = selection.papers.iter().map(|selected| selected.paper.slug);
     let file = shards::write(project, &store, &run, papers, &shards)?;
     let jobs = Jobs {

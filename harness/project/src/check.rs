@@ -22,6 +22,8 @@ pub struct Checked {
     pub cells: usize,
     /// One message per problem.
     pub problems: Vec<String>,
+    /// Weaknesses of claims as evidence, which do not prevent a run.
+    pub warnings: Vec<String>,
     /// Papers whose verdicts have not been tested under other root seeds.
     pub without_stability: Vec<&'static str>,
 }
@@ -46,12 +48,13 @@ fn check(project: &Project, slugs: &[String]) -> Result<Checked> {
             Err(error) => problems.push(error.to_string()),
         }
     }
-    let mut unmeasured = Vec::new();
+    let (mut unmeasured, mut warnings) = (Vec::new(), Vec::new());
     for loaded in &papers {
         let slug = loaded.paper.slug;
         let file = project.manifest_name(slug);
         let evidence = manifest::evidence(&loaded.paper, &file);
-        problems.extend(evidence.err().map(|found| found.to_string()));
+        let found = evidence.err().into_iter().flat_map(|found| found.0);
+        warnings.extend(found.map(|one| one.to_string().replacen("error: ", "warning: ", 1)));
         for size in COMMITTED {
             problems.extend(report_problems(project, loaded, size)?);
             match stability::state(project, loaded, size)? {
@@ -73,6 +76,7 @@ fn check(project: &Project, slugs: &[String]) -> Result<Checked> {
         claims,
         cells,
         problems,
+        warnings,
         without_stability: unmeasured,
     })
 }

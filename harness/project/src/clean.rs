@@ -9,11 +9,12 @@ use harness_core::seeds::ROOT_SEED;
 use harness_core::{Size, user_file};
 use harness_engine::{Cleaned, Engine, Identity, Key, Store, Work};
 
-use crate::error::usage_error;
+use crate::error::{error_text, usage_error};
 use crate::layout::{VARIANTS, pending_plans};
 use crate::project::Project;
 use crate::request::RunRequest;
 use crate::selection::{planned, select};
+use crate::variant::Record;
 use crate::{own_data, variant};
 
 /// What cleaning removed.
@@ -29,7 +30,8 @@ pub struct Cleanup {
 }
 
 impl Project {
-    /// Deletes all cached results or, if `stale`, those that no paper or recorded variant needs.
+    /// Deletes all cached results or, if `stale`, those that no paper or recorded variant needs. Results
+    /// that cannot be judged from here, such as those of another project, are not stale.
     ///
     /// `clean_shards` removes the files of finished cluster jobs from the store and counts them.
     /// Pass `harness_cluster::clean_shards`, or `|_| Ok(0)` to keep them.
@@ -43,10 +45,11 @@ impl Project {
         let before = installed.map(|installed| (installed, installed.size()));
         let store = if stale {
             let wanted = wanted(self, &directory)?;
-            Store::clean_stale(
+            Store::clean_stale_except(
                 &directory,
                 |key| wanted.keys.contains(key),
                 &wanted.unfinished,
+                Some(&|cell: &Identity| wanted.is_unknown(cell)),
             )?
         } else {
             Store::clean(&directory)?
@@ -87,7 +90,7 @@ fn remove_unused_data(store: &Path) -> Result<()> {
         let digest = name.strip_prefix(own_data::PREFIX).unwrap_or_default();
         let is_ours = digest.len() == 12 && digest.bytes().all(|digit| digit.is_ascii_hexdigit());
         let folder = format!("/{name}/");
-        let mut data = recorded.iter().flat_map(|(_, request)| &request.data);
+        let mut data = recorded.iter().flat_map(|record| &record.request.data);
         let is_read = data.any(|given| given.contains(&folder));
         if is_ours && !is_read && entry.file_type().is_ok_and(|kind| kind.is_dir()) {
             // A leftover folder is harmless. Links are not followed.
@@ -99,8 +102,8 @@ fn remove_unused_data(store: &Path) -> Result<()> {
 
 /// Removes the records of all variants.
 fn forget_variants(store: &Path) -> Result<()> {
-    for (record, request) in variant::recorded(store)? {
-        fs::remove_file(&record).with_context(|| record.display().to_string())?;
+    for Record { path, request, .. } in variant::recorded(store)? {
+        fs::remove_file(&path).with_context(|| path.display().to_string())?;
         // Several variants may share the file.
         drop(request.with.map(|copy| fs::remove_file(copy.path)));
     }
@@ -112,6 +115,21 @@ struct Wanted {
     keys: BTreeSet<Key>,
     /// Cells of variants with no current result. An earlier version's result is kept until there is one.
     unfinished: BTreeSet<Identity>,
+    /// The project's papers.
+    papers: BTreeSet<String>,
+    /// Variants whose cells cannot be determined from here.
+    unplanned: Vec<Record>,
+}
+
+impl Wanted {
+    /// Returns whether a result may be needed by another project or by a variant that was not planned.
+    fn is_unknown(&self, cell: &Identity) -> bool {
+        let may_need = |record: &Record| {
+            let only = record.request.experiment.as_ref();
+            record.may_have_run(&cell.paper) && only.is_none_or(|only| *only == cell.experiment)
+        };
+        !self.papers.contains(&cell.paper) || self.unplanned.iter().any(may_need)
+    }
 }
 
 fn wanted(project: &Project, store: &Path) -> Result<Wanted> {
@@ -123,16 +141,28 @@ fn wanted(project: &Project, store: &Path) -> Result<Wanted> {
     let mut wanted = Wanted {
         keys: engine.plan(own)?.jobs().iter().map(|job| job.key).collect(),
         unfinished: BTreeSet::new(),
+        papers: papers
+            .iter()
+            .map(|loaded| loaded.paper.slug.to_owned())
+            .collect(),
+        unplanned: Vec::new(),
     };
-    for (record, request) in variant::recorded(store)? {
-        let variant = (&*record, &request);
-        want_variant(&mut wanted, project, &engine, store, variant).with_context(|| {
-            format!(
-                "{}: cannot plan this variant, so nothing was removed; delete the file to discard \
-                 the variant's results",
-                record.display()
-            )
-        })?;
+    for record in variant::recorded(store)? {
+        if !wanted.papers.iter().any(|slug| record.may_have_run(slug)) {
+            continue;
+        }
+        // Both its cells and their keys depend on its files, which may be in another folder.
+        if !record.has_same_files() {
+            wanted.unplanned.push(record);
+        } else if let Err(error) = want_variant(&mut wanted, project, &engine, &record.request) {
+            project.warn(&format!(
+                "{}: cannot plan this variant, so all results that it may need are kept; delete the \
+                 file to discard them\n{}",
+                record.path.display(),
+                error_text(&error).trim_start_matches("error: ")
+            ));
+            wanted.unplanned.push(record);
+        }
     }
     Ok(wanted)
 }
@@ -141,18 +171,13 @@ fn want_variant(
     wanted: &mut Wanted,
     project: &Project,
     engine: &Engine,
-    store: &Path,
-    (record, request): (&Path, &RunRequest),
+    request: &RunRequest,
 ) -> Result<()> {
-    if let Some(path) = variant::changed_file(record, request)? {
-        return usage_error(format!("`{path}` has changed since the variant was run"));
-    }
     let mut selection = select(project, request)?;
     if request.until_decided {
-        selection
-            .papers
-            .iter_mut()
-            .for_each(|paper| paper.all_looks(request));
+        for paper in &mut selection.papers {
+            paper.all_looks(request);
+        }
     }
     let cells = selection.take_cells();
     for cell in cells.iter().flatten() {
@@ -165,16 +190,11 @@ fn want_variant(
     let own = if request.data.is_empty() {
         None
     } else {
-        let datasets = own_data::datasets(project, store, request)?;
-        Some(project.engine(store, datasets)?)
+        let store = project.store();
+        Some(project.engine(&store, own_data::datasets(project, &store, request)?)?)
     };
-    let plan = planned(
-        project,
-        own.as_ref().unwrap_or(engine),
-        &selection,
-        cells,
-        request,
-    )?;
+    let engine = own.as_ref().unwrap_or(engine);
+    let plan = planned(project, engine, &selection, cells, request)?;
     wanted.keys.extend(plan.jobs().iter().map(|job| job.key));
     let unfinished = plan.misses().map(|job| Identity::from(&job.cell));
     wanted.unfinished.extend(unfinished);

@@ -15,12 +15,12 @@ use harness_report::{
 
 use crate::committed::{committed_origin, context};
 use crate::error::usage_error;
-use crate::execution::{stored, stored_in};
+use crate::execution::stored;
 use crate::project::{LoadedPaper, Project};
 use crate::provenance::commit_date;
 use crate::request::RunRequest;
 use crate::selection::{Selected, select};
-use crate::{own_data, variant};
+use crate::variant::{Record, named};
 
 /// What to export.
 #[derive(Clone, Debug)]
@@ -72,11 +72,16 @@ fn export(project: &Project, request: &ExportRequest) -> Result<Exported> {
         size,
         ..
     } = request;
-    if let Some(variant) = named_variant(project, paper, *size)? {
-        return export_variant(project, request, &variant);
+    if let Some(record) = named::find(project, paper, *size)? {
+        return export_variant(project, request, Some(&record), &record.request);
     }
     if paper.contains('/') {
-        return export_variant(project, request, &RunRequest::new(paper, *size).resolved()?);
+        return export_variant(
+            project,
+            request,
+            None,
+            &RunRequest::new(paper, *size).resolved()?,
+        );
     }
     let loaded = project.load_one(paper)?;
     let work = Work::whole(&loaded.paper, &loaded.manifest, *size, ROOT_SEED);
@@ -108,24 +113,11 @@ fn export(project: &Project, request: &ExportRequest) -> Result<Exported> {
     write(&request.folder, &files, &table)
 }
 
-/// Returns the latest variant with this name, preferring this size. Returns `None` for a paper's slug.
-fn named_variant(project: &Project, asked: &str, size: Size) -> Result<Option<RunRequest>> {
-    let name = asked.split('/').next().unwrap_or(asked);
-    if project.has_paper(name) {
-        return Ok(None);
-    }
-    let written = |record: &Path| record.metadata().and_then(|file| file.modified()).ok();
-    Ok(variant::recorded(&project.store())?
-        .into_iter()
-        .filter(|(_, run)| run.name.as_deref() == Some(name))
-        .max_by_key(|(record, run)| (run.size == size, written(record)))
-        .map(|(_, run)| run))
-}
-
 /// Exports the cached results of a variant.
 fn export_variant(
     project: &Project,
     request: &ExportRequest,
+    record: Option<&Record>,
     run: &RunRequest,
 ) -> Result<Exported> {
     let asked = &request.paper;
@@ -149,23 +141,8 @@ fn export_variant(
             "`{asked}` does not select exactly one paper of that run; allowed: {all}"
         ));
     };
-    let store = project.store();
-    let engine = project.engine(&store, own_data::datasets(project, &store, run)?)?;
     let mut selected = selected.clone();
-    let command = variant::command(project, selected.paper.slug, run);
-    // A sequential run is replayed, because only its results say how many looks it took.
-    let table = loop {
-        let work = Work {
-            paper: &selected.paper,
-            manifest: &selected.manifest,
-            cells: selected.cells.clone(),
-            root_seed: selection.root_seed,
-        };
-        let table = stored_in(project, &engine, &work, &command)?;
-        if !(run.until_decided && selected.next_look(run, &table)) {
-            break table;
-        }
-    };
+    let table = named::results(project, record, run, &mut selected, selection.root_seed)?;
     let Selected {
         paper,
         manifest,

@@ -69,6 +69,7 @@ pub mod selection;
 mod site;
 mod stability;
 pub mod text;
+mod unpack;
 pub mod variant;
 mod verdicts;
 mod verify;

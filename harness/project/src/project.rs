@@ -220,6 +220,21 @@ impl Project {
         }
     }
 
+    /// Returns whether the store is the project's own, which no other folder uses.
+    pub(crate) const fn has_own_store(&self) -> bool {
+        self.config.store.is_none() && self.installed.is_none()
+    }
+
+    /// Returns the absolute folder that identifies this project's variants in a shared store.
+    pub(crate) fn owner(&self) -> String {
+        let folder = match &self.installed {
+            Some(installed) => installed.reports.parent().unwrap_or(&installed.reports),
+            None => &self.root,
+        };
+        let real = folder.canonicalize();
+        real.as_deref().unwrap_or(folder).display().to_string()
+    }
+
     /// Returns the folder of the committed reports of one size.
     pub fn reports(&self, size: Size) -> PathBuf {
         self.root.join("reports").join(size.name())

@@ -10,6 +10,16 @@ use std::time::Duration;
 const TIMEOUT: Duration = Duration::from_secs(10);
 const POLL: Duration = Duration::from_millis(100);
 
+/// Pathspecs that exclude what a run writes, which does not make a tree dirty.
+const OUTPUTS: [&str; 6] = [
+    ":!reports",
+    ":!runs",
+    ":!scratch",
+    ":!README.md",
+    ":!docs/artifact.md",
+    ":!ARTIFACT.md",
+];
+
 /// Returns the commit checked out in `root` and whether the tree is dirty. The commit is empty, and the
 /// tree counts as dirty, if `root` is not a repository.
 pub(crate) fn revision(root: &Path) -> (String, bool) {
@@ -17,8 +27,7 @@ pub(crate) fn revision(root: &Path) -> (String, bool) {
         return (String::new(), true);
     }
     let revision = git(root, "rev-parse HEAD", &[]).unwrap_or_default();
-    // Reports are a run's output, so changes to them do not count.
-    let changes = git(root, "status --porcelain -- . :!reports :!README.md", &[]);
+    let changes = git(root, "status --porcelain -- .", &OUTPUTS);
     (revision, changes.is_none_or(|text| !text.is_empty()))
 }
 

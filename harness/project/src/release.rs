@@ -6,21 +6,19 @@
 use std::collections::BTreeSet;
 use std::ffi::OsString;
 use std::fs;
-use std::os::unix::fs::symlink;
+use std::os::unix::fs::{DirBuilderExt as _, MetadataExt as _, symlink};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result};
-use flate2::read::GzDecoder;
 
-use crate::config::{Config, Release};
+use crate::config::Config;
 use crate::error::usage_error;
 use crate::layout::COMMITTED;
 use crate::observer::Observer;
 use crate::scratch::Scratch;
+use crate::unpack::{self, is_intact, unpack};
 use crate::writable::unwritable;
 
-/// The prefix of an unpacked release's folder; a digest follows.
-const UNPACKED: &str = "release-";
 /// The website's folder in the cache.
 const SITE: &str = "site";
 
@@ -40,20 +38,36 @@ impl Installation {
         let Some(carried) = &config.release else {
             return Ok(None);
         };
-        let cache = cache()?;
-        if let Some(reason) = unwritable(&cache) {
-            return usage_error(format!(
-                "cannot write into {}: {reason}; set XDG_CACHE_HOME to a writable folder",
-                cache.display()
-            ));
+        let cache = cache().map_or_else(temporary_cache, Ok)?;
+        let name = unpack::folder_name(carried, config);
+        let mut release = cache.join(&name);
+        if !is_intact(&release) {
+            // Commands that store no results also work with a read-only home.
+            let parent = match unwritable(&cache) {
+                None => cache.clone(),
+                Some(_) => temporary_cache()?,
+            };
+            release = parent.join(&name);
+            if !is_intact(&release) {
+                let unpacked = unpack(carried, config, &parent, &name);
+                unpacked.with_context(|| parent.display().to_string())?;
+            }
         }
-        let release =
-            unpacked(carried, config, &cache).with_context(|| cache.display().to_string())?;
         Ok(Some(Self {
             release,
             reports: here.join("reports"),
             cache,
         }))
+    }
+
+    /// Fails if results cannot be cached.
+    pub(crate) fn require_writable(&self) -> Result<()> {
+        unwritable(&self.store()).map_or(Ok(()), |reason| {
+            usage_error(format!(
+                "cannot write into {}: {reason}; set XDG_CACHE_HOME to a writable folder, or pass --store",
+                self.cache.display()
+            ))
+        })
     }
 
     /// Returns the result cache, which all working folders share.
@@ -80,7 +94,7 @@ impl Installation {
     pub(crate) fn clean(&self, only_others: bool) -> Result<()> {
         for entry in fs::read_dir(&self.cache)?.flatten() {
             let (path, name) = (entry.path(), entry.file_name());
-            let is_release = name.to_string_lossy().starts_with(UNPACKED);
+            let is_release = name.to_string_lossy().starts_with(unpack::PREFIX);
             let is_unwanted = if only_others {
                 is_release && path != self.release
             } else {
@@ -142,52 +156,30 @@ fn link(folders: &[&Path], into: &Path, left_out: &[&str]) -> Result<()> {
     Ok(())
 }
 
-/// Returns this program's folder in the user's cache.
-fn cache() -> Result<PathBuf> {
+/// Returns this program's folder in the user's cache; `None` if there is no home.
+fn cache() -> Option<PathBuf> {
     let folder = |name: &str| {
         let path = std::env::var_os(name).map(PathBuf::from);
         path.filter(|path| path.is_absolute())
     };
     let home = || Some(folder("HOME")?.join(".cache"));
-    match folder("XDG_CACHE_HOME").or_else(home) {
-        Some(cache) => Ok(cache.join("reproduce")),
-        None => usage_error(
-            "no cache folder is known; set XDG_CACHE_HOME to the absolute path of a writable folder",
-        ),
-    }
+    Some(folder("XDG_CACHE_HOME").or_else(home)?.join("reproduce"))
 }
 
-/// Unpacks a release unless it is there, and returns its folder. The folder is renamed into target when
-/// complete, so a killed or concurrent process does no harm.
-fn unpacked(release: &Release, config: &Config, cache: &Path) -> Result<PathBuf> {
-    let mut hasher = blake3::Hasher::new();
-    hasher.update(release.files);
-    let papers = &config.papers;
-    for paper in papers {
-        hasher.update(paper.manifest.as_bytes());
-    }
-    let digest = &hasher.finalize().to_hex()[..12];
-    let target = cache.join(format!("{UNPACKED}{digest}"));
-    if target.is_dir() {
-        return Ok(target);
-    }
-    let scratch = Scratch::new(cache, &*config.observer)?;
-    let new = scratch.path().join("reports");
-    tar::Archive::new(GzDecoder::new(release.files)).unpack(&new)?;
-    for paper in papers {
-        let race = new.join("races").join(paper.slug);
-        let folder = if race.is_dir() {
-            race
-        } else {
-            new.join("papers").join(paper.slug)
-        };
-        fs::create_dir_all(&folder)?;
-        fs::write(folder.join("paper.toml"), paper.manifest)?;
-    }
-    match fs::rename(&new, &target) {
-        Err(error) if !target.is_dir() => Err(error.into()),
-        _ => Ok(target),
-    }
+/// Returns a private folder of this user in the system's temporary folder.
+fn temporary_cache() -> Result<PathBuf> {
+    let private = || {
+        let user = fs::metadata("/proc/self").ok()?.uid();
+        let folder = std::env::temp_dir().join(format!("reproduce-{user}"));
+        // It may exist already, and then must not be another user's.
+        drop(fs::DirBuilder::new().mode(0o700).create(&folder));
+        let found = folder.symlink_metadata().ok()?;
+        (found.is_dir() && found.uid() == user && found.mode() & 0o022 == 0).then_some(folder)
+    };
+    private().map_or_else(
+        || usage_error("no writable cache folder; set XDG_CACHE_HOME to the absolute path of one"),
+        Ok,
+    )
 }
 
 fn size(folder: &Path) -> u64 {

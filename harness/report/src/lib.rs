@@ -46,5 +46,6 @@ pub use stability::{Flips, JudgedSeeds, OtherSeeds, Stability, StabilityEntry, s
 pub use tables::differences::{Compared, Differences, Pair, differences};
 pub use tables::outcomes::CellRow;
 pub use tables::runs::{CELLS_FILE, VALUES_FILE, cells_frame, values_frame, write_parquet};
+pub use tables::stored::read_runs;
 pub use tables::summaries::{FigureKind, FigureRow, Summary, TableRow, TableRows};
 pub use templates::{code, prose};

@@ -77,3 +77,15 @@ fn what_a_revision_has_committed_against_the_present_reports() {
     assert_eq!(output.status.code(), Some(1), "{text}");
     assert!(text.contains("| inconclusive | reproduced |"), "{text}");
 }
+
+#[test]
+fn papers_that_a_variant_left_out_are_not_listed() {
+    let world = World::new();
+    world.run(&["run", SLUG, "lpi-gd", "--size", "smoke", "--quiet"]);
+    world.run(&["run", SLUG, "--size", "smoke", "--quiet", "--name", "one"]);
+    for sides in [["smoke", "one"], ["one", "smoke"]] {
+        let text = world.succeed(&["compare", sides[0], sides[1]]);
+        assert!(text.contains("reports compared: 1"), "{text}");
+        assert!(!text.contains("lpi-gd"), "{text}");
+    }
+}

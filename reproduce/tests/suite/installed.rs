@@ -176,27 +176,119 @@ fn processes_that_begin_together_unpack_one_release() {
 }
 
 #[test]
-fn a_home_that_cannot_be_written_is_said_with_the_variable_to_set() {
+fn only_a_run_needs_a_writable_home() {
     let user = User::new();
-    let file = user.work().join("file");
-    fs::write(&file, "").expect("written");
-    for home in [Some(file.as_os_str()), None] {
-        let mut list = user.command("list");
-        match home {
-            Some(home) => list.env("HOME", home),
-            None => list.env_remove("HOME"),
-        };
-        let output = list.output().expect("the binary starts");
+    // Unlike permissions, a dangling link also stops the superuser.
+    let link = user.work().join("link");
+    std::os::unix::fs::symlink("gone", &link).expect("a link");
+    let output = |line: &str, home: Option<&PathBuf>| {
+        let mut command = user.command(line);
+        command.env("TMPDIR", user.folder.path()).env_remove("HOME");
+        let output = command.envs(home.map(|home| ("HOME", home))).output();
+        let output = output.expect("the binary starts");
         let errors = String::from_utf8_lossy(&output.stderr).into_owned();
-        assert_eq!(output.status.code(), Some(2), "{errors}");
-        assert!(errors.contains("set XDG_CACHE_HOME to "), "{errors}");
-        assert_eq!(errors.lines().count(), 1, "{errors}");
+        (output.status.code(), errors)
+    };
+    let run = "run sgd-max-margin/rates --size smoke --jobs 1 --quiet";
+    for line in [
+        "list",
+        "show mspd",
+        "compare quick quick",
+        &format!("{run} --store mine"),
+    ] {
+        let (code, errors) = output(line, Some(&link));
+        assert_eq!(code, Some(0), "{line}: {errors}");
     }
-    let elsewhere = user.work().join("cache");
-    let mut list = user.command("list");
-    list.env("HOME", &file).env("XDG_CACHE_HOME", &elsewhere);
-    assert!(list.output().expect("the binary starts").status.success());
-    assert!(elsewhere.join("reproduce").is_dir());
+    assert_eq!(output("list", None), (Some(0), String::new()));
+    let (code, errors) = output(run, Some(&link));
+    assert_eq!(code, Some(2), "{errors}");
+    assert!(errors.contains("set XDG_CACHE_HOME to "), "{errors}");
+}
+
+#[test]
+fn a_purged_release_is_restored() {
+    let user = User::new();
+    let marker = user.work().join("marker");
+    fs::write(&marker, "").expect("written");
+    user.succeed("list");
+    let mut entries = fs::read_dir(user.cache()).expect("a cache").flatten();
+    let release = entries.next().expect("a release").path();
+    let contents = || {
+        let mut contents = files(&release);
+        contents.retain(|name, _| !name.starts_with(".index"));
+        contents
+    };
+    let before = contents();
+    let modified = |path: PathBuf| path.metadata().and_then(|file| file.modified()).ok();
+    let start = modified(marker);
+    assert!(
+        before
+            .keys()
+            .all(|name| modified(release.join(name)) >= start)
+    );
+
+    fs::remove_file(release.join("datasets/iris/meta.toml")).expect("removed");
+    fs::remove_dir_all(release.join("papers/mspd")).expect("removed");
+    user.succeed("list");
+    crate::world::assert_same_files(&before, &contents());
+}
+
+#[test]
+fn a_name_belongs_to_its_folder() {
+    let user = User::new();
+    let in_folder = |folder: &str, line: &str| {
+        let folder = user.work().join(folder);
+        fs::create_dir_all(&folder).expect("a folder");
+        let output = user.command(line).current_dir(folder).output();
+        output.expect("the binary starts")
+    };
+    let succeed = |folder: &str, line: &str| {
+        let output = in_folder(folder, line);
+        let errors = String::from_utf8_lossy(&output.stderr);
+        assert!(output.status.success(), "{line}: {errors}");
+    };
+    let run = |folder: &str, seed: u32| {
+        let run = "run sgd-max-margin/rates --size smoke --jobs 1 --quiet --name mine";
+        succeed(folder, &format!("{run} --seed {seed}"));
+    };
+    let export = |folder: &str| {
+        succeed(folder, "export mine --format csv out");
+        files(&user.work().join(folder).join("out"))
+    };
+    run("first", 1);
+    let first = export("first");
+    run("second", 2);
+    assert!(export("second") != first);
+    assert!(export("first") == first);
+
+    let errors = in_folder("third", "export mine out").stderr;
+    let errors = String::from_utf8_lossy(&errors);
+    assert!(errors.contains("no variant `mine`"), "{errors}");
+    succeed("third", "clean --stale");
+
+    // The name follows a folder that moves.
+    fs::rename(user.work().join("first"), user.work().join("moved")).expect("renamed");
+    assert!(export("moved") == first);
+
+    // Without tables, the latest run of the name is read from the store.
+    run("second", 1);
+    run("second", 2);
+    let second = export("second");
+    fs::remove_dir_all(user.cache().join("runs/tables")).expect("removed");
+    assert!(export("second") == second);
+    let errors = in_folder("moved", "export mine --format csv out").stderr;
+    let errors = String::from_utf8_lossy(&errors);
+    assert!(errors.contains("no longer cached"), "{errors}");
+}
+
+#[test]
+fn the_site_goes_where_its_help_says() {
+    let user = User::new();
+    let [help, _] = user.succeed("site --help");
+    let help = help.split_whitespace().collect::<Vec<_>>().join(" ");
+    assert!(help.contains("site/ in the user's cache folder"), "{help}");
+    user.succeed("site");
+    assert!(user.cache().join("site/index.html").is_file());
 }
 
 #[test]

@@ -25,6 +25,7 @@ mod printing;
 mod programs_disturbed;
 mod released;
 mod repository;
+mod revisions;
 mod signals;
 mod submitting;
 mod summary;

@@ -197,20 +197,52 @@ fn a_paper_is_known_by_its_name_wherever_it_stands() {
 }
 
 #[test]
-fn the_file_that_a_variant_reads_must_be_there_to_clean() {
+fn cleaning_keeps_a_variant_whose_file_has_changed_or_is_gone() {
     let folder = Folder::new();
+    let run = ["run", "--set", "start=file:mine", "--size", "smoke"];
     folder.write("mine", "1");
-    folder.run(&["run", "--set", "start=file:mine", "--size", "smoke"]);
-    folder.succeed(&["clean", "--stale"]);
+    // The worker gets the axis value as text.
+    folder.write(
+        "experiment.py",
+        &EXPERIMENT.replace("rest = start", "rest = 1"),
+    );
+    folder.run(&run);
+    let clean = || json(&folder.succeed(&["clean", "--stale", "--json"]));
+    let kept = clean()["kept"].clone();
+    assert!(kept.as_u64() > Some(0), "{kept}");
     folder.write("mine", "2");
-    let (code, _, errors) = folder.run(&["clean", "--stale"]);
-    assert_eq!(code, Some(2), "{errors}");
-    assert!(errors.contains("`mine` has changed since"), "{errors}");
+    assert_eq!(clean()["kept"], kept);
     fs::remove_file(folder.path().join("mine")).expect("removed");
-    let (code, _, errors) = folder.run(&["clean", "--stale"]);
-    assert_eq!(code, Some(2), "{errors}");
-    assert!(errors.contains("`mine` No such file"), "{errors}");
-    assert!(errors.contains("nothing was removed"), "{errors}");
+    assert_eq!(clean()["kept"], kept);
+}
+
+#[test]
+fn cleaning_a_shared_store_keeps_the_results_of_other_projects() {
+    let (folder, world) = (Folder::new(), crate::world::World::new());
+    let store = world.path().join("runs");
+    let store = store.to_str().expect("UTF-8");
+    for options in [&[][..], &["--set", "steps=12"]] {
+        folder.run(&[&["run", "--size", "smoke", "--store", store], options].concat());
+    }
+    let output = world.run(&["clean", "--stale", "--json"]);
+    assert_eq!(String::from_utf8_lossy(&output.stderr), "");
+    let cleaned = json(&String::from_utf8_lossy(&output.stdout));
+    assert!(cleaned["kept"].as_u64() > Some(0), "{cleaned}");
+    assert_eq!(cleaned["removed"], 0);
+}
+
+#[test]
+fn check_accepts_the_manifests_that_run_accepts_and_counts_each_message() {
+    let folder = Folder::new();
+    let (_, claim) = MANIFEST.split_once("[[claim]]").expect("a claim");
+    let two = format!("{MANIFEST}[[claim]]{}", claim.replace("C1", "C2"));
+    let unproven = two.replace("\"deterministic\"", "\"surely\"");
+    folder.write("paper.toml", &unproven);
+    folder.succeed(&["run"]);
+    let (code, told, errors) = folder.run(&["check"]);
+    assert_eq!(code, Some(0), "{errors}");
+    assert_eq!(errors.matches("warning: `surely`").count(), 2, "{errors}");
+    assert!(told.contains("0 problems, 2 warnings"), "{told}");
 }
 
 #[test]

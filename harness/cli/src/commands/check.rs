@@ -29,16 +29,20 @@ fn check_papers(session: &Session, slugs: &[String]) -> Result<Status> {
     let project = session.project()?;
     let checked = project.check(slugs)?;
     let (papers, claims, cells) = (checked.papers, checked.claims, checked.cells);
-    for problem in &checked.problems {
-        output::error_line(problem);
+    for message in checked.warnings.iter().chain(&checked.problems) {
+        output::error_line(message);
     }
     let value = json!({
         "schema": 1, "papers": papers, "claims": claims, "cells": cells,
-        "problems": checked.problems, "without_stability": checked.without_stability,
+        "problems": checked.problems, "warnings": checked.warnings,
+        "without_stability": checked.without_stability,
     });
     let counts = [(papers, "paper"), (claims, "claim"), (cells, "cell")]
         .map(|(number, thing)| count(number, thing));
-    let found = count(checked.problems.len(), "problem");
+    let mut found = count(checked.problems.len(), "problem");
+    if !checked.warnings.is_empty() {
+        found = format!("{found}, {}", count(checked.warnings.len(), "warning"));
+    }
     let mut text = format!("{} at size quick: {found}", counts.join(", "));
     if !checked.without_stability.is_empty() {
         let (call, papers) = (project.call(), checked.without_stability.join(" "));

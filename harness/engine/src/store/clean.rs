@@ -52,6 +52,21 @@ impl Store {
         is_live: impl Fn(&Key) -> bool,
         unfinished: &BTreeSet<Identity>,
     ) -> Result<Cleaned, StoreError> {
+        Self::clean_stale_except(directory, is_live, unfinished, None)
+    }
+
+    /// Like [`Self::clean_stale`], but also keeps the records that `is_unknown` accepts. If it accepts
+    /// any, all snapshots are kept too, because a snapshot does not name its cell.
+    ///
+    /// # Errors
+    /// Fails if a file cannot be read, written or removed. No live record is lost.
+    pub fn clean_stale_except(
+        directory: &Path,
+        is_live: impl Fn(&Key) -> bool,
+        unfinished: &BTreeSet<Identity>,
+        is_unknown: Option<&dyn Fn(&Identity) -> bool>,
+    ) -> Result<Cleaned, StoreError> {
+        let mut has_unknown = false;
         let mut cleaned = Cleaned::default();
         let mut old = Vec::new();
         for path in segments(directory)? {
@@ -72,12 +87,17 @@ impl Store {
                     origin = origin_text(record);
                     return;
                 }
-                let is_unfinished = || {
+                let mut is_needed = || {
                     let stored = record.get(HEADER_LENGTH..).and_then(Stored::decode);
-                    stored.is_some_and(|stored| unfinished.contains(&stored.identity))
+                    stored.is_some_and(|stored| {
+                        let is_unknown = is_unknown.is_some_and(|test| test(&stored.identity));
+                        has_unknown |= is_unknown;
+                        is_unknown || unfinished.contains(&stored.identity)
+                    })
                 };
+                let may_be_needed = !unfinished.is_empty() || is_unknown.is_some();
                 let keep = header.schema == SCHEMA
-                    && (is_live(&header.key) || !unfinished.is_empty() && is_unfinished());
+                    && (is_live(&header.key) || may_be_needed && is_needed());
                 if failure.is_some() || !keep || !seen.insert(header.key) {
                     cleaned.removed += 1;
                     return;
@@ -110,7 +130,7 @@ impl Store {
             std::fs::remove_file(path).map_err(|error| StoreError::write(path, &error))?;
         }
         cleaned.bytes = cleaned.bytes.saturating_sub(written);
-        cleaned.snapshots = crate::snapshots::clean(directory, is_live)?;
+        cleaned.snapshots = crate::snapshots::clean(directory, |key| has_unknown || is_live(key))?;
         Ok(cleaned)
     }
 }

@@ -22,9 +22,9 @@ pub struct Comparison {
     pub reports: usize,
     /// Tables of differences. The first lists the changed verdicts.
     pub tables: Vec<Differences>,
-    /// Papers that only the baseline has.
+    /// Papers that only the baseline has; empty if only the other set is a variant.
     pub only_was: Vec<String>,
-    /// Papers that only the other set has.
+    /// Papers that only the other set has; empty if only the baseline is a variant.
     pub only_is: Vec<String>,
 }
 
@@ -59,14 +59,20 @@ fn compare(one: &Side, other: &Side) -> Comparison {
             .collect()
     };
     let (was, is) = (papers(one), papers(other));
+    // A variant leaves most papers out on purpose.
+    let is_variant = |side: &Side| side.reports.values().all(|report| report.is_variant);
+    let only = |own: &BTreeSet<String>, others: &BTreeSet<String>, is_listed: bool| {
+        let papers = own.difference(others).filter(|_| is_listed);
+        papers.cloned().collect()
+    };
     let pairs = pairs(one, other);
     Comparison {
         was: one.label.clone(),
         is: other.label.clone(),
         reports: pairs.len(),
         tables: differences(&pairs),
-        only_was: was.difference(&is).cloned().collect(),
-        only_is: is.difference(&was).cloned().collect(),
+        only_was: only(&was, &is, is_variant(one) || !is_variant(other)),
+        only_is: only(&is, &was, is_variant(other) || !is_variant(one)),
     }
 }
 

@@ -90,11 +90,6 @@ impl<'a> Destination<'a> {
 
     /// Returns the folder of a paper's Parquet tables.
     pub(super) fn tables_folder(&self, slug: &str) -> PathBuf {
-        let store = self.project.store();
-        let tables = store.join("tables").join(self.request.size.name());
-        match variant::folder_name(self.request) {
-            Some(name) => tables.join(name).join(slug),
-            None => tables.join(slug),
-        }
+        variant::named::tables_folder(self.project, self.request).join(slug)
     }
 }

@@ -169,13 +169,16 @@ impl<'a> Runner<'a> {
     fn execute(&self, plan: &Plan<'_>, destination: Option<&Destination<'_>>) -> Result<Executed> {
         let has_misses = plan.misses().next().is_some();
         if has_misses {
+            if let (Some(installed), None) = (&self.project.installed, &self.project.config.store) {
+                installed.require_writable()?;
+            }
             self.engine.store().prepare_to_write()?;
         }
         if let Some(destination) = destination {
             destination.check_writable()?;
             destination.warn_replaced();
         }
-        let recorded = variant::record(&self.project.store(), &self.datasets, self.request);
+        let recorded = variant::record(self.project, &self.datasets, self.request);
         // A run that only reads the store also works on a read-only one.
         if has_misses {
             recorded?;

@@ -1,11 +1,13 @@
 //! Variants: runs whose cells differ from a paper's own.
 //!
 //! `change` applies `--set`, `--case`, `--data` and `--with` to a manifest. `record` names a variant and
-//! records it in the store. The rules for claims on a changed grid are in `harness_core::manifest`.
+//! records it in the store, and `named` finds it again.
+//! The rules for claims on a changed grid are in `harness_core::manifest`.
 
 mod change;
+pub(crate) mod named;
 mod record;
 
 pub(crate) use change::{Change, disclaim, forget_others, known_experiment, restrict, vary};
 pub use record::record;
-pub(crate) use record::{PREFIX, changed_file, command, folder_name, folders, recorded};
+pub(crate) use record::{PREFIX, Record, command, folder_name, folders, recorded};

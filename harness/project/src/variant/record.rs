@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
+use std::time::SystemTime;
 
 use anyhow::{Context as _, Result};
 use harness_core::{Size, user_file};
@@ -73,8 +74,62 @@ fn digest(words: &[String], request: &RunRequest) -> String {
     hasher.finalize().to_hex()[..12].to_owned()
 }
 
-/// Records a variant in a store, so that its cells are kept. `datasets` is the folder of its data.
-pub fn record(store: &Path, datasets: &Path, request: &RunRequest) -> Result<()> {
+/// A variant as recorded in a store.
+#[derive(Debug)]
+pub(crate) struct Record {
+    pub(crate) path: PathBuf,
+    pub(crate) request: RunRequest,
+    /// The folder in which it was run; `None` in records of earlier releases.
+    pub(crate) owner: Option<String>,
+    /// Whether its reports went to `--out`.
+    pub(crate) has_out: bool,
+    /// The papers that it may have run; empty if unknown.
+    papers: Vec<String>,
+    /// The digests of its `file:PATH` inputs.
+    files: BTreeMap<String, String>,
+}
+
+impl Record {
+    pub(crate) fn is_owned_by(&self, project: &Project) -> bool {
+        project.has_own_store() || self.owner == Some(project.owner())
+    }
+
+    pub(crate) fn may_have_run(&self, slug: &str) -> bool {
+        let mut papers = self.papers.iter().chain(&self.request.papers).peekable();
+        papers.peek().is_none() || papers.any(|paper| paper == slug)
+    }
+
+    /// Returns whether its input files are readable from here, and unchanged.
+    pub(crate) fn has_same_files(&self) -> bool {
+        let now = files(&self.request);
+        let mut then = self.files.iter();
+        then.all(|(path, digest)| now.get(path) == Some(digest))
+    }
+}
+
+/// Records a variant in the project's store, so that its cells are kept. `datasets` is the folder of its data.
+pub fn record(project: &Project, datasets: &Path, request: &RunRequest) -> Result<()> {
+    let mut papers = request.papers.clone();
+    if papers.is_empty() {
+        papers.extend(project.papers().iter().map(|paper| paper.slug.to_owned()));
+    }
+    let owner = (!project.has_own_store()).then(|| project.owner());
+    write(
+        &project.store(),
+        datasets,
+        request,
+        owner.as_deref(),
+        &papers,
+    )
+}
+
+fn write(
+    store: &Path,
+    datasets: &Path,
+    request: &RunRequest,
+    owner: Option<&str>,
+    papers: &[String],
+) -> Result<()> {
     if !request.is_variant() {
         return Ok(());
     }
@@ -93,11 +148,29 @@ pub fn record(store: &Path, datasets: &Path, request: &RunRequest) -> Result<()>
             word.clone_from(&copy);
         }
     }
-    let path = folder.join(format!("{}.json", digest(&words, request)));
-    let files = files(request);
-    let text = json!({ "schema": 1, "arguments": words, "files": files }).to_string();
-    write_atomically(&path, text.as_bytes())?;
+    let key: Vec<String> = words
+        .iter()
+        .cloned()
+        .chain(owner.map(str::to_owned))
+        .collect();
+    let path = folder.join(format!("{}.json", digest(&key, request)));
+    let text = json!({
+        "schema": 1, "arguments": words, "files": files(request),
+        "owner": owner, "out": request.out.is_some(), "papers": papers,
+    });
+    if !write_atomically(&path, text.to_string().as_bytes())? {
+        // This fails on a read-only store, where the order cannot change anyway.
+        drop(touch(&path));
+    }
     Ok(())
+}
+
+#[expect(
+    clippy::disallowed_methods,
+    reason = "the time orders the records of one name and affects no result"
+)]
+fn touch(path: &Path) -> std::io::Result<()> {
+    fs::File::open(path)?.set_modified(SystemTime::now())
 }
 
 /// Returns the digests of the files that axes name as `file:PATH`.
@@ -115,20 +188,8 @@ fn files(request: &RunRequest) -> BTreeMap<String, String> {
         .collect()
 }
 
-/// Returns an input file of a recorded variant whose contents differ now, perhaps because its path is
-/// relative to another folder.
-pub(crate) fn changed_file(record: &Path, request: &RunRequest) -> Result<Option<String>> {
-    let value: Value = serde_json::from_str(&fs::read_to_string(record)?)?;
-    let mut now = files(request).into_iter();
-    let changed = now.find(|(path, digest)| {
-        let then = value["files"][path].as_str();
-        then.is_some_and(|then| then != digest)
-    });
-    Ok(changed.map(|(path, _)| path))
-}
-
-/// Returns the variants recorded in a store, each with the path of its record.
-pub(crate) fn recorded(store: &Path) -> Result<Vec<(PathBuf, RunRequest)>> {
+/// Returns the variants recorded in a store.
+pub(crate) fn recorded(store: &Path) -> Result<Vec<Record>> {
     let folder = store.join(VARIANTS);
     let entries = match fs::read_dir(&folder) {
         Ok(entries) => entries,
@@ -141,12 +202,12 @@ pub(crate) fn recorded(store: &Path) -> Result<Vec<(PathBuf, RunRequest)>> {
         if path
             .extension()
             .is_some_and(|extension| extension == "json")
-            && let Some(request) = read(&path)
+            && let Some(record) = read(&path)
         {
-            recorded.push((path, request));
+            recorded.push(record);
         }
     }
-    recorded.sort_by(|a, b| a.0.cmp(&b.0));
+    recorded.sort_by(|a, b| a.path.cmp(&b.path));
     Ok(recorded)
 }
 
@@ -157,7 +218,7 @@ fn is_copy(name: &str) -> bool {
 }
 
 /// Reads a record; returns `None` for any other file.
-fn read(path: &Path) -> Option<RunRequest> {
+fn read(path: &Path) -> Option<Record> {
     let value: Value = serde_json::from_str(&fs::read_to_string(path).ok()?).ok()?;
     let words: Option<Vec<&str>> = value
         .get("arguments")?
@@ -180,7 +241,14 @@ fn read(path: &Path) -> Option<RunRequest> {
             words[index] = format!("{name}={}", copy.to_str()?.replace(',', "\\,"));
         }
     }
-    RunRequest::from_words(words).ok()
+    Some(Record {
+        path: path.to_owned(),
+        request: RunRequest::from_words(words).ok()?,
+        owner: value["owner"].as_str().map(str::to_owned),
+        has_out: value["out"] == true,
+        papers: serde_json::from_value(value["papers"].clone()).unwrap_or_default(),
+        files: serde_json::from_value(value["files"].clone()).unwrap_or_default(),
+    })
 }
 
 #[cfg(test)]
@@ -223,7 +291,7 @@ mod tests {
             seed: Some(7),
             ..RunRequest::default()
         };
-        let note = |request| record(folder.path(), Path::new(""), request);
+        let note = |request| write(folder.path(), Path::new(""), request, None, &[]);
         note(&request).expect("written");
         note(&RunRequest::default()).expect("nothing to write");
         fs::write(folder.path().join("variants/mine.json"), "{}").expect("written");
@@ -232,7 +300,7 @@ mod tests {
         fs::write(folder.path().join("variants/other.json"), other).expect("written");
         fs::write(folder.path().join("other.toml"), "").expect("written");
         let recorded = recorded(folder.path()).expect("readable");
-        let [(_, found)] = recorded.as_slice() else {
+        let [Record { request: found, .. }] = recorded.as_slice() else {
             panic!("one variant: {recorded:?}");
         };
         assert_eq!(format!("{found:?}"), format!("{request:?}"));
@@ -247,11 +315,11 @@ mod tests {
             ..RunRequest::default()
         };
         let datasets = old.join(VARIANTS).join("data-0123456789ab");
-        record(&old, &datasets, &request).expect("written");
+        write(&old, &datasets, &request, None, &[]).expect("written");
         fs::rename(&old, &new).expect("a new name");
         let recorded = recorded(&new).expect("readable");
         let datasets = new.join(VARIANTS).join("data-0123456789ab");
         let copies = own_data::copies(&datasets, &request).expect("well-formed");
-        assert_eq!(recorded[0].1.data, copies);
+        assert_eq!(recorded[0].request.data, copies);
     }
 }

@@ -14,6 +14,7 @@ pub(crate) mod differences;
 pub(crate) mod outcomes;
 pub(crate) mod parquet;
 pub(crate) mod runs;
+pub(crate) mod stored;
 pub(crate) mod summaries;
 
 use polars::prelude::{Column, DataFrame, NamedFrom, Series};

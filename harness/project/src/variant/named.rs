@@ -1,0 +1,192 @@
+//! Finds the run that a variant's name refers to in this folder.
+//!
+//! Folders that share a store may each use the same name. The report in this folder decides: its cells
+//! identify the record, and its digests identify the tables, even after an upgrade or a move.
+
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
+use std::fs;
+use std::path::PathBuf;
+
+use anyhow::Result;
+use harness_core::{Cell, RunTable, Size};
+use harness_engine::Work;
+use harness_report::{CellRow, Provenance, Report, read_runs};
+
+use super::record::{PREFIX, Record, command, folder_name, folders, recorded};
+use crate::error::usage_error;
+use crate::execution::stored_in;
+use crate::own_data;
+use crate::project::Project;
+use crate::request::RunRequest;
+use crate::selection::{Selected, select};
+
+/// Separates a variant's name from the digest of its owner. No name contains it.
+const SEPARATOR: char = '@';
+
+/// Returns the folder in the store for the Parquet tables of a run's papers.
+pub(crate) fn tables_folder(project: &Project, request: &RunRequest) -> PathBuf {
+    let tables = project.store().join("tables").join(request.size.name());
+    match folder_name(request) {
+        None => tables,
+        Some(name) if project.has_own_store() => tables.join(name),
+        Some(name) => {
+            let digest = blake3::hash(project.owner().as_bytes()).to_hex();
+            tables.join(format!("{name}{SEPARATOR}{}", &digest[..12]))
+        }
+    }
+}
+
+/// Returns the record of this folder's variant `NAME` or `NAME/PAPER`, preferring this size. Returns
+/// `None` for a paper's slug or an unknown name.
+pub(crate) fn find(project: &Project, asked: &str, size: Size) -> Result<Option<Record>> {
+    let name = asked.split('/').next().unwrap_or(asked);
+    if project.has_paper(name) {
+        return Ok(None);
+    }
+    let mut named = recorded(&project.store())?;
+    named.retain(|record| record.request.name.as_deref() == Some(name));
+    let has_no_reports = folders(project.scratch_parent(), name).is_empty();
+    let (mut records, others): (Vec<Record>, Vec<Record>) = named.into_iter().partition(|record| {
+        let (folder, papers) = (reports(project, &record.request), &record.request.papers);
+        let has_report = folder.is_dir()
+            && (papers.is_empty() || papers.iter().any(|slug| folder.join(slug).is_dir()));
+        // Earlier releases did not record the owner, and a run with `--out` has no report here.
+        record.is_owned_by(project) || has_report || record.owner.is_none() && has_no_reports
+    });
+    records.sort_by_cached_key(|record| {
+        let written = record.path.metadata().and_then(|file| file.modified()).ok();
+        Reverse((
+            record.request.size == size,
+            record.is_owned_by(project),
+            written,
+        ))
+    });
+    let Some(latest) = records.first() else {
+        return match others.into_iter().find_map(|record| record.owner) {
+            Some(owner) => usage_error(format!(
+                "this folder has no variant `{name}`; there is one in {owner}"
+            )),
+            None => Ok(None),
+        };
+    };
+    let is_reported = |record: &Record| {
+        let (own, latest) = (&record.request, &latest.request);
+        own.size == latest.size && own.papers == latest.papers && has_cells_of_report(project, own)
+    };
+    let reported =
+        (records.len() > 1 && !latest.has_out).then(|| records.iter().position(is_reported));
+    Ok(Some(records.swap_remove(reported.flatten().unwrap_or(0))))
+}
+
+/// Returns the results of one paper of a run, without running anything. If the run was sequential,
+/// `selected` is advanced to its last look.
+pub(crate) fn results(
+    project: &Project,
+    record: Option<&Record>,
+    request: &RunRequest,
+    selected: &mut Selected,
+    root_seed: u64,
+) -> Result<RunTable> {
+    let slug = selected.paper.slug;
+    let reported = record.filter(|record| !record.has_out);
+    let rows = reported.and_then(|_| report_cells(project, request, slug));
+    if let Some(table) = rows
+        .as_ref()
+        .and_then(|rows| from_tables(project, request, slug, rows))
+    {
+        let mut has_next = request.until_decided;
+        while has_next {
+            let look = selected.cells.iter().filter_map(|cell| table.get(cell));
+            let look = RunTable::new(look.cloned().collect());
+            has_next = look.runs().len() < table.runs().len() && selected.next_look(request, &look);
+        }
+        return Ok(table);
+    }
+    let table = from_store(project, request, selected, root_seed)?;
+    let is_foreign = record.is_some_and(|record| !record.is_owned_by(project));
+    if is_foreign && rows.is_some_and(|rows| !table.runs().iter().map(CellRow::of).eq(rows)) {
+        let report = reports(project, request).join(slug);
+        return usage_error(format!(
+            "the results of {} are no longer cached; run the command that its README.md shows",
+            report.display()
+        ));
+    }
+    Ok(table)
+}
+
+/// Returns the parent of a variant's reports in this folder.
+fn reports(project: &Project, request: &RunRequest) -> PathBuf {
+    let name = folder_name(request).unwrap_or_default();
+    project.scratch(request.size).join(name)
+}
+
+fn report_cells(project: &Project, request: &RunRequest, slug: &str) -> Option<Vec<CellRow>> {
+    let report = Report::read(&reports(project, request).join(slug));
+    report.ok().map(|report| report.cells)
+}
+
+/// Returns whether a request selects the cells that the reports of its name list.
+fn has_cells_of_report(project: &Project, request: &RunRequest) -> bool {
+    let matches = |selected: &Selected| {
+        let slug = selected.paper.slug;
+        let rows = report_cells(project, request, slug).unwrap_or_default();
+        let listed: BTreeSet<Cell> = rows.iter().map(|row| row.cell(slug)).collect();
+        // A sequential run selects only its first look.
+        (request.until_decided || listed.len() == selected.cells.len())
+            && selected.cells.iter().all(|cell| listed.contains(cell))
+    };
+    select(project, request).is_ok_and(|selection| selection.papers.iter().all(matches))
+}
+
+/// Reads the tables of this name that hold the reported results, whichever folder wrote them.
+fn from_tables(
+    project: &Project,
+    request: &RunRequest,
+    slug: &str,
+    rows: &[CellRow],
+) -> Option<RunTable> {
+    let own = tables_folder(project, request);
+    let name = format!("{PREFIX}{}", request.name.as_ref()?);
+    let entries = fs::read_dir(own.parent()?).ok()?.flatten();
+    let others = entries.filter(|entry| {
+        let folder = entry.file_name();
+        folder.to_string_lossy().split(SEPARATOR).next() == Some(&name)
+    });
+    let others = others.map(|entry| entry.path()).filter(|path| *path != own);
+    let mut folders = std::iter::once(own.clone()).chain(others);
+    folders.find_map(|folder| {
+        let table = read_runs(&folder.join(slug), slug, rows)?;
+        let provenance = Provenance::read(&folder.join(slug));
+        if provenance.is_ok_and(|then| then.source_digest != project.source_digest(slug)) {
+            project.notice(&format!(
+                "these results come from an earlier version of {slug}; claims are judged as defined today"
+            ));
+        }
+        Some(table)
+    })
+}
+
+fn from_store(
+    project: &Project,
+    request: &RunRequest,
+    selected: &mut Selected,
+    root_seed: u64,
+) -> Result<RunTable> {
+    let store = project.store();
+    let engine = project.engine(&store, own_data::datasets(project, &store, request)?)?;
+    let command = command(project, selected.paper.slug, request);
+    // A sequential run is replayed, because only its results say how many looks it took.
+    loop {
+        let work = Work {
+            paper: &selected.paper,
+            manifest: &selected.manifest,
+            cells: selected.cells.clone(),
+            root_seed,
+        };
+        let table = stored_in(project, &engine, &work, &command)?;
+        if !(request.until_decided && selected.next_look(request, &table)) {
+            return Ok(table);
+        }
+    }
+}

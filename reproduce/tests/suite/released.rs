@@ -1,11 +1,16 @@
-//! What users of an earlier release have on their disks opens, compares and runs again.
+//! Files that earlier releases left on users' disks still work.
 //!
-//! `tests/released/f50c675` was written by that revision's program: a variant of a grid and one with
-//! own data, with their results, their records and what `compare` reads of their reports.
+//! Each folder in `tests/released` was written by that revision's program and reduced to the files that
+//! are read. `.ci/released` builds their `outside` workspaces and runs the old Python project.
 
-use std::path::Path;
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::Command;
 
-use crate::world::{World, copy_folder, json};
+use harness_testkit::tempfile::{TempDir, tempdir};
+use serde_json::Value;
+
+use crate::world::{World, assert_same_files, copy_folder, files, json};
 
 #[test]
 fn variants_of_an_earlier_release_stay_until_they_have_run_again() {
@@ -47,4 +52,135 @@ fn variants_of_an_earlier_release_stay_until_they_have_run_again() {
         (&cleaned["kept"], &cleaned["removed"]),
         (&54.into(), &54.into())
     );
+}
+
+/// The working folder and cache of someone who had installed 0f4b328.
+struct Upgraded(TempDir);
+
+impl Upgraded {
+    fn new() -> Self {
+        let folder = tempdir().expect("a temporary folder");
+        let released = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released/0f4b328");
+        copy_folder(&released, folder.path());
+        Self(folder)
+    }
+
+    fn path(&self, name: &str) -> PathBuf {
+        self.0.path().join(name)
+    }
+
+    fn read(&self, name: &str) -> String {
+        fs::read_to_string(self.path(name)).expect(name)
+    }
+
+    fn succeed_in(&self, folder: &str, line: &str) -> String {
+        let output = Command::new(env!("CARGO_BIN_EXE_reproduce"))
+            .args(line.split_whitespace())
+            .current_dir(self.path(folder))
+            .env("XDG_CACHE_HOME", self.path("cache"))
+            .env("BROWSER", "true")
+            .output()
+            .expect("the binary starts");
+        let errors = String::from_utf8_lossy(&output.stderr);
+        assert!(output.status.success(), "{line}: {errors}");
+        String::from_utf8(output.stdout).expect("UTF-8")
+    }
+
+    fn succeed(&self, line: &str) -> String {
+        self.succeed_in("work", line)
+    }
+}
+
+#[test]
+fn old_variants_are_exported_without_a_run() {
+    let user = Upgraded::new();
+    let segments = || files(&user.path("cache/reproduce/runs/segments"));
+    let before = segments();
+    user.succeed("export steps --format csv now");
+    for table in ["cells", "values", "claims", "parts"] {
+        let [old, new] =
+            ["exported-csv", "now"].map(|folder| user.read(&format!("work/{folder}/{table}.csv")));
+        // Columns may be appended. Claims are judged again, so only their header is compared.
+        let rows = if ["cells", "values"].contains(&table) {
+            assert_eq!(old.lines().count(), new.lines().count(), "{table}");
+            usize::MAX
+        } else {
+            1
+        };
+        for (old, new) in old.lines().zip(new.lines()).take(rows) {
+            assert!(
+                new == old || new.starts_with(&format!("{old},")),
+                "{old}\n{new}"
+            );
+        }
+    }
+    for (name, cells) in [("steps", 56), ("mine", 9), ("ring", 20)] {
+        let told = user.succeed(&format!("export {name} {name}-tables"));
+        assert!(told.contains(&format!("wrote {cells} cells")), "{told}");
+    }
+    assert_same_files(&before, &segments());
+}
+
+#[test]
+fn old_variants_open_and_stay_until_they_have_run_again() {
+    let user = Upgraded::new();
+    assert!(user.succeed("open steps").contains("variant-steps"));
+    assert!(
+        user.succeed("compare mine mine")
+            .contains("reports compared: 1")
+    );
+    // `ring` reads net.txt, which only the working folder has.
+    for folder in [".", "work"] {
+        let cleaned = json(&user.succeed_in(folder, "clean --stale --json"));
+        assert_eq!(cleaned["kept"], 56 + 9 + 20, "{cleaned}");
+    }
+    for run in [
+        "sparsified-sgd/stationary --with mine.toml --data breast-cancer=mine.csv,label=kind --name mine",
+        "co3-compression/training --set step-size=0.5,1 --name steps",
+        "mspd/stronger-rival --set graph=file:net.txt --set nodes=4 --name ring",
+    ] {
+        user.succeed(&format!("run {run} --size smoke --jobs 1"));
+    }
+    let cleaned = json(&user.succeed("clean --stale --json"));
+    assert!(cleaned["removed"].as_u64() >= Some(56 + 20), "{cleaned}");
+    assert!(
+        user.succeed("export steps again")
+            .contains("wrote 56 cells")
+    );
+}
+
+/// Asserts that `new` has every key of `old`, with a value of the same type.
+fn assert_has_keys(old: &Value, new: &Value, path: &str) {
+    match (old, new) {
+        (Value::Object(old), Value::Object(new)) => {
+            for (key, old) in old {
+                let path = format!("{path}.{key}");
+                assert_has_keys(old, new.get(key).expect(&path), &path);
+            }
+        }
+        (Value::Array(old), Value::Array(new)) => {
+            if let Some(old) = old.first() {
+                assert_has_keys(old, new.first().expect(path), path);
+            }
+        }
+        _ => assert_eq!(
+            std::mem::discriminant(old),
+            std::mem::discriminant(new),
+            "{path}"
+        ),
+    }
+}
+
+#[test]
+fn json_output_keeps_its_keys() {
+    let user = Upgraded::new();
+    for (name, line) in [
+        ("list", "list"),
+        ("show", "show d-ladmm"),
+        ("run", "run d-ladmm --size smoke --jobs 1"),
+        ("compare", "compare steps steps"),
+    ] {
+        let old = json(&user.read(&format!("work/json/{name}.json")));
+        assert_has_keys(&old, &json(&user.succeed(&format!("{line} --json"))), name);
+    }
 }

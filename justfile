@@ -31,7 +31,7 @@ lint:
 
 # Run all benchmarks (or those whose name contains FILTER).
 bench *FILTER:
-    cargo bench --workspace --bench calibration --bench kernels --bench overhead -- --noplot {{FILTER}}
+    cargo bench --workspace --bench calibration --bench kernels --bench overhead --bench reading -- --noplot {{FILTER}}
 
 # Measure the same work in NumPy and here, in turns: of all papers, or of those named.
 bench-peers *ARGS:

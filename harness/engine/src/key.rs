@@ -160,7 +160,8 @@ pub(crate) fn named_files(axes: &Axes, readers: Option<&str>) -> Option<Digest> 
     for (name, value) in axes.iter() {
         if let Some(path) = value.as_text().and_then(|text| text.strip_prefix("file:")) {
             // The cell reads these very bytes.
-            let content = user_file::bytes(path).map(|bytes| blake3::hash(&bytes).to_string());
+            let content = user_file::bytes(kit_files::axis::path_of(path));
+            let content = content.map(|bytes| blake3::hash(&bytes).to_string());
             contents.push(name.to_owned());
             // The cell will say what is wrong; a failed cell is never stored.
             contents.push(content.unwrap_or_else(|_| "unreadable".to_owned()));

@@ -183,6 +183,7 @@ fn want_variant(
     for cell in cells.iter().flatten() {
         let words = cell.axes.iter().filter_map(|(_, value)| value.as_text());
         for path in words.filter_map(|word| word.strip_prefix("file:")) {
+            let path = kit_files::axis::path_of(path);
             // Without the file, the cells' keys cannot be computed.
             user_file::bytes(path).or_else(|problem| usage_error(format!("`{path}` {problem}")))?;
         }

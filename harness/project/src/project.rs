@@ -455,7 +455,7 @@ mod tests {
 
     #[test]
     fn a_manifest_that_is_no_text_is_named_with_its_line() {
-        let folder = harness_testkit::tempfile::tempdir().expect("a folder");
+        let folder = tempfile::tempdir().expect("a folder");
         let path = folder.path().join("paper.toml");
         let problem = |bytes: &[u8]| {
             fs::write(&path, bytes).expect("written");

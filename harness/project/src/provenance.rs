@@ -164,7 +164,7 @@ mod tests {
 
     #[test]
     fn a_program_that_does_not_answer_is_ended() {
-        let folder = harness_testkit::tempfile::tempdir().expect("a folder");
+        let folder = tempfile::tempdir().expect("a folder");
         let number = folder.path().join("process");
         let mut command = Command::new("sh");
         command.args(["-c", "echo $$ >\"$0\"; exec sleep 600"]);

@@ -104,7 +104,7 @@ mod tests {
 
     #[test]
     fn what_a_killed_process_left_is_cleared_and_nothing_else() {
-        let store = harness_testkit::tempfile::tempdir().expect("a folder");
+        let store = tempfile::tempdir().expect("a folder");
         let inside = |name: &str| store.path().join(name);
         for folder in [
             "verify-7/store/segments",

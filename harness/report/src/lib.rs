@@ -36,7 +36,7 @@ pub use figure::LARGEST_SVG;
 pub use files::{Files, Synced, check_place, write_atomically};
 pub use index::{Card, IndexEntry, Overview, cards, claims_page, overview, topics};
 pub use json::json_number;
-pub use own_table::parquet_as_csv;
+pub use own_table::{ParquetTable, ParquetValue, parquet_as_csv};
 pub use page::{Numbers, Origin, kind_word, numbers, seen, symbol, verdict_word};
 pub use provenance::{PROVENANCE_FILE, Provenance, Verified};
 pub use results::{Context, JudgedClaim, Report, Results};

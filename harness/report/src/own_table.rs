@@ -1,103 +1,220 @@
-//! A user's own table in Parquet, as text.
+//! Reads a user's Parquet table, column by column.
 
 use std::error::Error;
 use std::io::Cursor;
 
-use polars_arrow::array::{Utf8ViewArray, get_display};
+use harness_core::user_file::LARGEST;
+use polars_arrow::array::{Array, PrimitiveArray, Utf8ViewArray, get_display};
 use polars_arrow::datatypes::{ArrowDataType, Field};
+use polars_arrow::types::NativeType;
+use polars_parquet::parquet::compression::Compression;
 use polars_parquet::read::{
-    BasicDecompressor, ColumnChunkMetadata, PageReader, column_iter_to_arrays, infer_schema,
-    read_metadata,
+    BasicDecompressor, ColumnChunkMetadata, FileMetadata, PageReader, column_iter_to_arrays,
+    infer_schema, read_metadata,
 };
 
-/// A Parquet file as comma-separated values below the names of its columns; what is missing is empty.
-/// Numbers have their shortest form, from which the same bits are read.
+/// The maximum number of cells that [`parquet_as_csv`] converts; the same as for text tables.
+const MOST_CELLS: usize = 200_000_000;
+
+/// One value of a Parquet column.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub enum ParquetValue<'a> {
+    /// A number that 64-bit floats hold exactly.
+    Number(f64),
+    /// Any other value, as CSV would have it. A missing value is empty.
+    Text(&'a str),
+}
+
+/// A Parquet file whose footer has been read.
+#[derive(Debug)]
+pub struct ParquetTable<'a> {
+    bytes: &'a [u8],
+    metadata: FileMetadata,
+    fields: Vec<Field>,
+    /// How many more bytes of text may be decoded. Dictionaries can expand without bound.
+    text_budget: u64,
+}
+
+impl<'a> ParquetTable<'a> {
+    /// Reads the footer, without decompressing any data.
+    ///
+    /// # Errors
+    /// A damaged file, an unsupported compression, or more than 2 GiB of uncompressed data.
+    pub fn open(bytes: &'a [u8]) -> Result<Self, String> {
+        let damaged = |error: &dyn Error| format!("is a damaged Parquet file: {error}");
+        let metadata = read_metadata(&mut Cursor::new(bytes)).map_err(|error| damaged(&error))?;
+        let schema = infer_schema(&metadata).map_err(|error| damaged(&error))?;
+        let mut fields: Vec<Field> = schema.iter_values().cloned().collect();
+        for field in &mut fields {
+            // The file stores categories as plain values.
+            if let ArrowDataType::Dictionary(_, values, _) = &field.dtype {
+                field.dtype = (**values).clone();
+            }
+        }
+        let groups = metadata.row_groups.iter();
+        let mut size = 0_u64;
+        for chunk in groups.flat_map(|group| group.parquet_columns().iter()) {
+            use Compression::{Gzip, Snappy, Uncompressed, Zstd};
+            let compression = chunk.compression();
+            if !matches!(compression, Uncompressed | Snappy | Gzip | Zstd) {
+                let name = format!("{compression:?}").replace("Lz4Raw", "Lz4");
+                return Err(format!(
+                    "is compressed with {}, but only Snappy, gzip and Zstandard are supported; \
+                     convert it in Python with `polars.read_parquet(FILE).write_parquet(\"mine.parquet\")`",
+                    name.replace("Lz4", "LZ4")
+                ));
+            }
+            size = size.saturating_add(chunk.uncompressed_size().unsigned_abs());
+        }
+        if size > LARGEST {
+            return Err(too_large());
+        }
+        Ok(Self {
+            bytes,
+            metadata,
+            fields,
+            text_budget: LARGEST,
+        })
+    }
+
+    /// Returns the number of rows.
+    pub fn rows(&self) -> usize {
+        let groups = self.metadata.row_groups.iter();
+        groups.fold(0, |rows, group| rows.saturating_add(group.num_rows()))
+    }
+
+    /// Returns the column names. A numeric name gets the prefix `x`.
+    pub fn names(&self) -> Vec<String> {
+        let name = |field: &Field| match field.name.parse::<f64>() {
+            Ok(_) => format!("x{}", field.name),
+            Err(_) => field.name.to_string(),
+        };
+        self.fields.iter().map(name).collect()
+    }
+
+    /// Visits the values of one column.
+    ///
+    /// # Errors
+    /// Why the column cannot be read, as a phrase that follows its name.
+    pub fn read_column(
+        &mut self,
+        index: usize,
+        visit: &mut dyn FnMut(ParquetValue<'_>),
+    ) -> Result<(), String> {
+        let field = &self.fields[index];
+        if !is_supported(&field.dtype) {
+            let kind = format!("{:?}", field.dtype);
+            let kind = kind.split('(').next().unwrap_or_default();
+            return Err(format!("is of type {kind}"));
+        }
+        let damaged = |error: &dyn Error| format!("is damaged: {error}");
+        for group in &self.metadata.row_groups {
+            let chunks = group.columns_under_root_iter(&field.name);
+            let chunk = chunks.and_then(|mut chunks| chunks.next());
+            let chunk = chunk.filter(|chunk| chunk.num_values().try_into() == Ok(group.num_rows()));
+            let chunk = chunk.ok_or("is damaged: its length differs from the table's")?;
+            for array in decode(self.bytes, field, chunk).map_err(|error| damaged(&*error))? {
+                if let Some(texts) = array.as_any().downcast_ref::<Utf8ViewArray>() {
+                    let left = self.text_budget.checked_sub(texts.total_bytes_len() as u64);
+                    self.text_budget = left.ok_or_else(too_large)?;
+                }
+                visit_values(array.as_ref(), visit).map_err(|error| damaged(&error))?;
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Converts a Parquet file to CSV with a header. Missing values are empty, and numbers take their
+/// shortest exact form.
 ///
 /// # Errors
-/// A damaged file, and columns that are neither words nor numbers.
+/// A damaged or oversized file, or a column that holds neither text nor numbers.
 pub fn parquet_as_csv(bytes: &[u8]) -> Result<String, String> {
-    written(bytes).map_err(|error| error.to_string())
-}
-
-fn written(bytes: &[u8]) -> Result<String, Box<dyn Error>> {
-    let metadata = read_metadata(&mut Cursor::new(bytes))?;
-    let mut schema = infer_schema(&metadata)?;
-    for field in schema.iter_values_mut() {
-        // Categories are words like others in the file itself.
-        if let ArrowDataType::Dictionary(_, words, _) = &field.dtype {
-            field.dtype = (**words).clone();
-        }
+    let mut table = ParquetTable::open(bytes)?;
+    let (names, rows) = (table.names(), table.rows());
+    if rows.saturating_mul(names.len()) > MOST_CELLS {
+        return Err(format!("{rows} rows; the limit is {MOST_CELLS} numbers"));
     }
-    if let Some(field) = schema.iter_values().find(|field| !is_read(&field.dtype)) {
-        let (name, kind) = (&field.name, &field.dtype);
-        return Err(
-            format!("column `{name}` is of type {kind:?}; words and numbers are read").into(),
-        );
-    }
-    let mut writer = csv::Writer::from_writer(Vec::new());
-    // A number is no name: its line would be taken for a row.
-    writer.write_record(schema.iter_names().map(|name| match name.parse::<f64>() {
-        Ok(_) => format!("x{name}"),
-        Err(_) => name.to_string(),
-    }))?;
-    for group in &metadata.row_groups {
-        // A column of words or numbers is one column of the file.
-        let columns: Vec<Vec<String>> = schema
-            .iter_values()
-            .zip(group.parquet_columns())
-            .map(|(field, column)| texts(bytes, field, column))
-            .collect::<Result<_, _>>()?;
-        if columns
-            .iter()
-            .any(|column| column.len() != group.num_rows())
-        {
-            return Err("columns of unequal length".into());
+    let mut columns = Vec::new();
+    for (index, name) in names.into_iter().enumerate() {
+        let mut column = vec![name];
+        let read = table.read_column(index, &mut |value| {
+            column.push(match value {
+                ParquetValue::Number(number) => number.to_string(),
+                ParquetValue::Text(text) => text.to_owned(),
+            });
+        });
+        read.map_err(|problem| format!("column `{}` {problem}", column[0]))?;
+        if column.len() != rows + 1 {
+            return Err("the columns have different lengths".to_owned());
         }
-        for row in 0..group.num_rows() {
+        columns.push(column);
+    }
+    let write = || -> Result<String, Box<dyn Error>> {
+        let mut writer = csv::Writer::from_writer(Vec::new());
+        for row in (0..=rows).take_while(|_| !columns.is_empty()) {
             writer.write_record(columns.iter().map(|column| &column[row]))?;
         }
-    }
-    Ok(String::from_utf8(writer.into_inner()?)?)
+        Ok(String::from_utf8(writer.into_inner()?)?)
+    };
+    write().map_err(|error| error.to_string())
 }
 
-/// The values of a column within a group of rows.
-fn texts(
+fn too_large() -> String {
+    let limit = LARGEST >> 30;
+    format!("unpacks to more than {limit} GiB, which is the limit")
+}
+
+/// Decodes one column of one row group.
+fn decode(
     bytes: &[u8],
     field: &Field,
-    column: &ColumnChunkMetadata,
-) -> Result<Vec<String>, Box<dyn Error>> {
-    let range = column.byte_range();
+    chunk: &ColumnChunkMetadata,
+) -> Result<Vec<Box<dyn Array>>, Box<dyn Error>> {
+    let range = chunk.byte_range();
     let bytes = bytes
         .get(range.start as usize..range.end as usize)
-        .ok_or("the file ends before its last column")?
+        .ok_or("the file is truncated")?
         .to_vec();
-    let pages = PageReader::new(Cursor::new(bytes.into()), column, Vec::new(), usize::MAX);
+    let pages = PageReader::new(Cursor::new(bytes.into()), chunk, Vec::new(), usize::MAX);
     let pages = BasicDecompressor::new(pages, Vec::new());
-    let kind = &column.descriptor().descriptor.primitive_type;
-    let (parts, _) = column_iter_to_arrays(vec![pages], vec![kind], field.clone(), None)?;
-    let mut texts = Vec::new();
-    for part in parts {
-        if let Some(words) = part.as_any().downcast_ref::<Utf8ViewArray>() {
-            texts.extend(words.iter().map(|word| word.unwrap_or_default().to_owned()));
-            continue;
-        }
-        let write = get_display(part.as_ref(), "");
-        for row in 0..part.len() {
-            let mut text = String::new();
-            write(&mut text, row)?;
-            texts.push(text);
-        }
-    }
-    Ok(texts)
+    let kind = &chunk.descriptor().descriptor.primitive_type;
+    Ok(column_iter_to_arrays(vec![pages], vec![kind], field.clone(), None)?.0)
 }
 
-/// Decimals are shown without the zeros after their point.
-const fn is_read(kind: &ArrowDataType) -> bool {
+fn visit_values(array: &dyn Array, visit: &mut dyn FnMut(ParquetValue<'_>)) -> std::fmt::Result {
+    if let Some(texts) = array.as_any().downcast_ref::<Utf8ViewArray>() {
+        let texts = texts.iter().map(Option::unwrap_or_default);
+        texts.for_each(|text| visit(ParquetValue::Text(text)));
+    } else if let Some(numbers) = complete::<f64>(array) {
+        numbers
+            .iter()
+            .for_each(|number| visit(ParquetValue::Number(*number)));
+    } else {
+        // A 32-bit 0.1 is read as 0.1, as it would be from CSV.
+        let (write, mut text) = (get_display(array, ""), String::new());
+        for row in 0..array.len() {
+            text.clear();
+            write(&mut text, row)?;
+            visit(ParquetValue::Text(&text));
+        }
+    }
+    Ok(())
+}
+
+/// Returns the values of an array of this type if none is missing.
+fn complete<T: NativeType>(array: &dyn Array) -> Option<&[T]> {
+    let numbers = array.as_any().downcast_ref::<PrimitiveArray<T>>()?;
+    (numbers.null_count() == 0).then(|| numbers.values().as_slice())
+}
+
+/// Decimals are excluded because polars prints them without the leading zeros of the fraction.
+const fn is_supported(kind: &ArrowDataType) -> bool {
     use ArrowDataType as Kind;
-    matches!(
-        kind,
-        Kind::Boolean | Kind::Utf8View | Kind::Float32 | Kind::Float64
-    ) || matches!(kind, Kind::Int8 | Kind::Int16 | Kind::Int32 | Kind::Int64)
+    matches!(kind, Kind::Boolean | Kind::Utf8View)
+        || matches!(kind, Kind::Float16 | Kind::Float32 | Kind::Float64)
+        || matches!(kind, Kind::Int8 | Kind::Int16 | Kind::Int32 | Kind::Int64)
         || matches!(
             kind,
             Kind::UInt8 | Kind::UInt16 | Kind::UInt32 | Kind::UInt64

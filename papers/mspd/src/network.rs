@@ -168,13 +168,15 @@ fn unreached(nodes: usize, edges: &[(usize, usize)]) -> Option<usize> {
 
 /// Number of nodes and edges of a file's network.
 fn read(path: &str) -> Result<(usize, Vec<(usize, usize)>), String> {
-    connected(axis::network(path)?)
+    let remedy = "append `:components=largest` to the path to keep the largest component";
+    connected(axis::network(path)?).map_err(|problem| format!("{problem}; {remedy}"))
 }
 
 /// Returns the number of nodes and the edges of an edge list, if it is connected.
 pub(crate) fn connected(list: EdgeList) -> Result<(usize, Vec<(usize, usize)>), String> {
+    let unreachable = list.unreachable();
     let EdgeList { names, edges, .. } = list;
-    match unreached(names.len(), &edges) {
+    match unreachable {
         None => Ok((names.len(), edges)),
         Some(lost) => {
             let (lost, first) = (excerpt(&names[lost]), excerpt(&names[0]));

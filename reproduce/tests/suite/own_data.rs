@@ -64,7 +64,7 @@ fn a_table_takes_the_place_of_a_data_set() {
     // A table in Parquet, though no fitting one.
     let values = "iris=runs/tables/smoke/variant-mine/sgd-max-margin/values.parquet";
     let refused = world.fail(2, &[&RUN[..], &["--data", values]].concat());
-    assert!(refused.contains("as CSV, columns `cell` and"), "{refused}");
+    assert!(refused.contains("categorical column"), "{refused}");
 
     // The other experiment that declares `iris` does not read it.
     let planned = world.succeed(&["run", "--data", "iris=mine.csv", "--plan"]);
@@ -140,11 +140,11 @@ fn a_bad_table_is_refused_before_anything_runs() {
         ),
         (
             good.replace("yes", "no"),
-            "1 different labels (`no`); `iris` has 3",
+            "expected 2 to 3 classes, found 1 in column `label` (`no`)",
         ),
         (
-            "\u{feff}a;b\n1;2\n".to_owned(),
-            "1 rows of 1 numbers; at least 8 rows of 2",
+            "\u{feff}a;b\n1;2\n3;4\n".to_owned(),
+            "2 rows of 1 numbers; at least 8 rows of 2",
         ),
         (
             "a,label\n1,0\n2,1\n".to_owned(),
@@ -161,11 +161,7 @@ fn a_bad_table_is_refused_before_anything_runs() {
         &["--data", "iris=mine.csv", "--data", "iris=mine.csv"],
     ]
     .concat();
-    assert!(
-        world
-            .fail(2, &twice)
-            .contains("two tables for one data set")
-    );
+    assert!(world.fail(2, &twice).contains("two tables for one dataset"));
     assert!(refused("iris=none.csv").contains("`none.csv`: No such file"));
     assert!(refused("irsi=mine.csv").contains("did you mean `iris`?"));
     assert!(refused("wine=mine.csv").contains("allowed: digits, iris"));
@@ -223,4 +219,22 @@ fn the_summary_shows_no_measurement_of_another_dataset() {
         !text.contains("Same verdicts") && !text.contains("Does it hold"),
         "{text}"
     );
+}
+
+#[test]
+fn an_edge_list_with_options_is_keyed_by_its_content() {
+    let world = World::new();
+    let arguments = |graph| {
+        let run = "run mspd/stronger-rival --size smoke --jobs 1 --json --set nodes=3 --set";
+        run.split(' ').chain([graph]).collect::<Vec<_>>()
+    };
+    let write = |text| fs::write(world.path().join("net.txt"), text).expect("written");
+    let graph = "graph=file:net.txt:weights=ignore:loops=drop";
+    let ran = || json(&world.succeed(&arguments(graph)))["cells"]["ran"].as_u64();
+    write("a b 1\nb c 2\nc c 3\n");
+    let first = ran();
+    assert!(first > Some(0));
+    assert_eq!(ran(), Some(0));
+    write("a b 1\nb c 2\nc a 3\n");
+    assert_eq!(ran(), first);
 }

@@ -1,8 +1,10 @@
-//! Files that an axis names as `file:PATH`. What was understood is said once on standard error.
+//! Files that an axis names as `file:PATH`. A summary of each is printed once on standard error.
 
 use harness_cell::user_file;
 
-use crate::network::Network;
+use crate::limits::{check_edge_list, check_table_file};
+use crate::network::{Network, NetworkOptions};
+use crate::obstacles::shell_quoted;
 use crate::options::Options;
 use crate::sparse::SparseRows;
 use crate::table::Table;
@@ -11,18 +13,19 @@ use crate::text::{Text, decode};
 /// A table of numbers, row by row.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Numbers {
-    /// Numbers in a row.
+    /// The number of columns.
     pub width: usize,
     /// The rows, one after another.
     pub values: Vec<f64>,
 }
 
-/// A table of numbers alone. `rows` is how many there should be: that decides where a first line of numbers
-/// may name the columns.
+/// Reads a numeric table. The expected number of `rows` decides whether a numeric first line is a
+/// header.
 ///
 /// # Errors
-/// What is wrong with the file, with the line.
+/// The problem, with its line.
 pub fn numbers(path: &str, rows: u64) -> Result<Numbers, String> {
+    check_table_file(path, &Options::default())?;
     let bytes = user_file::bytes(path)?;
     let options = Options {
         rows: usize::try_from(rows).ok(),
@@ -34,10 +37,10 @@ pub fn numbers(path: &str, rows: u64) -> Result<Numbers, String> {
     Ok(numbers)
 }
 
-/// The same of a text.
+/// Reads a numeric table from a text, and returns it with notes for the user.
 ///
 /// # Errors
-/// The line at fault.
+/// The problem, with its line.
 pub fn numbers_in(text: &str, options: &Options) -> Result<(Numbers, Vec<String>), String> {
     let table = Table::read(text, options)?;
     let columns = (0..table.columns.len()).map(|column| table.numbers(column));
@@ -57,14 +60,28 @@ fn counted(numbers: &Numbers) -> String {
     format!("{rows} rows of {width} number{s}")
 }
 
-/// A network as an edge list.
+/// Returns the path in the text after `file:`, without any network options.
+pub fn path_of(file: &str) -> &str {
+    NetworkOptions::split(file).0
+}
+
+/// Reads an edge list. Options may follow the path, as in `net.txt:weights=ignore:loops=drop`.
 ///
 /// # Errors
-/// What is wrong with the file, with the line.
+/// Every problem of the file, with the options that resolve them.
 pub fn network(path: &str) -> Result<Network, String> {
+    let (file, (path, options)) = (path, NetworkOptions::split(path));
+    let options = NetworkOptions::parse(options)?;
     let bytes = user_file::bytes(path)?;
+    check_edge_list(&bytes)?;
     let text = decode(&*bytes, &Options::default())?;
-    let network = Network::read(&text.text)?;
+    let network = Network::read_with(&text.text, &options).map_err(|obstacles| {
+        if obstacles.options().is_empty() {
+            return obstacles.to_string();
+        }
+        let value = format!("file:{file}:{}", obstacles.options().join(":"));
+        format!("{obstacles}\n  To read it, use: {}", shell_quoted(&value))
+    })?;
     let counts = format!(
         "{} nodes, {} edges",
         network.names.len(),
@@ -74,10 +91,10 @@ pub fn network(path: &str) -> Result<Network, String> {
     Ok(network)
 }
 
-/// Rows in the format of LIBSVM.
+/// Reads rows in the LIBSVM format.
 ///
 /// # Errors
-/// What is wrong with the file, with the line.
+/// The problem, with its line.
 pub fn sparse_rows(path: &str) -> Result<SparseRows, String> {
     let bytes = user_file::bytes(path)?;
     let text = decode(&*bytes, &Options::default())?;

@@ -1,42 +1,53 @@
-//! One column of a table: numbers, or words.
+//! One column of a table: numbers or text.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use harness_cell::user_file::excerpt;
 use unicode_normalization::UnicodeNormalization as _;
 
-use crate::number::{is_missing, is_whole, number, refused};
+use crate::number::{equals, is_missing, number, refused};
+use crate::obstacles::list;
 
-/// More different words than this are no classes, and are not kept.
-const MOST_WORDS: usize = 10_000;
+/// The values of a column with more distinct ones than this are not stored.
+const MOST_LEVELS: usize = 10_000;
 
 /// A column of a table.
 #[derive(Debug, Default)]
 pub struct Column {
     /// Its number in the file, from 1.
     pub place: usize,
-    /// Its name, if the file has names.
+    /// Its name, if the file has a header.
     pub name: Option<String>,
     cells: Cells,
-    /// The first cell that holds no number, and the byte at which its row begins.
-    pub(crate) odd: Option<(u64, String)>,
-    /// Where the first row without a value begins.
-    pub(crate) missing: Option<u64>,
-    /// Whether some cell holds a number.
-    has_numbers: bool,
-    /// Whether all numbers have a fraction, though it be 0.
+    /// The line and content of the first cell that is text.
+    pub(crate) first_text: Option<(usize, String)>,
+    /// The line and content of the first missing value.
+    pub(crate) first_missing: Option<(usize, String)>,
+    /// The number of missing values.
+    pub(crate) missing: usize,
+    /// The number of empty cells.
+    empty: usize,
+    /// The number of cells that are numbers.
+    numeric: usize,
+    /// Whether every number is written with a fraction or an exponent.
     pub(crate) are_decimals: bool,
-    /// Whether some number has a zero before it, as in 05.
+    /// Whether some number has a leading zero, as in 05.
     pub(crate) is_padded: bool,
+    /// Whether the numbers were written as true and false.
+    pub(crate) is_boolean: bool,
 }
 
+/// A missing value is NaN among numbers and the empty string among words.
 #[derive(Debug)]
 enum Cells {
     Numbers(Vec<f64>),
-    /// Which word, and all different ones in the order in which they appear.
+    /// The code of each cell, and the code of each distinct word.
     Words(Vec<u32>, BTreeMap<String, u32>),
-    /// More different ones than a class has.
+    /// The number of rows of a column with too many distinct words.
     Many(usize),
+    /// The number of rows of a column that cannot be read, and the reason.
+    Unreadable(usize, String),
 }
 
 impl Default for Cells {
@@ -45,19 +56,26 @@ impl Default for Cells {
     }
 }
 
-/// A word as classes are compared: composed and decomposed letters are alike, and so are those of another
-/// width.
-pub(crate) fn word(cell: &str) -> String {
+/// Normalises a word, so that composed, decomposed and full-width letters compare equal.
+pub(crate) fn word(cell: &str) -> Cow<'_, str> {
     if cell.is_ascii() {
-        cell.to_owned()
+        Cow::Borrowed(cell)
     } else {
-        cell.nfkc().collect()
+        Cow::Owned(cell.nfkc().collect())
     }
 }
 
-/// A number as a word, in its shortest form; −0 is 0.
+/// Formats a number in its shortest form; −0 becomes 0.
 fn number_as_word(value: f64) -> String {
+    if value.is_nan() {
+        return String::new();
+    }
     (value + 0.0).to_string()
+}
+
+/// Returns the form in which a cell is compared with others.
+pub(crate) fn level(cell: &str) -> String {
+    number(cell).map_or_else(|| word(cell).into_owned(), number_as_word)
 }
 
 impl Column {
@@ -70,213 +88,326 @@ impl Column {
         }
     }
 
-    /// Adds a cell; `value` is the number that it holds.
-    pub(crate) fn push(&mut self, cell: &str, value: Option<f64>, place: u64) {
-        let has_fraction = || {
-            let mut bytes = cell.bytes();
-            bytes.any(|byte| matches!(byte, b'.' | b',' | b'e' | b'E'))
-        };
-        self.are_decimals = self.are_decimals && (value.is_none() || has_fraction());
-        self.is_padded |= matches!(cell.as_bytes(), [b'0', b'0'..=b'9', ..]);
-        match (value, &mut self.cells) {
-            (Some(value), Cells::Numbers(numbers)) => {
-                self.has_numbers = true;
-                numbers.push(value);
-                return;
-            }
-            (Some(_), _) => self.has_numbers = true,
-            (None, _) => {
-                self.odd.get_or_insert_with(|| (place, cell.to_owned()));
-                if is_missing(cell) {
-                    self.missing.get_or_insert(place);
-                }
-            }
+    pub(crate) fn from_numbers(place: usize, numbers: Vec<f64>) -> Self {
+        Self {
+            place,
+            numeric: numbers.len(),
+            cells: Cells::Numbers(numbers),
+            ..Self::default()
         }
-        self.turn_to_words();
-        let word = value.map_or_else(|| word(cell), number_as_word);
-        self.push_word(word);
     }
 
-    fn turn_to_words(&mut self) {
+    pub(crate) fn set_unreadable(&mut self, rows: usize, reason: String) {
+        self.cells = Cells::Unreadable(rows, reason);
+    }
+
+    /// Appends a cell; `value` is its number, if it is one.
+    pub(crate) fn push(&mut self, cell: &str, value: Option<f64>, line: usize) {
+        if let Some(value) = value {
+            let is_fraction_mark = |byte| matches!(byte, b'.' | b',' | b'e' | b'E');
+            self.are_decimals = self.are_decimals && cell.bytes().any(is_fraction_mark);
+            self.is_padded |= matches!(cell.as_bytes(), [b'0', b'0'..=b'9', ..]);
+            self.numeric += 1;
+            self.push_number(value);
+        } else if is_missing(cell) {
+            self.first_missing
+                .get_or_insert_with(|| (line, cell.to_owned()));
+            self.missing += 1;
+            self.empty += usize::from(cell.is_empty());
+            self.push_number(f64::NAN);
+        } else {
+            self.first_text
+                .get_or_insert_with(|| (line, cell.to_owned()));
+            self.convert_to_words();
+            self.push_word(&word(cell));
+        }
+    }
+
+    fn push_number(&mut self, value: f64) {
+        match &mut self.cells {
+            Cells::Numbers(numbers) => numbers.push(value),
+            Cells::Words(..) => self.push_word(&number_as_word(value)),
+            Cells::Many(rows) | Cells::Unreadable(rows, _) => *rows += 1,
+        }
+    }
+
+    fn convert_to_words(&mut self) {
         if let Cells::Numbers(numbers) = &mut self.cells {
             let numbers = std::mem::take(numbers);
             self.cells = Cells::Words(Vec::with_capacity(numbers.capacity()), BTreeMap::new());
             for value in numbers {
-                self.push_word(number_as_word(value));
+                self.push_number(value);
             }
         }
     }
 
-    fn push_word(&mut self, word: String) {
+    fn push_word(&mut self, word: &str) {
         match &mut self.cells {
             Cells::Numbers(_) => {}
             Cells::Words(codes, words) => {
-                let next = words.len() as u32;
-                codes.push(*words.entry(word).or_insert(next));
-                if words.len() > MOST_WORDS {
+                let (known, next) = (words.get(word).copied(), words.len() as u32);
+                codes.push(known.unwrap_or_else(|| *words.entry(word.to_owned()).or_insert(next)));
+                if words.len() > MOST_LEVELS {
                     self.cells = Cells::Many(codes.len());
                 }
             }
-            Cells::Many(rows) => *rows += 1,
+            Cells::Many(rows) | Cells::Unreadable(rows, _) => *rows += 1,
         }
     }
 
-    /// Puts a cell before all others.
-    pub(crate) fn push_first(&mut self, cell: &str, value: Option<f64>, place: u64) {
-        let last = self.rows();
-        self.push(cell, value, place);
+    /// Inserts a cell before all others.
+    pub(crate) fn push_first(&mut self, cell: &str, value: Option<f64>, line: usize) {
+        let later = (self.first_text.take(), self.first_missing.take());
+        self.push(cell, value, line);
+        self.first_text = self.first_text.take().or(later.0);
+        self.first_missing = self.first_missing.take().or(later.1);
         match &mut self.cells {
-            Cells::Numbers(numbers) => numbers[..=last].rotate_right(1),
-            Cells::Words(codes, _) => codes[..=last].rotate_right(1),
-            Cells::Many(_) => {}
-        }
-        if value.is_none() {
-            self.odd = Some((place, cell.to_owned()));
-        }
-        if is_missing(cell) {
-            self.missing = Some(place);
+            Cells::Numbers(numbers) => numbers.rotate_right(1),
+            Cells::Words(codes, _) => codes.rotate_right(1),
+            Cells::Many(_) | Cells::Unreadable(..) => {}
         }
     }
 
-    /// Number of cells.
+    /// Converts a column of true and false, in any case, to 1 and 0.
+    pub(crate) fn convert_booleans(&mut self) {
+        let Cells::Words(codes, words) = &self.cells else {
+            return;
+        };
+        let mut values = vec![f64::NAN; words.len()];
+        for (word, code) in words {
+            values[*code as usize] = match word.to_ascii_lowercase().as_str() {
+                "true" => 1.0,
+                "false" => 0.0,
+                "" => f64::NAN,
+                _ => return,
+            };
+        }
+        self.numeric = codes.len() - self.missing;
+        self.cells = Cells::Numbers(codes.iter().map(|code| values[*code as usize]).collect());
+        (self.is_boolean, self.first_text) = (true, None);
+    }
+
+    /// Returns the number of cells.
     pub fn rows(&self) -> usize {
         match &self.cells {
             Cells::Numbers(numbers) => numbers.len(),
             Cells::Words(codes, _) => codes.len(),
-            Cells::Many(rows) => *rows,
+            Cells::Many(rows) | Cells::Unreadable(rows, _) => *rows,
         }
     }
 
-    /// Its cells, if all are numbers.
+    /// Returns the cells if all are numbers.
     pub fn numbers(&self) -> Option<&[f64]> {
+        self.values().filter(|_| self.missing == 0)
+    }
+
+    /// Returns the cells if all are numbers.
+    pub fn into_numbers(self) -> Option<Vec<f64>> {
+        let is_complete = self.missing == 0;
+        self.into_values().filter(|_| is_complete)
+    }
+
+    /// Returns the cells if none is text, with NaN for missing values.
+    pub(crate) fn values(&self) -> Option<&[f64]> {
         match &self.cells {
             Cells::Numbers(numbers) => Some(numbers),
             _ => None,
         }
     }
 
-    /// Its cells, if all are numbers.
-    pub fn into_numbers(self) -> Option<Vec<f64>> {
+    pub(crate) fn into_values(self) -> Option<Vec<f64>> {
         match self.cells {
             Cells::Numbers(numbers) => Some(numbers),
             _ => None,
         }
     }
 
-    /// Whether no cell holds a number.
-    pub(crate) const fn is_of_words(&self) -> bool {
-        !self.has_numbers
+    /// Returns the indices of the rows without a value.
+    pub(crate) fn missing_rows(&self) -> Vec<usize> {
+        let rows = 0..self.rows();
+        match &self.cells {
+            _ if self.missing == 0 => Vec::new(),
+            Cells::Numbers(numbers) => rows.filter(|row| numbers[*row].is_nan()).collect(),
+            Cells::Words(codes, words) => {
+                let missing = words.get("");
+                rows.filter(|row| Some(&codes[*row]) == missing).collect()
+            }
+            Cells::Many(_) | Cells::Unreadable(..) => Vec::new(),
+        }
     }
 
-    /// Whether no cell holds anything.
+    /// Returns whether it has numbers and no text.
+    pub(crate) const fn is_numeric(&self) -> bool {
+        self.numeric > 0 && matches!(self.cells, Cells::Numbers(_))
+    }
+
+    /// Returns whether it has text and no numbers.
+    pub(crate) const fn is_text(&self) -> bool {
+        self.numeric == 0 && self.first_text.is_some()
+    }
+
+    /// Returns whether text and numbers together look like categories, as in `2`, `4`, `more`,
+    /// rather than like numbers with a typing error.
+    pub(crate) fn is_mostly_text_or_repeats(&self) -> bool {
+        let text = self.rows() - self.numeric - self.missing;
+        let is_few = matches!(&self.cells, Cells::Words(_, words) if words.len() <= 20);
+        text >= self.numeric || text > 1 && is_few && !self.are_decimals
+    }
+
+    /// Returns whether every cell is empty.
     pub(crate) fn is_empty(&self) -> bool {
-        matches!(&self.cells, Cells::Words(_, words) if words.keys().all(String::is_empty))
+        self.empty == self.rows()
     }
 
-    /// Whether a cell is another value than all of these, of which each stands there more than once.
-    pub(crate) fn would_be_alone(&self, cell: &str) -> bool {
-        let Some((codes, values)) = self.classes() else {
+    pub(crate) fn unreadable(&self) -> Option<&str> {
+        match &self.cells {
+            Cells::Unreadable(_, reason) => Some(reason),
+            _ => None,
+        }
+    }
+
+    pub(crate) fn has_word(&self, cell: &str) -> bool {
+        matches!(&self.cells, Cells::Words(_, words) if words.contains_key(&*word(cell)))
+    }
+
+    /// Returns the number of distinct values, unless it exceeds `limit`. Missing ones do not count.
+    pub(crate) fn distinct(&self, limit: usize) -> Option<usize> {
+        let missing = usize::from(self.missing > 0);
+        let count = match &self.cells {
+            Cells::Numbers(numbers) => sorted_levels(numbers, limit + missing)?.len(),
+            Cells::Words(_, words) => words.len(),
+            Cells::Many(_) | Cells::Unreadable(..) => return None,
+        };
+        Some(count - missing).filter(|count| *count <= limit)
+    }
+
+    /// Returns whether a cell would be the only value of the column that occurs once.
+    pub(crate) fn would_be_unique(&self, cell: &str) -> bool {
+        let Some((codes, levels)) = self.classes().filter(|_| !is_missing(cell)) else {
             return false;
         };
-        let mut counts = vec![0_usize; values.len()];
+        let mut counts = vec![0_usize; levels.len()];
         for code in codes {
             counts[code as usize] += 1;
         }
-        let cell = number(cell).map_or_else(|| word(cell), number_as_word);
-        !values.contains(&cell) && counts.iter().all(|count| *count > 1)
+        !levels.contains(&level(cell)) && counts.iter().all(|count| *count > 1)
     }
 
-    /// Whether the cells are whole numbers or words, and all different.
+    fn distinct_integers(&self) -> Option<usize> {
+        let numbers = self.numbers()?;
+        if numbers.iter().any(|value| value.fract() != 0.0) {
+            return None;
+        }
+        let mut sorted = numbers.to_vec();
+        sorted.sort_by(f64::total_cmp);
+        Some(1 + sorted.windows(2).filter(|pair| pair[0] < pair[1]).count())
+    }
+
+    /// Returns whether the cells are integers or words, and all different.
     pub(crate) fn are_all_different(&self) -> bool {
         match &self.cells {
-            Cells::Numbers(numbers) => {
-                let mut sorted = numbers.clone();
-                sorted.sort_by(f64::total_cmp);
-                sorted.iter().all(|value| value.fract() == 0.0)
-                    && sorted.windows(2).all(|pair| pair[0] < pair[1])
-            }
+            Cells::Numbers(numbers) => self.distinct_integers() == Some(numbers.len()),
             Cells::Words(codes, words) => codes.len() == words.len(),
-            Cells::Many(_) => true,
+            Cells::Many(_) | Cells::Unreadable(..) => true,
         }
     }
 
-    /// Whether the cells are 0, 1, 2 … or 1, 2, 3 …
+    /// Returns whether the cells are integers of which at least 90 % are distinct.
+    pub(crate) fn are_mostly_distinct_integers(&self) -> bool {
+        let distinct = self.distinct_integers();
+        distinct.is_some_and(|distinct| 10 * distinct >= 9 * self.rows())
+    }
+
+    /// Returns whether the cells are 0, 1, 2 … or 1, 2, 3 …
     pub(crate) fn counts_rows(&self) -> bool {
-        let Cells::Numbers(numbers) = &self.cells else {
-            return false;
-        };
+        let numbers = self.numbers().unwrap_or_default();
         let counts = |from: usize| {
             let mut rows = numbers.iter().zip(from..);
-            rows.all(|(value, row)| is_whole(*value, row))
+            rows.all(|(value, row)| equals(*value, row))
         };
         !numbers.is_empty() && (counts(0) || counts(1))
     }
 
-    /// The place of every cell among the different values, and these: numbers in their order, words in
-    /// that of their letters. `None` for more values than classes are.
+    /// Returns each cell's index into the sorted distinct values, and those values. A missing value
+    /// is the empty string. Returns `None` for more than 10,000 distinct values.
     pub fn classes(&self) -> Option<(Vec<u32>, Vec<String>)> {
-        let (codes, mut words) = match &self.cells {
-            Cells::Many(_) => return None,
-            Cells::Words(codes, words) => {
-                let words = words.iter().map(|(word, code)| (word.clone(), *code));
-                (codes.clone(), words.collect::<Vec<_>>())
+        match &self.cells {
+            Cells::Many(_) | Cells::Unreadable(..) => None,
+            Cells::Numbers(numbers) => {
+                let (codes, mut names) = different(numbers)?;
+                for name in names.iter_mut().filter(|_| self.is_boolean) {
+                    *name = name.replace('0', "false").replace('1', "true");
+                }
+                Some((codes, names))
             }
-            Cells::Numbers(numbers) => return different(numbers),
-        };
-        let value = |word: &str| word.parse::<f64>().ok();
-        if words.iter().all(|(word, _)| value(word).is_some()) {
-            let value = |word: &str| value(word).unwrap_or_default();
-            words.sort_by(|(a, _), (b, _)| value(a).total_cmp(&value(b)));
+            Cells::Words(codes, words) => {
+                let mut ranks = vec![0; words.len()];
+                for (code, rank) in words.values().zip(0..) {
+                    ranks[*code as usize] = rank;
+                }
+                let codes = codes.iter().map(|code| ranks[*code as usize]);
+                Some((codes.collect(), words.keys().cloned().collect()))
+            }
         }
-        let mut order = vec![0; words.len()];
-        for ((_, code), place) in words.iter().zip(0..) {
-            order[*code as usize] = place;
-        }
-        let codes = codes.into_iter().map(|code| order[code as usize]);
-        let words = words.into_iter().map(|(word, _)| word);
-        Some((codes.collect(), words.collect()))
     }
 
-    /// How messages name it.
+    /// Returns its name or number, for messages.
     pub fn shown(&self) -> String {
         shown_name(self.place, self.name.as_deref())
     }
 
-    /// What is wrong with the first cell that holds no number.
-    pub(crate) fn refused(&self, line: usize, cell: &str) -> String {
+    /// Returns the value that selects it in an option: its name if that needs no quoting, otherwise
+    /// its number.
+    pub(crate) fn selector(&self) -> String {
+        let is_plain = |name: &&String| {
+            let is_plain = |c: char| c.is_alphanumeric() || "_-.".contains(c);
+            !name.is_empty() && name.chars().all(is_plain)
+        };
+        let name = self.name.as_ref().filter(is_plain);
+        name.map_or_else(|| self.place.to_string(), Clone::clone)
+    }
+
+    /// Explains why a cell is not a number. `unit` is "line" or "row".
+    pub(crate) fn refused(&self, unit: &str, (line, cell): &(usize, String)) -> String {
         let name = self.name.as_deref().filter(|name| !name.is_empty());
         let name = name.map_or_else(String::new, |name| format!(" ({})", excerpt(name)));
         format!(
-            "line {line}, column {}{name}: {}",
+            "{unit} {line}, column {}{name}: {}",
             self.place,
             refused(cell)
         )
     }
 }
 
-/// The place of every number among the different ones, and these as words. `None` for more than classes
-/// are.
-pub fn different(numbers: &[f64]) -> Option<(Vec<u32>, Vec<String>)> {
-    let mut different: Vec<f64> = Vec::new();
+/// Returns the sorted distinct values, unless there are more than `limit`.
+fn sorted_levels(numbers: &[f64], limit: usize) -> Option<Vec<f64>> {
+    let mut levels: Vec<f64> = Vec::new();
     for value in numbers {
-        // So that −0 is 0.
+        // Adding 0 turns −0 into 0.
         let value = value + 0.0;
-        if let Err(place) = different.binary_search_by(|other| other.total_cmp(&value)) {
-            different.insert(place, value);
+        if let Err(index) = levels.binary_search_by(|other| other.total_cmp(&value)) {
+            levels.insert(index, value);
         }
-        if different.len() > MOST_WORDS {
+        if levels.len() > limit {
             return None;
         }
     }
-    let code = |value: &f64| {
-        let found = different.binary_search_by(|other| other.total_cmp(&(value + 0.0)));
-        found.unwrap_or_default() as u32
-    };
-    let words = different.iter().map(|value| number_as_word(*value));
-    Some((numbers.iter().map(code).collect(), words.collect()))
+    Some(levels)
 }
 
-/// Refuses classes that differ in capital letters or a period at the end alone.
+/// Returns each number's index into the sorted distinct values, and those values as text. Returns
+/// `None` for more than 10,000 distinct values.
+pub fn different(numbers: &[f64]) -> Option<(Vec<u32>, Vec<String>)> {
+    let levels = sorted_levels(numbers, MOST_LEVELS)?;
+    let code = |value: &f64| {
+        let found = levels.binary_search_by(|other| other.total_cmp(&(value + 0.0)));
+        found.unwrap_or_default() as u32
+    };
+    let names = levels.iter().map(|value| number_as_word(*value));
+    Some((numbers.iter().map(code).collect(), names.collect()))
+}
+
+/// Refuses class names that differ only in case or in a final full stop.
 pub(crate) fn check_spelling<'a>(names: impl Iterator<Item = &'a str>) -> Result<(), String> {
     let plain = |name: &str| name.to_lowercase().trim_end_matches('.').to_owned();
     let mut known = BTreeMap::new();
@@ -284,7 +415,7 @@ pub(crate) fn check_spelling<'a>(names: impl Iterator<Item = &'a str>) -> Result
         let other = known.insert(plain(name), name);
         if let Some(other) = other.filter(|other| *other != name) {
             return Err(format!(
-                "`{}` and `{}` are one class or two; write them alike, or give them other names",
+                "`{}` and `{}` could be one class or two; spell them alike, or rename one",
                 excerpt(other),
                 excerpt(name)
             ));
@@ -293,38 +424,56 @@ pub(crate) fn check_spelling<'a>(names: impl Iterator<Item = &'a str>) -> Result
     Ok(())
 }
 
-/// The number of the column that a user names: by its name, whatever the case, or by its number. `names`
-/// are the names of all columns with their numbers.
+/// Splits a name such as `patient_id` or `PatientID` into lower-case words.
+pub(crate) fn name_parts(name: &str) -> Vec<String> {
+    let (mut spaced, mut follows_lower_case) = (String::new(), false);
+    for c in name.chars() {
+        if c.is_uppercase() && follows_lower_case {
+            spaced.push(' ');
+        }
+        spaced.push(if c.is_alphanumeric() { c } else { ' ' });
+        follows_lower_case = c.is_lowercase();
+    }
+    spaced.split_whitespace().map(str::to_lowercase).collect()
+}
+
+/// Finds a column by its name, in any case, or by its number. `names` yields the number and name of
+/// every column. Returns the number.
 ///
 /// # Errors
-/// No such column, or two; `option` is what asks for it.
+/// No such column, or two. `option` is the option that named it.
 pub(crate) fn find<'a>(
     names: impl Iterator<Item = (usize, Option<&'a str>)> + Clone,
     wanted: &str,
     option: &str,
 ) -> Result<usize, String> {
-    let is_it = |name: &str| name.eq_ignore_ascii_case(wanted);
-    let mut same = names.clone().filter(|(_, name)| name.is_some_and(is_it));
+    let is_wanted = |name: &str| name.eq_ignore_ascii_case(wanted);
+    let mut matches = names
+        .clone()
+        .filter(|(_, name)| name.is_some_and(is_wanted));
     let shown = excerpt(wanted);
-    match (same.next(), same.next()) {
-        (Some((place, _)), None) => return Ok(place),
-        (Some(_), Some(_)) => return Err(format!("two columns are called `{shown}`")),
+    match (matches.next(), matches.next()) {
+        (Some((number, _)), None) => return Ok(number),
+        (Some((a, _)), Some((b, _))) => {
+            return Err(format!(
+                "two columns are named `{shown}`; pass `{option}={a}` or `{option}={b}`"
+            ));
+        }
         (None, _) => {}
     }
-    let number = wanted.parse().ok();
-    if let Some((place, _)) = names.clone().find(|(place, _)| Some(*place) == number) {
-        return Ok(place);
+    let wanted = wanted.parse().ok();
+    if let Some((number, _)) = names.clone().find(|(number, _)| Some(*number) == wanted) {
+        return Ok(number);
     }
-    let names = names.take(12).map(|(place, name)| shown_name(place, name));
-    let names = names.collect::<Vec<_>>().join(", ");
+    let names = list(names.map(|(number, name)| shown_name(number, name)));
     Err(format!(
         "there is no column `{shown}`; `{option}=COLUMN` takes one of {names}"
     ))
 }
 
-fn shown_name(place: usize, name: Option<&str>) -> String {
+fn shown_name(number: usize, name: Option<&str>) -> String {
     match name.filter(|name| !name.is_empty()) {
         Some(name) => format!("`{}`", excerpt(name)),
-        None => place.to_string(),
+        None => number.to_string(),
     }
 }

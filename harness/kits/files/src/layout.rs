@@ -1,41 +1,39 @@
-//! How a table is laid out: what stands between its fields, where it begins, and names that do not
-//! stand in a row like the others.
+//! Detects the layout of a table: its separator, its first row and the lines above it.
 
-use csv::StringRecord;
 use harness_cell::user_file::excerpt;
 
 use crate::number::{is_missing, number};
 use crate::options::{Options, Separator};
-use crate::rows::Rows;
+use crate::rows::{Quotes, Row, Rows, mode};
 use crate::text::lines;
+use crate::{arff, formats};
 
-/// So many bytes of a text show what stands between its fields. Every later row has to agree.
-const SAMPLE: usize = 1 << 20;
-
-/// A table's text, and how it is laid out.
+/// A table's text and its layout.
 #[derive(Debug)]
 pub(crate) struct Layout<'a> {
     pub(crate) rows: Rows<'a>,
-    /// Fields of a row.
+    /// Cells per row.
     pub(crate) width: usize,
-    /// The byte at which the first row begins, or the line of names in its place.
-    start: u64,
-    /// What stands above the first row in a form of its own.
-    pub(crate) above: Above,
-    /// What is worth a word.
+    /// The line of the first row, which may be the header.
+    start: usize,
+    pub(crate) preamble: Preamble,
+    /// Whether a full row that starts with a comment marker is data, such as a hashtag or a colour.
+    pub(crate) keeps_marked_rows: bool,
+    /// Whether comments after a row are removed.
+    pub(crate) cuts_comments: bool,
+    /// Notes for the user on how the file was read.
     pub(crate) remarks: Vec<String>,
 }
 
-/// Names in a line that is no row.
+/// A header that does not have the form of a row.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) enum Above {
-    Nothing,
-    /// Names of all columns, behind `#`.
+pub(crate) enum Preamble {
+    None,
+    /// All column names, from a comment or an ARFF header.
     Names(Vec<String>),
-    /// Names of all columns but the first, which has those of the rows: as `write.table` of R writes.
-    NamesBesideRows(Vec<String>),
-    /// The numbers of rows and of measurements, and the names of the classes: as in the data sets of
-    /// this repository.
+    /// The names of all columns but the first, which holds row names, as R's `write.table` writes.
+    NamesAfterIndex(Vec<String>),
+    /// The row count, feature count and class names, as in scikit-learn's bundled files.
     Counts {
         line: usize,
         rows: usize,
@@ -44,280 +42,331 @@ pub(crate) enum Above {
 }
 
 impl<'a> Layout<'a> {
-    /// `wanted` are names that some columns should have.
+    /// Detects the layout. `wanted` lists column names that the caller expects.
     pub(crate) fn of(text: &'a str, options: &Options, wanted: &[&str]) -> Result<Self, String> {
-        let start = text.trim_start();
-        for (marks, name) in [
-            (&["{\"", "[{", "[["][..], "JSON"),
-            (&["<?xml", "<!", "<html"], "markup"),
-        ] {
-            if marks.iter().any(|mark| start.starts_with(mark)) {
-                return Err(format!("is {name}; save the table as CSV"));
+        if arff::is_arff(text) {
+            let (names, rows) = arff::split(text)?;
+            let mut layout = Self::new(rows, names.len());
+            layout.preamble = Preamble::Names(names);
+            layout.remarks.push("ARFF format".to_owned());
+            return Ok(layout);
+        }
+        formats::check_text(text, "save the table as CSV")?;
+        if text.starts_with("%%MatrixMarket") {
+            return Err("is a Matrix Market file; convert it in Python with \
+                        `numpy.savetxt(\"mine.csv\", scipy.io.mmread(FILE).toarray(), delimiter=\",\")`"
+                .to_owned());
+        }
+        let separator = options
+            .separator
+            .unwrap_or_else(|| detect_separator(text, wanted));
+        let mut layout = Self::new(Rows::new(text, separator), 0);
+        if has_stray_quotes(&layout.rows) {
+            layout.rows.quotes = Quotes::None;
+            let remark = "quotes are part of the texts, because some are never closed";
+            layout.remarks.push(remark.to_owned());
+        }
+        let mut sample = layout.rows.sample();
+        let Some(width) = mode(data(&sample).map(Row::width)) else {
+            layout.rows.each(|_| Ok(()))?;
+            return Err("there are no rows".to_owned());
+        };
+        layout.width = width;
+        // A `#` in the last cell of every row is part of the values, unless it follows a number.
+        let has_plain_end = |row: &Row| {
+            let last = row.cells.get(width - 1).unwrap_or_default();
+            let value = last.split_once('#').map(|(value, _)| value.trim());
+            value.is_none_or(|value| number(value).is_some())
+        };
+        layout.cuts_comments = wanted.is_empty() && data(&sample).skip(1).any(has_plain_end);
+        for row in &mut sample {
+            if layout.cuts_comments && !row.is_comment {
+                row.cut_comment(width);
             }
         }
-        let end = if text.len() > SAMPLE {
-            let start = &text.as_bytes()[..SAMPLE];
-            let last = start.iter().rposition(|byte| matches!(byte, b'\n' | b'\r'));
-            last.unwrap_or(text.len())
-        } else {
-            text.len()
-        };
-        let sample = |separator| Rows {
-            text: &text[..end],
-            separator,
-            has_quotes: true,
-        };
-        let separator = match options.separator {
-            Some(separator) => separator,
-            None if is_one_column_of_decimal_commas(&sample(Separator::Semicolon)) => {
-                Separator::Semicolon
-            }
-            None => separator_of(sample, wanted),
-        };
-        let mut remarks = Vec::new();
-        let mut rows = Rows {
-            text,
-            separator,
-            has_quotes: true,
-        };
-        if has_stray_quotes(&rows) {
-            rows.has_quotes = false;
-            remarks.push("quotes are part of the texts, since some have no end".to_owned());
-        }
-        let first = Rows {
-            has_quotes: rows.has_quotes,
-            ..sample(separator)
-        }
-        .first(1000);
-        let usual = usual_width(&first).ok_or("there are no rows")?;
-        let mut layout = Self {
-            rows,
-            width: usual,
-            start: 0,
-            above: Above::Nothing,
-            remarks,
-        };
-        layout.begin(&first)?;
-        if separator != Separator::Comma && usual > 1 {
-            let (name, s) = (
-                separator.name(),
-                if separator == Separator::Spaces {
-                    ""
-                } else {
-                    "s"
-                },
-            );
-            layout
-                .remarks
-                .push(format!("{name}{s} between the columns"));
+        layout.find_start(&sample, wanted)?;
+        let mut below = sample.iter().filter(|row| row.line > layout.start);
+        layout.keeps_marked_rows = below.all(|row| row.is_comment);
+        if separator != Separator::Comma && width > 1 {
+            let name = separator.name().trim_end_matches('s');
+            layout.remarks.push(format!("separated by {name}s"));
         }
         Ok(layout)
     }
 
-    /// Finds the first row of the table, or the line of names that has its form.
-    fn begin(&mut self, first: &[(u64, StringRecord)]) -> Result<(), String> {
-        let usual = self.width;
-        let (mut above, mut has_names) = (Vec::new(), false);
-        for (place, record) in first {
-            let fields = fields(record);
-            if let Some(counts) = counts(record, usual) {
-                let line = self.rows.line(*place);
-                let (rows, classes) = counts;
-                self.above = Above::Counts {
-                    line,
-                    rows,
-                    classes,
-                };
+    const fn new(rows: Rows<'a>, width: usize) -> Self {
+        Self {
+            rows,
+            width,
+            start: 0,
+            preamble: Preamble::None,
+            keeps_marked_rows: false,
+            cuts_comments: false,
+            remarks: Vec::new(),
+        }
+    }
+
+    /// Finds the first row, and interprets the lines above it.
+    fn find_start(&mut self, sample: &[Row], wanted: &[&str]) -> Result<(), String> {
+        let (mut above, mut has_header) = (Vec::new(), false);
+        for (index, row) in sample.iter().enumerate() {
+            if let Some(counts) = counts(row, self.width) {
+                self.preamble = counts;
                 above.clear();
                 continue;
             }
-            let is_comment = is_comment(record);
-            if fields >= usual && !is_comment {
-                (self.start, self.width) = (*place, fields);
-                has_names = record.iter().take(fields).all(|cell| is_word(cell.trim()));
-                break;
+            let below = &sample[index + 1..];
+            if row.is_comment || !self.starts_table(row, below) {
+                above.push(row);
+                continue;
             }
-            above.push((*place, record, is_comment));
+            // The last column may be empty in most rows.
+            let alike = data(below).filter(|other| other.cells.len() == row.cells.len());
+            self.width = alike.map(Row::width).fold(row.width(), usize::max);
+            self.start = row.line;
+            has_header = is_all_words(row)
+                && (data(below).take(5).any(|next| !is_all_words(next)) || has_names(row, wanted));
+            break;
         }
-        let Some((place, last, is_comment)) = above.pop() else {
-            return Ok(());
-        };
-        let names: Vec<String> = names(last, is_comment);
-        let are_names = names.iter().all(|name| is_word(name));
-        if are_names && is_comment && names.len() == self.width {
-            self.above = Above::Names(names);
-        } else if are_names && !is_comment && !has_names && names.len() + 1 == self.width {
-            self.above = Above::NamesBesideRows(names);
-        } else {
-            above.push((place, last, is_comment));
-        }
-        for (place, record, is_comment) in above {
-            self.title(place, record, is_comment)?;
-        }
-        Ok(())
-    }
-
-    /// Leaves out a line above the table, if it cannot be a row that has lost some fields.
-    fn title(&mut self, place: u64, record: &StringRecord, is_comment: bool) -> Result<(), String> {
-        let line = self.rows.line(place);
-        let filled = record.iter().filter(|cell| !cell.trim().is_empty());
-        let has_numbers = filled.clone().any(|cell| number(cell.trim()).is_some());
-        let first = filled.clone().next().unwrap_or_default().trim();
-        if !is_comment && has_numbers && filled.count() > 1 {
-            return Err(format!(
-                "line {line} has {} columns; the rows below have {}",
-                fields(record),
-                self.width
-            ));
-        }
-        if !first.starts_with("sep=") {
-            let first = excerpt(first);
-            self.remarks
-                .push(format!("line {line} (`{first}`) stands above the table"));
-        }
-        Ok(())
-    }
-
-    /// All rows from the first one on, as wide as the table, with the byte at which each begins. Comments
-    /// are passed over.
-    pub(crate) fn each(
-        &self,
-        mut row: impl FnMut(u64, &StringRecord) -> Result<(), String>,
-    ) -> Result<(), String> {
-        self.rows.each(|place, record| {
-            let is_row = self.width > 1 && fields(record) == self.width;
-            if place < self.start || is_comment(record) && !is_row {
-                return Ok(());
+        if let Some(last) = above.last() {
+            let names = names(last, self.width);
+            if !has_header && names.iter().all(|name| is_word(name)) {
+                if last.is_comment && names.len() == self.width {
+                    self.preamble = Preamble::Names(names);
+                    above.pop();
+                } else if !last.is_comment && names.len() + 1 == self.width {
+                    self.preamble = Preamble::NamesAfterIndex(names);
+                    above.pop();
+                }
             }
-            if record.len() < self.width || fields(record) > self.width {
-                let (line, found) = (self.rows.line(place), record.len());
+        }
+        for row in above.into_iter().filter(|row| !row.is_comment) {
+            if is_data(row) && row.width() < self.width {
                 return Err(format!(
-                    "line {line}: {found} columns; the first row has {}",
+                    "line {} has {} columns; the rows below have {}",
+                    row.line,
+                    row.width(),
                     self.width
                 ));
             }
-            row(place, record)
-        })
+            self.remarks.extend(title_remark(row));
+        }
+        Ok(())
+    }
+
+    /// Returns whether a row is the header or the first data row, rather than a title.
+    fn starts_table(&self, row: &Row, below: &[Row]) -> bool {
+        if row.width() < self.width {
+            return row.cells.len() >= self.width && is_data(row);
+        }
+        // A title can contain the separator, and then has more cells than the rows.
+        let numbers = row.cells.iter().filter(|cell| number(cell).is_some());
+        let is_title = |next: &Row| {
+            next.cells.len() < row.width()
+                && 2 * numbers.count() < row.width()
+                && (self.rows.separator == Separator::Spaces || is_all_words(next))
+        };
+        row.width() == self.width || !data(below).next().is_some_and(is_title)
+    }
+
+    /// Visits every row from the first one on, and checks its width. Returns notes on the comments
+    /// that could have been data.
+    pub(crate) fn each(
+        &self,
+        mut visit: impl FnMut(&Row) -> Result<(), String>,
+    ) -> Result<Vec<String>, String> {
+        let (mut commented, mut annotated) = (Tally::default(), Tally::default());
+        self.rows.each(|row| {
+            if row.line < self.start {
+                return Ok(());
+            }
+            if row.is_comment {
+                let is_full = self.width > 1 && row.width() == self.width;
+                if !(is_full && self.keeps_marked_rows) {
+                    if is_full {
+                        commented.add(row.line);
+                    }
+                    return Ok(());
+                }
+            }
+            if self.cuts_comments && row.cut_comment(self.width) {
+                annotated.add(row.line);
+            }
+            if row.cells.len() < self.width || row.width() > self.width {
+                let (line, found, width) = (row.line, row.cells.len(), self.width);
+                return Err(format!(
+                    "line {line}: expected {width} columns, found {found}"
+                ));
+            }
+            visit(row)
+        })?;
+        let remarks = [
+            (commented, "commented-out row"),
+            (annotated, "trailing comment"),
+        ];
+        let remarks = remarks.iter().filter_map(|(tally, noun)| tally.of(noun));
+        Ok(remarks.map(|what| format!("ignored {what}")).collect())
     }
 }
 
-/// The fields of a row without the empty ones at its end.
-fn fields(record: &StringRecord) -> usize {
-    let mut places = (0..record.len()).rev();
-    let last = places.find(|place| !record[*place].trim().is_empty());
-    last.map_or(0, |last| last + 1)
+/// How often something occurs, and the first line on which it does.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Tally {
+    count: usize,
+    first: usize,
 }
 
-fn is_comment(record: &StringRecord) -> bool {
-    record.get(0).is_some_and(|cell| cell.starts_with('#'))
+impl Tally {
+    pub(crate) const fn add(&mut self, line: usize) {
+        if self.count == 0 {
+            self.first = line;
+        }
+        self.count += 1;
+    }
+
+    /// Describes the occurrences, if there are any.
+    pub(crate) fn of(&self, noun: &str) -> Option<String> {
+        let Self { count, first } = self;
+        match count {
+            0 => None,
+            1 => Some(format!("1 {noun} (line {first})")),
+            _ => Some(format!("{count} {noun}s (first on line {first})")),
+        }
+    }
 }
 
-/// Whether a cell may be a name: neither a number nor nothing.
+/// Returns the note on a skipped title. Excel's `sep=` line needs none.
+pub(crate) fn title_remark(row: &Row) -> Option<String> {
+    let first = row.cells.iter().find(|cell| !cell.is_empty())?;
+    let (line, shown) = (row.line, excerpt(first));
+    (!first.starts_with("sep=")).then(|| format!("ignored the title on line {line} (`{shown}`)"))
+}
+
+/// Returns whether a cell could be a name: it is neither a number nor a missing value.
 pub(crate) fn is_word(cell: &str) -> bool {
     !is_missing(cell) && number(cell).is_none()
 }
 
-fn names(record: &StringRecord, is_comment: bool) -> Vec<String> {
-    let cells = record.iter().take(fields(record));
-    let mut names: Vec<String> = cells.map(|cell| cell.trim().to_owned()).collect();
-    if is_comment {
-        let first = names.remove(0);
-        let first = first.trim_start_matches('#').trim();
-        if !first.is_empty() {
-            names.insert(0, first.to_owned());
+fn data(rows: &[Row]) -> impl Iterator<Item = &Row> + Clone {
+    rows.iter().filter(|row| !row.is_comment)
+}
+
+fn is_all_words(row: &Row) -> bool {
+    row.cells.iter().take(row.width()).all(is_word)
+}
+
+/// Returns whether a row has several values, including a number.
+fn is_data(row: &Row) -> bool {
+    let mut filled = row.cells.iter().filter(|cell| !cell.is_empty());
+    filled.clone().count() > 1 && filled.any(|cell| number(cell).is_some())
+}
+
+fn has_names(row: &Row, wanted: &[&str]) -> bool {
+    let has = |name: &&str| row.cells.iter().any(|cell| cell.eq_ignore_ascii_case(name));
+    !wanted.is_empty() && wanted.iter().all(has)
+}
+
+/// Returns the cells of a line above the table, without the comment marker.
+fn names(row: &Row, width: usize) -> Vec<String> {
+    let cells = row.cells.iter().take(row.width());
+    let mut names: Vec<String> = cells.map(str::to_owned).collect();
+    if row.is_comment {
+        let bare = row.cells[0].trim_start_matches(['#', '%', '/']).trim();
+        // `#` and `% fat` are column names in their own right.
+        let is_name = names.len() == width && (bare.is_empty() || names[0].starts_with('%'));
+        if bare.is_empty() && !is_name {
+            names.remove(0);
+        } else if !is_name {
+            bare.clone_into(&mut names[0]);
         }
     }
     names
 }
 
-/// `150,4,setosa,versicolor,virginica`: rows, measurements and classes.
-fn counts(record: &StringRecord, width: usize) -> Option<(usize, Vec<String>)> {
-    let cells: Vec<&str> = record.iter().take(fields(record)).map(str::trim).collect();
-    let [rows, measurements, classes @ ..] = cells.as_slice() else {
+/// Parses a line such as `150,4,setosa,versicolor,virginica`.
+fn counts(row: &Row, width: usize) -> Option<Preamble> {
+    let cells: Vec<&str> = row.cells.iter().take(row.width()).collect();
+    let [rows, features, classes @ ..] = cells.as_slice() else {
         return None;
     };
-    let is_one = measurements.parse().ok() == width.checked_sub(1)
+    let is_match = features.parse().ok() == width.checked_sub(1)
         && classes.len() > 1
         && classes.iter().all(|class| is_word(class));
-    let classes = classes.iter().map(|class| (*class).to_owned());
-    is_one.then_some((rows.parse().ok()?, classes.collect()))
+    is_match.then_some(Preamble::Counts {
+        line: row.line,
+        rows: rows.parse().ok()?,
+        classes: classes.iter().map(|class| (*class).to_owned()).collect(),
+    })
 }
 
-/// The width that most rows have.
-fn usual_width(rows: &[(u64, StringRecord)]) -> Option<usize> {
-    let mut widths: Vec<usize> = rows.iter().map(|(_, record)| fields(record)).collect();
-    widths.sort_unstable();
-    let runs = widths.chunk_by(|a, b| a == b);
-    runs.max_by_key(|run| run.len()).map(|run| run[0])
-}
-
-/// What fits best: rows of one width, with as many numbers as possible, and the names that are wanted.
-fn separator_of<'a>(sample: impl Fn(Separator) -> Rows<'a>, wanted: &[&str]) -> Separator {
+/// Returns the separator that gives the most uniform rows, the most numbers and the wanted names.
+fn detect_separator(text: &str, wanted: &[&str]) -> Separator {
+    if is_one_column_of_decimal_commas(&Rows::new(text, Separator::Semicolon).sample()) {
+        return Separator::Semicolon;
+    }
     let mut best = (0.0, Separator::Comma);
     let mut has_tabs = false;
     for separator in Separator::ALL {
-        let rows = sample(separator).first(1000);
-        let Some(width) = usual_width(&rows).filter(|width| *width > 1) else {
+        let sample = Rows::new(text, separator).sample();
+        let rows = data(&sample);
+        if sample.is_empty() {
+            // The text is empty or its first row exceeds a limit; reading it reports which.
+            return separator;
+        }
+        let Some(width) = mode(rows.clone().map(Row::width)).filter(|width| *width > 1) else {
             continue;
         };
         if separator == Separator::Spaces && has_tabs {
             continue;
         }
         has_tabs |= separator == Separator::Tab;
-        let alike = rows.iter().filter(|(_, record)| fields(record) == width);
-        let cells = alike
-            .clone()
-            .flat_map(|(_, record)| record.iter().take(width));
-        let numbers = cells.clone().filter(|cell| number(cell.trim()).is_some());
+        // Empty cells at the end of a row are missing values.
+        let length = mode(rows.clone().map(|row| row.cells.len()));
+        let is_alike = |row: &&Row| row.width() == width || Some(row.cells.len()) == length;
+        let alike = rows.clone().filter(is_alike);
+        let cells = alike.clone().flat_map(|row| row.cells.iter().take(width));
+        let numbers = cells.clone().filter(|cell| number(cell).is_some());
         let numbers = numbers.count() as f64 / cells.count() as f64;
-        let has_names = !wanted.is_empty()
-            && rows.iter().any(|(_, record)| {
-                let is_there = |name: &&str| {
-                    let mut cells = record.iter().map(str::trim);
-                    cells.any(|cell| cell.eq_ignore_ascii_case(name))
-                };
-                wanted.iter().all(is_there)
-            });
-        let share = alike.count() as f64 / rows.len() as f64;
-        let fit = share * (1.0 + numbers) + f64::from(u8::from(has_names)) * 2.0;
-        if fit > best.0 {
-            best = (fit, separator);
+        let has_names = sample.iter().any(|row| has_names(row, wanted));
+        let fraction = alike.count() as f64 / rows.count() as f64;
+        let score = fraction * (1.0 + numbers) + f64::from(u8::from(has_names)) * 2.0;
+        if score > best.0 {
+            best = (score, separator);
         }
     }
     best.1
 }
 
-/// `width` above `0,62`: between commas, two numbers would stand below one name.
-fn is_one_column_of_decimal_commas(rows: &Rows<'_>) -> bool {
-    let rows = rows.first(1000);
-    let mut cells = rows.iter().map(|(_, record)| match record.len() {
-        1 => record[0].trim(),
+/// Detects `width` above `0,62`: split at commas, this would be two numbers under one name.
+fn is_one_column_of_decimal_commas(sample: &[Row]) -> bool {
+    let mut cells = data(sample).map(|row| match row.cells.len() {
+        1 => &row.cells[0],
         _ => "",
     });
-    let is_name = |cell: &str| is_word(cell) && !cell.contains(',') && !cell.starts_with('#');
+    let is_name = |cell: &str| is_word(cell) && !cell.contains(',');
     cells.next().is_some_and(is_name)
         && cells.clone().all(|cell| number(cell).is_some())
         && cells.any(|cell| cell.contains(','))
 }
 
-/// Whether a quote opens a field that only a later line would end, though every line is a row by itself.
+/// Returns whether a quote would join lines although every line is a complete row.
 fn has_stray_quotes(rows: &Rows<'_>) -> bool {
     let is_odd = |line: &str| line.bytes().filter(|byte| *byte == b'"').count() % 2 == 1;
-    if !lines(rows.text).any(|(_, line)| is_odd(line)) {
+    if !rows.text.contains('"') || !lines(rows.text).any(|(_, line)| is_odd(line)) {
         return false;
     }
     let mut spans_lines = false;
-    let _ = rows.each(|_, record| {
-        spans_lines |= record.iter().any(|cell| cell.contains(['\n', '\r']));
+    let _ = rows.each(|row| {
+        spans_lines |= row.cells.as_slice().contains(['\n', '\r']);
         Ok(())
     });
-    let plain = Rows {
-        has_quotes: false,
+    let unquoted = Rows {
+        quotes: Quotes::None,
         ..*rows
     };
     let (mut width, mut is_uniform) = (None, true);
-    let _ = plain.each(|_, record| {
-        is_uniform &= *width.get_or_insert(record.len()) == record.len();
+    let _ = unquoted.each(|row| {
+        is_uniform &= row.is_comment || *width.get_or_insert(row.cells.len()) == row.cells.len();
         Ok(())
     });
     spans_lines && is_uniform && width.is_some_and(|width| width > 1)

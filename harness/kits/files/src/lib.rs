@@ -1,20 +1,26 @@
-//! Reads the files that users bring: tables, texts and networks, as other programs save them.
+//! Reads users' tables, texts and networks in the forms in which other programs write them.
 //!
-//! What a file says in several ways has one result; where two readings are possible, the file is refused
-//! with what decides. The steps stand in their order: [`text`] makes text of bytes, [`table`], [`network`]
-//! and [`sparse`] read it, [`texts`] and [`words`] count words.
+//! Equivalent files give the same result. A file that can be read in two ways is refused with the option
+//! that decides. [`text`] decodes bytes; [`table`], [`network`] and [`sparse`] parse the text; [`prepare`]
+//! turns a table into features and labels; [`texts`] and [`words`] count words.
 //!
-//! Only what reads a user's own file may call this crate: it is in the keys of those cells alone whose
-//! axes name a file. For these there is [`axis`].
+//! Use this crate only for users' own files, through [`axis`]: its sources enter the cache key only of
+//! cells whose axes name a file.
 
+mod arff;
 pub mod axis;
 pub mod column;
+mod formats;
 mod header;
+mod label;
 mod layout;
+pub mod limits;
 pub mod network;
 pub mod number;
+pub mod obstacles;
 pub mod options;
 pub mod plain;
+pub mod prepare;
 mod row_numbers;
 mod rows;
 pub mod sparse;

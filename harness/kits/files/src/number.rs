@@ -1,43 +1,51 @@
-//! Numbers in the cells of a table.
+//! Parses the numbers in a table's cells.
 
 use harness_cell::user_file::excerpt;
 
+use crate::obstacles::Obstacles;
 use crate::options::{DecimalSign, Options, Separator};
 
-/// The largest number that is taken: sums of squares of such are still numbers.
+/// The largest magnitude that is accepted, so that sums of squares stay finite.
 const LARGEST: f64 = 1e100;
 
-/// What other programs write where there is no value.
-const MISSING: [&str; 17] = [
+/// The markers that other programs write for a missing value.
+const MISSING: [&str; 21] = [
     "", "?", "NA", "N/A", "n/a", "#N/A", "#NA", "<NA>", "NaN", "nan", "-nan", "-NaN", "NaT",
-    "NULL", "null", "None", "NIL",
+    "NULL", "null", "None", "NIL", "#DIV/0!", "#VALUE!", "#NUM!", "#REF!",
 ];
 
-/// Whether a cell says that there is no value.
+/// Returns whether a cell marks a missing value.
 pub fn is_missing(cell: &str) -> bool {
     MISSING.contains(&cell)
 }
 
-/// Whether a number is this whole one.
-pub(crate) fn is_whole(value: f64, expected: usize) -> bool {
+pub(crate) fn is_in_range(value: f64) -> bool {
+    value.abs() <= LARGEST
+}
+
+/// Returns whether a number equals an integer.
+pub(crate) fn equals(value: f64, expected: usize) -> bool {
     value.partial_cmp(&(expected as f64)) == Some(std::cmp::Ordering::Equal)
 }
 
-/// The number in a cell, with either decimal sign.
+/// Parses a cell with either decimal sign.
 pub(crate) fn number(cell: &str) -> Option<f64> {
     DecimalSigns::default().number(cell, 0)
 }
 
-/// What is said of a cell that should hold a number.
+/// Explains why a cell is not a number.
 pub(crate) fn refused(cell: &str) -> String {
     let shown = excerpt(cell);
     if is_missing(cell) {
-        return format!("`{shown}` is not allowed: a number is missing, and nothing is filled in");
+        "the value is missing".to_owned()
+    } else if cell.parse::<f64>().is_ok() {
+        format!("`{shown}` is not between -1e100 and 1e100")
+    } else {
+        format!("`{shown}` is not a number")
     }
-    format!("`{shown}` is not allowed; a number from -1e100 to 1e100 is, such as 0.5 or 2e-3")
 }
 
-/// The decimal signs that the numbers of one file have shown so far.
+/// The decimal signs seen so far in one file.
 #[derive(Debug, Default)]
 pub(crate) struct DecimalSigns {
     point: Sign,
@@ -46,95 +54,94 @@ pub(crate) struct DecimalSigns {
 
 #[derive(Debug, Default)]
 struct Sign {
-    /// The first number with it, and where that stands.
-    first: Option<(u64, String)>,
-    /// Whether some number shows that it does not only part thousands, as 1.234 may.
-    is_sure: bool,
+    /// The line and content of the first number with this sign.
+    first: Option<(usize, String)>,
+    /// Whether some number rules out a thousands separator, which 1.234 does not.
+    is_certain: bool,
 }
 
 impl Sign {
-    fn see(&mut self, cell: &str, sign: char, place: u64) {
-        if !cell.contains(sign) {
-            return;
+    fn observe(&mut self, cell: &str, sign: char, line: usize) {
+        if !self.is_certain && cell.contains(sign) {
+            self.is_certain = !may_group_thousands(cell, sign);
+            self.first.get_or_insert_with(|| (line, cell.to_owned()));
         }
-        self.is_sure = !may_part_thousands(cell, sign);
-        self.first.get_or_insert_with(|| (place, cell.to_owned()));
     }
 }
 
-/// 1.234 or 1.234.567, but not 0.123 or 12.3.
-fn may_part_thousands(cell: &str, sign: char) -> bool {
+/// Returns true for 1.234 and 1.234.567, but not for 0.123 or 12.3.
+fn may_group_thousands(cell: &str, sign: char) -> bool {
     let mut groups = cell.trim_start_matches(['-', '+']).split(sign);
-    let is_whole = |group: &str| group.bytes().all(|byte| byte.is_ascii_digit());
+    let is_digits = |group: &str| group.bytes().all(|byte| byte.is_ascii_digit());
     let first = groups.next().unwrap_or_default();
     (1..=3).contains(&first.len())
         && !first.starts_with('0')
-        && is_whole(first)
-        && groups.all(|group| group.len() == 3 && is_whole(group))
+        && is_digits(first)
+        && groups.all(|group| group.len() == 3 && is_digits(group))
 }
 
 impl DecimalSigns {
-    /// The number in a cell, which begins at byte `place` of the file.
-    pub(crate) fn number(&mut self, cell: &str, place: u64) -> Option<f64> {
+    /// Parses a cell and records its decimal sign.
+    pub(crate) fn number(&mut self, cell: &str, line: usize) -> Option<f64> {
         let value: f64 = if let Ok(value) = cell.parse() {
-            if !self.point.is_sure {
-                self.point.see(cell, '.', place);
-            }
+            self.point.observe(cell, '.', line);
             value
         } else {
             if !cell.contains(',') || cell.contains('.') {
                 return None;
             }
             let value = cell.replacen(',', ".", 1).parse().ok()?;
-            self.comma.see(cell, ',', place);
+            self.comma.observe(cell, ',', line);
             value
         };
-        (value.abs() <= LARGEST).then_some(value)
+        is_in_range(value).then_some(value)
     }
 
-    /// The sign of all numbers; `line` tells the line of a place.
+    /// Returns the file's decimal sign. A sign that could group thousands is added to `obstacles`.
     ///
     /// # Errors
-    /// Both signs, or one that may only part thousands.
-    pub(crate) fn decided(
+    /// The file has both signs, or contradicts the options.
+    pub(crate) fn decide(
         &self,
         separator: Separator,
         options: &Options,
-        line: impl Fn(u64) -> usize,
+        obstacles: &mut Obstacles,
     ) -> Result<DecimalSign, String> {
-        let shown = |(place, cell): &(u64, String)| format!("`{cell}` (line {})", line(*place));
+        const REMEDY: &str = "remove thousands separators";
+        let shown = |(line, cell): &(usize, String)| format!("`{}` (line {line})", excerpt(cell));
         let (sign, seen) = match (&self.point.first, &self.comma.first) {
             (Some(point), Some(comma)) => {
+                let (point, comma) = (shown(point), shown(comma));
                 return Err(format!(
-                    "{} and {} have different decimal signs; thousands are written without a sign",
-                    shown(point),
-                    shown(comma)
+                    "{point} and {comma} have different decimal signs; {REMEDY}"
                 ));
             }
             (None, Some(_)) => (DecimalSign::Comma, &self.comma),
             _ => (DecimalSign::Point, &self.point),
         };
-        let Some(first) = &seen.first else {
+        let Some(first) = seen.first.as_ref().map(shown) else {
             return Ok(sign);
         };
-        // Between commas a point is the usual sign.
-        let is_sure = seen.is_sure || (sign, separator) == (DecimalSign::Point, Separator::Comma);
+        // Comma-separated files normally use a decimal point.
+        let is_usual = (sign, separator) == (DecimalSign::Point, Separator::Comma);
         let name = sign.name();
         match options.decimal {
-            Some(said) if said == sign => Ok(sign),
-            None if is_sure => Ok(sign),
-            None => Err(format!(
-                "the {name} in {} and in all numbers like it may come before a fraction or part \
-                 thousands; write thousands without a sign{}",
-                shown(first),
-                options.or_option(&format!("say `decimal={name}`"))
-            )),
-            Some(said) => Err(format!(
-                "{} has a {name}, though `decimal={}`; thousands are written without a sign",
-                shown(first),
-                said.name()
-            )),
+            Some(given) if given != sign => {
+                let given = given.name();
+                return Err(format!(
+                    "{first} has a {name}, but `decimal={given}` was passed; {REMEDY}"
+                ));
+            }
+            None if !seen.is_certain && !is_usual => {
+                let problem = format!(
+                    "the {name} in {first} could be a decimal sign or group thousands; {REMEDY}{}",
+                    options.or_option(&format!("pass `decimal={name}`"))
+                );
+                obstacles.add(problem, [format!("decimal={name}")]);
+            }
+            _ => {}
         }
+        Ok(sign)
     }
 }
 
@@ -144,14 +151,19 @@ mod tests {
 
     fn decided(cells: &[&str], options: &Options) -> Result<DecimalSign, String> {
         let mut signs = DecimalSigns::default();
-        for (cell, place) in cells.iter().zip(0..) {
-            signs.number(cell, place).expect("a number");
+        for (cell, line) in cells.iter().zip(1..) {
+            signs.number(cell, line).expect("a number");
         }
-        signs.decided(Separator::Semicolon, options, |place| place as usize + 1)
+        let mut obstacles = Obstacles::default();
+        let sign = signs.decide(Separator::Semicolon, options, &mut obstacles)?;
+        obstacles
+            .is_empty()
+            .then_some(sign)
+            .ok_or(obstacles.to_string())
     }
 
     #[test]
-    fn one_decimal_sign_goes_for_all_numbers_of_a_file() {
+    fn a_file_has_one_decimal_sign() {
         let plain = Options::default();
         assert_eq!(decided(&["1", "-2.5"], &plain), Ok(DecimalSign::Point));
         assert_eq!(decided(&["1,234", "0,5"], &plain), Ok(DecimalSign::Comma));
@@ -160,9 +172,10 @@ mod tests {
             both.contains("`1.234` (line 1) and `0,5` (line 2)"),
             "{both}"
         );
+        assert_eq!(decided(&["0,5", "1,234"], &plain), Ok(DecimalSign::Comma));
         for cells in [["12", "1.234"], ["-1,234", "12,500"]] {
             let either = decided(&cells, &plain).expect_err("thousands or a fraction");
-            assert!(either.contains("part thousands"), "{either}");
+            assert!(either.contains("group thousands"), "{either}");
         }
         let said = Options {
             decimal: Some(DecimalSign::Comma),
@@ -173,7 +186,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_number_is_none() {
+    fn malformed_numbers_are_refused() {
         for cell in [
             "", "x", "inf", "nan", "1e101", "1,234.5", "1.234,5", "1,2,3", "(1)", "1 2",
         ] {

@@ -1,6 +1,6 @@
-//! What users can say of a file where its content leaves two readings.
+//! Options that override what is detected from a file.
 
-/// What stands between the fields of a row.
+/// The separator between the cells of a row.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Separator {
     /// `,`
@@ -16,7 +16,7 @@ pub enum Separator {
 }
 
 impl Separator {
-    /// All of them; of two that fit a file equally well, the first is taken.
+    /// All separators. If two fit a file equally well, the earlier one is used.
     pub const ALL: [Self; 5] = [
         Self::Comma,
         Self::Semicolon,
@@ -25,7 +25,7 @@ impl Separator {
         Self::Spaces,
     ];
 
-    /// As options and messages call it.
+    /// Returns its name in options and messages.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Comma => "comma",
@@ -36,7 +36,7 @@ impl Separator {
         }
     }
 
-    /// The one of this name.
+    /// Returns the separator with this name.
     pub fn named(name: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|other| other.name() == name)
     }
@@ -46,13 +46,12 @@ impl Separator {
             Self::Comma => b',',
             Self::Semicolon => b';',
             Self::Bar => b'|',
-            // Spaces are replaced by single tabs.
             Self::Tab | Self::Spaces => b'\t',
         }
     }
 }
 
-/// What stands before the fraction of a number.
+/// The decimal separator.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum DecimalSign {
     /// `0.5`
@@ -62,7 +61,7 @@ pub enum DecimalSign {
 }
 
 impl DecimalSign {
-    /// As options and messages call it.
+    /// Returns its name in options and messages.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Point => "point",
@@ -71,30 +70,29 @@ impl DecimalSign {
     }
 }
 
-/// How a file is read where it does not say so itself.
+/// How to parse a file. Whatever is `None` is detected.
 #[derive(Clone, Debug, Default)]
 pub struct Options {
-    /// Whether the user can give these options, so that messages name them. There are none for a file
-    /// on an axis.
+    /// Whether the user can pass these options, so that messages may suggest them.
     pub can_be_given: bool,
     /// The name of its encoding.
     pub encoding: Option<String>,
-    /// What stands between fields.
+    /// The separator between cells.
     pub separator: Option<Separator>,
-    /// What stands before fractions.
+    /// The decimal separator.
     pub decimal: Option<DecimalSign>,
-    /// Whether the first line names the columns.
+    /// Whether the first line is a header.
     pub header: Option<bool>,
     /// Whether the first column numbers the rows.
     pub row_numbers: Option<bool>,
-    /// Columns to be left out, by name or by number from 1.
+    /// Columns to drop, by name or by number from 1.
     pub without: Vec<String>,
-    /// How many rows there should be, if that is known.
+    /// The expected number of rows, if known.
     pub rows: Option<usize>,
 }
 
 impl Options {
-    /// Adds to an advice the option that does the same, if there are options.
+    /// Returns the suffix of a remedy that suggests an option, if the user can pass options.
     pub(crate) fn or_option(&self, option: &str) -> String {
         if self.can_be_given {
             format!(", or {option}")

@@ -1,16 +1,15 @@
-//! Doubts about plain files of numbers and of English texts, whose readers take them as they are. Nothing
-//! here changes what is read.
+//! Sanity checks for the strict `csv` and `documents` dataset formats. They never change what is read.
 
 use crate::layout::is_word;
-use crate::number::{is_whole, number};
+use crate::number::{equals, number};
 use crate::options::Options;
-use crate::row_numbers::is_of_rows;
+use crate::row_numbers::is_index_name;
 use crate::text::decode;
 
-/// Whether numbers between commas, below one line that is skipped, are what they seem.
+/// Checks comma-separated numbers below one skipped header line.
 ///
 /// # Errors
-/// A first column that only numbers the rows, or a first line that is a row itself.
+/// The first column only numbers the rows, or the skipped line is data.
 pub fn is_plain(text: &str, values: &[f64]) -> Result<(), String> {
     let first: Vec<&str> = text
         .lines()
@@ -27,26 +26,24 @@ pub fn is_plain(text: &str, values: &[f64]) -> Result<(), String> {
     let numbers: Vec<f64> = first.iter().filter_map(|cell| number(cell)).collect();
     let counts = |from: usize| {
         let mut column = values.iter().step_by(columns).zip(from..);
-        column.all(|(value, row)| is_whole(*value, row))
+        column.all(|(value, row)| equals(*value, row))
     };
     let is_unnamed = first[0].is_empty() && first[1..].iter().all(|name| is_word(name));
-    if is_of_rows(first[0]) || is_unnamed && (counts(0) || counts(1)) {
+    if is_index_name(first[0]) || is_unnamed && (counts(0) || counts(1)) {
         return Err("the first column only numbers the rows".to_owned());
     }
-    // pandas numbers columns that have no names.
+    // pandas names unnamed columns 0, 1, 2 …
     let are_names = numbers
         .iter()
         .zip(0..)
-        .all(|(cell, place)| is_whole(*cell, place));
+        .all(|(cell, index)| equals(*cell, index));
     if numbers.len() == columns && !are_names {
-        return Err(
-            "line 1 is skipped as the names of the columns, but is a row of numbers".to_owned(),
-        );
+        return Err("line 1 is skipped as the header, but is a row of numbers".to_owned());
     }
     Ok(())
 }
 
-/// A letter of a text that is none of a to z.
+/// Returns the first letter of a text that is not ASCII.
 pub fn other_letter(text: &[u8]) -> Option<char> {
     if text.is_ascii() {
         return None;

@@ -1,104 +1,97 @@
-//! Columns that only number the rows, which other programs add to a table when they save it.
+//! Recognises columns that number or identify the rows.
 
 use harness_cell::user_file::excerpt;
 
-use crate::column::Column;
+use crate::column::{Column, name_parts};
 use crate::options::Options;
 
-/// In fewer rows a measurement may well be 1, 2, 3.
-const FEW: usize = 5;
+/// With fewer rows, a feature could be 1, 2, 3 by chance.
+const FEW_ROWS: usize = 5;
 
-/// What becomes of a column.
+/// What happens to a column.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) enum Verdict {
-    /// It is a measurement or a class.
-    Stays,
-    /// The same, but worth a word.
-    StaysThough(String),
-    /// It is left out, for this reason.
-    Goes(String),
+pub(crate) enum Decision {
+    Keep,
+    /// Keep it, with this note.
+    Warn(String),
+    /// Drop it, with this note.
+    Drop(String),
+    /// The user must decide.
+    Ask(String),
 }
 
-/// Whether a name is one that only numbers or names of rows have: those of pandas, of R, and of what
-/// saves them.
-pub(crate) fn is_of_rows(name: &str) -> bool {
+/// Returns whether pandas or R gives this name to an index.
+pub(crate) fn is_index_name(name: &str) -> bool {
     let name = name.to_ascii_lowercase();
     ["rownames", "row.names", "row_names", "rowname"].contains(&&*name)
         || name.starts_with("unnamed: ")
         || name.starts_with("__index_level_")
 }
 
-/// Judges one column. `has_names` is whether any column has a name, `is_first` whether it stands first
-/// among those that are left.
-///
-/// # Errors
-/// A column that may be either.
-pub(crate) fn judge(
+/// Decides on one column. `is_first` says that no column before it was kept, `has_names` that the
+/// table has a header, and `has_y` that a column is named `Y`.
+pub(crate) fn decide(
     column: &Column,
     is_first: bool,
     has_names: bool,
     has_y: bool,
     options: &Options,
-) -> Result<Verdict, String> {
-    match options.row_numbers {
-        Some(true) if column.place == 1 => return Ok(Verdict::Goes("as was said".to_owned())),
-        Some(_) => return Ok(Verdict::Stays),
-        None => {}
-    }
+) -> Decision {
     let name = column.name.as_deref().unwrap_or_default();
-    let place = column.place;
+    let number = column.place;
     let shown = if name.is_empty() {
-        format!("column {place}, which has no name,")
+        format!("unnamed column {number}")
     } else {
         format!("column `{}`", excerpt(name))
     };
-    let counts = column.rows() >= FEW && column.counts_rows();
-    let what = if counts { "counts" } else { "names" };
-    let goes = || {
-        Ok(Verdict::Goes(format!(
-            "{shown} {what} the rows and is left out"
-        )))
-    };
-    if is_of_rows(name) {
-        return goes();
+    let has_rows = column.rows() >= FEW_ROWS;
+    let counts = has_rows && column.counts_rows();
+    let what = if counts { "numbers" } else { "identifies" };
+    let drop = || Decision::Drop(format!("ignored {shown}, which {what} the rows"));
+    match options.row_numbers {
+        Some(true) if number == 1 => return drop(),
+        Some(_) => return Decision::Keep,
+        None if is_index_name(name) => return drop(),
+        None => {}
     }
-    let advice = || {
-        let option = "say `row-numbers=yes` or `row-numbers=no`";
-        format!("delete it, or give it a name{}", options.or_option(option))
-    };
-    if name.is_empty() {
-        if !is_first {
-            return Ok(Verdict::Stays);
-        }
-        if has_names && (counts || column.is_of_words() || column.are_all_different()) {
-            return goes();
+    if name.is_empty() && is_first {
+        if has_names && (counts || column.is_text() || column.are_all_different()) {
+            return drop();
         }
         if has_names || counts {
-            return Err(format!(
-                "column {place} has no name and may number the rows or be a measurement; {}",
-                advice()
+            return Decision::Ask(format!(
+                "{shown} could be row numbers or a feature; delete it or name it{}",
+                options.or_option("pass `row-numbers=yes` or `row-numbers=no`")
             ));
         }
-        return Ok(Verdict::Stays);
     }
-    let is_id = ["id", "_id", "index", "idx"]
-        .iter()
-        .any(|id| name.eq_ignore_ascii_case(id));
-    if is_id && column.rows() >= FEW && column.are_all_different() {
-        return goes();
+    let parts = name_parts(name);
+    let has_part = |wanted: &[&str]| parts.iter().any(|part| wanted.contains(&part.as_str()));
+    let is_named = |names: &[&str]| names.iter().any(|other| name.eq_ignore_ascii_case(other));
+    let is_id =
+        has_part(&["id", "uid", "uuid", "guid", "identifier"]) || is_named(&["index", "idx"]);
+    // R reads an unnamed column as `X`.
+    let is_counter =
+        name == "X" && !has_y || is_named(&["no", "no.", "nr", "nr.", "row", "obs", "#"]);
+    if is_id && has_rows && column.are_all_different() || is_counter && counts {
+        return drop();
     }
-    if !counts {
-        return Ok(Verdict::Stays);
-    }
-    // R calls a column without a name so when it reads one.
-    let is_count = name == "X" && !has_y
-        || ["no", "no.", "nr", "nr.", "row", "obs", "#"]
-            .iter()
-            .any(|other| name.eq_ignore_ascii_case(other));
-    if is_count {
-        return goes();
-    }
-    Ok(Verdict::StaysThough(format!(
-        "{shown} counts the rows and is kept as a measurement"
-    )))
+    let may_be_id = is_first
+        || name.to_ascii_lowercase().ends_with("id")
+        || has_part(&["no", "nr", "num", "number", "key", "code", "index", "idx"]);
+    let doubt = if counts {
+        "numbers the rows"
+    } else if is_id && column.is_numeric()
+        || may_be_id && column.rows() >= 2 * FEW_ROWS && column.are_mostly_distinct_integers()
+    {
+        "may be an identifier"
+    } else {
+        return Decision::Keep;
+    };
+    let remedy = if options.can_be_given {
+        format!(" (`without={}` drops it)", column.selector())
+    } else {
+        String::new()
+    };
+    Decision::Warn(format!("{shown} {doubt} but is kept{remedy}"))
 }

@@ -1,191 +1,296 @@
-//! The rows of a table as they stand in its text, with their lines.
+//! Splits text into rows of cells. Tables and edge lists share these rules for separators, quotes
+//! and comments.
 
-use std::io::{BufReader, Read};
+use std::borrow::Cow;
 
 use csv::StringRecord;
 
+use crate::limits::{LONGEST_CELL, MOST_COLUMNS};
+use crate::number::number;
 use crate::options::Separator;
+use crate::text::lines;
 
-/// A text whose rows are told apart.
+/// Markers that start a comment line.
+const COMMENT_MARKERS: [&str; 3] = ["#", "%", "//"];
+/// Spreadsheet error values, which start with `#` but are cells.
+const SPREADSHEET_ERRORS: [&str; 7] = [
+    "#N/A", "#NA", "#DIV/0!", "#VALUE!", "#REF!", "#NUM!", "#NULL!",
+];
+/// The number of bytes from which the layout is detected.
+pub(crate) const SAMPLE_BYTES: usize = 1 << 20;
+/// The number of rows from which the layout is detected.
+const SAMPLE_ROWS: usize = 1000;
+
+/// A row that is not blank.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Row {
+    /// The line on which it starts, from 1.
+    pub(crate) line: usize,
+    /// Whether it starts with an unquoted comment marker.
+    pub(crate) is_comment: bool,
+    /// Trimmed and unquoted.
+    pub(crate) cells: StringRecord,
+}
+
+impl Row {
+    /// Returns the number of cells, without trailing empty ones.
+    pub(crate) fn width(&self) -> usize {
+        let mut indices = (0..self.cells.len()).rev();
+        let last = indices.find(|index| !self.cells[*index].is_empty());
+        last.map_or(0, |last| last + 1)
+    }
+
+    /// Removes a comment that follows the first `width` cells. Returns whether there was one.
+    pub(crate) fn cut_comment(&mut self, width: usize) -> bool {
+        let Some(last) = self.cells.get(width - 1) else {
+            return false;
+        };
+        // `Room #1` and `C#` are values.
+        let starts_comment = |at: &usize| {
+            let (before, after) = (&last[..*at], &last[at + 1..]);
+            before.ends_with([' ', '\t']) && !after.starts_with(|c: char| c.is_ascii_digit())
+                || number(before.trim_end()).is_some()
+        };
+        if let Some(at) = last.find('#').filter(starts_comment) {
+            let value = last[..at].trim_end().to_owned();
+            self.cells.truncate(width - 1);
+            self.cells.push_field(&value);
+        } else if self.cells.get(width).is_some_and(is_comment) {
+            self.cells.truncate(width);
+        } else {
+            return false;
+        }
+        true
+    }
+}
+
+/// Which quotes may enclose a cell.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Quotes {
+    None,
+    /// Double quotes; single ones only where they enclose a separator.
+    Double,
+    Both,
+}
+
+/// A text and the rules for splitting it.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Rows<'a> {
     pub(crate) text: &'a str,
+    pub(crate) first_line: usize,
     pub(crate) separator: Separator,
-    /// Whether a field may stand in quotes, as it is in nearly all files.
-    pub(crate) has_quotes: bool,
+    pub(crate) quotes: Quotes,
 }
 
 impl<'a> Rows<'a> {
-    /// All rows that are not empty, with the byte at which each begins.
+    pub(crate) const fn new(text: &'a str, separator: Separator) -> Self {
+        Self {
+            text,
+            first_line: 1,
+            separator,
+            quotes: Quotes::Double,
+        }
+    }
+
+    /// Visits every row that is not blank.
     pub(crate) fn each(
         &self,
-        mut row: impl FnMut(u64, &StringRecord) -> Result<(), String>,
+        mut visit: impl FnMut(&mut Row) -> Result<(), String>,
     ) -> Result<(), String> {
-        let mut reader = csv::ReaderBuilder::new()
-            .has_headers(false)
-            .flexible(true)
-            .delimiter(self.separator.byte())
-            .quoting(self.has_quotes)
-            .from_reader(self.source());
-        let mut record = StringRecord::new();
-        while reader.read_record(&mut record).map_err(|e| e.to_string())? {
-            let place = record.position().map_or(0, csv::Position::byte);
-            if record.iter().any(|cell| !cell.trim().is_empty()) {
-                row(place, &record)?;
+        let (mut rest, mut line, mut row) = (self.text, self.first_line, Row::default());
+        while !rest.is_empty() {
+            rest = self.skip_blanks(rest);
+            (row.line, row.is_comment) = (line, is_comment(rest));
+            // A quote in a comment must not swallow the following lines.
+            let end = if row.is_comment {
+                line_end(rest)
+            } else {
+                rest.len()
+            };
+            let unread = self.split(&rest[..end], &mut row, &mut line)?.len();
+            rest = &rest[end - unread..];
+            rest = rest.strip_prefix('\r').unwrap_or(rest);
+            rest = rest.strip_prefix('\n').unwrap_or(rest);
+            line += 1;
+            if !row.cells.as_slice().is_empty() {
+                visit(&mut row)?;
             }
         }
         Ok(())
     }
 
-    /// The first rows, up to a number.
-    pub(crate) fn first(&self, most: usize) -> Vec<(u64, StringRecord)> {
-        let mut rows = Vec::new();
-        // Only the end of the search is an error here.
-        let _ = self.each(|place, record| {
-            rows.push((place, record.clone()));
-            let is_enough = rows.len() >= most;
-            if is_enough {
-                Err(String::new())
-            } else {
-                Ok(())
-            }
+    /// Returns the first rows, including comments.
+    pub(crate) fn sample(&self) -> Vec<Row> {
+        let mut text = self.text;
+        if text.len() > SAMPLE_BYTES {
+            let start = text.floor_char_boundary(SAMPLE_BYTES);
+            text = &text[..start + line_end(&text[start..])];
+        }
+        let (mut rows, mut count) = (Vec::new(), 0);
+        // An error ends the sample. Real ones are reported when the whole text is read.
+        let _ = Rows { text, ..*self }.each(|row| {
+            count += usize::from(!row.is_comment);
+            rows.push(row.clone());
+            (count < SAMPLE_ROWS).then_some(()).ok_or_else(String::new)
         });
         rows
     }
 
-    /// The line of the row that begins at a byte; empty lines before it are counted with it.
-    pub(crate) fn line(&self, place: u64) -> usize {
-        self.lines(&[place])[0]
-    }
-
-    /// The lines of several rows, which are in the order of the file.
-    pub(crate) fn lines(&self, places: &[u64]) -> Vec<usize> {
-        let mut bytes = (0_u64..)
-            .zip(BufReader::new(self.source()).bytes().flatten())
-            .peekable();
-        let (mut line, mut last) = (1, b'\0');
-        let line_of = |place: &u64| {
-            while let Some((_, byte)) =
-                bytes.next_if(|(at, byte)| at < place || byte.is_ascii_whitespace())
+    /// Fills `row` from the start of `text`. Returns the rest, from the line break on.
+    fn split<'t>(&self, text: &'t str, row: &mut Row, line: &mut usize) -> Result<&'t str, String> {
+        let mut rest = text;
+        row.cells.clear();
+        loop {
+            rest = self.skip_blanks(rest);
+            if self.separator == Separator::Spaces
+                && (rest.is_empty()
+                    || rest.starts_with(['\r', '\n'])
+                    || row.cells.len() > 1 && !row.is_comment && rest.starts_with("# "))
             {
-                line += usize::from(byte == b'\r' || byte == b'\n' && last != b'\r');
-                last = byte;
+                return Ok(&rest[line_end(rest)..]);
             }
-            line
-        };
-        places.iter().map(line_of).collect()
-    }
-
-    fn source(&self) -> Box<dyn Read + 'a> {
-        let text = self.text.as_bytes();
-        let mark = char::from(self.separator.byte());
-        if self.separator == Separator::Spaces {
-            Box::new(WithoutSpaces::new(text, None))
-        } else if self.has_quotes && self.text.contains(&format!("{mark} \"")) {
-            Box::new(WithoutSpaces::new(text, Some(self.separator.byte())))
-        } else {
-            Box::new(text)
-        }
-    }
-}
-
-/// A text without the spaces and tabs at the start of fields, so that quotes stand there. Where nothing but
-/// spaces is between fields, one tab takes their place. In quotes everything stays.
-struct WithoutSpaces<'a> {
-    left: &'a [u8],
-    separator: Option<u8>,
-    is_in_quotes: bool,
-    is_at_start: bool,
-}
-
-impl<'a> WithoutSpaces<'a> {
-    const fn new(left: &'a [u8], separator: Option<u8>) -> Self {
-        Self {
-            left,
-            separator,
-            is_in_quotes: false,
-            is_at_start: true,
-        }
-    }
-}
-
-impl Read for WithoutSpaces<'_> {
-    fn read(&mut self, out: &mut [u8]) -> std::io::Result<usize> {
-        let mut written = 0;
-        while written < out.len() {
-            let Some((byte, mut rest)) = self.left.split_first() else {
-                break;
-            };
-            let is_separator = Some(*byte) == self.separator;
-            let is_space = |byte: &u8| matches!(byte, b' ' | b'\t');
-            if is_space(byte) && !is_separator && !self.is_in_quotes {
-                while rest.first().is_some_and(is_space) && self.separator.is_none() {
-                    rest = &rest[1..];
-                }
-                self.left = rest;
-                let is_at_end = rest
-                    .first()
-                    .is_none_or(|next| matches!(next, b'\r' | b'\n'));
-                if self.is_at_start || is_at_end {
-                    continue;
-                }
-                out[written] = if self.separator.is_none() {
-                    b'\t'
-                } else {
-                    *byte
-                };
+            let (quoted, after) = self.quoted(rest).unwrap_or(("", rest));
+            let end = after.bytes().position(|byte| self.ends_cell(byte));
+            let (plain, after) = after.split_at(end.unwrap_or(after.len()));
+            if row.cells.len() == MOST_COLUMNS || quoted.len() + plain.len() > LONGEST_CELL {
+                return Err(format!(
+                    "line {}: the limits are {MOST_COLUMNS} columns and {} MiB per cell",
+                    row.line,
+                    LONGEST_CELL >> 20
+                ));
+            }
+            let cell = if quoted.is_empty() {
+                Cow::Borrowed(plain)
+            } else if plain.is_empty() && !quoted.contains(['"', '\r', '\n']) {
+                Cow::Borrowed(quoted)
             } else {
-                self.left = rest;
-                self.is_in_quotes ^= *byte == b'"';
-                self.is_at_start = is_separator || matches!(byte, b'\r' | b'\n');
-                out[written] = *byte;
+                *line += lines(quoted).count() - 1;
+                Cow::Owned(quoted.replace("\"\"", "\"") + plain)
+            };
+            row.cells.push_field(cell.trim());
+            if after.is_empty() || after.starts_with(['\r', '\n']) {
+                return Ok(after);
             }
-            written += 1;
+            rest = &after[1..];
         }
-        Ok(written)
     }
+
+    /// Splits a text that starts with a quoted cell into the cell's content and the rest.
+    fn quoted<'t>(&self, text: &'t str) -> Option<(&'t str, &'t str)> {
+        if self.quotes == Quotes::None {
+            return None;
+        }
+        if let Some(inner) = text.strip_prefix('"') {
+            let mut end = 0;
+            while let Some(found) = inner[end..].find('"') {
+                end += found;
+                if !inner[end + 1..].starts_with('"') {
+                    return Some((&inner[..end], &inner[end + 1..]));
+                }
+                end += 2;
+            }
+            return Some((inner, ""));
+        }
+        let inner = text.strip_prefix('\'')?;
+        let mut ends = inner.match_indices(['\'', '\r', '\n']);
+        let (end, _) = ends.find(|(at, end)| *end != "'" || !inner[..*at].ends_with('\\'))?;
+        let (cell, rest) = (&inner[..end], inner[end..].strip_prefix('\'')?);
+        let ends_cell = |byte| self.ends_cell(byte);
+        let is_quoted = self.quotes == Quotes::Both
+            || rest.bytes().next().is_none_or(ends_cell) && cell.bytes().any(ends_cell);
+        is_quoted.then_some((cell, rest))
+    }
+
+    fn ends_cell(&self, byte: u8) -> bool {
+        byte == self.separator.byte()
+            || matches!(byte, b'\r' | b'\n')
+            || byte == b' ' && self.separator == Separator::Spaces
+    }
+
+    fn skip_blanks<'t>(&self, text: &'t str) -> &'t str {
+        let is_blank =
+            |byte: &u8| *byte == b' ' || *byte == b'\t' && self.separator != Separator::Tab;
+        &text[text.bytes().take_while(is_blank).count()..]
+    }
+}
+
+fn line_end(text: &str) -> usize {
+    let end = text.bytes().position(|byte| matches!(byte, b'\r' | b'\n'));
+    end.unwrap_or(text.len())
+}
+
+/// Returns whether a text starts with a comment marker.
+pub(crate) fn is_comment(text: &str) -> bool {
+    let is_error = |error: &&str| {
+        let rest = text.strip_prefix(error);
+        rest.is_some_and(|rest| !rest.starts_with(char::is_alphanumeric))
+    };
+    COMMENT_MARKERS.iter().any(|mark| text.starts_with(mark))
+        && !SPREADSHEET_ERRORS.iter().any(is_error)
+}
+
+/// Returns the most common value; the largest one in a tie.
+pub(crate) fn mode(widths: impl Iterator<Item = usize>) -> Option<usize> {
+    let mut widths: Vec<usize> = widths.collect();
+    widths.sort_unstable();
+    let runs = widths.chunk_by(|a, b| a == b);
+    runs.max_by_key(|run| run.len()).map(|run| run[0])
 }
 
 #[cfg(test)]
 mod tests {
+    use proptest::prelude::*;
+    use proptest::test_runner::{RngAlgorithm, TestRng, TestRunner};
+
     use super::*;
 
     fn rows(separator: Separator, text: &str) -> Vec<(usize, Vec<String>)> {
-        let rows = Rows {
-            text,
-            separator,
-            has_quotes: true,
-        };
-        let all = rows.first(usize::MAX).into_iter();
-        all.map(|(place, record)| {
-            let cells = record.iter().map(str::to_owned).collect();
-            (rows.line(place), cells)
-        })
-        .collect()
+        let rows = Rows::new(text, separator).sample().into_iter();
+        rows.filter(|row| !row.is_comment)
+            .map(|row| (row.line, row.cells.iter().map(str::to_owned).collect()))
+            .collect()
     }
 
     #[test]
-    fn rows_have_the_lines_at_which_they_begin() {
+    fn rows_know_their_first_line() {
         let row = |line: usize, cells: [&str; 2]| (line, cells.map(str::to_owned).to_vec());
-        let expected = [
-            row(1, ["a", "b"]),
-            row(4, ["1\n2", "3"]),
-            row(7, ["4", "5"]),
-        ];
-        for end in ["\n", "\r\n"] {
-            let text = "a,b\n\n\n\"1\n2\",3\n,\n4,5\n".replace('\n', end);
-            let read = rows(Separator::Comma, &text);
-            let read = read.into_iter().map(|(line, cells)| {
-                let cells = cells.into_iter().map(|cell| cell.replace(end, "\n"));
-                (line, cells.collect::<Vec<_>>())
-            });
-            assert_eq!(read.collect::<Vec<_>>(), expected, "{end:?}");
+        for end in ["\n", "\r\n", "\r"] {
+            let text = "a,b\n\n# a,\"quote\n\"1\n2\",3\n,\n4,5\n".replace('\n', end);
+            let split = format!("1{end}2");
+            let expected = [
+                row(1, ["a", "b"]),
+                row(4, [&split, "3"]),
+                row(7, ["4", "5"]),
+            ];
+            assert_eq!(rows(Separator::Comma, &text), expected, "{end:?}");
         }
-        let read = rows(Separator::Comma, "a,b\r\r4,5\r");
-        assert_eq!(read, [row(1, ["a", "b"]), row(3, ["4", "5"])]);
-        let read = rows(Separator::Comma, "a,  b\n\n 4, \"5, 6\"\n");
-        assert_eq!(read, [row(1, ["a", "b"]), row(3, ["4", "5, 6"])]);
-        let read = rows(Separator::Spaces, "  a \t b  \n\n 4   \"5 6\"\n");
-        assert_eq!(read, [row(1, ["a", "b"]), row(3, ["4", "5 6"])]);
+        let read = rows(Separator::Comma, "a,  b\n\n #N/A, \"5, 6\"\n");
+        assert_eq!(read, [row(1, ["a", "b"]), row(3, ["#N/A", "5, 6"])]);
+        let read = rows(Separator::Spaces, "  a \t b  # c\n\n '4 3'   \"5 6\"\n");
+        assert_eq!(read, [row(1, ["a", "b"]), row(3, ["4 3", "5 6"])]);
+    }
+
+    #[test]
+    fn cells_agree_with_the_csv_crate() {
+        let config = ProptestConfig {
+            failure_persistence: None,
+            ..ProptestConfig::with_cases(5000)
+        };
+        let rng = TestRng::deterministic_rng(RngAlgorithm::ChaCha);
+        let agrees = |text: String| {
+            let mut reader = csv::ReaderBuilder::new();
+            let reader = reader.has_headers(false).flexible(true);
+            let records = reader.from_reader(text.as_bytes()).into_records().flatten();
+            let expected: Vec<Vec<String>> = records
+                .map(|record| record.iter().map(|cell| cell.trim().to_owned()).collect())
+                .filter(|cells: &Vec<String>| !cells.concat().is_empty())
+                .collect();
+            let found = rows(Separator::Comma, &text).into_iter();
+            prop_assert_eq!(found.map(|row| row.1).collect::<Vec<_>>(), expected);
+            Ok(())
+        };
+        TestRunner::new_with_rng(config, rng)
+            .run(&"[aé1,\"\r\n]{0,24}", agrees)
+            .expect("the same cells");
     }
 }

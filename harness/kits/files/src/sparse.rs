@@ -1,10 +1,13 @@
-//! Rows in the format of LIBSVM: `label index:value …`, with what is 0 left out.
+//! The LIBSVM format: `label index:value …`, with zeros omitted.
 
 use harness_cell::user_file::excerpt;
 
+use crate::limits::count;
+use crate::rows::is_comment;
+use crate::table::MOST_CELLS;
 use crate::text::lines;
 
-/// Rows of which only the entries that are there are kept.
+/// Labelled rows in compressed sparse row form.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct SparseRows {
     /// The label of every row.
@@ -13,14 +16,14 @@ pub struct SparseRows {
     pub entries: Vec<(u32, f64)>,
     /// Where in `entries` each row ends.
     pub ends: Vec<usize>,
-    /// The largest index that occurs, which is the least number of columns.
+    /// The largest index that occurs, which is the minimum number of columns.
     pub width: usize,
     /// The first line with that index.
     pub widest_line: usize,
 }
 
 impl SparseRows {
-    /// All rows, one after another.
+    /// Returns the entries of each row.
     pub fn rows(&self) -> impl Iterator<Item = &[(u32, f64)]> {
         let starts = std::iter::once(&0).chain(&self.ends);
         starts
@@ -28,29 +31,30 @@ impl SparseRows {
             .map(|(start, end)| &self.entries[*start..*end])
     }
 
-    /// Reads a whole text; what follows `#` is a comment.
+    /// Reads a text. `#` starts a comment anywhere; `%` and `//` do at the start of a line.
     ///
     /// # Errors
-    /// The line at fault and what is wrong with it.
+    /// A malformed line, or more than [`MOST_CELLS`] entries.
     pub fn read(text: &str) -> Result<Self, String> {
+        if count(text.as_bytes(), b':') > MOST_CELLS {
+            return Err(format!(
+                "the limit is {MOST_CELLS} entries, so use a subset"
+            ));
+        }
         let mut rows = Self::default();
         for (line, text) in lines(text) {
-            let content = text.split('#').next().unwrap_or_default();
-            let mut words = content.split_whitespace();
+            let mut words = content(text).split_whitespace();
             let Some(label) = words.next() else {
                 continue;
             };
             let wrong = |word: &str, why: &str| format!("line {line}: `{}` {why}", excerpt(word));
-            let label =
-                finite(label).ok_or_else(|| wrong(label, "is not a label: a finite number"))?;
+            let label = finite(label)
+                .ok_or_else(|| wrong(label, "is not a label; expected a finite number"))?;
             let mut last = 0;
             for word in words {
                 let (index, value) = entry(word).map_err(|why| wrong(word, why))?;
                 if index <= last {
-                    return Err(wrong(
-                        word,
-                        "does not come after the one before it; indices ascend",
-                    ));
+                    return Err(wrong(word, "is out of order; indices must increase"));
                 }
                 rows.entries.push((index - 1, value));
                 last = index;
@@ -68,6 +72,14 @@ impl SparseRows {
     }
 }
 
+/// Returns a line without its comment.
+fn content(line: &str) -> &str {
+    let content = line.split('#').next();
+    content
+        .filter(|_| !is_comment(line.trim_start()))
+        .unwrap_or_default()
+}
+
 fn finite(word: &str) -> Option<f64> {
     word.parse().ok().filter(|value: &f64| value.is_finite())
 }
@@ -77,18 +89,16 @@ fn entry(word: &str) -> Result<(u32, f64), &'static str> {
     let (index, value) = word.split_once(':').ok_or(allowed)?;
     match (index, index.parse()) {
         ("qid", _) => Err("is for ranking; delete all `qid:…`"),
-        (_, Ok(0)) => Err(
-            "has index 0, but the first one is 1; scikit-learn writes it so with \
-                           `dump_svmlight_file(…, zero_based=False)`",
-        ),
+        (_, Ok(0)) => Err("has index 0, but indices start at 1; in scikit-learn, use \
+             `dump_svmlight_file(…, zero_based=False)`"),
         (_, Ok(index)) => finite(value).map(|value| (index, value)).ok_or(allowed),
         (_, Err(_)) => Err(allowed),
     }
 }
 
-/// Whether a text has this format: its first row has a label and then nothing but `index:value`.
+/// Returns whether the first row is a label followed only by `index:value` pairs.
 pub fn is_sparse(text: &str) -> bool {
-    let contents = lines(text).map(|(_, line)| line.split('#').next().unwrap_or_default());
+    let contents = lines(text).map(|(_, line)| content(line));
     let mut rows = contents.map(str::split_whitespace);
     let is_entry = |word: &str| {
         let index = word.split_once(':').map(|(index, _)| index);
@@ -123,7 +133,7 @@ mod tests {
             ("nan 1:1", "line 1: `nan` is not a label"),
             ("1 2:nan", "line 1: `2:nan` is not `index:value`"),
             ("1 4294967296:1", "line 1: `4294967296:1` is not"),
-            ("1 2:1 2:1", "line 1: `2:1` does not come after"),
+            ("1 2:1 2:1", "line 1: `2:1` is out of order"),
             ("1 0:1", "zero_based=False"),
             ("1 qid:3 1:1", "delete all `qid:…`"),
         ] {
@@ -133,7 +143,7 @@ mod tests {
     }
 
     #[test]
-    fn a_colon_alone_makes_no_sparse_rows() {
+    fn a_colon_alone_is_not_libsvm() {
         for text in [
             "Measured: May\nx,y\n1,2\n",
             "# made 10:30\n1,2\n",

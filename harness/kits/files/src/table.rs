@@ -1,147 +1,259 @@
-//! Tables of numbers and classes, as spreadsheets, pandas and R save them.
+//! Tables of numbers and classes, as spreadsheets, pandas, R and Weka write them.
 
-use std::fmt::Write as _;
+use std::io::{self, BufWriter, Write};
+use std::marker::PhantomData;
 
-use csv::StringRecord;
 use harness_cell::user_file::excerpt;
 
 use crate::column::{Column, check_spelling, find};
-use crate::header::{CLASS_NAMES, is_of_names};
-use crate::layout::{Above, Layout, is_word};
-use crate::number::DecimalSigns;
+use crate::header::is_header;
+use crate::label;
+use crate::layout::{Layout, Preamble, is_word};
+use crate::limits::{check_shape, count_lines};
+use crate::number::{DecimalSigns, is_in_range};
+use crate::obstacles::Obstacles;
 use crate::options::{DecimalSign, Options, Separator};
-use crate::row_numbers::{Verdict, judge};
+use crate::row_numbers::{Decision, decide};
+use crate::rows::Row;
+use crate::sparse::SparseRows;
 
-/// The most cells of a table.
+/// The maximum number of cells in a table.
 pub const MOST_CELLS: usize = 200_000_000;
-/// A column of more different numbers than this is hardly one of classes.
-const FEW: usize = 20;
 
-/// A table in plain CSV below a line of names; numbers have their shortest form.
+/// Formats columns as CSV below a header line. Numbers take their shortest exact form.
 pub fn plain_csv(names: &str, columns: &[Vec<f64>]) -> String {
-    let mut text = format!("{names}\n");
-    for row in 0..columns.first().map_or(0, Vec::len) {
-        for (place, column) in columns.iter().enumerate() {
-            if place > 0 {
-                text.push(',');
-            }
-            // Writing to a string cannot fail.
-            let _ = write!(text, "{}", column[row]);
-        }
-        text.push('\n');
-    }
-    text
+    let mut bytes = Vec::new();
+    // Writing to a vector cannot fail, and the bytes are UTF-8.
+    let _ = write_csv(names, columns, &mut bytes);
+    String::from_utf8(bytes).unwrap_or_default()
 }
 
-/// The columns of a table. Those that only number the rows are left out.
-#[derive(Debug)]
+/// Writes the same text as [`plain_csv`] to a stream.
+///
+/// # Errors
+/// Those of the stream.
+pub fn write_csv(names: &str, columns: &[Vec<f64>], out: &mut dyn Write) -> io::Result<()> {
+    let mut out = BufWriter::with_capacity(1 << 16, out);
+    writeln!(out, "{names}")?;
+    for row in 0..columns.first().map_or(0, Vec::len) {
+        for (index, column) in columns.iter().enumerate() {
+            write!(out, "{}", column[row])?;
+            out.write_all(if index + 1 < columns.len() {
+                b","
+            } else {
+                b"\n"
+            })?;
+        }
+    }
+    out.flush()
+}
+
+/// The columns of a table, without those that only identify the rows.
+#[derive(Debug, Default)]
 pub struct Table<'a> {
-    layout: Layout<'a>,
-    /// Whether messages may name options.
+    text: PhantomData<&'a str>,
+    /// Whether messages may suggest options.
     has_options: bool,
-    /// In the order of the file.
+    /// What messages count in: "line" or "row".
+    pub(crate) unit: &'static str,
+    /// Ambiguities that were read in the likelier way, and that the user must still decide.
+    pub(crate) obstacles: Obstacles,
+    /// The columns, in file order.
     pub columns: Vec<Column>,
-    /// The names of classes that the file gives by their numbers.
+    /// Class names, if the file lists them and uses their indices as labels.
     pub classes: Vec<String>,
-    /// What is worth a word about how the file was read.
+    /// Notes for the user on how the file was read.
     pub remarks: Vec<String>,
 }
 
+/// Receives the cells of one column in [`Table::from_columns`].
+#[derive(Debug)]
+pub struct ColumnSink<'a> {
+    column: &'a mut Column,
+    signs: &'a mut DecimalSigns,
+}
+
+impl ColumnSink<'_> {
+    /// Appends a number. NaN is a missing value.
+    pub fn number(&mut self, value: f64) {
+        if is_in_range(value) {
+            self.column.push("", Some(value), 0);
+        } else {
+            self.text(&format!("{value:e}"));
+        }
+    }
+
+    /// Appends a cell, which is interpreted as in a text file.
+    pub fn text(&mut self, cell: &str) {
+        let (cell, row) = (cell.trim(), self.column.rows() + 1);
+        self.column.push(cell, self.signs.number(cell, row), row);
+    }
+}
+
 impl<'a> Table<'a> {
-    /// Reads a whole text.
+    /// Reads a delimited or ARFF text.
     ///
     /// # Errors
-    /// The line at fault, or two readings that are possible.
+    /// A malformed line, or a table that can be read in two ways.
     pub fn read(text: &'a str, options: &Options) -> Result<Self, String> {
-        let layout = Layout::of(text, options, &[])?;
-        let lines = text.bytes().filter(|byte| *byte == b'\n').count() + 1;
-        if lines.saturating_mul(layout.width) > MOST_CELLS {
-            return Err(format!(
-                "{lines} lines of {} columns; at most {MOST_CELLS} numbers are taken",
-                layout.width
-            ));
+        let table = Self::read_for_preparation(text, options)?;
+        if table.obstacles.is_empty() {
+            Ok(table)
+        } else {
+            Err(table.obstacles.to_string())
         }
-        let columns = (1..=layout.width).map(|place| Column::new(place, lines));
-        let mut columns: Vec<Column> = columns.collect();
+    }
+
+    /// Reads like [`Table::read`], but leaves ambiguities for [`Table::prepare`] to report together
+    /// with all other problems.
+    ///
+    /// # Errors
+    /// A malformed line.
+    pub fn read_for_preparation(text: &'a str, options: &Options) -> Result<Self, String> {
+        let mut layout = Layout::of(text, options, &[])?;
+        let lines = count_lines(text.as_bytes());
+        check_shape(lines.saturating_sub(1), layout.width)?;
+        let columns = (1..=layout.width).map(|place| Column::new(place, lines + 1));
+        let mut table = Self::new(columns.collect(), "line", options);
         let mut signs = DecimalSigns::default();
-        let mut first: Option<(u64, StringRecord, bool)> = None;
-        let mut repeats = 0;
-        layout.each(|place, record| {
+        let (mut first, mut repeats) = (None::<(Row, bool)>, 0);
+        let comments = layout.each(|row| {
             match &first {
-                None if layout.above == Above::Nothing => {
-                    let are_words = record
-                        .iter()
-                        .all(|cell| cell.trim().is_empty() || is_word(cell.trim()));
-                    first = Some((place, record.clone(), are_words));
-                    return Ok(());
+                None if layout.preamble == Preamble::None => {
+                    let may_repeat = options.header != Some(false)
+                        && row
+                            .cells
+                            .iter()
+                            .all(|cell| cell.is_empty() || is_word(cell));
+                    first = Some((row.clone(), may_repeat));
                 }
-                // As where several files were put into one.
-                Some((_, names, true)) if names == record => {
-                    repeats += 1;
-                    return Ok(());
+                // Concatenated files repeat their header.
+                Some((header, true)) if header.cells == row.cells => repeats += 1,
+                _ => {
+                    for (column, cell) in table.columns.iter_mut().zip(&row.cells) {
+                        column.push(cell, signs.number(cell, row.line), row.line);
+                    }
                 }
-                _ => {}
-            }
-            for (column, cell) in columns.iter_mut().zip(record) {
-                let cell = cell.trim();
-                column.push(cell, signs.number(cell, place), place);
             }
             Ok(())
         })?;
-        let mut table = Self {
-            layout,
-            has_options: options.can_be_given,
-            columns,
-            classes: Vec::new(),
-            remarks: Vec::new(),
-        };
-        table.name_columns(first, &mut signs, options)?;
-        if table.rows() == 0 {
-            return Err("there are no rows below the names of the columns".to_owned());
+        table.remarks = [std::mem::take(&mut layout.remarks), comments].concat();
+        if let Some((first, _)) = first {
+            if is_header(&first.cells, &table.columns, options, &mut table.obstacles) {
+                table.set_names(first.cells.iter().map(str::to_owned));
+            } else if repeats > 0 {
+                // The repeated lines were data after all.
+                let mut options = options.clone();
+                options.header = Some(false);
+                return Self::read_for_preparation(text, &options);
+            } else {
+                for (column, cell) in table.columns.iter_mut().zip(&first.cells) {
+                    column.push_first(cell, signs.number(cell, first.line), first.line);
+                }
+            }
         }
+        table.apply(layout.preamble)?;
         if repeats > 0 {
-            let remark = format!("{repeats} more lines of the same names are left out");
+            let remark = format!("ignored {repeats} repeats of the header");
             table.remarks.push(remark);
         }
-        let line = |place| table.layout.rows.line(place);
-        if signs.decided(table.layout.rows.separator, options, line)? == DecimalSign::Comma {
-            table.remarks.push("decimal commas".to_owned());
+        if layout.rows.separator == Separator::Comma {
+            table.check_split_decimals(options);
         }
-        table.check_decimals()?;
-        table.leave_out(options)?;
-        table.check_last()?;
-        table
-            .remarks
-            .splice(0..0, std::mem::take(&mut table.layout.remarks));
+        table.finish(&signs, layout.rows.separator, options)
+    }
+
+    /// Builds a table from a columnar format. `fill` receives each column's index and a sink for
+    /// its cells. If it fails, its message says why that column cannot be used, and the other
+    /// columns remain usable.
+    ///
+    /// # Errors
+    /// A table without rows, or one that exceeds a limit.
+    pub fn from_columns(
+        names: Vec<String>,
+        rows: usize,
+        options: &Options,
+        mut fill: impl FnMut(usize, &mut ColumnSink<'_>) -> Result<(), String>,
+    ) -> Result<Self, String> {
+        check_shape(rows, names.len())?;
+        let (mut columns, mut signs) = (Vec::new(), DecimalSigns::default());
+        for index in 0..names.len() {
+            let mut column = Column::new(index + 1, rows);
+            let mut sink = ColumnSink {
+                column: &mut column,
+                signs: &mut signs,
+            };
+            match fill(index, &mut sink) {
+                Ok(()) if column.rows() == rows => {}
+                Ok(()) => return Err("the columns have different lengths".to_owned()),
+                Err(reason) => {
+                    column = Column::new(index + 1, 0);
+                    column.set_unreadable(rows, reason);
+                }
+            }
+            columns.push(column);
+        }
+        let mut table = Self::new(columns, "row", options);
+        table.set_names(names);
+        table.finish(&signs, Separator::Comma, options)
+    }
+
+    /// Expands sparse rows to at least `width` feature columns, followed by the column `label`.
+    ///
+    /// # Errors
+    /// A table that exceeds a limit, or an unknown column in `options.without`.
+    pub fn from_sparse(rows: &SparseRows, width: usize, options: &Options) -> Result<Self, String> {
+        let (count, width) = (rows.labels.len(), rows.width.max(width));
+        check_shape(count, width)?;
+        let mut columns = vec![vec![0.0; count]; width];
+        for (row, entries) in rows.rows().enumerate() {
+            for (column, value) in entries {
+                columns[*column as usize][row] = *value;
+            }
+        }
+        columns.push(rows.labels.clone());
+        let columns = (1..).zip(columns);
+        let columns = columns.map(|(place, numbers)| Column::from_numbers(place, numbers));
+        let mut table = Self::new(columns.collect(), "row", options);
+        table.columns[width].name = Some("label".to_owned());
+        table.drop_named(options)?;
         Ok(table)
     }
 
-    /// Gives the columns their names, or puts the first line back among the rows.
-    fn name_columns(
-        &mut self,
-        first: Option<(u64, StringRecord, bool)>,
-        signs: &mut DecimalSigns,
-        options: &Options,
-    ) -> Result<(), String> {
-        let names: Vec<String> = match std::mem::replace(&mut self.layout.above, Above::Nothing) {
-            Above::Names(names) => names,
-            Above::NamesBesideRows(names) => {
+    fn new(columns: Vec<Column>, unit: &'static str, options: &Options) -> Self {
+        Self {
+            has_options: options.can_be_given,
+            unit,
+            columns,
+            ..Self::default()
+        }
+    }
+
+    fn set_names(&mut self, names: impl IntoIterator<Item = String>) {
+        for (column, name) in self.columns.iter_mut().zip(names) {
+            column.name = Some(name);
+        }
+    }
+
+    /// Takes column or class names from the lines above the table.
+    fn apply(&mut self, preamble: Preamble) -> Result<(), String> {
+        match preamble {
+            Preamble::None => {}
+            Preamble::Names(names) => self.set_names(names),
+            Preamble::NamesAfterIndex(names) => {
                 let first = &self.columns[0];
-                if !(first.counts_rows() || first.is_of_words() && first.are_all_different()) {
-                    let (names, fields) = (names.join(" "), self.columns.len());
-                    let shown = excerpt(&names);
-                    if fields > 2 {
-                        return Err(format!(
-                            "too few names (`{shown}`) stand above {fields} columns"
-                        ));
-                    }
-                    self.remarks
-                        .push(format!("`{shown}` stands above the table"));
-                    return Ok(());
+                let (shown, width) = (excerpt(&names.join(" ")), self.columns.len());
+                if first.counts_rows() || first.is_text() && first.are_all_different() {
+                    self.set_names([String::new()].into_iter().chain(names));
+                } else if width > 2 {
+                    return Err(format!(
+                        "the header (`{shown}`) has too few names for {width} columns"
+                    ));
+                } else {
+                    self.remarks.push(format!("ignored the title `{shown}`"));
                 }
-                [vec![String::new()], names].concat()
             }
-            Above::Counts {
+            Preamble::Counts {
                 line,
                 rows,
                 classes,
@@ -153,99 +265,105 @@ impl<'a> Table<'a> {
                     ));
                 }
                 self.classes = classes;
-                return Ok(());
             }
-            Above::Nothing => {
-                let Some((place, first, _)) = first else {
-                    return Ok(());
-                };
-                if !is_of_names(&first, &self.columns, options)? {
-                    for (column, cell) in self.columns.iter_mut().zip(&first) {
-                        let cell = cell.trim();
-                        column.push_first(cell, signs.number(cell, place), place);
-                    }
-                    return Ok(());
-                }
-                first.iter().map(|name| name.trim().to_owned()).collect()
-            }
-        };
-        for (column, name) in self.columns.iter_mut().zip(names) {
-            column.name = Some(name);
         }
         Ok(())
     }
 
-    /// Refuses fractions whose decimal comma is taken for the end of a column: 0,05 without names above.
-    fn check_decimals(&self) -> Result<(), String> {
-        let is_whole = |column: &Column| {
-            let mut numbers = column.numbers().unwrap_or_default().iter();
-            column.name.is_none() && numbers.all(|value| value.fract() == 0.0)
+    /// Runs the steps that all dense formats share.
+    fn finish(
+        mut self,
+        signs: &DecimalSigns,
+        separator: Separator,
+        options: &Options,
+    ) -> Result<Self, String> {
+        if self.rows() == 0 {
+            return Err("there are no rows below the header".to_owned());
+        }
+        if signs.decide(separator, options, &mut self.obstacles)? == DecimalSign::Comma {
+            self.remarks.push("decimal commas".to_owned());
+        }
+        self.drop_named(options)?;
+        self.drop_identifiers(options);
+        self.check_totals();
+        self.columns.iter_mut().for_each(Column::convert_booleans);
+        Ok(self)
+    }
+
+    /// Detects decimal commas that were taken for separators, as in `0,05` without a header.
+    fn check_split_decimals(&mut self, options: &Options) {
+        let has_integers = |column: &Column| {
+            let mut numbers = column.values().unwrap_or_default().iter();
+            column.name.is_none() && !numbers.any(|value| value.fract().abs() > 0.0)
         };
-        let are_halves = self.layout.rows.separator == Separator::Comma
+        let is_split = |pair: &[Column]| {
+            let is_zero = |numbers: &[f64]| numbers.iter().all(|value| *value == 0.0);
+            pair.iter().all(Column::is_numeric)
+                && (pair[1].is_padded || self.rows() > 1 && pair[0].numbers().is_some_and(is_zero))
+        };
+        if options.decimal != Some(DecimalSign::Point)
             && self.columns.len().is_multiple_of(2)
-            && self.columns.iter().all(is_whole);
-        let is_half = |pair: &[Column]| {
-            let mut whole = pair[0].numbers().unwrap_or_default().iter();
-            pair[1].is_padded || self.rows() > 1 && whole.all(|value| *value == 0.0)
-        };
-        if are_halves && self.columns.chunks_exact(2).any(is_half) {
-            return Err(
-                "the commas may be decimal signs; write fractions with a point, or name the columns in \
-                 the first line"
-                    .to_owned(),
+            && self.columns.iter().all(has_integers)
+            && self.columns.chunks_exact(2).any(is_split)
+        {
+            let problem = format!(
+                "the commas could be decimal signs; use decimal points, or add a header{}",
+                options.or_option("pass `decimal=point` if they separate columns")
             );
+            self.obstacles.add(problem, ["decimal=point"]);
         }
+    }
+
+    fn drop_named(&mut self, options: &Options) -> Result<(), String> {
+        let mut is_dropped = vec![false; self.columns.len() + 1];
+        for wanted in &options.without {
+            is_dropped[self.place_of(wanted, "without")?] = true;
+        }
+        retain(&mut self.columns, |index| !is_dropped[index]);
         Ok(())
     }
 
-    /// Leaves out columns that hold nothing, that only number the rows, and those that the user names.
-    fn leave_out(&mut self, options: &Options) -> Result<(), String> {
-        for wanted in &options.without {
-            let place = self.place_of(wanted, "without")?;
-            self.columns.remove(place);
-        }
+    /// Drops unnamed empty columns, and columns that only identify the rows.
+    fn drop_identifiers(&mut self, options: &Options) {
         let is_unnamed = |column: &Column| column.name.as_deref().unwrap_or_default().is_empty();
         self.columns
             .retain(|column| !(column.is_empty() && is_unnamed(column)));
+        if self.columns.len() == 1 {
+            return;
+        }
         let has_names = !self.columns.iter().all(is_unnamed);
         let is_y = |column: &Column| column.name.as_deref() == Some("Y");
         let has_y = self.columns.iter().any(is_y);
-        let mut kept = Vec::with_capacity(self.columns.len());
-        let count = self.columns.len();
         for column in std::mem::take(&mut self.columns) {
-            // What is alone is what the file is about.
-            let verdict = if count == 1 {
-                Verdict::Stays
-            } else {
-                judge(&column, kept.is_empty(), has_names, has_y, options)?
-            };
-            match verdict {
-                Verdict::Goes(reason) => {
-                    self.remarks.push(reason);
-                    continue;
+            match decide(&column, self.columns.is_empty(), has_names, has_y, options) {
+                Decision::Keep => self.columns.push(column),
+                Decision::Warn(remark) => {
+                    self.remarks.push(remark);
+                    self.columns.push(column);
                 }
-                Verdict::StaysThough(remark) => self.remarks.push(remark),
-                Verdict::Stays => {}
+                Decision::Drop(remark) => self.remarks.push(remark),
+                Decision::Ask(problem) if column.counts_rows() => {
+                    self.obstacles
+                        .add(problem, [format!("without={}", column.place)]);
+                }
+                Decision::Ask(problem) => {
+                    self.obstacles.add(problem, ["row-numbers=no"]);
+                    self.columns.push(column);
+                }
             }
-            kept.push(column);
         }
-        self.columns = kept;
-        Ok(())
     }
 
-    /// Refuses a last row that is the sum or the mean of the others.
-    fn check_last(&self) -> Result<(), String> {
+    /// Detects a last row that is the sum or the mean of the others.
+    fn check_totals(&mut self) {
         let mut numbers = self.columns.iter().filter_map(Column::numbers);
-        // A column that never changes has its mean in every row, and one column can end on it by chance.
-        let varying = numbers
-            .clone()
-            .filter(|column| {
-                column
-                    .iter()
-                    .any(|value| value.to_bits() != column[0].to_bits())
-            })
-            .count();
-        let is_sum = |column: &[f64]| {
+        // A constant column equals its mean, and a single column can end on it by chance.
+        let varies = |column: &&[f64]| {
+            let mut values = column.iter();
+            values.any(|value| value.to_bits() != column[0].to_bits())
+        };
+        let varying = numbers.clone().filter(varies).count();
+        let is_total = |column: &[f64]| {
             let Some((last, above)) = column.split_last() else {
                 return false;
             };
@@ -254,124 +372,93 @@ impl<'a> Table<'a> {
             let is = |value: f64| (value - last).abs() <= 1e-9 * size;
             *last != 0.0 && (is(sum) || is(sum / above.len() as f64))
         };
-        if self.rows() > 5 && varying > 1 && numbers.all(is_sum) {
-            return Err("the last row is the sum or the mean of the others; delete it".to_owned());
+        if self.rows() > 5 && varying > 1 && numbers.all(is_total) {
+            let problem = "the last row is the sum or the mean of the others; delete it";
+            self.obstacles.add_problem(problem.to_owned());
         }
-        Ok(())
     }
 
-    /// Number of rows.
+    /// Returns the number of rows.
     pub fn rows(&self) -> usize {
         self.columns.first().map_or(0, Column::rows)
     }
 
-    /// The place in `columns` of the one with this name, or with this number in the file.
+    /// Returns the index in `columns` of the column with this name, or with this number in the file.
     ///
     /// # Errors
-    /// None or two of that name; `option` is what asks for it.
+    /// No such column, or two. `option` is the option that named it.
     pub fn place_of(&self, wanted: &str, option: &str) -> Result<usize, String> {
         let names = self.columns.iter();
         let names = names.map(|column| (column.place, column.name.as_deref()));
         let place = find(names, wanted, option)?;
-        let mut columns = self.columns.iter();
-        Ok(columns
-            .position(|column| column.place == place)
-            .unwrap_or_default())
+        Ok(self.columns.partition_point(|column| column.place < place))
     }
 
-    /// The place of the column with the classes: the one that the user names, the one whose name says so,
-    /// the only one of words, or the last one.
+    /// Returns the index of the label column: the one that the user names, the one whose name says
+    /// so, the only text column, or the last one.
     ///
     /// # Errors
-    /// No column of the name that the user gives, or two that may be it.
+    /// No column has the given name, or several could hold the labels.
     pub fn class_column(&self, wanted: Option<&str>) -> Result<usize, String> {
-        if let Some(wanted) = wanted {
-            return self.place_of(wanted, "label");
-        }
-        let named = |name: &str| {
-            let is_it = |column: &Column| {
-                let own = column.name.as_deref();
-                own.is_some_and(|own| own.eq_ignore_ascii_case(name))
-            };
-            self.columns.iter().position(is_it)
-        };
-        if named(CLASS_NAMES[0]).is_some() {
-            return self.place_of(CLASS_NAMES[0], "label");
-        }
-        let words = self.columns.iter().zip(0..);
-        let mut words = words.filter(|(column, _)| column.is_of_words());
-        match (words.next(), words.next()) {
-            (Some((_, place)), None) => return Ok(place),
-            (Some((a, _)), Some((b, _))) => {
-                return Err(format!(
-                    "columns {} and {} hold words; `label=COLUMN` says which has the classes, and \
-                     `without=COLUMN` leaves a column out",
-                    a.shown(),
-                    b.shown()
-                ));
-            }
-            _ => {}
-        }
-        let last = self.columns.len().saturating_sub(1);
-        let other = CLASS_NAMES.into_iter().find_map(named);
-        match other.filter(|other| *other != last) {
-            None => Ok(last),
-            Some(other)
-                if self.columns[last]
-                    .classes()
-                    .is_none_or(|(_, all)| all.len() > FEW) =>
-            {
-                Ok(other)
-            }
-            Some(other) => Err(format!(
-                "column {} or the last one, {}, may hold the classes; `label=COLUMN` says which",
-                self.columns[other].shown(),
-                self.columns[last].shown()
-            )),
+        match self.label_candidates(wanted)?.as_slice() {
+            [only] => Ok(*only),
+            several => Err(label::ambiguity(&self.columns, several)),
         }
     }
 
-    /// The numbers of a column.
+    pub(crate) fn label_candidates(&self, wanted: Option<&str>) -> Result<Vec<usize>, String> {
+        let mut names = self
+            .columns
+            .iter()
+            .filter_map(|column| column.name.as_deref());
+        let named = names.find(|name| name.eq_ignore_ascii_case("label"));
+        match wanted.or(named) {
+            Some(wanted) => Ok(vec![self.place_of(wanted, "label")?]),
+            None if self.columns.is_empty() => Err("no column is left".to_owned()),
+            None => Ok(label::candidates(&self.columns)),
+        }
+    }
+
+    /// Returns the numbers of a column.
     ///
     /// # Errors
-    /// The first cell that holds none.
+    /// The first cell that is not a number.
     pub fn numbers(&self, place: usize) -> Result<&[f64], String> {
         let column = &self.columns[place];
         column.numbers().ok_or_else(|| {
-            let shown = column.shown();
-            if column.is_empty() {
-                return format!("column {shown} has no values");
+            let first = column.first_text.iter().chain(&column.first_missing).min();
+            let Some(first) = first.filter(|_| !column.is_empty()) else {
+                let problem = column.unreadable().unwrap_or("has no values");
+                return format!("column {} {problem}", column.shown());
+            };
+            let problem = column.refused(self.unit, first);
+            if column.is_text() && self.has_options {
+                return format!("{problem}; `without={}` drops the column", column.place);
             }
-            let (place, cell) = column
-                .odd
-                .as_ref()
-                .map_or((0, ""), |(place, cell)| (*place, &**cell));
-            let refused = column.refused(self.layout.rows.line(place), cell);
-            if column.is_of_words() && self.has_options {
-                return format!(
-                    "{refused}; `without={}` leaves the column out",
-                    column.place
-                );
-            }
-            refused
+            problem
         })
     }
 
-    /// The place of the class of every row among the classes, and these.
+    /// Returns each row's index into the sorted class names, and those names.
     ///
     /// # Errors
-    /// A row without a class, or more different ones than classes are.
+    /// A row without a label, or too many distinct labels.
     pub fn classes(&self, place: usize) -> Result<(Vec<u32>, Vec<String>), String> {
         let column = &self.columns[place];
-        if let Some(place) = column.missing {
-            let line = self.layout.rows.line(place);
-            return Err(format!("line {line}: the row has no label"));
+        if let Some((line, _)) = column.first_missing {
+            return Err(format!("{} {line}: the row has no label", self.unit));
         }
         let (codes, names) = column.classes().ok_or_else(|| {
             let shown = column.shown();
-            format!("column {shown} has too many different values for classes; `label=COLUMN` says which it is")
+            format!("column {shown} has too many distinct values to be the labels; choose another with `label=COLUMN`")
         })?;
         check_spelling(names.iter().map(String::as_str))?;
         Ok((codes, names))
     }
+}
+
+/// Keeps the items whose index satisfies `is_kept`.
+pub(crate) fn retain<T>(items: &mut Vec<T>, is_kept: impl Fn(usize) -> bool) {
+    let mut indices = 0..;
+    items.retain(|_| indices.next().is_some_and(&is_kept));
 }

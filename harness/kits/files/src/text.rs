@@ -1,70 +1,48 @@
-//! From the bytes of a file to its text: unpacks gzip, tells encodings apart, and names formats that
-//! hold no text.
+//! Decodes a file to text: unpacks gzip and detects the encoding.
 
 use std::borrow::Cow;
-use std::io::Read as _;
+use std::io::{self, Read as _};
 
 use chardetng::{EncodingDetector, Iso2022JpDetection, Utf8Detection};
 use encoding_rs::{Encoding, UTF_8, UTF_16BE, UTF_16LE, WINDOWS_1252};
 use flate2::read::MultiGzDecoder;
 use harness_cell::user_file::{LARGEST, excerpt};
 
+use crate::formats;
 use crate::options::Options;
 
-/// How formats begin that are not read, and what to do with such a file.
-const OTHER_FORMATS: [(&[u8], &str); 12] = [
-    (
-        b"PAR1",
-        "is a Parquet file; in Python `polars.read_parquet(FILE).write_csv(\"mine.csv\")` writes it as CSV",
-    ),
-    (
-        b"\xd0\xcf\x11\xe0",
-        "is a workbook of an old Excel; save the sheet as CSV",
-    ),
-    (b"BZh", "is packed by bzip2; `bunzip2` unpacks it"),
-    (b"\xfd7zXZ", "is packed by xz; `unxz` unpacks it"),
-    (
-        b"\x28\xb5\x2f\xfd",
-        "is packed by Zstandard; `unzstd` unpacks it",
-    ),
-    (b"7z\xbc\xaf", "is a 7-Zip archive; unpack it"),
-    (
-        b"\x93NUMPY",
-        "is an array of NumPy; `numpy.savetxt(\"mine.csv\", array, delimiter=\",\")` writes it as CSV",
-    ),
-    (b"\x89HDF", "is an HDF5 file; save its table as CSV"),
-    (b"ARROW1", "is an Arrow file; save its table as CSV"),
-    (b"RDX", "is data of R; `write.csv` writes a table as CSV"),
-    (b"SQLite format", "is a database; save its table as CSV"),
-    (b"%PDF", "is a PDF; save its content as plain text"),
-];
+/// The first bytes of a gzip file.
+pub(crate) const GZIP: &[u8] = b"\x1f\x8b";
+/// The highest compression ratio of gzip.
+pub(crate) const GZIP_RATIO: u64 = 1032;
+/// A gzip stream longer than this is measured before memory is allocated for it.
+const UNMEASURED: u64 = 128 << 20;
 
 /// The text of a file.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Text<'a> {
-    /// Without a byte-order mark.
+    /// The content, without a byte-order mark.
     pub text: Cow<'a, str>,
-    /// What had to be found out about its encoding, if that is worth a word.
+    /// A note for the user if the encoding was guessed.
     pub remark: Option<String>,
 }
 
-/// The text of bytes in UTF-8, in UTF-16, or in Windows-1252 where nothing speaks for another encoding;
-/// packed by gzip or not.
+/// Decodes UTF-8, UTF-16 or, if no other encoding is likelier, Windows-1252; gzipped or not.
 ///
 /// # Errors
-/// Another format, one encoding among several that are possible, or too much to unpack.
+/// A binary format, an uncertain encoding, or more than 2 GiB after unpacking.
 pub fn decode<'a>(bytes: impl Into<Cow<'a, [u8]>>, options: &Options) -> Result<Text<'a>, String> {
     let mut bytes = bytes.into();
-    if bytes.starts_with(b"\x1f\x8b") {
-        bytes = Cow::Owned(unpacked(&bytes)?);
+    if bytes.starts_with(GZIP) {
+        bytes = Cow::Owned(gunzip(&bytes)?);
     }
-    if let Some(problem) = other_format(&bytes) {
+    if let Some(problem) = formats::binary(&bytes) {
         return Err(problem.to_owned());
     }
     let (encoding, remark) = match &options.encoding {
         Some(name) => {
             let known = Encoding::for_label(name.as_bytes());
-            let unknown = || format!("`{}` is the name of no encoding", excerpt(name));
+            let unknown = || format!("unknown encoding `{}`", excerpt(name));
             (known.ok_or_else(unknown)?, None)
         }
         None => encoding_of(&bytes, options)?,
@@ -78,26 +56,28 @@ pub fn decode<'a>(bytes: impl Into<Cow<'a, [u8]>>, options: &Options) -> Result<
         };
         Cow::Owned(text.into_owned())
     };
-    if let Some(place) = text.find('\0') {
-        let line = lines(&text[..place]).count();
-        return Err(format!("line {line}: a zero byte, which no text has"));
+    if let Some(offset) = text.find('\0') {
+        let line = lines(&text[..offset]).count();
+        return Err(format!(
+            "line {line}: a zero byte, so this is not a text file"
+        ));
     }
     Ok(Text { text, remark })
 }
 
-/// The lines of a text with their numbers from 1, whichever system has ended them.
+/// Returns the lines with their numbers from 1. LF, CRLF and CR all end a line.
 pub fn lines(text: &str) -> impl Iterator<Item = (usize, &str)> {
     let lines = text.split('\n');
     let lines = lines.flat_map(|line| line.strip_suffix('\r').unwrap_or(line).split('\r'));
     (1..).zip(lines)
 }
 
-/// Takes the bytes as they are, without a copy.
+/// Validates UTF-8 without copying.
 fn utf8(bytes: Cow<'_, [u8]>) -> Result<Cow<'_, str>, String> {
     const MARK: char = '\u{feff}';
     let refused = |error: std::str::Utf8Error| {
         let line = bytes[..error.valid_up_to()].split(|byte| *byte == b'\n');
-        format!("line {}: not text in UTF-8", line.count())
+        format!("line {}: not valid UTF-8", line.count())
     };
     std::str::from_utf8(&bytes).map_err(refused)?;
     Ok(match bytes {
@@ -115,54 +95,41 @@ fn utf8(bytes: Cow<'_, [u8]>) -> Result<Cow<'_, str>, String> {
     })
 }
 
-fn unpacked(bytes: &[u8]) -> Result<Vec<u8>, String> {
-    let too_much = || {
-        format!(
-            "is packed by gzip and more than {} GiB when unpacked; that is the most that is read",
-            LARGEST >> 30
-        )
-    };
-    // The last four bytes are the length, so that the common case is refused at once.
-    let length = bytes
+pub(crate) fn too_large_unpacked() -> String {
+    format!(
+        "unpacks to more than {} GiB, which is the limit",
+        LARGEST >> 30
+    )
+}
+
+fn gunzip(bytes: &[u8]) -> Result<Vec<u8>, String> {
+    let damaged = |error: io::Error| format!("is a damaged gzip file: {error}");
+    // The last four bytes hold the length of the last member modulo 2³².
+    let stated = bytes
         .last_chunk()
         .map_or(0, |last| u32::from_le_bytes(*last));
-    if u64::from(length) > LARGEST {
-        return Err(too_much());
+    if (LARGEST + 1..=bytes.len() as u64 * GZIP_RATIO).contains(&stated.into()) {
+        return Err(too_large_unpacked());
     }
-    let mut unpacked = Vec::with_capacity((length as usize).min(bytes.len().saturating_mul(1032)));
-    MultiGzDecoder::new(bytes)
-        .take(LARGEST + 1)
-        .read_to_end(&mut unpacked)
-        .map_err(|error| format!("is packed by gzip and damaged: {error}"))?;
-    if unpacked.len() as u64 > LARGEST {
-        return Err(too_much());
+    let (mut decoder, mut unpacked) = (MultiGzDecoder::new(bytes), Vec::new());
+    let start = decoder.by_ref().take(UNMEASURED).read_to_end(&mut unpacked);
+    let start = start.map_err(damaged)? as u64;
+    let rest = io::copy(&mut decoder.take(LARGEST + 1 - start), &mut io::sink());
+    let length = start + rest.map_err(damaged)?;
+    if length > LARGEST {
+        return Err(too_large_unpacked());
     }
-    // How a tar archive says what it is.
-    if unpacked.get(257..262) == Some(b"ustar") {
-        return Err("is an archive of files; unpack it".to_owned());
+    if length > start {
+        unpacked.clear();
+        let reserved = unpacked.try_reserve_exact(length as usize);
+        reserved.map_err(|_| format!("unpacks to {length} bytes, which do not fit in memory"))?;
+        let read = MultiGzDecoder::new(bytes).read_to_end(&mut unpacked);
+        read.map_err(damaged)?;
     }
     Ok(unpacked)
 }
 
-fn other_format(bytes: &[u8]) -> Option<&'static str> {
-    if bytes.starts_with(b"PK\x03\x04") {
-        let start = &bytes[..bytes.len().min(4096)];
-        let holds = |name: &[u8]| start.windows(name.len()).any(|part| part == name);
-        return Some(if holds(b"xl/") || holds(b"opendocument.spreadsheet") {
-            "is a workbook; save the sheet as CSV"
-        } else if holds(b"word/") || holds(b"opendocument.text") {
-            "is a document of a word processor; save it as plain text"
-        } else {
-            "is a zip archive; unpack it"
-        });
-    }
-    let mut others = OTHER_FORMATS.iter();
-    others
-        .find(|(start, _)| bytes.starts_with(start))
-        .map(|(_, advice)| *advice)
-}
-
-/// The encoding, and a word on it where it had to be guessed.
+/// Returns the encoding, and a note if it was guessed.
 fn encoding_of(
     bytes: &[u8],
     options: &Options,
@@ -184,20 +151,20 @@ fn encoding_of(
     let line = valid.split(|byte| *byte == b'\n').count();
     if !valid.is_ascii() {
         return Err(format!(
-            "line {line}: not text in UTF-8, though the lines above are"
+            "line {line}: not valid UTF-8, though the lines above are"
         ));
     }
     let mut detector = EncodingDetector::new(Iso2022JpDetection::Deny);
     detector.feed(rest, true);
     let guess = detector.guess(None, Utf8Detection::Deny);
     if guess == WINDOWS_1252 {
-        let remark = format!("not in UTF-8 (line {line}), so read in Windows-1252");
+        let remark = format!("not valid UTF-8 (line {line}), so read as Windows-1252");
         return Ok((guess, Some(remark)));
     }
     let name = guess.name();
     Err(format!(
-        "line {line}: not text in UTF-8; it may be in {name}, so save it again in UTF-8{}",
-        options.or_option(&format!("say `encoding={name}`"))
+        "line {line}: not valid UTF-8; it may be {name}, so save it as UTF-8{}",
+        options.or_option(&format!("pass `encoding={name}`"))
     ))
 }
 
@@ -228,7 +195,7 @@ mod tests {
     }
 
     #[test]
-    fn one_text_comes_of_all_its_encodings() {
+    fn all_encodings_give_the_same_text() {
         let whole = "größe,1\nsüß,2\n";
         let utf16 = |order: fn(u16) -> [u8; 2]| -> Vec<u8> {
             whole.encode_utf16().flat_map(order).collect()
@@ -255,7 +222,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_text_is_named() {
+    fn binary_formats_are_named() {
         let cyrillic = "Лодка вышла на рассвете, люди вышли".chars();
         let cyrillic: Vec<u8> = cyrillic
             .map(|c| match c as u32 {
@@ -272,11 +239,8 @@ mod tests {
             (b"PAR1", "is a Parquet file"),
             (b"a\nb\0c", "line 2: a zero byte"),
             ("é\n".as_bytes(), ""),
-            (b"\xc3\xa9\n\xe9", "line 2: not text in UTF-8, though"),
-            (
-                &cyrillic,
-                "line 1: not text in UTF-8; it may be in windows-1251",
-            ),
+            (b"\xc3\xa9\n\xe9", "line 2: not valid UTF-8, though"),
+            (&cyrillic, "line 1: not valid UTF-8; it may be windows-1251"),
             (&packed(b"%PDF"), "is a PDF"),
             (b"\x1f\x8b\x08rest", "damaged"),
         ] {

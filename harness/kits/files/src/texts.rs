@@ -7,14 +7,14 @@ use std::path::Path;
 use harness_cell::user_file;
 
 use crate::column::{check_spelling, find, word};
-use crate::layout::{Above, Layout};
+use crate::layout::{Layout, Preamble, Tally};
 use crate::number::is_missing;
 use crate::options::Options;
 use crate::text::decode;
 use crate::words::{Document, words};
 
-/// Folders of this name are parts of a collection, each with all classes.
-const PARTS: [&str; 7] = [
+/// Folder names that denote splits of a dataset, not classes.
+const SPLITS: [&str; 7] = [
     "train",
     "test",
     "dev",
@@ -24,32 +24,32 @@ const PARTS: [&str; 7] = [
     "unsup",
 ];
 
-/// Texts, and what is worth a word about how they were read.
+/// Texts, and notes for the user on how they were read.
 pub type Documents = (Vec<Document>, Vec<String>);
 
-/// All files below a folder, in the order of their paths; the first folder on the way is the class.
+/// Reads all files below a folder, sorted by path. The top-level subfolder is the class.
 ///
 /// # Errors
-/// A file that is no text, or in no folder.
+/// A file that is not text, or not in a subfolder.
 pub fn in_folder(path: &Path, options: &Options) -> Result<Documents, String> {
-    let mut passed_over = Vec::new();
-    let files = files(path, &mut passed_over)?;
+    let mut skipped = Vec::new();
+    let files = files(path, &mut skipped)?;
     let mut classes: Vec<&str> = files
         .keys()
         .filter_map(|name| Some(name.split_once('/')?.0))
         .collect();
     classes.dedup();
-    if !classes.is_empty() && classes.iter().all(|class| PARTS.contains(class)) {
+    if !classes.is_empty() && classes.iter().all(|class| SPLITS.contains(class)) {
         let classes = classes.join("` and `");
         return Err(format!(
-            "`{classes}` are parts of a collection, not classes; give the folder of one of them"
+            "`{classes}` are splits, not classes; pass the folder of one split"
         ));
     }
     let (mut documents, mut guessed) = (Vec::new(), Vec::new());
     for (name, path) in &files {
         let Some((class, _)) = name.split_once('/') else {
             return Err(format!(
-                "`{name}` is in no folder of its own class, such as `sport/{name}`"
+                "`{name}` is not in a class folder; move it to a path such as `sport/{name}`"
             ));
         };
         let wrong = |problem: String| match problem.strip_prefix("line ") {
@@ -66,23 +66,21 @@ pub fn in_folder(path: &Path, options: &Options) -> Result<Documents, String> {
         });
     }
     let mut remarks = Vec::new();
-    if let Some(first) = passed_over.first() {
-        remarks.push(format!(
-            "`{first}` and the like, from the system or an editor, are passed over"
-        ));
+    if let Some(first) = skipped.first() {
+        remarks.push(format!("ignored system and editor files such as `{first}`"));
     }
     if let Some(first) = guessed.first() {
         remarks.push(format!(
-            "texts that are not in UTF-8, such as `{first}`, are read in Windows-1252"
+            "texts that are not valid UTF-8, such as `{first}`, were read as Windows-1252"
         ));
     }
     Ok((documents, remarks))
 }
 
-/// Files by their path below a folder.
+/// Returns the files below a folder by relative path.
 fn files(
     path: &Path,
-    passed_over: &mut Vec<String>,
+    skipped: &mut Vec<String>,
 ) -> Result<BTreeMap<String, std::path::PathBuf>, String> {
     let mut files = BTreeMap::new();
     let mut folders = vec![(path.to_owned(), String::new())];
@@ -93,7 +91,7 @@ fn files(
             let own = entry.file_name().to_string_lossy().into_owned();
             let name = format!("{above}{own}");
             if is_of_system(&own) {
-                passed_over.push(name);
+                skipped.push(name);
             } else if entry.file_type().map_err(refused)?.is_dir() {
                 folders.push((entry.path(), format!("{name}/")));
             } else {
@@ -101,11 +99,11 @@ fn files(
             }
         }
     }
-    passed_over.sort();
+    skipped.sort();
     Ok(files)
 }
 
-/// Whether a file or folder was put there by the system or an editor.
+/// Returns whether a name belongs to a hidden, backup or system file.
 pub fn is_of_system(name: &str) -> bool {
     name.starts_with('.')
         || name.ends_with('~')
@@ -113,10 +111,10 @@ pub fn is_of_system(name: &str) -> bool {
         || ["Thumbs.db", "desktop.ini", "__MACOSX"].contains(&name)
 }
 
-/// A text in each row of a table, whose columns of texts and classes have these names or numbers.
+/// Reads one text per table row. The text and label columns are given by name or number.
 ///
 /// # Errors
-/// The line at fault, or no such columns.
+/// A malformed line, or a missing column.
 pub fn in_table(
     text: &str,
     options: &Options,
@@ -128,27 +126,29 @@ pub fn in_table(
     ];
     let are_numbers = wanted.iter().all(|name| name.parse::<usize>().is_ok());
     if options.header.is_none() && are_numbers {
-        return Err("with columns by number, `header=yes` or `header=no` is needed".to_owned());
+        return Err("columns given by number need `header=yes` or `header=no`".to_owned());
     }
     let mut layout = Layout::of(text, options, if are_numbers { &[] } else { &wanted })?;
-    let mut names = match std::mem::replace(&mut layout.above, Above::Nothing) {
-        Above::Names(names) => Some(names),
-        Above::NamesBesideRows(names) => Some([vec![String::new()], names].concat()),
-        Above::Counts { .. } | Above::Nothing => None,
+    let mut names = match std::mem::replace(&mut layout.preamble, Preamble::None) {
+        Preamble::Names(names) => Some(names),
+        Preamble::NamesAfterIndex(names) => Some([vec![String::new()], names].concat()),
+        Preamble::Counts { .. } | Preamble::None => None,
     };
     if options.header == Some(false) {
         names = Some(vec![String::new(); layout.width]);
     }
-    let (mut columns, mut repeats) = (None, 0);
-    let (mut documents, mut places) = (Vec::new(), Vec::new());
-    layout.each(|place, record| {
-        let cells = || record.iter().take(layout.width).map(str::trim);
+    // A text may contain `#` anywhere, so comments are recognised here, once the columns are known.
+    let has_marked_labels = layout.keeps_marked_rows;
+    (layout.keeps_marked_rows, layout.cuts_comments) = (true, false);
+    let (mut columns, mut repeats, mut commented) = (None, 0, Tally::default());
+    let mut documents = Vec::new();
+    layout.each(|row| {
+        let (line, cells) = (row.line, || row.cells.iter().take(layout.width));
         let is_first = names.is_none();
         let names = names.get_or_insert_with(|| cells().map(str::to_owned).collect());
         let [text, class] = if let Some(columns) = columns {
             columns
         } else {
-            let line = layout.rows.line(place);
             let names = (1..).zip(names.iter().map(|name| Some(name.as_str())));
             let at_line = |problem| format!("line {line}: {problem}");
             let text = find(names.clone(), wanted[0], "text").map_err(at_line)?;
@@ -157,35 +157,33 @@ pub fn in_table(
         };
         if is_first || cells().eq(names.iter().map(String::as_str)) {
             repeats += usize::from(!is_first);
-            return Ok(());
-        }
-        if is_missing(record[class].trim()) {
-            let line = layout.rows.line(place);
+        } else if row.is_comment && text > 0 && !has_marked_labels {
+            commented.add(line);
+        } else if is_missing(&row.cells[class]) {
             return Err(format!("line {line}: the row has no label"));
+        } else {
+            documents.push(Document {
+                place: format!("line {line}"),
+                class: word(&row.cells[class]).into_owned(),
+                words: words(&row.cells[text]),
+            });
         }
-        places.push(place);
-        documents.push(Document {
-            place: String::new(),
-            class: word(record[class].trim()),
-            words: words(&record[text]),
-        });
         Ok(())
     })?;
     check_spelling(documents.iter().map(|document| document.class.as_str()))?;
-    let lines = layout.rows.lines(&places);
-    for (document, line) in documents.iter_mut().zip(lines) {
-        document.place = format!("line {line}");
-    }
     let mut remarks = layout.remarks;
+    remarks.extend(
+        commented
+            .of("commented-out row")
+            .map(|rows| format!("ignored {rows}")),
+    );
     if repeats > 0 {
-        remarks.push(format!(
-            "{repeats} more lines of the same names are left out"
-        ));
+        remarks.push(format!("ignored {repeats} repeats of the header"));
     }
     Ok((documents, remarks))
 }
 
-/// Texts of a folder or of a table, with the names of its columns.
+/// Reads texts from a folder, or from the given columns of a table.
 ///
 /// # Errors
 /// As [`in_folder`] and [`in_table`].

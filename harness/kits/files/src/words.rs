@@ -1,22 +1,22 @@
-//! The words of texts, and how often each stands in which text.
+//! Tokenises texts and counts their words.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use unicode_normalization::UnicodeNormalization as _;
 use unicode_normalization::char::is_combining_mark;
 
-/// A text as its words.
+/// A text as a bag of words.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Document {
-    /// Where it stands, for messages.
+    /// Its file or line, for messages.
     pub place: String,
     /// Its class.
     pub class: String,
-    /// How often it has each word.
+    /// The count of each word.
     pub words: BTreeMap<String, u32>,
 }
 
-/// The words that several texts share.
+/// A sparse document-term matrix.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Counts {
     /// Document, term, count and class, sorted, all numbered from 0.
@@ -25,17 +25,16 @@ pub struct Counts {
     pub documents: usize,
     /// The classes in the order of their numbers.
     pub classes: Vec<String>,
-    /// Where the texts stand that share no word with another and are left out.
+    /// The file or line of each text that was dropped because it shares no word with another.
     pub alone: Vec<String>,
 }
 
-/// Runs of at least two letters of any script, in small letters. A letter and the marks on it are one,
-/// however they are written. Characters of scripts that write no spaces between words, Chinese and
-/// Japanese, count one by one.
+/// Counts the words of a text: runs of at least two letters of any script, in lower case and NFKC
+/// form. Each Chinese character or hiragana is a word of its own.
 pub fn words(text: &str) -> BTreeMap<String, u32> {
     let mut counts = BTreeMap::new();
-    let mut add = |run: &str, least: usize| {
-        if run.chars().take(least).count() == least {
+    let mut add = |run: &str, shortest: usize| {
+        if run.chars().take(shortest).count() == shortest {
             let word = run.to_lowercase().nfkc().collect();
             *counts.entry(word).or_default() += 1;
         }
@@ -62,7 +61,7 @@ pub fn words(text: &str) -> BTreeMap<String, u32> {
     counts
 }
 
-/// Where a word may be broken, and what only says how letters are joined.
+/// Soft hyphens and zero-width joiners.
 const fn is_invisible(c: char) -> bool {
     matches!(c, '\u{ad}' | '\u{200c}' | '\u{200d}' | '\u{2060}')
 }
@@ -74,8 +73,8 @@ const fn is_whole_word(c: char) -> bool {
         | '\u{f900}'..='\u{faff}' | '\u{20000}'..='\u{3ffff}')
 }
 
-/// A row for each document and each of its words that another document has, too. Terms are numbered in
-/// the order of their letters, classes by name.
+/// Builds the matrix from the words that occur in at least two documents. Terms and classes are
+/// numbered in alphabetical order.
 pub fn count(documents: &[Document]) -> Counts {
     let mut documents_with: BTreeMap<&str, usize> = BTreeMap::new();
     for word in documents.iter().flat_map(|document| document.words.keys()) {

@@ -1,21 +1,26 @@
-//! What `--data` says: whose place is taken, by which file, and how that is read.
+//! Parses the argument of `--data`.
 
 use anyhow::Result;
+use kit_files::obstacles::{Obstacles, shell_quoted};
+use kit_files::prepare::Preparation;
 use kit_files::{DecimalSign, Separator};
 
-use crate::error::{unknown, usage_error as wrong};
+use crate::error::{unknown, usage_error};
 use crate::text::split;
 
-/// All options.
-const ALL: [&str; 10] = [
+const OPTIONS: [&str; 14] = [
+    "categories",
+    "class",
     "decimal",
     "encoding",
     "header",
     "label",
+    "missing",
     "row-numbers",
     "separator",
     "standardise",
     "text",
+    "threshold",
     "white",
     "without",
 ];
@@ -23,30 +28,30 @@ const ALL: [&str; 10] = [
 /// `NAME=FILE,OPTION=VALUE,…`
 #[derive(Debug)]
 pub(crate) struct Given {
-    /// The data set whose place is taken.
+    /// The dataset that is replaced.
     pub(crate) name: String,
     pub(super) path: String,
     pub(super) options: Options,
+    /// The whole argument.
+    argument: String,
 }
 
-/// What is said of the file and of what becomes of it.
+/// How the file is read and converted.
 #[derive(Debug, Default)]
 pub(super) struct Options {
-    /// How the file is read where it does not say so itself.
     pub(super) file: kit_files::Options,
-    /// The column of the classes: its name, or its number from 1.
-    pub(super) label: Option<String>,
-    /// The column of the texts, likewise.
+    pub(super) preparation: Preparation,
+    /// The column of the texts: its name, or its number from 1.
     pub(super) text: Option<String>,
-    /// Whether the columns are brought to mean 0 and deviation 1.
+    /// Whether each feature is scaled to mean 0 and standard deviation 1.
     pub(super) standardise: bool,
-    /// The grey value that white has in the file.
+    /// The pixel value of white in the file.
     pub(super) white: Option<f64>,
 }
 
 impl Given {
     pub(crate) fn parse(given: &str) -> Result<Self> {
-        let refused = |problem: String| wrong(format!("--data {given}: {problem}"));
+        let refused = |problem: String| usage_error(format!("--data {given}: {problem}"));
         let mut parts = split(given).into_iter();
         let place = parts.next().unwrap_or_default();
         let (name, path) = match place.split_once('=') {
@@ -67,24 +72,54 @@ impl Given {
         }
         Ok(Self {
             name: name.to_owned(),
-            path: at_home(path),
+            path: expand_home(path),
             options,
+            argument: given.to_owned(),
         })
+    }
+
+    /// Formats the file's problems, followed by the argument that resolves them.
+    pub(super) fn explain(&self, obstacles: &Obstacles) -> String {
+        let problems = format!("`{}`: {obstacles}", self.path);
+        if obstacles.options().is_empty() {
+            return problems;
+        }
+        let options = obstacles.options().iter();
+        let options = options.map(|option| option.replace(',', "\\,"));
+        let options = options.collect::<Vec<_>>().join(",");
+        let argument = shell_quoted(&format!("{},{options}", self.argument));
+        format!("{problems}\n  To read it, use: --data {argument}")
     }
 }
 
 impl Options {
-    /// # Errors
-    /// An option that there is not, or a value that it does not take.
+    /// Returns whether an option is set that only applies to numeric tables.
+    pub(super) fn is_for_numbers(&self) -> bool {
+        let preparation = &self.preparation;
+        self.standardise
+            || self.white.is_some()
+            || preparation.one_hot
+            || preparation.drop_missing
+            || preparation.threshold.is_some()
+            || !preparation.classes.is_empty()
+    }
+
     fn set(&mut self, option: &str, value: &str) -> Result<(), String> {
-        let refused = |allowed: &str| format!("`{option}={value}`: {allowed} is allowed");
+        let refused = |allowed: &str| format!("`{option}={value}`: expected {allowed}");
         let switch = || match value {
             "yes" => Ok(true),
             "no" => Ok(false),
             _ => Err(refused("yes or no")),
         };
-        let file = &mut self.file;
+        let only = |allowed: &str| {
+            (value == allowed)
+                .then_some(true)
+                .ok_or_else(|| refused(allowed))
+        };
+        let (file, preparation) = (&mut self.file, &mut self.preparation);
         match option {
+            "categories" => preparation.one_hot = only("one-hot")?,
+            "class" => preparation.classes.push(value.to_owned()),
             "decimal" => {
                 let signs = [DecimalSign::Point, DecimalSign::Comma];
                 let sign = signs.into_iter().find(|sign| sign.name() == value);
@@ -92,7 +127,8 @@ impl Options {
             }
             "encoding" => file.encoding = Some(value.to_owned()),
             "header" => file.header = Some(switch()?),
-            "label" => self.label = Some(value.to_owned()),
+            "label" => preparation.label = Some(value.to_owned()),
+            "missing" => preparation.drop_missing = only("drop")?,
             "row-numbers" => file.row_numbers = Some(switch()?),
             "separator" => {
                 let names = Separator::ALL.map(Separator::name).join(", ");
@@ -100,23 +136,27 @@ impl Options {
             }
             "standardise" => self.standardise = switch()?,
             "text" => self.text = Some(value.to_owned()),
+            "threshold" => {
+                let threshold = value.parse().ok().filter(|value: &f64| value.is_finite());
+                preparation.threshold = Some(threshold.ok_or_else(|| refused("a number"))?);
+            }
             "white" => {
                 let white = value.parse().ok().filter(|white: &f64| *white > 0.0);
                 self.white = Some(white.ok_or_else(|| refused("a number above 0"))?);
             }
             "without" => file.without.push(value.to_owned()),
-            _ => return Err(unknown("option", option, &ALL)),
+            _ => return Err(unknown("option", option, &OPTIONS)),
         }
         Ok(())
     }
 }
 
-/// A path from the user's folder on, as `~/…`, which no shell writes out behind `=`.
+/// Expands `~/`, which shells leave alone after `=`.
 #[expect(
     clippy::disallowed_methods,
-    reason = "it says where a file is; results depend on what is in it"
+    reason = "it only locates the file; results depend on the content"
 )]
-fn at_home(path: &str) -> String {
+fn expand_home(path: &str) -> String {
     match (path.strip_prefix("~/"), std::env::var("HOME")) {
         (Some(below), Ok(home)) => format!("{home}/{below}"),
         _ => path.to_owned(),
@@ -134,9 +174,10 @@ mod tests {
             name,
             path,
             options,
-        } = given.expect("it is one");
+            ..
+        } = given.expect("it is valid");
         assert_eq!((&*name, &*path), ("iris", "a,b=c.csv"));
-        assert_eq!(options.label.as_deref(), Some("species"));
+        assert_eq!(options.preparation.label.as_deref(), Some("species"));
         assert_eq!(
             (options.file.header, options.standardise),
             (Some(false), true)
@@ -147,6 +188,8 @@ mod tests {
             ("iris=a,b.csv", "a comma in a file's name is written"),
             ("iris=a.csv,lable=b", "did you mean `label`?"),
             ("iris=a.csv,header=maybe", "yes or no"),
+            ("iris=a.csv,missing=mean", "expected drop"),
+            ("iris=a.csv,threshold=nan", "expected a number"),
             ("iris=a.csv,separator=;", "comma, semicolon, tab"),
         ] {
             let refused = Given::parse(text).expect_err(text).to_string();

@@ -1,9 +1,10 @@
-//! `--data NAME=FILE`: a table or texts of the user's own in the place of a data set.
+//! `--data NAME=FILE`: replaces a dataset with the user's table or texts.
 //!
-//! It is read and checked as a whole before anything runs. Then it is a data set like any other, in a
-//! folder of the store that is named by its content and leads to the project's other data sets; so keys
-//! hold what was read, and no paper knows of it.
+//! The file is read and validated before anything runs. It then becomes an ordinary dataset, in a cache
+//! folder that is named after its content and links to the project's other datasets. Cache keys therefore
+//! reflect what was read, and papers need no special handling.
 
+mod copy;
 mod given;
 mod table;
 #[cfg(test)]
@@ -21,63 +22,68 @@ use harness_core::user_file::excerpt;
 use harness_engine::{Datasets, Format, Meta};
 use harness_report::write_atomically;
 
+use self::copy::{Csv, Staged};
 pub(crate) use self::given::Given;
-use self::table::{Place, Table};
-use crate::error::usage_error as wrong;
+use self::table::{Kind, Table, Target};
+use crate::error::usage_error;
 use crate::layout::VARIANTS;
 use crate::project::Project;
 use crate::request::RunRequest;
 
-/// Before the names of such folders, which stand beside the records of variants.
+/// The prefix of these folders, which lie beside the variant records.
 pub(crate) const PREFIX: &str = "data-";
-/// What the file is called unless the data set has one of its own form.
+/// The file name, unless the replaced dataset is a CSV file itself.
 const FILE: &str = "table.csv";
-/// Rows and columns, class included, below which no paper's method has anything to work on.
-const LEAST: (usize, usize) = (8, 3);
+/// The smallest table that the papers' methods can work on.
+const MIN_ROWS: usize = 8;
+const MIN_FEATURES: usize = 2;
 
-/// The folder of the data sets for a run.
+/// Returns the datasets folder for a run, after converting any `--data` files into it.
 pub fn datasets(project: &Project, store: &Path, arguments: &RunRequest) -> Result<PathBuf> {
     let shipped = project.datasets();
     if arguments.data.is_empty() {
         return Ok(shipped);
     }
     let known = Datasets::new(&shipped);
+    let variants = store.join(VARIANTS);
     let mut own = BTreeMap::new();
     let mut hasher = blake3::Hasher::new();
     for given in &arguments.data {
         let given = Given::parse(given)?;
         let (name, path) = (&given.name, &given.path);
-        let (text, understood) =
-            fitted(&known, &given).or_else(|problem| wrong(format!("--data {name}: {problem}")))?;
-        // Of a copy that was made here, this was said before.
-        if !Path::new(path).starts_with(store.join(VARIANTS)) {
-            project.warn(&format!("`{path}`: {understood}"));
+        let (csv, summary) = convert(&known, &given)
+            .or_else(|problem| usage_error(format!("--data {name}: {problem}")))?;
+        // The summary of a cached copy was printed when it was made.
+        if !Path::new(path).starts_with(&variants) {
+            project.warn(&format!("`{path}`: {summary}"));
         }
-        hasher.update(name.as_bytes()).update(text.as_bytes());
-        if own.insert(name.clone(), text).is_some() {
-            return wrong(format!("--data {name}: two tables for one data set"));
+        let staged = csv.stage(&variants, hasher.update(name.as_bytes()));
+        let staged = staged.with_context(|| variants.display().to_string())?;
+        if own.insert(name.clone(), staged).is_some() {
+            return usage_error(format!("--data {name}: two tables for one dataset"));
         }
     }
     let digest = &hasher.finalize().to_hex()[..12];
-    let folder = store.join(VARIANTS).join(format!("{PREFIX}{digest}"));
+    let folder = variants.join(format!("{PREFIX}{digest}"));
     fs::create_dir_all(&folder).with_context(|| folder.display().to_string())?;
     for name in known.names() {
-        let place = folder.join(&name);
-        if let Some(text) = own.get(&name) {
+        let entry = folder.join(&name);
+        if let Some(staged) = own.get(&name) {
             let file = file_of(&known, &name);
-            let meta = meta(&name, &file, text);
-            write_atomically(&place.join("meta.toml"), meta.as_bytes())?;
-            write_atomically(&place.join(file), text.as_bytes())?;
+            let meta = meta(&name, &file, staged);
+            write_atomically(&entry.join("meta.toml"), meta.as_bytes())?;
+            let saved = staged.save(&entry, &file);
+            saved.with_context(|| entry.display().to_string())?;
             continue;
         }
         let target = std::path::absolute(shipped.join(&name))?;
         // The project may have been moved since, with its store.
-        if fs::read_link(&place).is_ok_and(|there| there != target) {
-            fs::remove_file(&place).with_context(|| place.display().to_string())?;
+        if fs::read_link(&entry).is_ok_and(|there| there != target) {
+            fs::remove_file(&entry).with_context(|| entry.display().to_string())?;
         }
-        match symlink(target, &place) {
+        match symlink(target, &entry) {
             Err(error) if error.kind() != ErrorKind::AlreadyExists => {
-                return Err(error).with_context(|| place.display().to_string());
+                return Err(error).with_context(|| entry.display().to_string());
             }
             _ => {}
         }
@@ -85,8 +91,8 @@ pub fn datasets(project: &Project, store: &Path, arguments: &RunRequest) -> Resu
     Ok(folder)
 }
 
-/// The same tables where [`datasets`] has put them, for whoever reads them after the user's files have
-/// changed.
+/// Returns `--data` arguments for the copies that [`datasets`] made, which outlive changes to the
+/// user's files.
 pub fn copies(folder: &Path, arguments: &RunRequest) -> Result<Vec<String>> {
     let known = Datasets::new(folder);
     let copy = |given: &String| {
@@ -98,7 +104,7 @@ pub fn copies(folder: &Path, arguments: &RunRequest) -> Result<Vec<String>> {
     arguments.data.iter().map(copy).collect()
 }
 
-/// What a data set's file is called: programs in other languages open it by that name.
+/// Returns a dataset's file name, by which programs in other languages open it.
 fn file_of(known: &Datasets, name: &str) -> String {
     let meta = known.meta(name);
     let file = meta.ok().and_then(|meta| meta.files.into_iter().next());
@@ -106,60 +112,59 @@ fn file_of(known: &Datasets, name: &str) -> String {
     file.map_or_else(|| FILE.to_owned(), |file| file.path)
 }
 
-/// The user's file as the data set that it stands for, and what was understood.
-fn fitted(known: &Datasets, given: &Given) -> Result<(String, String), String> {
-    let Given {
-        name,
-        path,
-        options,
-    } = given;
+/// Converts the user's file to the form of the dataset that it replaces. Returns CSV and a summary.
+fn convert(known: &Datasets, given: &Given) -> Result<(Csv, String), String> {
+    let (name, path, options) = (&given.name, &given.path, &given.options);
     let meta: Meta = known.meta(name).map_err(|error| error.to_string())?;
     let format = meta.files.first().map(|file| file.format);
     if matches!(format, Some(Format::Documents | Format::Texts)) {
-        if options.standardise || options.white.is_some() {
+        if options.is_for_numbers() {
             return Err(format!(
-                "`{name}` is texts; `standardise` and `white` are for numbers"
+                "`{name}` holds texts; `categories`, `class`, `missing`, `standardise`, `threshold` \
+                 and `white` apply only to numeric tables"
             ));
         }
-        return texts::counts(path, options);
+        let (counts, summary) = texts::counts(path, options)?;
+        return Ok((Csv::Text(counts), summary));
     }
-    // Where columns have no names, their order says what they are.
+    // Datasets without a header hold pixels, whose order matters.
     let is_image = known.is_idx(name) || !matches!(format, Some(Format::Csv | Format::Table));
     if options.text.is_some() {
-        return Err(format!("`{name}` is numbers; `text` is for texts"));
+        return Err(format!(
+            "`{name}` holds numbers; `text` applies only to texts"
+        ));
     }
     if is_image && options.standardise {
         return Err(format!(
-            "`{name}` holds images, whose pixels keep their scale"
+            "`{name}` holds images, which cannot be standardised"
         ));
     }
     if !is_image && options.white.is_some() {
-        return Err(format!("`{name}` holds no images; `white` is for these"));
+        return Err(format!(
+            "`{name}` holds no images; `white` applies only to images"
+        ));
     }
     let shipped = known.check_size(name).and_then(|()| known.load(name));
-    let shipped = shipped.map_err(|error| error.to_string())?;
-    let place = Place {
-        shipped: &shipped,
-        is_image,
+    let shipped = &*shipped.map_err(|error| error.to_string())?;
+    let kind = match (is_image, name.as_str()) {
+        (false, _) => Kind::Features,
+        (true, "china" | "flower") => Kind::Colours,
+        (true, _) => Kind::Images,
     };
-    let fitted = Table::read(path, options, &place).and_then(|table| table.fitted(&place, options));
+    let target = Target { shipped, kind };
+    let table = Table::read(path, options, &target).map_err(|error| given.explain(&error))?;
+    let fitted = table.fit(&target, options);
     fitted.map_err(|problem| format!("`{path}`: {problem}"))
 }
 
-/// The first labels, as messages show them.
+/// Quotes the first few labels for a message.
 fn shown<'a>(labels: impl Iterator<Item = &'a str>) -> String {
     let shown = labels.take(6).map(|label| format!("`{}`", excerpt(label)));
     shown.collect::<Vec<_>>().join(", ")
 }
 
-/// Rows and columns of a table below a line of names.
-fn shape(text: &str) -> (usize, usize) {
-    let names = text.lines().next().unwrap_or_default();
-    (text.lines().count() - 1, names.split(',').count())
-}
-
-fn meta(name: &str, file: &str, text: &str) -> String {
-    let (rows, columns) = shape(text);
+fn meta(name: &str, file: &str, staged: &Staged) -> String {
+    let (rows, columns) = (staged.rows, staged.columns);
     format!(
         "name = \"{name}\"\ntitle = \"The user's own data\"\nsource = \"{}\"\n\
          licence = \"the user's\"\ncitation = \"none\"\noptional = true\n\

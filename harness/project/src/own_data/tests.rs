@@ -1,4 +1,4 @@
-//! What becomes of users' files.
+//! Tests of how users' files are read and converted.
 
 use std::fs;
 
@@ -7,7 +7,7 @@ use harness_engine::Datasets;
 use harness_testkit::tempfile::tempdir;
 
 use super::given::{Given, Options};
-use super::table::{Place, Table};
+use super::table::{Kind, Table, Target};
 use super::texts::{counts, parse as parse_texts};
 
 fn options(text: &str) -> Options {
@@ -26,17 +26,23 @@ fn shipped() -> Dataset {
     }
 }
 
-fn as_image(is_image: bool, option: &str, text: &str) -> Result<(String, String), String> {
+fn fit_as(kind: Kind, option: &str, text: &str) -> Result<(String, String), String> {
     let (shipped, options) = (shipped(), options(option));
-    let place = Place {
+    let target = Target {
         shipped: &shipped,
-        is_image,
+        kind,
     };
-    Table::parse(text, &options, &place)?.fitted(&place, &options)
+    let given = Given::parse(&format!("iris=mine.csv{option}")).expect("options");
+    let table = Table::parse(text, &options, &target);
+    let table = table.map_err(|error| given.explain(&error))?;
+    let (csv, summary) = table.fit(&target, &options)?;
+    let mut bytes = Vec::new();
+    csv.write(&mut bytes).expect("a vector");
+    Ok((String::from_utf8(bytes).expect("UTF-8"), summary))
 }
 
 fn fitted(option: &str, text: &str) -> Result<(String, String), String> {
-    as_image(false, option, text)
+    fit_as(Kind::Features, option, text)
 }
 
 /// The same rows four times, since eight are needed.
@@ -85,51 +91,51 @@ fn a_refusal_names_the_place_and_what_is_allowed() {
         (
             "",
             "a,b,label\n".to_owned() + &good + "1,two,1\n",
-            "line 10, column 2 (b): `two` is not allowed",
+            "line 10, column 2 (b): `two` is not a number",
         ),
         (
             "",
             good.clone() + "\n1,,1\n",
-            "line 10, column 2: `` is not allowed: a number is missing",
+            "missing values in column 2 (1, first on line 10)",
         ),
-        ("", good.clone() + "1,inf,1\n", "`inf` is not allowed"),
-        ("", good.clone() + "1,1e300,1\n", "`1e300` is not allowed"),
+        ("", good.clone() + "1,inf,1\n", "`inf` is not between"),
+        ("", good.clone() + "1,1e300,1\n", "`1e300` is not between"),
         (
             "",
             good.clone() + "1,2\n",
-            "line 9: 2 columns; the first row has 3",
+            "line 9: expected 3 columns, found 2",
         ),
-        ("", good.clone() + "5,7,\n", "line 9: the row has no label"),
+        ("", good.clone() + "5,7,\n", "column 3 (1, first on line 9)"),
         (
             "",
             "a,b,label\n".to_owned() + &good + "5,7,NA\n",
-            "line 10: the row has no label",
+            "column `label` (1, first on line 10)",
         ),
         (
             "",
             "label,b,label\n".to_owned() + &good,
-            "two columns are called `label`",
+            "two columns are named `label`",
         ),
         (
             "",
             "1,2,0\n".repeat(8),
-            "1 different labels (`0`); `iris` has 3",
+            "expected 2 to 3 classes, found 1 in column 3 (`0`)",
         ),
         (
             "",
             rows("", "1,2,a\n1,2,b\n1,2,c\n1,2,d\n"),
-            "4 different labels",
+            "found 4 in column 3",
         ),
         (
             "",
             rows("", "1,2,a\n1,2,b\n1,2,A\n"),
-            "`A` and `a` are one class or two",
+            "`A` and `a` could be one class or two",
         ),
         ("", "1 1:2\n0 0:1\n".into(), "zero_based=False"),
         (
             "",
             "1 999999999:2\n0 1:1\n".into(),
-            "at most 200000000 numbers",
+            "the limit is 200000000 numbers",
         ),
         (
             "",
@@ -149,7 +155,7 @@ fn a_refusal_names_the_place_and_what_is_allowed() {
         (
             ",header=no",
             "a,b,c\n".to_owned() + &good,
-            "line 1, column 1: `a` is not",
+            "line 1 has text in numeric columns 1 (`a`",
         ),
         (",label=1", "0 1:2\n1 1:3\n".into(), "labels come first"),
     ] {
@@ -160,24 +166,45 @@ fn a_refusal_names_the_place_and_what_is_allowed() {
 
 #[test]
 fn images_keep_their_shape_and_are_brought_to_one_scale() {
-    let image = |option: &str, rows: &str| as_image(true, option, &rows.repeat(4));
+    let image = |option: &str, rows: &str| fit_as(Kind::Images, option, &rows.repeat(4));
     let refused = |rows: &str, says: &str| {
         let problem = image("", rows).expect_err(says);
         assert!(problem.contains(says), "{problem}");
     };
     refused("1,2,3,0\n1,2,3,1\n", "`iris` holds images");
-    refused("1,200,0\n0,2,1\n", "`white=VALUE` says what white is");
-    refused("1,0.3,0\n0,-2,1\n", "grey values go from -2 to 1");
+    refused("1,200,0\n0,2,1\n", "`white=VALUE`");
+    refused("1,0.3,0\n0,-2,1\n", "range from -2 to 1");
     let (same, said) = image("", "8,16,0\n0,4,1\n").expect("images");
-    assert!(!said.contains("grey"), "{said}");
+    assert!(!said.contains("rescaled"), "{said}");
     for (option, rows) in [
         ("", "0.5,1,0\n0,0.25,1\n"),
         (",white=100", "50,100,0\n0,25,1\n"),
     ] {
         let (scaled, said) = image(option, rows).expect("images");
         assert_eq!(scaled, same);
-        assert!(said.contains("are brought to 0 to 16"), "{said}");
+        assert!(said.contains("to 0–16"), "{said}");
     }
+}
+
+#[test]
+fn all_three_colours_of_a_photograph_are_pixels() {
+    let text = rows("r,g,b\n", "1,0.5,0.25\n0,0.25,0.75\n");
+    let (csv, _) = fit_as(Kind::Colours, "", &text).expect("pixels");
+    assert_eq!(csv, rows("x1,x2,x3\n", "16,8,4\n0,4,12\n"));
+}
+
+#[test]
+fn the_suggested_argument_reads_the_table() {
+    let text = rows(
+        "a,town,class\n",
+        "1,x,\"<5, low\"\n2,y,b\n?,y,b\n3,x,c\n4,y,d\n",
+    );
+    let refused = fitted(",header=yes", &text).expect_err("three obstacles");
+    let options = r",header=yes,missing=drop,class=<5\, low,class=b,class=c,categories=one-hot";
+    let suggestion = format!("--data 'iris=mine.csv{options}'");
+    assert!(refused.ends_with(&suggestion), "{refused}");
+    let (csv, _) = fitted(options, &text).expect("the second try");
+    assert_eq!(csv, rows("x1,x2,x3,label\n", "1,1,0,0\n2,0,1,1\n3,1,0,2\n"));
 }
 
 /// Ten short texts in two classes.
@@ -236,7 +263,11 @@ fn a_folder_gives_the_counts_that_a_shipped_one_gives() {
     for (name, text, says) in [
         (".checkpoints/a.txt", "the", None),
         ("sport/b.txt", "1 2 3", None),
-        ("stray.txt", "the", Some("`stray.txt` is in no folder")),
+        (
+            "stray.txt",
+            "the",
+            Some("`stray.txt` is not in a class folder"),
+        ),
         (
             "sport/a.txt",
             "the\nt\0h",
@@ -281,7 +312,7 @@ fn a_table_of_texts_names_its_columns() {
     let alone = read(&(rows("id,label,text\n") + "7,sport,zebras\n"), "").expect("texts");
     assert_eq!(alone.0, counts);
     assert!(
-        alone.1.contains("1 left out") && alone.1.contains("line 22"),
+        alone.1.contains("dropped 1 ") && alone.1.contains("line 22"),
         "{}",
         alone.1
     );

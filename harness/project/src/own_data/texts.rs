@@ -1,42 +1,47 @@
-//! Texts of the user's own, as the word counts that shipped ones (`format = "documents"`) are read as.
+//! Converts a user's texts to word counts, the form of datasets with `format = "documents"`.
 
 use std::fmt::Write as _;
 use std::path::Path;
 
 use harness_core::user_file;
+use kit_files::limits::check_table_file;
 use kit_files::table::Table;
 use kit_files::text::{decode, lines};
 use kit_files::texts::{in_folder, in_table};
 use kit_files::words::count;
 
 use super::given::Options;
-use super::{LEAST, shown};
+use super::{MIN_ROWS, shown};
 
 /// The columns of word counts.
 const COUNTS: [&str; 4] = ["document", "term", "count", "class"];
 
-/// Word counts in CSV of a folder with a folder of texts for each class, of a table with a text in each
-/// row, or of such counts; and what was understood.
+/// Returns word counts as CSV, and a summary. Reads a folder with one subfolder per class, a table
+/// with one text per row, or a table of word counts.
 ///
 /// # Errors
-/// What is wrong, with the file and the line.
+/// The problem, with its file and line.
 pub(super) fn counts(path: &str, options: &Options) -> Result<(String, String), String> {
     let counted = if Path::new(path).is_dir() {
-        if options.label.is_some() || options.text.is_some() || options.file.header.is_some() {
+        if options.preparation.label.is_some()
+            || options.text.is_some()
+            || options.file.header.is_some()
+        {
             return Err(format!(
-                "`{path}`: a folder has no columns; those of its texts' folders are the classes"
+                "`{path}`: a folder has no columns; its subfolders are the classes"
             ));
         }
         in_folder(Path::new(path), &options.file).and_then(counted)
     } else {
-        user_file::read(path).and_then(|bytes| {
+        let bytes = check_table_file(path, &options.file).and_then(|()| user_file::read(path));
+        bytes.and_then(|bytes| {
             let text = decode(bytes, &options.file)?;
-            let (counts, mut understood) = parse(&text.text, options)?;
+            let (counts, mut summary) = parse(&text.text, options)?;
             if let Some(remark) = text.remark {
                 // Writing to a string cannot fail, here and below.
-                let _ = write!(understood, "; {remark}");
+                let _ = write!(summary, "; {remark}");
             }
-            Ok((counts, understood))
+            Ok((counts, summary))
         })
     };
     counted.map_err(|problem| format!("`{path}`: {problem}"))
@@ -47,13 +52,16 @@ pub(super) fn parse(text: &str, options: &Options) -> Result<(String, String), S
     if lines(text).take(20).any(|(_, line)| has_counts(line)) {
         return checked(&Table::read(text, &options.file)?);
     }
-    let columns = [options.text.as_deref(), options.label.as_deref()];
+    let columns = [
+        options.text.as_deref(),
+        options.preparation.label.as_deref(),
+    ];
     counted(in_table(text, &options.file, columns)?)
 }
 
-/// A row for each text and each of its words that another text has, too.
+/// Counts the words that occur in at least two texts.
 fn counted(
-    (documents, mut understood): kit_files::texts::Documents,
+    (documents, mut summary): kit_files::texts::Documents,
 ) -> Result<(String, String), String> {
     let counts = count(&documents);
     let alone = &counts.alone;
@@ -68,8 +76,8 @@ fn counted(
     if !alone.is_empty() {
         let places = alone.iter().take(8).map(String::as_str).collect::<Vec<_>>();
         let more = if alone.len() > 8 { ", …" } else { "" };
-        understood.push(format!(
-            "{} left out, without a word that another text has: {}{more}",
+        summary.push(format!(
+            "dropped {} that share no word with another text: {}{more}",
             alone.len(),
             places.join(", ")
         ));
@@ -79,11 +87,11 @@ fn counted(
         let _ = writeln!(rows, "{document},{term},{count},{class}");
     }
     let classes = shown(counts.classes.iter().map(String::as_str));
-    understood.insert(0, format!("{} texts, classes {classes}", counts.documents));
-    Ok((rows, understood.join("; ")))
+    summary.insert(0, format!("{} texts, classes {classes}", counts.documents));
+    Ok((rows, summary.join("; ")))
 }
 
-/// Word counts that are there already: sorted by document and term, everything numbered from 0.
+/// Validates word counts: sorted by document and term, and numbered from 0.
 fn checked(table: &Table<'_>) -> Result<(String, String), String> {
     let columns = COUNTS.map(|name| {
         let column = table.place_of(name, "without")?;
@@ -94,9 +102,9 @@ fn checked(table: &Table<'_>) -> Result<(String, String), String> {
     let mut rows = COUNTS.join(",") + "\n";
     let mut last: Option<[u32; 4]> = None;
     let (mut terms, mut classes) = (Vec::new(), Vec::new());
-    for place in 0..table.rows() {
-        let row = columns.map(|column| column[place]);
-        let is_whole = row
+    for index in 0..table.rows() {
+        let row = columns.map(|column| column[index]);
+        let are_integers = row
             .iter()
             .all(|value| (0.0..4e9).contains(value) && value.fract() == 0.0);
         let row = row.map(|value| value as u32);
@@ -106,12 +114,12 @@ fn checked(table: &Table<'_>) -> Result<(String, String), String> {
             Some([same, before, _, its]) if same == document => term > before && class == its,
             Some([before, ..]) => document == before + 1,
         };
-        if !(is_whole && is_next && count > 0) {
+        if !(are_integers && is_next && count > 0) {
             return Err(format!(
-                "row {}: {} is not allowed; {} are whole numbers, sorted, documents from 0 without a \
-                 gap, each of one class",
-                place + 1,
-                columns.map(|column| column[place].to_string()).join(","),
+                "row {}: {} is invalid; {} must be sorted integers, with documents numbered from 0 \
+                 without gaps and one class per document",
+                index + 1,
+                columns.map(|column| column[index].to_string()).join(","),
                 COUNTS.join(",")
             ));
         }
@@ -133,18 +141,17 @@ fn checked(table: &Table<'_>) -> Result<(String, String), String> {
     }
     let documents = last.map_or(0, |[document, ..]| document as usize + 1);
     enough(documents, classes.len())?;
-    let understood = format!(
+    let summary = format!(
         "word counts of {documents} texts in {} classes",
         classes.len()
     );
-    Ok((rows, understood))
+    Ok((rows, summary))
 }
 
 fn enough(texts: usize, classes: usize) -> Result<(), String> {
-    if texts < LEAST.0 || classes < 2 {
+    if texts < MIN_ROWS || classes < 2 {
         return Err(format!(
-            "{texts} texts of {classes} classes; at least {} of 2 are needed",
-            LEAST.0
+            "found {texts} texts in {classes} classes; at least {MIN_ROWS} texts in 2 classes are needed"
         ));
     }
     Ok(())

@@ -12,6 +12,7 @@ use std::time::SystemTime;
 use anyhow::{Context as _, Result};
 use harness_core::{Size, user_file};
 use harness_report::write_atomically;
+use kit_files::axis::path_of;
 use serde_json::{Value, json};
 
 use crate::layout::VARIANTS;
@@ -181,7 +182,7 @@ fn files(request: &RunRequest) -> BTreeMap<String, String> {
     let with = request.with.iter();
     let strings = with.flat_map(|with| with.text.split(['"', '\'']));
     let named = strings.filter_map(|text| Some(text.strip_prefix("file:")?.to_owned()));
-    let paths = paths.chain(named);
+    let paths = paths.chain(named).map(|file| path_of(&file).to_owned());
     let digest = |path: &str| Some(blake3::hash(&user_file::bytes(path).ok()?).to_string());
     paths
         .filter_map(|path| digest(&path).map(|digest| (path, digest)))
@@ -283,7 +284,7 @@ mod tests {
 
     #[test]
     fn a_record_gives_the_arguments_back() {
-        let folder = harness_testkit::tempfile::tempdir().expect("a folder");
+        let folder = tempfile::tempdir().expect("a folder");
         let request = RunRequest {
             papers: vec!["p".into()],
             size: Size::Smoke,
@@ -308,7 +309,7 @@ mod tests {
 
     #[test]
     fn the_tables_of_a_variant_are_found_where_the_project_is_now() {
-        let folder = harness_testkit::tempfile::tempdir().expect("a folder");
+        let folder = tempfile::tempdir().expect("a folder");
         let [old, new] = ["old", "new"].map(|name| folder.path().join(name));
         let request = RunRequest {
             data: vec!["iris=mine.csv".into(), "wine=other.csv".into()],

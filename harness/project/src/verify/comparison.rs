@@ -199,7 +199,7 @@ mod tests {
 
     #[test]
     fn what_lies_beside_a_report_is_no_part_of_it() {
-        let folder = harness_testkit::tempfile::tempdir().expect("a folder");
+        let folder = tempfile::tempdir().expect("a folder");
         let figures = folder.path().join("figures");
         fs::create_dir(&figures).expect("a new folder");
         for name in [".DS_Store", "._a.svg", "Thumbs.db", "a.svg", "a.svg~"] {

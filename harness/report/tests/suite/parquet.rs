@@ -4,7 +4,7 @@ use std::fs::{self, File};
 use std::path::Path;
 
 use harness_core::run::{Curve, RunTable};
-use harness_report::{CELLS_FILE, VALUES_FILE, parquet_as_csv, write_parquet};
+use harness_report::{CELLS_FILE, ParquetTable, VALUES_FILE, parquet_as_csv, write_parquet};
 use harness_testkit::tempfile::tempdir;
 use polars_arrow::datatypes::ArrowDataType;
 use polars_parquet::read::{infer_schema, read_metadata};
@@ -144,4 +144,23 @@ fn a_column_of_decimals_is_refused_by_name() {
         refused.starts_with("column `a` is of type Decimal"),
         "{refused}"
     );
+}
+
+/// pyarrow wrote a timestamp, a struct, 16-bit floats and booleans.
+#[test]
+fn columns_of_other_types_do_not_hide_the_rest() {
+    let mut table = ParquetTable::open(include_bytes!("own/types.parquet")).expect("a footer");
+    assert_eq!(table.rows(), 2);
+    let columns = [0, 1, 2, 3].map(|index| {
+        let mut cells = Vec::new();
+        let read = table.read_column(index, &mut |value| cells.push(format!("{value:?}")));
+        read.map_or_else(|problem| problem, |()| cells.concat())
+    });
+    assert_eq!(columns[..2], ["is of type Timestamp", "is of type Struct"]);
+    assert_eq!(
+        columns[2..],
+        [r#"Text("0.5")Text("-2")"#, r#"Text("true")Text("")"#]
+    );
+    let refused = ParquetTable::open(include_bytes!("own/lz4.parquet")).expect_err("LZ4");
+    assert!(refused.starts_with("is compressed with LZ4"), "{refused}");
 }

@@ -119,7 +119,7 @@ fn is_read_again(rows: &[Row], form: &Form) -> Result<(), TestCaseError> {
         Err(problem) => {
             // By chance the first row may differ from the others, the last one be their sum, and a title have
             // as many words as R writes above row numbers.
-            let doubts = ["the sum or", "may name", "stand above"];
+            let doubts = ["the sum or", "could be a header", "too few names"];
             let is_doubt = doubts.iter().any(|doubt| problem.contains(doubt));
             prop_assert!(is_doubt, "{problem}\n{text}");
             return Ok(());

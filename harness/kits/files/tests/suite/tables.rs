@@ -1,4 +1,4 @@
-//! What a table says in several ways, and what is refused.
+//! Equivalent tables give the same columns; ambiguous ones are refused.
 
 use kit_files::Options;
 use kit_files::table::Table;
@@ -55,6 +55,8 @@ fn row_numbers_are_no_measurement() {
         numbered("rownames", 1),
         numbered("X", 1),
         numbered("id", 842_300),
+        numbered("patient_id", 842_300),
+        numbered("PassengerId", 1),
         numbered("__index_level_0__", 17),
         // As R's `write.table` leaves out their name.
         each_row(|place, row| match place {
@@ -64,11 +66,11 @@ fn row_numbers_are_no_measurement() {
     ] {
         assert_eq!(found(&text), found(CLEAN), "{text}");
         let remarks = read(&text, &Options::default()).expect("read").3;
-        assert!(remarks[0].contains("left out"), "{remarks:?}");
+        assert!(remarks[0].contains("ignored"), "{remarks:?}");
     }
     let day = read(&numbered("day", 1), &Options::default()).expect("read");
     assert_eq!(day.1.len(), 3);
-    assert!(day.3[0].contains("`day` counts the rows and is kept"));
+    assert!(day.3[0].contains("`day` numbers the rows but is kept"));
     let without_names = numbered("", 0)
         .split_once('\n')
         .expect("lines")
@@ -76,7 +78,7 @@ fn row_numbers_are_no_measurement() {
         .to_owned();
     let refused = read(&without_names, &Options::default()).expect_err("either");
     assert!(
-        refused.contains("column 1 has no name and may number the rows"),
+        refused.contains("unnamed column 1 could be row numbers"),
         "{refused}"
     );
     for (row_numbers, columns) in [(true, 2), (false, 3)] {
@@ -107,15 +109,17 @@ fn names_are_told_from_rows() {
     // A word above the classes that is none of them, over fractions that are none.
     assert_eq!(found(&["400,410,sort\n", rows].concat()), clean);
     for (head, says) in [
-        ("1.5,2.5,lost\n", "may name the columns or be a row"),
+        ("1.5,2.5,lost\n", "could be a header or data"),
         ("[[1.5,2.5]]\n", "is JSON"),
-        ("about 1.5,2.5,kept\n", "may name the columns or be a row"),
+        ("about 1.5,2.5,kept\n", "could be a header or data"),
     ] {
         let refused = read(&[head, rows].concat(), &Options::default()).expect_err(head);
         assert!(refused.contains(says), "{refused}");
     }
     let spectra = "400.5,402.5,404.5\n".to_owned() + &"1.5,2.5,0\n0.5,4.5,1\n".repeat(4);
-    assert!(read(&spectra, &Options::default()).is_err_and(|why| why.contains("may name")));
+    assert!(
+        read(&spectra, &Options::default()).is_err_and(|why| why.contains("could be a header"))
+    );
     let points = "0,1\n0.5,0.25\n0.75,0.5\n0.5,0.5\n";
     let width = |rows: usize| {
         let options = Options {
@@ -192,7 +196,74 @@ fn what_stands_around_a_table_is_left_out() {
     }
     let short = CLEAN.replacen("3.4,7.42,sold", "3.4,7.42", 1);
     let refused = read(&short, &Options::default()).expect_err("a row is too short");
-    assert_eq!(refused, "line 3: 2 columns; the first row has 3");
+    assert_eq!(refused, "line 3: expected 3 columns, found 2");
     let counts = format!("7,2,kept,sold\n{rows}");
     assert!(read(&counts, &Options::default()).is_err_and(|why| why.contains("says 7 rows")));
+}
+
+#[test]
+fn comments_are_ignored_everywhere() {
+    let clean = found(CLEAN);
+    let row = "3.4,7.42,sold\n";
+    for marker in ["#", "# ", "  #", "%", "//"] {
+        for comment in ["9.9,9.9,lost\n", "checked, \"twice\n", "a,b,c,d,e\n"] {
+            let comment = format!("{marker}{comment}");
+            for text in [
+                format!("{comment}{CLEAN}"),
+                format!("{CLEAN}{comment}"),
+                CLEAN.replace(row, &format!("{}{row}", comment.repeat(9))),
+            ] {
+                assert_eq!(found(&text), clean, "{text}");
+            }
+        }
+    }
+    for text in [
+        CLEAN.replace(row, "3.4,7.42,sold # late, by a day\n"),
+        CLEAN.replace(row, "3.4,7.42,sold,# late\n"),
+        CLEAN.replace(',', " ").replace("kept", "kept # or lent"),
+        format!("Prices of the last six months\n{}", CLEAN.replace(',', " ")),
+    ] {
+        assert_eq!(found(&text), clean, "{text}");
+    }
+}
+
+#[test]
+fn a_hash_sign_in_a_value_is_no_comment() {
+    let tags = "tag,a,b\n#x,1.5,2\n#y,2.5,3\n#x,0.5,7\n";
+    assert_eq!(found(tags).1, ["#x", "#y", "#x"]);
+    let rooms = "a,b,room\n1.5,2,Room #1\n2.5,3,Room #2\n0.5,7,C#\n";
+    assert_eq!(found(rooms).1, ["Room #1", "Room #2", "C#"]);
+    let missing = read(&CLEAN.replace("3.4,", "#N/A,"), &Options::default());
+    assert!(
+        missing.is_err_and(|why| why.contains("line 3, column 1 (width): the value is missing"))
+    );
+}
+
+#[test]
+fn arff_is_read_and_other_formats_are_named() {
+    let rows = CLEAN
+        .split_once('\n')
+        .expect("lines")
+        .1
+        .replace("sold", "'sold'");
+    let header = "% Boxes, 2021\n@RELATION boxes\n\n@attribute 'full width' real\n\
+                  @attribute price numeric\n@attribute kind{kept,sold}\n@data\n% six rows\n";
+    let arff = read(&format!("{header}{rows}"), &Options::default()).expect("ARFF");
+    assert_eq!(arff.0, ["full width", "price", "kind"]);
+    assert_eq!((arff.1, arff.2), found(CLEAN));
+    for (text, says) in [
+        (
+            format!("{header}1,2,kept\n1,2\n"),
+            "line 10: expected 3 columns",
+        ),
+        (format!("{header}{{0 1, 2 sold}}\n"), "sparse ARFF"),
+        ("[\n  {\n    \"a\": 1\n  }\n]".to_owned(), "is JSON"),
+        (
+            "%%MatrixMarket matrix\n2 2 1\n1 1 5\n".to_owned(),
+            "Matrix Market",
+        ),
+    ] {
+        let refused = read(&text, &Options::default()).expect_err(says);
+        assert!(refused.contains(says), "{refused}");
+    }
 }

@@ -40,7 +40,7 @@ fn parts_of_a_collection_are_no_classes() {
     }
     let refused = in_folder(folder.path(), &Options::default()).expect_err("two parts");
     assert!(
-        refused.contains("`test` and `train` are parts"),
+        refused.contains("`test` and `train` are splits"),
         "{refused}"
     );
     let train = in_folder(&folder.path().join("train"), &Options::default()).expect("one part");

@@ -1,0 +1,74 @@
+//! The header of Weka's ARFF format. The rows below it are read as comma-separated values.
+
+use crate::options::Separator;
+use crate::rows::{Quotes, Rows, is_comment};
+use crate::text::lines;
+
+/// The attribute names and the data section.
+pub(crate) type Arff<'a> = (Vec<String>, Rows<'a>);
+
+/// Returns whether a text starts with an ARFF header.
+pub(crate) fn is_arff(text: &str) -> bool {
+    let first = content(text).next();
+    first.is_some_and(|(_, line)| after(line, "@relation").is_some())
+}
+
+/// Splits an ARFF text.
+///
+/// # Errors
+/// Sparse or relational ARFF, or an incomplete header.
+pub(crate) fn split(text: &str) -> Result<Arff<'_>, String> {
+    let unsupported = |line: usize, kind: &str| {
+        format!(
+            "line {line}: {kind} ARFF is not supported; convert it with \
+             `java weka.core.converters.CSVSaver -i FILE -o mine.csv`"
+        )
+    };
+    let mut names = Vec::new();
+    let mut content = content(text);
+    while let Some((number, line)) = content.next() {
+        if let Some(attribute) = after(line, "@attribute") {
+            let (name, kind) = match attribute.chars().next() {
+                Some(quote @ ('\'' | '"')) => attribute[1..].split_once(quote),
+                _ => attribute.split_once([' ', '\t', '{']),
+            }
+            .unwrap_or((attribute, ""));
+            if kind.trim().eq_ignore_ascii_case("relational") {
+                return Err(unsupported(number, "relational"));
+            }
+            names.push(name.to_owned());
+        } else if after(line, "@data").is_some() && !names.is_empty() {
+            let Some((first_line, first)) = content.next() else {
+                break;
+            };
+            if first.starts_with('{') {
+                return Err(unsupported(first_line, "sparse"));
+            }
+            let rows = Rows {
+                text: &text[first.as_ptr().addr() - text.as_ptr().addr()..],
+                first_line,
+                separator: Separator::Comma,
+                quotes: Quotes::Both,
+            };
+            // Weka also accepts blanks between values.
+            let separator = if names.len() > 1 && !first.contains(',') {
+                Separator::Spaces
+            } else {
+                rows.separator
+            };
+            return Ok((names, Rows { separator, ..rows }));
+        }
+    }
+    Err("this ARFF file needs `@attribute` lines, then `@data`, then rows".to_owned())
+}
+
+fn content(text: &str) -> impl Iterator<Item = (usize, &str)> {
+    let lines = lines(text).map(|(number, line)| (number, line.trim()));
+    lines.filter(|(_, line)| !line.is_empty() && !is_comment(line))
+}
+
+/// Returns the rest of a line that starts with a keyword, in any case.
+fn after<'a>(line: &'a str, keyword: &str) -> Option<&'a str> {
+    let (start, rest) = line.split_at_checked(keyword.len())?;
+    start.eq_ignore_ascii_case(keyword).then(|| rest.trim())
+}

@@ -1,0 +1,137 @@
+//! Size limits, checked before the data are expanded in memory.
+
+use std::fs::File;
+use std::io::Read;
+
+use flate2::read::MultiGzDecoder;
+use harness_cell::user_file::LARGEST;
+
+use crate::layout::Layout;
+use crate::options::Options;
+use crate::rows::SAMPLE_BYTES;
+use crate::sparse::{SparseRows, is_sparse};
+use crate::table::MOST_CELLS;
+use crate::text::{GZIP, GZIP_RATIO, decode, too_large_unpacked};
+
+/// The maximum number of columns in a table.
+pub const MOST_COLUMNS: usize = 1_000_000;
+/// The maximum number of lines in an edge list.
+pub const MOST_EDGES: usize = 5_000_000;
+/// The maximum length of a cell in bytes.
+pub(crate) const LONGEST_CELL: usize = 64 << 20;
+
+/// A text up to this size is parsed quickly, and measured after that.
+const SMALL: u64 = 16 << 20;
+
+/// Checks the shape of a table.
+///
+/// # Errors
+/// More than [`MOST_CELLS`] cells or [`MOST_COLUMNS`] columns.
+pub fn check_shape(rows: usize, columns: usize) -> Result<(), String> {
+    if rows.saturating_mul(columns) > MOST_CELLS {
+        return Err(format!(
+            "at least {rows} rows of {columns} columns; the limit is {MOST_CELLS} numbers, zeros \
+             included, so use a subset"
+        ));
+    }
+    if columns > MOST_COLUMNS {
+        return Err(format!(
+            "{columns} columns; the limit is {MOST_COLUMNS}, so use a subset"
+        ));
+    }
+    Ok(())
+}
+
+/// Checks the size of a text table on disk, gzipped or not, in constant memory. Other problems are
+/// left to the reader.
+///
+/// # Errors
+/// As soon as the stream passes a limit.
+pub fn check_table_file(path: &str, options: &Options) -> Result<(), String> {
+    let size = std::fs::metadata(path)
+        .ok()
+        .filter(std::fs::Metadata::is_file);
+    let size = size
+        .map(|found| found.len())
+        .filter(|size| *size <= LARGEST);
+    let Some((size, Ok(mut file))) = size.map(|size| (size, File::open(path))) else {
+        return Ok(());
+    };
+    let magic = prefix(&mut file, GZIP.len());
+    let is_gzip = magic == GZIP;
+    if size * if is_gzip { GZIP_RATIO } else { 1 } <= SMALL {
+        return Ok(());
+    }
+    let mut stream = unpacking(magic.as_slice().chain(file), is_gzip);
+    let start = prefix(&mut stream, SAMPLE_BYTES);
+    let end = start.iter().rposition(|byte| matches!(byte, b'\n' | b'\r'));
+    let Ok(sample) = decode(&start[..end.unwrap_or(start.len())], options) else {
+        return Ok(());
+    };
+    let width = if is_sparse(&sample.text) {
+        SparseRows::read(&sample.text).map(|rows| rows.width)
+    } else {
+        Layout::of(&sample.text, options, &[]).map(|layout| layout.width)
+    };
+    let Ok(width) = width else { return Ok(()) };
+    scan(start.as_slice().chain(stream), |lines| {
+        check_shape(lines.saturating_sub(1), width)
+    })
+}
+
+/// Checks the length of an edge list, gzipped or not, in constant memory.
+pub(crate) fn check_edge_list(bytes: &[u8]) -> Result<(), String> {
+    scan(unpacking(bytes, bytes.starts_with(GZIP)), |lines| {
+        if lines > MOST_EDGES {
+            return Err(format!(
+                "the limit for an edge list is {MOST_EDGES} lines, so use a subgraph"
+            ));
+        }
+        Ok(())
+    })
+}
+
+/// Counts line breaks in any of the three conventions.
+pub(crate) fn count_lines(bytes: &[u8]) -> usize {
+    count(bytes, b'\n').max(count(bytes, b'\r'))
+}
+
+/// Counts a byte. The narrow partial sums let the loop vectorise.
+pub(crate) fn count(bytes: &[u8], wanted: u8) -> usize {
+    let in_chunk = |chunk: &[u8]| {
+        chunk
+            .iter()
+            .map(|byte| u8::from(*byte == wanted))
+            .sum::<u8>()
+    };
+    bytes.chunks(128).map(in_chunk).map(usize::from).sum()
+}
+
+fn unpacking<'a>(source: impl Read + 'a, is_gzip: bool) -> Box<dyn Read + 'a> {
+    if is_gzip {
+        Box::new(MultiGzDecoder::new(source))
+    } else {
+        Box::new(source)
+    }
+}
+
+fn prefix(source: &mut impl Read, length: usize) -> Vec<u8> {
+    let mut bytes = Vec::new();
+    // The reader reports a damaged file.
+    let _ = source.take(length as u64).read_to_end(&mut bytes);
+    bytes
+}
+
+/// Calls `check` with the number of lines so far after every block of a stream.
+fn scan(mut stream: impl Read, check: impl Fn(usize) -> Result<(), String>) -> Result<(), String> {
+    let (mut buffer, mut bytes, mut lines) = (vec![0; 1 << 17], 0, 0);
+    while let Ok(length @ 1..) = stream.read(&mut buffer) {
+        bytes += length as u64;
+        lines += count_lines(&buffer[..length]);
+        check(lines)?;
+        if bytes > LARGEST {
+            return Err(too_large_unpacked());
+        }
+    }
+    Ok(())
+}

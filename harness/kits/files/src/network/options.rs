@@ -1,0 +1,77 @@
+//! The options that may follow the path of an edge list.
+
+use harness_cell::user_file::excerpt;
+
+use crate::options::Separator;
+
+const NAMES: [&str; 6] = [
+    "weights",
+    "loops",
+    "duplicates",
+    "components",
+    "header",
+    "separator",
+];
+
+/// How to read an edge list and reduce it to a simple undirected network.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+#[expect(clippy::struct_excessive_bools, reason = "the options are independent")]
+pub struct NetworkOptions {
+    /// Whether weights and other columns are ignored.
+    pub ignore_weights: bool,
+    /// Whether self-loops are dropped.
+    pub drop_loops: bool,
+    /// Whether repeated edges, in either direction, become one.
+    pub merge_duplicates: bool,
+    /// Whether only the largest connected component is kept.
+    pub largest_component: bool,
+    /// Whether the first line is a header; detected if `None`.
+    pub header: Option<bool>,
+    /// The separator; detected if `None`.
+    pub separator: Option<Separator>,
+}
+
+impl NetworkOptions {
+    /// Splits `PATH:NAME=VALUE:…` into the path and the options. Other colons belong to the path.
+    pub(crate) fn split(file: &str) -> (&str, &str) {
+        let starts_option = |at: &usize| {
+            let name = file[at + 1..].split_once('=').map(|(name, _)| name);
+            name.is_some_and(|name| NAMES.contains(&name))
+        };
+        let start = file
+            .match_indices(':')
+            .map(|(at, _)| at)
+            .find(starts_option);
+        file.split_at(start.unwrap_or(file.len()))
+    }
+
+    /// Parses options that are separated by colons.
+    ///
+    /// # Errors
+    /// An unknown option or value.
+    pub fn parse(text: &str) -> Result<Self, String> {
+        let mut options = Self::default();
+        for option in text.split(':').filter(|option| !option.is_empty()) {
+            let separator = option.strip_prefix("separator=").and_then(Separator::named);
+            match option {
+                "weights=ignore" => options.ignore_weights = true,
+                "loops=drop" => options.drop_loops = true,
+                "duplicates=merge" => options.merge_duplicates = true,
+                "components=largest" => options.largest_component = true,
+                "header=yes" => options.header = Some(true),
+                "header=no" => options.header = Some(false),
+                _ if separator.is_some() => options.separator = separator,
+                _ => {
+                    return Err(format!(
+                        "unknown option `{}`; expected weights=ignore, loops=drop, duplicates=merge, \
+                         components=largest, header=yes|no or separator={}",
+                        excerpt(option),
+                        Separator::ALL.map(Separator::name).join("|")
+                    ));
+                }
+            }
+        }
+        Ok(options)
+    }
+}

@@ -1,0 +1,522 @@
+//! Turns a table into numeric features and class labels. If that needs a decision, every obstacle is
+//! reported at once, with options that resolve them all.
+
+use std::collections::BTreeMap;
+
+use harness_cell::user_file::excerpt;
+
+use crate::column::{Column, check_spelling, level};
+use crate::label::{FEW_CLASSES, ambiguity, has_label_hint, is_label_name};
+use crate::limits::check_shape;
+use crate::obstacles::{Obstacles, list};
+use crate::table::{Table, retain};
+
+/// The maximum number of categories in a column that is one-hot encoded.
+const MOST_CATEGORIES: usize = 100;
+
+/// The user's decisions on how a table becomes features and labels.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct Preparation {
+    /// The label column: its name, or its number from 1.
+    pub label: Option<String>,
+    /// Whether a categorical column becomes one 0/1 column per category.
+    pub one_hot: bool,
+    /// Whether rows with a missing value are dropped.
+    pub drop_missing: bool,
+    /// Splits a numeric target into two classes: up to this value, and above it.
+    pub threshold: Option<f64>,
+    /// The classes whose rows are kept; all if empty.
+    pub classes: Vec<String>,
+}
+
+/// Features and labels.
+#[derive(Clone, Debug, Default, PartialEq)]
+#[non_exhaustive]
+pub struct Prepared {
+    /// The features, column by column.
+    pub features: Vec<Vec<f64>>,
+    /// Each row's index into `classes`.
+    pub labels: Vec<u32>,
+    /// The sorted class names.
+    pub classes: Vec<String>,
+    /// The label column's name or number, for messages.
+    pub label_column: String,
+    /// Notes for the user on how the file was read.
+    pub remarks: Vec<String>,
+}
+
+/// Each row's index into a list of names, and that list.
+type Levels = (Vec<u32>, Vec<String>);
+
+/// The state of one preparation.
+struct Preparer<'a> {
+    columns: &'a [Column],
+    unit: &'static str,
+    choices: &'a Preparation,
+    /// Whether each row is used.
+    is_kept: Vec<bool>,
+    /// How many columns have each lower-case name.
+    name_counts: BTreeMap<String, usize>,
+    obstacles: Obstacles,
+    remarks: Vec<String>,
+}
+
+impl Table<'_> {
+    /// Returns the features and labels. `most_classes` is `None` for data without labels.
+    ///
+    /// # Errors
+    /// Everything that prevents the table from being used.
+    pub fn prepare(
+        mut self,
+        choices: &Preparation,
+        most_classes: Option<usize>,
+    ) -> Result<Prepared, Obstacles> {
+        let mut preparer = Preparer {
+            obstacles: std::mem::take(&mut self.obstacles),
+            remarks: std::mem::take(&mut self.remarks),
+            columns: &self.columns,
+            unit: self.unit,
+            choices,
+            is_kept: vec![true; self.rows()],
+            name_counts: BTreeMap::new(),
+        };
+        for name in self
+            .columns
+            .iter()
+            .filter_map(|column| column.name.as_ref())
+        {
+            let name = name.to_ascii_lowercase();
+            *preparer.name_counts.entry(name).or_default() += 1;
+        }
+        let (mut label, mut levels) = (None, None);
+        if let Some(most) = most_classes {
+            let candidates = self.label_candidates(choices.label.as_deref())?;
+            let index = preparer.choose_label(candidates, most);
+            (label, levels) = (Some(index), preparer.label_levels(index, most));
+        }
+        let mut used = preparer.usable_features(label, levels.as_ref());
+        preparer.drop_missing(&mut used, label.filter(|_| levels.is_some()));
+        let mut prepared = Prepared::default();
+        if let (Some(label), Some(levels), Some(most)) = (label, levels, most_classes) {
+            prepared.label_column = self.columns[label].shown();
+            (prepared.labels, prepared.classes) = kept_levels(levels, &preparer.is_kept);
+            preparer.check_classes(&prepared, most);
+        }
+        preparer.check_categories(&used);
+        if !preparer.obstacles.is_empty() {
+            return Err(preparer.obstacles);
+        }
+        let is_kept = preparer.is_kept;
+        prepared.remarks = preparer.remarks;
+        let rows = is_kept.iter().filter(|is_kept| **is_kept).count();
+        let width = |index: &usize| match &self.columns[*index] {
+            column if column.is_numeric() => 1,
+            column => column.distinct(MOST_CATEGORIES).unwrap_or_default(),
+        };
+        check_shape(rows, used.iter().map(width).sum())?;
+        retain(&mut self.columns, |index| {
+            used.binary_search(&index).is_ok()
+        });
+        for column in self.columns {
+            prepared.features.extend(encode(column, &is_kept));
+        }
+        Ok(prepared)
+    }
+}
+
+impl Preparer<'_> {
+    /// Formats an option that selects a column.
+    fn option(&self, name: &str, index: usize) -> String {
+        let column = &self.columns[index];
+        let selector = column.selector();
+        if self.name_counts.get(&selector.to_ascii_lowercase()) > Some(&1) {
+            return format!("{name}={}", column.place);
+        }
+        format!("{name}={selector}")
+    }
+
+    /// Adds a problem that dropping these columns resolves.
+    fn suggest_without(&mut self, problem: String, indices: &[usize]) {
+        let options = indices.iter().map(|index| self.option("without", *index));
+        let options: Vec<String> = options.collect();
+        self.obstacles.add(problem, options);
+    }
+
+    /// Lists columns for a message, each with a detail in parentheses.
+    fn describe(&self, indices: &[usize], detail: impl Fn(&Column) -> String) -> String {
+        let columns = indices.iter().map(|index| &self.columns[*index]);
+        let listed = list(columns.map(|column| format!("{} ({})", column.shown(), detail(column))));
+        let plural = if indices.len() == 1 { "" } else { "s" };
+        format!("column{plural} {listed}")
+    }
+
+    fn choose_label(&mut self, mut candidates: Vec<usize>, most: usize) -> usize {
+        let fits = |index: &usize, most| self.columns[*index].distinct(most) >= Some(2);
+        let is_guess = self.choices.label.is_none() && self.choices.threshold.is_none();
+        // Many UCI files have their labels first.
+        if let [only] = candidates[..]
+            && is_guess
+            && !self.columns[only]
+                .name
+                .as_deref()
+                .is_some_and(is_label_name)
+            && self.columns[only].distinct(FEW_CLASSES.max(most)).is_none()
+        {
+            let mut ends = [self.columns.len() - 1, 0].into_iter();
+            let other = ends.find(|index| fits(index, FEW_CLASSES));
+            candidates.splice(0..0, other);
+        }
+        if candidates.len() == 1 {
+            return candidates[0];
+        }
+        // Only a name justifies passing over the likeliest column for one with fewer classes.
+        let mut named = candidates
+            .iter()
+            .filter(|index| has_label_hint(&self.columns[**index]));
+        let best = named.find(|index| fits(index, most));
+        let best = *best.unwrap_or(&candidates[0]);
+        let problem = ambiguity(self.columns, &candidates);
+        self.obstacles.add(problem, [self.option("label", best)]);
+        best
+    }
+
+    /// Returns the classes of the label column, and drops the rows of classes that were not chosen.
+    fn label_levels(&mut self, index: usize, most: usize) -> Option<Levels> {
+        let column = &self.columns[index];
+        let shown = column.shown();
+        if column.missing == column.rows() {
+            let problem =
+                format!("column {shown} has no labels; choose another with `label=COLUMN`");
+            self.obstacles.add_problem(problem);
+            return None;
+        }
+        let values = column.values().filter(|_| column.is_numeric());
+        let threshold = match (self.choices.threshold, values) {
+            (Some(_), None) => {
+                let problem =
+                    format!("`threshold` needs numeric labels, but column {shown} has others");
+                self.obstacles.add_problem(problem);
+                return None;
+            }
+            (None, Some(values))
+                if self.choices.classes.is_empty() && is_continuous(column, most) =>
+            {
+                let [low, median, high] = range_and_median(values);
+                let problem = format!(
+                    "column {shown} is a continuous (regression) target from {low} to {high}, but \
+                     classes are needed; split it with `threshold=VALUE`, or choose another column \
+                     with `label=COLUMN`"
+                );
+                self.obstacles.add(problem, [format!("threshold={median}")]);
+                Some(median)
+            }
+            (given, _) => given,
+        };
+        if let Some((threshold, values)) = threshold.zip(values) {
+            let codes = values.iter().map(|value| u32::from(*value > threshold));
+            let names = vec![format!("≤ {threshold}"), format!("> {threshold}")];
+            return Some((codes.collect(), names));
+        }
+        let Some((codes, names)) = column.classes() else {
+            let problem = column
+                .unreadable()
+                .unwrap_or("has too many distinct values");
+            self.obstacles.add_problem(format!(
+                "column {shown} {problem}; choose other labels with `label=COLUMN`"
+            ));
+            return None;
+        };
+        if !self.choices.classes.is_empty() {
+            let mut is_chosen = vec![false; names.len()];
+            for wanted in &self.choices.classes {
+                let wanted = level(wanted);
+                let Some(code) = names.iter().position(|name| *name == wanted) else {
+                    self.obstacles.add_problem(format!(
+                        "column {shown} has no class `{}`; it has {}",
+                        excerpt(&wanted),
+                        quoted(&names)
+                    ));
+                    return None;
+                };
+                is_chosen[code] = true;
+            }
+            self.is_kept = codes.iter().map(|code| is_chosen[*code as usize]).collect();
+            let dropped = codes.len() - self.kept();
+            self.remarks
+                .push(format!("dropped {dropped} rows of other classes"));
+        }
+        Some((codes, names))
+    }
+
+    fn kept(&self) -> usize {
+        self.is_kept.iter().filter(|is_kept| **is_kept).count()
+    }
+
+    /// Returns the indices of the numeric and categorical feature columns, and reports the others.
+    fn usable_features(&mut self, label: Option<usize>, levels: Option<&Levels>) -> Vec<usize> {
+        let [
+            mut used,
+            mut unreadable,
+            mut mixed,
+            mut free_text,
+            mut copies,
+        ] = [const { Vec::new() }; 5];
+        let is_refused = !self.obstacles.is_empty();
+        for (index, column) in self.columns.iter().enumerate() {
+            let is_copy = || levels.is_some_and(|levels| is_copy_of(column, levels));
+            let is_categorical =
+                |count: usize| count <= (column.rows() / 2).max(10) && count < column.rows();
+            let group = if Some(index) == label {
+                continue;
+            } else if column.is_numeric() {
+                let is_named = column.name.as_deref().is_some_and(is_label_name);
+                if is_refused && is_named && is_copy() {
+                    &mut copies
+                } else {
+                    &mut used
+                }
+            } else if column.first_text.is_none() {
+                &mut unreadable
+            } else if !column.is_mostly_text_or_repeats() {
+                &mut mixed
+            } else if !column.distinct(MOST_CATEGORIES).is_some_and(is_categorical) {
+                &mut free_text
+            } else if !self.choices.one_hot && is_copy() {
+                &mut copies
+            } else {
+                &mut used
+            };
+            group.push(index);
+        }
+        let line = |index: &usize| {
+            self.columns[*index]
+                .first_text
+                .as_ref()
+                .map(|first| first.0)
+        };
+        if let [first, _, ..] = &mixed[..]
+            && mixed.iter().all(|index| line(index) == line(first))
+        {
+            let (unit, line) = (self.unit, line(first).unwrap_or_default());
+            let problem = format!(
+                "{unit} {line} has text in numeric {}; if it is not data, delete it",
+                self.describe(&mixed, example)
+            );
+            self.obstacles.add_problem(problem);
+        } else if !mixed.is_empty() {
+            let columns = mixed.iter().map(|index| &self.columns[*index]);
+            let cells = columns
+                .filter_map(|column| Some(column.refused(self.unit, column.first_text.as_ref()?)));
+            let problem = format!("{}; correct the file or drop the column", list(cells));
+            self.suggest_without(problem, &mixed);
+        }
+        let reason = |column: &Column| column.unreadable().unwrap_or("has no values").to_owned();
+        for (indices, problem, detail) in [
+            (unreadable, "cannot use", reason as fn(&Column) -> String),
+            (
+                free_text,
+                "too many distinct text values to encode in",
+                example,
+            ),
+            (copies, "the labels are repeated in", example),
+        ] {
+            if !indices.is_empty() {
+                let problem = format!("{problem} {}", self.describe(&indices, detail));
+                self.suggest_without(problem, &indices);
+            }
+        }
+        used
+    }
+
+    /// Drops the rows with missing values. Unless the user asked for that, reports them, and
+    /// suggests dropping the columns that would cost more than half of the rows.
+    fn drop_missing(&mut self, used: &mut Vec<usize>, label: Option<usize>) {
+        let mut order = used.clone();
+        order.sort_by_key(|index| self.columns[*index].missing);
+        let before = self.kept();
+        let (mut left, mut incomplete, mut sparse) = (before, Vec::new(), Vec::new());
+        for index in label.into_iter().chain(order) {
+            let all = self.columns[index].missing_rows();
+            let rows: Vec<usize> = all
+                .iter()
+                .copied()
+                .filter(|row| self.is_kept[*row])
+                .collect();
+            if 2 * (left - rows.len()) < before
+                && !rows.is_empty()
+                && Some(index) != label
+                && !self.choices.drop_missing
+            {
+                sparse.push(index);
+            } else if !all.is_empty() {
+                rows.iter().for_each(|row| self.is_kept[*row] = false);
+                left -= rows.len();
+                incomplete.push(index);
+            }
+        }
+        let (dropped, unit) = (before - left, self.unit);
+        let detail = |column: &Column| {
+            let line = column.first_missing.as_ref().map_or(0, |first| first.0);
+            format!("{}, first on {unit} {line}", column.missing)
+        };
+        if dropped > 0 && self.choices.drop_missing {
+            let remark = format!("dropped {dropped} of {before} rows for missing values");
+            self.remarks.push(remark);
+        } else if dropped > 0 {
+            incomplete.sort_unstable();
+            let problem = format!(
+                "missing values in {}; `missing=drop` drops {dropped} of {before} rows",
+                self.describe(&incomplete, detail)
+            );
+            self.obstacles.add(problem, ["missing=drop"]);
+        }
+        if !sparse.is_empty() {
+            sparse.sort_unstable();
+            let problem = format!(
+                "missing values in {} would cost more than half of the rows",
+                self.describe(&sparse, detail)
+            );
+            self.suggest_without(problem, &sparse);
+            used.retain(|index| sparse.binary_search(index).is_err());
+        }
+    }
+
+    fn check_categories(&mut self, used: &[usize]) {
+        let mut categorical = used.to_vec();
+        categorical.retain(|index| !self.columns[*index].is_numeric());
+        if categorical.is_empty() {
+            return;
+        }
+        if self.choices.one_hot {
+            let names = categorical.iter().map(|index| self.columns[*index].shown());
+            self.remarks
+                .push(format!("one-hot encoded {}", list(names)));
+        } else {
+            let problem = format!(
+                "categorical {}; encode with `categories=one-hot`, or drop with `without=COLUMN`",
+                self.describe(&categorical, example)
+            );
+            self.obstacles.add(problem, ["categories=one-hot"]);
+        }
+    }
+
+    fn check_classes(&mut self, prepared: &Prepared, most: usize) {
+        let names = &prepared.classes;
+        // Among many classes, the user must first choose some.
+        if names.len() <= 2 * most + 1
+            && let Err(problem) = check_spelling(names.iter().map(String::as_str))
+        {
+            return self.obstacles.add_problem(problem);
+        }
+        if (2..=most).contains(&names.len()) {
+            return;
+        }
+        if prepared.labels.is_empty() {
+            let problem =
+                "no row is left; drop the columns with many missing values with `without=COLUMN`";
+            return self.obstacles.add_problem(problem.to_owned());
+        }
+        let expected = if most == 2 {
+            "2".to_owned()
+        } else {
+            format!("2 to {most}")
+        };
+        let problem = format!(
+            "expected {expected} classes, found {} in column {} ({})",
+            names.len(),
+            prepared.label_column,
+            quoted(names)
+        );
+        if names.len() < 2 || !self.choices.classes.is_empty() {
+            return self.obstacles.add_problem(problem);
+        }
+        let mut sizes: Vec<(usize, &String)> = names.iter().map(|name| (0, name)).collect();
+        for label in &prepared.labels {
+            sizes[*label as usize].0 += 1;
+        }
+        sizes.sort_by_key(|(size, _)| std::cmp::Reverse(*size));
+        let largest = sizes.iter().take(most);
+        self.obstacles.add(
+            format!("{problem}; keep some with `class=NAME`, or choose another column with `label=COLUMN`"),
+            largest.map(|(_, name)| format!("class={}", name.replace(char::is_control, "?"))),
+        );
+    }
+}
+
+/// Returns a text value of a column, for messages.
+fn example(column: &Column) -> String {
+    let first = column.first_text.as_ref();
+    first.map_or_else(
+        || "numeric".to_owned(),
+        |(_, cell)| format!("`{}`, …", excerpt(cell)),
+    )
+}
+
+fn quoted(names: &[String]) -> String {
+    list(names.iter().map(|name| format!("`{}`", excerpt(name))))
+}
+
+/// Returns whether a numeric column looks like a regression target rather than `most` classes.
+fn is_continuous(column: &Column, most: usize) -> bool {
+    let mut values = column.values().unwrap_or_default().iter();
+    column.distinct(most).is_none()
+        && (column
+            .distinct(FEW_CLASSES.min(column.rows() / 2))
+            .is_none()
+            || values.any(|value| value.fract().abs() > 0.0))
+}
+
+/// Returns the minimum, a median that is below the maximum, and the maximum.
+fn range_and_median(values: &[f64]) -> [f64; 3] {
+    let mut sorted: Vec<f64> = values.iter().copied().filter(|v| !v.is_nan()).collect();
+    sorted.sort_by(f64::total_cmp);
+    let high = sorted[sorted.len() - 1];
+    let below = sorted.partition_point(|value| *value < high);
+    let middle = ((sorted.len() - 1) / 2).min(below.saturating_sub(1));
+    [sorted[0], sorted[middle], high]
+}
+
+/// Returns whether a column's values correspond one to one to the labels, in too many rows for chance.
+fn is_copy_of(column: &Column, (labels, names): &Levels) -> bool {
+    if labels.len() < 30 || column.distinct(names.len()) != Some(names.len()) {
+        return false;
+    }
+    let mut matches = BTreeMap::new();
+    let codes = column.classes().unwrap_or_default().0;
+    let mut pairs = codes.into_iter().zip(labels);
+    pairs.all(|(code, label)| *matches.entry(code).or_insert(label) == label)
+}
+
+/// Restricts levels to the kept rows, and renumbers those that remain.
+fn kept_levels((mut codes, mut names): Levels, is_kept: &[bool]) -> Levels {
+    retain(&mut codes, |row| is_kept[row]);
+    let mut occurs = vec![false; names.len()];
+    codes.iter().for_each(|code| occurs[*code as usize] = true);
+    let ranks = occurs.iter().scan(0, |next, occurs| {
+        Some(std::mem::replace(next, *next + u32::from(*occurs)))
+    });
+    let ranks: Vec<u32> = ranks.collect();
+    for code in &mut codes {
+        *code = ranks[*code as usize];
+    }
+    retain(&mut names, |code| occurs[code]);
+    (codes, names)
+}
+
+/// Returns the kept rows of a numeric column, or one indicator column per category.
+fn encode(column: Column, is_kept: &[bool]) -> Vec<Vec<f64>> {
+    if column.is_numeric() {
+        let mut values = column.into_values().unwrap_or_default();
+        retain(&mut values, |row| is_kept[row]);
+        return vec![values];
+    }
+    let (codes, names) = kept_levels(column.classes().unwrap_or_default(), is_kept);
+    let indicator = |category| {
+        codes
+            .iter()
+            .map(|code| f64::from(*code == category))
+            .collect()
+    };
+    (0..names.len() as u32).map(indicator).collect()
+}

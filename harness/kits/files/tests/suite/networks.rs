@@ -1,0 +1,106 @@
+//! Edge lists follow the tables' rules, and options reduce them to simple networks.
+
+use kit_files::axis;
+use kit_files::network::{Network, NetworkOptions};
+
+const PATH: [[&str; 2]; 3] = [
+    ["Old Mill", "hub"],
+    ["hub", "Town Hall"],
+    ["Town Hall", "Site 2"],
+];
+
+/// Returns the edges by name, sorted.
+fn edges(network: &Network) -> Vec<[&str; 2]> {
+    let names = |(a, b): &(usize, usize)| [&*network.names[*a.min(b)], &*network.names[*a.max(b)]];
+    let mut edges: Vec<[&str; 2]> = network.edges.iter().map(names).collect();
+    edges.sort_unstable();
+    edges
+}
+
+#[test]
+fn separators_quotes_titles_and_comments_change_nothing() {
+    let mut expected = PATH;
+    expected.sort_unstable();
+    for separator in [",", ", ", ";", "\t", "|", " "] {
+        for quote in ["", "\""].into_iter().skip(usize::from(separator == " ")) {
+            let line =
+                |[a, b]: [&str; 2]| format!("{quote}{a}{quote}{separator}{quote}{b}{quote}\n");
+            let (list, header) = (PATH.map(line).concat(), line(["Source", "Target"]));
+            for above in [
+                String::new(),
+                header.clone(),
+                format!("sep=,\n{header}"),
+                format!("Lab network\n\n{header}"),
+                "Links of the lab in 2021\n".to_owned(),
+                "% a \"comment, too\n# x;y\n".to_owned(),
+            ] {
+                let text = above + &list.replacen('\n', " # first\n", 1);
+                assert_eq!(
+                    edges(&Network::read(&text).expect(&text)),
+                    expected,
+                    "{text}"
+                );
+            }
+        }
+    }
+}
+
+#[test]
+fn a_space_in_a_name_is_no_separator() {
+    let network = Network::read("Gate 1,north\nGate 2,north\n").expect("a star");
+    assert_eq!(network.names, ["Gate 1", "north", "Gate 2"]);
+    let either = Network::read("Li,A Wu,B\nLi,A Xu,C\n").expect_err("two readings");
+    assert!(either.contains(":separator=spaces"), "{either}");
+}
+
+#[test]
+fn the_node_columns_are_found_by_name() {
+    for text in [
+        "id,source,target\n7,a,b\n9,b,c\n",
+        "kind,from,to\nroad,a,b\nroad,b,c\n",
+        "\"from\" \"to\"\n\"1\" \"a\" \"b\"\n\"2\" \"b\" \"c\"\n",
+        "\tsource\ttarget\n0\ta\tb\n1\tb\tc\n",
+        "left,right,length\na,b,1\nb,c,1\n",
+        "a b\t1\nb c\t1\n",
+        "a b {'x': 1, 'y': 2}\nb c {'x': 1, 'y': 2}\n",
+    ] {
+        let network = Network::read(text).expect(text);
+        assert_eq!(edges(&network), [["a", "b"], ["b", "c"]], "{text}");
+    }
+}
+
+#[test]
+fn one_message_gives_the_options_for_a_simple_network() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let path = folder.path().join("a:b.txt").display().to_string();
+    std::fs::write(&path, "8 9 1\n1 2 0.5\n2 2 1\n2 3 4\n2 1 7\n5 5 1\n").expect("a file");
+    let refused = axis::network(&path).expect_err("four obstacles");
+    let file = format!("{path}:weights=ignore:loops=drop:duplicates=merge:components=largest");
+    assert!(refused.ends_with(&format!("file:{file}")), "{refused}");
+    assert!(refused.contains("3 nodes and 2 edges"), "{refused}");
+    let network = axis::network(&file).expect("the second try");
+    assert_eq!(edges(&network), [["1", "2"], ["2", "3"]]);
+    assert_eq!(axis::path_of(&file), path);
+    assert!(NetworkOptions::parse("loops=keep").is_err_and(|why| why.contains("loops=drop")));
+}
+
+#[test]
+fn other_formats_are_named() {
+    for (text, name) in [
+        (
+            "<?xml version=\"1.0\"?>\n<graphml>\n<graph/>\n</graphml>\n",
+            "GraphML",
+        ),
+        ("<gexf version=\"1.2\">\n</gexf>\n", "GEXF"),
+        ("Creator \"me\"\ngraph\n[\n node [ id 0 ]\n]\n", "GML"),
+        ("*Vertices 2\n1 \"a\"\n2 \"b\"\n*Edges\n1 2\n", "Pajek"),
+        ("graph G {\n a -- b;\n}\n", "DOT"),
+        ("c small\np edge 2 1\ne 1 2\n", "DIMACS"),
+        ("{\n \"nodes\": []\n}\n", "JSON"),
+        ("0 1 1\n1 0 0\n1 0 0\n", "adjacency matrix"),
+        ("1 2 3 4\n2 3\n3 4 5\n", "adjacency list"),
+    ] {
+        let refused = Network::read(text).expect_err(name);
+        assert!(refused.contains(name), "{refused}");
+    }
+}

@@ -1,0 +1,218 @@
+//! Tables become features and labels, or are refused with options that resolve every obstacle.
+
+use kit_files::Options;
+use kit_files::obstacles::Obstacles;
+use kit_files::prepare::{Preparation, Prepared};
+use kit_files::table::Table;
+
+fn prepare(text: &str, given: &[String]) -> Result<Prepared, Obstacles> {
+    let (mut options, mut choices) = (Options::default(), Preparation::default());
+    options.can_be_given = true;
+    for option in given {
+        match option.split_once('=').expect("an option") {
+            ("label", column) => choices.label = Some(column.to_owned()),
+            ("without", column) => options.without.push(column.to_owned()),
+            ("class", class) => choices.classes.push(class.to_owned()),
+            ("threshold", value) => choices.threshold = value.parse().ok(),
+            ("categories", "one-hot") => choices.one_hot = true,
+            ("missing", "drop") => choices.drop_missing = true,
+            other => panic!("{other:?}"),
+        }
+    }
+    Table::read_for_preparation(text, &options)?.prepare(&choices, Some(2))
+}
+
+/// Returns the message and the options of the first try, and the result of the second.
+fn second_try(text: &str) -> (String, String, Prepared) {
+    let obstacles = prepare(text, &[]).expect_err(text);
+    let prepared = prepare(text, obstacles.options()).expect(text);
+    (
+        obstacles.to_string(),
+        obstacles.options().join(","),
+        prepared,
+    )
+}
+
+fn table(header: &str, rows: usize, row: impl Fn(usize) -> String) -> String {
+    (0..rows).fold(header.to_owned(), |text, index| text + &row(index) + "\n")
+}
+
+#[test]
+fn one_message_names_every_obstacle() {
+    let text = table("survived,name,age,port,deck,alive,fare\n", 40, |row| {
+        let age = if row == 5 {
+            "?".to_owned()
+        } else {
+            format!("{row}.5")
+        };
+        let (port, alive) = (["S", "C", "Q"][row % 3], ["no", "yes"][row % 2]);
+        let deck = if row < 4 { "A" } else { "" };
+        format!(
+            "{},guest {row},{age},{port},{deck},{alive},{row}.25",
+            row % 2
+        )
+    });
+    let (message, options, prepared) = second_try(&text);
+    for column in [
+        "`survived`",
+        "`name`",
+        "`age` (1, first on line 7)",
+        "`port`",
+        "`deck`",
+    ] {
+        assert!(message.contains(column), "{message}");
+    }
+    assert_eq!(
+        options,
+        "label=survived,without=name,without=alive,missing=drop,without=deck,categories=one-hot"
+    );
+    let row = |row: usize| {
+        prepared
+            .features
+            .iter()
+            .map(|column| column[row])
+            .collect::<Vec<_>>()
+    };
+    assert_eq!(row(0), [0.5, 0.0, 0.0, 1.0, 0.25]);
+    assert_eq!(row(5), [6.5, 0.0, 0.0, 1.0, 6.25]);
+    assert_eq!(
+        (prepared.labels.len(), &prepared.labels[4..7]),
+        (39, &[0, 0, 1][..])
+    );
+}
+
+#[test]
+fn booleans_are_zero_and_one() {
+    let text = "a,b,c,label\nTrue,FALSE,1.5,1\nFalse,TRUE,2.5,0\ntrue,false,3.5,0\n";
+    let prepared = prepare(text, &[]).expect("booleans");
+    assert_eq!(prepared.features[..2], [[1.0, 0.0, 1.0], [0.0, 1.0, 0.0]]);
+    let prepared = prepare("passed,a\nTrue,1.5\nFalse,2.5\n", &[]).expect("boolean labels");
+    assert_eq!(
+        (prepared.labels, &*prepared.classes[1]),
+        (vec![1, 0], "true")
+    );
+}
+
+#[test]
+fn a_name_outranks_a_text_column() {
+    let rows = |header| {
+        table(header, 12, |row| {
+            format!("{row}.5,{},{}", ["yes", "no"][row % 3 / 2], row % 2)
+        })
+    };
+    for header in [
+        "a,smoker,target\n",
+        "a,smoker,Class\n",
+        "a,smoker,y\n",
+        "a,smoker,is_ill\n",
+    ] {
+        let (_, _, prepared) = second_try(&rows(header));
+        assert_eq!(prepared.labels[..4], [0, 1, 0, 1], "{header}");
+        assert_eq!(prepared.features.len(), 3, "{header}");
+    }
+    let prepared = prepare(&rows("a,class,flag\n"), &[]).expect("the name agrees");
+    assert_eq!(prepared.label_column, "`class`");
+}
+
+#[test]
+fn a_possible_identifier_is_dropped_or_named() {
+    for (name, step, columns) in [("Sample ID", 1, 1), ("subject_id", 2, 2), ("account", 1, 2)] {
+        let header = format!("{name},a,label\n");
+        let text = table(&header, 12, |row| {
+            format!("{},{row}.5,{}", 7000 + row / step * 13, row % 2)
+        });
+        let prepared = prepare(&text, &[]).expect(name);
+        assert_eq!(prepared.features.len(), columns, "{name}");
+        assert!(prepared.remarks[0].contains(name), "{name}");
+    }
+}
+
+#[test]
+fn a_continuous_target_is_named_and_can_be_split() {
+    let text = table("a,target\n", 30, |row| {
+        format!("{}.5,{}", row % 7, 100 + row * row)
+    });
+    let (message, options, prepared) = second_try(&text);
+    assert!(message.contains("`target` is a continuous"), "{message}");
+    assert_eq!(options, "threshold=296");
+    assert_eq!(prepared.labels, [[0; 15], [1; 15]].concat());
+}
+
+#[test]
+fn surplus_classes_and_leading_labels_are_resolved() {
+    let text = table("", 30, |row| {
+        format!("{},{row}.5,{}.25", [1, 3, 3, 2, 1][row % 5], 90 - row)
+    });
+    let (_, options, prepared) = second_try(&text);
+    assert_eq!(options, "label=1,class=1,class=3");
+    assert_eq!((prepared.labels.len(), prepared.features[0][3]), (24, 4.5));
+}
+
+#[test]
+fn a_categorical_table_without_a_header_keeps_all_rows() {
+    let text = "low,two,good\nhigh,more,bad\nlow,two,good\nhigh,two,bad\nlow,more,good\n";
+    let (_, _, prepared) = second_try(text);
+    assert_eq!(prepared.labels, [1, 0, 1, 0, 1]);
+}
+
+#[test]
+fn a_typing_error_is_not_encoded_as_a_category() {
+    let text = "a,b,label\n1,2,0\n2,l,1\n1,2,0\n2,3,1\n";
+    let refused = prepare(text, &["categories=one-hot".to_owned()]).expect_err("a typing error");
+    assert!(
+        refused
+            .to_string()
+            .starts_with("line 3, column 2 (b): `l` is not a number")
+    );
+}
+
+#[test]
+fn a_row_of_units_is_named_and_no_column_is_dropped_for_it() {
+    let text = "a,b,label\ncm,kg,\n1.5,2.5,0\n2.5,3.5,1\n";
+    let refused = prepare(text, &[]).expect_err("units");
+    assert!(
+        refused
+            .to_string()
+            .contains("line 2 has text in numeric columns `a`")
+    );
+    assert_eq!(refused.options(), ["missing=drop"]);
+}
+
+#[test]
+fn a_column_of_names_is_not_the_label() {
+    let text = table("name,a,group\n", 30, |row| {
+        format!("n{row},{row}.5,{}", 1 + row % 2)
+    });
+    let (_, options, prepared) = second_try(&text);
+    assert_eq!(
+        (&*options, &*prepared.label_column),
+        ("without=name", "`group`")
+    );
+}
+
+#[test]
+fn an_unreadable_column_can_be_dropped() {
+    let read = |without: &[&str]| {
+        let options = Options {
+            without: without.iter().map(|name| (*name).to_owned()).collect(),
+            ..Options::default()
+        };
+        let names = ["when", "a", "label"].map(str::to_owned).to_vec();
+        let table = Table::from_columns(names, 2, &options, |index, sink| {
+            match index {
+                0 => return Err("is of type Timestamp".to_owned()),
+                1 => [0.5, 1.5].into_iter().for_each(|value| sink.number(value)),
+                _ => ["true", "false"]
+                    .into_iter()
+                    .for_each(|cell| sink.text(cell)),
+            }
+            Ok(())
+        });
+        table?.prepare(&Preparation::default(), Some(2))
+    };
+    assert_eq!(
+        read(&[]).expect_err("a timestamp").options(),
+        ["without=when"]
+    );
+    assert_eq!(read(&["when"]).expect("dropped").features, [[0.5, 1.5]]);
+}

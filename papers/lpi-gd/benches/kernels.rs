@@ -1,4 +1,4 @@
-//! What interpolation costs besides oracle calls, and what a call costs.
+//! The cost of interpolation apart from oracle calls, and the cost of one call.
 
 use harness_tools::criterion::{Criterion, Throughput, criterion_group, criterion_main};
 use lpi_gd::field::Field;

@@ -1,4 +1,6 @@
-//! What is proven, held against what is measured: errors of interpolation, and gaps of descent.
+//! Comparisons of proven bounds with measured interpolation errors and suboptimalities.
+//!
+//! T1, T3, T5 and T6 refer to `SHEET.md`.
 
 use harness_cell::ranges::{OpenFraction, Positive};
 use harness_cell::{AxisError, CellContext, CellResult, Experiment, Outcome};
@@ -15,7 +17,7 @@ use crate::interpolation::Grid;
 use crate::methods::{Method, Rule};
 use crate::points::Points;
 
-/// How does the error of interpolation at single points fall with m?
+/// Measures the pointwise interpolation error against m.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Errors {
@@ -26,11 +28,11 @@ pub(crate) struct Errors {
     ratio: Positive,
     finest: PerAxis,
     samples: Samples,
-    /// What points leave free at each end of an axis.
+    /// The distance between the points and each end of an axis.
     margin: OpenFraction,
 }
 
-/// Components of the field.
+/// The number of components of the field.
 const COMPONENTS: usize = 8;
 
 impl Errors {
@@ -39,12 +41,12 @@ impl Errors {
         grids(ends, *self.ratio, self.dimension.size(), self.degree)
     }
 
-    /// T1 without the Lebesgue constant: L₂ (dh)^η/l!.
+    /// Returns the bound T1 without the Lebesgue constant: L₂ (dh)^η/l!.
     fn bound(&self, grid: &Grid) -> f64 {
         let (order, degree) = (*self.smoothness, *self.degree);
         let factorial: f64 = (1..=degree).map(|k| k as f64).product();
-        let reach = *self.dimension as f64 * grid.bandwidth();
-        hoelder_constant(order, self.degree.size()) * pow(reach, order) / factorial
+        let radius = *self.dimension as f64 * grid.bandwidth();
+        hoelder_constant(order, self.degree.size()) * pow(radius, order) / factorial
     }
 }
 
@@ -78,16 +80,16 @@ impl Experiment for Errors {
             for x in points.iter() {
                 let mut errors = [0.0; COMPONENTS];
                 field.evaluate(x, &mut errors);
-                let (mut lebesgue, mut left) = (0.0, power(x));
+                let (mut lebesgue, mut remainder) = (0.0, power(x));
                 grid.weights(x, |node, weight| {
                     lebesgue += weight.abs();
-                    left -= weight * power(nodes.get(node));
+                    remainder -= weight * power(nodes.get(node));
                     let row = &table[node * COMPONENTS..(node + 1) * COMPONENTS];
                     for (error, value) in errors.iter_mut().zip(row) {
                         *error -= weight * value;
                     }
                 });
-                polynomial = polynomial.max(left.abs());
+                polynomial = polynomial.max(remainder.abs());
                 for error in errors {
                     squares += error * error;
                     over_bound = over_bound.max(error.abs() / (lebesgue * bound));
@@ -101,13 +103,13 @@ impl Experiment for Errors {
     }
 }
 
-/// Do the bounds of inexact descent hold along the way?
+/// Checks the bounds for inexact gradients along a run.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Bounds {
     per_axis: PerAxis,
     degree: Degree,
-    /// Bounds as if gradients were exact.
+    /// Whether to use the bounds for exact gradients, as a control.
     #[serde(default)]
     errors_left_out: bool,
 }
@@ -117,7 +119,7 @@ impl Experiment for Bounds {
         grid("per-axis", self.per_axis.size(), 1, self.degree).map(|_| ())
     }
 
-    /// The largest gap over its bound in the first 10σ steps.
+    /// Records the largest ratio of the suboptimality to its bound in the first 10σ steps.
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let instance = &*cell.shared::<Setting>()?;
         let (size, dimension) = (self.per_axis.size(), instance.points.dimension());
@@ -127,7 +129,7 @@ impl Experiment for Bounds {
         let [smoothness, convexity] = instance.loss.constants();
         let condition = smoothness / convexity;
         let start = norm(&instance.mean.minimiser);
-        // The inexact oracle of similar triangles has the constants 2L and μ/2.
+        // For the similar-triangles method, the inexact oracle has the constants 2L and μ/2.
         let inexact = [2.0 * smoothness, 0.5 * convexity];
         for (name, rule, constants) in [
             ("gd", Rule::Gd, [smoothness, convexity]),
@@ -142,26 +144,27 @@ impl Experiment for Bounds {
                 method.step(|theta, out| {
                     sum.gradient(theta, out);
                     instance.mean.sum.gradient(theta, &mut exact);
-                    let apart = exact.iter().zip(&*out).map(|(x, y)| (x - y) * (x - y));
-                    error = error.max(apart.sum::<f64>().sqrt());
+                    let squares = exact.iter().zip(&*out).map(|(x, y)| (x - y) * (x - y));
+                    error = error.max(squares.sum::<f64>().sqrt());
                 });
                 let error = if self.errors_left_out { 0.0 } else { error };
                 let (t, square) = (method.steps as f64, error * error);
                 let bound = match rule {
-                    // T6.
+                    // Bound T6.
                     Rule::Stm => {
                         let [weight, factor] = method.weights;
                         let delta = square * (1.0 / convexity + 0.5 / smoothness);
                         0.5 * start * start / weight + delta * factor
                     }
-                    // T5.
+                    // Bound T5.
                     Rule::Agd => {
                         let rate = (1.0 - 1.0 / condition.sqrt()).sqrt();
-                        let left = pow(rate, t);
-                        let added = (2.0 / convexity).sqrt() * error * (1.0 - left) / (1.0 - rate);
-                        pow(left * (2.0 * instance.first).sqrt() + added, 2.0)
+                        let remainder = pow(rate, t);
+                        let added =
+                            (2.0 / convexity).sqrt() * error * (1.0 - remainder) / (1.0 - rate);
+                        pow(remainder * (2.0 * instance.first).sqrt() + added, 2.0)
                     }
-                    // T3.
+                    // Bound T3.
                     _ => pow(1.0 - 1.0 / condition, t) * instance.first + 0.5 * square / convexity,
                 };
                 worst = worst.max(instance.mean.excess(method.iterate()) / bound);

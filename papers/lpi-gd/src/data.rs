@@ -1,4 +1,4 @@
-//! Where data points come from: drawn, the colours of a photograph, or a user's own table.
+//! Sources of data points: synthetic, the colours of a photograph, or a user's table.
 
 use harness_cell::user_file::{self, excerpt};
 use harness_cell::{AxisError, CellContext, CellResult, Dataset, Experiment, Outcome};
@@ -7,23 +7,23 @@ use serde::Deserialize;
 
 use crate::points::{MARGIN, MOST_DIMENSION, Points};
 
-/// What a user may write.
+/// The valid values, for error messages.
 const ALLOWED: &str = "uniform, clusters, china, flower, file:PATH";
-/// Pixels of a photograph.
+/// The number of pixels in a photograph.
 const PIXELS: u64 = 273_280;
 
-/// Of a data set. (Written out it would have to be borrowed from what is read.)
+/// A dataset's name. The alias stops serde from borrowing it from the input.
 type Name = &'static str;
 
-/// The values of axis `data`.
+/// The value of the axis `data`.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(try_from = "String")]
 pub(crate) enum Data {
-    /// Drawn, uniform.
+    /// Uniform random points.
     Uniform,
-    /// Drawn, in eight tight clusters.
+    /// Random points in eight tight clusters.
     Clusters,
-    /// Red and green of the pixels of a photograph, which is a data set.
+    /// The red and green values of a photograph's pixels.
     Photograph(Name),
     /// A table of 1 to 4 columns.
     File(String),
@@ -45,10 +45,10 @@ impl TryFrom<String> for Data {
 }
 
 impl Data {
-    /// The number of coordinates, where the data decide it.
+    /// Returns the dimension, if the data determine it.
     ///
     /// # Errors
-    /// A file that is no table, or another number of samples than it has.
+    /// If the file is not a valid table or `samples` does not match the data.
     pub(crate) fn dimension(&self, samples: u64) -> Result<Option<usize>, AxisError> {
         match self {
             Self::Uniform | Self::Clusters => Ok(None),
@@ -112,15 +112,15 @@ pub(crate) fn colours(photograph: &Dataset, pixels: usize) -> Option<(Vec<u32>, 
     points.map(|points| (counts, points))
 }
 
-/// Reads a table of so many rows of numbers. Columns that leave [0.1, 0.9] are scaled to it, which is said
-/// once on standard error.
+/// Reads a numeric table of `samples` rows. Columns outside [0.1, 0.9] are rescaled to that range,
+/// with one notice on standard error.
 ///
 /// # Errors
-/// A file that cannot be read, or where it is no such table.
+/// If the file cannot be read or is not such a table.
 pub(crate) fn read(path: &str, samples: u64) -> Result<Points, String> {
-    let wrong = |problem| format!("`{}`: {problem}", excerpt(path));
-    let table = numbers(path, samples).map_err(wrong)?;
-    let (points, scaled) = points(table).map_err(wrong)?;
+    let in_file = |problem| format!("`{}`: {problem}", excerpt(path));
+    let table = numbers(path, samples).map_err(in_file)?;
+    let (points, scaled) = points(table).map_err(in_file)?;
     if scaled {
         let message = "columns are scaled to [0.1, 0.9], where the method's theory holds";
         user_file::remark(path, message);
@@ -128,7 +128,7 @@ pub(crate) fn read(path: &str, samples: u64) -> Result<Points, String> {
     Ok(points)
 }
 
-/// Points, and whether a column had to be scaled.
+/// Returns the points, and whether a column was rescaled.
 fn points(Numbers { width, mut values }: Numbers) -> Result<(Points, bool), String> {
     if !(1..=MOST_DIMENSION).contains(&width) {
         return Err(format!(
@@ -144,7 +144,7 @@ fn points(Numbers { width, mut values }: Numbers) -> Result<(Points, bool), Stri
     Ok((points, scaled))
 }
 
-/// Scales every `width`-th value to [0.1, 0.9] if they leave that, and tells whether they did.
+/// Rescales one column to [0.1, 0.9] if it leaves that range, and returns whether it did.
 fn scale(values: &mut [f64], first: usize, width: usize) -> Result<bool, String> {
     let column = values.iter().copied().skip(first).step_by(width);
     let low = column.clone().fold(f64::INFINITY, f64::min);

@@ -1,4 +1,4 @@
-//! Vector fields on the unit cube of known smoothness.
+//! Vector fields of known smoothness on the unit cube.
 
 use std::f64::consts::{PI, TAU};
 
@@ -9,29 +9,29 @@ use rand::Rng;
 
 use crate::points::Points;
 
-/// Terms of a Weierstrass sum.
+/// The number of terms in a Weierstrass sum.
 const TERMS: usize = 24;
 
-/// W: [0, 1]ᵈ → ℝᵀ, component by component.
+/// A field W: [0, 1]ᵈ → ℝᵀ. The formulas describe one component.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Field {
-    /// cos(⟨w, x⟩ + b), smooth to every order: T rows of frequencies w, and T phases b. Frequencies
-    /// are for the first coordinates, and there may be more of these.
+    /// cos(⟨w, x⟩ + b), which is infinitely smooth. Holds T rows of frequencies w and T phases b.
+    /// Coordinates of x beyond the length of w are ignored.
     Cosines(Vec<f64>, Vec<f64>),
-    /// d^(−½) Σ_{k ≤ d} Σ_{j < 24} 2^(−jη) cos(2ʲπx_k + φ_kj): Hölder of order η and no better.
+    /// d^(−½) Σ_{k ≤ d} Σ_{j < 24} 2^(−jη) cos(2ʲπx_k + φ_kj), whose Hölder order is exactly η.
     Weierstrass {
-        /// T.
+        /// The number of components T.
         components: usize,
-        /// For each axis and term, the factors of cos 2ʲπx_k in all components.
+        /// The coefficients of cos 2ʲπx_k, by axis, term and component.
         cosines: Vec<f64>,
-        /// Those of −sin 2ʲπx_k.
+        /// The coefficients of −sin 2ʲπx_k, in the same order.
         sines: Vec<f64>,
     },
 }
 
 impl Field {
-    /// Of order η, with random phases; from 4 on cosines with w ~ N(0, 9I). Fewer components are
-    /// the first of more.
+    /// Draws a field of order η with random phases; for η ≥ 4, cosines with w ~ N(0, 9I). A field
+    /// with fewer components is a prefix of one with more.
     pub fn draw(rng: &mut impl Rng, order: f64, components: usize, dimension: usize) -> Self {
         if order >= 4.0 {
             return Self::cosines(rng, components, dimension);
@@ -40,7 +40,7 @@ impl Field {
         Self::weierstrass(order, dimension, &phases.collect::<Vec<f64>>())
     }
 
-    /// Cosines with w ~ N(0, 9I) and b uniform.
+    /// Draws cosines with w ~ N(0, 9I) and uniform b.
     pub fn cosines(rng: &mut impl Rng, components: usize, dimension: usize) -> Self {
         let (mut frequencies, mut phases) = (Vec::new(), Vec::new());
         for _ in 0..components {
@@ -50,17 +50,17 @@ impl Field {
         Self::Cosines(frequencies, phases)
     }
 
-    /// The Weierstrass sum with phases φ by component, axis and term.
+    /// Creates a Weierstrass sum from phases φ ordered by component, axis and term.
     pub fn weierstrass(order: f64, dimension: usize, phases: &[f64]) -> Self {
         let rows = dimension * TERMS;
         let components = phases.len() / rows;
         let factors = |function: fn(f64) -> f64| {
-            let places = (0..rows).flat_map(|row| (0..components).map(move |t| (row, t)));
+            let indices = (0..rows).flat_map(|row| (0..components).map(move |t| (row, t)));
             let factor = |(row, t): (usize, usize)| {
                 let scale = exp2(-((row % TERMS) as f64) * order) / (dimension as f64).sqrt();
                 scale * function(phases[t * rows + row])
             };
-            places.map(factor).collect()
+            indices.map(factor).collect()
         };
         Self::Weierstrass {
             components,
@@ -69,7 +69,7 @@ impl Field {
         }
     }
 
-    /// T.
+    /// Returns the number of components T.
     pub const fn components(&self) -> usize {
         match self {
             Self::Cosines(_, phases) => phases.len(),
@@ -77,7 +77,7 @@ impl Field {
         }
     }
 
-    /// out ← W(x).
+    /// Writes W(x) to `out`.
     pub fn evaluate(&self, x: &[f64], out: &mut [f64]) {
         match self {
             Self::Cosines(frequencies, phases) => {
@@ -94,7 +94,7 @@ impl Field {
         }
     }
 
-    /// Σ_i w_i W(x_i).
+    /// Returns Σ_i w_i W(x_i).
     pub fn sum(&self, points: &Points, weights: &[f64]) -> Vec<f64> {
         let mut sum = vec![0.0; self.components()];
         let mut term = sum.clone();
@@ -108,8 +108,8 @@ impl Field {
     }
 }
 
-/// Frequencies double from term to term, and so does the angle's error, which starts at 1e-16: it
-/// ends at 1e-9 under a factor of 2^(−23η).
+/// Evaluates a Weierstrass sum by angle doubling. The angle's error doubles too, from 1e-16 to
+/// 1e-9, but the last term has the coefficient 2^(−23η).
 #[inline(always)]
 fn add_waves(x: &[f64], cosines: &[f64], sines: &[f64], out: &mut [f64]) {
     out.fill(0.0);
@@ -126,7 +126,8 @@ fn add_waves(x: &[f64], cosines: &[f64], sines: &[f64], out: &mut [f64]) {
     }
 }
 
-/// The Hölder constant L₂ of a Weierstrass sum of order η in the class of degree l = ⌈η⌉ − 1.
+/// Returns the Hölder constant L₂ of a Weierstrass sum of order η, in the class of degree l = ⌈η⌉ −
+/// 1.
 pub fn hoelder_constant(order: f64, degree: usize) -> f64 {
     let rest = order - degree as f64;
     let sums = 1.0 / (1.0 - exp2(rest - 1.0)) + 1.0 / (1.0 - exp2(-rest));

@@ -1,4 +1,4 @@
-//! How many nodes an accuracy needs: the floor that is left on grid after grid.
+//! The number of nodes that an accuracy needs, measured by the error floor on a sequence of grids.
 
 use std::marker::PhantomData;
 
@@ -13,29 +13,30 @@ use crate::bug;
 use crate::interpolation::{Grid, MOST_DEGREE};
 use crate::points::Points;
 
-/// l.
+/// The polynomial degree l.
 pub(crate) type Degree = BoundedInt<0, { MOST_DEGREE as u64 }>;
-/// m.
+/// The number of nodes per axis m.
 pub(crate) type PerAxis = BoundedInt<2, 100_000>;
-/// d of data that are drawn.
+/// The dimension d of synthetic data.
 pub(crate) type Dimension = BoundedInt<1, 3>;
 
-/// A mean over data, and what is lost when other weighted points take their place.
+/// A mean loss over data that can be approximated by a sum over other weighted points.
 pub trait Smoothed {
-    /// The data, and their weights in the mean.
+    /// Returns the data points and their weights in the mean.
     fn data(&self) -> (&Points, &[f64]);
 
-    /// Δ₀ = F(0) − F*.
+    /// Returns the initial suboptimality Δ₀ = F(0) − F*.
     fn first(&self) -> f64;
 
-    /// F(θ̃) − F* for the minimiser θ̃ of the sum over other points; infinite where there is none.
+    /// Returns the error floor F(θ̃) − F*, where θ̃ minimises the sum over the given points. It is
+    /// infinite if there is no minimiser.
     fn floor(&self, points: &Points, weights: &[f64]) -> f64;
 }
 
-/// The grid of one m, whose axis is named.
+/// Creates a grid with m nodes per axis.
 ///
 /// # Errors
-/// That axis.
+/// An error on `axis` if the grid is not supported.
 pub(crate) fn grid(
     axis: &str,
     per_axis: usize,
@@ -46,10 +47,10 @@ pub(crate) fn grid(
     grid.map_err(|error| AxisError::invalid(axis, error.to_string()))
 }
 
-/// m = `coarsest` · ratioᵏ, rounded, up to `finest`, for interpolation of degree l.
+/// Creates the grids with m = round(`coarsest` · ratioᵏ) up to `finest`.
 ///
 /// # Errors
-/// The axis at fault.
+/// An error on the axis whose value is invalid.
 pub(crate) fn grids(
     [coarsest, finest]: [PerAxis; 2],
     ratio: f64,
@@ -64,35 +65,35 @@ pub(crate) fn grids(
         return Err(AxisError::invalid("finest", "it is below `coarsest`"));
     }
     let size = |k: i32| (*coarsest as f64 * pow(ratio, f64::from(k))).round() as u64;
-    // The smallest ratio makes a thousand steps of the widest range.
+    // Even the smallest ratio covers the widest range in about a thousand steps.
     let sizes = (0..2000).map(size);
     let mut sizes: Vec<u64> = sizes.take_while(|size| *size <= *finest).collect();
     sizes.dedup();
-    let made = |per_axis: u64| {
+    let create = |per_axis: u64| {
         let axis = ["finest", "coarsest"][usize::from(per_axis == *coarsest)];
         Ok((per_axis, grid(axis, per_axis as usize, dimension, degree)?))
     };
-    sizes.into_iter().map(made).collect()
+    sizes.into_iter().map(create).collect()
 }
 
-/// Floors over m on one family of losses.
+/// Measures the error floor against m for one family of losses.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case", bound = "")]
 pub(crate) struct Floors<S> {
-    /// 1 if left out.
+    /// The dimension of the data; 1 by default.
     dimension: Option<Dimension>,
     degree: Degree,
     coarsest: PerAxis,
     ratio: Positive,
     finest: PerAxis,
-    /// ε.
+    /// The target accuracy ε.
     target: Positive,
-    /// Whether ε is a share of Δ₀.
+    /// Whether ε is a fraction of Δ₀.
     #[serde(default)]
     relative: bool,
-    /// Draws of random points to compare with, as many points as nodes.
+    /// The number of random subsets to compare with. Each has as many points as the grid has nodes.
     subsets: Option<BoundedInt<1, 1000>>,
-    /// Whether nodes are counted along one axis only.
+    /// Whether to count the nodes along one axis only.
     #[serde(default)]
     along_one_axis: bool,
     #[serde(skip)]
@@ -125,19 +126,19 @@ impl<S: Shared<Made: Smoothed>> Experiment for Floors<S> {
             cell.at(per_axis, &[("floor", floor)])?;
             let draws = self.subsets.map_or(0, BoundedInt::get);
             let subset = |_| {
-                let share = 1.0 / nodes.count() as f64;
+                let weight = 1.0 / nodes.count() as f64;
                 let mut weights = vec![0.0; points.count()];
                 for _ in 0..nodes.count() {
-                    weights[below(&mut rng, points.count() as u32) as usize] += share;
+                    weights[below(&mut rng, points.count() as u32) as usize] += weight;
                 }
                 family.floor(points, &weights)
             };
             let mean = (0..draws).map(subset).sum::<f64>() / draws as f64;
             gains.push((log(nodes.count() as f64), log(floor / mean)));
         }
-        // Rough floors are not monotone: what counts is the worst from a grid on.
-        for place in (1..floors.len()).rev() {
-            floors[place - 1].1 = floors[place - 1].1.max(floors[place].1);
+        // For rough losses the floor is not monotone in m, so use the maximum over all finer grids.
+        for index in (1..floors.len()).rev() {
+            floors[index - 1].1 = floors[index - 1].1.max(floors[index].1);
         }
         let slope = |points: &[(f64, f64)]| fit_line(points).map_or(f64::NAN, |line| line.slope);
         let dimension = points.dimension() as f64;
@@ -158,14 +159,14 @@ impl<S: Shared<Made: Smoothed>> Experiment for Floors<S> {
     }
 }
 
-/// The m at which a falling curve of (ln m, ln floor) crosses a level; infinite if it stays above,
-/// not a number if it starts below.
+/// Returns the m at which a decreasing curve of (ln m, ln floor) crosses a level. Returns infinity
+/// if it stays above the level, and NaN if it starts below.
 fn crossing(floors: &[(f64, f64)], level: f64) -> f64 {
     match floors.iter().position(|(_, floor)| *floor <= level) {
         None => f64::INFINITY,
         Some(0) => f64::NAN,
-        Some(place) => {
-            let [(x0, y0), (x1, y1)] = [floors[place - 1], floors[place]];
+        Some(index) => {
+            let [(x0, y0), (x1, y1)] = [floors[index - 1], floors[index]];
             exp(x0 + (x1 - x0) * (y0 - level) / (y0 - y1))
         }
     }

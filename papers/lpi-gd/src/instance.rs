@@ -1,4 +1,4 @@
-//! Logistic regression on data, and the runs that several accuracies share.
+//! A logistic regression problem, with the runs that are shared between target accuracies.
 
 use std::f64::consts::TAU;
 use std::iter::repeat_n;
@@ -23,20 +23,20 @@ use crate::points::{MARGIN, Points};
 use crate::stochastic::{ITERATES, Sgd, Svrg, Terms, checkpoints};
 use crate::weights::Weights;
 
-/// n; some 400 bytes are kept of each.
+/// The number of samples n. Each takes about 400 bytes.
 pub(crate) type Samples = BoundedInt<2, 2_000_000>;
-/// σ = L/μ.
+/// The condition number σ = L/μ.
 pub(crate) type Condition = Within<2, 1_000_000>;
 
-/// Features and labels.
+/// The choice of features and labels.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum Loss {
-    /// Five features whose squares are spread from 1 to 10/σ, and labels from a model of them.
+    /// Five features whose squared scales range from 1 to 10/σ, with labels from a model on them.
     IllConditioned,
     /// Ten features, and labels that they fit almost exactly.
     Fitted,
-    /// Labels beyond the features.
+    /// Labels that the features cannot fit.
     Varied,
     /// Labels of Hölder order ½.
     Rough,
@@ -44,7 +44,7 @@ pub(crate) enum Loss {
     Coordinate,
 }
 
-/// What an instance is made from.
+/// The axes that define an instance.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) struct Setting {
@@ -52,14 +52,14 @@ pub(crate) struct Setting {
     data: Data,
     samples: Samples,
     condition: Condition,
-    /// Calls that SGD may make; 100,000 if left out.
+    /// The oracle budget of SGD; 100,000 by default.
     budget: Option<AtLeastOne>,
 }
 
-/// d.
+/// Returns the dimension d of the data.
 ///
 /// # Errors
-/// Data that are not what the axes say, or not what the loss needs.
+/// If the data do not match the axes or do not suit the loss.
 pub(crate) fn dimension(loss: Loss, data: &Data, samples: Samples) -> Result<usize, AxisError> {
     let drawn = if loss == Loss::Coordinate { 2 } else { 1 };
     let dimension = data.dimension(*samples)?.unwrap_or(drawn);
@@ -68,8 +68,8 @@ pub(crate) fn dimension(loss: Loss, data: &Data, samples: Samples) -> Result<usi
         Loss::Coordinate => dimension > 1 && *data != Data::Clusters,
         Loss::Fitted | Loss::Varied | Loss::Rough => true,
     };
-    let refused = || AxisError::invalid("loss", "it does not go with these data");
-    fits.then_some(dimension).ok_or_else(refused)
+    let error = || AxisError::invalid("loss", "it does not go with these data");
+    fits.then_some(dimension).ok_or_else(error)
 }
 
 impl Setting {
@@ -105,8 +105,8 @@ impl Setting {
             Loss::Rough => Label::Rough(Field::draw(rng, 0.5, 1, dimension)),
             Loss::Coordinate => Label::Coordinate,
         };
-        let seen = dimension - usize::from(self.loss == Loss::Coordinate);
-        Logistic::even(Field::cosines(rng, 10, seen), label, condition)
+        let history = dimension - usize::from(self.loss == Loss::Coordinate);
+        Logistic::even(Field::cosines(rng, 10, history), label, condition)
     }
 }
 
@@ -140,7 +140,7 @@ impl Shared for Setting {
         let weights = copies.iter().map(|copies| f64::from(*copies) / total);
         let weights: Vec<f64> = weights.collect();
         let order = copies.iter().zip(0..);
-        let order = order.flat_map(|(copies, place)| repeat_n(place, *copies as usize));
+        let order = order.flat_map(|(copies, index)| repeat_n(index, *copies as usize));
         let loss = self.draw_loss(&mut setup.stream("loss")?, points.dimension());
         let (rows, order) = (loss.rows(&points), order.collect());
         let mean = Mean::new(loss.sum(&rows, &weights), rows.width);
@@ -172,8 +172,8 @@ impl Shared for Setting {
     }
 }
 
-/// The mean over the data F with its minimum, and the runs of all methods that see the data
-/// themselves; they go on for as long as some accuracy asks for it.
+/// The mean loss F with its minimum, and the runs of the methods that use all data. A run is
+/// extended whenever a smaller target needs it.
 pub(crate) struct Instance {
     pub(crate) loss: Logistic,
     /// The distinct data points.
@@ -181,36 +181,37 @@ pub(crate) struct Instance {
     /// Their weights in the mean.
     pub(crate) weights: Vec<f64>,
     pub(crate) mean: Mean,
-    /// Δ₀ = F(0) − F*.
+    /// The initial suboptimality Δ₀ = F(0) − F*.
     pub(crate) first: f64,
     terms: Terms,
-    /// Calls that SGD may make.
+    /// The oracle budget of SGD.
     pub(crate) budget: u64,
     runs: [Mutex<Pursuit<Method>>; 3],
     svrg: Mutex<Vec<Pursuit<Svrg>>>,
-    /// At the start and at every checkpoint so far.
+    /// The SGD runs at the start and at each checkpoint so far.
     sgd: Mutex<Vec<Vec<Sgd>>>,
-    /// The weights of the nodes, where the data are drawn.
+    /// The cached node weights, for synthetic data.
     pub(crate) interpolated: Weights,
 }
 
-/// Runs of SGD over which gaps are averaged.
+/// The number of SGD runs over which the suboptimality is averaged.
 const RUNS: usize = 5;
 
-/// Nothing is half done where a cell was interrupted: a state changes between its tests.
+/// Ignores poisoning: a cell is interrupted only between steps, so the state stays consistent.
 fn lock<T>(value: &Mutex<T>) -> MutexGuard<'_, T> {
     value.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 impl Instance {
-    /// Calls of a method with exact gradients to a gap.
+    /// Returns the oracle calls that a method with exact gradients needs to reach `target`.
     pub(crate) fn exact(&self, rule: Rule, target: f64, cell: &CellContext<'_>) -> Calls {
         let count = self.weights.len() as u64;
         let run = &mut *lock(&self.runs[rule as usize]);
         self.descend(run, &self.mean.sum, count, target, cell)
     }
 
-    /// Calls of a method to a gap, with the gradients of a sum of so many terms.
+    /// Returns the oracle calls that a method needs to reach `target` with the gradients of `sum`,
+    /// each of which costs `terms` calls.
     pub(crate) fn descend(
         &self,
         run: &mut Pursuit<Method>,
@@ -219,8 +220,8 @@ impl Instance {
         target: f64,
         cell: &CellContext<'_>,
     ) -> Calls {
-        let most = 100.0 * self.loss.condition + 1000.0;
-        run.calls_to((&self.mean, target), terms * most as u64, |method| {
+        let upper = 100.0 * self.loss.condition + 1000.0;
+        run.calls_to((&self.mean, target), terms * upper as u64, |method| {
             cell.check_stop()?;
             for _ in 0..until_next_test(method.steps) {
                 method.step(|theta, out| sum.gradient(theta, out));
@@ -229,12 +230,12 @@ impl Instance {
         })
     }
 
-    /// Calls of the best SVRG, within a hundred passes over the data.
+    /// Returns the oracle calls of the best SVRG setting, within a hundred passes over the data.
     pub(crate) fn svrg(&self, target: f64, cell: &CellContext<'_>) -> Calls {
         let mut best = None;
         for run in &mut *lock(&self.svrg) {
-            let most = best.unwrap_or(100 * self.weights.len() as u64);
-            let calls = run.calls_to((&self.mean, target), most, |method| {
+            let upper = best.unwrap_or(100 * self.weights.len() as u64);
+            let calls = run.calls_to((&self.mean, target), upper, |method| {
                 cell.check_stop()?;
                 Ok(method.advance(&self.terms, &self.mean.sum))
             })?;
@@ -243,37 +244,38 @@ impl Instance {
         Ok(best)
     }
 
-    /// Shows all runs of SGD at one checkpoint after another, until `is_last` says so or the budget is
+    /// Passes the SGD runs at each checkpoint to `is_last`, until it returns true or the budget is
     /// spent.
     pub(crate) fn sgd(
         &self,
         cell: &CellContext<'_>,
         mut is_last: impl FnMut(u64, &[Sgd]) -> Result<bool, CellError>,
     ) -> Result<(), CellError> {
-        let seen = &mut *lock(&self.sgd);
-        for (place, calls) in checkpoints(self.budget).enumerate() {
-            if place + 1 == seen.len() {
-                let mut runs = seen[place].clone();
+        let history = &mut *lock(&self.sgd);
+        for (index, calls) in checkpoints(self.budget).enumerate() {
+            if index + 1 == history.len() {
+                let mut runs = history[index].clone();
                 for run in &mut runs {
                     cell.check_stop()?;
                     run.run_to(&self.terms, calls);
                 }
-                seen.push(runs);
+                history.push(runs);
             }
-            if is_last(calls, &seen[place + 1])? {
+            if is_last(calls, &history[index + 1])? {
                 break;
             }
         }
         Ok(())
     }
 
-    /// Calls of SGD until the mean gap of one of its schedules is at most this, within the budget.
+    /// Returns the oracle calls until one of SGD's schedules reaches a mean suboptimality of
+    /// `target`, within the budget.
     pub(crate) fn sgd_to(&self, target: f64, cell: &CellContext<'_>) -> Calls {
         let mut hit = None;
         self.sgd(cell, |calls, runs| {
-            let is_within = |place| {
-                let [least, most] = self.mean_gap_range(runs, place);
-                most <= target || (least <= target && self.mean_gap(runs, place) <= target)
+            let is_within = |index| {
+                let [lower, upper] = self.mean_gap_range(runs, index);
+                upper <= target || (lower <= target && self.mean_gap(runs, index) <= target)
             };
             hit = (0..ITERATES).any(is_within).then_some(calls);
             Ok(hit.is_some())
@@ -281,17 +283,17 @@ impl Instance {
         Ok(hit)
     }
 
-    /// The gap of one of the iterates of SGD, averaged over its runs.
-    pub(crate) fn mean_gap(&self, runs: &[Sgd], place: usize) -> f64 {
-        let gaps = runs.iter().map(|run| self.mean.excess(&run.iterate(place)));
+    /// Returns the suboptimality of one of SGD's iterates, averaged over the runs.
+    pub(crate) fn mean_gap(&self, runs: &[Sgd], index: usize) -> f64 {
+        let gaps = runs.iter().map(|run| self.mean.excess(&run.iterate(index)));
         gaps.sum::<f64>() / RUNS as f64
     }
 
-    /// What [`Instance::mean_gap`] surely lies between, without a pass over the data.
-    fn mean_gap_range(&self, runs: &[Sgd], place: usize) -> [f64; 2] {
+    /// Returns bounds on [`Instance::mean_gap`] without a pass over the data.
+    fn mean_gap_range(&self, runs: &[Sgd], index: usize) -> [f64; 2] {
         let mut sums = [0.0; 2];
         for run in runs {
-            let range = self.mean.excess_range(&run.iterate(place));
+            let range = self.mean.excess_range(&run.iterate(index));
             for (sum, end) in sums.iter_mut().zip(range) {
                 *sum += end / RUNS as f64;
             }
@@ -299,23 +301,26 @@ impl Instance {
         sums
     }
 
-    /// The smallest mean gap of all schedules.
+    /// Returns the lowest mean suboptimality of any schedule.
     pub(crate) fn best_gap(&self, runs: &[Sgd]) -> f64 {
-        let least = |place| self.mean_gap_range(runs, place)[0];
-        let mut places: Vec<_> = (0..ITERATES).map(|place| (least(place), place)).collect();
-        // The most promising first, so that few of them need a pass over the data.
-        places.sort_by(|a, b| a.0.total_cmp(&b.0));
-        places.iter().fold(f64::INFINITY, |best, (least, place)| {
-            if *least <= best {
-                best.min(self.mean_gap(runs, *place))
-            } else {
-                best
-            }
-        })
+        let lower = |index| self.mean_gap_range(runs, index)[0];
+        let mut candidates: Vec<_> = (0..ITERATES).map(|index| (lower(index), index)).collect();
+        // Try the lowest bounds first, so that few candidates need a pass over the data.
+        candidates.sort_by(|a, b| a.0.total_cmp(&b.0));
+        candidates
+            .iter()
+            .fold(f64::INFINITY, |best, (lower, index)| {
+                if *lower <= best {
+                    best.min(self.mean_gap(runs, *index))
+                } else {
+                    best
+                }
+            })
     }
 
-    /// Σ_i w_i f(x_i; ·) over other points, and its floor: the gap F(θ̃) − F* of its minimiser,
-    /// infinite where it is not convex.
+    /// Returns the surrogate Σ_i w_i f(x_i; ·) over other points and its error floor, the
+    /// suboptimality F(θ̃) − F* of its minimiser. The floor is infinite if the surrogate is not
+    /// convex.
     pub(crate) fn surrogate(&self, points: &Points, weights: &[f64]) -> (Sum, f64) {
         let mut sum = self.loss.sum(&self.loss.rows(points), weights);
         let limit = minimise(&mut sum, self.mean.minimiser.clone());
@@ -323,14 +328,15 @@ impl Instance {
         (sum, floor)
     }
 
-    /// Whether that floor is at most this, which seldom takes a pass over the data.
+    /// Returns whether the surrogate's floor is at most `gap`. This rarely needs a pass over the
+    /// data.
     pub(crate) fn is_floor_within(&self, gap: f64, points: &Points, weights: &[f64]) -> bool {
         let mut sum = self.loss.sum(&self.loss.rows(points), weights);
         let limit = minimise(&mut sum, self.mean.minimiser.clone());
         limit.is_some_and(|theta| self.mean.is_within(gap, &theta))
     }
 
-    /// So many data points, drawn with replacement, with the weights of their mean.
+    /// Samples `count` data points with replacement and returns them with uniform weights.
     pub(crate) fn subset(&self, count: usize, rng: &mut impl Rng) -> (Points, Vec<f64>) {
         let order = &self.terms.order;
         let draw = |_| order[below(rng, order.len() as u32) as usize] as usize;
@@ -354,5 +360,5 @@ impl Smoothed for Instance {
     }
 }
 
-/// Oracle calls, or `None` where a method does not arrive.
+/// A number of oracle calls, or `None` if the method did not reach the target.
 pub(crate) type Calls = Result<Option<u64>, CellError>;

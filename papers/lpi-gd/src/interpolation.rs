@@ -1,10 +1,10 @@
-//! Local polynomial interpolation on a grid of the unit cube.
+//! Local polynomial interpolation on a grid in the unit cube.
 //!
-//! The weights of a point x are those of a least-squares fit of a polynomial of total degree at
-//! most l to the nodes within h = (l + 2)/m of x along every axis, weighted by a product of
-//! Epanechnikov kernels K and evaluated at x. Window and kernel are products over the axes, so
-//! polynomials p that are orthogonal along each axis give an orthogonal basis, and no linear system
-//! is solved: w_y(x) = Σ_{|s| ≤ l} Π_k K(v_k) p_{s_k}(v_k) p_{s_k}(0)/‖p_{s_k}‖².
+//! The weights of a point x come from a weighted least-squares fit of a polynomial of total degree
+//! at most l, evaluated at x. The fit uses the nodes within h = (l + 2)/m of x along every axis,
+//! weighted by a product of Epanechnikov kernels K. Both window and kernel factorise over the axes,
+//! so products of per-axis orthogonal polynomials p form an orthogonal basis, and no linear system
+//! is needed: w_y(x) = Σ_{|s| ≤ l} Π_k K(v_k) p_{s_k}(v_k) p_{s_k}(0)/‖p_{s_k}‖².
 
 use std::array::from_fn;
 
@@ -12,14 +12,14 @@ use harness_numerics::kernels::vectorised_call;
 
 use crate::points::{MOST_DIMENSION, Points};
 
-/// The largest degree of the local polynomials.
+/// The maximum degree of the local polynomials.
 pub const MOST_DEGREE: usize = 5;
-/// The most nodes of a grid.
+/// The maximum number of nodes in a grid.
 pub const MOST_NODES: usize = 10_000_000;
-/// The most nodes of a window along an axis, rounded up to whole vectors.
+/// The maximum number of nodes in a window along one axis, rounded up to the vector width.
 const WINDOW: usize = 16;
 
-/// Interpolation of a degree l on the grid {1/m, …, 1}ᵈ.
+/// Interpolation of degree l on the grid {1/m, …, 1}ᵈ.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Grid {
     pub(crate) per_axis: usize,
@@ -27,32 +27,32 @@ pub struct Grid {
     degree: usize,
 }
 
-/// Why there is no such grid.
+/// The reason why a grid is not supported.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum GridError {
-    /// The window at the border would hold too few nodes.
+    /// A window at the boundary would contain too few nodes.
     #[error("{0} nodes along an axis are too few for the degree")]
     TooCoarse(usize),
-    /// More nodes than memory should hold.
+    /// The grid would take too much memory.
     #[error("{0} nodes along an axis make more than {MOST_NODES} in all")]
     TooManyNodes(usize),
-    /// Outside what is implemented.
+    /// The degree or the dimension is out of range.
     #[error("the degree is at most {MOST_DEGREE} and the dimension from 1 to {MOST_DIMENSION}")]
     Unsupported,
 }
 
-/// What one axis contributes: K p_s p_s(0)/‖p_s‖² by degree s (of l + 1) for the nodes of the window
-/// along it, and zeros in the lanes beyond them.
+/// One axis's factors K p_s p_s(0)/‖p_s‖², for each degree s ≤ l and each node of the window.
+/// Unused lanes are zero.
 #[derive(Clone, Copy)]
 struct Axis<const DEGREES: usize, const LANES: usize> {
-    /// Number, counted from 0, of the first node.
+    /// The zero-based index of the window's first node.
     first: usize,
     count: usize,
     factors: [[f64; LANES]; DEGREES],
 }
 
 impl Grid {
-    /// m nodes along each of d axes, and polynomials of degree l.
+    /// Creates a grid with m nodes on each of d axes, for polynomials of degree l.
     ///
     /// # Errors
     /// See [`GridError`].
@@ -74,75 +74,76 @@ impl Grid {
         }
     }
 
-    /// All mᵈ nodes, last axis fastest.
+    /// Returns all mᵈ nodes, with the last axis varying fastest.
     pub fn nodes(&self) -> Points {
         Points::nodes(self.per_axis, self.dimension)
     }
 
-    /// The bandwidth h.
+    /// Returns the bandwidth h.
     pub fn bandwidth(&self) -> f64 {
         (self.degree + 2) as f64 / self.per_axis as f64
     }
 
-    /// Hands over the nodes of a point's window with their weights, in the order of the nodes.
-    pub fn weights(&self, x: &[f64], mut take: impl FnMut(usize, f64)) {
+    /// Calls `visit(node, weight)` for each node in the window of x, in node order.
+    pub fn weights(&self, x: &[f64], mut visit: impl FnMut(usize, f64)) {
         self.rows([x].into_iter(), |_, node, count, row| {
-            for (place, weight) in row[..count].iter().enumerate() {
-                take(node + place, *weight);
+            for (index, weight) in row[..count].iter().enumerate() {
+                visit(node + index, *weight);
             }
         });
     }
 
-    /// Σ_i `shares[i]` w_y(x_i) for every node y: the weights ω that replace the data.
-    pub fn mean_weights(&self, points: &Points, shares: &[f64]) -> Vec<f64> {
+    /// Returns Σ_i `point_weights[i]` w_y(x_i) for each node y: the weights ω that replace the
+    /// data.
+    pub fn mean_weights(&self, points: &Points, point_weights: &[f64]) -> Vec<f64> {
         let nodes = self.per_axis.pow(self.dimension as u32);
-        // The zeros at the end of the last rows need a place.
+        // The padding absorbs the trailing zeros of the last rows.
         let mut mean = vec![0.0; nodes + WINDOW];
-        self.rows(points.iter(), |place, node, _, row| {
+        self.rows(points.iter(), |index, node, _, row| {
             for (mean, weight) in mean[node..node + row.len()].iter_mut().zip(row) {
-                *mean += shares[place] * weight;
+                *mean += point_weights[index] * weight;
             }
         });
         mean.truncate(nodes);
         mean
     }
 
-    /// Hands over the windows row by row along the last axis: the number of the point, the first
-    /// node, how many there are, and their weights with zeros behind them.
+    /// Visits the windows row by row along the last axis. `visit` receives the point's index, the
+    /// row's first node, its number of nodes, and its zero-padded weights.
     fn rows<'a>(
         &self,
         mut points: impl Iterator<Item = &'a [f64]>,
-        mut take: impl FnMut(usize, usize, usize, &[f64]),
+        mut visit: impl FnMut(usize, usize, usize, &[f64]),
     ) {
         vectorised_call(
             #[inline(always)]
             || match self.degree {
-                0 => self.spread::<1, 4>(&mut points, &mut take),
-                1 => self.spread::<2, 8>(&mut points, &mut take),
-                2 => self.spread::<3, 8>(&mut points, &mut take),
-                3 => self.spread::<4, 12>(&mut points, &mut take),
-                4 => self.spread::<5, 12>(&mut points, &mut take),
-                _ => self.spread::<6, WINDOW>(&mut points, &mut take),
+                0 => self.spread::<1, 4>(&mut points, &mut visit),
+                1 => self.spread::<2, 8>(&mut points, &mut visit),
+                2 => self.spread::<3, 8>(&mut points, &mut visit),
+                3 => self.spread::<4, 12>(&mut points, &mut visit),
+                4 => self.spread::<5, 12>(&mut points, &mut visit),
+                _ => self.spread::<6, WINDOW>(&mut points, &mut visit),
             },
         );
     }
 
-    /// Multiplies the axes out, keeping apart what has which total degree.
+    /// Expands the product over the axes, tracking each total degree separately.
     #[inline(always)]
     fn spread<'a, const DEGREES: usize, const LANES: usize>(
         &self,
         points: &mut impl Iterator<Item = &'a [f64]>,
-        take: &mut impl FnMut(usize, usize, usize, &[f64]),
+        visit: &mut impl FnMut(usize, usize, usize, &[f64]),
     ) {
         let mut start = [0.0; DEGREES];
         start[0] = 1.0;
-        // Axes that the data do not have stand first, and multiply with 1.
+        // Axes beyond the data's dimension come first and contribute a factor of 1.
         let mut axes = [Axis::<DEGREES, LANES> {
             first: 0,
             count: 1,
             factors: start.map(|factor| [factor; LANES]),
         }; MOST_DIMENSION];
-        for (place, x) in points.enumerate() {
+        for (index, x) in points.enumerate() {
             for (axis, x) in axes[MOST_DIMENSION - x.len()..].iter_mut().zip(x) {
                 axis.place(self, *x);
             }
@@ -155,7 +156,7 @@ impl Grid {
                         let row = last.row(&c.times(&two, k));
                         let nodes = [a.first + i, b.first + j, c.first + k, last.first];
                         let node = nodes.iter().fold(0, |sum, node| sum * self.per_axis + node);
-                        take(place, node, last.count, &row);
+                        visit(index, node, last.count, &row);
                     }
                 }
             }
@@ -164,53 +165,54 @@ impl Grid {
 }
 
 impl<const DEGREES: usize, const LANES: usize> Axis<DEGREES, LANES> {
-    /// Orthogonal polynomials by the Stieltjes procedure, monic, with their values at 0.
+    /// Centres the window at x. Computes monic orthogonal polynomials and their values at 0 by the
+    /// Stieltjes procedure.
     #[inline(always)]
     fn place(&mut self, grid: &Grid, x: f64) {
-        let (nodes, reach) = (grid.per_axis as f64, (grid.degree + 2) as f64);
+        let (nodes, half_width) = (grid.per_axis as f64, (grid.degree + 2) as f64);
         let position = nodes * x;
-        let first = ((position - reach).floor() + 1.0).max(1.0);
-        let last = ((position + reach).ceil() - 1.0).min(nodes);
+        let first = ((position - half_width).floor() + 1.0).max(1.0);
+        let last = ((position + half_width).ceil() - 1.0).min(nodes);
         (self.first, self.count) = (first as usize - 1, (last - first) as usize + 1);
         let (mut offset, mut kernel) = ([0.0; LANES], [0.0; LANES]);
         for lane in 0..LANES {
             let node = first + lane as f64;
-            let v = (node - position) / reach;
-            // Rounding may put a node on the edge of the window beyond it.
+            let v = (node - position) / half_width;
+            // Rounding can push a node on the window's edge just outside it.
             let height = (0.75 * (1.0 - v * v)).max(0.0);
             (offset[lane], kernel[lane]) = (v, if node <= last { height } else { 0.0 });
         }
-        let (mut earlier, mut current) = ([0.0; LANES], [1.0; LANES]);
-        let (mut earlier_at_zero, mut at_zero, mut earlier_norm) = (0.0, 1.0, f64::INFINITY);
+        let (mut previous, mut current) = ([0.0; LANES], [1.0; LANES]);
+        let (mut previous_at_zero, mut at_zero, mut previous_norm) = (0.0, 1.0, f64::INFINITY);
         for factors in &mut self.factors {
             let weighted: [f64; LANES] = from_fn(|lane| kernel[lane] * current[lane]);
             let squares: [f64; LANES] = from_fn(|lane| weighted[lane] * current[lane]);
             let moments: [f64; LANES] = from_fn(|lane| squares[lane] * offset[lane]);
             let (norm, moment) = (squares.iter().sum::<f64>(), moments.iter().sum::<f64>());
-            let (alpha, beta, scale) = (moment / norm, norm / earlier_norm, at_zero / norm);
+            let (alpha, beta, scale) = (moment / norm, norm / previous_norm, at_zero / norm);
             for lane in 0..LANES {
                 factors[lane] = weighted[lane] * scale;
-                let next = (offset[lane] - alpha) * current[lane] - beta * earlier[lane];
-                (earlier[lane], current[lane]) = (current[lane], next);
+                let next = (offset[lane] - alpha) * current[lane] - beta * previous[lane];
+                (previous[lane], current[lane]) = (current[lane], next);
             }
-            let next = -alpha * at_zero - beta * earlier_at_zero;
-            (earlier_at_zero, at_zero, earlier_norm) = (at_zero, next, norm);
+            let next = -alpha * at_zero - beta * previous_at_zero;
+            (previous_at_zero, at_zero, previous_norm) = (at_zero, next, norm);
         }
     }
 
-    /// Products by total degree, times the factors of a node of this axis.
+    /// Multiplies the products, indexed by total degree, by the factors of one node on this axis.
     #[inline(always)]
-    fn times(&self, products: &[f64; DEGREES], place: usize) -> [f64; DEGREES] {
+    fn times(&self, products: &[f64; DEGREES], index: usize) -> [f64; DEGREES] {
         let mut next = [0.0; DEGREES];
         for total in 0..DEGREES {
             for degree in 0..=total {
-                next[total] += products[total - degree] * self.factors[degree][place];
+                next[total] += products[total - degree] * self.factors[degree][index];
             }
         }
         next
     }
 
-    /// The sums of [`Axis::times`] at all nodes: the weights along the last axis.
+    /// Returns the weights along the last axis: the sum of [`Axis::times`] at each node.
     #[inline(always)]
     fn row(&self, products: &[f64; DEGREES]) -> [f64; LANES] {
         let mut row = [0.0; LANES];

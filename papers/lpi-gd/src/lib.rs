@@ -1,4 +1,5 @@
-//! Gradient descent on gradients that are interpolated in the data, and its acceleration.
+//! Gradient descent with gradients that are interpolated in the data (LPI-GD), and its accelerated
+//! versions. To use it on your own data, see [`method`].
 #![doc = include_str!("../README.md")]
 #![expect(clippy::doc_markdown, reason = "formulas are not names in the code")]
 #![expect(clippy::inline_always, reason = "compiled for the widest vectors")]
@@ -25,7 +26,7 @@ use harness_cell::{CellError, Paper, Runner};
 use crate::instance::Setting;
 use crate::tasks::Family;
 
-/// The paper as the harness runs it.
+/// The paper's manifest and experiments.
 pub static PAPER: Paper = Paper {
     slug: "lpi-gd",
     manifest: include_str!("../paper.toml"),
@@ -43,7 +44,7 @@ pub static PAPER: Paper = Paper {
     checks: &[],
 };
 
-/// What a validated cell never meets.
+/// Wraps an error that cannot occur in a validated cell.
 #[expect(clippy::needless_pass_by_value, reason = "it is handed to `map_err`")]
 fn bug(error: impl ToString) -> CellError {
     CellError::Bug(error.to_string())

@@ -11,18 +11,18 @@ use libm::{cos, pow, sin};
 use crate::field::Field;
 use crate::points::{MARGIN, Points};
 
-/// The probability q(x) that is the label of a point.
+/// The soft label q(x) of a point, which is a probability.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Label {
     /// logistic(2 sin(3 Σ_k x_k + ½)), which the features fit almost exactly.
     Fitted,
-    /// ½ + 0.4 cos(v Σ_k x_k + b) with v and b, beyond the features.
+    /// ½ + 0.4 cos(v Σ_k x_k + b) for the given v and b, which the features cannot fit.
     Wave(f64, f64),
-    /// logistic(W(x)) for one component.
+    /// logistic(W(x)) for a field with one component.
     Rough(Field),
-    /// The last coordinate, mapped from [0.1, 0.9] to [0, 1] and not clamped outside.
+    /// The last coordinate, mapped from [0.1, 0.9] to [0, 1] without clamping.
     Coordinate,
-    /// logistic(⟨a, φ(x)⟩ + ½ cos 6x): a model of the same kind, and a little more.
+    /// logistic(⟨a, φ(x)⟩ + ½ cos 6x): a slightly misspecified model.
     Model(Vec<f64>),
 }
 
@@ -50,18 +50,18 @@ impl Label {
 /// Since ‖φ‖² ≤ Σ s_j², L = μ + ¼ Σ s_j².
 #[derive(Clone, Debug)]
 pub struct Logistic {
-    /// The cosines.
+    /// The cosine features.
     pub features: Field,
-    /// s.
+    /// The feature scales s.
     pub scales: Vec<f64>,
-    /// q.
+    /// The label function q.
     pub label: Label,
-    /// σ = L/μ, above 1.
+    /// The condition number σ = L/μ, which must exceed 1.
     pub condition: f64,
 }
 
 impl Logistic {
-    /// All features of the same size, with ‖φ‖² ≤ 2.
+    /// Creates a loss whose features have equal scales, with ‖φ‖² ≤ 2.
     pub fn even(features: Field, label: Label, condition: f64) -> Self {
         let count = features.components();
         Self {
@@ -72,8 +72,9 @@ impl Logistic {
         }
     }
 
-    /// φ_j = s_j √2 cos(πk_j u + b_j) with u = (x − 0.1)/0.8 and squares s_j² spread from 1 to 10/σ;
-    /// labels from a model with coefficients a_j of φ_j/s_j.
+    /// Creates an ill-conditioned loss: φ_j = s_j √2 cos(πk_j u + b_j) with u = (x − 0.1)/0.8 and
+    /// s_j² ranging from 1 to 10/σ. The labels come from a model with the coefficients a_j on
+    /// φ_j/s_j.
     pub fn spread(waves: &[f64], phases: &[f64], coefficients: &[f64], condition: f64) -> Self {
         let last = (waves.len() - 1) as f64;
         let size = |j: usize| pow(10.0 / condition, 0.5 * j as f64 / last);
@@ -92,14 +93,14 @@ impl Logistic {
         }
     }
 
-    /// L and μ.
+    /// Returns the smoothness L and the strong convexity μ.
     pub fn constants(&self) -> [f64; 2] {
         let squares: f64 = self.scales.iter().map(|scale| scale * scale).sum();
         let convexity = 0.25 * squares / (self.condition - 1.0);
         [self.condition * convexity, convexity]
     }
 
-    /// What the loss needs of each point.
+    /// Computes the features and label of each point.
     pub fn rows(&self, points: &Points) -> Rows {
         let width = self.scales.len();
         let mut features = vec![0.0; points.count() * width];
@@ -118,7 +119,7 @@ impl Logistic {
         }
     }
 
-    /// Σ_i w_i f(x_i; ·).
+    /// Returns the objective Σ_i w_i f(x_i; ·).
     pub fn sum(&self, rows: &Rows, weights: &[f64]) -> Sum {
         let total: f64 = weights.iter().sum();
         let [smoothness, convexity] = self.constants();
@@ -130,40 +131,40 @@ impl Logistic {
             Block {
                 columns: (0..rows.width).flat_map(column).copied().collect(),
                 labels: labels.to_vec(),
-                is_even: weights.iter().all(is_first),
+                is_uniform: weights.iter().all(is_first),
                 weights: weights.to_vec(),
             }
         });
         Sum {
             blocks: blocks.collect(),
             regulariser: total * convexity,
-            longest: 2.0 * (smoothness - convexity).sqrt(),
+            max_norm: 2.0 * (smoothness - convexity).sqrt(),
         }
     }
 }
 
-/// Features and labels of points, row by row.
+/// The features and labels of a set of points.
 #[derive(Clone, Debug)]
 pub struct Rows {
-    /// p.
+    /// The number of features p.
     pub width: usize,
-    /// φ(x_i), one after the other.
+    /// The features φ(x_i), row-major.
     pub features: Vec<f64>,
-    /// q(x_i).
+    /// The labels q(x_i).
     pub labels: Vec<f64>,
 }
 
-/// Points that are worked on together, so that they stay in the nearest cache.
+/// The number of points per block, chosen to fit in the L1 cache.
 const BLOCK: usize = 256;
 
 #[derive(Clone, Debug)]
 struct Block {
-    /// p rows with one feature of every point.
+    /// The features in column-major order.
     columns: Vec<f64>,
     labels: Vec<f64>,
     weights: Vec<f64>,
     /// Whether all weights are equal.
-    is_even: bool,
+    is_uniform: bool,
 }
 
 /// A weighted sum of losses as a function of θ.
@@ -171,12 +172,12 @@ struct Block {
 pub struct Sum {
     blocks: Vec<Block>,
     regulariser: f64,
-    /// No φ is longer: R.
-    longest: f64,
+    /// An upper bound R on ‖φ‖.
+    max_norm: f64,
 }
 
 impl Block {
-    /// `term(z, label) · weight` of every point.
+    /// Writes `term(z, label) · weight` for each point to `out`, and returns the number of points.
     #[inline(always)]
     fn map(&self, theta: &[f64], out: &mut [f64; BLOCK], term: impl Fn(f64, f64) -> f64) -> usize {
         let count = self.labels.len();
@@ -189,7 +190,7 @@ impl Block {
 }
 
 impl Sum {
-    /// The value at θ.
+    /// Returns the value at θ.
     pub fn value(&self, theta: &[f64]) -> f64 {
         let mut sum = 0.5 * self.regulariser * dot(theta, theta);
         vectorised_call(
@@ -204,8 +205,9 @@ impl Sum {
                         *power = 1.0 + exp_of_nonpositive(-z.abs());
                         *z = (if *z > 0.0 { *z } else { 0.0 }) - label * *z;
                     }
-                    // Equal weights need few logarithms: those of products below 2³².
-                    if block.is_even {
+                    // With equal weights, take logarithms of partial products, which stay below
+                    // 2³².
+                    if block.is_uniform {
                         let mut products = [1.0; 8];
                         for powers in powers.as_chunks::<8>().0 {
                             for lane in 0..8 {
@@ -225,7 +227,7 @@ impl Sum {
         sum
     }
 
-    /// out ← the gradient at θ.
+    /// Writes the gradient at θ to `out`.
     pub fn gradient(&self, theta: &[f64], out: &mut [f64]) {
         vectorised_call(
             #[inline(always)]
@@ -284,16 +286,16 @@ impl Smooth for Sum {
     }
 }
 
-/// A sum with its minimum: F.
+/// The objective F with its minimum.
 #[derive(Clone, Debug)]
 pub struct Mean {
-    /// F.
+    /// The objective F.
     pub sum: Sum,
-    /// θ*.
+    /// The minimiser θ*.
     pub minimiser: Vec<f64>,
-    /// F*.
+    /// The minimum F*.
     pub minimum: f64,
-    /// ∇²F(θ*).
+    /// The Hessian ∇²F(θ*).
     curvature: Vec<f64>,
 }
 
@@ -314,33 +316,34 @@ impl Mean {
         })
     }
 
-    /// F(θ) − F*.
+    /// Returns the suboptimality F(θ) − F*.
     pub fn excess(&self, theta: &[f64]) -> f64 {
         self.sum.value(theta) - self.minimum
     }
 
-    /// What [`Mean::excess`] surely lies between, without a pass over the data, if no weight is
-    /// negative. With d = θ − θ*, q = ⟨d, ∇²F(θ*) d⟩ and ‖φ‖ ≤ R the third derivative along d is at
-    /// most r = R‖d‖ times the second. So F(θ) − F* is at least q/(2 + r), and for r ≤ 1 at most
-    /// q(½ + r/4).
+    /// Returns bounds on [`Mean::excess`] without a pass over the data. The weights must be
+    /// non-negative.
+    ///
+    /// Let d = θ − θ*, q = ⟨d, ∇²F(θ*) d⟩ and ‖φ‖ ≤ R. The third derivative along d is at most r =
+    /// R‖d‖ times the second. So F(θ) − F* is at least q/(2 + r), and for r ≤ 1 at most q(½ + r/4).
     pub fn excess_range(&self, theta: &[f64]) -> [f64; 2] {
-        let apart = theta.iter().zip(&self.minimiser).map(|(x, y)| x - y);
-        let apart: Vec<f64> = apart.collect();
-        let mut pull = apart.clone();
-        matrix_vector(&self.curvature, &apart, &mut pull);
-        let (square, reach) = (dot(&apart, &pull), self.sum.longest * norm(&apart));
-        let most = if reach <= 1.0 {
+        let offset = theta.iter().zip(&self.minimiser).map(|(x, y)| x - y);
+        let offset: Vec<f64> = offset.collect();
+        let mut product = offset.clone();
+        matrix_vector(&self.curvature, &offset, &mut product);
+        let (square, reach) = (dot(&offset, &product), self.sum.max_norm * norm(&offset));
+        let upper = if reach <= 1.0 {
             square * (0.5 + 0.25 * reach)
         } else {
             f64::INFINITY
         };
-        // With room for what rounding may do, here and in the values of F.
-        [0.99 * square / (2.0 + reach) - 1e-11, 1.01 * most + 1e-11]
+        // Allow for rounding, both here and in the values of F.
+        [0.99 * square / (2.0 + reach) - 1e-11, 1.01 * upper + 1e-11]
     }
 
-    /// Whether F(θ) − F* is at most this.
+    /// Returns whether F(θ) − F* is at most `gap`.
     pub fn is_within(&self, gap: f64, theta: &[f64]) -> bool {
-        let [least, most] = self.excess_range(theta);
-        most <= gap || (least <= gap && self.excess(theta) <= gap)
+        let [lower, upper] = self.excess_range(theta);
+        upper <= gap || (lower <= gap && self.excess(theta) <= gap)
     }
 }

@@ -1,12 +1,12 @@
-//! First-order methods for strongly convex objectives, all from θ = 0. What they take for a
-//! gradient, exact, interpolated or noisy, is the caller's affair.
+//! First-order methods for strongly convex objectives, starting from θ = 0. The caller supplies the
+//! gradient, which may be exact, interpolated or noisy.
 
 use harness_cell::CellError;
 use kit_optimisers::Nesterov;
 
 use crate::logistic::Mean;
 
-/// The methods.
+/// The update rule.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Rule {
     /// Gradient descent.
@@ -19,32 +19,33 @@ pub enum Rule {
     Ragd,
 }
 
-/// Beyond this A no longer grows: all ratios have converged to rounding.
+/// The cap on the weight A. Beyond it, all ratios have converged to machine precision.
 const LARGEST_WEIGHT: f64 = 1e200;
 
-/// A method on its way.
+/// Optimiser state.
 #[derive(Clone, Debug)]
 pub struct Method {
     rule: Rule,
     smoothness: f64,
     convexity: f64,
-    /// How many gradients were asked for.
+    /// The number of gradient evaluations so far.
     pub steps: u64,
-    /// What the momentum of [`Rule::Ragd`] is made of.
+    /// The sequence t that defines the momentum of [`Rule::Ragd`].
     t: f64,
-    /// Holds θ, of every rule.
+    /// Holds the iterate θ for every rule.
     nesterov: Nesterov<f64>,
     query: Vec<f64>,
     gradient: Vec<f64>,
-    /// u of similar triangles.
+    /// The point u of the similar-triangles method.
     centre: Vec<f64>,
-    /// A_N and (Σ_{k ≤ N} A_k)/A_N of similar triangles: the excess is at most ‖θ*‖²/(2A_N) where
-    /// gradients are exact, and the second is what a bound on their error is multiplied with.
+    /// A_N and (Σ_{k ≤ N} A_k)/A_N of the similar-triangles method. With exact gradients the
+    /// suboptimality is at most ‖θ*‖²/(2A_N); the second value multiplies the bound on the gradient
+    /// error.
     pub weights: [f64; 2],
 }
 
 impl Method {
-    /// With L and μ, which need not be those of the objective.
+    /// Creates an optimiser for the constants L and μ, which may differ from the objective's.
     pub fn new(rule: Rule, [smoothness, convexity]: [f64; 2], parameters: usize) -> Self {
         let zero = vec![0.0; parameters];
         Self {
@@ -61,16 +62,16 @@ impl Method {
         }
     }
 
-    /// The iterate that is tested against an accuracy: θ.
+    /// Returns the current iterate θ.
     pub fn iterate(&self) -> &[f64] {
         &self.nesterov.point
     }
 
-    /// Asks for one gradient (of a point, into the second argument) and moves on.
+    /// Takes one step. `oracle(point, out)` must write the gradient at `point` to `out`.
     pub fn step(&mut self, mut oracle: impl FnMut(&[f64], &mut [f64])) {
         self.steps += 1;
         if self.rule == Rule::Stm {
-            return self.triangle(oracle);
+            return self.similar_triangles_step(oracle);
         }
         oracle(&self.query, &mut self.gradient);
         let momentum = self.momentum();
@@ -78,7 +79,7 @@ impl Method {
         nesterov.step(step_size, momentum, &mut self.query, &self.gradient);
     }
 
-    /// β of θ⁺ = y − g(y)/L, y⁺ = θ⁺ + β (θ⁺ − θ).
+    /// Returns the momentum β in θ⁺ = y − g(y)/L, y⁺ = θ⁺ + β (θ⁺ − θ).
     fn momentum(&mut self) -> f64 {
         let condition = self.smoothness / self.convexity;
         let epoch = (8.0 * condition).sqrt().ceil() as u64;
@@ -97,11 +98,12 @@ impl Method {
         }
     }
 
-    /// A step of the method for a strongly convex objective with an inexact oracle.
-    fn triangle(&mut self, mut oracle: impl FnMut(&[f64], &mut [f64])) {
+    /// Takes a step of the similar-triangles method for a strongly convex objective with an inexact
+    /// oracle.
+    fn similar_triangles_step(&mut self, mut oracle: impl FnMut(&[f64], &mut [f64])) {
         let (mu, [old, sum]) = (self.convexity, self.weights);
         let c = 1.0 + mu * old;
-        // √c · √(c + 4LA) in place of √(c² + 4LAc), which overflows.
+        // √c · √(c + 4LA) equals √(c² + 4LAc) but does not overflow.
         let root = c.sqrt() * (c + 4.0 * self.smoothness * old).sqrt();
         let added = (c + root) / (2.0 * self.smoothness);
         let new = old + added;
@@ -110,8 +112,8 @@ impl Method {
             *query = (added * u + old * x) / new;
         }
         oracle(&self.query, &mut self.gradient);
-        let asked = self.query.iter().zip(&self.gradient);
-        for ((u, x), (y, g)) in self.centre.iter_mut().zip(theta).zip(asked) {
+        let queries = self.query.iter().zip(&self.gradient);
+        for ((u, x), (y, g)) in self.centre.iter_mut().zip(theta).zip(queries) {
             *u = (c * *u + mu * added * y - added * g) / (c + mu * added);
             *x = (added * *u + old * *x) / new;
         }
@@ -120,48 +122,49 @@ impl Method {
     }
 }
 
-/// A run that goes on for as long as smaller gaps are asked for: one serves all accuracies.
+/// A run that is extended on demand, so that it serves every target accuracy.
 #[derive(Clone, Debug)]
 pub struct Pursuit<M> {
     method: M,
-    /// Oracle calls and the iterates tested so far.
-    seen: Vec<(u64, Vec<f64>)>,
+    /// The iterates evaluated so far, with their oracle calls.
+    history: Vec<(u64, Vec<f64>)>,
 }
 
 impl<M> Pursuit<M> {
-    /// At the start.
+    /// Wraps a method that has not started yet.
     pub const fn new(method: M) -> Self {
-        let seen = Vec::new();
-        Self { method, seen }
+        let history = Vec::new();
+        Self { method, history }
     }
 
-    /// Oracle calls until the first tested iterate with at most this gap to the minimum of the mean;
-    /// `None` if none of those with at most `most` calls has it. `advance` goes to the next iterate
-    /// to be tested and tells its calls.
+    /// Returns the oracle calls until the first evaluated iterate whose suboptimality is at most
+    /// `gap`, or `None` if that takes more than `max_calls`. `advance` must move to the next
+    /// iterate to be evaluated and return it with its calls.
     ///
     /// # Errors
-    /// Those of `advance`.
+    /// Any error of `advance`.
     pub fn calls_to(
         &mut self,
         (mean, gap): (&Mean, f64),
-        most: u64,
+        max_calls: u64,
         mut advance: impl FnMut(&mut M) -> Result<(u64, Vec<f64>), CellError>,
     ) -> Result<Option<u64>, CellError> {
-        let mut place = 0;
+        let mut index = 0;
         loop {
-            if place == self.seen.len() {
-                self.seen.push(advance(&mut self.method)?);
+            if index == self.history.len() {
+                self.history.push(advance(&mut self.method)?);
             }
-            let (calls, theta) = &self.seen[place];
-            if *calls > most || mean.is_within(gap, theta) {
-                return Ok((*calls <= most).then_some(*calls));
+            let (calls, theta) = &self.history[index];
+            if *calls > max_calls || mean.is_within(gap, theta) {
+                return Ok((*calls <= max_calls).then_some(*calls));
             }
-            place += 1;
+            index += 1;
         }
     }
 }
 
-/// Steps until the next iterate whose gap is tested: every one up to 200, then a hundredth of them.
+/// Returns the steps until the next evaluation: 1 for the first 200 steps, then about 1 % of the
+/// steps taken.
 pub const fn until_next_test(steps: u64) -> u64 {
     let mut next = steps + 1;
     while next >= 200 && !next.is_multiple_of(next / 100) {

@@ -1,19 +1,19 @@
-//! Points of the unit cube.
+//! Points in the unit cube.
 
 use harness_numerics::kernels::inlined::axpy;
 use harness_numerics::random::uniform;
 use rand::Rng;
 
-/// The most coordinates of a point.
+/// The maximum dimension of a point.
 pub const MOST_DIMENSION: usize = 4;
 
-/// What is left free at each end of an axis, so that interpolation windows fit: h′.
+/// The margin h′ at each end of an axis, which leaves space for the interpolation windows.
 pub const MARGIN: f64 = 0.1;
 
-/// Half the width of a cluster: narrow against every grid that is used.
+/// The half-width of a cluster, much smaller than the spacing of any grid in use.
 const CLUSTER: f64 = 2e-5;
 
-/// At least one point of [0, 1]ᵈ.
+/// A non-empty set of points in [0, 1]ᵈ.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Points {
     dimension: usize,
@@ -21,8 +21,8 @@ pub struct Points {
 }
 
 impl Points {
-    /// Points from their coordinates, one point after the other; `None` for no points or incomplete
-    /// ones, for more than four coordinates, and outside the cube.
+    /// Creates points from row-major coordinates. Returns `None` if there are none, the last is
+    /// incomplete, the dimension is not 1 to 4, or a point lies outside the cube.
     pub fn new(dimension: usize, coordinates: Vec<f64>) -> Option<Self> {
         let are_points = (1..=MOST_DIMENSION).contains(&dimension)
             && !coordinates.is_empty()
@@ -34,14 +34,14 @@ impl Points {
         })
     }
 
-    /// `count` points, uniform on [0.1, 0.9]ᵈ or, if there are clusters, in turn near centres that
-    /// are uniform on [0.2, 0.8]ᵈ. Fewer points are the first of more.
+    /// Draws `count` points uniformly from [0.1, 0.9]ᵈ. With clusters, the points cycle through
+    /// centres drawn uniformly from [0.2, 0.8]ᵈ. A smaller sample is a prefix of a larger one.
     pub fn draw(rng: &mut impl Rng, count: usize, dimension: usize, clusters: usize) -> Self {
         let draws = (0..clusters * dimension).map(|_| uniform(rng, 0.2, 0.8));
         let centres: Vec<f64> = draws.collect();
-        let mut coordinate = |place: usize| match centres.len() {
+        let mut coordinate = |index: usize| match centres.len() {
             0 => uniform(rng, MARGIN, 1.0 - MARGIN),
-            many => centres[place % many] + uniform(rng, -CLUSTER, CLUSTER),
+            many => centres[index % many] + uniform(rng, -CLUSTER, CLUSTER),
         };
         Self {
             dimension,
@@ -49,13 +49,14 @@ impl Points {
         }
     }
 
-    /// The nodes u/m for u in {1, …, m}ᵈ, last axis fastest: 0 is left out, 1 is in.
+    /// Returns the nodes u/m for u in {1, …, m}ᵈ, with the last axis varying fastest. They include
+    /// 1 but not 0.
     pub(crate) fn nodes(per_axis: usize, dimension: usize) -> Self {
         let count = per_axis.pow(dimension as u32);
-        let coordinate = |place: usize| {
-            let (node, axis) = (place / dimension, place % dimension);
-            let slower = per_axis.pow((dimension - 1 - axis) as u32);
-            (node / slower % per_axis + 1) as f64 / per_axis as f64
+        let coordinate = |index: usize| {
+            let (node, axis) = (index / dimension, index % dimension);
+            let stride = per_axis.pow((dimension - 1 - axis) as u32);
+            (node / stride % per_axis + 1) as f64 / per_axis as f64
         };
         Self {
             dimension,
@@ -63,23 +64,23 @@ impl Points {
         }
     }
 
-    /// The points at these places.
-    pub(crate) fn select(&self, places: impl Iterator<Item = usize>) -> Self {
+    /// Returns the points at the given indices.
+    pub(crate) fn select(&self, indices: impl Iterator<Item = usize>) -> Self {
         Self {
             dimension: self.dimension,
-            coordinates: places.flat_map(|place| self.get(place)).copied().collect(),
+            coordinates: indices.flat_map(|index| self.get(index)).copied().collect(),
         }
     }
 
-    /// A coreset: the points nearest to each node u/m as one, their mean, with their weight,
-    /// which must be positive. Takes memory for (m + 1)ᵈ nodes.
+    /// Returns a coreset that merges the points nearest to each node u/m into their weighted mean.
+    /// The weights must be positive. Allocates (m + 1)ᵈ cells.
     pub fn merged(&self, weights: &[f64], per_axis: usize) -> (Self, Vec<f64>) {
         let width = self.dimension;
-        // For every node from 0 on, last axis fastest: the weight, then the weighted sum.
+        // Each cell holds its total weight and then its weighted sum. The last axis varies fastest.
         let mut cells = vec![0.0; (per_axis + 1).pow(width as u32) * (width + 1)];
         for (x, weight) in self.iter().zip(weights) {
             let nearest = x.iter().map(|x| (x * per_axis as f64).round() as usize);
-            let node = nearest.fold(0, |node, place| node * (per_axis + 1) + place);
+            let node = nearest.fold(0, |node, index| node * (per_axis + 1) + index);
             let cell = &mut cells[node * (width + 1)..][..=width];
             cell[0] += weight;
             axpy(*weight, x, &mut cell[1..]);
@@ -93,27 +94,27 @@ impl Points {
         (merged, filled().map(|cell| cell[0]).collect())
     }
 
-    /// How many there are.
+    /// Returns the number of points.
     pub const fn count(&self) -> usize {
         self.coordinates.len() / self.dimension
     }
 
-    /// Their number of coordinates: d.
+    /// Returns the dimension d.
     pub const fn dimension(&self) -> usize {
         self.dimension
     }
 
-    /// One point.
-    pub fn get(&self, place: usize) -> &[f64] {
-        &self.coordinates[place * self.dimension..(place + 1) * self.dimension]
+    /// Returns one point.
+    pub fn get(&self, index: usize) -> &[f64] {
+        &self.coordinates[index * self.dimension..(index + 1) * self.dimension]
     }
 
-    /// All points in order.
+    /// Iterates over the points in order.
     pub fn iter(&self) -> impl ExactSizeIterator<Item = &[f64]> {
         self.coordinates.chunks_exact(self.dimension)
     }
 
-    /// The weights of a plain mean.
+    /// Returns uniform weights that sum to 1.
     pub fn equal_weights(&self) -> Vec<f64> {
         vec![1.0 / self.count() as f64; self.count()]
     }

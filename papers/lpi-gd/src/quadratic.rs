@@ -1,5 +1,5 @@
-//! Quadratics in one dimension of data, where everything has a closed form: what interpolation and
-//! noise do to descent.
+//! Quadratics on one-dimensional data, where closed forms show the effects of interpolation and
+//! noise on descent.
 
 use harness_cell::ranges::{AtLeastOne, BoundedInt, OpenFraction};
 use harness_cell::{AxisError, CellContext, CellError, CellResult, Experiment, Outcome};
@@ -16,22 +16,22 @@ use crate::interpolation::Grid;
 use crate::methods::{Method, Rule};
 use crate::points::Points;
 
-/// Number of parameters: p.
+/// The number of parameters p.
 const PARAMETERS: usize = 20;
 
-/// f(x; θ) = ½ Σ λ_j θ_j² − Σ b_j(x) θ_j with b_j = √λ_j (1 + ½ cos(w_j x + φ_j)); its sum over
-/// weights with total 1, as λ_j and Σ_i w_i b_j(x_i).
+/// A weighted mean of f(x; θ) = ½ Σ λ_j θ_j² − Σ b_j(x) θ_j with b_j = √λ_j (1 + ½ cos(w_j x +
+/// φ_j)), stored as the pairs (λ_j, Σ_i w_i b_j(x_i)).
 #[derive(Clone, Debug)]
 pub struct Quadratic(pub Vec<(f64, f64)>);
 
-/// λ_1 to λ_p at equal ratios from 1/σ to 1.
+/// Returns curvatures λ_1, …, λ_p spaced geometrically from 1/σ to 1.
 pub fn curvatures(condition: f64, count: usize) -> Vec<f64> {
     let curvature = |j: usize| pow(condition, j as f64 / (count - 1) as f64 - 1.0);
     (0..count).map(curvature).collect()
 }
 
 impl Quadratic {
-    /// The sum over weighted points.
+    /// Creates the weighted mean over the given points.
     pub fn new(field: &Field, condition: f64, points: &Points, weights: &[f64]) -> Self {
         let curvatures = curvatures(condition, field.components()).into_iter();
         let term = |(lambda, w): (f64, f64)| (lambda, lambda.sqrt() * (1.0 + 0.5 * w));
@@ -39,32 +39,32 @@ impl Quadratic {
         Self(terms.map(term).collect())
     }
 
-    /// out ← the gradient at θ.
+    /// Writes the gradient at θ to `out`.
     pub fn gradient(&self, theta: &[f64], out: &mut [f64]) {
         for ((out, theta), (lambda, b)) in out.iter_mut().zip(theta).zip(&self.0) {
             *out = lambda * theta - b;
         }
     }
 
-    /// θ*.
+    /// Returns the minimiser θ*.
     pub fn minimiser(&self) -> Vec<f64> {
         self.0.iter().map(|(lambda, b)| b / lambda).collect()
     }
 
-    /// F(θ) − F*.
+    /// Returns the suboptimality F(θ) − F*.
     pub fn excess(&self, theta: &[f64]) -> f64 {
         let terms = self.0.iter().zip(theta);
-        let apart = terms.map(|((lambda, b), t)| (lambda, t - b / lambda));
-        0.5 * apart.map(|(lambda, t)| lambda * t * t).sum::<f64>()
+        let difference = terms.map(|((lambda, b), t)| (lambda, t - b / lambda));
+        0.5 * difference.map(|(lambda, t)| lambda * t * t).sum::<f64>()
     }
 
-    /// A method with L = 1 and μ = 1/σ.
+    /// Creates an optimiser with L = 1 and μ = 1/σ.
     pub fn method(&self, rule: Rule) -> Method {
         Method::new(rule, [1.0, self.0[0].0], self.0.len())
     }
 }
 
-/// What is drawn for a cell.
+/// A random problem instance.
 struct Drawn {
     field: Field,
     points: Points,
@@ -93,17 +93,17 @@ impl Drawn {
     }
 }
 
-/// What is wrong with the gradients.
+/// The source of error in the gradients.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum Fault {
-    /// Interpolation: a fixed function of θ.
+    /// Interpolation error, which is a fixed function of θ.
     Interpolation,
-    /// N(0, 10⁻⁶) in every coordinate, drawn anew at every step.
+    /// Independent N(0, 10⁻⁶) noise in every coordinate and step.
     Noise,
 }
 
-/// Identities of descent on a quadratic whose gradients are interpolated.
+/// Checks closed-form properties of descent on a quadratic with inexact gradients.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Descent {
@@ -112,7 +112,7 @@ pub(crate) struct Descent {
     per_axis: PerAxis,
     degree: Degree,
     fault: Fault,
-    /// Steps of the runs whose floors are compared.
+    /// The length of the runs whose error floors are compared.
     steps: AtLeastOne,
 }
 
@@ -144,11 +144,11 @@ impl Experiment for Descent {
         let mut steps = [0.0; 3];
         for (steps, rule) in steps.iter_mut().zip([Rule::Gd, Rule::Agd, Rule::Stm]) {
             let mut method = mean.method(rule);
-            let most = (20.0 * sigma) as u64;
-            while method.steps < most && advance(&mut method)? > 1e-6 * first {}
+            let max_steps = (20.0 * sigma) as u64;
+            while method.steps < max_steps && advance(&mut method)? > 1e-6 * first {}
             *steps = method.steps as f64;
         }
-        // Where a method is after so many steps, and the sum of its gaps over their second half.
+        // Returns the final iterate and the summed suboptimality over the second half of a run.
         let mut run = |rule, steps: f64| -> Result<(Vec<f64>, f64), CellError> {
             let (mut method, mut sum) = (mean.method(rule), 0.0);
             while (method.steps as f64) < steps {
@@ -160,7 +160,7 @@ impl Experiment for Descent {
         };
         let (plain, _) = run(Rule::Gd, 30.0 * sigma)?;
         let (fast, _) = run(Rule::Agd, 60.0 * sigma.sqrt())?;
-        let apart: Vec<f64> = plain.iter().zip(&fast).map(|(x, y)| x - y).collect();
+        let difference: Vec<f64> = plain.iter().zip(&fast).map(|(x, y)| x - y).collect();
         let limit = surrogate.minimiser();
         let mut gradient = vec![0.0; PARAMETERS];
         mean.gradient(&limit, &mut gradient);
@@ -174,9 +174,12 @@ impl Experiment for Descent {
             ("agd", agd),
             ("stm", stm),
             ("speed-up", gd / agd.max(stm)),
-            ("apart", norm(&apart) / norm(&limit)),
+            ("apart", norm(&difference) / norm(&limit)),
             ("floor-over-bound", mean.excess(&limit) / bound),
-            ("fold", fold(mean, first) * -2.0 * log1p(-1.0 / sigma)),
+            (
+                "fold",
+                e_folding_steps(mean, first) * -2.0 * log1p(-1.0 / sigma),
+            ),
             ("amplified", amplified),
             ("relative-amplified", amplified / exact),
         ])?;
@@ -184,22 +187,23 @@ impl Experiment for Descent {
     }
 }
 
-/// Steps of gradient descent that divide the gap by e, from 1e-6 to 1e-10 of the first. One step
-/// leaves (1 − 1/σ)² of the slowest coordinate's part.
-fn fold(mean: &Quadratic, first: f64) -> f64 {
+/// Returns the steps that gradient descent needs to reduce the suboptimality by a factor of e,
+/// measured between 1e-6 and 1e-10 of its initial value. One step multiplies the slowest
+/// coordinate's contribution by (1 − 1/σ)².
+fn e_folding_steps(mean: &Quadratic, first: f64) -> f64 {
     let mut method = mean.method(Rule::Gd);
-    let mut to = |share: f64| {
-        while mean.excess(method.iterate()) > share * first {
+    let mut steps_to = |fraction: f64| {
+        while mean.excess(method.iterate()) > fraction * first {
             method.step(|theta, out| mean.gradient(theta, out));
         }
         method.steps as f64
     };
-    let early = to(1e-6);
-    (to(1e-10) - early) / log(1e4)
+    let early = steps_to(1e-6);
+    (steps_to(1e-10) - early) / log(1e4)
 }
 
-/// The floor of accelerated over that of plain gradient descent under independent noise: for every
-/// curvature λ the variance of an AR(2) over that of an AR(1) process; L = 1.
+/// Returns the ratio of the noise floors of accelerated and plain gradient descent, for independent
+/// noise and L = 1. Each curvature λ contributes the variance of an AR(2) or an AR(1) process.
 pub fn amplification(curvatures: &[f64]) -> f64 {
     let root = (1.0 / curvatures[0]).sqrt();
     let beta = (root - 1.0) / (root + 1.0);
@@ -212,21 +216,21 @@ pub fn amplification(curvatures: &[f64]) -> f64 {
     curvatures.iter().map(fast).sum::<f64>() / curvatures.iter().map(plain).sum::<f64>()
 }
 
-/// Is the m that theory asks for enough?
+/// Checks that the m given by the theory reaches the target.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Priori {
     samples: Samples,
     condition: Condition,
     degree: BoundedInt<1, 4>,
-    /// ε as a share of Δ₀.
+    /// The target ε as a fraction of Δ₀.
     target: OpenFraction,
 }
 
 impl Experiment for Priori {
     fn validate(&self) -> Result<(), AxisError> {
-        let refused = || AxisError::invalid("target", "it is below 1e-12");
-        (*self.target >= 1e-12).then_some(()).ok_or_else(refused)
+        let too_small = || AxisError::invalid("target", "it is below 1e-12");
+        (*self.target >= 1e-12).then_some(()).ok_or_else(too_small)
     }
 
     fn run(&self, cell: &CellContext<'_>) -> CellResult {

@@ -1,4 +1,4 @@
-//! How many oracle calls each method needs.
+//! The number of oracle calls that each method needs.
 
 use std::iter::successors;
 
@@ -17,8 +17,8 @@ use crate::points::Points;
 use crate::stochastic::{UNTUNED, checkpoints};
 use crate::weights::Given;
 
-/// The methods. `lpi-`: with interpolated gradients; `subset-`: on as many random points; `coreset-`:
-/// on the means of the data around the nodes.
+/// The methods. The prefix `lpi-` means interpolated gradients, `subset-` a random subset of the
+/// same size as the grid, and `coreset-` the means of the data around the nodes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum Name {
@@ -36,7 +36,7 @@ enum Name {
     CoresetAgd,
 }
 
-/// The fewer terms that stand in the place of the data.
+/// The smaller set of points that replaces the data.
 #[derive(Clone, Copy)]
 enum Terms {
     Nodes,
@@ -45,8 +45,8 @@ enum Terms {
 }
 
 impl Name {
-    /// What it does on fewer terms than there are data, and which these are.
-    const fn on_fewer(self) -> Option<(Rule, Terms)> {
+    /// Returns the update rule and the replacement points, if the method does not use all data.
+    const fn on_surrogate(self) -> Option<(Rule, Terms)> {
         match self {
             Self::LpiGd => Some((Rule::Gd, Terms::Nodes)),
             Self::LpiAgd => Some((Rule::Agd, Terms::Nodes)),
@@ -60,19 +60,19 @@ impl Name {
     }
 }
 
-/// How m is chosen.
+/// The rule for choosing m.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum Choice {
     /// From ε alone: m = ⌈κ ε^(−⅛)⌉.
     #[default]
     Rule,
-    /// In hindsight, as the step sizes of the rivals are: the coarsest grid up to that of the rule
-    /// whose floor is at most ε/2. Each has a seventh more nodes along an axis than the one before.
+    /// Tuned in hindsight, like the baselines' step sizes: the coarsest grid with a floor of at
+    /// most ε/2, up to the grid of the rule. Successive candidates differ by a seventh in m.
     Tuned,
 }
 
-/// Oracle calls of one method to one accuracy.
+/// Measures the oracle calls that one method needs to reach one accuracy.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Race {
@@ -80,17 +80,17 @@ pub(crate) struct Race {
     loss: Loss,
     data: Data,
     samples: Samples,
-    /// ε.
+    /// The target accuracy ε.
     target: Positive,
-    /// Whether ε is a share of Δ₀.
+    /// Whether ε is a fraction of Δ₀.
     #[serde(default)]
     relative: bool,
-    /// κ of m = ⌈κ ε^(−⅛)⌉.
+    /// The factor κ in m = ⌈κ ε^(−⅛)⌉.
     grid_factor: Positive,
     #[serde(default)]
     grid: Choice,
     degree: Degree,
-    /// The σ that momentum is made for, if it is another.
+    /// The condition number that sets the momentum, if it differs from the true one.
     momentum_for: Option<Condition>,
 }
 
@@ -101,8 +101,8 @@ impl Race {
         grid("grid-factor", per_axis, dimension, self.degree)
     }
 
-    /// The nodes of the grid with m of them along an axis, or at most as many other points, with
-    /// their weights.
+    /// Returns the weighted nodes of the grid with m nodes per axis, or at most as many other
+    /// weighted points.
     fn terms(
         &self,
         (terms, per_axis): (Terms, usize),
@@ -131,7 +131,7 @@ impl Race {
         })
     }
 
-    /// The terms on the grid that the axis `grid` asks for.
+    /// Returns the weighted points for the m that the axis `grid` selects.
     fn chosen(
         &self,
         terms: Terms,
@@ -157,8 +157,9 @@ impl Race {
         self.terms((terms, finest), instance, cell)
     }
 
-    /// Calls on fewer terms than there are data; the number of these, and the gap that they leave.
-    fn on_fewer(
+    /// Runs a method on replacement points. Returns its oracle calls, the number of points and
+    /// their error floor.
+    fn on_surrogate(
         &self,
         (rule, terms): (Rule, Terms),
         (instance, target): (&Instance, f64),
@@ -167,7 +168,8 @@ impl Race {
         let (points, weights) = self.chosen(terms, (instance, target), cell)?;
         let (sum, floor) = instance.surrogate(&points, &weights);
         let terms = points.count() as u64;
-        // A run may pass below ε on its way to a floor above it.
+        // A run can dip below ε before it settles at a higher floor, which must not count as
+        // success.
         if floor > 0.5 * target {
             return Ok((None, terms, floor));
         }
@@ -181,7 +183,7 @@ impl Race {
 
 impl Experiment for Race {
     fn validate(&self) -> Result<(), AxisError> {
-        if self.momentum_for.is_some() && self.method.on_fewer().is_none() {
+        if self.momentum_for.is_some() && self.method.on_surrogate().is_none() {
             let message = "only for methods on a grid or on random points";
             return Err(AxisError::invalid("momentum-for", message));
         }
@@ -192,15 +194,15 @@ impl Experiment for Race {
         let instance = &*cell.shared::<Setting>()?;
         let target = *self.target * if self.relative { instance.first } else { 1.0 };
         let all = instance.weights.len() as u64;
-        let (calls, terms, floor) = match (self.method.on_fewer(), self.method) {
-            (Some(method), _) => self.on_fewer(method, (instance, target), cell)?,
+        let (calls, terms, floor) = match (self.method.on_surrogate(), self.method) {
+            (Some(method), _) => self.on_surrogate(method, (instance, target), cell)?,
             (_, Name::Sgd) => (instance.sgd_to(target, cell)?, 1, 0.0),
             (_, Name::Svrg) => (instance.svrg(target, cell)?, 1, 0.0),
             (_, Name::Agd) => (instance.exact(Rule::Agd, target, cell)?, all, 0.0),
             (_, Name::Stm) => (instance.exact(Rule::Stm, target, cell)?, all, 0.0),
             _ => (instance.exact(Rule::Gd, target, cell)?, all, 0.0),
         };
-        // SGD that has not arrived needs more calls than it was given.
+        // If SGD did not converge, its budget is a lower bound on the calls that it needs.
         let given = checkpoints(instance.budget).last().unwrap_or(0);
         let spent = calls.or((self.method == Name::Sgd).then_some(given));
         let [calls, spent] =
@@ -216,11 +218,11 @@ impl Experiment for Race {
     }
 }
 
-/// How fast does the gap of SGD fall?
+/// Measures the suboptimality of SGD against its oracle calls.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Stochastic {
-    /// Step size 1/L and the last iterate in place of the best schedule.
+    /// Whether to use the last iterate with step size 1/L instead of the best schedule.
     #[serde(default)]
     untuned: bool,
 }

@@ -1,4 +1,5 @@
-//! Many small losses on the same data, each with a component of a field of known smoothness.
+//! Many small losses on the same data, each defined by one component of a field of known
+//! smoothness.
 
 use harness_cell::ranges::{BoundedInt, Positive};
 use harness_cell::{AxisError, CellError, Setup, Shared};
@@ -12,7 +13,7 @@ use crate::grids::{Dimension, Smoothed};
 use crate::instance::{Condition, Samples};
 use crate::points::Points;
 
-/// The kinds of loss.
+/// The kind of loss.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum Kind {
@@ -20,18 +21,18 @@ enum Kind {
     Quadratics,
 }
 
-/// What tasks are made from.
+/// The axes that define a set of tasks.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) struct Family {
     loss: Kind,
-    /// p, even.
+    /// The number of parameters p, which must be even.
     parameters: BoundedInt<2, 10_000>,
     condition: Condition,
-    /// η; from 4 on smooth to every order.
+    /// The Hölder order η. Values from 4 on give an infinitely smooth field.
     smoothness: Positive,
     dimension: Dimension,
-    /// 0 for uniform data.
+    /// The number of clusters; 0 for uniform data.
     clusters: BoundedInt<0, 1000>,
     samples: Samples,
 }
@@ -42,9 +43,9 @@ impl Shared for Family {
     type Made = Tasks;
 
     fn validate(&self) -> Result<(), AxisError> {
-        let refused = || AxisError::invalid("parameters", "it is not even");
+        let error = || AxisError::invalid("parameters", "it is not even");
         let is_even = self.parameters.is_multiple_of(2);
-        is_even.then_some(()).ok_or_else(refused)
+        is_even.then_some(()).ok_or_else(error)
     }
 
     fn make(&self, setup: &Setup<'_, '_>) -> Result<Tasks, CellError> {
@@ -66,7 +67,7 @@ impl Shared for Family {
     }
 }
 
-/// Losses with their data.
+/// A set of losses with their data.
 #[derive(Clone, Debug)]
 pub struct Tasks {
     field: Field,
@@ -77,13 +78,14 @@ pub struct Tasks {
 
 #[derive(Clone, Debug)]
 enum Model {
-    /// Curvatures, and Σ_i w_i W(x_i).
+    /// The curvatures, and Σ_i w_i W(x_i).
     Quadratics(Vec<f64>, Vec<f64>),
     Classifiers(Sums, Best),
 }
 
 impl Tasks {
-    /// f_j = ½ λ_j θ² − (1 + ½W_j(x)) θ, where λ_j is 1/σ for the first half and 1 for the second.
+    /// Creates the losses f_j = ½ λ_j θ² − (1 + ½W_j(x)) θ, where λ_j is 1/σ for the first half and
+    /// 1 for the second.
     pub fn quadratics(field: Field, condition: f64, points: Points) -> Self {
         let (count, weights) = (field.components(), points.equal_weights());
         let curvature = |j| if 2 * j < count { 1.0 / condition } else { 1.0 };
@@ -96,8 +98,9 @@ impl Tasks {
         }
     }
 
-    /// f_t = ln(1 + eᶻ) − q_t z + (μ/2)(a² + b²) with z = a + bs, s = 2·mean(x) − 1, the label
-    /// q_t = logistic(W_t(x)) and μ = ½/(σ − 1). `None` where no minimiser is found.
+    /// Creates the losses f_t = ln(1 + eᶻ) − q_t z + (μ/2)(a² + b²) with z = a + bs, s = 2·mean(x)
+    /// − 1, the label q_t = logistic(W_t(x)) and μ = ½/(σ − 1). Returns `None` if no minimiser is
+    /// found.
     pub fn classifiers(field: Field, condition: f64, points: Points) -> Option<Self> {
         let weights = points.equal_weights();
         let sums = Sums::new(&field, 0.5 / (condition - 1.0), &points, &weights);
@@ -150,18 +153,19 @@ impl Smoothed for Tasks {
     }
 }
 
-/// Weighted sums of classifiers' losses.
+/// The weighted sums of the classifiers' losses.
 #[derive(Clone, Debug)]
 struct Sums {
-    /// μ.
+    /// The strong convexity μ.
     convexity: f64,
-    /// s and the weight of every point.
+    /// The feature s and the weight of each point.
     points: Vec<[f64; 2]>,
-    /// Σ w q and Σ w q s of every task.
+    /// Σ w q and Σ w q s of each task.
     labels: Vec<[f64; 2]>,
 }
 
-/// The minimisers of all tasks, with what the gaps of other points are made of.
+/// The minimisers of all tasks, with the terms needed to evaluate the suboptimality of other
+/// points.
 #[derive(Clone, Debug)]
 struct Best {
     /// a and b.
@@ -172,27 +176,27 @@ struct Best {
     series: Vec<[f64; TERMS]>,
 }
 
-/// The last order of Taylor's series.
+/// The order of the Taylor expansion.
 const ORDER: usize = 4;
-/// Its terms in two variables from order 2 on.
+/// The number of its terms in two variables, from order 2 on.
 const TERMS: usize = (ORDER + 1) * (ORDER + 2) / 2 - 3;
-/// Where a and b are no further away in all, the orders left out are below 1e-4 of the sum.
-const REACH: f64 = 0.2;
+/// For |Δa| + |Δb| up to this radius, the omitted orders are below 1e-4 of the sum.
+const TAYLOR_RADIUS: f64 = 0.2;
 
-/// The coefficients of Δaᵏ⁻ʲ Δbʲ in ln(1 + eᶻ) for z = a + bs, by order k and by j.
+/// Returns the coefficients of Δaᵏ⁻ʲ Δbʲ in ln(1 + eᶻ) for z = a + bs, ordered by k and then j.
 #[inline(always)]
 fn series(z: f64, s: f64) -> [f64; TERMS] {
     let p = sigmoid(z);
     let (second, odd) = (p * (1.0 - p), 1.0 - 2.0 * p);
     let derivatives = [second, second * odd, second * (1.0 - 6.0 * second)];
-    let (mut terms, mut place, mut factorial) = ([0.0; TERMS], 0, 1.0);
+    let (mut terms, mut index, mut factorial) = ([0.0; TERMS], 0, 1.0);
     for (order, derivative) in (2..=ORDER).zip(derivatives) {
         factorial *= order as f64;
         let mut term = derivative / factorial;
         for j in 0..=order {
-            terms[place] = term;
+            terms[index] = term;
             term *= s * (order - j) as f64 / (j + 1) as f64;
-            place += 1;
+            index += 1;
         }
     }
     terms
@@ -224,7 +228,7 @@ impl Sums {
         }
     }
 
-    /// Σ w `term(z, s)` of every task at its a and b.
+    /// Returns Σ w `term(z, s)` for each task at its parameters (a, b).
     fn fold<const N: usize>(
         &self,
         at: &[[f64; 2]],
@@ -259,10 +263,10 @@ impl Sums {
         sums
     }
 
-    /// Newton's method for all tasks; `None` where one of them is not convex.
+    /// Minimises all tasks by Newton's method. Returns `None` if a task is not convex.
     fn minimiser(&self, mut at: Vec<[f64; 2]>) -> Option<Vec<[f64; 2]>> {
         let convexity = self.convexity;
-        // From a start that is near, two steps are enough.
+        // Two iterations suffice from a nearby start.
         for _ in 0..50 {
             let moments = self.fold(&at, |z, s| {
                 let p = sigmoid(z);
@@ -283,7 +287,7 @@ impl Sums {
                 (*a, *b) = (*a - step_a, *b - step_b);
                 longest = longest.max(step_a.abs() + step_b.abs());
             }
-            // What is left is of the order of its square.
+            // The remaining error is of the order of the squared step.
             if longest < 1e-8 {
                 return Some(at);
             }
@@ -291,12 +295,16 @@ impl Sums {
         None
     }
 
-    /// Σ_t F_t − F_t*: by Taylor's series, or as a difference of values where a task is too far away.
+    /// Returns Σ_t F_t − F_t*, from the Taylor expansion if every task is near its minimiser and as
+    /// a difference of values otherwise.
     fn excess(&self, best: &Best, at: &[[f64; 2]]) -> f64 {
         let convexity = self.convexity;
-        let apart = best.point.iter().zip(at);
-        let apart: Vec<[f64; 2]> = apart.map(|([a, b], [c, d])| [c - a, d - b]).collect();
-        if apart.iter().all(|[a, b]| a.abs() + b.abs() <= REACH) {
+        let offsets = best.point.iter().zip(at);
+        let offsets: Vec<[f64; 2]> = offsets.map(|([a, b], [c, d])| [c - a, d - b]).collect();
+        if offsets
+            .iter()
+            .all(|[a, b]| a.abs() + b.abs() <= TAYLOR_RADIUS)
+        {
             let excess = |([a, b], series): (&[f64; 2], &[f64; TERMS])| {
                 let [powers_a, powers_b] = [a, b].map(|x| {
                     let mut powers = [1.0; ORDER + 1];
@@ -310,11 +318,11 @@ impl Sums {
                 let terms = terms.map(|((i, j), term)| term * powers_a[i] * powers_b[j]);
                 0.5 * convexity * (a * a + b * b) + terms.sum::<f64>()
             };
-            return apart.iter().zip(&best.series).map(excess).sum();
+            return offsets.iter().zip(&best.series).map(excess).sum();
         }
         let values = self.fold(at, |z, _| [softplus(z)]);
         let mut sum = 0.0;
-        for (task, [a, b]) in apart.iter().enumerate() {
+        for (task, [a, b]) in offsets.iter().enumerate() {
             let ([a0, b0], [q, qs]) = (best.point[task], self.labels[task]);
             let regulariser = a * (a + 2.0 * a0) + b * (b + 2.0 * b0);
             let linear = 0.5 * convexity * regulariser - q * a - qs * b;

@@ -1,4 +1,4 @@
-//! The weights of the nodes, which depend on the data alone and so are computed once for a grid.
+//! A cache of the nodes' weights, which depend only on the data and the grid.
 
 use std::sync::{Mutex, PoisonError};
 
@@ -10,24 +10,24 @@ use crate::instance::Samples;
 use crate::interpolation::Grid;
 use crate::points::Points;
 
-/// The weights of the grids so far, for one set of data.
+/// The weights of each grid used so far, for one dataset.
 #[derive(Debug, Default)]
 pub(crate) struct Weights(Mutex<Vec<(Grid, Vec<f64>)>>);
 
 impl Weights {
-    /// The weights ω of the nodes of a grid.
-    pub(crate) fn of(&self, grid: &Grid, points: &Points, shares: &[f64]) -> Vec<f64> {
-        let known = &mut *self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        let place = known.iter().position(|(other, _)| other == grid);
-        let place = place.unwrap_or_else(|| {
-            known.push((*grid, grid.mean_weights(points, shares)));
-            known.len() - 1
+    /// Returns the weights ω of a grid's nodes.
+    pub(crate) fn of(&self, grid: &Grid, points: &Points, point_weights: &[f64]) -> Vec<f64> {
+        let cache = &mut *self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let index = cache.iter().position(|(other, _)| other == grid);
+        let index = index.unwrap_or_else(|| {
+            cache.push((*grid, grid.mean_weights(points, point_weights)));
+            cache.len() - 1
         });
-        known[place].1.clone()
+        cache[index].1.clone()
     }
 }
 
-/// Data that are not drawn: all replicates have the same points, and share their weights.
+/// Fixed data: all replicates have the same points, so they share the weights.
 #[derive(Debug, Deserialize)]
 #[expect(dead_code, reason = "the fields tell one set of data from another")]
 pub(crate) struct Given {

@@ -1,4 +1,4 @@
-//! Races: how accurate is the worst node when the time of some steps of plain descent is up?
+//! Comparisons of the worst node's error at equal simulated time.
 
 use std::marker::PhantomData;
 
@@ -13,8 +13,8 @@ use crate::methods::{Descent, PrimalDual, decreasing};
 use crate::network::Graph;
 use crate::problems::LocalFunctions;
 
-/// The worst node's error when the time of some steps of plain descent is up, on the network and the
-/// functions of a set-up.
+/// Measures the worst node's error on the problem `S`. The time budget is that of `descent_steps`
+/// steps of plain decentralised descent.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case", bound = "")]
 pub(crate) struct EqualTime<S> {
@@ -28,13 +28,13 @@ pub(crate) struct EqualTime<S> {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum Method {
-    /// T = M, as large as the time allows.
+    /// T = M, as large as the budget allows.
     Mspd,
-    /// The same or 1, 4 or 16 inner steps, with the best of six factors of η.
+    /// The best of M = T, 1, 4 and 16, and of six factors on η.
     TunedMspd,
-    /// One round and one subgradient in each step, with the best of twelve step sizes.
+    /// One round and one subgradient per step, with the best of twelve step-size schedules.
     Descent,
-    /// The same with one or two Chebyshev gossips, then 1, 4 or 16 local steps, whichever is best.
+    /// Descent with the best of one or two Chebyshev gossips and 1, 4 or 16 local steps.
     ChebyshevDescent,
 }
 
@@ -69,24 +69,25 @@ impl<P: LocalFunctions, S: Shared<Made = (Graph, P)>> Experiment for EqualTime<S
 
 struct Race<'r, 'a, P> {
     problem: &'r P,
-    /// τ.
+    /// The communication delay τ.
     delay: f64,
     time: f64,
     cell: &'r CellContext<'a>,
 }
 
 impl<P: LocalFunctions> Race<'_, '_, P> {
-    /// How many iterations there is time for.
+    /// Returns the number of iterations that fit in the budget.
     fn iterations(&self, rounds: u64, subgradients: u64) -> u64 {
         iterations_within(self.time, rounds as f64 * self.delay + subgradients as f64)
     }
 
-    /// The largest N with N(Kτ + N) within the time.
+    /// Returns the largest N for which N(Kτ + N) fits in the budget.
     fn equal_steps(&self, gossip: &Gossip) -> u64 {
         equal_counts(self.time, gossip.rounds as f64 * self.delay)
     }
 
-    /// T = M = N with the step sizes of the theorem; infinite if there is no time.
+    /// Returns the error of MSPD with T = M = N and the theorem's step sizes, or infinity if no
+    /// iteration fits.
     fn mspd(&self, gossip: &Gossip) -> Result<f64, CellError> {
         let count = self.equal_steps(gossip);
         let mut method = PrimalDual::new(self.problem, gossip, count);
@@ -98,7 +99,8 @@ impl<P: LocalFunctions> Race<'_, '_, P> {
         Ok(if count > 0 { error } else { f64::INFINITY })
     }
 
-    /// The best of several numbers of inner steps and of six step sizes, average or last iterate.
+    /// Returns the lowest error of MSPD over four values of M, six step sizes, and the averaged and
+    /// last iterates.
     fn tuned_mspd(&self, gossip: &Gossip) -> Result<f64, CellError> {
         let mut best = f64::INFINITY;
         for inner in [1, 4, 16, self.equal_steps(gossip).max(1)] {
@@ -116,8 +118,8 @@ impl<P: LocalFunctions> Race<'_, '_, P> {
         Ok(best)
     }
 
-    /// The best of some numbers of local steps and of twelve step sizes, average or last iterate. Half
-    /// of the step sizes fall like 1/√t, the others along a line to 0.
+    /// Returns the lowest error of descent over the given numbers of local steps, twelve schedules,
+    /// and the averaged and last iterates. Six schedules decay like 1/√t and six linearly to 0.
     fn descent(&self, averaging: &Gossip, locals: &[u64]) -> Result<f64, CellError> {
         let mut best = f64::INFINITY;
         for &local in locals {

@@ -1,4 +1,4 @@
-//! The accuracies that MSPD reaches over simulated time: one hard instance for each k.
+//! The accuracy of MSPD against simulated time, with one hard instance for each k.
 
 use harness_cell::ranges::Within;
 use harness_cell::{
@@ -12,31 +12,31 @@ use crate::network::{Family, Graph, Network};
 use crate::problems::LocalFunctions;
 use crate::reaching::{Nodes, Pairs, outer_iterations, thirds};
 
-/// What MSPD needs on a path, which is the same for every delay.
+/// The iteration counts of MSPD on a path, which do not depend on the delay.
 #[derive(Debug, Deserialize)]
 pub(crate) struct Needs {
     nodes: Nodes,
-    /// The last k.
+    /// The largest k.
     pairs: Pairs,
 }
 
-/// What it needs for one instance.
+/// The iteration counts for one instance.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Need {
-    /// `L_ℓ`.
+    /// The local Lipschitz constant `L_ℓ`.
     lipschitz: f64,
-    /// ε.
+    /// The target accuracy ε.
     accuracy: f64,
-    /// T until then.
+    /// The outer iterations T needed to reach ε.
     outer: f64,
-    /// M.
+    /// The inner steps M.
     inner: f64,
 }
 
 impl Shared for Needs {
     const STREAMS: &'static [&'static str] = &["weights"];
 
-    /// The path's gap, the rounds in each outer iteration, and the needs for k = 1, 2, …
+    /// The path's eigengap, the rounds per outer iteration, and the counts for k = 1, 2, …
     type Made = (f64, u64, Vec<Need>);
 
     fn validate(&self) -> Result<(), AxisError> {
@@ -53,11 +53,11 @@ impl Shared for Needs {
             let problem = HardPath::random(nodes, pairs, false, &mut rng);
             let (lipschitz, accuracy) = (problem.local_lipschitz(), problem.accuracy());
             let inner = (lipschitz / accuracy).ceil();
-            let (steps, most) = (inner as u64, 4.0 * inner);
+            let (steps, max_outer) = (inner as u64, 4.0 * inner);
             Ok(Need {
                 lipschitz,
                 accuracy,
-                outer: outer_iterations(&problem, &gossip, steps, accuracy, most, || Ok(()))?,
+                outer: outer_iterations(&problem, &gossip, steps, accuracy, max_outer, || Ok(()))?,
                 inner,
             })
         };
@@ -74,7 +74,7 @@ impl Shared for Needs {
     }
 }
 
-/// The times of these accuracies for one delay.
+/// Measures the time to each accuracy for one delay.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Frontier {
@@ -83,13 +83,13 @@ pub(crate) struct Frontier {
 
 impl Experiment for Frontier {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        // A and B of time = A X² + B Xτ/√γ, between those that were fitted in trials.
+        // The constants of time = A X² + B Xτ/√γ, chosen between the values fitted in pilot runs.
         let (a, b) = (0.95, 0.85);
         let shared = cell.shared::<Needs>()?;
         let (gap, rounds, needs) = &*shared;
         for (pairs, need) in (1..).zip(needs) {
             let time = need.outer * (*rounds as f64 * *self.delay + need.inner);
-            // The ε at which the fitted time is this one.
+            // Solve the fitted model for the ε that it predicts at this time.
             let network = b * *self.delay / gap.sqrt();
             let root = (0.25 * network * network + a * time).sqrt();
             let values = [

@@ -1,4 +1,4 @@
-//! The instance on which every method needs much computation *and* many rounds.
+//! An instance on which every method needs both many subgradients and many communication rounds.
 
 #![expect(
     clippy::inline_always,
@@ -13,28 +13,32 @@ use rand::Rng;
 
 use crate::problems::{LocalFunctions, first_largest, scale};
 
-/// Hard2(n, k) on θ = (x, y), x of 2k + 1 and y of D = 3(4k + 3)(2k + 1) coordinates.
+/// The instance Hard2(n, k) on θ = (x, y), where x has 2k + 1 coordinates and y has D = 3(4k +
+/// 3)(2k + 1).
 ///
-/// `f_i = α w_i C_i(x) + β v_i max_j y_j` with α = β = √½ and c = 1/√(3(4k + 3)); `C_i` is
-/// `3c Σ_j |x_{2j} − x_{2j+1}|` on the first third of the nodes, `3c (Σ_j |x_{2j−1} − x_{2j}| − x_1)`
-/// on the last and 0 between, j = 1…k. The weights w, v have such means that f̄ does not depend on
-/// them. A subgradient shows one coordinate of y; on a path a new coordinate of x takes a transfer
-/// between the outer thirds. So every span method has an error of at least (√2 − 1)/√(2D) at every
-/// node until D subgradients in sequence and (2k − 1)(n/3 + 1) rounds are done.
+/// `f_i = α w_i C_i(x) + β v_i max_j y_j` with α = β = √½ and c = 1/√(3(4k + 3)). With j = 1…k,
+/// `C_i` is `3c Σ_j |x_{2j} − x_{2j+1}|` on the first third of the nodes,
+/// `3c (Σ_j |x_{2j−1} − x_{2j}| − x_1)` on the last third, and 0 in between. The weights w and v
+/// are normalised so that f̄ does not depend on them.
 ///
-/// Without the second part (α = 1, β = 0) the floor before as many rounds is 1/√D.
+/// A subgradient reveals one coordinate of y. On a path, each new coordinate of x needs a message
+/// between the outer thirds. Every method whose iterates lie in the span of its subgradients
+/// therefore has an error of at least (√2 − 1)/√(2D) at every node, until it has used D sequential
+/// subgradients and (2k − 1)(n/3 + 1) rounds.
+///
+/// Without the second term (α = 1, β = 0), the error is at least 1/√D until that many rounds.
 #[derive(Clone, Debug)]
 pub struct HardPath {
     pairs: usize,
-    /// `3cα w_i`, 0 between the outer thirds.
+    /// `3cα w_i`, or 0 for the middle third of the nodes.
     chain: Vec<f64>,
-    /// `β v_i`; empty without the second part.
+    /// `β v_i`; empty if the second term is absent.
     largest: Vec<f64>,
 }
 
 impl HardPath {
-    /// The functions with weights w and v (n each, before they are scaled) for k = `pairs`; v is
-    /// empty for communication alone.
+    /// Creates the instance for k = `pairs` from the unnormalised weights w and v, one per node. An
+    /// empty v omits the second term, so that only communication is hard.
     pub fn new(pairs: usize, mut chain: Vec<f64>, mut largest: Vec<f64>) -> Self {
         let part = if largest.is_empty() {
             1.0
@@ -60,30 +64,37 @@ impl HardPath {
         }
     }
 
-    /// The same with weights from U(0.5, 1.5): w, then v, n draws each.
-    pub fn random(nodes: usize, pairs: usize, alone: bool, rng: &mut impl Rng) -> Self {
+    /// Creates an instance with weights from U(0.5, 1.5). Draws n values for w, then n for v.
+    pub fn random(
+        nodes: usize,
+        pairs: usize,
+        communication_only: bool,
+        rng: &mut impl Rng,
+    ) -> Self {
         let mut draw = |_| uniform(rng, 0.5, 1.5);
         let chain = (0..nodes).map(&mut draw).collect();
-        let largest = (0..if alone { 0 } else { nodes }).map(draw).collect();
+        let largest = (0..if communication_only { 0 } else { nodes })
+            .map(draw)
+            .collect();
         Self::new(pairs, chain, largest)
     }
 
-    /// D, the subgradients in sequence that every span method needs.
+    /// Returns D, the lower bound on the number of sequential subgradients.
     pub const fn least_subgradients(&self) -> usize {
         3 * (4 * self.pairs + 3) * (2 * self.pairs + 1)
     }
 
-    /// (2k − 1)(n/3 + 1), the rounds that every span method needs on a path.
+    /// Returns (2k − 1)(n/3 + 1), the lower bound on the number of rounds on a path.
     pub fn wall(&self) -> u64 {
         ((2 * self.pairs - 1) * (self.nodes() / 3 + 1)) as u64
     }
 
-    /// ε = 0.4/√(2D), below the floor.
+    /// Returns the target accuracy ε = 0.4/√(2D), which lies below the lower bound on the error.
     pub fn accuracy(&self) -> f64 {
         0.4 / (2.0 * self.least_subgradients() as f64).sqrt()
     }
 
-    /// What `C_i` adds to a subgradient at x.
+    /// Writes the subgradient of the term `C_i` at x to `out`.
     #[inline(always)]
     fn chain_subgradient(&self, node: usize, x: &[f64], out: &mut [f64]) {
         out.fill(0.0);
@@ -100,14 +111,14 @@ impl HardPath {
         }
     }
 
-    /// The first coordinate (from 0) of the pairs that a node of an outer third knows.
+    /// Returns the zero-based coordinate at which a node's coordinate pairs start.
     #[inline(always)]
     fn first_pair(&self, node: usize) -> usize {
         usize::from(node < self.nodes() / 3)
     }
 }
 
-/// c.
+/// Returns the constant c.
 fn unit(pairs: usize) -> f64 {
     1.0 / (3.0 * (4 * pairs + 3) as f64).sqrt()
 }
@@ -118,8 +129,8 @@ impl LocalFunctions for HardPath {
     }
 
     fn dimension(&self) -> usize {
-        let known = 2 * self.pairs + 1;
-        known + usize::from(!self.largest.is_empty()) * self.least_subgradients()
+        let chain_length = 2 * self.pairs + 1;
+        chain_length + usize::from(!self.largest.is_empty()) * self.least_subgradients()
     }
 
     #[inline(always)]
@@ -145,7 +156,7 @@ impl LocalFunctions for HardPath {
         }
     }
 
-    /// One coordinate of y feels the subgradient; the others are spared it.
+    /// Uses the sparsity of the subgradient: only one of its y coordinates is non-zero.
     #[inline(always)]
     fn approach(
         &self,
@@ -153,28 +164,28 @@ impl LocalFunctions for HardPath {
         x: &mut [f64],
         anchor: &[f64],
         [old, new]: [f64; 2],
-        share: f64,
+        step_size: f64,
         work: &mut [f64],
     ) {
-        let known = 2 * self.pairs + 1;
-        let step = |x: f64, c: f64, g: f64| old * x + new * (c - share * g);
-        let ((x, y), (c, anchor)) = (x.split_at_mut(known), anchor.split_at(known));
-        self.chain_subgradient(node, x, &mut work[..known]);
+        let chain_length = 2 * self.pairs + 1;
+        let step = |x: f64, c: f64, g: f64| old * x + new * (c - step_size * g);
+        let ((x, y), (c, anchor)) = (x.split_at_mut(chain_length), anchor.split_at(chain_length));
+        self.chain_subgradient(node, x, &mut work[..chain_length]);
         for ((x, c), g) in x.iter_mut().zip(c).zip(work) {
             *x = step(*x, *c, *g);
         }
         let Some(weight) = self.largest.get(node) else {
             return;
         };
-        let place = first_largest(y).0;
-        let moved = step(y[place], anchor[place], *weight);
+        let index = first_largest(y).0;
+        let updated = step(y[index], anchor[index], *weight);
         for (y, c) in y.iter_mut().zip(anchor) {
             *y = old * *y + new * c;
         }
-        y[place] = moved;
+        y[index] = updated;
     }
 
-    /// Only one coordinate of y moves.
+    /// Updates only the one y coordinate whose subgradient is non-zero.
     #[inline(always)]
     fn descend(&self, node: usize, x: &mut [f64], size: f64, work: &mut [f64]) {
         let (x, y) = x.split_at_mut(2 * self.pairs + 1);

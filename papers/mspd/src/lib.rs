@@ -37,7 +37,7 @@ use crate::hinge::RealData;
 use crate::medians::Medians;
 use crate::reaching::Hard;
 
-/// The paper as the harness runs it.
+/// The paper's manifest and experiments.
 pub static PAPER: Paper = Paper {
     slug: "mspd",
     manifest: include_str!("../paper.toml"),

@@ -1,4 +1,4 @@
-//! Random medians on any network, and what the network costs at equal work.
+//! Random weighted-median problems, and the effect of the graph at equal computation.
 
 use harness_cell::ranges::BoundedInt;
 use harness_cell::{
@@ -11,7 +11,7 @@ use crate::methods::PrimalDual;
 use crate::network::{Graph, Network};
 use crate::problems::{LocalFunctions, Median};
 
-/// A network with random medians on it.
+/// A graph with a random weighted-median problem.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) struct Medians {
@@ -50,7 +50,7 @@ impl Shared for Medians {
     }
 }
 
-/// Errors after N² subgradients of every node.
+/// Measures the errors after N² subgradients per node.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct EqualWork {
@@ -63,11 +63,11 @@ pub(crate) struct EqualWork {
 enum Variant {
     /// T = M = N with Chebyshev gossip.
     Mspd,
-    /// The same with the dual step of a public re-implementation.
+    /// The same, with the dual step size of a public reimplementation.
     MisprintedStep,
     /// T = M = N with plain gossip.
     SingleStep,
-    /// T = N/√γ, M = N√γ with plain gossip.
+    /// T = N/√γ and M = N√γ with plain gossip: the journal's schedule.
     Balanced,
 }
 

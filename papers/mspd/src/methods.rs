@@ -13,61 +13,61 @@ use crate::method::iterates::project;
 use crate::method::primal_dual::{State, Steps, inner_weights};
 use crate::problems::LocalFunctions;
 
-/// Suboptimalities f̄ − f* of one state.
+/// The suboptimalities f̄ − f* of one state.
 #[derive(Clone, Copy, Debug)]
 pub struct Errors {
-    /// At the mean over nodes: the quantity of Theorem 4.
+    /// The error at the mean over nodes, which Theorem 4 bounds.
     pub mean: f64,
-    /// At the worst node.
+    /// The error at the worst node.
     pub worst: f64,
-    /// At the best node.
+    /// The error at the best node.
     pub best: f64,
 }
 
 impl Iterates {
-    /// Errors of the last iterate.
+    /// Returns the errors of the last iterate.
     pub fn last_errors(&self, problem: &impl LocalFunctions) -> Errors {
         errors(problem, &self.last, 1.0)
     }
 
-    /// Whether the averages of all nodes are within an accuracy.
+    /// Returns whether every node's average has an error of at most `accuracy`.
     pub fn are_within(&self, accuracy: f64, problem: &impl LocalFunctions) -> bool {
         within(problem, &self.sum, 1.0 / self.count.max(1) as f64, accuracy)
     }
 
-    /// Errors of the nodes' averages; of the start before the first step.
+    /// Returns the errors of the nodes' averages, or of the starting point before the first step.
     pub fn errors(&self, problem: &impl LocalFunctions) -> Errors {
         errors(problem, &self.sum, 1.0 / self.count.max(1) as f64)
     }
 
-    /// The error of the worst node, average or last iterate, whichever is better.
+    /// Returns the worst node's error, for the better of the average and the last iterate.
     pub fn error(&self, problem: &impl LocalFunctions) -> f64 {
         let average = self.errors(problem).worst;
         average.min(self.last_errors(problem).worst)
     }
 }
 
-/// Whether all rows of factor × state are within an accuracy.
+/// Returns whether every row of `factor` × `state` has an error of at most `accuracy`.
 fn within(problem: &impl LocalFunctions, state: &[f64], factor: f64, accuracy: f64) -> bool {
     let mut row = vec![0.0; problem.dimension()];
-    let most = problem.optimum() + accuracy;
+    let threshold = problem.optimum() + accuracy;
     state.chunks_exact(row.len()).all(|entries| {
         row.fill(0.0);
         axpy(factor, entries, &mut row);
-        problem.average(&row) <= most
+        problem.average(&row) <= threshold
     })
 }
 
-/// The errors of factor × state.
+/// Returns the errors of `factor` × `state`.
 fn errors(problem: &impl LocalFunctions, state: &[f64], factor: f64) -> Errors {
-    let share = factor / problem.nodes() as f64;
+    let weight = factor / problem.nodes() as f64;
     let mut mean = vec![0.0; problem.dimension()];
     let mut row = mean.clone();
     let (mut worst, mut best) = (f64::NEG_INFINITY, f64::INFINITY);
     for entries in state.chunks_exact(mean.len()) {
         row.fill(0.0);
         axpy(factor, entries, &mut row);
-        axpy(share, entries, &mut mean);
+        axpy(weight, entries, &mut mean);
         let error = problem.average(&row) - problem.optimum();
         worst = worst.max(error);
         best = best.min(error);
@@ -76,9 +76,9 @@ fn errors(problem: &impl LocalFunctions, state: &[f64], factor: f64) -> Errors {
     Errors { mean, worst, best }
 }
 
-/// Nodes that take turns at their inner steps. A step is a chain of results that wait for each other;
-/// those of a few nodes overlap, and their rows stay in the first cache.
-const TOGETHER: usize = 3;
+/// The number of nodes whose inner steps are interleaved. One step is a serial dependency chain; a
+/// few chains overlap in the processor while their rows still fit in the L1 cache.
+const INTERLEAVED: usize = 3;
 
 /// MSPD with any gossip matrix: [`Gossip::chebyshev`] gives the conference version and
 /// [`Gossip::plain`] the iteration of the journal version.
@@ -86,17 +86,17 @@ const TOGETHER: usize = 3;
 pub struct PrimalDual<'a, P> {
     steps: FusedSteps<'a, P>,
     state: State,
-    /// Θ.
+    /// The iterates Θ.
     pub iterates: Iterates,
 }
 
 impl<'a, P: LocalFunctions> PrimalDual<'a, P> {
-    /// The method with M = `inner`; neither step size depends on M or on the horizon.
+    /// Creates the method with M = `inner`. The step sizes depend on neither M nor the horizon.
     pub fn new(problem: &'a P, gossip: &'a Gossip, inner: u64) -> Self {
         Self::with_steps(problem, gossip, inner, 1.0)
     }
 
-    /// The same with η times a factor, and σ to match.
+    /// Like [`new`](Self::new), with η multiplied and σ divided by `factor`.
     pub fn with_steps(problem: &'a P, gossip: &'a Gossip, inner: u64, factor: f64) -> Self {
         let nodes = problem.nodes() as f64;
         let scale = nodes * problem.radius() / problem.local_lipschitz();
@@ -107,7 +107,7 @@ impl<'a, P: LocalFunctions> PrimalDual<'a, P> {
                 prox: Prox {
                     problem,
                     inner,
-                    share: primal / nodes,
+                    step_size: primal / nodes,
                 },
                 gossip,
                 subgradient: vec![0.0; problem.dimension()],
@@ -117,14 +117,15 @@ impl<'a, P: LocalFunctions> PrimalDual<'a, P> {
         }
     }
 
-    /// One outer iteration: K rounds, then M subgradients of every node.
+    /// Runs one outer iteration: K rounds, then M subgradients at every node.
     pub fn step(&mut self) {
         self.state.step(&mut self.steps, &mut self.iterates);
     }
 
-    /// `Σ_i δ_i`, an upper bound on how inexact the last proximal steps were: the distance of
-    /// `f_i/n − ⟨y, ·⟩ + ‖· − θ‖²/(2η)` from its minimum over B(R), by the linearisations that the
-    /// inner steps met. Repeats these steps.
+    /// Returns `Σ_i δ_i`, an upper bound on the inexactness of the last proximal steps.
+    ///
+    /// `δ_i` bounds the suboptimality in `f_i/n − ⟨y, ·⟩ + ‖· − θ‖²/(2η)` over B(R), using the
+    /// linearisations at the inner iterates. The inner steps are repeated to obtain them.
     pub fn defect(&self) -> f64 {
         let (prox, state) = (&self.steps.prox, &self.state);
         let problem = prox.problem;
@@ -138,19 +139,20 @@ impl<'a, P: LocalFunctions> PrimalDual<'a, P> {
             let (anchor, mut x) = (row(&state.anchors, node), old.clone());
             let mut slope = vec![0.0; dimension];
             let mut intercept = 0.0;
-            let see = |m: f64, x: &[f64]| {
+            let observe = |m: f64, x: &[f64]| {
                 let weight = 2.0 * (m + 1.0) / (inner * (inner + 1.0) * nodes);
                 problem.subgradient(node, x, &mut g);
                 axpy(weight, &g, &mut slope);
                 intercept += weight * (problem.value(node, x) - dot(&g, x));
             };
-            prox.approach(node, &anchor, &mut x, &mut work, see);
+            prox.approach(node, &anchor, &mut x, &mut work, observe);
             axpy(-1.0, &dual, &mut slope);
             axpy(1.0 / eta, &x, &mut slope);
             axpy(-1.0 / eta, &old, &mut slope);
             let base = intercept + (dot(&old, &old) - dot(&x, &x)) / (2.0 * eta);
-            let moved: f64 = x.iter().zip(&old).map(|(a, b)| (a - b) * (a - b)).sum();
-            let reached = problem.value(node, &x) / nodes - dot(&dual, &x) + moved / (2.0 * eta);
+            let displacement: f64 = x.iter().zip(&old).map(|(a, b)| (a - b) * (a - b)).sum();
+            let reached =
+                problem.value(node, &x) / nodes - dot(&dual, &x) + displacement / (2.0 * eta);
             reached - base + problem.radius() * dot(&slope, &slope).sqrt()
         };
         (0..problem.nodes()).map(of_node).sum()
@@ -173,28 +175,29 @@ impl<P: LocalFunctions> Steps for FusedSteps<'_, P> {
     #[inline(always)]
     #[expect(clippy::inline_always, reason = "compiled for wider vectors by `step`")]
     fn proximal(&mut self, anchors: &[f64], x: &mut [f64]) {
-        let length = TOGETHER * self.subgradient.len();
+        let length = INTERLEAVED * self.subgradient.len();
         let groups = x.chunks_mut(length).zip(anchors.chunks(length));
         for (group, (rows, anchors)) in groups.enumerate() {
-            let (first, work) = (TOGETHER * group, &mut self.subgradient);
+            let (first, work) = (INTERLEAVED * group, &mut self.subgradient);
             self.prox.approach(first, anchors, rows, work, |_, _| ());
         }
     }
 }
 
-/// The proximal step of a node, min `f_i(x)/n + ‖x − C_i‖²/(2η)`, by subgradient steps.
+/// The approximate proximal step of a node: min `f_i(x)/n + ‖x − C_i‖²/(2η)` by subgradient
+/// descent.
 #[derive(Clone, Copy, Debug)]
 struct Prox<'a, P> {
     problem: &'a P,
-    /// M.
+    /// The number of inner steps M.
     inner: u64,
     /// η/n.
-    share: f64,
+    step_size: f64,
 }
 
 impl<P: LocalFunctions> Prox<'_, P> {
-    /// M projected steps of size 2η/(m + 2) from the rows x of the nodes from `first` on, in place;
-    /// `see` is shown every m and x before the step.
+    /// Takes M projected steps of size 2η/(m + 2) on the rows x, which belong to the nodes from
+    /// `first` on. Calls `observe(m, x)` before each step.
     #[inline(always)]
     #[expect(clippy::inline_always, reason = "compiled for wider vectors by `step`")]
     fn approach(
@@ -203,16 +206,16 @@ impl<P: LocalFunctions> Prox<'_, P> {
         anchors: &[f64],
         x: &mut [f64],
         work: &mut [f64],
-        mut see: impl FnMut(f64, &[f64]),
+        mut observe: impl FnMut(f64, &[f64]),
     ) {
         for m in 0..self.inner {
             let m = m as f64;
-            see(m, x);
+            observe(m, x);
             let weights = inner_weights(m);
             let rows = x.chunks_mut(work.len()).zip(anchors.chunks(work.len()));
             for (node, (x, anchor)) in (first..).zip(rows) {
                 self.problem
-                    .approach(node, x, anchor, weights, self.share, work);
+                    .approach(node, x, anchor, weights, self.step_size, work);
             }
             for x in x.chunks_mut(work.len()) {
                 project(x, self.problem.radius());
@@ -221,37 +224,37 @@ impl<P: LocalFunctions> Prox<'_, P> {
     }
 }
 
-/// What Theorem 4 gives after T outer iterations of M inner steps, `(RL_ℓ/√γ')(1/T + 1/M)`. Its
-/// first term alone and the mean [defect](PrimalDual::defect) are a proven bound.
+/// Returns Theorem 4's bound `(RL_ℓ/√γ')(1/T + 1/M)` after T outer iterations of M inner steps. Its
+/// first term plus the mean [defect](PrimalDual::defect) is a rigorous bound.
 pub fn bound(problem: &impl LocalFunctions, gossip: &Gossip, outer: u64, inner: f64) -> f64 {
     let scale = problem.radius() * problem.local_lipschitz() / gossip.root_gap;
     scale * (1.0 / outer as f64 + 1.0 / inner)
 }
 
-/// α₀/√(t + 1).
+/// Returns the step sizes α₀/√(t + 1).
 pub const fn decreasing(first: f64) -> StepSizes {
     StepSizes::InverseRoot { first, decay: 1.0 }
 }
 
-/// Subgradient descent: X ← QX, then ℓ projected local steps; the first subgradient is taken before
-/// the gossip, as decentralised descent does (ℓ = 1).
+/// Decentralised subgradient descent: X ← QX, then ℓ projected local steps. The first subgradient
+/// is evaluated before the gossip, so ℓ = 1 is the classical method.
 #[derive(Clone, Debug)]
 pub struct Descent<'a, P> {
     pub(crate) problem: &'a P,
     averaging: &'a Gossip,
     local: u64,
-    /// `R/L_ℓ`, times what a method makes of ℓ.
+    /// The unit of the step sizes: `R/L_ℓ` times the caller's factor.
     unit: f64,
     step_sizes: StepSizes,
-    /// X.
+    /// The iterates X.
     pub iterates: Iterates,
     averaged: Vec<f64>,
     subgradient: Vec<f64>,
 }
 
 impl<'a, P: LocalFunctions> Descent<'a, P> {
-    /// The method with ℓ = `local` and steps of `factor` `R/L_ℓ` times the given sizes. Q is an
-    /// [averaging](Gossip::averaging) matrix.
+    /// Creates the method with ℓ = `local` and the step sizes `factor` · `R/L_ℓ` · `step_sizes`. Q
+    /// must be an [averaging](Gossip::averaging) matrix.
     pub fn new(
         problem: &'a P,
         averaging: &'a Gossip,
@@ -272,7 +275,7 @@ impl<'a, P: LocalFunctions> Descent<'a, P> {
         }
     }
 
-    /// One phase: the rounds of Q, and ℓ subgradients of every node.
+    /// Runs one iteration: a product with Q, then ℓ subgradient steps at every node.
     pub fn step(&mut self) {
         self.averaging
             .apply(&self.iterates.last, &mut self.averaged);
@@ -303,7 +306,8 @@ impl<'a, P: LocalFunctions> Descent<'a, P> {
         self.iterates.record();
     }
 
-    /// Whether the averages or the last iterates of all nodes are within an accuracy.
+    /// Returns whether all nodes' averages, or all their last iterates, have an error of at most
+    /// `accuracy`.
     pub fn is_within(&self, accuracy: f64) -> bool {
         self.iterates.are_within(accuracy, self.problem)
             || within(self.problem, &self.iterates.last, 1.0, accuracy)

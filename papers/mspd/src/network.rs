@@ -1,4 +1,5 @@
-//! Networks: families, the user's own edge list, and the two ends of a Laplacian's spectrum.
+//! Graphs from standard families or from edge lists, and the extreme eigenvalues of their
+//! Laplacians.
 
 use std::collections::BTreeSet;
 
@@ -18,7 +19,7 @@ use serde::de::{IntoDeserializer, value};
 pub use crate::compat::parse;
 use crate::problems::scale;
 
-/// An undirected, simple, connected network: the value of an axis `graph`.
+/// The value of the axis `graph`: an undirected, simple, connected graph.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(try_from = "String")]
 pub enum Network {
@@ -28,23 +29,23 @@ pub enum Network {
     File(String),
 }
 
-/// A family of networks on the nodes 0, 1, …, n − 1.
+/// A family of graphs on the nodes 0, 1, …, n − 1.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Family {
-    /// Every two nodes are joined.
+    /// An edge between every pair of nodes.
     Complete,
-    /// i to i + 1, and the last to the first.
+    /// A path with an edge from the last node to the first.
     Cycle,
-    /// i to i + 1.
+    /// An edge from each i to i + 1.
     Path,
-    /// Node 0 to every other.
+    /// An edge from node 0 to every other node.
     Star,
-    /// s × s nodes, each joined to those beside, above and below.
+    /// A square lattice of s × s nodes.
     Grid,
-    /// Two complete halves and one edge between them.
+    /// Two cliques of equal size, joined by one edge.
     Barbell,
-    /// Every edge with probability min(1, 2 ln n / n), redrawn until connected.
+    /// Each edge has probability min(1, 2 ln n / n); the graph is redrawn until it is connected.
     ErdosRenyi,
     /// The union of two random Hamiltonian cycles.
     Expander,
@@ -62,15 +63,16 @@ impl TryFrom<String> for Network {
 }
 
 impl Network {
-    /// Refuses numbers of nodes that the family does not have or the file contradicts.
+    /// Checks that the number of nodes is valid for the family, or matches the file.
     ///
     /// # Errors
-    /// The axis `nodes`, or `graph` for a file that is no network.
+    /// An error on the axis `nodes`, or on `graph` if the file is not a valid graph.
     pub fn check(&self, nodes: usize) -> Result<(), AxisError> {
         let (fits, needs) = match self {
             Self::File(path) => {
-                let refuse = |problem| AxisError::invalid("graph", format!("{path}: {problem}"));
-                let (found, _) = read(path).map_err(refuse)?;
+                let invalid_graph =
+                    |problem| AxisError::invalid("graph", format!("{path}: {problem}"));
+                let (found, _) = read(path).map_err(invalid_graph)?;
                 (found == nodes, format!("the file's network has {found}"))
             }
             Self::Of(Family::Cycle | Family::Expander) => {
@@ -92,7 +94,8 @@ impl Network {
             .ok_or_else(|| AxisError::invalid("nodes", message))
     }
 
-    /// Whether the first half of the nodes is one side of the bottleneck, if there is one.
+    /// Returns whether the first half of the nodes forms one side of the graph's bottleneck, if it
+    /// has one.
     pub const fn is_ordered(&self) -> bool {
         !matches!(
             self,
@@ -102,7 +105,7 @@ impl Network {
 }
 
 impl Family {
-    /// The edges of a member with a possible number of nodes.
+    /// Returns the edges of the member with `nodes` nodes, which must be a valid size.
     fn edges(self, nodes: usize, rng: &mut impl Rng) -> Vec<(usize, usize)> {
         let line = (1..nodes).map(|node| (node - 1, node));
         let pairs = |from, to| (from..to).flat_map(move |a| (a + 1..to).map(move |b| (a, b)));
@@ -113,8 +116,8 @@ impl Family {
             Self::Star => (1..nodes).map(|node| (0, node)).collect(),
             Self::Grid => {
                 let side = nodes.isqrt();
-                let beside = line.filter(|(_, right)| !right.is_multiple_of(side));
-                beside
+                let horizontal = line.filter(|(_, right)| !right.is_multiple_of(side));
+                horizontal
                     .chain((side..nodes).map(|below| (below - side, below)))
                     .collect()
             }
@@ -124,9 +127,9 @@ impl Family {
                 halves.chain([(half - 1, half)]).collect()
             }
             Self::ErdosRenyi => {
-                let share = 2.0 * libm::log(nodes as f64) / nodes as f64;
+                let probability = 2.0 * libm::log(nodes as f64) / nodes as f64;
                 loop {
-                    let drawn = pairs(0, nodes).filter(|_| unit(rng) < share);
+                    let drawn = pairs(0, nodes).filter(|_| unit(rng) < probability);
                     let edges: Vec<_> = drawn.collect();
                     if unreached(nodes, &edges).is_none() {
                         return edges;
@@ -150,7 +153,7 @@ impl Family {
     }
 }
 
-/// The first node that no path joins to node 0.
+/// Returns the first node that is not connected to node 0.
 fn unreached(nodes: usize, edges: &[(usize, usize)]) -> Option<usize> {
     let mut reached = vec![false; nodes];
     reached[0] = true;
@@ -166,7 +169,7 @@ fn unreached(nodes: usize, edges: &[(usize, usize)]) -> Option<usize> {
     reached.iter().position(|reached| !reached)
 }
 
-/// Number of nodes and edges of a file's network.
+/// Reads the number of nodes and the edges from a file.
 fn read(path: &str) -> Result<(usize, Vec<(usize, usize)>), String> {
     let remedy = "append `:components=largest` to the path to keep the largest component";
     connected(axis::network(path)?).map_err(|problem| format!("{problem}; {remedy}"))
@@ -178,9 +181,9 @@ pub(crate) fn connected(list: EdgeList) -> Result<(usize, Vec<(usize, usize)>), 
     let EdgeList { names, edges, .. } = list;
     match unreachable {
         None => Ok((names.len(), edges)),
-        Some(lost) => {
-            let (lost, first) = (excerpt(&names[lost]), excerpt(&names[0]));
-            Err(format!("no path joins node `{lost}` to node `{first}`"))
+        Some(isolated) => {
+            let (isolated, first) = (excerpt(&names[isolated]), excerpt(&names[0]));
+            Err(format!("no path joins node `{isolated}` to node `{first}`"))
         }
     }
 }
@@ -217,25 +220,27 @@ pub enum GraphError {
     Spectrum(String),
 }
 
-/// A network with both ends of the spectrum of its Laplacian W.
+/// A connected graph with the extreme non-zero eigenvalues of its Laplacian W.
 #[derive(Clone, Debug)]
 pub struct Graph {
-    /// n.
+    /// The number of nodes n.
     pub nodes: usize,
     edges: Vec<(usize, usize)>,
-    /// `λ_1(W)`, to ten digits.
+    /// The largest eigenvalue `λ_1(W)`, accurate to ten digits.
     pub largest: f64,
-    /// `γ = λ_{n−1}(W)/λ_1(W)`, in (0, 1].
+    /// The normalised eigengap `γ = λ_{n−1}(W)/λ_1(W)`, in (0, 1].
     pub gap: f64,
-    /// An eigenvector of `λ_{n−1}`, arbitrary where that is not simple; its first entry is ≤ 0.
+    /// A Fiedler vector (an eigenvector of `λ_{n−1}`) whose first entry is at most 0. It is
+    /// arbitrary if that eigenvalue is repeated.
     pub fiedler: Vec<f64>,
 }
 
 impl Graph {
-    /// A network whose number of nodes was [checked](Network::check). Random families are drawn.
+    /// Builds a graph whose size has been [checked](Network::check). Random families draw from
+    /// `rng`.
     ///
     /// # Errors
-    /// A file that has become unreadable, or a spectrum that does not converge.
+    /// If the file can no longer be read or the eigenvalue solver does not converge.
     pub fn new(network: &Network, nodes: usize, rng: &mut impl Rng) -> Result<Self, CellError> {
         let edges = match network {
             Network::Of(family) => family.edges(nodes, rng),
@@ -285,7 +290,7 @@ impl Graph {
         let laplacian = graph.laplacian_matrix();
         let values = symmetric_eigenvalues(&laplacian, nodes)
             .map_err(|error| GraphError::Spectrum(error.to_string()))?;
-        // Inverse iteration beside the known eigenvalue, from a start without symmetry.
+        // Inverse iteration with a shift close to the known eigenvalue, from an asymmetric start.
         let start = |node| libm::cos(1.7 * node as f64);
         let mut vector: Vec<f64> = (0..nodes).map(start).collect();
         for _ in 0..3 {
@@ -333,8 +338,8 @@ impl Graph {
     }
 }
 
-/// The identity matrix of some order.
+/// Returns the identity matrix of the given order.
 pub(crate) fn identity(order: usize) -> Vec<f64> {
-    let entry = |place| f64::from(u8::from(place % (order + 1) == 0));
+    let entry = |index| f64::from(u8::from(index % (order + 1) == 0));
     (0..order * order).map(entry).collect()
 }

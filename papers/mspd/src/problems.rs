@@ -1,7 +1,7 @@
-//! Problems min f̄(θ), `f̄ = (1/n) Σ f_i`, over the ball B(R), where node i alone knows `f_i`.
+//! Problems min f̄(θ) with `f̄ = (1/n) Σ f_i` over the ball B(R), where only node i knows `f_i`.
 //!
-//! Every optimum and every Lipschitz constant is known. Which subgradient is given is part of a
-//! problem: sign(0) = 0 and the *first* of several maximisers show as little as is allowed.
+//! Every minimum and Lipschitz constant is known. The choice of subgradient is part of a problem:
+//! sign(0) = 0 and the *first* of several maximisers reveal as little information as possible.
 
 #![expect(
     clippy::inline_always,
@@ -18,27 +18,27 @@ use rand::Rng;
 pub use crate::compat::Hinge;
 use crate::method::iterates::blend;
 
-/// The functions that the nodes of a network know.
+/// The nodes' local functions, with their known minimum.
 pub trait LocalFunctions {
-    /// Number of nodes n.
+    /// Returns the number of nodes n.
     fn nodes(&self) -> usize;
 
-    /// Dimension d of θ.
+    /// Returns the dimension d of θ.
     fn dimension(&self) -> usize;
 
-    /// R.
+    /// Returns the radius R of the feasible ball.
     fn radius(&self) -> f64 {
         1.0
     }
 
-    /// `f_i(x)`.
+    /// Returns `f_i(x)`.
     fn value(&self, node: usize, x: &[f64]) -> f64;
 
-    /// A subgradient of `f_i` at x, written to `out`.
+    /// Writes a subgradient of `f_i` at x to `out`.
     fn subgradient(&self, node: usize, x: &[f64], out: &mut [f64]);
 
-    /// x ← old x + new (c − share g) for weights [old, new], an anchor c and a subgradient g of `f_i`
-    /// at x, which may be written to `work`.
+    /// Sets x ← old · x + new · (anchor − step · g) for the weights `[old, new]` and a subgradient
+    /// g of `f_i` at x. `work` is scratch space of length d.
     #[inline(always)]
     fn approach(
         &self,
@@ -46,40 +46,41 @@ pub trait LocalFunctions {
         x: &mut [f64],
         anchor: &[f64],
         weights: [f64; 2],
-        share: f64,
+        step: f64,
         work: &mut [f64],
     ) {
         self.subgradient(node, x, work);
-        blend(x, anchor, weights, share, work);
+        blend(x, anchor, weights, step, work);
     }
 
-    /// x ← x − size g for a subgradient g of `f_i` at x, which may be written to `work`.
+    /// Sets x ← x − size · g for a subgradient g of `f_i` at x. `work` is scratch space of length
+    /// d.
     #[inline(always)]
     fn descend(&self, node: usize, x: &mut [f64], size: f64, work: &mut [f64]) {
         self.subgradient(node, x, work);
         axpy(-size, work, x);
     }
 
-    /// `L_i`, a Lipschitz constant of `f_i`.
+    /// Returns a Lipschitz constant `L_i` of `f_i`.
     fn lipschitz(&self, node: usize) -> f64;
 
-    /// f̄(x).
+    /// Returns f̄(x).
     fn average(&self, x: &[f64]) -> f64 {
         let values = (0..self.nodes()).map(|node| self.value(node, x));
         values.sum::<f64>() / self.nodes() as f64
     }
 
-    /// The minimum of f̄ on the ball.
+    /// Returns the minimum of f̄ on the ball.
     fn optimum(&self) -> f64;
 
-    /// `L_ℓ = √((1/n) Σ L_i²)`, the constant of local regularity.
+    /// Returns the local Lipschitz constant `L_ℓ = √((1/n) Σ L_i²)`.
     fn local_lipschitz(&self) -> f64 {
         let squares = (0..self.nodes()).map(|node| self.lipschitz(node) * self.lipschitz(node));
         (squares.sum::<f64>() / self.nodes() as f64).sqrt()
     }
 }
 
-/// x ← a x.
+/// Sets x ← a x.
 #[inline(always)]
 pub(crate) fn scale(a: f64, x: &mut [f64]) {
     for entry in x {
@@ -87,64 +88,64 @@ pub(crate) fn scale(a: f64, x: &mut [f64]) {
     }
 }
 
-/// The largest coordinate and the first place where it stands.
+/// Returns the index and value of the first maximum.
 #[inline(always)]
 pub(crate) fn first_largest(x: &[f64]) -> (usize, f64) {
-    // Maxima lane by lane need no order, so they fit wide registers.
+    // Lane-wise maxima do not depend on the order of evaluation, so they vectorise.
     const LANES: usize = 8;
     let larger = |a: f64, b: f64| if b > a { b } else { a };
-    let (lines, rest) = x.as_chunks::<LANES>();
-    let mut most = [f64::NEG_INFINITY; LANES];
-    for line in lines {
+    let (chunks, rest) = x.as_chunks::<LANES>();
+    let mut max = [f64::NEG_INFINITY; LANES];
+    for chunk in chunks {
         for lane in 0..LANES {
-            most[lane] = larger(most[lane], line[lane]);
+            max[lane] = larger(max[lane], chunk[lane]);
         }
     }
-    let most = most.iter().chain(rest).copied();
-    let most = most.fold(f64::NEG_INFINITY, larger);
+    let max = max.iter().chain(rest).copied();
+    let max = max.fold(f64::NEG_INFINITY, larger);
     #[expect(
         clippy::needless_bitwise_bool,
         reason = "stopping in a line would take longer"
     )]
-    let has_it = |line: &[f64; LANES]| line.iter().fold(false, |has, x| has | (*x >= most));
-    let before = LANES * lines.iter().position(has_it).unwrap_or(lines.len());
-    let inside = x[before..].iter().position(|entry| *entry >= most);
-    (before + inside.unwrap_or(0), most)
+    let has_max = |chunk: &[f64; LANES]| chunk.iter().fold(false, |has, x| has | (*x >= max));
+    let before = LANES * chunks.iter().position(has_max).unwrap_or(chunks.len());
+    let inside = x[before..].iter().position(|entry| *entry >= max);
+    (before + inside.unwrap_or(0), max)
 }
 
-/// What all nodes of [`Tilted`] functions have in common; 1-Lipschitz.
+/// The 1-Lipschitz function that all nodes of a [`Tilted`] problem share.
 #[derive(Clone, Debug)]
 pub enum Shape {
-    /// ‖θ − c‖, c in the ball.
+    /// ‖θ − c‖ for a point c in the ball.
     Cone(Vec<f64>),
-    /// `max_j θ_j` over the first D coordinates. A span method has an error of at least 1/√D until D
-    /// subgradients in sequence are done.
+    /// `max_j θ_j` over the first D coordinates. A method whose iterates lie in the span of its
+    /// subgradients has an error of at least 1/√D until it has used D sequential subgradients.
     Largest(usize),
 }
 
-/// `f_i(θ) = f̄(θ) + s ⟨v_i, θ⟩` with tilts `v_i` that cancel: f̄ is 1-Lipschitz for every strength
-/// s, while `L_ℓ` is 1 + s.
+/// `f_i(θ) = f̄(θ) + s ⟨v_i, θ⟩` with tilts `v_i` that sum to 0. For every strength s, f̄ is
+/// 1-Lipschitz while `L_ℓ` is 1 + s.
 #[derive(Clone, Debug)]
 pub struct Tilted {
     nodes: usize,
     shape: Shape,
     strength: f64,
-    /// n × d, rows of length 1 or 0.
+    /// The tilts (n × d), each of norm 1 or 0.
     tilts: Vec<f64>,
 }
 
 impl Tilted {
-    /// Draws the tilts of half the nodes; the other half has the opposite ones, and of an odd
-    /// number of nodes the last has none.
+    /// Draws tilts for half the nodes and gives the other half their negatives. If n is odd, the
+    /// last node has no tilt.
     pub fn new(nodes: usize, shape: Shape, strength: f64, rng: &mut impl Rng) -> Self {
         let dimension = match &shape {
-            Shape::Cone(tip) => tip.len(),
+            Shape::Cone(apex) => apex.len(),
             Shape::Largest(dimension) => *dimension,
         };
         Self::in_dimension(nodes, shape, dimension, strength, rng)
     }
 
-    /// The same in a dimension d, which for the largest coordinate may be above D.
+    /// Like [`new`](Self::new) in dimension d, which may exceed the D of [`Shape::Largest`].
     pub(crate) fn in_dimension(
         nodes: usize,
         shape: Shape,
@@ -165,11 +166,11 @@ impl Tilted {
         }
     }
 
-    /// Cones with a random common tip of length 0.8, drawn first.
+    /// Creates cones with a common random apex of norm 0.8, which is drawn before the tilts.
     pub fn cones(nodes: usize, dimension: usize, strength: f64, rng: &mut impl Rng) -> Self {
-        let mut tip = unit_vector(rng, dimension);
-        scale(0.8, &mut tip);
-        Self::new(nodes, Shape::Cone(tip), strength, rng)
+        let mut apex = unit_vector(rng, dimension);
+        scale(0.8, &mut apex);
+        Self::new(nodes, Shape::Cone(apex), strength, rng)
     }
 
     #[inline(always)]
@@ -178,7 +179,7 @@ impl Tilted {
     }
 }
 
-/// A uniformly random point of the unit sphere.
+/// Draws a point uniformly from the unit sphere.
 fn unit_vector(rng: &mut impl Rng, dimension: usize) -> Vec<f64> {
     let mut point = vec![0.0; dimension];
     fill_inverted(rng, &mut point);
@@ -203,10 +204,10 @@ impl LocalFunctions for Tilted {
     #[inline(always)]
     fn subgradient(&self, node: usize, x: &[f64], out: &mut [f64]) {
         match &self.shape {
-            Shape::Cone(tip) => {
+            Shape::Cone(apex) => {
                 let distance = self.average(x);
                 let factor = if distance > 0.0 { 1.0 / distance } else { 0.0 };
-                for ((out, x), c) in out.iter_mut().zip(x).zip(tip) {
+                for ((out, x), c) in out.iter_mut().zip(x).zip(apex) {
                     *out = factor * (x - c);
                 }
             }
@@ -227,8 +228,8 @@ impl LocalFunctions for Tilted {
     #[inline(always)]
     fn average(&self, x: &[f64]) -> f64 {
         match &self.shape {
-            Shape::Cone(tip) => {
-                let squares = x.iter().zip(tip).map(|(x, c)| (x - c) * (x - c));
+            Shape::Cone(apex) => {
+                let squares = x.iter().zip(apex).map(|(x, c)| (x - c) * (x - c));
                 squares.sum::<f64>().sqrt()
             }
             Shape::Largest(count) => first_largest(&x[..*count]).1,
@@ -243,25 +244,27 @@ impl LocalFunctions for Tilted {
     }
 }
 
-/// `f_i(θ) = (L_i/√d) ‖θ − c_i‖₁`, with the heavy half of the nodes on one side of the bottleneck.
+/// The weighted-median problem `f_i(θ) = (L_i/√d) ‖θ − c_i‖₁`. In the experiments, the nodes with
+/// large `L_i` lie on one side of the graph's bottleneck.
 #[derive(Clone, Debug)]
 pub struct Median {
     dimension: usize,
     /// `L_i/√d`.
     weights: Vec<f64>,
-    /// n × d.
+    /// The centres `c_i` (n × d).
     centres: Vec<f64>,
     optimum: f64,
 }
 
 impl Median {
-    /// The problem with these constants (n) and centres (n × d).
+    /// Creates the problem from n Lipschitz constants and n × d centres.
     pub fn new(lipschitz: &[f64], centres: Vec<f64>) -> Self {
         let dimension = centres.len() / lipschitz.len();
         let root = (dimension as f64).sqrt();
         let weights: Vec<f64> = lipschitz.iter().map(|constant| constant / root).collect();
         let half = 0.5 * weights.iter().sum::<f64>();
-        // Each coordinate's weighted median: the first centre that half the weight is up to.
+        // A coordinate's weighted median is the first centre at which the cumulative weight reaches
+        // one half.
         let median = |column: usize| {
             let centres = centres.iter().skip(column).step_by(dimension);
             let mut weighted: Vec<(&f64, &f64)> = centres.zip(&weights).collect();
@@ -284,8 +287,9 @@ impl Median {
         problem
     }
 
-    /// A random instance. `L_i` is about 1.5 on heavy nodes and 0.5 on others, `c_i` about ±0.4 u.
-    /// Draws n jitters, d signs and n × d normals, in this order.
+    /// Draws an instance. `L_i` is about 1.5 on heavy nodes and 0.5 on the others, and `c_i` is
+    /// about ±0.4 u for a random unit vector u. Draws n jitters, d signs and n × d normals, in that
+    /// order.
     pub fn random(heavy: &[bool], dimension: usize, rng: &mut impl Rng) -> Self {
         let side = |heavy: &bool| if *heavy { 1.0 } else { -1.0 };
         let jittered = |heavy| (1.0 + 0.5 * side(heavy)) * uniform(rng, 0.8, 1.2);

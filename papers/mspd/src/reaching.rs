@@ -1,4 +1,4 @@
-//! Experiments on the hard paths: what it takes to reach ε, and what is left of a floor.
+//! The cost of reaching the accuracy ε on the hard instances.
 
 use harness_cell::ranges::BoundedInt;
 use harness_cell::{
@@ -14,26 +14,26 @@ use crate::network::{Graph, Network};
 use crate::problems::LocalFunctions;
 
 pub(crate) type Nodes = BoundedInt<3, 99>;
-/// k: beyond, a run takes minutes.
+/// The number of coordinate pairs k. Larger values take minutes per run.
 pub(crate) type Pairs = BoundedInt<1, 12>;
 
-/// A network with the hard functions on it.
+/// A graph with a hard instance.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) struct Hard {
     graph: Network,
     nodes: Nodes,
     pairs: Pairs,
-    /// Whether β = 0.
+    /// Whether to omit the term that makes computation hard (β = 0).
     #[serde(default)]
     communication_alone: bool,
 }
 
-/// Refuses numbers of nodes without thirds.
+/// Checks that the number of nodes is a multiple of 3.
 pub(crate) fn thirds(nodes: Nodes) -> Result<(), AxisError> {
     let message = "the hard functions need a multiple of 3 nodes";
-    let refuse = || AxisError::invalid("nodes", message);
-    nodes.is_multiple_of(3).then_some(()).ok_or_else(refuse)
+    let error = || AxisError::invalid("nodes", message);
+    nodes.is_multiple_of(3).then_some(()).ok_or_else(error)
 }
 
 impl Shared for Hard {
@@ -61,20 +61,21 @@ impl Shared for Hard {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum Method {
-    /// Chebyshev gossip, M local steps.
+    /// MSPD with Chebyshev gossip and M local steps.
     Mspd,
-    /// The same with one plain round in each outer iteration.
+    /// MSPD with one round of plain gossip per outer iteration.
     SingleStep,
     /// Subgradient descent with Chebyshev gossip and several local steps.
     ChebyshevDescent,
-    /// Decentralised descent: one plain round, one subgradient.
+    /// Decentralised descent with one round of plain gossip and one subgradient per step.
     Descent,
-    /// One subgradient between exact averages.
+    /// Subgradient descent with exact averaging after every step.
     ExactDescent,
 }
 
 impl Method {
-    /// The gossip of a primal–dual method, or the averaging matrix of a descent.
+    /// Returns the gossip matrix of a primal–dual method, or the averaging matrix of a descent
+    /// method.
     pub(crate) fn gossip(self, graph: &Graph) -> Gossip {
         match self {
             Self::Mspd => Gossip::chebyshev(graph),
@@ -90,18 +91,18 @@ impl Method {
     }
 }
 
-/// The first outer iteration after which the average of the worst node is at the accuracy; infinite
-/// if there is none up to `most`.
+/// Returns the first outer iteration after which every node's average reaches the accuracy, or
+/// infinity if that takes more than `limit`.
 pub(crate) fn outer_iterations(
     problem: &impl LocalFunctions,
     gossip: &Gossip,
     inner: u64,
     accuracy: f64,
-    most: f64,
+    limit: f64,
     check_stop: impl Fn() -> Result<(), CellError>,
 ) -> Result<f64, CellError> {
     let mut method = PrimalDual::new(problem, gossip, inner);
-    while (method.iterates.count as f64) < most {
+    while (method.iterates.count as f64) < limit {
         check_stop()?;
         method.step();
         if method.iterates.are_within(accuracy, problem) {
@@ -111,17 +112,17 @@ pub(crate) fn outer_iterations(
     Ok(f64::INFINITY)
 }
 
-/// Step sizes that descent with Chebyshev gossip is tuned over.
+/// The step-size schedules over which descent with Chebyshev gossip is tuned.
 const TUNED: [StepSizes; 4] = [
     decreasing(1.0),
     decreasing(0.3),
     StepSizes::Constant(0.1),
     StepSizes::Constant(0.03),
 ];
-/// The same for plain descent.
+/// The step-size schedules over which plain descent is tuned.
 const TUNED_PLAIN: [StepSizes; 3] = [decreasing(1.0), decreasing(0.3), decreasing(0.1)];
 
-/// τ at which times are recorded.
+/// The delays τ for which times are recorded.
 const DELAYS: [(&str, f64); 8] = [
     ("time-0", 0.0),
     ("time-1", 1.0),
@@ -133,7 +134,7 @@ const DELAYS: [(&str, f64); 8] = [
     ("time-1000", 1000.0),
 ];
 
-/// Outer iterations, rounds and subgradients until ε.
+/// Measures the outer iterations, rounds and subgradients needed to reach ε.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Reach {
@@ -142,7 +143,7 @@ pub(crate) struct Reach {
     inner_steps: InnerSteps,
 }
 
-/// M of the primal–dual methods, X = `RL_ℓ/ε`.
+/// The number of inner steps M of the primal–dual methods, in terms of X = `RL_ℓ/ε`.
 #[derive(Clone, Copy, Debug, Default, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum InnerSteps {
@@ -156,7 +157,8 @@ enum InnerSteps {
 }
 
 impl Reach {
-    /// For each ℓ: phases (outer iterations) until ε, rounds and subgradients in each.
+    /// Returns, for each number of local steps, the iterations needed to reach ε and the rounds and
+    /// subgradients per iteration.
     fn costs(
         &self,
         graph: &Graph,
@@ -173,40 +175,41 @@ impl Reach {
                 InnerSteps::Quadratic => x * x / 29.0,
             };
             let inner = inner.ceil();
-            let most = match self.method {
+            let limit = match self.method {
                 Method::Mspd => 4.0 * inner,
                 _ => 4.0 * inner / gossip.root_gap,
             };
             let stop = || cell.check_stop();
-            let phases = outer_iterations(problem, &gossip, inner as u64, accuracy, most, stop)?;
-            return Ok(vec![[phases, rounds, inner]]);
+            let iterations =
+                outer_iterations(problem, &gossip, inner as u64, accuracy, limit, stop)?;
+            return Ok(vec![[iterations, rounds, inner]]);
         }
-        let (locals, sizes, most): (&[u64], &[StepSizes], f64) = match self.method {
+        let (locals, sizes, limit): (&[u64], &[StepSizes], f64) = match self.method {
             Method::ChebyshevDescent => {
-                let most = 8.0 * problem.least_subgradients() as f64;
-                (&[1, 4, 16], &TUNED, most)
+                let limit = 8.0 * problem.least_subgradients() as f64;
+                (&[1, 4, 16], &TUNED, limit)
             }
             _ => (&[1], &TUNED_PLAIN, 100.0 / graph.gap),
         };
         let mut costs = Vec::new();
         for &local in locals {
             let factor = 1.0 / (local as f64).sqrt();
-            let begin = |sizes: &StepSizes| Descent::new(problem, &gossip, local, factor, *sizes);
-            // Side by side: the first to arrive ends the search of all.
-            let mut methods: Vec<_> = sizes.iter().map(begin).collect();
-            let mut arrives = || {
+            let create = |sizes: &StepSizes| Descent::new(problem, &gossip, local, factor, *sizes);
+            // Run all schedules in lockstep, so that the first to converge ends the search.
+            let mut methods: Vec<_> = sizes.iter().map(create).collect();
+            let mut step_and_test = || {
                 methods.iter_mut().for_each(Descent::step);
                 methods.iter().any(|method| method.is_within(accuracy))
             };
-            let mut phases = f64::INFINITY;
-            for phase in 1..=(most / local as f64).ceil() as u64 {
+            let mut iterations = f64::INFINITY;
+            for iteration in 1..=(limit / local as f64).ceil() as u64 {
                 cell.check_stop()?;
-                if arrives() {
-                    phases = phase as f64;
+                if step_and_test() {
+                    iterations = iteration as f64;
                     break;
                 }
             }
-            costs.push([phases, rounds, local as f64]);
+            costs.push([iterations, rounds, local as f64]);
         }
         Ok(costs)
     }
@@ -217,16 +220,21 @@ impl Experiment for Reach {
         let hard = cell.shared::<Hard>()?;
         let (graph, problem) = &*hard;
         let costs = self.costs(graph, problem, cell)?;
-        let least =
+        let minimum =
             |of: &dyn Fn(&[f64; 3]) -> f64| costs.iter().map(of).fold(f64::INFINITY, f64::min);
-        let time = |delay: f64| least(&|[phases, rounds, local]| phases * (rounds * delay + local));
+        let time = |delay: f64| {
+            minimum(&|[iterations, rounds, local]| iterations * (rounds * delay + local))
+        };
         let subgradients = problem.least_subgradients() as f64;
         let floor = |delay: f64| subgradients.max(delay * problem.wall() as f64);
         let over = DELAYS.map(|(_, delay)| time(delay) / floor(delay));
         cell.scalars(&DELAYS.map(|(name, delay)| (name, time(delay))))?;
         cell.scalars(&[
-            ("iterations", least(&|[phases, ..]| *phases)),
-            ("rounds", least(&|[phases, rounds, _]| phases * rounds)),
+            ("iterations", minimum(&|[iterations, ..]| *iterations)),
+            (
+                "rounds",
+                minimum(&|[iterations, rounds, _]| iterations * rounds),
+            ),
             ("subgradients-per-dimension", time(0.0) / subgradients),
             ("time-over-floor", over.into_iter().fold(0.0, f64::max)),
             (

@@ -1,4 +1,4 @@
-//! Experiments with a given schedule: which error it leaves, and which M it needs.
+//! Experiments with fixed schedules: the error that they leave, and the inner steps that they need.
 
 use harness_cell::ranges::{BoundedInt, Positive};
 use harness_cell::{AxisError, CellContext, CellResult, Experiment, Outcome};
@@ -14,12 +14,13 @@ use crate::reaching::{Hard, Method, Pairs, outer_iterations};
 
 type Inner = BoundedInt<1, 10_000>;
 
-/// Errors after T = M = ⌈factor × X⌉, and how much of its bounds MSPD uses on the way.
+/// Measures the error after T = M = ⌈factor × X⌉, and its largest ratio to the theoretical bounds
+/// during the run.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Scheduled {
     factor: Positive,
-    /// Whether the iterates never leave the start.
+    /// Whether the iterates stay at the starting point, as a control.
     #[serde(default)]
     at_rest: bool,
 }
@@ -27,8 +28,8 @@ pub(crate) struct Scheduled {
 impl Experiment for Scheduled {
     fn validate(&self) -> Result<(), AxisError> {
         let message = "a schedule has a factor of at most 100";
-        let refuse = || AxisError::invalid("factor", message);
-        (*self.factor <= 100.0).then_some(()).ok_or_else(refuse)
+        let too_large = || AxisError::invalid("factor", message);
+        (*self.factor <= 100.0).then_some(()).ok_or_else(too_large)
     }
 
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
@@ -59,8 +60,8 @@ impl Experiment for Scheduled {
     }
 }
 
-/// The outer iterations of MSPD for given inner steps, or the fewest inner steps with which
-/// T ≤ 2X are enough.
+/// Measures the outer iterations of MSPD for a given M, or searches for the smallest M for which T
+/// ≤ 2X suffices.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct InnerNeeded {
@@ -72,9 +73,9 @@ pub(crate) struct InnerNeeded {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum Problem {
-    /// The hard functions on a path of 9 nodes.
+    /// The hard instance on a path of 9 nodes.
     Hard,
-    /// Hinge loss of real data on a path of 8 nodes, ε = 0.08/2^k.
+    /// The hinge loss of real data on a path of 8 nodes, with ε = 0.08/2^k.
     Hinge,
 }
 
@@ -110,9 +111,9 @@ impl InnerNeeded {
         let graph = Graph::new(&path, problem.nodes(), &mut cell.stream("weights")?)?;
         let gossip = Gossip::chebyshev(&graph);
         let x = problem.radius() * problem.local_lipschitz() / accuracy;
-        let outer = |inner: f64, most| {
+        let outer = |inner: f64, limit| {
             let stop = || cell.check_stop();
-            outer_iterations(problem, &gossip, inner as u64, accuracy, most, stop)
+            outer_iterations(problem, &gossip, inner as u64, accuracy, limit, stop)
         };
         let (inner, iterations) = if let Some(inner) = self.inner {
             let inner = *inner as f64;
@@ -136,13 +137,13 @@ impl InnerNeeded {
     }
 }
 
-/// What is left of the floor of communication after some walls of rounds.
+/// Measures the error relative to the communication lower bound after a given number of rounds.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct FloorLeft {
     method: Method,
     inner: Inner,
-    /// Rounds, in units of (2k − 1)(n/3 + 1).
+    /// The number of rounds, in multiples of the lower bound (2k − 1)(n/3 + 1).
     walls: BoundedInt<1, 1_000>,
 }
 

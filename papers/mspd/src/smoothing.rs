@@ -1,5 +1,7 @@
-//! Distributed randomised smoothing (DRS, Algorithm 1): accelerated dual averaging (Duchi, Bartlett
-//! and Wainwright, arXiv:1103.4296) with subgradients at randomly moved points; and its experiments.
+//! Distributed randomised smoothing (DRS, Algorithm 1) and its experiments.
+//!
+//! DRS is accelerated dual averaging (Duchi, Bartlett and Wainwright, arXiv:1103.4296) with
+//! subgradients at randomly perturbed points.
 
 use harness_cell::ranges::{BoundedInt, NonNegative};
 use harness_cell::{AxisError, CellContext, CellError, CellResult, Experiment, Outcome};
@@ -19,31 +21,32 @@ use crate::problems::{LocalFunctions, Shape, Tilted};
 #[derive(Clone, Debug)]
 pub struct RandomisedSmoothing<'a, P> {
     problem: &'a P,
-    /// `K_s`.
+    /// The number of perturbations per round, `K_s`.
     samples: f64,
-    /// u/α, the smoothing radius at the start.
+    /// The initial smoothing radius u/α.
     radius: f64,
-    /// α, which falls like 2/t.
+    /// The momentum weight α, which decays like 2/t.
     alpha: f64,
-    /// x, the point that the guarantee is for.
+    /// The iterate x, to which the guarantee applies.
     pub point: Vec<f64>,
-    /// z.
+    /// The dual-averaging point z.
     anchor: Vec<f64>,
-    /// y.
+    /// The query point y.
     query: Vec<f64>,
-    /// G = Σ ḡ/α.
+    /// The weighted gradient sum G = Σ ḡ/α.
     gradients: Vec<f64>,
-    /// The draws Z of one round, the same on all nodes; zeros without smoothing.
+    /// One round's perturbations Z, shared by all nodes; zeros without smoothing.
     draws: Vec<f64>,
-    moved: Vec<f64>,
+    perturbed: Vec<f64>,
     subgradient: Vec<f64>,
     mean: Vec<f64>,
-    /// t, the rounds done.
+    /// The number of completed rounds t.
     pub rounds: u64,
 }
 
 impl<'a, P: LocalFunctions> RandomisedSmoothing<'a, P> {
-    /// The method at 0. The paper's smoothing radius is d^−¼; with 0 one point stands for all.
+    /// Starts the method at 0. The paper's smoothing radius is d^−¼. With a radius of 0 all samples
+    /// coincide, so only one is evaluated.
     pub fn new(problem: &'a P, samples: u64, radius: f64) -> Self {
         let zeros = || vec![0.0; problem.dimension()];
         let points = if radius > 0.0 { samples as usize } else { 1 };
@@ -57,14 +60,14 @@ impl<'a, P: LocalFunctions> RandomisedSmoothing<'a, P> {
             query: zeros(),
             gradients: zeros(),
             draws: vec![0.0; points * problem.dimension()],
-            moved: zeros(),
+            perturbed: zeros(),
             subgradient: zeros(),
             mean: zeros(),
             rounds: 0,
         }
     }
 
-    /// One round: a broadcast, `K_s` subgradients of every node, a collection.
+    /// Runs one round: a broadcast, `K_s` subgradients at every node, and a reduction.
     pub fn step(&mut self, rng: &mut impl Rng) {
         if self.radius > 0.0 {
             fill_inverted(rng, &mut self.draws);
@@ -88,7 +91,8 @@ impl<'a, P: LocalFunctions> RandomisedSmoothing<'a, P> {
         self.rounds += 1;
     }
 
-    /// ḡ: the mean of all nodes' subgradients at the points y + uZ, y = (1 − α)x + αz.
+    /// Computes ḡ, the mean of all nodes' subgradients at the points y + uZ, where y = (1 − α)x +
+    /// αz.
     #[inline(always)]
     #[expect(clippy::inline_always, reason = "compiled for wider vectors by `step`")]
     fn average(&mut self) {
@@ -98,43 +102,44 @@ impl<'a, P: LocalFunctions> RandomisedSmoothing<'a, P> {
         }
         self.mean.fill(0.0);
         let points = self.draws.chunks_exact(self.point.len());
-        let share = 1.0 / (points.len() * self.problem.nodes()) as f64;
+        let weight = 1.0 / (points.len() * self.problem.nodes()) as f64;
         for draw in points {
-            self.moved.copy_from_slice(&self.query);
-            axpy(self.radius * alpha, draw, &mut self.moved);
+            self.perturbed.copy_from_slice(&self.query);
+            axpy(self.radius * alpha, draw, &mut self.perturbed);
             for node in 0..self.problem.nodes() {
                 self.problem
-                    .subgradient(node, &self.moved, &mut self.subgradient);
-                axpy(share, &self.subgradient, &mut self.mean);
+                    .subgradient(node, &self.perturbed, &mut self.subgradient);
+                axpy(weight, &self.subgradient, &mut self.mean);
             }
         }
     }
 
-    /// f̄(x) − f*.
+    /// Returns the suboptimality f̄(x) − f*.
     pub fn error(&self) -> f64 {
         self.problem.average(&self.point) - self.problem.optimum()
     }
 }
 
-/// Theorem 2: `10d^¼/t + 5/√(t K_s)` after t rounds, in expectation, for R = `L_g` = 1.
+/// Returns Theorem 2's bound on the expected error after t rounds, `10d^¼/t + 5/√(t K_s)`, for R =
+/// `L_g` = 1.
 fn bound(dimension: f64, samples: f64, rounds: f64) -> f64 {
     10.0 * dimension.sqrt().sqrt() / rounds + 5.0 / (rounds * samples).sqrt()
 }
 
 type Dimension = BoundedInt<1, 100_000>;
 
-/// Rounds to 0.1 on a cone, or to half the floor of the largest coordinate, for 11 nodes whose
-/// functions are tilted by 1 in directions that cancel.
+/// Measures the rounds needed to reach an error of 0.1 on a cone, or half the lower bound on the
+/// maximum coordinate. The 11 nodes' functions have linear terms of norm 1 that cancel.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Rounds {
     shape: ShapeName,
     dimension: Dimension,
-    /// D, of how many coordinates the largest is taken; all d unless said. ε is 1/(2√D).
+    /// The number D of coordinates in the maximum; d by default. The accuracy is ε = 1/(2√D).
     coordinates: Option<Dimension>,
     method: Method,
-    /// `K_s`; unless said the theorem's ⌈5/(εd^¼)⌉ for the largest coordinate, which for D = d is
-    /// ⌈10d^¼⌉.
+    /// `K_s`. The default is the theorem's ⌈5/(εd^¼)⌉ for the maximum coordinate, which is ⌈10d^¼⌉
+    /// for D = d.
     samples: Option<BoundedInt<1, 10_000>>,
 }
 
@@ -148,13 +153,13 @@ enum ShapeName {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum Method {
-    /// u = d^−¼ α.
+    /// Smoothing radius u = d^−¼ α.
     Drs,
-    /// u = α.
+    /// Smoothing radius u = α.
     WiderSmoothing,
-    /// u = 0.
+    /// Smoothing radius u = 0.
     NoSmoothing,
-    /// One centralised subgradient a round.
+    /// One centralised subgradient per round.
     Subgradient,
 }
 
@@ -175,7 +180,7 @@ impl Experiment for Rounds {
         let count = self.coordinates.unwrap_or(self.dimension).size();
         let side = (count as f64).sqrt();
         let mut instance = cell.stream("instance")?;
-        let (problem, target, most) = match self.shape {
+        let (problem, target, max_rounds) = match self.shape {
             ShapeName::Cone => {
                 let problem = Tilted::cones(NODES, dimension, 1.0, &mut instance);
                 (problem, 0.1, 200.0)
@@ -203,8 +208,8 @@ impl Experiment for Rounds {
             let mut rng = cell.stream("smoothing")?;
             let mut method = RandomisedSmoothing::new(&problem, samples, radius);
             let mut first = 1;
-            // It has settled when it stayed there for three times as long again.
-            while method.rounds < 4 * first && (method.rounds as f64) < most {
+            // A run has converged at round t if it stays below the target until round 4t.
+            while method.rounds < 4 * first && (method.rounds as f64) < max_rounds {
                 cell.check_stop()?;
                 method.step(&mut rng);
                 let (error, t) = (method.error(), method.rounds as f64);
@@ -230,8 +235,8 @@ impl Experiment for Rounds {
     }
 }
 
-/// The first round at which the last iterate or the average of the centralised method on
-/// `max_j θ_j` is at the target, for the best horizon `T_h` of α = `1/√T_h`.
+/// Returns the first round at which centralised subgradient descent on `max_j θ_j` reaches the
+/// target with its last or averaged iterate. The horizon `T_h` of the step size `1/√T_h` is tuned.
 fn subgradient_rounds(
     dimension: usize,
     target: f64,
@@ -239,12 +244,12 @@ fn subgradient_rounds(
 ) -> Result<f64, CellError> {
     let mut unused = cell.stream("instance")?;
     let problem = Tilted::new(1, Shape::Largest(dimension), 0.0, &mut unused);
-    let alone = Gossip::exact(1);
+    let single_node = Gossip::exact(1);
     let mut best = f64::INFINITY;
     for factor in [0.5, 1.0, 2.0, 4.0, 8.0] {
         let horizon = (factor * dimension as f64).ceil();
         let size = StepSizes::Constant(1.0 / horizon.sqrt());
-        let mut method = Descent::new(&problem, &alone, 1, 1.0, size);
+        let mut method = Descent::new(&problem, &single_node, 1, 1.0, size);
         while (method.iterates.count as f64) < horizon.min(best - 1.0) {
             cell.check_stop()?;
             method.step();
@@ -256,18 +261,18 @@ fn subgradient_rounds(
     Ok(best)
 }
 
-/// Last errors on 16 cones whose tilts cancel, for two methods.
+/// Measures the final errors of MSPD and DRS on 16 cones whose linear terms cancel.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Tilts {
     strength: NonNegative,
-    method: Rival,
+    method: TiltMethod,
 }
 
 #[derive(Clone, Copy, Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-enum Rival {
-    /// T = M = 40 on a cycle, the best of six factors of η.
+enum TiltMethod {
+    /// T = M = 40 on a cycle, with the best of six factors on η.
     Mspd,
     /// T = 60, `K_s` = 20.
     Drs,
@@ -278,7 +283,7 @@ impl Experiment for Tilts {
         let mut instance = cell.stream("instance")?;
         let problem = Tilted::cones(16, 10, *self.strength, &mut instance);
         let error = match self.method {
-            Rival::Drs => {
+            TiltMethod::Drs => {
                 let radius = 1.0 / 10.0_f64.sqrt().sqrt();
                 let mut rng = cell.stream("smoothing")?;
                 let mut method = RandomisedSmoothing::new(&problem, 20, radius);
@@ -287,7 +292,7 @@ impl Experiment for Tilts {
                 }
                 method.error()
             }
-            Rival::Mspd => {
+            TiltMethod::Mspd => {
                 let cycle = Network::Of(Family::Cycle);
                 let graph = Graph::new(&cycle, 16, &mut instance)?;
                 let gossip = Gossip::chebyshev(&graph);

@@ -1,4 +1,4 @@
-//! Statistics that only this paper's claims need: one number from one replicate's runs.
+//! Statistics for this paper's claims. Each reduces one replicate's runs to a number.
 
 use harness_cell::{Axes, Check, CheckView, Run, Value};
 use harness_numerics::line::fit_line;
@@ -50,7 +50,7 @@ pub(crate) const ALL: &[Check] = &[
     },
 ];
 
-/// The largest number; not a number if one of them is none, which `f64::max` would leave out.
+/// Returns the maximum. Unlike `f64::max`, it propagates NaN.
 fn largest(numbers: impl IntoIterator<Item = f64>) -> f64 {
     let larger = |a: f64, b: f64| if a.is_nan() || a >= b { a } else { b };
     numbers.into_iter().reduce(larger).unwrap_or(f64::NAN)
@@ -61,7 +61,7 @@ fn read(run: &Run, metric: &str) -> f64 {
     scalar.copied().unwrap_or(f64::NAN)
 }
 
-/// The slope of ln y in ln x over the runs; not a number if some run never arrived.
+/// Returns the slope of ln y against ln x over the runs, or NaN if a run never reached its target.
 fn slope(view: &CheckView<'_>, x: &str, y: &str) -> f64 {
     let logarithm = |run, metric| libm::log(read(run, metric));
     let runs = view.runs.iter();
@@ -71,8 +71,8 @@ fn slope(view: &CheckView<'_>, x: &str, y: &str) -> f64 {
     fit_line(&points).map_or(f64::NAN, |line| line.slope)
 }
 
-/// The largest factor between the times and A X² + B Xτ/√γ, with A, B ≥ 0 by least squares of the
-/// relative error.
+/// Returns the largest ratio between the measured times and the model A X² + B Xτ/√γ. A, B ≥ 0
+/// minimise the squared relative error.
 fn model_factor(view: &CheckView<'_>) -> f64 {
     let delays = [0.0, 3.0, 10.0, 30.0, 100.0, 300.0];
     let runs = view.runs.iter().flat_map(|(_, run)| {
@@ -108,8 +108,8 @@ fn model_factor(view: &CheckView<'_>) -> f64 {
     largest(terms.iter().map(factor))
 }
 
-/// The time on a path over that on a complete network at τ = 10, for the largest k over the least; not
-/// a number if there is only one k.
+/// Returns the slowdown of a path against a complete graph at τ = 10 for the largest k, divided by
+/// that for the smallest k. Returns NaN if there is only one k.
 fn price_fall(view: &CheckView<'_>) -> f64 {
     let pairs = |(axes, _): &(Axes, &Run)| axes.get("pairs").and_then(Value::as_f64);
     let price = |k: f64| {
@@ -129,8 +129,8 @@ fn price_fall(view: &CheckView<'_>) -> f64 {
     }
 }
 
-/// The largest slope over Δτ = 0, 10, 100 of ln(time/(D + 2√D Δτ)) in ln x, for √D = 1/(2ε), a round
-/// taking 2Δτ and the subgradients of one node.
+/// Returns the largest slope of ln(time/(D + 2√D Δτ)) against ln x over Δτ = 0, 10, 100, where √D =
+/// 1/(2ε). A round costs 2Δτ plus one node's subgradients.
 fn time_over_optimal(view: &CheckView<'_>, x: fn(&Run) -> f64) -> f64 {
     let slope = |distance: f64| {
         let points = view.runs.iter().map(|(_, run)| {
@@ -144,7 +144,7 @@ fn time_over_optimal(view: &CheckView<'_>, x: fn(&Run) -> f64) -> f64 {
     largest([0.0, 10.0, 100.0].map(slope))
 }
 
-/// The largest error of the worst node on any other network over that on the complete one.
+/// Returns the largest worst-node error on any other graph, divided by that on the complete graph.
 fn network_factor(view: &CheckView<'_>) -> f64 {
     let complete = Axes::new().with("graph", "complete");
     let complete = view

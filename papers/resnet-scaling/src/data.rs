@@ -1,4 +1,4 @@
-//! What the networks learn: the paper's generator, and embedded images of digits.
+//! Training data: the paper's synthetic generator, and embedded images of digits.
 
 use harness_cell::Dataset;
 use harness_numerics::elementary;
@@ -13,7 +13,8 @@ use crate::passes::{BATCH, Panel};
 #[derive(Clone, Debug, PartialEq)]
 pub struct Samples<const D: usize>(pub Vec<[[f32; D]; 2]>);
 
-/// z after 100 steps of size 1/100^½ through tanh(sin(s) z + cos(s)), s from 0 to 5π, elementwise.
+/// Applies the target map elementwise: 100 steps z ← z + 0.1 tanh(sin(s) z + cos(s)), with s from 0
+/// to 5π.
 pub fn target(z: &mut [f64]) {
     const STEPS: u32 = 100;
     let size = 1.0 / f64::from(STEPS).sqrt();
@@ -31,15 +32,16 @@ pub fn target(z: &mut [f64]) {
     }
 }
 
-/// To unit length and single precision.
+/// Normalises a row to unit length and converts it to single precision.
 fn unit<const D: usize>(row: &[f64]) -> [f32; D] {
     // A blank image stays 0.
     let length = norm(row).max(f64::MIN_POSITIVE);
-    std::array::from_fn(|place| (row[place] / length) as f32)
+    std::array::from_fn(|index| (row[index] / length) as f32)
 }
 
 impl<const D: usize> Samples<D> {
-    /// x uniform on [−1, 1]ᵈ, y from [`target`] of the raw x; then both to unit length.
+    /// Draws x uniformly from [−1, 1]ᵈ and sets y = [`target`] of x; then normalises both to unit
+    /// length.
     pub fn synthetic(count: usize, rng: &mut impl Rng) -> Self {
         let mut inputs = vec![0.0; count * D];
         inputs.fill_with(|| uniform(rng, -1.0, 1.0));
@@ -49,8 +51,9 @@ impl<const D: usize> Samples<D> {
         Self(pairs.map(|(x, y)| [unit(x), unit(y)]).collect())
     }
 
-    /// The first `count` images in random order through untrained convolutions without padding,
-    /// biases and σ, each with a side and a stride; y is the label's unit vector.
+    /// Embeds `count` randomly chosen images by untrained convolutions without padding, biases or
+    /// activations. Each layer is given as its kernel size and stride. The target y is the one-hot
+    /// label.
     pub fn embedded(
         images: &Dataset,
         count: usize,
@@ -79,7 +82,7 @@ impl<const D: usize> Samples<D> {
         Self(order[..count].iter().map(sample).collect())
     }
 
-    /// A batch of these samples, samples innermost.
+    /// Copies the given samples into a batch, with the sample index innermost.
     pub fn gather<T: Real>(&self, rows: &[u32], batch: &mut [Panel<T, D>; 2]) {
         for (lane, row) in rows.iter().enumerate().take(BATCH) {
             for (panel, values) in batch.iter_mut().zip(&self.0[*row as usize]) {
@@ -91,12 +94,12 @@ impl<const D: usize> Samples<D> {
     }
 }
 
-/// A square image through a square kernel.
+/// Convolves a square image with a square kernel.
 pub fn convolution(image: &[f64], kernel: &[f64], stride: usize) -> Vec<f64> {
     let (from, side) = (image.len().isqrt(), kernel.len().isqrt());
     let to = (from - side) / stride + 1;
-    let pixel = |place: usize| {
-        let corner = place / to * stride * from + place % to * stride;
+    let pixel = |index: usize| {
+        let corner = index / to * stride * from + index % to * stride;
         let weights = kernel.iter().enumerate();
         let products =
             weights.map(|(k, weight)| weight * image[corner + k / side * from + k % side]);

@@ -1,4 +1,5 @@
-//! Cohen, Cont, Rossier, Xu: *Scaling Properties of Deep Residual Networks* (ICML 2021).
+//! Cohen, Cont, Rossier, Xu: *Scaling Properties of Deep Residual Networks* (ICML 2021). To measure
+//! the exponents of your own networks, see [`method`].
 #![doc = include_str!("../README.md")]
 
 pub mod data;
@@ -14,7 +15,7 @@ pub mod training;
 
 use harness_cell::{Paper, Runner};
 
-/// The paper as the harness runs it.
+/// The paper's manifest and experiments.
 pub static PAPER: Paper = Paper {
     slug: "resnet-scaling",
     manifest: include_str!("../paper.toml"),

@@ -1,5 +1,5 @@
-//! Residual networks hₖ₊₁ = hₖ + δₖ σ(hₖ Aₖ + bₖ) of one width, rows being samples, and what is read
-//! from their weights.
+//! Residual networks hₖ₊₁ = hₖ + δₖ σ(hₖ Aₖ + bₖ) of constant width, with one sample per row, and
+//! statistics of their weights.
 
 #![expect(
     clippy::inline_always,
@@ -15,17 +15,17 @@ use serde::Deserialize;
 
 use crate::method::norms;
 
-/// σ, known when the kernels are compiled.
+/// An activation function σ, chosen at compile time.
 pub trait Activation: Copy + 'static {
-    /// σ″(0); 0 where there is none.
+    /// σ″(0), or 0 if it does not exist.
     const CURVATURE: f64 = 0.0;
-    /// σ(z).
+    /// Returns σ(z).
     fn value<T: Real>(z: T) -> T;
-    /// σ′(z) from s = σ(z).
+    /// Returns the derivative σ′(z), given s = σ(z).
     fn slope<T: Real>(s: T) -> T;
 }
 
-/// tanh.
+/// The hyperbolic tangent.
 #[derive(Clone, Copy, Debug)]
 pub struct Tanh;
 
@@ -41,15 +41,15 @@ impl Activation for Tanh {
     }
 }
 
-/// max(z, 0), with slope 0 at 0.
+/// max(z, 0), with derivative 0 at 0.
 #[derive(Clone, Copy, Debug)]
 pub struct Relu;
 
 impl Activation for Relu {
     #[inline(always)]
     fn value<T: Real>(z: T) -> T {
-        // A product passes on what is no number, so that divergence is seen, and is faster than the
-        // masked store that the compiler makes of a choice.
+        // A product propagates NaN, so divergence is detected. It is also faster than the masked
+        // store that a conditional compiles to.
         z * if z < T::ZERO { T::ZERO } else { T::ONE }
     }
 
@@ -77,7 +77,7 @@ impl Activation for Softplus {
     }
 }
 
-/// σ(z) = z.
+/// The identity σ(z) = z.
 #[derive(Clone, Copy, Debug)]
 pub struct Identity;
 
@@ -93,45 +93,45 @@ impl Activation for Identity {
     }
 }
 
-/// What δₖ is.
+/// The parametrisation of the residual scale δₖ.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Delta {
-    /// One trained number for all layers, of which the magnitude counts; 1/L at first.
+    /// One trained scalar for all layers, used in absolute value and initialised to 1/L.
     Shared,
-    /// A trained number for each layer; N(0, 1/L²) at first.
+    /// One trained scalar per layer, initialised from N(0, 1/L²).
     Layered,
-    /// 1, not trained.
+    /// Fixed at 1.
     One,
-    /// 1/L, not trained.
+    /// Fixed at 1/L.
     Held,
 }
 
 /// A network of width D.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Network<T, const D: usize> {
-    /// What δ is.
+    /// The parametrisation of δ.
     pub delta: Delta,
-    /// A block for each layer: A row by row, b, and zeros up to [`Network::BLOCK`] numbers.
+    /// One block per layer: A in row-major order, then b, zero-padded to [`Network::BLOCK`] values.
     pub weights: Vec<T>,
-    /// δₖ of every layer, or the one δ.
+    /// Each layer's δₖ, or the single δ.
     pub scales: Vec<T>,
 }
 
 impl<T: Real, const D: usize> Network<T, D> {
-    /// Numbers in a layer's block: a multiple of eight, so that no vector is left half full.
+    /// The size of a layer's block, rounded up to a multiple of eight to fill whole SIMD vectors.
     pub const BLOCK: usize = (D * D + D).next_multiple_of(8);
 
-    /// The released initialisation, with deviation s = 0.01: entries of A from N(0, (s/(L d))²), of b
-    /// from N(0, (s/(L √d))²), layer by layer, then the δ.
+    /// Initialises a network as the authors' code does, with s = 0.01. Layer by layer, draws A from
+    /// N(0, (s/(L d))²) and b from N(0, (s/(L √d))²); then draws the δₖ.
     pub fn draw(delta: Delta, depth: usize, rng: &mut impl Rng) -> Self {
         const DEVIATION: f64 = 0.01;
         let (width, length) = (D as f64, depth as f64);
         let mut normal = Paired::default();
         let mut weights = vec![T::ZERO; depth * Self::BLOCK];
         for block in weights.chunks_exact_mut(Self::BLOCK) {
-            for (place, entry) in block[..D * D + D].iter_mut().enumerate() {
-                let size = if place < D * D { width } else { width.sqrt() };
+            for (index, entry) in block[..D * D + D].iter_mut().enumerate() {
+                let size = if index < D * D { width } else { width.sqrt() };
                 *entry = T::from_f64(DEVIATION / (length * size) * normal.draw(rng));
             }
         }
@@ -149,18 +149,18 @@ impl<T: Real, const D: usize> Network<T, D> {
         }
     }
 
-    /// L.
+    /// Returns the depth L.
     pub const fn depth(&self) -> usize {
         self.weights.len() / Self::BLOCK
     }
 
-    /// The block of a layer.
+    /// Returns a layer's weights.
     #[inline(always)]
     pub fn block(&self, layer: usize) -> &[T] {
         &self.weights[layer * Self::BLOCK..][..Self::BLOCK]
     }
 
-    /// The factor of a layer's branch.
+    /// Returns the scale δₖ of a layer's residual branch.
     #[inline(always)]
     pub fn scale(&self, layer: usize) -> T {
         match self.delta {
@@ -169,7 +169,7 @@ impl<T: Real, const D: usize> Network<T, D> {
         }
     }
 
-    /// The same numbers in double precision.
+    /// Converts the network to double precision.
     pub fn widened(&self) -> Network<f64, D> {
         let widen = |values: &[T]| values.iter().map(|value| value.to_f64()).collect();
         Network {
@@ -180,7 +180,8 @@ impl<T: Real, const D: usize> Network<T, D> {
     }
 }
 
-/// Frobenius norms of Aₖ over the layers; of |δₖ| Aₖ where every layer has its own δₖ.
+/// Statistics of the Frobenius norms of Aₖ over the layers, or of |δₖ| Aₖ if each layer has its own
+/// δₖ.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Norms {
     /// maxₖ ‖Aₖ‖.
@@ -193,28 +194,28 @@ pub struct Norms {
     pub variation: f64,
 }
 
-/// Layers that share their mean weights in [`Network::trend`]: one in so many.
+/// The number of windows of layers in [`Network::trend`].
 const WINDOWS: usize = 32;
 
-/// What is averaged over neighbouring layers where each has its own δₖ.
+/// The quantity that is averaged over neighbouring layers if each has its own δₖ.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Smoothing {
     /// δₖ (Aₖ, bₖ).
     Signed,
-    /// |δₖ| (Aₖ, bₖ), with the sign of δₖ left outside, which is exact for `ReLU`.
+    /// |δₖ| (Aₖ, bₖ), with the sign of δₖ kept outside σ, which is exact for `ReLU`.
     Magnitudes,
-    /// The same, layers of either sign apart.
+    /// Like `Magnitudes`, averaging layers of each sign separately.
     BySign,
 }
 
 impl Smoothing {
-    /// All of them, in order.
+    /// All variants, in order.
     pub const ALL: [Self; 3] = [Self::Signed, Self::Magnitudes, Self::BySign];
 }
 
 impl<const D: usize> Network<f64, D> {
-    /// The norms of its weights.
+    /// Returns the norms of the weights.
     pub fn norms(&self) -> Norms {
         norms((0..self.depth()).map(|layer| {
             let factor = match self.delta {
@@ -225,13 +226,13 @@ impl<const D: usize> Network<f64, D> {
         }))
     }
 
-    /// The mean of |δₖ|.
+    /// Returns the mean of |δₖ|.
     pub fn mean_scale(&self) -> f64 {
         self.scales.iter().map(|scale| scale.abs()).sum::<f64>() / self.scales.len() as f64
     }
 
-    /// The Euler scheme that a neural ODE would make of the same weights: steps of 1/L, and L δₖ
-    /// inside of σ.
+    /// Returns the Euler scheme of the neural ODE with the same weights: steps of 1/L, with the
+    /// factor L δₖ moved inside σ.
     #[must_use]
     pub fn neural(&self) -> Self {
         let length = self.depth() as f64;
@@ -247,7 +248,7 @@ impl<const D: usize> Network<f64, D> {
         neural
     }
 
-    /// The network whose weights are means over 32 windows of neighbouring layers.
+    /// Returns the network whose weights are averaged over 32 windows of neighbouring layers.
     #[must_use]
     pub fn trend(&self, smoothing: Smoothing) -> Self {
         let mut smooth = self.clone();
@@ -268,15 +269,15 @@ impl<const D: usize> Network<f64, D> {
         }
         let edge = |window: usize| window * self.depth() / WINDOWS;
         for window in 0..WINDOWS {
-            for apart in [false, true] {
-                let is_apart = |layer: &usize| {
-                    (smoothing == Smoothing::BySign && self.scale(*layer) < 0.0) == apart
+            for negative in [false, true] {
+                let is_in_group = |layer: &usize| {
+                    (smoothing == Smoothing::BySign && self.scale(*layer) < 0.0) == negative
                 };
-                let layers = (edge(window)..edge(window + 1)).filter(is_apart);
-                let share = 1.0 / layers.clone().count() as f64;
+                let layers = (edge(window)..edge(window + 1)).filter(is_in_group);
+                let weight = 1.0 / layers.clone().count() as f64;
                 let mut mean = vec![0.0; Self::BLOCK];
                 for layer in layers.clone() {
-                    axpy(share, smooth.block(layer), &mut mean);
+                    axpy(weight, smooth.block(layer), &mut mean);
                 }
                 for layer in layers {
                     smooth.weights[layer * Self::BLOCK..][..Self::BLOCK].copy_from_slice(&mean);

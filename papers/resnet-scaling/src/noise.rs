@@ -1,4 +1,5 @@
-//! Random weights: where their noise washes out, where it blows up, and where it has a memory.
+//! Networks with random weights: when the noise averages out, when it blows up, and when it is
+//! correlated across layers.
 
 use harness_cell::ranges::{BoundedInt, Fraction, NonNegative};
 use harness_cell::{
@@ -15,20 +16,20 @@ use crate::smooth::{Coefficients, circle, squared_distance};
 
 type Depth = BoundedInt<1, 65_536>;
 
-/// Which σ meets noise alone.
+/// The activation in the pure-noise experiment.
 #[derive(Clone, Copy, Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-enum Alone {
+enum NoiseActivation {
     Nsp,
     Relu,
 }
 
-/// hₖ₊₁ = hₖ ± σ(ξₖ/√L): for `ReLU` E `h_L` − x = √(L/2π) exactly if all signs are +, and the variance is
-/// ½ with random ones.
+/// Simulates hₖ₊₁ = hₖ ± σ(ξₖ/√L). For `ReLU`, E `h_L` − x is exactly √(L/2π) if all signs are +,
+/// and the variance is ½ with random signs.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct NoiseAlone {
-    activation: Alone,
+    activation: NoiseActivation,
     paths: BoundedInt<2, 1_000_000>,
     min_depth: Depth,
     max_depth: Depth,
@@ -41,8 +42,8 @@ impl Experiment for NoiseAlone {
 
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let value = match self.activation {
-            Alone::Nsp => Softplus::value::<f64>,
-            Alone::Relu => Relu::value::<f64>,
+            NoiseActivation::Nsp => Softplus::value::<f64>,
+            NoiseActivation::Relu => Relu::value::<f64>,
         };
         for depth in doublings(self.min_depth.size(), self.max_depth.size()) {
             let mut rng = cell.substream("paths", &format!("depth={depth}"))?;
@@ -68,7 +69,8 @@ impl Experiment for NoiseAlone {
     }
 }
 
-/// Rows summed in groups, times a factor: increments of the same motions on a coarser grid.
+/// Sums groups of rows and scales them, which gives the increments of the same paths on a coarser
+/// grid.
 pub fn coarsened(rows: &[f64], lanes: usize, group: usize, factor: f64) -> Vec<f64> {
     let mut coarse = vec![0.0; rows.len() / group];
     let groups = rows.chunks_exact(group * lanes);
@@ -80,8 +82,8 @@ pub fn coarsened(rows: &[f64], lanes: usize, group: usize, factor: f64) -> Vec<f
     coarse
 }
 
-/// Smooth weights with δ = L^(−α), in three dimensions, and ½ of a Brownian increment more in each entry
-/// of Aₖ.
+/// Measures the effect of adding half a Brownian increment to each entry of Aₖ, for smooth weights
+/// in three dimensions with δ = L^(−α).
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Noisy {
@@ -103,19 +105,19 @@ impl Experiment for Noisy {
         let mut rng = cell.stream("paths")?;
         let mut motions = vec![0.0; self.max_depth.size() * D * D];
         let size = 0.5 / (*self.max_depth as f64).sqrt();
-        let quiet = depths.iter().map(|depth| {
-            let still = vec![0.0; depth * D * D];
-            noisy_output(&coefficients, *self.alpha, &still)
+        let noiseless = depths.iter().map(|depth| {
+            let zeros = vec![0.0; depth * D * D];
+            noisy_output(&coefficients, *self.alpha, &zeros)
         });
-        let quiet: Vec<Vec<f64>> = quiet.collect();
+        let noiseless: Vec<Vec<f64>> = noiseless.collect();
         let mut squares = vec![0.0; depths.len()];
         for _ in 0..*self.paths {
             fill_inverted(&mut rng, &mut motions);
-            for ((depth, quiet), square) in depths.iter().zip(&quiet).zip(&mut squares) {
+            for ((depth, noiseless), square) in depths.iter().zip(&noiseless).zip(&mut squares) {
                 let group = self.max_depth.size() / depth;
                 let noise = coarsened(&motions, D * D, group, size);
                 let output = noisy_output(&coefficients, *self.alpha, &noise);
-                *square += squared_distance(&output, quiet);
+                *square += squared_distance(&output, noiseless);
             }
         }
         for (depth, square) in depths.iter().zip(&squares) {
@@ -126,7 +128,7 @@ impl Experiment for Noisy {
     }
 }
 
-/// `h_L` of a tanh network for one row of noise in A for each layer.
+/// Returns the output `h_L` of a tanh network, given one row of noise in A per layer.
 pub fn noisy_output(coefficients: &Coefficients, alpha: f64, noise: &[f64]) -> Vec<f64> {
     let d = coefficients.start.len();
     let length = (noise.len() / (d * d)) as f64;
@@ -146,16 +148,16 @@ pub fn noisy_output(coefficients: &Coefficients, alpha: f64, noise: &[f64]) -> V
     h
 }
 
-/// The covariance of neighbours at a distance in a fractional Gaussian noise of variance 1.
+/// Returns the autocovariance of unit-variance fractional Gaussian noise at the given lag.
 pub fn covariance(hurst: f64, distance: usize) -> f64 {
     let power = |k: f64| libm::pow(k.abs(), 2.0 * hurst);
     let k = distance as f64;
     0.5 * (power(k + 1.0) - 2.0 * power(k) + power(k - 1.0))
 }
 
-/// `steps` rows of `lanes` independent fractional Gaussian noises of variance 1, by the recursion of
-/// Durbin and Levinson: each number is its best linear prediction from all before it, and a normal
-/// draw of the variance that is left.
+/// Draws `steps` rows of `lanes` independent fractional Gaussian noises of variance 1, by the
+/// Durbin–Levinson recursion. Each value is its best linear prediction from the earlier ones plus a
+/// Gaussian innovation.
 pub fn fractional_noise(hurst: f64, steps: usize, lanes: usize, rng: &mut impl Rng) -> Vec<f64> {
     let mut rows = vec![0.0; steps * lanes];
     let mut coefficients: Vec<f64> = Vec::new();
@@ -164,11 +166,11 @@ pub fn fractional_noise(hurst: f64, steps: usize, lanes: usize, rng: &mut impl R
         if step > 0 {
             let known = coefficients.iter().enumerate();
             let predicted: f64 = known
-                .map(|(place, c)| c * covariance(hurst, step - 1 - place))
+                .map(|(index, c)| c * covariance(hurst, step - 1 - index))
                 .sum();
             let last = (covariance(hurst, step) - predicted) / variance;
-            let turned: Vec<f64> = coefficients.iter().rev().copied().collect();
-            axpy(-last, &turned, &mut coefficients);
+            let reversed: Vec<f64> = coefficients.iter().rev().copied().collect();
+            axpy(-last, &reversed, &mut coefficients);
             coefficients.push(last);
             variance *= 1.0 - last * last;
         }
@@ -185,10 +187,10 @@ pub fn fractional_noise(hurst: f64, steps: usize, lanes: usize, rng: &mut impl R
     rows
 }
 
-/// Width of the networks with fractional weights.
+/// The width of the networks with fractional weights.
 const WIDTH: usize = 5;
 
-/// Weights of many networks, each entry a fractional noise along the layers.
+/// The weights of many networks. Each entry is fractional Gaussian noise across the layers.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) struct Weights {
@@ -226,8 +228,9 @@ impl Shared for Weights {
     }
 }
 
-/// hₖ₊₁ = hₖ + L^(−α) tanh(Aₖ hₖ) from (1, …, 1), entries of Aₖ of variance 1/d with Hurst index H along the
-/// layers: sums of L of them are of order `L^H` (Marion, Fermanian, Biau and Vert, JMLR 2025).
+/// Simulates hₖ₊₁ = hₖ + L^(−α) tanh(Aₖ hₖ) from (1, …, 1). The entries of Aₖ have variance 1/d and
+/// Hurst index H across the layers, so sums of L of them are of order `L^H` (Marion, Fermanian,
+/// Biau and Vert, JMLR 2025).
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Fractional {

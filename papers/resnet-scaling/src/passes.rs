@@ -1,12 +1,12 @@
-//! Forward and backward passes of 32 samples, with the update of each layer fused into the backward
+//! Forward and backward passes for 32 samples, with each layer's update fused into the backward
 //! pass.
 //!
-//! The lanes are samples; for the gradient in A they are neurons. Every number is a sum in the order
-//! of its indices, of products that are rounded, so no vector width changes a bit. Kept for the
-//! backward pass is s = σ(z) of every layer; h is got back by undoing the steps, up to rounding.
+//! SIMD lanes hold samples, except in the gradient of A, where they hold neurons. Every sum adds
+//! rounded products in index order, so results do not depend on the vector width. The backward pass
+//! needs only s = σ(z) of each layer; it recovers h by reversing the steps, up to rounding.
 //!
-//! The products, σ and the update are functions of their own, so that each is compiled once and not
-//! again for every pair of a width and an activation.
+//! The products, the activation and the update are separate functions, so that each is compiled
+//! once rather than for every combination of width and activation.
 
 #![expect(
     clippy::inline_always,
@@ -25,40 +25,40 @@ use kit_optimisers::{Adam, descend};
 
 use crate::network::{Activation, Delta, Network};
 
-/// Samples in a batch.
+/// The batch size.
 pub const BATCH: usize = 32;
 
-/// One number for each neuron and sample, samples innermost.
+/// One value per neuron and sample, with the sample index innermost.
 pub type Panel<T, const D: usize> = [[T; BATCH]; D];
 
-/// Neurons whose sums stand in registers together. Every width is a multiple.
-const TOGETHER: usize = 5;
+/// The number of neurons whose sums stay in registers at once. It divides every width.
+const TILE: usize = 5;
 
-/// Lanes of the gradient in A.
+/// The number of SIMD lanes in the gradient of A.
 const LANES: usize = 16;
 
-/// out(o) ← out(o) + Σᵢ matrix(o, i) x(i), or the same with matrix(i, o), for W samples at a time.
+/// Adds the product of `matrix`, or its transpose, with x to `out`, for W samples at a time.
 #[inline(never)]
 fn add_product<T: Real, const D: usize, const W: usize, const TRANSPOSED: bool>(
     matrix: &[T],
     x: &Panel<T, D>,
     out: &mut Panel<T, D>,
 ) {
-    const { assert!(D.is_multiple_of(TOGETHER) && BATCH.is_multiple_of(W)) };
+    const { assert!(D.is_multiple_of(TILE) && BATCH.is_multiple_of(W)) };
     vectorised_call(
         #[inline(always)]
         || {
             let (matrix, x, out) = (&matrix.as_chunks::<D>().0[..D], x, &mut *out);
             for chunk in 0..BATCH / W {
-                for group in 0..D / TOGETHER {
-                    let first = group * TOGETHER;
-                    let mut sums = [[T::ZERO; W]; TOGETHER];
-                    for n in 0..TOGETHER {
+                for group in 0..D / TILE {
+                    let first = group * TILE;
+                    let mut sums = [[T::ZERO; W]; TILE];
+                    for n in 0..TILE {
                         sums[n] = out[first + n].as_chunks::<W>().0[chunk];
                     }
                     for i in 0..D {
                         let x = x[i].as_chunks::<W>().0[chunk];
-                        for n in 0..TOGETHER {
+                        for n in 0..TILE {
                             let o = first + n;
                             let weight = if TRANSPOSED {
                                 matrix[i][o]
@@ -70,7 +70,7 @@ fn add_product<T: Real, const D: usize, const W: usize, const TRANSPOSED: bool>(
                             }
                         }
                     }
-                    for n in 0..TOGETHER {
+                    for n in 0..TILE {
                         out[first + n].as_chunks_mut::<W>().0[chunk] = sums[n];
                     }
                 }
@@ -79,7 +79,7 @@ fn add_product<T: Real, const D: usize, const W: usize, const TRANSPOSED: bool>(
     );
 }
 
-/// σ of every number.
+/// Applies σ elementwise.
 #[inline(never)]
 fn activate<A: Activation, T: Real>(values: &mut [T]) {
     vectorised_call(
@@ -92,7 +92,7 @@ fn activate<A: Activation, T: Real>(values: &mut [T]) {
     );
 }
 
-/// s ← σ(h A + b) for a layer's block.
+/// Sets s ← σ(h A + b) for one layer's block.
 #[inline(always)]
 fn branch<A: Activation, T: Real, const D: usize, const W: usize>(
     block: &[T],
@@ -106,7 +106,7 @@ fn branch<A: Activation, T: Real, const D: usize, const W: usize>(
     activate::<A, T>(s.as_flattened_mut());
 }
 
-/// The sum of all lanes, halves added to halves.
+/// Sums the lanes pairwise.
 #[inline(always)]
 fn total<T: Real>(mut sums: [T; BATCH]) -> T {
     let mut half = BATCH / 2;
@@ -120,7 +120,7 @@ fn total<T: Real>(mut sums: [T; BATCH]) -> T {
     sums[0]
 }
 
-/// Σ (x − y)² over samples and neurons.
+/// Returns Σ (x − y)² over samples and neurons.
 #[inline(always)]
 pub fn squared_distance<T: Real, const D: usize>(x: &Panel<T, D>, y: &Panel<T, D>) -> f64 {
     let mut sums = [0.0; BATCH];
@@ -133,7 +133,7 @@ pub fn squared_distance<T: Real, const D: usize>(x: &Panel<T, D>, y: &Panel<T, D
     total(sums)
 }
 
-/// The output for one batch in double precision.
+/// Returns the output for one batch, in double precision.
 pub fn output<A: Activation, const D: usize>(
     network: &Network<f64, D>,
     x: &Panel<f64, D>,
@@ -141,11 +141,11 @@ pub fn output<A: Activation, const D: usize>(
     forward::<A, D>(network, x, |_| ())
 }
 
-/// The same; `see` is shown the step δₖ σ(zₖ) of every layer.
+/// Like [`output`], and passes each layer's step δₖ σ(zₖ) to `observe`.
 pub fn forward<A: Activation, const D: usize>(
     network: &Network<f64, D>,
     x: &Panel<f64, D>,
-    mut see: impl FnMut(&Panel<f64, D>),
+    mut observe: impl FnMut(&Panel<f64, D>),
 ) -> Panel<f64, D> {
     vectorised_call(
         #[inline(always)]
@@ -158,19 +158,19 @@ pub fn forward<A: Activation, const D: usize>(
                     *step *= scale;
                     *h += *step;
                 }
-                see(&step);
+                observe(&step);
             }
             h
         },
     )
 }
 
-/// What is done with a gradient as soon as it is known.
+/// The optimiser, which is applied to each layer as soon as its gradient is known.
 #[derive(Clone, Debug)]
 pub enum Method<T> {
-    /// ADAM; its moments are those of the weights, then those of the δ.
+    /// Adam. Its moments cover the weights and then the δₖ.
     Adam(Adam<T>),
-    /// Gradient descent with this step size.
+    /// SGD with this step size.
     Descent(T),
 }
 
@@ -187,28 +187,28 @@ impl<T: Real> Method<T> {
     }
 }
 
-/// Room for training networks of width D; P is D up to the next multiple of 16.
+/// Buffers for training networks of width D. P is D rounded up to a multiple of 16.
 #[derive(Debug)]
 // The arrays come first and are aligned, so that no vector straddles two cache lines.
 #[repr(C, align(64))]
 pub struct Passes<T, const D: usize, const P: usize> {
     h: Panel<T, D>,
-    /// The gradient in h.
+    /// The gradient with respect to h.
     g: Panel<T, D>,
-    /// The gradient in z.
+    /// The gradient with respect to z.
     u: Panel<T, D>,
-    /// The same, neurons innermost.
+    /// The transpose of `u`, with the neuron index innermost.
     rows: [[T; P]; BATCH],
-    /// The gradient in A, in rows of P numbers.
-    in_matrix: [[T; P]; D],
-    /// The gradient in a layer's block.
+    /// The gradient with respect to A, in rows of length P.
+    matrix_gradient: [[T; P]; D],
+    /// The gradient with respect to one layer's block.
     gradient: Vec<T>,
-    /// σ(z) of every layer.
+    /// The activations σ(z) of each layer.
     branches: Vec<Panel<T, D>>,
 }
 
 impl<T: Real, const D: usize, const P: usize> Passes<T, D, P> {
-    /// For networks of at most this depth.
+    /// Allocates buffers for networks of at most this depth.
     pub fn new(depth: usize) -> Self {
         const { assert!(P >= D && P.is_multiple_of(LANES)) };
         let panel = [[T::ZERO; BATCH]; D];
@@ -217,13 +217,14 @@ impl<T: Real, const D: usize, const P: usize> Passes<T, D, P> {
             g: panel,
             u: panel,
             rows: [[T::ZERO; P]; BATCH],
-            in_matrix: [[T::ZERO; P]; D],
+            matrix_gradient: [[T::ZERO; P]; D],
             gradient: vec![T::ZERO; Network::<T, D>::BLOCK],
             branches: vec![panel; depth],
         }
     }
 
-    /// One step on a batch (x, y): its mean squared error before, and every parameter updated.
+    /// Takes one training step on a batch (x, y) and returns its mean squared error before the
+    /// update.
     pub fn step<A: Activation>(
         &mut self,
         network: &mut Network<T, D>,
@@ -233,28 +234,28 @@ impl<T: Real, const D: usize, const P: usize> Passes<T, D, P> {
         self.step_above::<A>(network, batch, method, 0.0)
     }
 
-    /// The same, but nothing is updated if the error is below `enough`.
+    /// Like [`step`](Self::step), but skips the update if the error is below `tolerance`.
     #[inline(never)]
     pub fn step_above<A: Activation>(
         &mut self,
         network: &mut Network<T, D>,
         batch: &[Panel<T, D>; 2],
         method: &mut Method<T>,
-        enough: f64,
+        tolerance: f64,
     ) -> f64 {
         vectorised_call(
             #[inline(always)]
-            || self.both::<A>(network, batch, method, enough),
+            || self.forward_backward::<A>(network, batch, method, tolerance),
         )
     }
 
     #[inline(always)]
-    fn both<A: Activation>(
+    fn forward_backward<A: Activation>(
         &mut self,
         network: &mut Network<T, D>,
         [x, y]: &[Panel<T, D>; 2],
         method: &mut Method<T>,
-        enough: f64,
+        tolerance: f64,
     ) -> f64 {
         let (depth, block) = (network.depth(), Network::<T, D>::BLOCK);
         self.h = *x;
@@ -267,7 +268,7 @@ impl<T: Real, const D: usize, const P: usize> Passes<T, D, P> {
         }
         let count = (BATCH * D) as f64;
         let loss = squared_distance(&self.h, y) / count;
-        if loss < enough {
+        if loss < tolerance {
             return loss;
         }
 
@@ -279,33 +280,37 @@ impl<T: Real, const D: usize, const P: usize> Passes<T, D, P> {
         if let Method::Adam(adam) = method {
             adam.begin();
         }
-        let scales_from = network.weights.len();
-        let mut in_shared = T::ZERO;
+        let scales_offset = network.weights.len();
+        let mut shared_gradient = T::ZERO;
         for layer in (0..depth).rev() {
-            let in_scale = self.through_branch::<A>(layer, network.scale(layer));
+            let scale_gradient = self.through_branch::<A>(layer, network.scale(layer));
             self.outer_product();
             add_product::<T, D, 16, false>(network.block(layer), &self.u, &mut self.g);
             let weights = &mut network.weights[layer * block..][..block];
             method.update(layer * block, weights, &self.gradient);
             match network.delta {
-                Delta::Shared => in_shared += in_scale,
+                Delta::Shared => shared_gradient += scale_gradient,
                 Delta::Layered => {
                     let scale = slice::from_mut(&mut network.scales[layer]);
-                    method.update(scales_from + layer, scale, &[in_scale]);
+                    method.update(scales_offset + layer, scale, &[scale_gradient]);
                 }
                 Delta::One | Delta::Held => {}
             }
         }
         if network.delta == Delta::Shared {
-            // Only |δ| is used, so the sign of δ comes in.
+            // The network uses |δ|, so the gradient carries the sign of δ.
             let is_negative = network.scales[0] < T::ZERO;
-            let in_shared = if is_negative { -in_shared } else { in_shared };
-            method.update(scales_from, &mut network.scales, &[in_shared]);
+            let shared_gradient = if is_negative {
+                -shared_gradient
+            } else {
+                shared_gradient
+            };
+            method.update(scales_offset, &mut network.scales, &[shared_gradient]);
         }
         loss
     }
 
-    /// u ← δ g σ′(z), h ← h − δ s; returns ⟨g, s⟩, the gradient in δ.
+    /// Sets u ← δ g σ′(z) and h ← h − δ s, and returns the gradient ⟨g, s⟩ with respect to δ.
     #[inline(always)]
     fn through_branch<A: Activation>(&mut self, layer: usize, scale: T) -> T {
         let s = &self.branches[layer];
@@ -321,7 +326,7 @@ impl<T: Real, const D: usize, const P: usize> Passes<T, D, P> {
         total(sums)
     }
 
-    /// gradient ← (hᵀ u, column sums of u).
+    /// Sets the block's gradient to hᵀ u and the column sums of u.
     #[inline(never)]
     fn outer_product(&mut self) {
         vectorised_call(
@@ -338,33 +343,33 @@ impl<T: Real, const D: usize, const P: usize> Passes<T, D, P> {
             }
         }
         for chunk in 0..P / LANES {
-            for group in 0..D / TOGETHER {
-                let first = group * TOGETHER;
-                let mut sums = [[T::ZERO; LANES]; TOGETHER];
+            for group in 0..D / TILE {
+                let first = group * TILE;
+                let mut sums = [[T::ZERO; LANES]; TILE];
                 for sample in 0..BATCH {
                     let row = self.rows[sample].as_chunks::<LANES>().0[chunk];
-                    for n in 0..TOGETHER {
+                    for n in 0..TILE {
                         let h = self.h[first + n][sample];
                         for lane in 0..LANES {
                             sums[n][lane] += h * row[lane];
                         }
                     }
                 }
-                for n in 0..TOGETHER {
-                    self.in_matrix[first + n].as_chunks_mut::<LANES>().0[chunk] = sums[n];
+                for n in 0..TILE {
+                    self.matrix_gradient[first + n].as_chunks_mut::<LANES>().0[chunk] = sums[n];
                 }
             }
         }
-        let mut in_biases = [T::ZERO; P];
+        let mut bias_gradient = [T::ZERO; P];
         for row in &self.rows {
             for lane in 0..P {
-                in_biases[lane] += row[lane];
+                bias_gradient[lane] += row[lane];
             }
         }
         let gradient = &mut self.gradient.as_chunks_mut::<D>().0[..=D];
         for i in 0..D {
-            gradient[i].copy_from_slice(&self.in_matrix[i][..D]);
+            gradient[i].copy_from_slice(&self.matrix_gradient[i][..D]);
         }
-        gradient[D].copy_from_slice(&in_biases[..D]);
+        gradient[D].copy_from_slice(&bias_gradient[..D]);
     }
 }

@@ -1,10 +1,12 @@
-//! One dimension, where the limits have closed forms.
+//! The one-dimensional case, in which the limits have closed forms.
 //!
-//! Layers in groups of m share an increment of a Brownian motion B:
-//! hₖ₊₁ = hₖ + σ(a ΔB/m · hₖ), where ΔB belongs to the group's m/L of time. The limit is
-//! dH = a H dB + μ H dt + c H² dt (Itô) with μ = (1 − 1/m) a²/2 and c = σ″(0) a²/(2m): Itô's equation with
-//! the drift of σ″(0) for m = 1, Stratonovich's without it for m → ∞. Solved,
-//! Hₜ = Gₜ/(1/x − c ∫₀ᵗ G) with Gₜ = exp(a Bₜ + (μ − a²/2) t), and ∂Hₜ/∂x = Hₜ²/(x² Gₜ).
+//! Each group of m layers shares one increment ΔB of a Brownian motion over a time m/L: hₖ₊₁ = hₖ +
+//! σ(a ΔB/m · hₖ). The limit is the Itô equation dH = a H dB + μ H dt + c H² dt with μ = (1 − 1/m)
+//! a²/2 and c = σ″(0) a²/(2m). For m = 1 this is Itô's equation with the drift from σ″(0); for m →
+//! ∞ it is Stratonovich's equation without that drift.
+//!
+//! The solution is Hₜ = Gₜ/(1/x − c ∫₀ᵗ G) with Gₜ = exp(a Bₜ + (μ − a²/2) t), and ∂Hₜ/∂x = Hₜ²/(x²
+//! Gₜ).
 
 use harness_cell::ranges::BoundedInt;
 use harness_cell::{
@@ -18,45 +20,45 @@ use serde::Deserialize;
 
 use crate::network::{Activation, Softplus, Tanh};
 
-/// Paths that are followed side by side.
+/// The number of paths that are simulated in SIMD lanes.
 const LANES: usize = 16;
 type Lanes = [f64; LANES];
 
-/// a.
+/// The noise scale a.
 const NOISE: f64 = 0.7;
-/// x; negative, so that no limit blows up.
+/// The input x, which is negative so that no limit blows up.
 const START: f64 = -0.5;
-/// m, the layers of a group.
+/// The group sizes m.
 const GROUPS: [usize; 3] = [1, 2, 4];
 
-/// Powers of two from `least` to `most`.
-pub(crate) fn doublings(least: usize, most: usize) -> Vec<usize> {
-    let depths = std::iter::successors(Some(least), |depth| Some(2 * depth));
-    depths.take_while(|depth| *depth <= most).collect()
+/// Returns the powers of two from `min` to `max`.
+pub(crate) fn doublings(min: usize, max: usize) -> Vec<usize> {
+    let depths = std::iter::successors(Some(min), |depth| Some(2 * depth));
+    depths.take_while(|depth| *depth <= max).collect()
 }
 
-/// Refuses depths that are not powers of two, or none.
-pub(crate) fn check_depths(least: usize, most: usize) -> Result<(), AxisError> {
-    for (axis, depth) in [("max-depth", most), ("min-depth", least)] {
-        if !depth.is_power_of_two() || depth > most {
-            let message = format!("{depth} is not a power of two up to max-depth, {most}");
+/// Checks that both depths are powers of two and form a non-empty range.
+pub(crate) fn check_depths(min: usize, max: usize) -> Result<(), AxisError> {
+    for (axis, depth) in [("max-depth", max), ("min-depth", min)] {
+        if !depth.is_power_of_two() || depth > max {
+            let message = format!("{depth} is not a power of two up to max-depth, {max}");
             return Err(AxisError::invalid(axis, message));
         }
     }
     Ok(())
 }
 
-/// An equation of this family.
+/// The coefficients of a limit equation.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Equation {
-    /// μ.
+    /// The linear drift μ.
     pub growth: f64,
-    /// c.
+    /// The quadratic drift c.
     pub curvature: f64,
 }
 
 impl Equation {
-    /// For 1/m and σ″(0).
+    /// Returns the equation for the given 1/m and σ″(0).
     pub fn of(inverse_group: f64, curvature: f64) -> Self {
         let half = 0.5 * NOISE * NOISE;
         Self {
@@ -66,7 +68,7 @@ impl Equation {
     }
 }
 
-/// Brownian paths on a fine grid of [0, 1].
+/// Brownian paths on a fine grid in [0, 1].
 #[derive(Debug)]
 pub struct Paths {
     /// a Bₜ.
@@ -76,15 +78,15 @@ pub struct Paths {
 }
 
 impl Paths {
-    /// With this many steps.
+    /// Draws paths with `steps` steps.
     pub fn draw(steps: usize, rng: &mut impl Rng) -> Self {
         let mut motion = vec![[0.0; LANES]; steps + 1];
         fill_inverted(rng, motion[1..].as_flattened_mut());
         let (size, rate) = (NOISE / (steps as f64).sqrt(), 0.5 * NOISE * NOISE);
         let mut martingale = motion.clone();
         let mut sums = [0.0; LANES];
-        for (place, (path, growth)) in motion.iter_mut().zip(&mut martingale).enumerate() {
-            let drift = rate * place as f64 / steps as f64;
+        for (index, (path, growth)) in motion.iter_mut().zip(&mut martingale).enumerate() {
+            let drift = rate * index as f64 / steps as f64;
             for lane in 0..LANES {
                 sums[lane] += size * path[lane];
                 path[lane] = sums[lane];
@@ -99,7 +101,8 @@ impl Paths {
         self.motion.len() - 1
     }
 
-    /// Hₜ and ∂H₁/∂Hₜ at t = 0, 1/points, …, 1; the integral by the trapezoid rule on the fine grid.
+    /// Returns Hₜ and ∂H₁/∂Hₜ at t = 0, 1/points, …, 1. The integral uses the trapezoidal rule on
+    /// the fine grid.
     pub fn limit(&self, equation: Equation, points: usize) -> Vec<[Lanes; 2]> {
         let stride = self.steps() / points;
         let step = 1.0 / self.steps() as f64;
@@ -110,8 +113,8 @@ impl Paths {
                 let mut limit = Vec::with_capacity(points + 1);
                 limit.push([[START; LANES], [1.0; LANES]]);
                 let (mut trend, mut integral, mut before) = (1.0, [0.0; LANES], [1.0; LANES]);
-                for stretch in self.martingale[1..].chunks_exact(stride) {
-                    for martingale in stretch {
+                for interval in self.martingale[1..].chunks_exact(stride) {
+                    for martingale in interval {
                         trend *= factor;
                         for lane in 0..LANES {
                             let growth = trend * martingale[lane];
@@ -128,11 +131,11 @@ impl Paths {
                     }
                     limit.push(values);
                 }
-                // From ∂Hₜ/∂x.
+                // Convert ∂Hₜ/∂x to ∂H₁/∂Hₜ by the chain rule.
                 let end = limit[points][1];
-                for [_, slope] in &mut limit {
+                for [_, derivative] in &mut limit {
                     for lane in 0..LANES {
-                        slope[lane] = end[lane] / slope[lane];
+                        derivative[lane] = end[lane] / derivative[lane];
                     }
                 }
                 limit
@@ -140,10 +143,11 @@ impl Paths {
         )
     }
 
-    /// hₖ and ∂hₖ₊₁/∂hₖ of a network in groups of `group` layers; the last factor is 1.
+    /// Returns hₖ and ∂hₖ₊₁/∂hₖ for a network with groups of `group` layers. The last derivative is
+    /// 1.
     pub fn network<A: Activation>(&self, depth: usize, group: usize) -> Vec<[Lanes; 2]> {
         let stride = self.steps() / depth * group;
-        let share = 1.0 / group as f64;
+        let fraction = 1.0 / group as f64;
         vectorised_call(
             #[inline(always)]
             || {
@@ -155,7 +159,7 @@ impl Paths {
                     let mut factors = [0.0; LANES];
                     let here = h;
                     for lane in 0..LANES {
-                        let weight = share * (after[lane] - before[lane]);
+                        let weight = fraction * (after[lane] - before[lane]);
                         let s = A::value(weight * h[lane]);
                         factors[lane] = 1.0 + weight * A::slope(s);
                         h[lane] += s;
@@ -169,8 +173,9 @@ impl Paths {
     }
 }
 
-/// The largest distance over the ends of groups from a limit that has a multiple of as many points as
-/// there are layers, squared and summed over the paths: of hₖ from H, and of ∂`h_L`/∂hₖ from its limit.
+/// Returns the squared errors of hₖ and of ∂`h_L`/∂hₖ against their limits, maximised over the
+/// group boundaries and summed over the paths. The limit's number of steps must be a multiple of
+/// the depth.
 pub fn squared_errors(layers: &[[Lanes; 2]], limit: &[[Lanes; 2]], group: usize) -> [f64; 2] {
     let stride = (limit.len() - 1) / (layers.len() - 1);
     let largest = vectorised_call(
@@ -201,22 +206,22 @@ pub fn squared_errors(layers: &[[Lanes; 2]], limit: &[[Lanes; 2]], group: usize)
 
 type Count = BoundedInt<1, 1_000_000>;
 
-/// Errors of all networks against all equations, on the same paths.
+/// The errors of all networks against all equations, on the same paths.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) struct Errors {
-    /// Rounded up to a multiple of 16.
+    /// The number of paths, rounded up to a multiple of 16.
     paths: Count,
     fine_grid: Count,
     min_depth: Count,
     max_depth: Count,
 }
 
-/// By equation and depth: both errors in root mean square.
+/// The root-mean-square forward and backward errors, by equation and depth.
 type Table = [Vec<[f64; 2]>; 4];
 
 impl Errors {
-    /// Adds the squared errors of networks in groups against the limits, in the order of `Limit`.
+    /// Adds the squared errors for one group size against each limit, in the order of `Limit`.
     fn add<A: Activation>(
         &self,
         paths: &Paths,
@@ -225,13 +230,13 @@ impl Errors {
         table: &mut Table,
     ) {
         let depths = doublings(self.min_depth.size(), self.max_depth.size());
-        for (place, depth) in depths.iter().enumerate() {
+        for (index, depth) in depths.iter().enumerate() {
             let layers = paths.network::<A>(*depth, group);
             for (errors, limit) in table.iter_mut().zip(limits) {
                 let found = squared_errors(&layers, limit, group);
-                errors.resize(errors.len().max(place + 1), [0.0; 2]);
-                errors[place][0] += found[0];
-                errors[place][1] += found[1];
+                errors.resize(errors.len().max(index + 1), [0.0; 2]);
+                errors[index][0] += found[0];
+                errors[index][1] += found[1];
             }
         }
     }
@@ -240,7 +245,7 @@ impl Errors {
 impl Shared for Errors {
     const STREAMS: &'static [&'static str] = &["paths"];
 
-    /// By activation and group.
+    /// The errors by activation and group size.
     type Made = [[Table; GROUPS.len()]; 2];
 
     fn validate(&self) -> Result<(), AxisError> {
@@ -268,14 +273,14 @@ impl Shared for Errors {
             };
             let own = [Softplus::CURVATURE, Tanh::CURVATURE]
                 .map(|curvature| GROUPS.map(|group| limit(1.0 / group as f64, curvature)));
-            // Without the drift of σ″(0), Itô's equation is that of tanh.
+            // Itô's equation without the drift from σ″(0) is the limit for tanh.
             let (stratonovich, drift_free) = (limit(0.0, 0.0), &own[1][0]);
-            for (place, group) in GROUPS.into_iter().enumerate() {
+            for (index, group) in GROUPS.into_iter().enumerate() {
                 let limits = own
                     .each_ref()
-                    .map(|own| [&own[place], &own[0], &stratonovich, drift_free].map(|l| &l[..]));
-                self.add::<Softplus>(&paths, group, limits[0], &mut tables[0][place]);
-                self.add::<Tanh>(&paths, group, limits[1], &mut tables[1][place]);
+                    .map(|own| [&own[index], &own[0], &stratonovich, drift_free].map(|l| &l[..]));
+                self.add::<Softplus>(&paths, group, limits[0], &mut tables[0][index]);
+                self.add::<Tanh>(&paths, group, limits[1], &mut tables[1][index]);
             }
         }
         let count = (bundles * LANES) as f64;
@@ -292,7 +297,7 @@ impl Shared for Errors {
     }
 }
 
-/// An activation that the limit theorems are about.
+/// A smooth activation, to which the limit theorems apply.
 #[derive(Clone, Copy, Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum Smooth {
@@ -300,20 +305,20 @@ pub(crate) enum Smooth {
     Tanh,
 }
 
-/// Which equation is compared.
+/// The equation to compare with.
 #[derive(Clone, Copy, Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum Limit {
-    /// That of the group.
+    /// The limit for this group size.
     Own,
-    /// That of single layers.
+    /// The limit for groups of one layer.
     Ito,
     Stratonovich,
-    /// Itô's without the drift of σ″(0).
+    /// Itô's equation without the drift from σ″(0).
     DriftFree,
 }
 
-/// How far is a network from an equation?
+/// Measures the distance between a network and a limit equation.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Scalar {
@@ -336,9 +341,9 @@ impl Experiment for Scalar {
         let tables = cell.shared::<Errors>()?;
         let group = self.group.size().ilog2() as usize;
         let errors = &tables[self.activation as usize][group][self.equation as usize];
-        for (doublings, [value, slope]) in errors.iter().enumerate() {
+        for (doublings, [value, derivative]) in errors.iter().enumerate() {
             let depth = *self.min_depth << doublings;
-            cell.at(depth, &[("error", *value), ("backward-error", *slope)])?;
+            cell.at(depth, &[("error", *value), ("backward-error", *derivative)])?;
         }
         Ok(Outcome::Done)
     }

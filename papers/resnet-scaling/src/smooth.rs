@@ -1,6 +1,8 @@
-//! Smooth weights: the linear and the neural equation, and what lies off the line α + β = 1.
+//! Networks with smooth weights: the linear ODE, the neural ODE, and exponents off the line α + β =
+//! 1.
 //!
-//! hₖ₊₁ = hₖ + L^(−α) σ(L^(−β) (Ā(k/L) hₖ + b̄(k/L))) with Āₜ = M₀ + sin(2πt) M₁ and b̄ₜ = v₀ + cos(2πt) v₁.
+//! hₖ₊₁ = hₖ + L^(−α) σ(L^(−β) (Ā(k/L) hₖ + b̄(k/L))) with Āₜ = M₀ + sin(2πt) M₁ and b̄ₜ = v₀ +
+//! cos(2πt) v₁.
 
 use harness_cell::ranges::{BoundedInt, Fraction, Within};
 use harness_cell::{
@@ -14,19 +16,20 @@ use serde::Deserialize;
 use crate::network::{Activation, Identity, Softplus, Tanh};
 use crate::scalar::{Smooth, check_depths, doublings};
 
-/// Smooth coefficients and a start.
+/// Smooth weight functions and an input.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Coefficients {
-    /// M₀ and M₁ row by row.
+    /// M₀ and M₁, row-major.
     pub matrices: [Vec<f64>; 2],
     /// v₀ and v₁.
     pub vectors: [Vec<f64>; 2],
-    /// x.
+    /// The input x.
     pub start: Vec<f64>,
 }
 
 impl Coefficients {
-    /// Entries of M₀, M₁ from N(0, 1/d), of v₀, v₁ from N(0, 1/4), of x from N(0, 1).
+    /// Draws the entries of M₀ and M₁ from N(0, 1/d), of v₀ and v₁ from N(0, 1/4), and of x from
+    /// N(0, 1).
     pub fn draw(dimension: usize, rng: &mut impl Rng) -> Self {
         let d = dimension;
         let deviation = 1.0 / (d as f64).sqrt();
@@ -37,7 +40,7 @@ impl Coefficients {
         }
     }
 
-    /// Āₜ h + b̄ₜ at a time whose 2πt has this sine and cosine.
+    /// Writes the pre-activation Āₜ h + b̄ₜ to `out`, given sin 2πt and cos 2πt.
     pub(crate) fn drive(&self, (sine, cosine): (f64, f64), h: &[f64], out: &mut [f64]) {
         let d = h.len();
         for (i, out) in out.iter_mut().enumerate() {
@@ -48,7 +51,7 @@ impl Coefficients {
         }
     }
 
-    /// h₀, …, `h_L` for the exponents (α, β), one after another.
+    /// Returns the hidden states h₀, …, `h_L` for the exponents (α, β), concatenated.
     pub fn network<A: Activation>(&self, [alpha, beta]: [f64; 2], depth: usize) -> Vec<f64> {
         let length = depth as f64;
         let (outer, inner) = (libm::pow(length, -alpha), libm::pow(length, -beta));
@@ -65,24 +68,25 @@ impl Coefficients {
         path
     }
 
-    /// H of H′ = σ(Āₜ H + b̄ₜ) at t = 0, 1/steps, …, 1 by the classical Runge–Kutta method.
+    /// Solves H′ = σ(Āₜ H + b̄ₜ) by the classical Runge–Kutta method and returns H at t = 0,
+    /// 1/steps, …, 1.
     pub fn ordinary<A: Activation>(&self, steps: usize) -> Vec<f64> {
         let size = 1.0 / steps as f64;
         let mut h = self.start.clone();
-        let (mut place, mut slope) = (h.clone(), h.clone());
+        let (mut stage, mut derivative) = (h.clone(), h.clone());
         let mut path = h.clone();
         for step in 0..steps {
             let times = [0.0, 0.5, 1.0].map(|part| circle((step as f64 + part) * size));
             let mut next = h.clone();
-            place.copy_from_slice(&h);
-            for (time, reach, weight) in
+            stage.copy_from_slice(&h);
+            for (time, advance, weight) in
                 [(0, 0.5, 1.0), (1, 0.5, 2.0), (1, 1.0, 2.0), (2, 0.0, 1.0)]
             {
-                self.drive(times[time], &place, &mut slope);
+                self.drive(times[time], &stage, &mut derivative);
                 for i in 0..h.len() {
-                    let slope = A::value(slope[i]);
-                    next[i] += size / 6.0 * weight * slope;
-                    place[i] = h[i] + reach * size * slope;
+                    let derivative = A::value(derivative[i]);
+                    next[i] += size / 6.0 * weight * derivative;
+                    stage[i] = h[i] + advance * size * derivative;
                 }
             }
             h = next;
@@ -92,12 +96,13 @@ impl Coefficients {
     }
 }
 
-/// sin 2πt and cos 2πt.
+/// Returns sin 2πt and cos 2πt.
 pub(crate) fn circle(time: f64) -> (f64, f64) {
     libm::sincos(2.0 * std::f64::consts::PI * time)
 }
 
-/// Largest distance over the layers from a path that has a multiple of as many points.
+/// Returns the largest distance between the hidden states and a path whose number of steps is a
+/// multiple of the depth.
 pub fn largest_distance(network: &[f64], path: &[f64], dimension: usize) -> f64 {
     let stride = (path.len() / dimension - 1) / (network.len() / dimension - 1);
     let points = path.chunks_exact(dimension).step_by(stride);
@@ -106,23 +111,23 @@ pub fn largest_distance(network: &[f64], path: &[f64], dimension: usize) -> f64 
     squares.fold(0.0, f64::max).sqrt()
 }
 
-/// ‖a − b‖².
+/// Returns ‖a − b‖².
 pub fn squared_distance(a: &[f64], b: &[f64]) -> f64 {
     a.iter().zip(b).map(|(a, b)| (a - b) * (a - b)).sum()
 }
 
-/// Coefficients of a random dimension with the solutions of both equations.
+/// Weight functions of a random dimension, with the solutions of both ODEs.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) struct Solved {
     max_depth: BoundedInt<16, 65_536>,
 }
 
-/// What [`Solved`] makes.
+/// The result of [`Solved`].
 pub(crate) struct Solutions {
     coefficients: Coefficients,
     linear: Vec<f64>,
-    /// By σ, in the order of [`Smooth`].
+    /// One solution per activation, in the order of [`Smooth`].
     neural: [Vec<f64>; 2],
 }
 
@@ -155,20 +160,20 @@ impl Shared for Solved {
     }
 }
 
-/// Which equation is called which.
+/// A control that swaps the two equations.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum Equations {
     Exchanged,
 }
 
-/// Which equation does a network with smooth weights follow?
+/// Measures the distance of a network with smooth weights from each ODE.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct SmoothWeights {
     activation: Smooth,
     alpha: Fraction,
-    /// α + β − 1.
+    /// The excess α + β − 1.
     excess: Within<-1, 1>,
     max_depth: BoundedInt<16, 65_536>,
     equations: Option<Equations>,

@@ -1,8 +1,9 @@
-//! One architecture and optimiser at many depths: how its trained weights scale, and which equation
-//! they follow.
+//! One architecture and optimiser trained at many depths, to measure how the weights scale and
+//! which limit equation they follow.
 //!
-//! A replicate trains all depths, so that it has exponents of its own. The step of the curves is the
-//! depth. Every network draws from streams named by its depth: adding a depth changes no other.
+//! A replicate trains all depths and so yields its own exponents. The curves use the depth as their
+//! step. Each network's random streams are named by its depth, so adding a depth changes no other
+//! network.
 
 use harness_cell::ranges::{BoundedInt, Positive, Within};
 use harness_cell::{
@@ -19,23 +20,23 @@ use crate::network::{
 use crate::passes::Passes;
 use crate::training::{Course, Readings, Steps, Stop, train};
 
-/// What is learnt, and in which width.
+/// The training data, which also determine the width.
 #[derive(Clone, Copy, Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum Data {
-    /// 1,024 samples of the paper's generator, of width 10.
+    /// 1,024 samples from the paper's generator, of width 10.
     Synthetic,
-    /// The same generator in the width and number of the digits.
+    /// The same generator with the width and sample count of the digits.
     Wide,
     /// 1,792 embedded digits, of width 25.
     Digits,
-    /// 2,048 embedded images of MNIST, of width 25.
+    /// 2,048 embedded MNIST images, of width 25.
     Mnist,
 }
 
 const MNIST: &str = "mnist-10k";
 
-/// The digits that fill whole batches.
+/// The number of digits that fills complete batches.
 const DIGITS: usize = 1792;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
@@ -49,7 +50,7 @@ enum Sigma {
 
 type Depth = BoundedInt<2, 200_000>;
 
-/// All depths of one architecture and optimiser, trained.
+/// One architecture and optimiser, trained at all depths.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) struct Study {
@@ -63,21 +64,21 @@ pub(crate) struct Study {
     depth_ratio: Within<1, 1_000>,
     min_depth: Depth,
     max_depth: Depth,
-    /// Depths end at the largest one divided by this, if it is given.
+    /// If given, divides the maximum depth.
     depth_divisor: Option<BoundedInt<1, 1_000>>,
 }
 
-/// All distinct ⌊ratioⁿ + 10⁻⁹⌋ from `least` to `most`, rising.
-pub fn depths(ratio: f64, least: usize, most: usize) -> Vec<usize> {
+/// Returns the distinct values ⌊ratioⁿ + 10⁻⁹⌋ from `min` to `max`, in increasing order.
+pub fn depths(ratio: f64, min: usize, max: usize) -> Vec<usize> {
     let powers = std::iter::successors(Some(1.0), |power| Some(power * ratio));
     let rounded = powers.map(|power: f64| (power + 1e-9).floor() as usize);
-    let within = rounded.skip_while(|depth| *depth < least);
-    let mut depths: Vec<usize> = within.take_while(|depth| *depth <= most).collect();
+    let within = rounded.skip_while(|depth| *depth < min);
+    let mut depths: Vec<usize> = within.take_while(|depth| *depth <= max).collect();
     depths.dedup();
     depths
 }
 
-/// What is kept of one trained network.
+/// The summary of one trained network.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Row {
     depth: f64,
@@ -98,9 +99,9 @@ impl Shared for Study {
             return Err(AxisError::invalid("depth-ratio", message));
         }
         if self.depths().is_empty() {
-            let (least, most) = (*self.min_depth, *self.max_depth);
+            let (min, max) = (*self.min_depth, *self.max_depth);
             let ratio = *self.depth_ratio;
-            let message = format!("no power of {ratio} lies from {least} to {most}");
+            let message = format!("no power of {ratio} lies from {min} to {max}");
             return Err(AxisError::invalid("min-depth", message));
         }
         Ok(())
@@ -145,8 +146,8 @@ impl Shared for Study {
 
 impl Study {
     fn depths(&self) -> Vec<usize> {
-        let most = self.max_depth.size() / self.depth_divisor.map_or(1, BoundedInt::size);
-        depths(*self.depth_ratio, self.min_depth.size(), most)
+        let max = self.max_depth.size() / self.depth_divisor.map_or(1, BoundedInt::size);
+        depths(*self.depth_ratio, self.min_depth.size(), max)
     }
 
     fn of_samples<const D: usize, const P: usize>(
@@ -192,13 +193,13 @@ impl Study {
     }
 }
 
-/// A range of depths with a power law of its own.
+/// A range of depths that is fitted separately.
 #[derive(Clone, Copy, Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum Depths {
-    /// Up to 256 layers.
+    /// At most 256 layers.
     Shallow,
-    /// From 512 layers on.
+    /// At least 512 layers.
     Deep,
 }
 
@@ -211,18 +212,19 @@ impl Depths {
     }
 }
 
-/// The exponents, and what else the claims read.
+/// Fits the exponents and records the other metrics that the claims use.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Exponents {
     activation: Sigma,
-    /// The networks that are read; all if left out.
+    /// The depths to fit; all by default.
     depths: Option<Depths>,
-    /// Signed products if left out; for `ReLU`, whose weights may be scaled, magnitudes.
+    /// The smoothing. The default is `Magnitudes` for `ReLU`, which is homogeneous, and `Signed`
+    /// otherwise.
     smoothed: Option<Smoothing>,
 }
 
-/// The slope of ln(value) in ln(depth); not a number if there is none.
+/// Returns the slope of ln(value) against ln(depth), or NaN if it is undefined.
 fn slope<'r>(rows: impl IntoIterator<Item = &'r Row>, value: impl Fn(&Row) -> f64) -> f64 {
     log_log_slope(rows.into_iter().map(|row| (row.depth, value(row))))
 }
@@ -262,12 +264,12 @@ impl Experiment for Exponents {
             .map(|row| row.course.epochs)
             .max()
             .unwrap_or_default();
-        // One network that has not learnt its task leaves the replicate without numbers.
+        // If any network misses its target loss, the replicate's fitted metrics are NaN.
         let learnt = if unconverged == 0 { &all[..] } else { &[] };
         let within = |depths: Depths| learnt.iter().filter(move |row| depths.has(row));
         let rows = || {
-            let is_read = |row: &&Row| self.depths.is_none_or(|depths| depths.has(row));
-            learnt.iter().filter(is_read)
+            let is_included = |row: &&Row| self.depths.is_none_or(|depths| depths.has(row));
+            learnt.iter().filter(is_included)
         };
         let (alpha, beta) = (-slope(rows(), |row| row.scale), -slope(rows(), size));
         let linear = slope(rows(), |row| row.readings.linear);

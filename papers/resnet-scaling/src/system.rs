@@ -1,9 +1,10 @@
-//! Three dimensions, where the weights' noise has random loadings and a memory of its own.
+//! The three-dimensional case, in which the weights' noise has random loadings and reverts to its
+//! mean.
 //!
-//! Weights are increments of dWᴬ = −Wᴬ dt + v(t) q dB and dWᵇ = v(t) r dB′ with v(t) = 1 + ½ sin 2πt, over a
-//! constant trend (Ā, b̄); B′ is B if the noise is joint. The network hₖ₊₁ = hₖ + σ(Aₖ hₖ + bₖ) tends to
-//! dH = (Ā H + b̄) dt + dWᴬ H + dWᵇ + ½ σ″(0) Q dt with Qᵢ = v² Σₗ ((q H)ᵢₗ + rᵢₗ)² for joint noise, and without
-//! the cross terms for independent noise.
+//! The weights are a constant trend (Ā, b̄) plus increments of dWᴬ = −Wᴬ dt + v(t) q dB and dWᵇ =
+//! v(t) r dB′, with v(t) = 1 + ½ sin 2πt. For joint noise, B′ = B. The network hₖ₊₁ = hₖ + σ(Aₖ
+//! hₖ + bₖ) converges to dH = (Ā H + b̄) dt + dWᴬ H + dWᵇ + ½ σ″(0) Q dt. For joint noise Qᵢ = v²
+//! Σₗ ((q H)ᵢₗ + rᵢₗ)²; independent noise has no cross terms.
 
 #![expect(
     clippy::inline_always,
@@ -27,14 +28,14 @@ use crate::network::{Activation, Softplus};
 use crate::scalar::{check_depths, doublings};
 
 const D: usize = 3;
-/// Brownian motions of the weights, and as many of the biases.
+/// The number of Brownian motions that drive the weights. The biases have as many.
 const MOTIONS: usize = 4;
-/// Paths that are followed side by side.
+/// The number of paths that are simulated in SIMD lanes.
 const LANES: usize = 8;
 type Lanes = [f64; LANES];
 type Vector = [Lanes; D];
 
-/// sum ← sum + factor · x.
+/// Sets sum ← sum + factor · x.
 #[inline(always)]
 fn add(sum: &mut Lanes, factor: f64, x: &Lanes) {
     for lane in 0..LANES {
@@ -42,22 +43,22 @@ fn add(sum: &mut Lanes, factor: f64, x: &Lanes) {
     }
 }
 
-/// What is drawn once.
+/// The coefficients of the system, which all paths share.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Coefficients {
-    /// qᵢⱼₗ at `[i][j][l]`.
+    /// The loadings qᵢⱼₗ, at `[i][j][l]`.
     pub weights: [[[f64; MOTIONS]; D]; D],
-    /// rᵢₗ.
+    /// The loadings rᵢₗ.
     pub biases: [[f64; MOTIONS]; D],
-    /// Ā and behind each of its rows b̄.
+    /// The augmented matrix (Ā | b̄).
     pub trend: [[f64; D + 1]; D],
-    /// x.
+    /// The input x.
     pub start: [f64; D],
 }
 
 impl Coefficients {
-    /// q from N(0, 1/48) and ½ more on i = j for the first motion, r = q x, entries of Ā from
-    /// N(0, 1/3), of b̄ from N(0, 1/4), x of length 0.6 √3.
+    /// Draws q from N(0, 1/48), plus ½ on the diagonal for the first motion, and sets r = q x.
+    /// Draws Ā from N(0, 1/3), b̄ from N(0, 1/4), and x with norm 0.6 √3.
     pub fn draw(rng: &mut impl Rng) -> Self {
         let loadings = paired(rng, 0.5 / 12.0_f64.sqrt(), D * D * MOTIONS);
         let trend = paired(rng, 1.0, D * (D + 1));
@@ -81,8 +82,8 @@ impl Coefficients {
         }
     }
 
-    /// Follows the weights and all equations on one fine grid, with `joint` noise or not; returns
-    /// what they are at `points` equal distances.
+    /// Simulates the weights and all equations on one fine grid, with joint or independent noise.
+    /// Returns their states at t = 0, 1/points, …, 1.
     pub fn follow(&self, noise: &[[Lanes; 2 * MOTIONS]], joint: bool, points: usize) -> Vec<Place> {
         let (stride, step) = (noise.len() / points, 1.0 / noise.len() as f64);
         vectorised_call(
@@ -92,21 +93,21 @@ impl Coefficients {
                     weights: [[[0.0; LANES]; D + 1]; D],
                     solutions: [self.start.map(|x| [x; LANES]); 4],
                 };
-                let mut places = vec![now.clone()];
-                for (place, noise) in noise.iter().enumerate() {
-                    let time = 2.0 * std::f64::consts::PI * place as f64 * step;
+                let mut states = vec![now.clone()];
+                for (index, noise) in noise.iter().enumerate() {
+                    let time = 2.0 * std::f64::consts::PI * index as f64 * step;
                     let size = 1.0 + 0.5 * libm::sin(time);
                     self.advance(&mut now, noise, joint, [step, size]);
-                    if (place + 1) % stride == 0 {
-                        places.push(now.clone());
+                    if (index + 1) % stride == 0 {
+                        states.push(now.clone());
                     }
                 }
-                places
+                states
             },
         )
     }
 
-    /// One step of Euler and Maruyama for the weights and all equations.
+    /// Takes one Euler–Maruyama step for the weights and all equations.
     #[inline(always)]
     fn advance(
         &self,
@@ -156,7 +157,7 @@ impl Coefficients {
         }
     }
 
-    /// What an equation has beside the trend and the noise, over ½ v².
+    /// Returns an equation's drift beyond the trend, divided by ½ v².
     #[inline(always)]
     fn drift(&self, equation: Equation, joint: bool, h: &Vector) -> Vector {
         let mut drift = [[0.0; LANES]; D];
@@ -169,15 +170,15 @@ impl Coefficients {
             0.0
         };
         for l in 0..MOTIONS {
-            let mut moved = [[0.0; LANES]; D];
+            let mut diffusion = [[0.0; LANES]; D];
             for i in 0..D {
                 let bias = self.biases[i][l];
                 for j in 0..D {
-                    add(&mut moved[i], self.weights[i][j][l], &h[j]);
+                    add(&mut diffusion[i], self.weights[i][j][l], &h[j]);
                 }
                 for lane in 0..LANES {
-                    let moved = moved[i][lane];
-                    let square = moved * moved + bias * bias + cross * moved * bias;
+                    let diffusion = diffusion[i][lane];
+                    let square = diffusion * diffusion + bias * bias + cross * diffusion * bias;
                     drift[i][lane] += Softplus::CURVATURE * square;
                 }
             }
@@ -186,7 +187,7 @@ impl Coefficients {
                     for j in 0..D {
                         let bias = if joint { self.biases[j][l] } else { 0.0 };
                         for lane in 0..LANES {
-                            drift[i][lane] += self.weights[i][j][l] * (moved[j][lane] + bias);
+                            drift[i][lane] += self.weights[i][j][l] * (diffusion[j][lane] + bias);
                         }
                     }
                 }
@@ -195,15 +196,15 @@ impl Coefficients {
         drift
     }
 
-    /// The largest distance over the layers of a network from each equation, squared and summed over
-    /// the paths.
-    pub fn squared_errors(&self, places: &[Place], depth: usize) -> [f64; 4] {
-        let stride = (places.len() - 1) / depth;
+    /// Returns the network's squared distance from each equation, maximised over the layers and
+    /// summed over the paths.
+    pub fn squared_errors(&self, states: &[Place], depth: usize) -> [f64; 4] {
+        let stride = (states.len() - 1) / depth;
         let step = 1.0 / depth as f64;
         let mut h: Vector = self.start.map(|x| [x; LANES]);
         let mut largest = [[0.0_f64; LANES]; 4];
         for layer in 1..=depth {
-            let (before, after) = (&places[(layer - 1) * stride], &places[layer * stride]);
+            let (before, after) = (&states[(layer - 1) * stride], &states[layer * stride]);
             let mut next = h;
             for i in 0..D {
                 for lane in 0..LANES {
@@ -220,7 +221,7 @@ impl Coefficients {
                 for lane in 0..LANES {
                     let differences = (0..D).map(|i| h[i][lane] - solution[i][lane]);
                     let square: f64 = differences.map(|difference| difference * difference).sum();
-                    // Where a solution has run away, the error is infinite.
+                    // A diverged solution has an infinite error.
                     let square = if square.is_nan() {
                         f64::INFINITY
                     } else {
@@ -234,22 +235,22 @@ impl Coefficients {
     }
 }
 
-/// The weights' noise and all solutions at one time.
+/// The noise processes and all solutions at one time.
 #[derive(Clone, Debug)]
 pub struct Place {
-    /// Wᴬ and behind each of its rows Wᵇ.
+    /// The augmented matrix (Wᴬ | Wᵇ).
     pub weights: [[Lanes; D + 1]; D],
-    /// H, in the order of [`Equation`].
+    /// The solutions H, in the order of [`Equation`].
     solutions: [Vector; 4],
 }
 
 type Count = BoundedInt<1, 1_000_000>;
 
-/// Errors against all equations, for independent and for joint noise on the same paths.
+/// The errors against all equations, for independent and joint noise on the same paths.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) struct Errors {
-    /// Rounded up to a multiple of eight.
+    /// The number of paths, rounded up to a multiple of eight.
     paths: Count,
     fine_grid: Count,
     min_depth: Count,
@@ -259,7 +260,7 @@ pub(crate) struct Errors {
 impl Shared for Errors {
     const STREAMS: &'static [&'static str] = &["coefficients", "paths"];
 
-    /// Root mean squares by noise, depth and equation.
+    /// The root-mean-square errors by noise, depth and equation.
     type Made = [Vec<[f64; 4]>; 2];
 
     fn validate(&self) -> Result<(), AxisError> {
@@ -286,9 +287,9 @@ impl Shared for Errors {
                 *draw *= size;
             }
             for (joint, errors) in [false, true].into_iter().zip(&mut errors) {
-                let places = coefficients.follow(&noise, joint, self.max_depth.size());
+                let states = coefficients.follow(&noise, joint, self.max_depth.size());
                 for (depth, errors) in depths.iter().zip(errors) {
-                    let found = coefficients.squared_errors(&places, *depth);
+                    let found = coefficients.squared_errors(&states, *depth);
                     errors
                         .iter_mut()
                         .zip(found)
@@ -318,13 +319,13 @@ enum Noise {
 #[derive(Clone, Copy, Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum Equation {
-    /// The limit.
+    /// The true limit.
     Own,
-    /// Without the cross terms of Q, which independent noise does not have.
+    /// The limit without the cross terms of Q, as for independent noise.
     Uncrossed,
-    /// With the correction of Stratonovich's integral.
+    /// The limit with the Stratonovich correction.
     Stratonovich,
-    /// Without ½ σ″(0) Q.
+    /// The limit without ½ σ″(0) Q.
     DriftFree,
 }
 
@@ -337,7 +338,7 @@ impl Equation {
     ];
 }
 
-/// How far is a network from an equation?
+/// Measures the distance between a network and a limit equation.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct System {

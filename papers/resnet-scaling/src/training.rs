@@ -1,4 +1,4 @@
-//! Training one network to a target loss, and reading what it then does.
+//! Training of one network to a target loss, and diagnostics of the trained network.
 
 use harness_numerics::random::shuffle;
 use kit_optimisers::{Adam, Memories};
@@ -9,22 +9,22 @@ use crate::data::Samples;
 use crate::network::{Activation, Delta, Identity, Network, Smoothing};
 use crate::passes::{BATCH, Method, Panel, Passes, forward, output, squared_distance};
 
-/// The optimiser, and how its step size depends on the depth L.
+/// The optimiser and its step size, which may depend on the depth L.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Steps {
-    /// ADAM with 0.01 at every depth, as released.
+    /// Adam with step size 0.01 at every depth, as in the authors' code.
     Released,
-    /// ADAM with 0.02 L^−½.
+    /// Adam with step size 0.02 L^−½.
     Root,
-    /// ADAM with 0.001.
+    /// Adam with step size 0.001.
     Small,
-    /// Plain gradient descent with 0.1.
+    /// SGD with step size 0.1.
     Descent,
 }
 
 impl Steps {
-    /// The method for a network.
+    /// Creates the optimiser for a network.
     pub fn method<const D: usize>(self, network: &Network<f32, D>) -> Method<f32> {
         let step_size = match self {
             Self::Released => 0.01,
@@ -37,59 +37,59 @@ impl Steps {
     }
 }
 
-/// Which loss has to come below the tolerance.
+/// The loss that must fall below the tolerance.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Stop {
-    /// The mean of an epoch, as released.
+    /// The mean loss of an epoch, as in the authors' code.
     #[default]
     Epoch,
-    /// That of one batch, whose step is then not taken.
+    /// The loss of one batch, whose update is then skipped.
     Batch,
 }
 
-/// How a training went.
+/// The outcome of a training run.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Course {
-    /// Mean of the last epoch's batch losses, each before its step; infinite without an epoch.
-    /// Where one batch has ended the training, its loss.
+    /// The mean of the last epoch's batch losses, each taken before its update. If one batch ended
+    /// the training, that batch's loss; infinite if no epoch ran.
     pub loss: f64,
-    /// Epochs begun.
+    /// The number of epochs started.
     pub epochs: u64,
-    /// Steps taken.
+    /// The number of parameter updates.
     pub updates: u64,
-    /// Whether the loss came below the tolerance.
+    /// Whether the loss fell below the tolerance.
     pub converged: bool,
 }
 
-/// Trains until the loss is below the tolerance, five epochs in a row have not improved their mean
-/// by 1 %, or the epochs are used up. Samples are shuffled for every epoch.
+/// Trains until the loss is below the tolerance, five consecutive epochs fail to improve the mean
+/// loss by 1 %, or the epoch limit is reached. Samples are reshuffled in every epoch.
 pub fn train<A: Activation, const D: usize, const P: usize>(
     passes: &mut Passes<f32, D, P>,
     network: &mut Network<f32, D>,
     samples: &Samples<D>,
-    (steps, stop, tolerance, most_epochs): (Steps, Stop, f64, u64),
+    (steps, stop, tolerance, max_epochs): (Steps, Stop, f64, u64),
     rng: &mut impl Rng,
 ) -> Course {
     let mut method = steps.method(network);
     let mut order: Vec<u32> = (0..samples.0.len() as u32).collect();
     let mut batch: [Panel<f32, D>; 2] = [[[0.0; BATCH]; D]; 2];
-    let (mut best, mut idle) = (f64::INFINITY, 0);
+    let (mut best, mut stalled) = (f64::INFINITY, 0);
     let mut course = Course {
         loss: f64::INFINITY,
         epochs: 0,
         updates: 0,
         converged: false,
     };
-    let enough = if stop == Stop::Batch { tolerance } else { 0.0 };
-    while course.epochs < most_epochs && idle < 5 && !course.converged {
+    let batch_tolerance = if stop == Stop::Batch { tolerance } else { 0.0 };
+    while course.epochs < max_epochs && stalled < 5 && !course.converged {
         shuffle(rng, &mut order);
         course.epochs += 1;
         let mut sum = 0.0;
         for rows in order.chunks_exact(BATCH) {
             samples.gather(rows, &mut batch);
-            let loss = passes.step_above::<A>(network, &batch, &mut method, enough);
-            if loss < enough {
+            let loss = passes.step_above::<A>(network, &batch, &mut method, batch_tolerance);
+            if loss < batch_tolerance {
                 return Course {
                     loss,
                     converged: true,
@@ -102,9 +102,9 @@ pub fn train<A: Activation, const D: usize, const P: usize>(
         course.loss = sum / (order.len() / BATCH) as f64;
         course.converged = course.loss < tolerance;
         if course.loss < 0.99 * best {
-            (best, idle) = (course.loss, 0);
+            (best, stalled) = (course.loss, 0);
         } else if course.loss.is_finite() {
-            idle += 1;
+            stalled += 1;
         } else {
             break;
         }
@@ -112,58 +112,58 @@ pub fn train<A: Activation, const D: usize, const P: usize>(
     course
 }
 
-/// What a network does with its first 64 samples.
+/// Diagnostics of a network on the first 64 samples.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct Readings {
-    /// Distance of the outputs from those without σ, over the distance of the targets from the
-    /// inputs, both in root mean square.
+    /// The root-mean-square distance between the outputs with and without σ, relative to that
+    /// between the targets and the inputs.
     pub linear: f64,
-    /// The same for [`Network::neural`].
+    /// The same distance for the outputs of [`Network::neural`].
     pub neural: f64,
-    /// Σₖ ‖hₖ₊₁ − hₖ‖² over ‖y − x‖², both in mean.
+    /// The mean of Σₖ ‖hₖ₊₁ − hₖ‖², relative to the mean of ‖y − x‖².
     pub path_variation: f64,
-    /// ‖hₖ₊₂ − 2hₖ₊₁ + hₖ‖ over ‖hₖ₊₁ − hₖ‖, both in root mean square.
+    /// The root mean square of ‖hₖ₊₂ − 2hₖ₊₁ + hₖ‖, relative to that of ‖hₖ₊₁ − hₖ‖.
     pub bend: f64,
-    /// Loss of [`Network::trend`] over that as trained, in the order of [`Smoothing::ALL`]. Not a
-    /// number below 64 layers.
+    /// The loss of [`Network::trend`] relative to the trained loss, in the order of
+    /// [`Smoothing::ALL`]. NaN below 64 layers.
     pub trend: [f64; 3],
 }
 
-/// Σ ‖hₖ₊₁ − hₖ‖² and Σ ‖hₖ₊₂ − 2hₖ₊₁ + hₖ‖² along the layers.
+/// An accumulator of Σ ‖hₖ₊₁ − hₖ‖² and Σ ‖hₖ₊₂ − 2hₖ₊₁ + hₖ‖² over the layers.
 #[derive(Default)]
-struct Walk<const D: usize> {
-    before: Option<Panel<f64, D>>,
+struct PathVariation<const D: usize> {
+    previous: Option<Panel<f64, D>>,
     sums: [[f64; BATCH]; 2],
 }
 
-impl<const D: usize> Walk<D> {
+impl<const D: usize> PathVariation<D> {
     #[expect(
         clippy::inline_always,
         reason = "must be inlined into code that is compiled for wider vectors"
     )]
     #[inline(always)]
     fn take(&mut self, step: &Panel<f64, D>) {
-        let before = self.before.as_ref().unwrap_or(step);
-        for (step, before) in step.iter().zip(before) {
+        let previous = self.previous.as_ref().unwrap_or(step);
+        for (step, previous) in step.iter().zip(previous) {
             for lane in 0..BATCH {
-                let turn = step[lane] - before[lane];
+                let second_difference = step[lane] - previous[lane];
                 self.sums[0][lane] += step[lane] * step[lane];
-                self.sums[1][lane] += turn * turn;
+                self.sums[1][lane] += second_difference * second_difference;
             }
         }
-        self.before = Some(*step);
+        self.previous = Some(*step);
     }
 }
 
 impl Readings {
-    /// Of a trained network.
+    /// Computes the diagnostics of a trained network.
     pub fn of<A: Activation, const D: usize>(
         network: &Network<f64, D>,
         samples: &Samples<D>,
     ) -> Self {
         let depth = network.depth();
         let neural = network.neural();
-        // With one δ they are all the same.
+        // With a single δ, all smoothings coincide.
         let kinds = if network.delta == Delta::Layered {
             3
         } else {
@@ -173,14 +173,14 @@ impl Readings {
         let smoothings = Smoothing::ALL[..kinds].iter();
         let trends: Vec<_> = smoothings.map(|kind| network.trend(*kind)).collect();
         let mut batch: [Panel<f64, D>; 2] = [[[0.0; BATCH]; D]; 2];
-        let mut path = Walk::<D>::default();
+        let mut path = PathVariation::<D>::default();
         let (mut target, mut loss) = (0.0, 0.0);
         let (mut to_linear, mut to_neural, mut trend_losses) = (0.0, 0.0, [0.0; 3]);
         for number in 0..2 {
             let rows: Vec<u32> = (number * BATCH as u32..).take(BATCH).collect();
             samples.gather(&rows, &mut batch);
             let [x, y] = &batch;
-            path.before = None;
+            path.previous = None;
             let own = forward::<A, D>(network, x, |step| path.take(step));
             target += squared_distance(x, y);
             loss += squared_distance(&own, y);
@@ -190,7 +190,7 @@ impl Readings {
                 *sum += squared_distance(&output::<A, D>(trend, x), y);
             }
         }
-        let [steps, turns] = path.sums.map(|lanes| lanes.iter().sum::<f64>());
+        let [steps, second_differences] = path.sums.map(|lanes| lanes.iter().sum::<f64>());
         let pairs = depth as f64 / (depth as f64 - 1.0);
         let trend = |kind: usize| match kinds {
             0 => f64::NAN,
@@ -200,7 +200,7 @@ impl Readings {
             linear: (to_linear / target).sqrt(),
             neural: (to_neural / target).sqrt(),
             path_variation: steps / target,
-            bend: (pairs * turns / steps).sqrt(),
+            bend: (pairs * second_differences / steps).sqrt(),
             trend: std::array::from_fn(trend),
         }
     }

@@ -1,4 +1,4 @@
-//! Random data sets with their separators, in groups of eight.
+//! Random datasets with their maximum-margin separators, in groups of eight.
 
 use harness_cell::ranges::BoundedInt;
 use harness_cell::setup::{Setup, Shared};
@@ -13,39 +13,39 @@ use serde::Deserialize;
 
 use crate::separator::{NoSeparator, Rows, Separator, separate};
 
-/// How many data sets a cell works on side by side.
+/// The number of datasets that a cell processes in SIMD lanes.
 pub const SETS: usize = 8;
 
-/// A number for each of them.
+/// One value per dataset.
 pub type Eight = [f64; SETS];
 
-/// Kinds of random data sets.
+/// The kind of random dataset.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Kind {
-    /// Planted optimality conditions; the support spans the space.
+    /// Planted optimality conditions, with support vectors that span the space.
     Planted,
-    /// The same with a support of fewer vectors than dimensions.
+    /// Like `Planted`, with fewer support vectors than dimensions.
     PlantedPart,
-    /// As `Planted`, with support vectors that pull in opposite ways.
+    /// Like `Planted`, with support vectors whose gradients conflict.
     Conflicting,
-    /// Normal rows with a random teacher's labels: nothing planted.
+    /// Gaussian rows labelled by a random linear teacher.
     Gaussian,
-    /// Eight points of the plane with ŵ = (½, ½) and α = (0.1, 0.4).
+    /// Eight points in the plane with ŵ = (½, ½) and α = (0.1, 0.4).
     Asymmetric,
     /// The published figure's sixteen points, with ŵ = (½, ½) by symmetry.
     Symmetric,
-    /// These with the second coordinate twenty times as large.
+    /// Like `Symmetric`, with the second coordinate multiplied by 20.
     Stretched,
-    /// Two fixed points of the plane: (1, 4) and (1, −2).
+    /// Two fixed points in the plane: (1, 4) and (1, −2).
     Pair,
 }
 
 impl Kind {
-    /// Refuses data that need not be points of the plane.
+    /// Checks that the data are two-dimensional.
     ///
     /// # Errors
-    /// On axis `data`.
+    /// An error on the axis `data`.
     pub(crate) fn is_planar(self) -> Result<(), AxisError> {
         match self {
             Self::Planted | Self::PlantedPart | Self::Conflicting | Self::Gaussian => {
@@ -57,44 +57,48 @@ impl Kind {
     }
 }
 
-/// What is changed once the separator is known. All but `Opposed` replace the row that is furthest
-/// beyond the margin.
+/// A modification that is made after the separator is computed. All but `Opposed` replace the row
+/// with the largest margin.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Change {
-    /// Nothing.
+    /// No modification.
     #[default]
     None,
-    /// By the negative of the support vector with the largest multiplier: nothing separates them.
+    /// Uses the negative of the support vector with the largest multiplier, which makes the data
+    /// non-separable.
     Contradicted,
-    /// By a row on the margin off the support's span, with multiplier 0: what "almost all" leaves out.
+    /// Uses a row on the margin, outside the span of the support vectors and with multiplier 0. The
+    /// paper's "almost all datasets" excludes this case.
     Touching,
-    /// By twice that row.
+    /// Uses twice the `Touching` row.
     TouchingDoubled,
-    /// The negatives of the support vectors are added, so that the loss has a minimum.
+    /// Appends the negatives of the support vectors, so that the loss has a minimum.
     Opposed,
 }
 
-/// A data set with what the theory asks of it.
+/// A dataset with the quantities that the theory needs.
 #[derive(Clone, Debug)]
 pub struct Instance {
-    /// The rows, changed as asked.
+    /// The rows, after any modification.
     pub rows: Rows,
-    /// Of the rows before any change. `Touching` rows do not move it; contradicted ones have none.
+    /// The separator of the unmodified rows. `Touching` leaves it unchanged; after `Contradicted`
+    /// none exists.
     pub separator: Separator,
-    /// σ, the largest singular value.
+    /// The largest singular value σ.
     pub sigma: f64,
-    /// The row that was replaced.
+    /// The index of the replaced row.
     pub replaced: usize,
 }
 
-/// Eight random data sets with equally many rows.
+/// Eight random datasets with the same number of rows.
 #[derive(Clone, Copy, Debug, Deserialize)]
 pub struct Sets {
     data: Kind,
-    /// The largest d; each planted set has its own, all Gaussian ones of a replicate the same.
+    /// The maximum dimension. Each planted dataset draws its own d; the Gaussian ones of a
+    /// replicate share one.
     dimension: Option<BoundedInt<2, 64>>,
-    /// N of planted sets.
+    /// The number of rows N of planted datasets.
     rows: Option<BoundedInt<3, 128>>,
     #[serde(default)]
     change: Change,
@@ -108,23 +112,23 @@ impl Shared for Sets {
     fn validate(&self) -> Result<(), AxisError> {
         let sized = self.data.is_planar().is_err();
         let planted = sized && self.data != Kind::Gaussian;
-        let wrong = |axis: &str, says: &str| Err(AxisError::invalid(axis, says));
+        let invalid = |axis: &str, reason: &str| Err(AxisError::invalid(axis, reason));
         let touches = matches!(self.change, Change::Touching | Change::TouchingDoubled);
         match (self.dimension, self.rows) {
-            _ if touches && self.data != Kind::PlantedPart => wrong(
+            _ if touches && self.data != Kind::PlantedPart => invalid(
                 "change",
                 "a row off the support's span needs the data `planted-part`",
             ),
-            _ if sized && self.change == Change::Opposed => wrong(
+            _ if sized && self.change == Change::Opposed => invalid(
                 "change",
                 "opposed rows need points of the plane, so that all sets stay equally long",
             ),
-            (None, _) if sized => wrong("dimension", "these data need it"),
-            (Some(_), _) if !sized => wrong("dimension", "these data are points of the plane"),
-            (_, None) if planted => wrong("rows", "these data need it"),
-            (_, Some(_)) if !planted => wrong("rows", "these data have a number of their own"),
+            (None, _) if sized => invalid("dimension", "these data need it"),
+            (Some(_), _) if !sized => invalid("dimension", "these data are points of the plane"),
+            (_, None) if planted => invalid("rows", "these data need it"),
+            (_, Some(_)) if !planted => invalid("rows", "these data have a number of their own"),
             (Some(dimension), Some(rows)) if *rows <= *dimension => {
-                wrong("rows", "there must be more of them than dimensions")
+                invalid("rows", "there must be more of them than dimensions")
             }
             _ => Ok(()),
         }
@@ -133,7 +137,8 @@ impl Shared for Sets {
     fn make(&self, setup: &Setup<'_, '_>) -> Result<Vec<Instance>, CellError> {
         let shape = &mut setup.substream("instance", "shape")?;
         let largest = self.dimension.map_or(2, BoundedInt::size);
-        // Of Gaussian sets: d log-uniform on 2..=largest, N uniform on d + 2..=3d + 2.
+        // For Gaussian datasets, d is log-uniform on 2..=largest and N is uniform on d + 2..=3d +
+        // 2.
         let dimension = exp(uniform(shape, ln(2.0), ln(largest as f64 + 1.0))) as usize;
         let count = dimension + 2 + below(shape, 2 * dimension as u32 + 1) as usize;
         let set = |set: usize| {
@@ -170,10 +175,10 @@ impl Shared for Sets {
 }
 
 impl Instance {
-    /// Separates the rows, then changes them.
+    /// Computes the separator and then modifies the rows.
     ///
     /// # Errors
-    /// Rows that cannot be separated to begin with.
+    /// If the original rows are not separable.
     pub fn new(mut rows: Rows, change: Change, rng: &mut impl Rng) -> Result<Self, String> {
         let separator = separate(&rows).map_err(|reason| match reason {
             NoSeparator::Combination(_) => {
@@ -205,8 +210,9 @@ impl Instance {
                 let length = uniform(rng, 0.5, 1.5) / norm(&off);
                 let margin = separator.margin;
                 let foot = separator.weights.iter().map(|w| w * margin * margin);
-                let both = foot.zip(&off);
-                both.map(|(foot, off)| factor * (foot + length * off))
+                let pairs = foot.zip(&off);
+                pairs
+                    .map(|(foot, off)| factor * (foot + length * off))
                     .collect()
             }
         };
@@ -222,12 +228,12 @@ impl Instance {
     }
 }
 
-/// A uniform whole number, both ends included.
-fn between(least: usize, most: usize, rng: &mut impl Rng) -> usize {
-    least + below(rng, (most - least + 1) as u32) as usize
+/// Draws an integer uniformly from `min..=max`.
+fn between(min: usize, max: usize, rng: &mut impl Rng) -> usize {
+    min + below(rng, (max - min + 1) as u32) as usize
 }
 
-/// Independent standard normal numbers.
+/// Draws independent standard normal numbers.
 pub(crate) fn normals(count: usize, rng: &mut impl Rng) -> Vec<f64> {
     (0..count).map(|_| standard_normal(rng)).collect()
 }
@@ -239,11 +245,11 @@ fn planar(rows: &[[f64; 2]]) -> Rows {
     }
 }
 
-/// Planted optimality conditions for d dimensions, k support vectors and N rows, k ≤ d < N.
+/// Draws N rows in d dimensions with k planted support vectors, for k ≤ d < N.
 ///
-/// Before scaling, ŵ is a random unit vector e. Support vectors are e + P zₙ with multipliers αₙ of
-/// sum 1, Σ αₙzₙ = 0 and Σ αₙzₙzₙᵀ = diag(λ), ln λᵢ uniform between those of the `curvatures`; the
-/// others lie at 2 or more times the margin.
+/// Before scaling, ŵ is a random unit vector e. The support vectors are e + P zₙ, with multipliers
+/// αₙ that sum to 1, Σ αₙzₙ = 0 and Σ αₙzₙzₙᵀ = diag(λ). The λᵢ are log-uniform between the two
+/// `curvatures`. All other rows lie at twice the margin or more.
 pub fn planted([d, k, count]: [usize; 3], curvatures: [f64; 2], rng: &mut impl Rng) -> Rows {
     let basis = orthonormal(d, rng);
     let scale = exp(uniform(rng, -0.7, 0.7));
@@ -257,15 +263,15 @@ pub fn planted([d, k, count]: [usize; 3], curvatures: [f64; 2], rng: &mut impl R
     }
     offsets.push(last);
     whiten(&mut offsets, &multipliers);
-    for place in 0..k - 1 {
-        let [least, most] = curvatures.map(ln);
-        let length = exp(0.5 * uniform(rng, least, most));
+    for index in 0..k - 1 {
+        let [min, max] = curvatures.map(ln);
+        let length = exp(0.5 * uniform(rng, min, max));
         for offset in &mut offsets {
-            offset[place] *= length;
+            offset[index] *= length;
         }
     }
     let mut values = Vec::with_capacity(count * d);
-    let mut place = |along: f64, across: &[f64]| {
+    let mut append = |along: f64, across: &[f64]| {
         let mut row = vec![0.0; d];
         axpy(scale * along, &basis[0], &mut row);
         for (height, direction) in across.iter().zip(&basis[1..]) {
@@ -274,12 +280,12 @@ pub fn planted([d, k, count]: [usize; 3], curvatures: [f64; 2], rng: &mut impl R
         values.extend(row);
     };
     for offset in &offsets {
-        place(1.0, offset);
+        append(1.0, offset);
     }
     for _ in k..count {
         let along = uniform(rng, 2.0, 3.0);
         let across: Vec<f64> = normals(d - 1, rng).iter().map(|x| 0.5 * x).collect();
-        place(along, &across);
+        append(along, &across);
     }
     Rows {
         dimension: d,
@@ -287,7 +293,7 @@ pub fn planted([d, k, count]: [usize; 3], curvatures: [f64; 2], rng: &mut impl R
     }
 }
 
-/// Gram–Schmidt on normal vectors, twice.
+/// Draws an orthonormal basis by Gram–Schmidt with reorthogonalisation.
 fn orthonormal(dimension: usize, rng: &mut impl Rng) -> Vec<Vec<f64>> {
     let mut basis: Vec<Vec<f64>> = Vec::new();
     for _ in 0..dimension {
@@ -306,13 +312,14 @@ fn orthonormal(dimension: usize, rng: &mut impl Rng) -> Vec<Vec<f64>> {
     basis
 }
 
-/// Makes Σ αₙzₙzₙᵀ the identity. Almost surely possible for normal offsets.
+/// Transforms the offsets so that Σ αₙzₙzₙᵀ = I, which is almost surely possible for Gaussian
+/// offsets.
 fn whiten(offsets: &mut [Vec<f64>], multipliers: &[f64]) {
     let width = offsets.len() - 1;
     let mut covariance = vec![0.0; width * width];
     for (offset, multiplier) in offsets.iter().zip(multipliers) {
-        for (place, height) in offset.iter().enumerate() {
-            let row = &mut covariance[place * width..][..width];
+        for (index, height) in offset.iter().enumerate() {
+            let row = &mut covariance[index * width..][..width];
             axpy(multiplier * height, offset, row);
         }
     }
@@ -334,20 +341,22 @@ fn gaussian(dimension: usize, count: usize, rng: &mut impl Rng) -> Rows {
     Rows { dimension, values }
 }
 
-/// A point at u along the diagonal and v across it.
+/// Draws a point at a distance in the range u along the diagonal, with a random offset across it.
 fn diagonal(u: [f64; 2], rng: &mut impl Rng) -> [f64; 2] {
     let (u, v) = (uniform(rng, u[0], u[1]), uniform(rng, -0.5, 0.5));
     [u - v, u + v]
 }
 
-/// Two support vectors at unequal distances from the separator's foot, and six points beyond.
+/// Draws two support vectors at unequal distances from the separator's direction, and six points
+/// beyond the margin.
 pub fn asymmetric(rng: &mut impl Rng) -> Rows {
     let mut rows = vec![[-1.0, 3.0], [1.5, 0.5]];
     rows.extend((0..6).map(|_| diagonal([2.0, 2.5], rng)));
     planar(&rows)
 }
 
-/// Four support vectors, which absorbing the labels makes two double ones, and twelve points beyond.
+/// Draws four support vectors, which coincide in pairs once the labels are absorbed, and twelve
+/// points beyond the margin.
 fn symmetric(stretch: f64, rng: &mut impl Rng) -> Rows {
     let mut rows = vec![[0.5, 1.5], [0.5, 1.5], [1.5, 0.5], [1.5, 0.5]];
     rows.extend((0..12).map(|_| diagonal([1.2, 3.0], rng)));

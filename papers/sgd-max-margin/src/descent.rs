@@ -1,8 +1,8 @@
-//! Minibatch stochastic gradient descent with a fixed step: the paper's algorithm.
+//! Minibatch SGD with a constant step size: the paper's algorithm.
 //!
-//! w ← w + s Σ_{n ∈ batch} (−ℓ′(w·xₙ)) xₙ, all pulls of a batch at the same w, where s = η/B is the
-//! step per sample. [`epoch`] is that line. [`Descent`] does the same for eight data sets side by
-//! side, in the margins u = Xw instead of w: a pull p on row n adds p·xₙ·xₘ to every uₘ.
+//! The update is w ← w + s Σ_{n ∈ batch} (−ℓ′(w·xₙ)) xₙ, where s = η/B is the step size per sample.
+//! [`epoch`] implements it directly. [`Descent`] runs it on eight datasets in SIMD lanes and tracks
+//! the margins u = Xw instead of w: a coefficient p on row n adds p·xₙ·xₘ to every uₘ.
 
 #![expect(
     clippy::inline_always,
@@ -20,144 +20,151 @@ use crate::data::{Eight, Instance, SETS};
 use crate::losses::{Loss, with_pull};
 use crate::separator::Rows;
 
-/// How minibatches are chosen. All but the first two use every row once in each epoch.
+/// The sampling order. All but the first two use every row once per epoch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Order {
-    /// Each step draws B distinct rows, independently of all other steps.
+    /// Each step samples B distinct rows, independently of the other steps.
     WithReplacement,
-    /// Row n of 0..N with weight 1 + 2n/(N − 1), one at a time: a sampler with a bias.
+    /// A biased sampler that draws one row at a time, row n with weight 1 + 2n/(N − 1).
     Skewed,
-    /// A fresh shuffle for each epoch.
+    /// A new shuffle in each epoch.
     Reshuffled,
-    /// The order of the rows.
+    /// The rows in their given order.
     Cyclic,
-    /// By decreasing margin at the beginning of the epoch, for each data set: the rows that pull
-    /// hardest come last.
+    /// Each dataset's rows by decreasing margin at the start of the epoch, so that the largest
+    /// gradients come last.
     Adverse,
     /// Every step uses all rows: gradient descent.
     FullBatch,
 }
 
 impl Order {
-    /// How many rows a step takes of so many, if it is asked for batches of a size.
-    pub(crate) fn batch(self, asked: usize, rows: usize) -> usize {
-        if self == Self::FullBatch { rows } else { asked }
+    /// Returns the effective batch size, given the requested one and the number of rows.
+    pub(crate) fn batch(self, requested: usize, rows: usize) -> usize {
+        if self == Self::FullBatch {
+            rows
+        } else {
+            requested
+        }
     }
 
-    /// Refuses the order that only [`Descent`] makes.
+    /// Rejects the adverse order, which only [`Descent`] implements.
     ///
     /// # Errors
-    /// On axis `sampler`.
+    /// An error on the axis `sampler`.
     pub(crate) fn is_not_adverse(self) -> Result<(), AxisError> {
         let message = "the adverse order is for the random data sets";
-        let is_fine = self != Self::Adverse;
-        is_fine
+        let is_valid = self != Self::Adverse;
+        is_valid
             .then_some(())
             .ok_or_else(|| AxisError::invalid("sampler", message))
     }
 }
 
-/// Draws the batches of one epoch after another.
+/// A generator of each epoch's batches.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Sampler {
     order: Order,
     batch: usize,
     arrangement: Vec<u32>,
     epoch: Vec<u32>,
-    random: ChaCha8Rng,
+    rng: ChaCha8Rng,
 }
 
 impl Sampler {
-    /// Batches of rows 0..count; the last one is shorter if `batch` does not divide `count`.
-    pub fn new(order: Order, count: usize, batch: usize, random: ChaCha8Rng) -> Self {
+    /// Creates a sampler for the rows `0..count`. The last batch is shorter if `batch` does not
+    /// divide `count`.
+    pub fn new(order: Order, count: usize, batch: usize, rng: ChaCha8Rng) -> Self {
         let rows: Vec<u32> = (0..count as u32).collect();
         Self {
             order,
             batch: order.batch(batch, count),
             arrangement: rows.clone(),
             epoch: rows,
-            random,
+            rng,
         }
     }
 
-    /// The rows of the next epoch, batch after batch.
+    /// Returns the rows of the next epoch, batch by batch.
     #[inline]
     pub fn next_epoch(&mut self) -> &[u32] {
         let count = self.epoch.len() as u32;
-        let random = &mut self.random;
+        let rng = &mut self.rng;
         match self.order {
             Order::Cyclic | Order::Adverse | Order::FullBatch => {}
             Order::WithReplacement if self.batch == 1 => {
                 for row in &mut self.epoch {
-                    *row = below(random, count);
+                    *row = below(rng, count);
                 }
             }
             Order::WithReplacement => {
                 for batch in self.epoch.chunks_mut(self.batch) {
-                    select_front(random, &mut self.arrangement, batch.len());
+                    select_front(rng, &mut self.arrangement, batch.len());
                     batch.copy_from_slice(&self.arrangement[..batch.len()]);
                 }
             }
             Order::Skewed => {
-                let most = f64::from(count.max(2) - 1);
+                let last_row = f64::from(count.max(2) - 1);
                 for row in &mut self.epoch {
                     *row = loop {
-                        let drawn = below(random, count);
-                        if uniform(random, 0.0, 3.0) < 1.0 + 2.0 * f64::from(drawn) / most {
+                        let drawn = below(rng, count);
+                        if uniform(rng, 0.0, 3.0) < 1.0 + 2.0 * f64::from(drawn) / last_row {
                             break drawn;
                         }
                     };
                 }
             }
-            Order::Reshuffled => shuffle(random, &mut self.epoch),
+            Order::Reshuffled => shuffle(rng, &mut self.epoch),
         }
         &self.epoch
     }
 }
 
-/// A number for each data set or unit. What goes in is copied before, so that it becomes vector code.
+/// Builds an array with one value per lane. Copy the inputs to locals first, so that the loop
+/// vectorises.
 #[inline(always)]
 pub(crate) fn each<const N: usize>(value: impl Fn(usize) -> f64) -> [f64; N] {
     let mut values = [0.0; N];
-    for (index, place) in values.iter_mut().enumerate() {
-        *place = value(index);
+    for (index, position) in values.iter_mut().enumerate() {
+        *position = value(index);
     }
     values
 }
 
-/// Descent on eight data sets, which see the same row numbers.
+/// SGD on eight datasets that share one sequence of row indices.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Descent {
     starts: Vec<Vec<f64>>,
-    /// xₙ·xₘ of the rows at places n, m; N × N.
+    /// The N × N Gram matrix xₙ·xₘ, by position.
     products: Vec<Eight>,
-    /// w·xₙ.
+    /// The margins w·xₙ.
     margins: Vec<Eight>,
-    /// The sum of all s(−ℓ′) on each row: w = w₀ + Σ pullsₙ xₙ.
-    pulls: Vec<Eight>,
-    /// Which row stands at each place.
+    /// The sum of s(−ℓ′) for each row, so that w = w₀ + Σ coefficientsₙ xₙ.
+    coefficients: Vec<Eight>,
+    /// The row at each position, which the adverse order permutes.
     rows: Vec<[u32; SETS]>,
 }
 
 impl Descent {
-    /// At w₀ of each data set.
+    /// Starts each dataset at its w₀.
     pub fn new(sets: &[Instance], starts: Vec<Vec<f64>>) -> Self {
         let count = sets[0].rows.count();
         let row = |set: usize, row: usize| sets[set].rows.row(row);
-        let products = (0..count * count)
-            .map(|place| each(|set| dot(row(set, place / count), row(set, place % count))));
-        let margins = (0..count).map(|place| each(|set| dot(row(set, place), &starts[set])));
+        let products = (0..count * count).map(|position| {
+            each(|set| dot(row(set, position / count), row(set, position % count)))
+        });
+        let margins = (0..count).map(|position| each(|set| dot(row(set, position), &starts[set])));
         Self {
             products: products.collect(),
             margins: margins.collect(),
-            pulls: vec![[0.0; SETS]; count],
+            coefficients: vec![[0.0; SETS]; count],
             rows: (0..count as u32).map(|row| [row; SETS]).collect(),
             starts,
         }
     }
 
-    /// Makes this many epochs with a step per sample for each data set.
+    /// Runs `epochs` epochs, with one step size per sample for each dataset.
     pub fn advance(&mut self, sampler: &mut Sampler, loss: Loss, steps: &Eight, epochs: u64) {
         with_pull!(loss, pull => vectorised_call(
             #[inline(always)]
@@ -173,187 +180,195 @@ impl Descent {
         epochs: u64,
         pull: impl Fn(f64) -> f64 + Copy,
     ) {
-        let mut pushes = vec![[0.0; SETS]; sampler.batch];
+        let mut increments = vec![[0.0; SETS]; sampler.batch];
         for _ in 0..epochs {
             if sampler.order == Order::Adverse {
                 self.sort();
             }
             let epoch = sampler.next_epoch();
-            if pushes.len() == 1 {
-                for place in epoch {
-                    self.step(*place as usize, steps, pull);
+            if increments.len() == 1 {
+                for position in epoch {
+                    self.step(*position as usize, steps, pull);
                 }
             } else {
-                for batch in epoch.chunks_exact(pushes.len()) {
-                    self.batch_step(batch, &mut pushes, steps, pull);
+                for batch in epoch.chunks_exact(increments.len()) {
+                    self.batch_step(batch, &mut increments, steps, pull);
                 }
             }
         }
     }
 
-    /// Adds the pull of the row at a place to its sum.
+    /// Computes s(−ℓ′) for the row at a position and adds it to that row's coefficient.
     #[inline(always)]
-    fn pull(&mut self, place: usize, steps: &Eight, pull: impl Fn(f64) -> f64 + Copy) -> Eight {
-        let (margins, sum) = (self.margins[place], self.pulls[place]);
-        let push = each(|set| steps[set] * pull(margins[set]));
-        self.pulls[place] = each(|set| sum[set] + push[set]);
-        push
+    fn pull(&mut self, position: usize, steps: &Eight, pull: impl Fn(f64) -> f64 + Copy) -> Eight {
+        let (margins, sum) = (self.margins[position], self.coefficients[position]);
+        let increment = each(|set| steps[set] * pull(margins[set]));
+        self.coefficients[position] = each(|set| sum[set] + increment[set]);
+        increment
     }
 
-    /// A step on one row. It waits for its own exponential, so the push stays in registers.
+    /// Takes a step on one row. The next step depends on this one's exponential, so the increment
+    /// stays in registers.
     #[inline(always)]
-    fn step(&mut self, place: usize, steps: &Eight, pull: impl Fn(f64) -> f64 + Copy) {
-        let push = self.pull(place, steps, pull);
+    fn step(&mut self, position: usize, steps: &Eight, pull: impl Fn(f64) -> f64 + Copy) {
+        let increment = self.pull(position, steps, pull);
         let count = self.margins.len();
-        let products = &self.products[place * count..][..count];
+        let products = &self.products[position * count..][..count];
         for (margin, product) in self.margins.iter_mut().zip(products) {
             let (old, product) = (*margin, *product);
-            *margin = each(|set| old[set] + push[set] * product[set]);
+            *margin = each(|set| old[set] + increment[set] * product[set]);
         }
     }
 
-    /// A step on several rows, whose pulls are all taken at the same margins.
+    /// Takes a step on a batch, evaluating all gradients at the same margins.
     #[inline(always)]
     fn batch_step(
         &mut self,
         batch: &[u32],
-        pushes: &mut [Eight],
+        increments: &mut [Eight],
         steps: &Eight,
         pull: impl Fn(f64) -> f64 + Copy,
     ) {
-        for (push, place) in pushes.iter_mut().zip(batch) {
-            *push = self.pull(*place as usize, steps, pull);
+        for (increment, position) in increments.iter_mut().zip(batch) {
+            *increment = self.pull(*position as usize, steps, pull);
         }
         let products = self.products.chunks_exact(self.margins.len());
         for (margin, products) in self.margins.iter_mut().zip(products) {
             let mut sum = *margin;
-            for (push, place) in pushes.iter().zip(batch) {
-                let (old, push, product) = (sum, *push, products[*place as usize]);
-                sum = each(|set| old[set] + push[set] * product[set]);
+            for (increment, position) in increments.iter().zip(batch) {
+                let (old, increment, product) = (sum, *increment, products[*position as usize]);
+                sum = each(|set| old[set] + increment[set] * product[set]);
             }
             *margin = sum;
         }
     }
 
-    /// Moves the rows of each data set into the order of decreasing margins: insertion sort, since
-    /// little changes from one epoch to the next.
+    /// Sorts each dataset's rows by decreasing margin. Insertion sort is fast here, because the
+    /// order changes little between epochs.
     fn sort(&mut self) {
         for end in 1..self.margins.len() {
             for set in 0..SETS {
-                let mut place = end;
-                while place > 0 && self.margins[place][set] > self.margins[place - 1][set] {
-                    self.exchange(set, place);
-                    place -= 1;
+                let mut position = end;
+                while position > 0 && self.margins[position][set] > self.margins[position - 1][set]
+                {
+                    self.exchange(set, position);
+                    position -= 1;
                 }
             }
         }
     }
 
-    /// Exchanges the rows at a place and the one before.
-    fn exchange(&mut self, set: usize, place: usize) {
+    /// Swaps the row at a position with its predecessor.
+    fn exchange(&mut self, set: usize, position: usize) {
         let count = self.margins.len();
         let swap = |table: &mut [Eight], a: usize, b: usize| {
             (table[a][set], table[b][set]) = (table[b][set], table[a][set]);
         };
-        swap(&mut self.margins, place, place - 1);
-        swap(&mut self.pulls, place, place - 1);
-        let [before, here] = [self.rows[place - 1][set], self.rows[place][set]];
-        (self.rows[place - 1][set], self.rows[place][set]) = (here, before);
+        swap(&mut self.margins, position, position - 1);
+        swap(&mut self.coefficients, position, position - 1);
+        let [before, here] = [self.rows[position - 1][set], self.rows[position][set]];
+        (self.rows[position - 1][set], self.rows[position][set]) = (here, before);
         let products = &mut self.products;
         for other in 0..count {
-            let entry = place * count + other;
+            let entry = position * count + other;
             swap(products, entry, entry - count);
         }
         for other in 0..count {
-            let entry = other * count + place;
+            let entry = other * count + position;
             swap(products, entry, entry - 1);
         }
     }
 
-    /// w of one data set.
+    /// Returns the weights w of one dataset.
     pub fn weights(&self, set: usize, rows: &Rows) -> Vec<f64> {
         let mut weights = self.starts[set].clone();
-        for (pulls, place) in self.pulls.iter().zip(&self.rows) {
-            axpy(pulls[set], rows.row(place[set] as usize), &mut weights);
+        for (coefficients, position) in self.coefficients.iter().zip(&self.rows) {
+            axpy(
+                coefficients[set],
+                rows.row(position[set] as usize),
+                &mut weights,
+            );
         }
         weights
     }
 
-    /// L = Σ ℓ(w·xₙ) of one data set.
+    /// Returns the loss L = Σ ℓ(w·xₙ) of one dataset.
     pub fn loss(&self, set: usize, loss: Loss) -> f64 {
         let margins = self.margins.iter();
         margins.map(|margins| loss.value(margins[set])).sum()
     }
 
-    /// Whether no data set has finite margins any more.
+    /// Returns whether every dataset has diverged.
     pub fn is_lost(&self) -> bool {
-        let lost = |set: usize| self.margins.iter().any(|margins| !margins[set].is_finite());
-        (0..SETS).all(lost)
+        let diverged = |set: usize| self.margins.iter().any(|margins| !margins[set].is_finite());
+        (0..SETS).all(diverged)
     }
 }
 
-/// A step of gradient descent on ln Σ e^(−w·xₙ). That is one on the exponential loss, divided by this
-/// loss, so that steps do not shrink as it vanishes. `shares` is room for a number for each row.
-pub fn divided_step(rows: &Rows, step: f64, shares: &mut [f64], weights: &mut [f64]) {
+/// Takes a gradient step on ln Σ e^(−w·xₙ). This is the exponential loss's gradient divided by the
+/// loss, so steps do not shrink as the loss vanishes. `softmax` is scratch space with one value per
+/// row.
+pub fn divided_step(rows: &Rows, step: f64, softmax: &mut [f64], weights: &mut [f64]) {
     vectorised_call(
         #[inline(always)]
         || {
-            inlined::matrix_vector(&rows.values, weights, shares);
-            let smallest = shares.iter().copied().fold(f64::INFINITY, f64::min);
-            for share in &mut *shares {
-                *share = exp(smallest - *share);
+            inlined::matrix_vector(&rows.values, weights, softmax);
+            let smallest = softmax.iter().copied().fold(f64::INFINITY, f64::min);
+            for term in &mut *softmax {
+                *term = exp(smallest - *term);
             }
-            let sum: f64 = shares.iter().sum();
-            for (share, row) in shares.iter().zip(rows.each()) {
-                inlined::axpy(step * share / sum, row, weights);
+            let sum: f64 = softmax.iter().sum();
+            for (term, row) in softmax.iter().zip(rows.each()) {
+                inlined::axpy(step * term / sum, row, weights);
             }
         },
     );
 }
 
-/// One epoch on one data set, over rows in a given order.
+/// Runs one epoch on one dataset, visiting the rows in `order`.
 pub fn epoch(rows: &Rows, loss: Loss, step: f64, batch: usize, order: &[u32], weights: &mut [f64]) {
-    let (values, pushes) = (&rows.values[..], &mut vec![0.0; batch]);
+    let (values, increments) = (&rows.values[..], &mut vec![0.0; batch]);
     with_pull!(loss, pull => vectorised_call(
         #[inline(always)]
-        // Lengths that the compiler knows keep a single push, and the weights of iris, in registers.
+        // Constant lengths let the compiler keep a single increment, and the four weights of iris,
+        // in registers.
         || match (<[f64; 4]>::try_from(&*weights), batch) {
             (Ok(mut four), 1) => {
                 sweep(values, order, step, pull, &mut [0.0], &mut four);
                 weights.copy_from_slice(&four);
             }
             (Ok(mut four), _) => {
-                sweep(values, order, step, pull, pushes, &mut four);
+                sweep(values, order, step, pull, increments, &mut four);
                 weights.copy_from_slice(&four);
             }
             (_, 1) => sweep(values, order, step, pull, &mut [0.0], weights),
-            _ => sweep(values, order, step, pull, pushes, weights),
+            _ => sweep(values, order, step, pull, increments, weights),
         },
     ));
 }
 
-/// [`epoch`] with batches as long as `pushes`. The pulls have a loop of their own, which becomes
-/// vector code.
+/// Implements [`epoch`] for batches as long as `increments`. The derivatives have a separate loop
+/// so that it vectorises.
 #[inline(always)]
 fn sweep(
     rows: &[f64],
     order: &[u32],
     step: f64,
     pull: impl Fn(f64) -> f64,
-    pushes: &mut [f64],
+    increments: &mut [f64],
     weights: &mut [f64],
 ) {
     let dimension = weights.len();
     let row = |row: &u32| &rows[*row as usize * dimension..][..dimension];
-    for batch in order.chunks_exact(pushes.len()) {
-        for (push, place) in pushes.iter_mut().zip(batch) {
-            *push = inlined::dot(row(place), weights);
+    for batch in order.chunks_exact(increments.len()) {
+        for (increment, position) in increments.iter_mut().zip(batch) {
+            *increment = inlined::dot(row(position), weights);
         }
-        for push in &mut *pushes {
-            *push = step * pull(*push);
+        for increment in &mut *increments {
+            *increment = step * pull(*increment);
         }
-        for (push, place) in pushes.iter().zip(batch) {
-            inlined::axpy(*push, row(place), weights);
+        for (increment, position) in increments.iter().zip(batch) {
+            inlined::axpy(*increment, row(position), weights);
         }
     }
 }

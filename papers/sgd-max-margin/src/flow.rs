@@ -1,9 +1,9 @@
-//! Gradient flow in logarithmic time, for horizons that no stepping reaches.
+//! Gradient flow in logarithmic time, for horizons that are too long to iterate.
 //!
-//! With τ = ln E the flow of small steps is dw/dτ = s e^τ (−∇L(w)), L being the logistic loss. Its
-//! solution tends to the line ŵτ + w̃, which the implicit Euler method follows exactly. A step of it
-//! from w is the point that minimises ½‖· − w‖² + h s e^τ L(·), found by Newton's method. Weights are
-//! formed as one exponent, so that e^τ never overflows.
+//! With τ = ln E, the flow on the logistic loss L is dw/dτ = s e^τ (−∇L(w)). Its solution tends to
+//! the line ŵτ + w̃, which the implicit Euler method follows exactly. One implicit step from w
+//! minimises ½‖· − w‖² + h s e^τ L(·), by Newton's method. The factor e^τ is folded into each
+//! term's exponent so that it never overflows.
 
 #![expect(
     clippy::inline_always,
@@ -26,7 +26,7 @@ use crate::pool::{error, pooled, typical};
 use crate::separator::Rows;
 use crate::theory::{StepUnit, distance};
 
-/// A step of the method as a share of τ.
+/// The integration step as a fraction of τ.
 const WIDTH: f64 = 0.03;
 
 /// Minimises a convex function by Newton's method, or returns `None` if it does not converge.
@@ -37,32 +37,33 @@ pub(crate) fn converged_minimiser(function: &mut impl Smooth, start: Vec<f64>) -
     (norm(&gradient) <= 1e-4 * (1.0 + norm(&point))).then_some(point)
 }
 
-/// ½‖w − from‖² + e^force Σ ln(1 + e^(−w·xₙ)); without `from` the sum alone.
+/// The objective ½‖w − from‖² + e^`log_weight` Σ ln(1 + e^(−w·xₙ)), or the sum alone if `from` is
+/// `None`.
 #[derive(Clone, Debug)]
 pub struct Proximal<'a> {
     rows: &'a Rows,
     from: Option<&'a [f64]>,
-    force: f64,
-    /// A number for each row.
+    log_weight: f64,
+    /// Scratch space with one value per row.
     scratch: Vec<f64>,
 }
 
 impl<'a> Proximal<'a> {
-    /// The logistic loss of some rows.
+    /// Returns the plain logistic loss of the rows.
     pub fn loss(rows: &'a Rows) -> Self {
         Self::new(rows, None, 0.0)
     }
 
-    fn new(rows: &'a Rows, from: Option<&'a [f64]>, force: f64) -> Self {
+    fn new(rows: &'a Rows, from: Option<&'a [f64]>, log_weight: f64) -> Self {
         Self {
             rows,
             from,
-            force,
+            log_weight,
             scratch: vec![0.0; rows.count()],
         }
     }
 
-    /// A function of w·xₙ for each row.
+    /// Applies a function to the margin w·xₙ of every row.
     #[inline(always)]
     fn each(&mut self, point: &[f64], of: impl Fn(f64) -> f64) -> &[f64] {
         for (value, row) in self.scratch.iter_mut().zip(self.rows.each()) {
@@ -77,24 +78,24 @@ impl<'a> Proximal<'a> {
 
 impl Smooth for Proximal<'_> {
     fn value(&mut self, point: &[f64]) -> f64 {
-        let (from, force) = (self.from, self.force);
-        let away = from.map_or(0.0, |from| distance(point, from));
+        let (from, log_weight) = (self.from, self.log_weight);
+        let gap = from.map_or(0.0, |from| distance(point, from));
         let sum: f64 = vectorised_call(
             #[inline(always)]
             || {
                 let losses = self.each(point, |u| {
-                    // Beyond 30 the next term of the logarithm is below rounding.
+                    // For u > 30, the logarithm of the loss equals −u to machine precision.
                     let logarithm = ln(softplus(-u));
-                    exp(force + if u > 30.0 { -u } else { logarithm })
+                    exp(log_weight + if u > 30.0 { -u } else { logarithm })
                 });
                 losses.iter().sum()
             },
         );
-        0.5 * away * away + sum
+        0.5 * gap * gap + sum
     }
 
     fn gradient(&mut self, point: &[f64], out: &mut [f64]) {
-        let (rows, force) = (self.rows, self.force);
+        let (rows, log_weight) = (self.rows, self.log_weight);
         match self.from {
             Some(from) => {
                 for (out, (x, from)) in out.iter_mut().zip(point.iter().zip(from)) {
@@ -106,22 +107,23 @@ impl Smooth for Proximal<'_> {
         vectorised_call(
             #[inline(always)]
             || {
-                let pulls = self.each(point, |u| exp(force - softplus(u)));
+                let pulls = self.each(point, |u| exp(log_weight - softplus(u)));
                 for (row, pull) in rows.each().zip(pulls) {
                     inlined::axpy(-pull, row, out);
                 }
             },
         );
-        // At the minimum both parts are equally long. Exponents of the size of `force` leave a small
-        // rest of them, with which Newton's method would go on for a hundred steps.
-        let away = self.from.map_or(0.0, |from| distance(point, from));
-        if norm(out) <= 1e5 * f64::EPSILON * (1.0 + force.abs()) * away {
+        // The two terms cancel at the minimum, up to rounding in exponents as large as
+        // `log_weight`. Treat that remainder as zero, or Newton's method would run for a hundred
+        // iterations.
+        let gap = self.from.map_or(0.0, |from| distance(point, from));
+        if norm(out) <= 1e5 * f64::EPSILON * (1.0 + log_weight.abs()) * gap {
             out.fill(0.0);
         }
     }
 
     fn hessian(&mut self, point: &[f64], out: &mut [f64]) {
-        let (rows, force) = (self.rows, self.force);
+        let (rows, log_weight) = (self.rows, self.log_weight);
         out.fill(0.0);
         if self.from.is_some() {
             for entry in out.iter_mut().step_by(point.len() + 1) {
@@ -131,10 +133,10 @@ impl Smooth for Proximal<'_> {
         vectorised_call(
             #[inline(always)]
             || {
-                let bends = self.each(point, |u| exp(force - softplus(u)) * sigmoid(u));
-                for (row, bend) in rows.each().zip(bends) {
+                let curvatures = self.each(point, |u| exp(log_weight - softplus(u)) * sigmoid(u));
+                for (row, curvature) in rows.each().zip(curvatures) {
                     for (x, line) in row.iter().zip(out.chunks_exact_mut(point.len())) {
-                        inlined::axpy(bend * x, row, line);
+                        inlined::axpy(curvature * x, row, line);
                     }
                 }
             },
@@ -142,34 +144,34 @@ impl Smooth for Proximal<'_> {
     }
 }
 
-/// The flow from given weights.
+/// The state of the flow.
 #[derive(Clone, Debug)]
 pub struct Flow<'a> {
     rows: &'a Rows,
     log_step: f64,
-    /// τ = ln E, above 0.
+    /// The time τ = ln E, which is positive.
     pub log_epochs: f64,
-    /// w.
+    /// The weights w.
     pub weights: Vec<f64>,
-    slope: Vec<f64>,
+    velocity: Vec<f64>,
 }
 
 impl<'a> Flow<'a> {
-    /// For a step per sample s, from weights at E epochs, of which there are at least 2.
+    /// Starts from the weights after E ≥ 2 epochs, with the step size s per sample.
     pub fn new(rows: &'a Rows, step: f64, epochs: f64, weights: Vec<f64>) -> Self {
         Self {
             rows,
             log_step: ln(step),
             log_epochs: ln(epochs),
-            slope: vec![0.0; weights.len()],
+            velocity: vec![0.0; weights.len()],
             weights,
         }
     }
 
-    /// Goes on to τ.
+    /// Integrates up to the time τ.
     ///
     /// # Errors
-    /// Newton's method failed.
+    /// If Newton's method fails.
     pub fn advance_to(&mut self, log_epochs: f64) -> Result<(), CellError> {
         while self.log_epochs < log_epochs {
             let width = (WIDTH * self.log_epochs).min(log_epochs - self.log_epochs);
@@ -179,16 +181,16 @@ impl<'a> Flow<'a> {
             } else {
                 self.log_epochs + width
             };
-            let force = end + self.log_step + ln(width);
-            let mut step = Proximal::new(self.rows, Some(&self.weights), force);
+            let log_weight = end + self.log_step + ln(width);
+            let mut step = Proximal::new(self.rows, Some(&self.weights), log_weight);
             let mut guess = self.weights.clone();
-            axpy(width, &self.slope, &mut guess);
+            axpy(width, &self.velocity, &mut guess);
             let failed = || {
                 CellError::Bug("Newton's method did not converge in a step of the flow".to_owned())
             };
             let next = converged_minimiser(&mut step, guess).ok_or_else(failed)?;
-            let both = next.iter().zip(&self.weights);
-            self.slope = both.map(|(next, last)| (next - last) / width).collect();
+            let pairs = next.iter().zip(&self.weights);
+            self.velocity = pairs.map(|(next, last)| (next - last) / width).collect();
             self.weights = next;
             self.log_epochs = end;
         }
@@ -196,8 +198,8 @@ impl<'a> Flow<'a> {
     }
 }
 
-/// Gradient flow continued from where descent on the logistic loss is after some epochs. A step of
-/// the record is a factor of ten in epochs.
+/// Runs SGD on the logistic loss and then continues it as gradient flow. Checkpoints count powers
+/// of ten in the number of epochs.
 #[derive(Clone, Copy, Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct LogTime {
@@ -246,21 +248,25 @@ impl Experiment for LogTime {
             for flow in &mut flows {
                 flow.advance_to(log_epochs)?;
             }
-            let readings = pooled(|place| {
-                let (set, weights) = (&sets[place], &flows[place].weights);
+            let readings = pooled(|index| {
+                let (set, weights) = (&sets[index], &flows[index].weights);
                 let separator = &set.separator;
-                let both = weights.iter().zip(&earlier[place]);
-                let gain: Vec<f64> = both.map(|(new, old)| (new - old) / LN_10).collect();
-                let mut rest = weights.clone();
-                axpy(-1.0, &set.path(steps[place], 1.0, log_epochs), &mut rest);
-                let rest = separator.project(&set.rows, &rest);
+                let pairs = weights.iter().zip(&earlier[index]);
+                let gain: Vec<f64> = pairs.map(|(new, old)| (new - old) / LN_10).collect();
+                let mut remainder = weights.clone();
+                axpy(
+                    -1.0,
+                    &set.path(steps[index], 1.0, log_epochs),
+                    &mut remainder,
+                );
+                let remainder = separator.project(&set.rows, &remainder);
                 let replaced = set.rows.row(set.replaced);
                 let within = separator.project(&set.rows, replaced);
-                let away = distance(&gain, &separator.weights);
+                let gap = distance(&gain, &separator.weights);
                 let touching = dot(replaced, weights) - dot(&within, weights);
                 vec![
-                    error("increment-error", separator.margin * away),
-                    error("residual", separator.margin * norm(&rest)),
+                    error("increment-error", separator.margin * gap),
+                    error("residual", separator.margin * norm(&remainder)),
                     typical("touching-weight", touching),
                 ]
             });

@@ -1,4 +1,5 @@
-//! Stochastic gradient descent with a fixed step on linearly separable data.
+//! Stochastic gradient descent with a constant step size on linearly separable data. To run it on
+//! your own data, see [`method`].
 #![doc = include_str!("../README.md")]
 
 pub mod data;
@@ -19,7 +20,7 @@ use harness_cell::{Paper, Runner};
 
 use crate::data::Sets;
 
-/// The paper as the harness runs it.
+/// The paper's manifest and experiments.
 pub static PAPER: Paper = Paper {
     slug: "sgd-max-margin",
     manifest: include_str!("../paper.toml"),

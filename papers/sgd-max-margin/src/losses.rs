@@ -1,5 +1,5 @@
-//! Losses ℓ of the margin u = w·x: positive and decreasing, but for one. Their pull −ℓ′(u) says how
-//! far a sample moves the weights.
+//! Losses ℓ of the margin u = w·x. All but the squared loss are positive and decreasing. In the
+//! code, `pull` is the negative derivative −ℓ′(u), a sample's weight in the update.
 
 #![expect(
     clippy::inline_always,
@@ -9,8 +9,8 @@
 use harness_numerics::elementary::{exp, exp_of_nonpositive, sigmoid, softplus};
 use serde::Deserialize;
 
-/// The losses that the experiments use. β is the Lipschitz constant of ℓ′; the tail is exponential
-/// with rate a if −ℓ′(u) ~ e^(−au).
+/// The losses of the experiments. β is the Lipschitz constant of ℓ′. The tail is exponential with
+/// rate a if −ℓ′(u) ~ e^(−au).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Loss {
@@ -21,25 +21,25 @@ pub enum Loss {
     SteepLogistic,
     /// 1/(1 + eᵘ): β = 1/(6√3), a = 1; not convex.
     Sigmoid,
-    /// e⁻ᵘ for u ≥ 0, 1 − u + u²/2 below: β = 1, a = 1; its slope has no bound.
+    /// e⁻ᵘ for u ≥ 0 and 1 − u + u²/2 otherwise: β = 1, a = 1; its derivative is unbounded.
     SmoothExponential,
-    /// e⁻ᵘ: a = 1; smooth on half-lines only, so β = 1 is that of u ≥ 0.
+    /// e⁻ᵘ: a = 1. It is not globally smooth; β = 1 holds for u ≥ 0.
     Exponential,
     /// 1/(1 + u) for u ≥ 0, 1 − u below: β = 2, a polynomial tail.
     PolynomialTail,
-    /// −ℓ′ = e^(−u²/2) for u ≥ 0, 1 below: β ≤ 1, a tail that is too thin.
+    /// −ℓ′ = e^(−u²/2) for u ≥ 0 and 1 otherwise: β ≤ 1, with a tail too thin for the theory.
     GaussianTail,
     /// ½(1 − u)²: β = 1, not monotone.
     Squared,
 }
 
-/// max(u, 0), which passes on what is no number.
+/// Returns max(u, 0), propagating NaN.
 #[inline(always)]
 fn positive(u: f64) -> f64 {
     if u < 0.0 { 0.0 } else { u }
 }
 
-/// −ℓ′ of each loss, as functions that inline into hot loops.
+/// The negative derivative −ℓ′ of each loss, for inlining into inner loops.
 pub(crate) mod pulls {
     use super::{exp, exp_of_nonpositive, positive, sigmoid};
 
@@ -88,7 +88,8 @@ pub(crate) mod pulls {
     }
 }
 
-/// Evaluates an expression with `$pull` bound to the loss's −ℓ′, once for each loss.
+/// Evaluates an expression with `$pull` bound to the loss's −ℓ′. The expression is compiled once
+/// per loss.
 macro_rules! with_pull {
     ($loss:expr, $pull:ident => $body:expr) => {
         $crate::losses::with_pull!($loss, $pull => $body;
@@ -108,7 +109,7 @@ macro_rules! with_pull {
 pub(crate) use with_pull;
 
 impl Loss {
-    /// ℓ(u).
+    /// Returns ℓ(u).
     pub fn value(self, u: f64) -> f64 {
         match self {
             Self::Logistic => softplus(-u),
@@ -121,19 +122,19 @@ impl Loss {
             Self::Exponential => exp(-u),
             Self::PolynomialTail => 1.0 / (1.0 + positive(u)) + positive(-u),
             Self::GaussianTail => {
-                let whole = (0.5 * std::f64::consts::PI).sqrt();
-                whole * libm::erfc(positive(u) * std::f64::consts::FRAC_1_SQRT_2) + positive(-u)
+                let total = (0.5 * std::f64::consts::PI).sqrt();
+                total * libm::erfc(positive(u) * std::f64::consts::FRAC_1_SQRT_2) + positive(-u)
             }
             Self::Squared => 0.5 * (1.0 - u) * (1.0 - u),
         }
     }
 
-    /// −ℓ′(u).
+    /// Returns −ℓ′(u).
     pub fn pull(self, u: f64) -> f64 {
         with_pull!(self, pull => pull(u))
     }
 
-    /// β.
+    /// Returns the smoothness β.
     pub fn smoothness(self) -> f64 {
         match self {
             Self::Logistic => 0.25,
@@ -144,7 +145,7 @@ impl Loss {
         }
     }
 
-    /// a; 1 where the tail is not exponential.
+    /// Returns the tail rate a, or 1 if the tail is not exponential.
     pub const fn tail(self) -> f64 {
         match self {
             Self::SteepLogistic => 2.0,

@@ -84,7 +84,7 @@ impl Dataset {
 pub struct Sgd {
     /// The loss; logistic by default.
     pub loss: Loss,
-    /// The batch size; 1 by default. An incomplete last batch is dropped.
+    /// The batch size; 1 by default. The last batch of an epoch takes the remaining rows.
     pub batch: usize,
     /// The step size per sample in units of 1/(βσ²); 1 by default. That is larger than the theorem's
     /// sufficient condition, and is what the experiments on real data use.
@@ -120,7 +120,7 @@ impl Sgd {
         let mut sampler = Sampler::new(Order::Reshuffled, count, self.batch, rng);
         let mut weights = vec![0.0; rows.dimension];
         for _ in 0..epochs {
-            epoch(
+            full_epoch(
                 rows,
                 self.loss,
                 step,
@@ -130,6 +130,22 @@ impl Sgd {
             );
         }
         weights
+    }
+}
+
+/// Like [`epoch`], with a shorter last batch if `batch` does not divide the number of rows.
+pub(crate) fn full_epoch(
+    rows: &Rows,
+    loss: Loss,
+    step: f64,
+    batch: usize,
+    order: &[u32],
+    weights: &mut [f64],
+) {
+    let (complete, rest) = order.split_at(order.len() - order.len() % batch);
+    epoch(rows, loss, step, batch, complete, weights);
+    if !rest.is_empty() {
+        epoch(rows, loss, step, rest.len(), rest, weights);
     }
 }
 

@@ -1,4 +1,4 @@
-//! A small homogeneous network on digits: odd against even.
+//! A small homogeneous network that classifies digits as odd or even.
 
 #![expect(
     clippy::inline_always,
@@ -17,16 +17,16 @@ use serde::{Deserialize, Serialize};
 use crate::descent::{Order, Sampler, each};
 use crate::stochastic::Scaling;
 
-/// Units of the hidden layer.
+/// The width of the hidden layer.
 pub const UNITS: usize = 16;
 
-/// A number for each unit.
+/// One value per hidden unit.
 pub type Units = [f64; UNITS];
 
-/// The entries of an image that are not 0, which are half of them, with their places.
+/// A sparse image: the indices and values of its non-zero pixels, which are about half of all.
 pub type Image = Vec<(usize, f64)>;
 
-/// The images that are the rows of a table.
+/// Converts the rows of a table to sparse images.
 pub fn images(width: usize, table: &[f64]) -> Vec<Image> {
     let image = |row: &[f64]| {
         let entries = row.iter().copied().enumerate();
@@ -38,14 +38,14 @@ pub fn images(width: usize, table: &[f64]) -> Vec<Image> {
 /// f(x) = Σ aⱼ max(vⱼ·x, 0), without biases: 2-homogeneous in its weights.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Network {
-    /// Entry i of every vⱼ, for each i.
+    /// The hidden weights, transposed: element i holds entry i of every vⱼ.
     pub hidden: Vec<Units>,
-    /// aⱼ.
+    /// The output weights aⱼ.
     pub outer: Units,
 }
 
 impl Network {
-    /// Entries of vⱼ from N(0, 2/d), aⱼ from N(0, 1/16).
+    /// Draws the entries of vⱼ from N(0, 2/d) and aⱼ from N(0, 1/16).
     pub fn draw(dimension: usize, rng: &mut impl Rng) -> Self {
         let mut draw = |deviation: f64| std::array::from_fn(|_| deviation * standard_normal(rng));
         let deviation = (2.0 / dimension as f64).sqrt();
@@ -55,12 +55,12 @@ impl Network {
         }
     }
 
-    /// f(x) and max(vⱼ·x, 0).
+    /// Returns the output f(x) and the activations max(vⱼ·x, 0).
     #[inline(always)]
     fn forward(&self, image: &Image) -> (f64, Units) {
         let mut units = [0.0; UNITS];
-        for (place, x) in image {
-            let (sums, weights) = (units, self.hidden[*place]);
+        for (index, x) in image {
+            let (sums, weights) = (units, self.hidden[*index]);
             units = each(|unit| sums[unit] + x * weights[unit]);
         }
         for unit in &mut units {
@@ -69,13 +69,13 @@ impl Network {
         (inlined::dot(&units, &self.outer), units)
     }
 
-    /// Σ ln(1 + e^(−y f(x))).
+    /// Returns the loss Σ ln(1 + e^(−y f(x))).
     pub fn loss(&self, images: &[Image], labels: &[f64]) -> f64 {
         let loss = |(image, label): (&Image, &f64)| softplus(-label * self.forward(image).0);
         images.iter().zip(labels).map(loss).sum()
     }
 
-    /// One epoch of stochastic gradient descent on the logistic loss, batch after batch.
+    /// Runs one epoch of minibatch SGD on the logistic loss.
     pub fn epoch(
         &mut self,
         images: &[Image],
@@ -84,32 +84,32 @@ impl Network {
         batch: usize,
         order: &[u32],
     ) {
-        // What each image of a batch does: s(−ℓ′(y f(x))) y, and its units.
-        let mut pushes = vec![(0.0, [0.0; UNITS]); batch];
+        // For each image of a batch, the coefficient s(−ℓ′(y f(x))) y and the activations.
+        let mut updates = vec![(0.0, [0.0; UNITS]); batch];
         vectorised_call(
             #[inline(always)]
             || {
                 for batch in order.chunks_exact(batch) {
-                    for (push, row) in pushes.iter_mut().zip(batch) {
+                    for (coefficient, row) in updates.iter_mut().zip(batch) {
                         let label = labels[*row as usize];
                         let (output, units) = self.forward(&images[*row as usize]);
-                        *push = (step * sigmoid(-label * output) * label, units);
+                        *coefficient = (step * sigmoid(-label * output) * label, units);
                     }
                     let outer = self.outer;
-                    for ((push, units), row) in pushes.iter().zip(batch) {
-                        let pull = |unit: usize| {
+                    for ((coefficient, units), row) in updates.iter().zip(batch) {
+                        let delta = |unit: usize| {
                             if units[unit] > 0.0 {
-                                push * outer[unit]
+                                coefficient * outer[unit]
                             } else {
                                 0.0
                             }
                         };
-                        let pulls: Units = std::array::from_fn(pull);
-                        for (place, x) in &images[*row as usize] {
-                            let old = self.hidden[*place];
-                            self.hidden[*place] = each(|unit| old[unit] + x * pulls[unit]);
+                        let deltas: Units = std::array::from_fn(delta);
+                        for (index, x) in &images[*row as usize] {
+                            let old = self.hidden[*index];
+                            self.hidden[*index] = each(|unit| old[unit] + x * deltas[unit]);
                         }
-                        inlined::axpy(*push, units, &mut self.outer);
+                        inlined::axpy(*coefficient, units, &mut self.outer);
                     }
                 }
             },
@@ -117,7 +117,7 @@ impl Network {
     }
 }
 
-/// Training on 200 digits.
+/// Trains the network on 200 digits.
 #[derive(Clone, Copy, Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Digits {
@@ -125,13 +125,13 @@ pub(crate) struct Digits {
     batch: AtLeastOne,
     #[serde(default)]
     scaling: Scaling,
-    /// s at batches of one.
+    /// The step size s for a batch size of 1.
     step: Positive,
-    /// How many rows are repeated with the other label; 0 if left out.
+    /// The number of rows that are repeated with the opposite label; 0 by default.
     contradictions: Option<BoundedInt<0, 200>>,
 }
 
-/// Rows of the training set.
+/// The size of the training set.
 const ROWS: usize = 200;
 
 impl Digits {
@@ -171,19 +171,22 @@ impl Experiment for Digits {
         let step = *self.step / self.scaling.shrink(batch);
         let network = Network::draw(digits.width, rng);
         let sampler = Sampler::new(self.sampler, images.len(), batch, cell.stream("order")?);
-        // Losses at earlier records.
-        let past: Vec<(u64, f64)> = Vec::new();
-        let mut state = (network, sampler, past);
+        // The losses at earlier checkpoints.
+        let history: Vec<(u64, f64)> = Vec::new();
+        let mut state = (network, sampler, history);
         cell.run_steps_resumable(
             &mut state,
             |(network, sampler, _)| {
                 network.epoch(&images, &labels, step, batch, sampler.next_epoch());
             },
-            |(network, _, past), epoch| {
+            |(network, _, history), epoch| {
                 let loss = network.loss(&images, &labels);
-                let earlier = past.iter().rev().find(|(earlier, _)| earlier * 9 <= epoch);
+                let earlier = history
+                    .iter()
+                    .rev()
+                    .find(|(earlier, _)| earlier * 9 <= epoch);
                 let fall = earlier.map_or(1.0, |(_, earlier)| loss / earlier);
-                past.push((epoch, loss));
+                history.push((epoch, loss));
                 [("loss", loss), ("fall", fall)]
             },
         )

@@ -1,4 +1,4 @@
-//! Where a fixed step stops if the data cannot be separated.
+//! The noise floor of SGD with a constant step size on non-separable data.
 
 use harness_cell::ranges::{AtLeastOne, Positive};
 use harness_cell::{AxisError, CellContext, CellError, CellResult, Experiment, Outcome};
@@ -11,7 +11,7 @@ use crate::flow::{Proximal, converged_minimiser};
 use crate::losses::Loss;
 use crate::separator::{Rows, separate};
 
-/// Descent with replacement, one row at a time, on eight data sets.
+/// Runs single-sample SGD with replacement on eight datasets.
 #[derive(Clone, Copy, Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct NoiseFloor {
@@ -22,7 +22,7 @@ pub(crate) struct NoiseFloor {
     change: Change,
 }
 
-/// The loss is looked at after so many epochs.
+/// The number of epochs between evaluations of the loss.
 const EPOCHS_BETWEEN: u64 = 50;
 
 /// Returns the minimiser of the logistic loss on non-separable rows.
@@ -57,23 +57,23 @@ impl Experiment for NoiseFloor {
             }
             let optimum = loss_minimiser(&set.rows)?;
             let margins = set.rows.margins(&optimum);
-            let least: f64 = margins.iter().map(|u| loss.value(*u)).sum();
+            let minimum: f64 = margins.iter().map(|u| loss.value(*u)).sum();
             let pulls = set.rows.each().zip(&margins);
             let squares = pulls.map(|(row, u)| squared_norm(row) * loss.pull(*u) * loss.pull(*u));
-            Ok::<_, CellError>((least, 0.25 * *self.step * squares.sum::<f64>()))
+            Ok::<_, CellError>((minimum, 0.25 * *self.step * squares.sum::<f64>()))
         });
         let minima: Vec<(f64, f64)> = minima.collect::<Result<_, _>>()?;
         let origin = sets.iter().map(|set| vec![0.0; set.rows.dimension]);
         let mut descent = Descent::new(sets, origin.collect());
         let count = sets[0].rows.count();
         let mut sampler = Sampler::new(Order::WithReplacement, count, 1, cell.stream("order")?);
-        // Sums of L − min L over the second and the last two fifths of the run.
+        // Sums of L − min L over 20–60 % and 60–100 % of the run.
         let mut sums = [[0.0; SETS]; 2];
-        let looks = (*self.epochs / EPOCHS_BETWEEN).max(5);
-        for look in 0..looks {
+        let evaluations = (*self.epochs / EPOCHS_BETWEEN).max(5);
+        for evaluation in 0..evaluations {
             cell.check_stop()?;
             descent.advance(&mut sampler, loss, &[*self.step; SETS], EPOCHS_BETWEEN);
-            let part = match 5 * look / looks {
+            let part = match 5 * evaluation / evaluations {
                 0 => continue,
                 1 | 2 => 0,
                 _ => 1,
@@ -83,7 +83,7 @@ impl Experiment for NoiseFloor {
             }
         }
         let mean = |values: &dyn Fn(usize) -> f64| (0..SETS).map(values).sum::<f64>() / SETS as f64;
-        let floor = |set: usize| (sums[0][set] + sums[1][set]) / (0.8 * looks as f64);
+        let floor = |set: usize| (sums[0][set] + sums[1][set]) / (0.8 * evaluations as f64);
         cell.scalars(&[
             ("floor", mean(&floor)),
             ("floor-constant", mean(&|set| floor(set) / minima[set].1)),

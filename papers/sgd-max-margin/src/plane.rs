@@ -1,4 +1,4 @@
-//! Full-batch methods on points of the plane: gradient descent, with momentum, and ADAM.
+//! Full-batch methods on two-dimensional data: gradient descent, momentum and Adam.
 
 #![expect(
     clippy::inline_always,
@@ -25,43 +25,44 @@ use crate::pool::{Reading, pooled, typical};
 use crate::separator::Rows;
 use crate::theory::{StepUnit, distance};
 
-/// 0.9 and 0.999, of which the algorithm as printed takes 1 − β.
-const MEMORIES: Memories = Memories {
+/// Adam's decay rates 0.9 and 0.999, with 1 − β computed as in the published algorithm.
+const DECAY_RATES: Memories = Memories {
     keep: [0.9, 0.999],
     take: [1.0 - 0.9, 1.0 - 0.999],
 };
 
-/// After more steps the squared gradients of ADAM without ε underflow.
+/// The step limit for Adam with ε = 0, after which its squared gradients underflow.
 const STEPS_WITHOUT_EPSILON: u64 = 500_000;
 
-/// How a gradient becomes a step.
+/// The update rule.
 #[derive(Clone, Debug)]
 pub enum Method {
-    /// v ← μv + s g, w ← w + v: gradient descent at μ = 0.
+    /// v ← μv + s g, w ← w + v, which is gradient descent for μ = 0.
     HeavyBall(HeavyBall<f64>),
     /// w ← w + s m̂/(√v̂ + ε).
     Adam(Adam<f64>),
 }
 
-/// A method on eight data sets in the plane, coordinate by coordinate.
+/// An optimiser that runs on eight two-dimensional datasets in SIMD lanes.
 #[derive(Clone, Debug)]
 pub struct Plane {
     rows: Vec<[Eight; 2]>,
     steps: Eight,
-    /// w.
+    /// The weights w, by coordinate and dataset.
     pub weights: [Eight; 2],
     method: Method,
 }
 
 impl Plane {
-    /// From w = 0 with a step for each data set; with ε it is ADAM, whose step is that of the first.
+    /// Starts from w = 0 with one step size per dataset. Given an ε, the method is Adam and uses
+    /// the first step size for all.
     pub fn new(sets: &[Instance], steps: Eight, momentum: f64, epsilon: Option<f64>) -> Self {
         let row = |row: usize| {
             [0, 1].map(|axis| std::array::from_fn(|set| sets[set].rows.row(row)[axis]))
         };
-        // Both are given −∇L, along which a step is positive.
+        // Both optimisers receive −∇L, so their step sizes are negated.
         let method = match epsilon {
-            Some(epsilon) => Method::Adam(Adam::new(2 * SETS, -steps[0], MEMORIES, epsilon)),
+            Some(epsilon) => Method::Adam(Adam::new(2 * SETS, -steps[0], DECAY_RATES, epsilon)),
             None => Method::HeavyBall(HeavyBall::new(2 * SETS, momentum)),
         };
         Self {
@@ -72,7 +73,7 @@ impl Plane {
         }
     }
 
-    /// Makes this many steps.
+    /// Takes `count` steps.
     pub fn advance(&mut self, loss: Loss, count: u64) {
         with_pull!(loss, pull => vectorised_call(
             #[inline(always)]
@@ -83,46 +84,46 @@ impl Plane {
     #[inline(always)]
     fn run(&mut self, count: u64, pull: impl Fn(f64) -> f64 + Copy) {
         for _ in 0..count {
-            // −∇L.
-            let mut slope = [[0.0; SETS]; 2];
+            // The negative gradient −∇L.
+            let mut direction = [[0.0; SETS]; 2];
             let [w, v] = self.weights;
             for [x, y] in &self.rows {
-                let (x, y, [a, b]) = (*x, *y, slope);
-                let push: Eight = each(|set| pull(x[set] * w[set] + y[set] * v[set]));
-                slope = [
-                    each(|set| a[set] + push[set] * x[set]),
-                    each(|set| b[set] + push[set] * y[set]),
+                let (x, y, [a, b]) = (*x, *y, direction);
+                let coefficient: Eight = each(|set| pull(x[set] * w[set] + y[set] * v[set]));
+                direction = [
+                    each(|set| a[set] + coefficient[set] * x[set]),
+                    each(|set| b[set] + coefficient[set] * y[set]),
                 ];
             }
             let weights = self.weights.as_flattened_mut();
             match &mut self.method {
                 Method::HeavyBall(method) => {
-                    for slope in &mut slope {
-                        for (slope, step) in slope.iter_mut().zip(&self.steps) {
-                            *slope *= step;
+                    for direction in &mut direction {
+                        for (direction, step) in direction.iter_mut().zip(&self.steps) {
+                            *direction *= step;
                         }
                     }
-                    method.step(-1.0, weights, slope.as_flattened());
+                    method.step(-1.0, weights, direction.as_flattened());
                 }
                 Method::Adam(method) => {
                     method.begin();
-                    method.update_as_printed(0, weights, slope.as_flattened());
+                    method.update_as_printed(0, weights, direction.as_flattened());
                 }
             }
         }
     }
 
-    /// w of one data set.
+    /// Returns the weights of one dataset.
     pub fn of(&self, set: usize) -> Vec<f64> {
         self.weights.iter().map(|weights| weights[set]).collect()
     }
 }
 
-/// The methods that compete.
+/// The methods that are compared.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum Competitor {
-    /// With the usual memories.
+    /// Adam with its default decay rates.
     Adam,
     /// Momentum 0.
     GradientDescent,
@@ -136,7 +137,7 @@ impl Competitor {
     }
 }
 
-/// A full-batch run from the origin on each of eight data sets.
+/// A full-batch run from the origin on each of eight datasets.
 #[derive(Clone, Copy, Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct FullBatch {
@@ -146,11 +147,11 @@ pub(crate) struct FullBatch {
     loss: Loss,
     step_unit: StepUnit,
     step_factor: Positive,
-    /// ADAM's ε; 0 if left out.
+    /// Adam's ε; 0 by default.
     epsilon: Option<NonNegative>,
 }
 
-/// A point that ŵ misclassifies for the asymmetric data: ŵ·x = −1.5.
+/// A point that ŵ misclassifies on the asymmetric data: ŵ·x = −1.5.
 const VALIDATION: [f64; 2] = [-2.0, -1.0];
 
 impl FullBatch {
@@ -158,13 +159,13 @@ impl FullBatch {
         *self.step_factor * self.step_unit.step(set, self.loss, Order::FullBatch, 1)
     }
 
-    /// What is measured of one data set.
+    /// Returns the measurements on one dataset.
     fn read(&self, set: &Instance, limit: &[f64], weights: &[f64], steps: u64) -> Vec<Reading> {
         let separator = &set.separator;
         let margin = separator.margin;
         let effective = self.step(set) / (1.0 - self.method.momentum());
         let time = steps as f64 * margin * margin;
-        let seen = set.place(weights);
+        let position = set.place(weights);
         let margins = set.rows.margins(weights).into_iter();
         let loss: f64 = margins.map(|u| self.loss.value(u)).sum();
         let path = set.path(effective, 1.0, ln(steps as f64));
@@ -173,10 +174,10 @@ impl FullBatch {
             typical("loss", loss),
             typical("step-constant", self.step(set) * time * loss),
             typical("norm", norm(weights)),
-            typical("angle", seen.angle),
+            typical("angle", position.angle),
             typical("angle-to-other", angle(weights, limit)),
-            typical("direction-gap", seen.direction_gap),
-            typical("margin-share", 1.0 - seen.margin_gap / margin),
+            typical("direction-gap", position.direction_gap),
+            typical("margin-share", 1.0 - position.margin_gap / margin),
             typical("path-error", margin * distance(weights, &path)),
             typical("validation-loss", validation),
         ]
@@ -217,30 +218,30 @@ impl Experiment for FullBatch {
     }
 }
 
-/// Makes steps, looking up for interruptions.
+/// Takes steps in chunks, checking for interruption between them.
 fn advance(
     cell: &CellContext<'_>,
     plane: &mut Plane,
     loss: Loss,
     steps: u64,
 ) -> Result<(), CellError> {
-    const PATIENCE: u64 = 1 << 16;
-    let mut left = steps;
-    while left > 0 {
+    const CHUNK: u64 = 1 << 16;
+    let mut remaining = steps;
+    while remaining > 0 {
         cell.check_stop()?;
-        plane.advance(loss, left.min(PATIENCE));
-        left -= left.min(PATIENCE);
+        plane.advance(loss, remaining.min(CHUNK));
+        remaining -= remaining.min(CHUNK);
     }
     Ok(())
 }
 
-/// The angle between two vectors of the plane.
+/// Returns the angle between two vectors in the plane.
 pub fn angle(a: &[f64], b: &[f64]) -> f64 {
     libm::atan2((a[0] * b[1] - a[1] * b[0]).abs(), dot(a, b))
 }
 
-/// What a polynomial tail's gradient descent tends to: the direction of the v that minimises
-/// Σ 1/(xₙ·v) + ½‖v‖². It depends on all rows, not on the support alone.
+/// Returns the limit direction of gradient descent on a loss with a polynomial tail: the v that
+/// minimises Σ 1/(xₙ·v) + ½‖v‖². It depends on all rows, not only on the support vectors.
 pub fn polynomial_limit(set: &Instance) -> Vec<f64> {
     struct Barrier<'a>(&'a Rows);
     impl Smooth for Barrier<'_> {
@@ -276,8 +277,8 @@ pub fn polynomial_limit(set: &Instance) -> Vec<f64> {
     limit.unwrap_or_else(|| vec![f64::NAN; set.rows.dimension])
 }
 
-/// ADAM continued as what it becomes once its gradients are far below ε: gradient flow with steps
-/// of lr/ε. A step of the record is a factor of ten in steps.
+/// Continues Adam as gradient flow with the step size lr/ε, which it approaches once its gradients
+/// are far below ε. Checkpoints count powers of ten in the number of steps.
 #[derive(Clone, Copy, Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct LateAdam {
@@ -298,7 +299,7 @@ impl Experiment for LateAdam {
         let steps = [*self.step_factor; SETS];
         let mut plane = Plane::new(sets, steps, 0.0, Some(*self.epsilon));
         advance(cell, &mut plane, Loss::Logistic, *self.steps_before)?;
-        // Without ε there is no such limit.
+        // This limit exists only for ε > 0.
         let late = (*self.epsilon > 0.0).then(|| *self.step_factor / *self.epsilon);
         let begin = *self.steps_before as f64;
         let flow = |set: usize| {

@@ -1,35 +1,35 @@
-//! How readings of eight data sets become one number for each metric.
+//! Aggregation of the measurements on eight datasets into one value per metric.
 
 use harness_numerics::statistics::median;
 
 use crate::data::SETS;
 
-/// What is measured of one data set: metric, pool, value.
+/// One measurement on one dataset: the metric, its aggregation rule and its value.
 pub(crate) type Reading = (&'static str, Pool, f64);
 
-/// Which of the eight values counts. A value that is no number counts as the worst.
+/// The rule for aggregating eight values. NaN counts as the worst value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Pool {
-    /// The middle.
+    /// The median.
     Median,
-    /// The second largest, for what should be small.
+    /// The second largest value, for metrics that should be small.
     SecondLargest,
-    /// The second smallest, for what should be large.
+    /// The second smallest value, for metrics that should be large.
     SecondSmallest,
 }
 
-/// A metric of which the median counts.
+/// Returns a measurement that is aggregated by the median.
 pub(crate) const fn typical(metric: &'static str, value: f64) -> Reading {
     (metric, Pool::Median, value)
 }
 
-/// A metric that should be small for nearly all.
+/// Returns a measurement that should be small on all datasets but one.
 pub(crate) const fn error(metric: &'static str, value: f64) -> Reading {
     (metric, Pool::SecondLargest, value)
 }
 
 impl Pool {
-    /// The value that counts.
+    /// Aggregates the values.
     pub(crate) fn of(self, mut values: Vec<f64>) -> f64 {
         let worst = match self {
             Self::Median => return median(&values),
@@ -44,14 +44,14 @@ impl Pool {
     }
 }
 
-/// Reads each data set and pools metric by metric.
+/// Measures each dataset and aggregates every metric.
 pub(crate) fn pooled(read: impl FnMut(usize) -> Vec<Reading>) -> Vec<(&'static str, f64)> {
     let sets: Vec<Vec<Reading>> = (0..SETS).map(read).collect();
-    let pool = |place: usize| {
-        let (metric, pool, _) = sets[0][place];
+    let pool = |index: usize| {
+        let (metric, pool, _) = sets[0][index];
         (
             metric,
-            pool.of(sets.iter().map(|set| set[place].2).collect()),
+            pool.of(sets.iter().map(|set| set[index].2).collect()),
         )
     };
     (0..sets[0].len()).map(pool).collect()

@@ -1,4 +1,4 @@
-//! One data set at a time: real data, and the inequalities of the convergence proof.
+//! Experiments on one dataset at a time: real data, and the inequalities of the convergence proof.
 
 use harness_cell::ranges::{AtLeastOne, BoundedInt, Positive};
 use harness_cell::{
@@ -16,10 +16,11 @@ use serde::Deserialize;
 use crate::data::{Change, Instance, Sets, normals};
 use crate::descent::{Order, Sampler, divided_step, epoch};
 use crate::losses::Loss;
+use crate::method::full_epoch;
 use crate::separator::Rows;
 use crate::theory::{Schedule, StepUnit, limit};
 
-/// Real data sets that can be separated.
+/// Linearly separable real datasets.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum Table {
@@ -52,13 +53,13 @@ impl Table {
     }
 }
 
-/// Its pixels lie in [0, 1] already.
+/// MNIST's pixels already lie in [0, 1].
 const MNIST_ZERO_ONE: View = View {
     scaling: Scaling::Raw,
     ..DIGITS_ZERO_ONE
 };
 
-/// A real data set with its separator, which is found once for all cells.
+/// A real dataset with its maximum-margin separator, which all cells share.
 #[derive(Clone, Copy, Debug, Deserialize)]
 pub(crate) struct Separated {
     data: Table,
@@ -111,7 +112,7 @@ impl Experiment for DataCheck {
     }
 }
 
-/// Descent on real data with a multiple of the practical step.
+/// Trains on real data with a multiple of the practical step size.
 #[derive(Clone, Copy, Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct RealData {
@@ -120,12 +121,12 @@ pub(crate) struct RealData {
     sampler: Order,
     /// The last batch of an epoch takes the remaining rows.
     batch: AtLeastOne,
-    /// Multiplies the step; 1 if left out.
+    /// A factor on the step size; 1 by default.
     step_factor: Option<Positive>,
     #[serde(default)]
     schedule: Schedule,
-    /// Whether every step takes all rows and is divided by the loss, which is then the exponential
-    /// one.
+    /// Whether to use normalised gradient descent: full-batch steps on the exponential loss,
+    /// divided by that loss.
     #[serde(default)]
     divided: bool,
 }
@@ -147,13 +148,13 @@ impl Experiment for RealData {
             .sampler
             .batch(self.batch.size().min(rows.count()), rows.count());
         let unit = if self.divided {
-            // ln Σ e^(−w·xₙ) has a Hessian of at most max ‖xₙ‖².
+            // The Hessian of ln Σ e^(−w·xₙ) has a norm of at most max ‖xₙ‖².
             1.0 / rows.each().map(squared_norm).fold(0.0, f64::max)
         } else {
             StepUnit::Practical.step(&set, self.loss, self.sampler, batch)
         };
         let step = self.step_factor.map_or(1.0, Positive::get) * unit;
-        let mut shares = vec![0.0; rows.count()];
+        let mut scratch = vec![0.0; rows.count()];
         let sampler = Sampler::new(self.sampler, rows.count(), batch, cell.stream("order")?);
         let mut state = (vec![0.0; rows.dimension], sampler, 0);
         let ended = cell.run_steps_resumable(
@@ -162,14 +163,9 @@ impl Experiment for RealData {
                 let step = self.schedule.step(step, *epochs);
                 *epochs += 1;
                 if self.divided {
-                    divided_step(rows, step, &mut shares, weights);
+                    divided_step(rows, step, &mut scratch, weights);
                 } else {
-                    let order = sampler.next_epoch();
-                    let (whole, rest) = order.split_at(order.len() - order.len() % batch);
-                    epoch(rows, self.loss, step, batch, whole, weights);
-                    if !rest.is_empty() {
-                        epoch(rows, self.loss, step, rest.len(), rest, weights);
-                    }
+                    full_epoch(rows, self.loss, step, batch, sampler.next_epoch(), weights);
                 }
                 (!squared_norm(weights).is_finite()).then_some(End::Diverged)
             },
@@ -192,30 +188,30 @@ impl Experiment for RealData {
     }
 }
 
-/// How often the loss ended above what an inequality of the convergence proof allows, at random
-/// weights and steps.
+/// Counts the violations of an inequality from the convergence proof, at random weights and step
+/// sizes.
 #[derive(Clone, Copy, Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Inequalities {
     inequality: Inequality,
-    /// What the claimed decrease is multiplied with.
+    /// A factor on the claimed decrease.
     claim_factor: Positive,
     points: BoundedInt<1, 10_000_000>,
 }
 
-/// Which inequality.
+/// An inequality from the convergence proof.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Inequality {
-    /// One step on one row drawn uniformly, in exact expectation:
-    /// E L⁺ ≤ L − (s/N)(γ² − βσ⁴s/2) Σ ℓ′(w·xₙ)².
+    /// One step on a uniformly sampled row, in exact expectation: E L⁺ ≤ L − (s/N)(γ² − βσ⁴s/2) Σ
+    /// ℓ′(w·xₙ)².
     WithReplacement,
-    /// One epoch, one row at a time in any order: L⁺ ≤ L − s(1 − (2βσ³s/γ)(N + σ/γ))‖∇L‖².
+    /// One epoch of single-row steps in any order: L⁺ ≤ L − s(1 − (2βσ³s/γ)(N + σ/γ))‖∇L‖².
     WithoutReplacement,
 }
 
 impl Inequality {
-    /// The logistic loss before and after, and the decrease that is claimed.
+    /// Returns the logistic loss before and after the update, and the claimed decrease.
     pub fn descent(self, set: &Instance, step: f64, order: &[u32], weights: &[f64]) -> [f64; 3] {
         let (rows, loss) = (&set.rows, Loss::Logistic);
         let (sigma, margin) = (set.sigma, set.separator.margin);
@@ -229,21 +225,21 @@ impl Inequality {
             total(&moved)
         };
         let count = rows.count() as f64;
-        let bend = loss.smoothness() * sigma * sigma;
+        let smoothness = loss.smoothness() * sigma * sigma;
         let (after, claimed) = match self {
             Self::WithReplacement => {
                 let pulls = rows.margins(weights).into_iter().map(|u| loss.pull(u));
                 let squares = squared_norm(&pulls.collect::<Vec<_>>());
-                let bracket = margin * margin - 0.5 * bend * sigma * sigma * step;
+                let bracket = margin * margin - 0.5 * smoothness * sigma * sigma * step;
                 let sum: f64 = order.iter().map(|row| after(&[*row])).sum();
                 (sum / count, step / count * bracket * squares)
             }
             Self::WithoutReplacement => {
-                // A full batch of step 1 moves the weights by −∇L.
+                // A full-batch step of size 1 moves the weights by −∇L.
                 let mut moved = weights.to_vec();
                 epoch(rows, loss, 1.0, rows.count(), order, &mut moved);
                 let gradient: Vec<f64> = moved.iter().zip(weights).map(|(a, b)| a - b).collect();
-                let lost = 2.0 * bend * sigma * step / margin * (count + sigma / margin);
+                let lost = 2.0 * smoothness * sigma * step / margin * (count + sigma / margin);
                 (after(order), step * (1.0 - lost) * squared_norm(&gradient))
             }
         };
@@ -261,9 +257,9 @@ impl Experiment for Inequalities {
             Inequality::WithoutReplacement => Order::Reshuffled,
         };
         let (mut violations, mut tightest) = (0_u32, f64::INFINITY);
-        for place in 0..self.points.size() {
+        for index in 0..self.points.size() {
             cell.check_stop()?;
-            let set = &sets[place % sets.len()];
+            let set = &sets[index % sets.len()];
             let size = exp(std::f64::consts::LN_10 * uniform(rng, -1.0, 0.5));
             let weights = normals(set.rows.dimension, rng);
             let weights: Vec<f64> = weights.iter().map(|w| size * w).collect();

@@ -1,4 +1,4 @@
-//! Stochastic gradient descent on eight random data sets, beside what the theory says of each.
+//! SGD on eight random datasets, compared with the theory's predictions for each.
 
 use harness_cell::ranges::{AtLeastOne, BoundedInt, NonNegative, Positive};
 use harness_cell::{AxisError, CellContext, CellError, CellResult, Experiment, Outcome};
@@ -12,22 +12,22 @@ use crate::losses::Loss;
 use crate::pool::{Pool, Reading, error, pooled, typical};
 use crate::theory::{Schedule, StepUnit, apart, distance, limit};
 
-/// Steps between looking up for interruptions and snapshots.
-const PATIENCE: u64 = 1 << 20;
+/// The number of steps between interruption checks and snapshots.
+const CHECK_INTERVAL: u64 = 1 << 20;
 
-/// How the step η depends on the batch size B.
+/// How the step size η depends on the batch size B.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum Scaling {
-    /// η = B s with s the same for all.
+    /// η = B s with a constant s.
     #[default]
     Proportional,
-    /// η the same for all, so that s = η/B shrinks.
+    /// A constant η, so that s = η/B decreases.
     Fixed,
 }
 
 impl Scaling {
-    /// By what s shrinks at a batch size.
+    /// Returns the factor by which s is divided at this batch size.
     pub(crate) fn shrink(self, batch: usize) -> f64 {
         if self == Self::Fixed {
             batch as f64
@@ -37,75 +37,77 @@ impl Scaling {
     }
 }
 
-/// One run on each of eight data sets; `BESIDE` it, gradient descent makes as many epochs.
+/// One run on each of eight datasets. If `WITH_GD` is set, gradient descent runs for as many
+/// epochs.
 #[derive(Clone, Copy, Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
-pub(crate) struct Stochastic<const BESIDE: bool> {
+pub(crate) struct Stochastic<const WITH_GD: bool> {
     #[serde(default)]
     loss: Loss,
     sampler: Order,
-    /// B; 1 if left out.
+    /// The batch size B; 1 by default.
     batch: Option<AtLeastOne>,
     rows: Option<BoundedInt<3, 128>>,
     #[serde(default)]
     scaling: Scaling,
     step_unit: StepUnit,
     step_factor: Positive,
-    /// What the theory predicts is always that of the first step, held fixed.
+    /// The step-size schedule. Predictions always assume that the initial step size stays constant.
     #[serde(default)]
     schedule: Schedule,
-    /// γ‖w₀‖ of a start in a random direction; 0 if left out.
+    /// γ‖w₀‖ for a start in a random direction; 0 by default.
     start: Option<NonNegative>,
-    /// Where the record goes by T = sEγ² of the slowest data set, the same for every step size, it is
-    /// the last T. Elsewhere it goes by epochs.
+    /// If set, checkpoints count the rescaled time T = sEγ² of the slowest dataset, and this is the
+    /// final T. Otherwise they count epochs.
     time: Option<AtLeastOne>,
 }
 
-/// Everything that changes on the way.
+/// The resumable state of a run.
 #[derive(Serialize, Deserialize)]
 struct State {
     epochs: u64,
     recorded: u64,
     run: (Descent, Sampler),
-    beside: Option<(Descent, Sampler)>,
-    past: Vec<Past>,
+    full_batch: Option<(Descent, Sampler)>,
+    history: Vec<Checkpoint>,
 }
 
-/// An earlier record.
+/// The losses and weights at a checkpoint.
 #[derive(Serialize, Deserialize)]
-struct Past {
+struct Checkpoint {
     epochs: u64,
     losses: Eight,
     weights: Vec<Vec<f64>>,
 }
 
-impl Past {
-    /// The last record at least about `factor` times earlier.
-    fn before(past: &[Self], factor: u64) -> Option<&Self> {
-        let now = past.last()?.epochs;
-        past.iter()
+impl Checkpoint {
+    /// Returns the latest checkpoint that is at least about `factor` times earlier than the last.
+    fn before(history: &[Self], factor: u64) -> Option<&Self> {
+        let now = history.last()?.epochs;
+        history
+            .iter()
             .rev()
-            .find(|past| past.epochs * factor / 10 * 9 <= now)
+            .find(|history| history.epochs * factor / 10 * 9 <= now)
     }
 }
 
-impl<const BESIDE: bool> Stochastic<BESIDE> {
+impl<const WITH_GD: bool> Stochastic<WITH_GD> {
     fn batch(&self) -> usize {
         self.batch.map_or(1, BoundedInt::size)
     }
 
-    /// s where η is proportional to B.
+    /// Returns the step size s per sample, for η proportional to B.
     fn step(&self, set: &Instance) -> f64 {
         let (loss, order, batch) = (self.loss, self.sampler, self.batch());
         *self.step_factor * self.step_unit.step(set, loss, order, batch)
     }
 
-    /// s of each data set with batches of this size.
+    /// Returns each dataset's step size s for this batch size.
     fn steps(&self, sets: &[Instance], batch: usize) -> Eight {
         std::array::from_fn(|set| self.step(&sets[set]) / self.scaling.shrink(batch))
     }
 
-    /// w₀ of each data set.
+    /// Returns each dataset's initial weights w₀.
     fn starts(
         &self,
         cell: &CellContext<'_>,
@@ -124,23 +126,24 @@ impl<const BESIDE: bool> Stochastic<BESIDE> {
         Ok(sets.iter().map(start).collect())
     }
 
-    /// What is measured of one data set at the last record in `past`.
+    /// Returns the measurements on one dataset at the latest checkpoint.
     fn read(&self, set: usize, instance: &Instance, state: &State) -> Vec<Reading> {
-        let past = &state.past;
-        let now = &past[past.len() - 1];
+        let history = &state.history;
+        let now = &history[history.len() - 1];
         let (step, tail) = (self.step(instance), self.loss.tail());
         let (weights, loss, epochs) = (&now.weights[set], now.losses[set], now.epochs as f64);
         let (separator, margin) = (&instance.separator.weights, instance.separator.margin);
         let time = step * epochs * margin * margin;
         let path = instance.path(step, tail, ln(epochs));
         let [seen, expected] = [weights, &path].map(|weights| instance.place(weights));
-        let increment = Past::before(past, 10).map_or(1.0, |earlier| {
+        let increment = Checkpoint::before(history, 10).map_or(1.0, |earlier| {
             let log_ratio = ln(epochs / earlier.epochs as f64);
-            let both = weights.iter().zip(&earlier.weights[set]);
-            let gain = both.map(|(new, old)| tail * (new - old) / log_ratio);
+            let pairs = weights.iter().zip(&earlier.weights[set]);
+            let gain = pairs.map(|(new, old)| tail * (new - old) / log_ratio);
             margin * distance(&gain.collect::<Vec<_>>(), separator)
         });
-        let fall = Past::before(past, 100).map_or(1.0, |earlier| loss / earlier.losses[set]);
+        let fall =
+            Checkpoint::before(history, 100).map_or(1.0, |earlier| loss / earlier.losses[set]);
         let log_time = tail * dot(weights, separator) * margin * margin;
         let [gap, expected_gap] = [seen.direction_gap, expected.direction_gap];
         let mut readings = vec![
@@ -158,15 +161,15 @@ impl<const BESIDE: bool> Stochastic<BESIDE> {
             error("cosine-error", apart(seen.cosine_gap, expected.cosine_gap)),
             error("path-error", margin * distance(weights, &path)),
         ];
-        if let Some((descent, _)) = &state.beside {
+        if let Some((descent, _)) = &state.full_batch {
             let other = descent.weights(set, &instance.rows);
-            let away = distance(weights, &other);
+            let separation = distance(weights, &other);
             let other_gap = instance.place(&other).direction_gap;
             let other_loss = descent.loss(set, self.loss);
             readings.extend([
                 error("loss-beside", apart(loss, other_loss)),
-                error("distance-beside", margin * away),
-                error("share-beside", away / norm(&other)),
+                error("distance-beside", margin * separation),
+                error("share-beside", separation / norm(&other)),
                 typical("direction-beside", apart(gap, other_gap)),
             ]);
         }
@@ -174,7 +177,7 @@ impl<const BESIDE: bool> Stochastic<BESIDE> {
     }
 }
 
-impl<const BESIDE: bool> Experiment for Stochastic<BESIDE> {
+impl<const WITH_GD: bool> Experiment for Stochastic<WITH_GD> {
     fn validate(&self) -> Result<(), AxisError> {
         let batch = self.batch();
         let rows = self.rows.map_or(1, BoundedInt::size);
@@ -193,7 +196,7 @@ impl<const BESIDE: bool> Experiment for Stochastic<BESIDE> {
         let sets = cell.shared::<Sets>()?;
         let sets = &sets[..];
         let count = sets[0].rows.count();
-        let [steps, whole] = [self.batch(), count].map(|batch| self.steps(sets, batch));
+        let [steps, full_batch_steps] = [self.batch(), count].map(|batch| self.steps(sets, batch));
         let slowest = sets.iter().zip(steps);
         let slowest = slowest.map(|(set, step)| step * set.separator.margin * set.separator.margin);
         let slowest = slowest.fold(f64::INFINITY, f64::min);
@@ -202,13 +205,15 @@ impl<const BESIDE: bool> Experiment for Stochastic<BESIDE> {
             let rng = cell.stream("order")?;
             Ok(Sampler::new(order, count, self.batch(), rng))
         };
-        let beside = BESIDE.then(|| sampler(Order::FullBatch));
+        let full_batch = WITH_GD.then(|| sampler(Order::FullBatch));
         let fresh = State {
             epochs: 0,
             recorded: 0,
-            beside: beside.transpose()?.map(|sampler| (start.clone(), sampler)),
+            full_batch: full_batch
+                .transpose()?
+                .map(|sampler| (start.clone(), sampler)),
             run: (start, sampler(self.sampler)?),
-            past: Vec::new(),
+            history: Vec::new(),
         };
         let mut state = cell.resume().unwrap_or(fresh);
         for &checkpoint in cell.checkpoints() {
@@ -222,14 +227,16 @@ impl<const BESIDE: bool> Experiment for Stochastic<BESIDE> {
             while state.epochs < end {
                 cell.check_stop()?;
                 let epochs = match self.schedule {
-                    Schedule::Constant => (PATIENCE / count as u64).clamp(1, end - state.epochs),
+                    Schedule::Constant => {
+                        (CHECK_INTERVAL / count as u64).clamp(1, end - state.epochs)
+                    }
                     Schedule::Decaying => 1,
                 };
                 let now = |first: Eight| first.map(|step| self.schedule.step(step, state.epochs));
                 let (descent, sampler) = &mut state.run;
                 descent.advance(sampler, self.loss, &now(steps), epochs);
-                if let Some((descent, sampler)) = &mut state.beside {
-                    descent.advance(sampler, self.loss, &now(whole), epochs);
+                if let Some((descent, sampler)) = &mut state.full_batch {
+                    descent.advance(sampler, self.loss, &now(full_batch_steps), epochs);
                 }
                 state.epochs += epochs;
                 cell.snapshot(&state)?;
@@ -239,7 +246,7 @@ impl<const BESIDE: bool> Experiment for Stochastic<BESIDE> {
                 return Ok(Outcome::Diverged { step: checkpoint });
             }
             let weights = (0..SETS).map(|set| descent.weights(set, &sets[set].rows));
-            state.past.push(Past {
+            state.history.push(Checkpoint {
                 epochs: end,
                 losses: std::array::from_fn(|set| descent.loss(set, self.loss)),
                 weights: weights.collect(),

@@ -1,5 +1,5 @@
-//! What the theory says of a data set: step limits, the asymptotic path, and how far weights are
-//! from the separator.
+//! The theory's predictions for a dataset: step-size limits, the asymptotic path, and distances to
+//! the maximum-margin separator.
 
 use harness_numerics::elementary::ln;
 use harness_numerics::kernels::{axpy, dot, norm};
@@ -10,22 +10,22 @@ use crate::descent::Order;
 use crate::losses::Loss;
 use crate::method::practical_step;
 
-/// What a step factor is counted in.
+/// The unit of the axis `step-factor`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum StepUnit {
-    /// The largest step with which the loss provably vanishes, for the order in hand.
+    /// The largest step size for which the loss provably tends to 0 under the given sampling order.
     Limit,
-    /// 1/(βσ²), half of gradient descent's limit, with β at least ¼.
+    /// 1/(βσ²) with β at least ¼, which is half the limit of gradient descent.
     Practical,
-    /// 1/σ, the published figure's step.
+    /// 1/σ, the step size in the published figure.
     InverseSigma,
-    /// 1.
+    /// The factor is the step size itself.
     One,
 }
 
 impl StepUnit {
-    /// The unit as a step per sample.
+    /// Returns the unit as a step size per sample.
     pub fn step(self, set: &Instance, loss: Loss, order: Order, batch: usize) -> f64 {
         match self {
             Self::Limit => limit(set, loss, order, batch),
@@ -36,19 +36,19 @@ impl StepUnit {
     }
 }
 
-/// How the step changes from epoch to epoch.
+/// The step-size schedule.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum Schedule {
-    /// Not at all, as in the paper.
+    /// Constant, as in the paper.
     #[default]
     Constant,
-    /// s/√E in epoch E = 1, 2, …: the usual remedy for noise.
+    /// s/√E in epoch E = 1, 2, …, the usual remedy for gradient noise.
     Decaying,
 }
 
 impl Schedule {
-    /// The step after so many epochs, given the first.
+    /// Returns the step size after `epochs` epochs, given the initial one.
     pub(crate) fn step(self, first: f64, epochs: u64) -> f64 {
         match self {
             Self::Constant => first,
@@ -57,40 +57,44 @@ impl Schedule {
     }
 }
 
-/// The largest step per sample with which the loss provably vanishes, K steps being an epoch:
-/// 2/(βσ²) for gradient descent, 2γ²/(βσ⁴) with replacement, and in any order without
-/// min{1/(2Kβσ²), γ/(2βσ³(K + σ/γ))}.
+/// Returns the largest step size per sample for which the loss provably tends to 0.
+///
+/// It is 2/(βσ²) for gradient descent, 2γ²/(βσ⁴) for sampling with replacement, and min{1/(2Kβσ²),
+/// γ/(2βσ³(K + σ/γ))} for any order without replacement and K steps per epoch.
 pub fn limit(set: &Instance, loss: Loss, order: Order, batch: usize) -> f64 {
     let (sigma, margin) = (set.sigma, set.separator.margin);
-    let bend = loss.smoothness() * sigma * sigma;
+    let smoothness = loss.smoothness() * sigma * sigma;
     match order {
-        Order::FullBatch => 2.0 / bend,
-        Order::WithReplacement | Order::Skewed => 2.0 * margin * margin / (bend * sigma * sigma),
+        Order::FullBatch => 2.0 / smoothness,
+        Order::WithReplacement | Order::Skewed => {
+            2.0 * margin * margin / (smoothness * sigma * sigma)
+        }
         Order::Reshuffled | Order::Cyclic | Order::Adverse => {
             let steps = set.rows.count().div_ceil(batch) as f64;
-            let descends = margin / (2.0 * bend * sigma * (steps + sigma / margin));
-            descends.min(1.0 / (2.0 * steps * bend))
+            let descends = margin / (2.0 * smoothness * sigma * (steps + sigma / margin));
+            descends.min(1.0 / (2.0 * steps * smoothness))
         }
     }
 }
 
-/// Where weights lie, seen from the separator.
+/// The position of a weight vector relative to the maximum-margin separator.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Place {
-    /// minₙ w·xₙ.
+    /// The smallest margin minₙ w·xₙ.
     pub smallest: f64,
     /// ‖w/‖w‖ − ŵ/‖ŵ‖‖.
     pub direction_gap: f64,
     /// γ − minₙ w·xₙ/‖w‖.
     pub margin_gap: f64,
-    /// ∠(w, ŵ) from its sine and cosine, accurate also where it is small.
+    /// The angle between w and ŵ, computed from its sine and cosine so that small angles are
+    /// accurate.
     pub angle: f64,
-    /// 1 − cos∠(w, ŵ), from the angle.
+    /// 1 − cos∠(w, ŵ), computed from the angle.
     pub cosine_gap: f64,
 }
 
 impl Instance {
-    /// Looks at weights.
+    /// Compares the weights with the separator.
     pub fn place(&self, weights: &[f64]) -> Place {
         let (length, separator) = (norm(weights), &self.separator);
         let unit = separator.weights.iter().map(|w| w * separator.margin);
@@ -115,8 +119,8 @@ impl Instance {
         }
     }
 
-    /// The asymptotic path (ŵ/a) ln E + w̃ for a step per sample. Its part off the support's span
-    /// is 0; the theory leaves that to the early steps.
+    /// Returns the asymptotic path (ŵ/a) ln E + w̃ for a step size per sample. Its component
+    /// orthogonal to the support vectors is set to 0, because that depends on the early steps.
     pub fn path(&self, step: f64, tail: f64, log_epochs: f64) -> Vec<f64> {
         let mut weights = self.separator.offset(step, tail);
         axpy(log_epochs / tail, &self.separator.weights, &mut weights);
@@ -124,13 +128,13 @@ impl Instance {
     }
 }
 
-/// ‖a − b‖.
+/// Returns ‖a − b‖.
 pub fn distance(a: &[f64], b: &[f64]) -> f64 {
     let differences: Vec<f64> = a.iter().zip(b).map(|(a, b)| a - b).collect();
     norm(&differences)
 }
 
-/// |ln(a/b)|, how far two positive numbers are apart.
+/// Returns the logarithmic distance |ln(a/b)| between two positive numbers.
 pub fn apart(a: f64, b: f64) -> f64 {
     ln(a / b).abs()
 }

@@ -1,4 +1,4 @@
-//! A network with one hidden layer as an objective.
+//! The training objective of a neural network with one hidden layer.
 
 use harness_numerics::kernels::vectorised_call;
 use harness_numerics::real::Real;
@@ -7,7 +7,7 @@ use kit_tables::Labelled;
 
 use crate::cluster::Gradients;
 
-/// Mean cross-entropy of a classifier over rows, computed in the precision `T`.
+/// The mean cross-entropy of a classifier, computed in the precision `T`.
 #[derive(Clone, Debug)]
 pub struct NetworkModel<T> {
     pub(crate) network: Network<T>,
@@ -15,14 +15,14 @@ pub struct NetworkModel<T> {
     classes: Vec<u32>,
     workspace: Workspace<T>,
     parameters: Vec<T>,
-    /// 0 between calls.
+    /// The gradient buffer, which is zero between calls.
     gradient: Vec<T>,
     batch: Vec<T>,
     batch_classes: Vec<u32>,
 }
 
 impl<T: Real> NetworkModel<T> {
-    /// inputs – hidden – 10 classes with rectified linear units and softmax.
+    /// Creates a network with `hidden` rectified linear units and a softmax over 10 classes.
     pub fn new(rows: &Labelled, hidden: usize) -> Self {
         let relu = Activation::Relu {
             slope_at_zero: T::ZERO,
@@ -40,22 +40,22 @@ impl<T: Real> NetworkModel<T> {
         }
     }
 
-    /// The mean loss, and the share of rows whose class gets the largest output.
+    /// Returns the mean loss and the accuracy.
     pub fn measure(&mut self, at: &[f64]) -> (f64, f64) {
-        /// Rows that a forward pass takes at a time.
+        /// The number of rows per forward pass.
         const CHUNK: usize = 64;
-        let (mut total, mut right) = (0.0, 0);
+        let (mut total, mut correct) = (0.0, 0);
         round(at, &mut self.parameters);
         let rows = self.inputs.chunks(CHUNK * self.network.inputs());
         for (inputs, classes) in rows.zip(self.classes.chunks(CHUNK)) {
             self.network
                 .forward(&self.parameters, inputs, &mut self.workspace);
-            right += loss::count_correct(self.workspace.outputs(), 10, classes);
+            correct += loss::count_correct(self.workspace.outputs(), 10, classes);
             let loss = self.workspace.total_loss(Targets::Classes(classes), 10);
             total += loss.to_f64();
         }
         let count = self.classes.len() as f64;
-        (total / count, right as f64 / count)
+        (total / count, correct as f64 / count)
     }
 }
 
@@ -81,16 +81,16 @@ impl<T: Real> Gradients for NetworkModel<T> {
         vectorised_call(
             #[inline(always)]
             || {
-                for (out, slope) in out.iter_mut().zip(&mut self.gradient) {
-                    *out += factor * slope.to_f64();
-                    *slope = T::ZERO;
+                for (out, derivative) in out.iter_mut().zip(&mut self.gradient) {
+                    *out += factor * derivative.to_f64();
+                    *derivative = T::ZERO;
                 }
             },
         );
     }
 }
 
-/// to ← from in the precision `T`.
+/// Converts `from` to the precision `T`.
 fn round<T: Real>(from: &[f64], to: &mut Vec<T>) {
     to.resize(from.len(), T::ZERO);
     vectorised_call(

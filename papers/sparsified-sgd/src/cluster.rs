@@ -1,7 +1,8 @@
-//! Data-parallel SGD over P simulated nodes, with or without error correction.
+//! Data-parallel SGD on P simulated nodes, with or without error feedback.
 //!
-//! One step, on every node p: acc ← α G^p(v) + ε^p, send s^p = Q(acc), ε^p ← acc − s^p; then
-//! v ← v − (1/P) Σₚ s^p, summed in the order of the nodes. P = 1 is the sequential version.
+//! In each step, node p computes acc ← α G^p(v) + ε^p, sends s^p = Q(acc) and keeps the residual
+//! ε^p ← acc − s^p. Then v ← v − (1/P) Σₚ s^p, summed in node order. P = 1 is the sequential
+//! version.
 
 use std::mem::replace;
 
@@ -14,105 +15,107 @@ use serde::Deserialize;
 use crate::compressors::{Compressor, Message, Method, VALUE_BITS, index_bits};
 pub use crate::gradients::{Clipped, Gradients};
 
-/// How a node draws rows from its part.
+/// How a node samples rows from its partition.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Draws {
     /// Independently, with replacement, as the analysis assumes.
     #[default]
     Independent,
-    /// Every row once in an epoch, each time in a new order.
+    /// Without replacement, reshuffled in every epoch.
     Reshuffled,
 }
 
-/// One node.
+/// The state of one node.
 pub struct Node {
     part: Vec<u32>,
-    /// Rows that are still to come in a reshuffled epoch.
-    left: usize,
-    /// Which rows are drawn: the same for all methods.
-    batch_random: ChaCha8Rng,
-    /// What a random compressor does.
-    compressor_random: ChaCha8Rng,
-    /// Q.
+    /// The number of rows remaining in a reshuffled epoch.
+    remaining: usize,
+    /// The generator for sampling rows, which is the same for all methods.
+    batch_rng: ChaCha8Rng,
+    /// The generator of a randomised compressor.
+    compressor_rng: ChaCha8Rng,
+    /// The compressor Q.
     pub compressor: Box<dyn Compressor>,
-    /// ε^p.
+    /// The residual ε^p.
     pub residual: Vec<f64>,
-    /// What it sent last.
+    /// The most recent message.
     pub message: Message,
     velocity: Vec<f64>,
-    /// The last step known at which nothing of a coordinate was withheld.
+    /// For each coordinate, the latest step at which its residual was known to be zero.
     settled: Vec<u64>,
 }
 
 impl Node {
-    /// Adds so many rows of its part.
+    /// Appends `count` sampled rows to `rows`.
     fn draw(&mut self, count: usize, draws: Draws, rows: &mut Vec<u32>) {
         for _ in 0..count {
-            let place = match draws {
+            let position = match draws {
                 Draws::Independent => {
-                    random::below(&mut self.batch_random, self.part.len() as u32) as usize
+                    random::below(&mut self.batch_rng, self.part.len() as u32) as usize
                 }
                 Draws::Reshuffled => {
-                    if self.left == 0 {
-                        random::shuffle(&mut self.batch_random, &mut self.part);
-                        self.left = self.part.len();
+                    if self.remaining == 0 {
+                        random::shuffle(&mut self.batch_rng, &mut self.part);
+                        self.remaining = self.part.len();
                     }
-                    self.left -= 1;
-                    self.left
+                    self.remaining -= 1;
+                    self.remaining
                 }
             };
-            rows.push(self.part[place]);
+            rows.push(self.part[position]);
         }
     }
 }
 
-/// All nodes, and what they share.
+/// The nodes and their shared parameters.
 pub struct Cluster {
-    /// v, the same on all nodes.
+    /// The parameters v, which are the same on all nodes.
     pub parameters: Vec<f64>,
-    /// In order.
+    /// The nodes, in order.
     pub nodes: Vec<Node>,
-    /// Steps made.
+    /// The number of completed steps.
     pub steps: u64,
-    /// Rows that a node draws from its part in a step; 0 for the whole part.
+    /// The batch size per node; 0 means its whole partition.
     pub batch: usize,
-    /// How it draws them.
+    /// How batches are sampled.
     pub draws: Draws,
-    /// How much of its velocity a node keeps; it sends the velocity in the place of the gradient.
+    /// The momentum coefficient. With momentum, a node compresses its velocity instead of its
+    /// gradient.
     pub momentum: f64,
-    /// Bits that one node has received: a server sends the mean, whose support fills in.
+    /// The bits received per node. A server broadcasts the mean, whose support is the union of the
+    /// messages' supports.
     pub bits_down: u64,
     method: Method,
     rows: Vec<u32>,
-    /// Of all nodes, where one is computed for them together.
+    /// The buffer for the joint gradient of dense SGD.
     gradient: Vec<f64>,
-    /// Without error correction: the mean over nodes of all that was withheld.
-    lost: Vec<f64>,
+    /// Without error feedback, the mean over nodes of everything that was dropped.
+    dropped: Vec<f64>,
     bits_sent: u64,
     longest_wait: u64,
     touched: Vec<u64>,
 }
 
-/// Means over the nodes in one step.
+/// The means over nodes of the vectors in one step.
 #[derive(Clone, Debug, Default)]
 pub struct Seen {
-    /// ε^p before the step.
+    /// The residual ε^p before the step.
     pub residual: Vec<f64>,
-    /// What the nodes would like to send: ε^p + α G^p.
+    /// The compressor input ε^p + α G^p.
     pub wanted: Vec<f64>,
-    /// What they sent.
+    /// The message s^p.
     pub sent: Vec<f64>,
 }
 
-/// One of several random streams of a label.
+/// A function that returns the random stream for a label and a substream name.
 pub type Streams<'a> = &'a dyn Fn(&str, &str) -> Result<ChaCha8Rng, CellError>;
 
 impl Cluster {
-    /// A node for each part of the rows, of which it draws one a step; they may send `kept` entries.
+    /// Creates one node per partition, with a batch size of 1. Each node may send `kept` entries.
     ///
     /// # Errors
-    /// Streams `batch` and `compressor` that are not declared.
+    /// If the stream `batch` or `compressor` is not declared.
     pub fn new(
         start: Vec<f64>,
         parts: &[Vec<u32>],
@@ -121,13 +124,13 @@ impl Cluster {
         streams: Streams<'_>,
     ) -> Result<Self, CellError> {
         let dimension = start.len();
-        let node = |(place, part): (usize, &Vec<u32>)| {
-            let name = format!("node={place}");
+        let node = |(position, part): (usize, &Vec<u32>)| {
+            let name = format!("node={position}");
             Ok(Node {
                 part: part.clone(),
-                left: 0,
-                batch_random: streams("batch", &name)?,
-                compressor_random: streams("compressor", &name)?,
+                remaining: 0,
+                batch_rng: streams("batch", &name)?,
+                compressor_rng: streams("compressor", &name)?,
                 compressor: method.compressor(kept),
                 residual: vec![0.0; dimension],
                 message: Message::default(),
@@ -147,25 +150,26 @@ impl Cluster {
             method,
             rows: Vec::new(),
             gradient: Vec::new(),
-            lost: vec![0.0; dimension],
+            dropped: vec![0.0; dimension],
             bits_sent: 0,
             longest_wait: 0,
             touched: vec![0; dimension],
         })
     }
 
-    /// One step.
+    /// Takes one step.
     pub fn step(&mut self, model: &mut impl Gradients, step_size: f64) {
-        let is_plain = self.method == Method::Dense && self.momentum <= 0.0;
-        if is_plain && self.batch > 0 && model.averages() {
-            return self.plain_step(model, step_size);
+        let is_dense = self.method == Method::Dense && self.momentum <= 0.0;
+        if is_dense && self.batch > 0 && model.averages() {
+            return self.dense_step(model, step_size);
         }
         self.send(model, step_size, None);
         self.apply();
     }
 
-    /// A step of plain SGD: the mean of what the nodes send is one gradient over all their rows.
-    fn plain_step(&mut self, model: &mut impl Gradients, step_size: f64) {
+    /// Takes a step of dense SGD. The mean of the messages is then one gradient over all nodes'
+    /// rows.
+    fn dense_step(&mut self, model: &mut impl Gradients, step_size: f64) {
         self.rows.clear();
         for node in &mut self.nodes {
             node.draw(self.batch, self.draws, &mut self.rows);
@@ -177,12 +181,12 @@ impl Cluster {
         model.add_regulariser(at, step_size, gradient);
         kernels::axpy(-1.0, &self.gradient, &mut self.parameters);
         self.steps += 1;
-        let everything = VALUE_BITS * self.parameters.len() as u64;
-        self.bits_sent += everything * self.nodes.len() as u64;
-        self.bits_down += everything;
+        let dense_bits = VALUE_BITS * self.parameters.len() as u64;
+        self.bits_sent += dense_bits * self.nodes.len() as u64;
+        self.bits_down += dense_bits;
     }
 
-    /// One step, of which the means over the nodes are noted.
+    /// Takes one step and writes its means over nodes to `seen`.
     pub fn seen_step(&mut self, model: &mut impl Gradients, step_size: f64, seen: &mut Seen) {
         for sum in [&mut seen.residual, &mut seen.wanted, &mut seen.sent] {
             sum.clear();
@@ -192,11 +196,11 @@ impl Cluster {
         self.apply();
     }
 
-    /// Gradients and compression, node by node.
+    /// Computes and compresses each node's gradient.
     fn send(&mut self, model: &mut impl Gradients, step_size: f64, mut seen: Option<&mut Seen>) {
         let count = self.nodes.len();
-        let share = 1.0 / count as f64;
-        for (place, node) in self.nodes.iter_mut().enumerate() {
+        let weight = 1.0 / count as f64;
+        for (position, node) in self.nodes.iter_mut().enumerate() {
             self.rows.clear();
             node.draw(self.batch, self.draws, &mut self.rows);
             let rows = if self.batch > 0 {
@@ -205,7 +209,7 @@ impl Cluster {
                 &node.part
             };
             if let Some(seen) = &mut seen {
-                kernels::axpy(share, &node.residual, &mut seen.residual);
+                kernels::axpy(weight, &node.residual, &mut seen.residual);
             }
             let (target, factor) = if self.momentum > 0.0 {
                 scale(self.momentum, &mut node.velocity);
@@ -213,40 +217,40 @@ impl Cluster {
             } else {
                 (&mut node.residual, step_size)
             };
-            if place == 0 {
+            if position == 0 {
                 model.add_gradient(&self.parameters, rows, factor, target);
             } else {
                 model.add_another(&self.parameters, rows, factor, target);
             }
-            if place as u64 == self.steps % count as u64 {
+            if position as u64 == self.steps % count as u64 {
                 model.add_regulariser(&self.parameters, factor * count as f64, target);
             }
             if self.momentum > 0.0 {
                 kernels::axpy(step_size, &node.velocity, &mut node.residual);
             }
-            let (random, message) = (&mut node.compressor_random, &mut node.message);
-            node.compressor.compress(&node.residual, random, message);
+            let (rng, message) = (&mut node.compressor_rng, &mut node.message);
+            node.compressor.compress(&node.residual, rng, message);
             if let Some(seen) = &mut seen {
-                kernels::axpy(share, &node.residual, &mut seen.wanted);
-                message.add_to(share, &node.residual, &mut seen.sent);
+                kernels::axpy(weight, &node.residual, &mut seen.wanted);
+                message.add_to(weight, &node.residual, &mut seen.sent);
             }
         }
     }
 
-    /// All nodes apply the mean of all messages.
+    /// Applies the mean of the messages and updates the residuals.
     fn apply(&mut self) {
         self.steps += 1;
-        let share = 1.0 / self.nodes.len() as f64;
+        let weight = 1.0 / self.nodes.len() as f64;
         let (now, mut longest) = (self.steps, self.longest_wait);
         let (mut support, mut is_sparse) = (0, true);
         for node in &mut self.nodes {
             let Node {
                 message, residual, ..
             } = node;
-            message.add_to(-share, residual, &mut self.parameters);
+            message.add_to(-weight, residual, &mut self.parameters);
             message.subtract_from(residual);
             if !self.method.corrects_errors() {
-                lose(share, residual, &mut self.lost);
+                drop_residual(weight, residual, &mut self.dropped);
             }
             let (settled, touched) = (&mut node.settled[..], &mut self.touched[..]);
             for index in &message.indices {
@@ -258,21 +262,21 @@ impl Cluster {
             is_sparse &= message.is_sparse();
         }
         self.longest_wait = longest;
-        let everything = VALUE_BITS * self.parameters.len() as u64;
-        let some = support * (VALUE_BITS + index_bits(self.parameters.len()));
+        let dense_bits = VALUE_BITS * self.parameters.len() as u64;
+        let sparse_bits = support * (VALUE_BITS + index_bits(self.parameters.len()));
         self.bits_down += if is_sparse {
-            some.min(everything)
+            sparse_bits.min(dense_bits)
         } else {
-            everything
+            dense_bits
         };
     }
 
-    /// Bits that one node has sent.
+    /// Returns the mean number of bits sent per node.
     pub fn bits_up(&self) -> f64 {
         self.bits_sent as f64 / self.nodes.len() as f64
     }
 
-    /// Notes which coordinates have nothing withheld at a node: they do not wait.
+    /// Marks the coordinates whose residual is zero, so that they do not count as delayed.
     pub fn note_settled(&mut self) {
         let now = self.steps;
         kernels::vectorised_call(
@@ -280,7 +284,7 @@ impl Cluster {
             || {
                 for node in &mut self.nodes {
                     for (settled, residual) in node.settled.iter_mut().zip(&node.residual) {
-                        // Written without a branch, which zeros here and there would mislead.
+                        // Branch-free, because scattered zeros would cause mispredictions.
                         *settled = (*settled).max(now * u64::from(residual.abs() <= 0.0));
                     }
                 }
@@ -288,23 +292,23 @@ impl Cluster {
         );
     }
 
-    /// The most steps that a coordinate has waited at a node to be sent, those still waiting
-    /// included, if only some are sent in a step.
+    /// Returns the longest delay, in steps, of any coordinate at any node, including delays still
+    /// in progress. Applies to sparse messages only.
     pub fn longest_wait(&self) -> u64 {
         let sent = self.nodes.iter().flat_map(|node| &node.settled);
         sent.fold(self.longest_wait, |most, at| most.max(self.steps - at))
     }
 
-    /// out ← v − x, with x dense SGD whose gradients are taken at v: the mean over nodes of what has
-    /// been withheld.
+    /// Writes v − x to `out`, where x is dense SGD with gradients evaluated at v. This is the mean
+    /// over nodes of everything that has not been sent.
     pub fn withheld(&self, out: &mut Vec<f64>) {
-        out.clone_from(&self.lost);
+        out.clone_from(&self.dropped);
         for node in &self.nodes {
             kernels::axpy(1.0 / self.nodes.len() as f64, &node.residual, out);
         }
     }
 
-    /// Diverged if the parameters are not finite.
+    /// Returns `Diverged` if the parameters are not finite.
     pub fn outcome(&self) -> Outcome {
         if kernels::squared_norm(&self.parameters).is_finite() {
             return Outcome::Done;
@@ -313,39 +317,39 @@ impl Cluster {
     }
 }
 
-/// lost ← lost + share · residual, and nothing stays in the residual.
-fn lose(share: f64, residual: &mut [f64], lost: &mut [f64]) {
+/// Adds `weight` times the residual to `dropped`, and clears the residual.
+fn drop_residual(weight: f64, residual: &mut [f64], dropped: &mut [f64]) {
     kernels::vectorised_call(
         #[inline(always)]
         || {
-            for (lost, residual) in lost.iter_mut().zip(&mut *residual) {
-                *lost += share * *residual;
+            for (dropped, residual) in dropped.iter_mut().zip(&mut *residual) {
+                *dropped += weight * *residual;
                 *residual = 0.0;
             }
         },
     );
 }
 
-/// x ← factor · x.
+/// Sets x ← factor · x.
 pub(crate) fn scale(factor: f64, x: &mut [f64]) {
     for x in x {
         *x *= factor;
     }
 }
 
-/// Deals rows to nodes at random.
-pub fn dealt(rows: usize, nodes: usize, random: &mut ChaCha8Rng) -> Vec<Vec<u32>> {
-    cut(&shuffled(rows, random), nodes)
+/// Partitions rows across nodes at random.
+pub fn dealt(rows: usize, nodes: usize, rng: &mut ChaCha8Rng) -> Vec<Vec<u32>> {
+    cut(&shuffled(rows, rng), nodes)
 }
 
-/// Gives each node rows of neighbouring labels, equal ones in their order.
+/// Partitions rows across nodes in order of their labels, using a stable sort.
 pub fn dealt_sorted(labels: &[f64], nodes: usize) -> Vec<Vec<u32>> {
     let mut order: Vec<u32> = (0..labels.len() as u32).collect();
     order.sort_by(|a, b| labels[*a as usize].total_cmp(&labels[*b as usize]));
     cut(&order, nodes)
 }
 
-/// Consecutive parts, the first (rows mod nodes) one row longer.
+/// Splits `order` into consecutive partitions. The first (rows mod nodes) have one extra row.
 pub fn cut(order: &[u32], nodes: usize) -> Vec<Vec<u32>> {
     let (size, longer) = (order.len() / nodes, order.len() % nodes);
     let mut rest = order;

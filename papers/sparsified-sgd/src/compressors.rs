@@ -1,6 +1,6 @@
-//! Compressors: what a node sends in the place of a vector, and how many bits that takes.
+//! Gradient compressors and their cost in bits.
 //!
-//! Whether what is left out is corrected for is not their business but that of [`crate::cluster`].
+//! Error feedback is separate: see [`crate::method`] and [`crate::cluster`].
 
 use harness_cell::ranges::Within;
 use harness_numerics::kernels::{self, vectorised_call};
@@ -11,19 +11,19 @@ use serde::Deserialize;
 
 use crate::selection::Selector;
 
-/// Bits of one number.
+/// The number of bits per transmitted value.
 pub const VALUE_BITS: u64 = 32;
 
-/// Bits of one index into n entries: ⌈log₂ n⌉.
+/// Returns the number of bits in an index into n entries, ⌈log₂ n⌉.
 pub const fn index_bits(dimension: usize) -> u64 {
     dimension.next_power_of_two().trailing_zeros() as u64
 }
 
-/// Turns vectors into messages.
+/// A lossy encoding of vectors.
 pub trait Compressor {
-    /// Replaces what `message` holds by the compressed `input`, and counts the bits on the wire.
-    /// A compressor that draws at random draws from `random` alone.
-    fn compress(&mut self, input: &[f64], random: &mut ChaCha8Rng, message: &mut Message);
+    /// Overwrites `message` with the compressed `input` and its size in bits. A randomised
+    /// compressor must draw only from `rng`.
+    fn compress(&mut self, input: &[f64], rng: &mut ChaCha8Rng, message: &mut Message);
 }
 
 impl Compressor for Box<dyn Compressor> {
@@ -32,14 +32,14 @@ impl Compressor for Box<dyn Compressor> {
     }
 }
 
-/// What is sent of a vector. Its room is kept from step to step.
+/// A compressed vector. Its buffers are reused between steps.
 #[derive(Clone, Debug, Default)]
 pub struct Message {
-    /// The coordinates of `values`, all different, if only some are sent.
+    /// The distinct indices of `values`, if the message is sparse.
     pub indices: Vec<u32>,
-    /// The values sent.
+    /// The transmitted values.
     pub values: Vec<f64>,
-    /// Bits on the wire.
+    /// The size in bits.
     pub bits: u64,
     form: Form,
 }
@@ -51,8 +51,8 @@ enum Form {
     Sparse,
     /// A value for every coordinate.
     Dense,
-    /// The vector itself, which is not copied.
-    Whole,
+    /// The uncompressed input, which is not copied into the message.
+    Uncompressed,
 }
 
 impl Message {
@@ -63,22 +63,23 @@ impl Message {
         self.bits = bits;
     }
 
-    /// Makes this an empty sparse message of so many bits.
+    /// Resets this to an empty sparse message of the given size in bits.
     pub fn start_sparse(&mut self, bits: u64) {
         self.start(Form::Sparse, bits);
     }
 
-    /// Makes this a message of so many bits with a value for every coordinate, to be pushed.
+    /// Resets this to a dense message of the given size in bits. The caller then pushes every
+    /// value.
     pub fn start_dense(&mut self, bits: u64) {
         self.start(Form::Dense, bits);
     }
 
-    /// Whether only some coordinates are sent.
+    /// Returns whether the message is sparse.
     pub fn is_sparse(&self) -> bool {
         self.form == Form::Sparse
     }
 
-    /// target ← target + factor · message, where `input` is what was compressed.
+    /// Adds `factor` times the message to `target`. `input` must be the vector that was compressed.
     pub fn add_to(&self, factor: f64, input: &[f64], target: &mut [f64]) {
         match self.form {
             Form::Sparse => {
@@ -87,19 +88,19 @@ impl Message {
                 }
             }
             Form::Dense => kernels::axpy(factor, &self.values, target),
-            Form::Whole => kernels::axpy(factor, input, target),
+            Form::Uncompressed => kernels::axpy(factor, input, target),
         }
     }
 
     /// Copies `input` into a message that only refers to it, so that the message outlives changes to it.
     pub(crate) fn detach(&mut self, input: &[f64]) {
-        if self.form == Form::Whole {
+        if self.form == Form::Uncompressed {
             self.values.extend_from_slice(input);
             self.form = Form::Dense;
         }
     }
 
-    /// input ← input − message: exactly 0 where the message is a copy.
+    /// Subtracts the message from `input`. Entries that were sent unchanged become exactly 0.
     pub fn subtract_from(&self, input: &mut [f64]) {
         match self.form {
             Form::Sparse => {
@@ -108,30 +109,30 @@ impl Message {
                 }
             }
             Form::Dense => kernels::axpy(-1.0, &self.values, input),
-            Form::Whole => input.fill(0.0),
+            Form::Uncompressed => input.fill(0.0),
         }
     }
 }
 
-/// The methods by name: a compressor, and whether what it withholds is corrected for.
+/// A named method: a compressor, with or without error feedback.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Method {
-    /// Every node sends everything.
+    /// No compression.
     Dense,
-    /// The same, without the zeros.
+    /// No compression, except that zeros are omitted.
     DenseNonZeros,
-    /// `TopK` with error correction: the paper's method.
+    /// Top-k with error feedback: the paper's method.
     TopkEf,
-    /// `TopK` alone.
+    /// Top-k without error feedback.
     TopkNoef,
-    /// Random K with error correction.
+    /// Random-k with error feedback.
     RandkEf,
-    /// Random K alone.
+    /// Random-k without error feedback.
     RandkNoef,
-    /// Random K alone, times n/K, which makes it unbiased.
+    /// Random-k without error feedback, scaled by n/K to be unbiased.
     RandkUnbiased,
-    /// Error correction, and K coordinates after another in an order of the node's own.
+    /// Error feedback with K coordinates at a time, in a fixed random order per node.
     CyclicEf,
     /// QSGD with s = 7: a sign and three bits.
     #[serde(rename = "qsgd-7")]
@@ -139,12 +140,12 @@ pub enum Method {
     /// QSGD with s = 1: a sign and one bit.
     #[serde(rename = "qsgd-1")]
     Qsgd1,
-    /// 1-bit SGD with error correction.
+    /// 1-bit SGD with error feedback.
     OnebitEf,
 }
 
 impl Method {
-    /// A compressor for one node that may send `kept` entries.
+    /// Creates the compressor for one node that may send `kept` entries.
     pub fn compressor(self, kept: usize) -> Box<dyn Compressor> {
         match self {
             Self::Dense => Box::new(Everything),
@@ -159,7 +160,7 @@ impl Method {
         }
     }
 
-    /// Whether what is withheld, if anything, is added to the next gradient.
+    /// Returns whether the residual, if any, is added to the next gradient.
     pub const fn corrects_errors(self) -> bool {
         !matches!(
             self,
@@ -168,31 +169,31 @@ impl Method {
     }
 }
 
-/// K/n in per cent. At least one entry is sent.
+/// K/n as a percentage. At least one entry is sent.
 pub type Percent = Within<0, 100>;
 
-/// K = max(1, ⌊n · percent/100 + ½⌋).
+/// Returns K = max(1, ⌊n · percent/100 + ½⌋).
 pub fn kept(percent: f64, dimension: usize) -> usize {
     let kept = (percent / 100.0 * dimension as f64 + 0.5).floor() as usize;
     kept.clamp(1, dimension.max(1))
 }
 
-/// Sends all n entries: 32 n bits.
+/// The identity compressor, which costs 32 n bits.
 #[derive(Clone, Copy, Debug)]
 pub struct Everything;
 
 impl Compressor for Everything {
-    fn compress(&mut self, input: &[f64], _random: &mut ChaCha8Rng, message: &mut Message) {
-        message.start(Form::Whole, VALUE_BITS * input.len() as u64);
+    fn compress(&mut self, input: &[f64], _rng: &mut ChaCha8Rng, message: &mut Message) {
+        message.start(Form::Uncompressed, VALUE_BITS * input.len() as u64);
     }
 }
 
-/// Sends all entries but zeros, with their indices.
+/// A lossless compressor that sends the non-zero entries with their indices.
 #[derive(Clone, Copy, Debug)]
 pub struct NonZeros;
 
 impl Compressor for NonZeros {
-    fn compress(&mut self, input: &[f64], _random: &mut ChaCha8Rng, message: &mut Message) {
+    fn compress(&mut self, input: &[f64], _rng: &mut ChaCha8Rng, message: &mut Message) {
         message.start_sparse(0);
         for (index, value) in input.iter().enumerate() {
             if value.abs() > 0.0 {
@@ -204,19 +205,19 @@ impl Compressor for NonZeros {
     }
 }
 
-/// Sends exactly K entries of largest magnitude with their indices, of equal ones those with the
-/// lowest index: K (32 + ⌈log₂ n⌉) bits.
+/// Top-k: sends the K entries of largest magnitude with their indices, in K (32 + ⌈log₂ n⌉) bits.
+/// Ties go to the lowest index.
 #[derive(Clone, Debug)]
 pub struct TopK {
     kept: usize,
-    /// Steps of an epoch in which the density still falls; `None` without a warm-up.
+    /// The number of steps per warm-up epoch, or `None` without a warm-up.
     warm_up: Option<u64>,
     steps: u64,
     selector: Selector,
 }
 
 impl TopK {
-    /// Keeps `kept` entries.
+    /// Creates a compressor that keeps `kept` entries.
     pub fn new(kept: usize) -> Self {
         Self {
             kept,
@@ -226,8 +227,8 @@ impl TopK {
         }
     }
 
-    /// Keeps n/4 entries in the first epoch of so many steps, n/16 in the second and so on for four
-    /// epochs, then `kept` (never fewer).
+    /// Creates a compressor with a warm-up of four epochs of `epoch` steps each. It keeps n/4
+    /// entries in the first, n/16 in the second and so on, but never fewer than `kept`.
     pub fn warming_up(kept: usize, epoch: u64) -> Self {
         Self {
             warm_up: Some(epoch),
@@ -237,15 +238,15 @@ impl TopK {
 }
 
 impl Compressor for TopK {
-    fn compress(&mut self, input: &[f64], _random: &mut ChaCha8Rng, message: &mut Message) {
+    fn compress(&mut self, input: &[f64], _rng: &mut ChaCha8Rng, message: &mut Message) {
         let epoch = self.warm_up.map_or(4, |epoch| self.steps / epoch);
-        let more = if epoch < 4 {
+        let warm_up_count = if epoch < 4 {
             input.len() >> (2 * (epoch + 1))
         } else {
             0
         };
         self.steps += 1;
-        let kept = self.kept.max(more).min(input.len());
+        let kept = self.kept.max(warm_up_count).min(input.len());
         message.start_sparse(kept as u64 * (VALUE_BITS + index_bits(input.len())));
         self.selector.select(input, kept, &mut message.indices);
         let values = message.indices.iter().map(|index| input[*index as usize]);
@@ -253,8 +254,8 @@ impl Compressor for TopK {
     }
 }
 
-/// Sends K coordinates drawn without replacement. Their seed takes the place of the indices:
-/// 32 K + 64 bits.
+/// Random-k: sends K coordinates sampled without replacement. A seed replaces the indices, so it
+/// costs 32 K + 64 bits.
 #[derive(Clone, Debug)]
 pub struct RandomK {
     kept: usize,
@@ -263,7 +264,7 @@ pub struct RandomK {
 }
 
 impl RandomK {
-    /// Sends the entries as they are or, unbiased, times n/K.
+    /// Creates the compressor. The unbiased version scales the entries by n/K.
     pub const fn new(kept: usize, is_unbiased: bool) -> Self {
         Self {
             kept,
@@ -274,71 +275,77 @@ impl RandomK {
 }
 
 impl Compressor for RandomK {
-    fn compress(&mut self, input: &[f64], random: &mut ChaCha8Rng, message: &mut Message) {
+    fn compress(&mut self, input: &[f64], rng: &mut ChaCha8Rng, message: &mut Message) {
         if self.coordinates.len() != input.len() {
             self.coordinates = (0..input.len() as u32).collect();
         }
         let kept = self.kept.min(input.len());
-        random::select_front(random, &mut self.coordinates, kept);
+        random::select_front(rng, &mut self.coordinates, kept);
         message.start_sparse(VALUE_BITS * kept as u64 + 64);
         message.indices.extend_from_slice(&self.coordinates[..kept]);
-        let whole = input.len() as f64 / kept as f64;
-        let scale = if self.is_unbiased { whole } else { 1.0 };
+        let inverse_density = input.len() as f64 / kept as f64;
+        let scale = if self.is_unbiased {
+            inverse_density
+        } else {
+            1.0
+        };
         let values = message.indices.iter().map(|i| input[*i as usize] * scale);
         message.values.extend(values);
     }
 }
 
-/// Sends K coordinates after another in a random order that the node keeps: 32 K + 64 bits.
+/// Sends K coordinates at a time, cycling through a fixed random order. Costs 32 K + 64 bits.
 #[derive(Clone, Debug)]
 pub struct RoundRobin {
     kept: usize,
     order: Vec<u32>,
-    place: usize,
+    position: usize,
 }
 
 impl RoundRobin {
-    /// Every coordinate once in ⌈n/K⌉ steps.
+    /// Creates a compressor that sends every coordinate within ⌈n/K⌉ steps.
     pub const fn new(kept: usize) -> Self {
         Self {
             kept,
             order: Vec::new(),
-            place: 0,
+            position: 0,
         }
     }
 }
 
 impl Compressor for RoundRobin {
-    fn compress(&mut self, input: &[f64], random: &mut ChaCha8Rng, message: &mut Message) {
+    fn compress(&mut self, input: &[f64], rng: &mut ChaCha8Rng, message: &mut Message) {
         if self.order.len() != input.len() {
             self.order = (0..input.len() as u32).collect();
-            random::shuffle(random, &mut self.order);
+            random::shuffle(rng, &mut self.order);
         }
         let kept = self.kept.min(input.len());
         message.start_sparse(VALUE_BITS * kept as u64 + 64);
         for _ in 0..kept {
-            let index = self.order[self.place];
+            let index = self.order[self.position];
             message.indices.push(index);
             message.values.push(input[index as usize]);
-            self.place = (self.place + 1) % self.order.len();
+            self.position = (self.position + 1) % self.order.len();
         }
     }
 }
 
-/// QSGD (Alistarh et al. 2017) in one bucket: the norm and, for every entry, its sign and one of
-/// s + 1 levels, rounded up or down at random without bias. That takes 32 + n (1 + ⌈log₂(s + 1)⌉)
-/// bits; if it is less, those that are not 0 are sent, with the gaps between them coded at their
-/// entropy, log₂(n/count) + 1.44 bits each.
+/// QSGD (Alistarh et al. 2017) with a single bucket.
+///
+/// It sends the norm and, for each entry, a sign and one of s + 1 levels, chosen by unbiased
+/// stochastic rounding. The cost is 32 + n (1 + ⌈log₂(s + 1)⌉) bits, or that of a sparse encoding
+/// if it is smaller. The sparse encoding charges each gap between non-zero entries its entropy,
+/// log₂(n/count) + 1.44 bits.
 #[derive(Clone, Debug)]
 pub struct Quantised {
-    /// s, at least 1.
+    /// The number of non-zero levels s, at least 1.
     pub levels: u32,
-    /// Four bytes for each entry.
+    /// Four random bytes per entry.
     draws: Vec<u8>,
 }
 
 impl Quantised {
-    /// With so many levels besides 0.
+    /// Creates a quantiser with `levels` non-zero levels.
     pub const fn new(levels: u32) -> Self {
         Self {
             levels,
@@ -347,37 +354,40 @@ impl Quantised {
     }
 }
 
-/// The size of an entry in levels, plus a number drawn from [0, 1): its whole part is the size
-/// rounded up as often as it should be.
+/// Returns an entry's magnitude in levels plus a uniform number from [0, 1). The floor of the
+/// result is the stochastically rounded level.
 #[inline(always)]
-fn raised(value: f64, scale: f64, draw: [u8; 4]) -> f64 {
+fn dithered(value: f64, scale: f64, draw: [u8; 4]) -> f64 {
     const STEP: f64 = 1.0 / 4_294_967_296.0;
     value.abs() * scale + f64::from(u32::from_le_bytes(draw)) * STEP
 }
 
 impl Compressor for Quantised {
-    fn compress(&mut self, input: &[f64], random: &mut ChaCha8Rng, message: &mut Message) {
+    fn compress(&mut self, input: &[f64], rng: &mut ChaCha8Rng, message: &mut Message) {
         message.start_sparse(0);
         let unit = kernels::norm(input) / f64::from(self.levels);
         let scale = if unit > 0.0 { 1.0 / unit } else { 0.0 };
         self.draws.resize(4 * input.len(), 0);
-        random.fill_bytes(&mut self.draws);
+        rng.fill_bytes(&mut self.draws);
         let draws = self.draws.as_chunks::<4>().0;
         vectorised_call(
             #[inline(always)]
             || {
-                // Most levels are 0: a word has a bit for each of the others among 64 entries.
-                for (place, (values, draws)) in input.chunks(64).zip(draws.chunks(64)).enumerate() {
-                    let mut word = 0_u64;
+                // Most levels are 0, so collect the non-zero ones of 64 entries in a bit mask
+                // first.
+                for (position, (values, draws)) in
+                    input.chunks(64).zip(draws.chunks(64)).enumerate()
+                {
+                    let mut mask = 0_u64;
                     for (lane, (value, draw)) in values.iter().zip(draws).enumerate() {
-                        word |= u64::from(raised(*value, scale, *draw) >= 1.0) << lane;
+                        mask |= u64::from(dithered(*value, scale, *draw) >= 1.0) << lane;
                     }
-                    while word != 0 {
-                        let lane = word.trailing_zeros() as usize;
-                        let level = raised(values[lane], scale, draws[lane]).floor();
-                        message.indices.push((64 * place + lane) as u32);
+                    while mask != 0 {
+                        let lane = mask.trailing_zeros() as usize;
+                        let level = dithered(values[lane], scale, draws[lane]).floor();
+                        message.indices.push((64 * position + lane) as u32);
                         message.values.push((unit * level).copysign(values[lane]));
-                        word &= word - 1;
+                        mask &= mask - 1;
                     }
                 }
             },
@@ -390,13 +400,13 @@ impl Compressor for Quantised {
     }
 }
 
-/// 1-bit SGD (Seide et al. 2014): negative entries become their mean, the others theirs.
-/// n + 64 bits.
+/// 1-bit SGD (Seide et al. 2014): replaces each entry by the mean of the entries of the same sign.
+/// Costs n + 64 bits.
 #[derive(Clone, Copy, Debug)]
 pub struct OneBit;
 
 impl Compressor for OneBit {
-    fn compress(&mut self, input: &[f64], _random: &mut ChaCha8Rng, message: &mut Message) {
+    fn compress(&mut self, input: &[f64], _rng: &mut ChaCha8Rng, message: &mut Message) {
         message.start_dense(input.len() as u64 + 2 * VALUE_BITS);
         message.values.resize(input.len(), 0.0);
         vectorised_call(
@@ -404,7 +414,7 @@ impl Compressor for OneBit {
             || {
                 let (mut below, mut above) = (0.0, 0.0);
                 for value in input {
-                    // Adding 0 to the other sum spares a branch that cannot be guessed.
+                    // Adding 0 to the other sum avoids an unpredictable branch.
                     let is_negative = u64::from(*value < 0.0).wrapping_neg();
                     below += f64::from_bits(value.to_bits() & is_negative);
                     above += f64::from_bits(value.to_bits() & !is_negative);

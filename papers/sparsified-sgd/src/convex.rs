@@ -1,5 +1,5 @@
-//! Experiments on linear regression: what is withheld, the ball around the minimiser, the level at a
-//! constant step size, and the derived bound on missing the ball.
+//! Experiments on linear regression: the residuals, the time to reach a ball around the minimiser
+//! and its derived bound, and the stationary loss at a constant step size.
 
 use harness_cell::ranges::{BoundedInt, Positive};
 use harness_cell::{
@@ -15,14 +15,14 @@ use crate::compressors::{Method, kept};
 use crate::regression::Regression;
 use crate::watch::{Watch, Watched};
 
-/// n; rows are at most sixteen times as many.
+/// The dimension n. There are at most 16n rows.
 type Dimension = BoundedInt<2, 2048>;
-/// P.
+/// The number of nodes P.
 type Nodes = BoundedInt<1, 256>;
-/// n/K; at least one entry is sent.
+/// The ratio n/K. At least one entry is sent.
 type Sparsity = BoundedInt<1, 2048>;
 
-/// Every node needs a row of `rows` · n.
+/// Checks that each node gets at least one of the `rows` · n rows.
 fn check(dimension: Dimension, rows: u64, nodes: Nodes) -> Result<(), AxisError> {
     if *nodes <= rows * *dimension {
         return Ok(());
@@ -32,7 +32,7 @@ fn check(dimension: Dimension, rows: u64, nodes: Nodes) -> Result<(), AxisError>
     Err(AxisError::invalid("nodes", message))
 }
 
-/// m = 8n rows with little noise and hardly a regulariser.
+/// A problem with m = 8n rows, little noise and weak regularisation.
 #[derive(Debug, Deserialize)]
 pub(crate) struct Plain {
     dimension: Dimension,
@@ -44,9 +44,9 @@ impl Shared for Plain {
     type Made = Regression;
 
     fn make(&self, setup: &Setup<'_, '_>) -> Result<Regression, CellError> {
-        let mut random = setup.stream("instance")?;
+        let mut rng = setup.stream("instance")?;
         let n = self.dimension.size();
-        Ok(Regression::drawn(n, 8 * n, 0.1, 1e-3, &mut random))
+        Ok(Regression::drawn(n, 8 * n, 0.1, 1e-3, &mut rng))
     }
 
     fn bytes(problem: &Regression) -> usize {
@@ -54,7 +54,7 @@ impl Shared for Plain {
     }
 }
 
-/// What is withheld from the minimiser on, at a constant step size.
+/// Measures the residuals at a constant step size, starting from the minimiser.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Withheld {
@@ -74,8 +74,8 @@ impl Experiment for Withheld {
         let problem = &*cell.shared::<Plain>()?;
         let kept = (self.dimension.size() / self.sparsity.size()).max(1);
         let streams: Streams<'_> = &|label, name| cell.substream(label, name);
-        let mut random = cell.stream("split")?;
-        let parts = dealt(problem.rows(), self.nodes.size(), &mut random);
+        let mut rng = cell.stream("split")?;
+        let parts = dealt(problem.rows(), self.nodes.size(), &mut rng);
         let start = &problem.minimiser;
         let cluster = Cluster::new(start.clone(), &parts, self.method, kept, streams)?;
         let watched = Watched {
@@ -89,7 +89,8 @@ impl Experiment for Withheld {
     }
 }
 
-/// m = 16n rows of a dimension that is drawn, and a start at distance 3 from the minimiser.
+/// A problem with a random dimension n and m = 16n rows, and a start at distance 3 from the
+/// minimiser.
 #[derive(Debug, Deserialize)]
 pub(crate) struct Site {
     smallest: Dimension,
@@ -97,14 +98,14 @@ pub(crate) struct Site {
     nodes: Nodes,
 }
 
-/// Where a run towards the ball starts.
+/// A problem with its partition and starting point.
 pub(crate) struct Start {
     problem: Regression,
     parts: Vec<Vec<u32>>,
     point: Vec<f64>,
-    /// c, the smallest eigenvalue of the Hessian.
+    /// The strong convexity c: the smallest eigenvalue of the Hessian.
     convexity: f64,
-    /// M² at the start.
+    /// The second moment M² of the gradient at the starting point.
     second_moment: f64,
 }
 
@@ -122,16 +123,16 @@ impl Shared for Site {
     }
 
     fn make(&self, setup: &Setup<'_, '_>) -> Result<Start, CellError> {
-        let mut draws = setup.stream("instance")?;
+        let mut rng = setup.stream("instance")?;
         let choices = (*self.largest - *self.smallest + 1) as u32;
-        let dimension = self.smallest.size() + random::below(&mut draws, choices) as usize;
-        let problem = Regression::drawn(dimension, 16 * dimension, 0.3, 0.05, &mut draws);
-        let mut random = setup.stream("split")?;
-        let parts = dealt(problem.rows(), self.nodes.size(), &mut random);
+        let dimension = self.smallest.size() + random::below(&mut rng, choices) as usize;
+        let problem = Regression::drawn(dimension, 16 * dimension, 0.3, 0.05, &mut rng);
+        let mut rng = setup.stream("split")?;
+        let parts = dealt(problem.rows(), self.nodes.size(), &mut rng);
         let eigenvalues = spectrum::symmetric_eigenvalues(&problem.hessian(), dimension)
             .map_err(|error| CellError::Bug(error.to_string()))?;
-        let mut draws = setup.stream("start")?;
-        let normals = (0..dimension).map(|_| random::standard_normal(&mut draws));
+        let mut rng = setup.stream("start")?;
+        let normals = (0..dimension).map(|_| random::standard_normal(&mut rng));
         let direction: Vec<f64> = normals.collect();
         let mut point = problem.minimiser.clone();
         axpy(DISTANCE / norm(&direction), &direction, &mut point);
@@ -149,10 +150,10 @@ impl Shared for Site {
     }
 }
 
-/// ‖x₀ − x*‖.
+/// The initial distance ‖x₀ − x*‖.
 const DISTANCE: f64 = 3.0;
 
-/// K.
+/// The number of entries K that a node sends.
 #[derive(Clone, Copy, Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum Kept {
@@ -160,25 +161,25 @@ enum Kept {
     One,
 }
 
-/// The step size.
+/// The rule for the step size.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum Rule {
-    /// cε/M², the best one of dense SGD.
+    /// cε/M², which is optimal for dense SGD.
     Dense,
-    /// cε/(M² + κ) with κ = 2√ε L M γ/(1 − γ), the best one by the derived bound for one node, and x
-    /// in the place of v.
+    /// cε/(M² + κ) with κ = 2√ε L M γ/(1 − γ), which optimises the derived bound for one node. The
+    /// distance is then measured at x instead of v.
     Bound,
 }
 
-/// Steps until ‖v − x*‖² ≤ ε, if it takes no more than those after which the derived bound leaves a
-/// chance of ½ that it has not happened: 2 ln(e‖x₀ − x*‖²/ε)/(αc).
+/// Measures the steps until ‖v − x*‖² ≤ ε. The limit is 2 ln(e‖x₀ − x*‖²/ε)/(αc) steps, after which
+/// the derived bound on the failure probability is ½.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Ball {
     method: Method,
     kept: Kept,
-    /// 1/ε.
+    /// The inverse accuracy 1/ε.
     precision: BoundedInt<1, 100_000>,
     rule: Rule,
 }
@@ -198,16 +199,16 @@ impl Experiment for Ball {
         let moment = if self.rule == Rule::Dense {
             start.second_moment
         } else {
-            // The moment may be larger on the way.
+            // The second moment can exceed its initial value during the run.
             let moment = 1.5 * start.second_moment;
             let contraction = (1.0 - kept as f64 / dimension as f64).sqrt();
             moment + 2.0 * (ball * moment).sqrt() * 1.05 * contraction / (1.0 - contraction)
         };
         let step_size = start.convexity * ball / moment;
         let logarithm = 1.0 + libm::log(DISTANCE * DISTANCE / ball);
-        let most = 2.0 * logarithm / (step_size * start.convexity);
+        let max_steps = 2.0 * logarithm / (step_size * start.convexity);
         let (mut steps, mut withheld) = (f64::INFINITY, vec![0.0; dimension]);
-        while (cluster.steps as f64) < most {
+        while (cluster.steps as f64) < max_steps {
             cell.check_stop()?;
             cluster.step(&mut &start.problem, step_size);
             if self.rule == Rule::Bound {
@@ -227,7 +228,7 @@ impl Experiment for Ball {
     }
 }
 
-/// m = 16n noisy rows, and the level that dense SGD reaches.
+/// A problem with m = 16n noisy rows, and the stationary loss of dense SGD on it.
 #[derive(Clone, Copy, Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) struct Noisy {
@@ -238,7 +239,7 @@ pub(crate) struct Noisy {
 }
 
 /// A problem with its Hessian.
-pub(crate) struct Ground {
+pub(crate) struct NoisyProblem {
     setting: Noisy,
     problem: Regression,
     hessian: Vec<f64>,
@@ -246,9 +247,9 @@ pub(crate) struct Ground {
     dense: f64,
 }
 
-impl Ground {
-    /// The mean of f(v) − f* over the last three quarters of a run from the minimiser, every fifth
-    /// step.
+impl NoisyProblem {
+    /// Returns the mean of f(v) − f* over every fifth step in the last three quarters of a run that
+    /// starts at the minimiser.
     fn level(&self, method: Method, kept: usize, streams: Streams<'_>) -> Result<f64, CellError> {
         let (start, horizon) = (self.problem.minimiser.clone(), *self.setting.horizon);
         let (mut difference, mut image) = (start.clone(), start.clone());
@@ -271,35 +272,36 @@ impl Ground {
 impl Shared for Noisy {
     const STREAMS: &'static [&'static str] = &["instance", "split", "batch", "compressor"];
 
-    type Made = Ground;
+    type Made = NoisyProblem;
 
     fn validate(&self) -> Result<(), AxisError> {
         check(self.dimension, 16, self.nodes)
     }
 
-    fn make(&self, setup: &Setup<'_, '_>) -> Result<Ground, CellError> {
-        let mut random = setup.stream("instance")?;
+    fn make(&self, setup: &Setup<'_, '_>) -> Result<NoisyProblem, CellError> {
+        let mut rng = setup.stream("instance")?;
         let n = self.dimension.size();
-        let problem = Regression::drawn(n, 16 * n, 0.5, 0.05, &mut random);
-        let mut random = setup.stream("split")?;
-        let mut ground = Ground {
+        let problem = Regression::drawn(n, 16 * n, 0.5, 0.05, &mut rng);
+        let mut rng = setup.stream("split")?;
+        let mut noisy = NoisyProblem {
             setting: *self,
             hessian: problem.hessian(),
-            parts: dealt(problem.rows(), self.nodes.size(), &mut random),
+            parts: dealt(problem.rows(), self.nodes.size(), &mut rng),
             problem,
             dense: f64::NAN,
         };
         let streams: Streams<'_> = &|label, name| setup.substream(label, name);
-        ground.dense = ground.level(Method::Dense, 1, streams)?;
-        Ok(ground)
+        noisy.dense = noisy.level(Method::Dense, 1, streams)?;
+        Ok(noisy)
     }
 
-    fn bytes(ground: &Ground) -> usize {
-        8 * (ground.problem.rows() + ground.hessian.len()) * ground.problem.minimiser.len()
+    fn bytes(noisy: &NoisyProblem) -> usize {
+        8 * (noisy.problem.rows() + noisy.hessian.len()) * noisy.problem.minimiser.len()
     }
 }
 
-/// The level of f(v) − f* at a constant step size, and the price of sparsification.
+/// Measures the stationary f(v) − f* at a constant step size, and its relative increase over dense
+/// SGD.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Level {
@@ -309,11 +311,11 @@ pub(crate) struct Level {
 
 impl Experiment for Level {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let ground = &*cell.shared::<Noisy>()?;
-        let kept = (ground.problem.minimiser.len() / self.sparsity.size()).max(1);
+        let noisy = &*cell.shared::<Noisy>()?;
+        let kept = (noisy.problem.minimiser.len() / self.sparsity.size()).max(1);
         let streams: Streams<'_> = &|label, name| cell.substream(label, name);
-        let level = ground.level(self.method, kept, streams)?;
-        cell.scalars(&[("level", level), ("price", level / ground.dense - 1.0)])?;
+        let level = noisy.level(self.method, kept, streams)?;
+        cell.scalars(&[("level", level), ("price", level / noisy.dense - 1.0)])?;
         Ok(Outcome::Done)
     }
 }

@@ -1,4 +1,4 @@
-//! Documents as sparse rows: generated, real, or read from a file in the LIBSVM format.
+//! Documents as sparse rows: generated, real, or read from a LIBSVM file.
 
 use std::collections::BTreeMap;
 
@@ -14,10 +14,10 @@ use crate::cluster::scale;
 #[expect(deprecated, reason = "released name")]
 pub use crate::compat::parse;
 
-/// A sparse matrix, row by row; columns ascend within a row.
+/// A matrix in compressed sparse row (CSR) format. Column indices increase within a row.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Csr {
-    /// Number of columns.
+    /// The number of columns.
     pub columns: usize,
     starts: Vec<usize>,
     indices: Vec<u32>,
@@ -25,7 +25,7 @@ pub struct Csr {
 }
 
 impl Csr {
-    /// No rows yet.
+    /// Creates a matrix without rows.
     pub fn new(columns: usize) -> Self {
         Self {
             columns,
@@ -35,10 +35,10 @@ impl Csr {
         }
     }
 
-    /// Adds a row of (column, value) pairs.
+    /// Appends a row of (column, value) pairs.
     ///
     /// # Errors
-    /// Columns, counted from 1 in the message, that do not ascend or do not exist.
+    /// If the columns do not increase or are out of range. The message counts them from 1.
     pub fn push(&mut self, row: &[(u32, f64)]) -> Result<(), String> {
         for pair in row.windows(2) {
             if pair[1].0 <= pair[0].0 {
@@ -61,23 +61,23 @@ impl Csr {
         Ok(())
     }
 
-    /// Number of rows.
+    /// Returns the number of rows.
     pub const fn rows(&self) -> usize {
         self.starts.len() - 1
     }
 
-    /// Number of stored entries.
+    /// Returns the number of stored entries.
     pub const fn entries(&self) -> usize {
         self.values.len()
     }
 
-    /// Columns and values of one row.
+    /// Returns the column indices and values of one row.
     pub fn row(&self, row: usize) -> (&[u32], &[f64]) {
         let range = self.starts[row]..self.starts[row + 1];
         (&self.indices[range.clone()], &self.values[range])
     }
 
-    /// aᵀx for one row a: four interleaved sums, added pairwise.
+    /// Returns aᵀx for one row a. It uses four interleaved sums, which are added pairwise.
     pub fn dot(&self, row: usize, x: &[f64]) -> f64 {
         let (columns, values) = self.row(row);
         let (column_blocks, columns) = columns.as_chunks::<4>();
@@ -94,7 +94,7 @@ impl Csr {
         (sums[0] + sums[1]) + (sums[2] + sums[3])
     }
 
-    /// out ← out + factor · a for one row a.
+    /// Adds `factor` times one row to `out`.
     pub fn add_row(&self, row: usize, factor: f64, out: &mut [f64]) {
         let (columns, values) = self.row(row);
         for (column, value) in columns.iter().zip(values) {
@@ -102,7 +102,7 @@ impl Csr {
         }
     }
 
-    /// Scales every row to unit length; rows of zeros stay.
+    /// Scales every non-zero row to unit length.
     pub fn normalise_rows(&mut self) {
         for range in self.starts.windows(2) {
             let values = &mut self.values[range[0]..range[1]];
@@ -114,11 +114,11 @@ impl Csr {
     }
 }
 
-/// Reads rows of two classes in the format of LIBSVM and says once which labels they are, unless these are
-/// −1 and +1.
+/// Reads a two-class LIBSVM file and maps its labels to −1 and +1. If that changes them, prints the
+/// mapping once.
 ///
 /// # Errors
-/// The line at fault and what is wrong with it, or an index beyond the columns.
+/// If a line is malformed, an index exceeds `columns`, or there are not exactly two classes.
 pub fn read(path: &str, columns: usize) -> Result<(Csr, Vec<f64>), String> {
     let rows = sparse_rows(path)?;
     let features = features(&rows, columns)?;
@@ -144,10 +144,10 @@ pub(crate) fn features(rows: &SparseRows, columns: usize) -> Result<Csr, String>
     Ok(features)
 }
 
-/// The two different labels, the smaller first.
+/// Returns the two distinct labels in increasing order.
 ///
 /// # Errors
-/// More or fewer than two.
+/// If there are not exactly two.
 pub fn classes(labels: &[f64]) -> Result<[f64; 2], String> {
     let mut classes = labels.to_vec();
     classes.sort_by(f64::total_cmp);
@@ -159,16 +159,17 @@ pub fn classes(labels: &[f64]) -> Result<[f64; 2], String> {
     })
 }
 
-/// So many documents over so many terms, whose words are drawn with probability ∝ 1/(j + 10)^1.1, one more than a Poisson
-/// number of them, weighted by (1 + ln tf) ln((1 + m)/(1 + df)) and scaled to unit rows; with
-/// labels from a random linear model: z = Aw with w normal, centred by its median and scaled by its
-/// deviation, y = +1 with probability σ(4z).
-/// `length` is the mean number of words in a document, at least 1.
+/// Generates a labelled corpus with TF-IDF features.
+///
+/// A document has one word plus a Poisson number, `length` on average. Term j has a probability ∝
+/// 1/(j + 10)^1.1 and the weight (1 + ln tf) ln((1 + m)/(1 + df)); rows are scaled to unit length.
+/// A label is +1 with probability σ(4z), where z = Aw for a Gaussian w, centred by its median and
+/// divided by its standard deviation.
 pub fn text_like(
     terms: usize,
     documents: usize,
     length: f64,
-    random: &mut ChaCha8Rng,
+    rng: &mut ChaCha8Rng,
 ) -> (Csr, Vec<f64>) {
     let mut total = 0.0;
     let weights = (0..terms).map(|term| libm::pow(term as f64 + 10.0, -1.1));
@@ -180,8 +181,8 @@ pub fn text_like(
     let mut document_frequency = vec![0_u32; terms];
     let mut rows: Vec<Vec<(u32, f64)>> = Vec::with_capacity(documents);
     for _ in 0..documents {
-        let words = (0..=poisson(length - 1.0, random)).map(|_| {
-            let target = random::unit(random) * total;
+        let words = (0..=poisson(length - 1.0, rng)).map(|_| {
+            let target = random::unit(rng) * total;
             let term = cumulative.partition_point(|weight| *weight <= target);
             term.min(terms - 1) as u32
         });
@@ -197,20 +198,20 @@ pub fn text_like(
     for row in &mut rows {
         for (term, weight) in &mut *row {
             let frequency = f64::from(document_frequency[*term as usize]);
-            let rarity = libm::log((1.0 + documents as f64) / (1.0 + frequency));
-            *weight = (1.0 + libm::log(*weight)) * rarity;
+            let idf = libm::log((1.0 + documents as f64) / (1.0 + frequency));
+            *weight = (1.0 + libm::log(*weight)) * idf;
         }
-        // The columns ascend: the words were sorted.
+        // This cannot fail, because the words are sorted.
         let pushed = features.push(row);
         debug_assert!(pushed.is_ok());
     }
     features.normalise_rows();
-    let labels = labels(&features, random);
+    let labels = labels(&features, rng);
     (features, labels)
 }
 
-fn labels(features: &Csr, random: &mut ChaCha8Rng) -> Vec<f64> {
-    let normals = (0..features.columns).map(|_| random::standard_normal(random));
+fn labels(features: &Csr, rng: &mut ChaCha8Rng) -> Vec<f64> {
+    let normals = (0..features.columns).map(|_| random::standard_normal(rng));
     let model: Vec<f64> = normals.collect();
     let scores: Vec<f64> = (0..features.rows())
         .map(|row| features.dot(row, &model))
@@ -220,8 +221,8 @@ fn labels(features: &Csr, random: &mut ChaCha8Rng) -> Vec<f64> {
     let squares = scores.iter().map(|score| (score - mean) * (score - mean));
     let deviation = (squares.sum::<f64>() / count).sqrt();
     let label = |score: &f64| {
-        let chance = elementary::sigmoid(4.0 * (score - middle) / deviation);
-        if random::unit(random) < chance {
+        let probability = elementary::sigmoid(4.0 * (score - middle) / deviation);
+        if random::unit(rng) < probability {
             1.0
         } else {
             -1.0
@@ -230,22 +231,24 @@ fn labels(features: &Csr, random: &mut ChaCha8Rng) -> Vec<f64> {
     scores.iter().map(label).collect()
 }
 
-/// Knuth's product of uniform numbers; for means up to some hundreds.
-fn poisson(mean: f64, random: &mut ChaCha8Rng) -> u32 {
+/// Draws a Poisson number by Knuth's algorithm, which suits means up to a few hundred.
+fn poisson(mean: f64, rng: &mut ChaCha8Rng) -> u32 {
     let limit = libm::exp(-mean);
-    let mut product = random::unit(random);
+    let mut product = random::unit(rng);
     let mut count = 0;
     while product > limit {
-        product *= random::unit(random);
+        product *= random::unit(rng);
         count += 1;
     }
     count
 }
 
-/// The training rows of a news corpus with their labels. The table has triples: each row is
-/// (document, term, count, class), documents and terms numbered from 0. Weights (1 + ln tf)(ln((1 +
-/// m)/(1 + df)) + 1) over all documents, unit rows; classes 0 and 4 (business and technology) are
-/// +1. Every fifth document is left out, for testing.
+/// Returns the training rows and labels of a news corpus.
+///
+/// Each row of the dataset is (document, term, count, class), with documents and terms numbered
+/// from 0. The weights are (1 + ln tf)(ln((1 + m)/(1 + df)) + 1) over all documents, and rows are
+/// scaled to unit length. Classes 0 and 4 (business and technology) are +1. Every fifth document is
+/// held out for testing.
 pub fn news(dataset: &Dataset) -> (Csr, Vec<f64>) {
     weighted(dataset, true)
 }
@@ -271,16 +274,16 @@ fn weighted(dataset: &Dataset, holds_out: bool) -> (Csr, Vec<f64>) {
     let columns = frequency.keys().last().map_or(0, |term| *term as usize + 1);
     let count = documents.len() as f64;
     let (mut features, mut labels) = (Csr::new(columns), Vec::new());
-    for (place, (mut terms, class)) in documents.into_values().enumerate() {
-        if holds_out && place % 5 == 4 {
+    for (position, (mut terms, class)) in documents.into_values().enumerate() {
+        if holds_out && position % 5 == 4 {
             continue;
         }
         terms.sort_by_key(|(term, _)| *term);
         for (term, weight) in &mut terms {
-            let rarity = libm::log((1.0 + count) / (1.0 + frequency[term])) + 1.0;
-            *weight = (1.0 + libm::log(*weight)) * rarity;
+            let idf = libm::log((1.0 + count) / (1.0 + frequency[term])) + 1.0;
+            *weight = (1.0 + libm::log(*weight)) * idf;
         }
-        // A term that stands twice in a document leaves the document out.
+        // Skip a document that lists a term twice.
         if features.push(&terms).is_ok() {
             let is_positive = !(0.5..=3.5).contains(&class);
             labels.push(if is_positive { 1.0 } else { -1.0 });

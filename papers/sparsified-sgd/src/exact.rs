@@ -1,4 +1,5 @@
-//! Exact gradients: how large a step may be, and a function on which selection alone diverges.
+//! Experiments with exact gradients: the largest stable step size, and a problem on which top-k
+//! without error feedback diverges.
 
 use harness_cell::ranges::{BoundedInt, Positive};
 use harness_cell::{CellContext, CellError, CellResult, Experiment, Outcome};
@@ -10,9 +11,9 @@ use crate::cluster::{Clipped, Cluster, Gradients, Streams, scale};
 use crate::compressors::Method;
 
 /// f(x) = ½ Σ sᵢ xᵢ².
-struct Bowl(Vec<f64>);
+struct Quadratic(Vec<f64>);
 
-impl Gradients for Bowl {
+impl Gradients for Quadratic {
     fn add_gradient(&mut self, at: &[f64], _rows: &[u32], factor: f64, out: &mut [f64]) {
         for ((out, x), curvature) in out.iter_mut().zip(at).zip(&self.0) {
             *out += factor * curvature * x;
@@ -20,48 +21,50 @@ impl Gradients for Bowl {
     }
 }
 
-/// What step sizes and how many steps a density allows on a quadratic, at a single node.
+/// Measures the stable step sizes and the iteration count for one density, on a quadratic with a
+/// single node.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Exact {
     dimension: BoundedInt<2, 10_000>,
-    /// n/K; at least one entry is sent.
+    /// The ratio n/K. At least one entry is sent.
     sparsity: BoundedInt<1, 10_000>,
     method: Method,
-    /// α n/K at which it should converge.
+    /// A value of α n/K at which the method should converge.
     reaching: Positive,
-    /// α n/K at which it should not.
+    /// A value of α n/K at which the method should diverge.
     growing: Positive,
-    /// The longest gradient, over ‖x₀‖, in the run that is clipped.
+    /// The clipping threshold of the clipped run, relative to ‖x₀‖.
     clipping: Positive,
 }
 
 impl Exact {
-    /// Steps to ‖v‖ ≤ 1e-3‖x₀‖, and the largest ‖v‖/‖x₀‖ in the second half of `most` steps: infinite
-    /// if it never gets there, and once it exceeds 1e4. Clipped runs do not end early.
-    fn go(
+    /// Returns the steps until ‖v‖ ≤ 1e-3‖x₀‖ (infinite if never), and the largest ‖v‖/‖x₀‖ in the
+    /// second half of `max_steps` steps (infinite once it exceeds 1e4). Clipped runs do not stop at
+    /// convergence.
+    fn descend(
         &self,
         step_size: f64,
         clipping: f64,
-        most: f64,
+        max_steps: f64,
         cell: &CellContext<'_>,
     ) -> Result<(f64, f64), CellError> {
         cell.check_stop()?;
-        let mut draws = cell.stream("start")?;
-        let curvatures = (0..*self.dimension).map(|_| random::uniform(&mut draws, 0.3, 1.0));
+        let mut rng = cell.stream("start")?;
+        let curvatures = (0..*self.dimension).map(|_| random::uniform(&mut rng, 0.3, 1.0));
         let mut curvatures: Vec<f64> = curvatures.collect();
         let largest = curvatures.iter().copied().fold(0.0, f64::max);
         scale(1.0 / largest, &mut curvatures);
-        let normals = (0..*self.dimension).map(|_| random::standard_normal(&mut draws));
+        let normals = (0..*self.dimension).map(|_| random::standard_normal(&mut rng));
         let start: Vec<f64> = normals.collect();
         let first = norm(&start);
-        let mut model = Clipped::new(Bowl(curvatures), clipping * first);
+        let mut model = Clipped::new(Quadratic(curvatures), clipping * first);
         let kept = (self.dimension.size() / self.sparsity.size()).max(1);
         let streams: Streams<'_> = &|label, name| cell.substream(label, name);
         let mut cluster = Cluster::new(start, &[Vec::new()], self.method, kept, streams)?;
         cluster.batch = 0;
         let mut late = 0.0_f64;
-        while (cluster.steps as f64) < most {
+        while (cluster.steps as f64) < max_steps {
             cluster.step(&mut model, step_size);
             let ratio = norm(&cluster.parameters) / first;
             if ratio <= 1e-3 && clipping.is_infinite() {
@@ -70,7 +73,7 @@ impl Exact {
             if ratio >= 1e4 || ratio.is_nan() {
                 return Ok((f64::INFINITY, f64::INFINITY));
             }
-            if cluster.steps as f64 > 0.5 * most {
+            if cluster.steps as f64 > 0.5 * max_steps {
                 late = late.max(ratio);
             }
         }
@@ -81,21 +84,23 @@ impl Exact {
 impl Experiment for Exact {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let sparsity = *self.sparsity as f64;
-        let most = 400.0 * sparsity;
-        let free = |step_size, most| self.go(step_size, f64::INFINITY, most, cell);
-        let (reached, _) = free(*self.reaching / sparsity, most)?;
-        // Close to the limit growth takes longer than convergence.
-        let (_, grown) = free(*self.growing / sparsity, 10.0 * most)?;
-        let (_, clipped) = self.go(*self.growing / sparsity, *self.clipping, most, cell)?;
+        let max_steps = 400.0 * sparsity;
+        let unclipped =
+            |step_size, max_steps| self.descend(step_size, f64::INFINITY, max_steps, cell);
+        let (reached, _) = unclipped(*self.reaching / sparsity, max_steps)?;
+        // Near the stability limit, divergence takes longer to show than convergence.
+        let (_, grown) = unclipped(*self.growing / sparsity, 10.0 * max_steps)?;
+        let (_, clipped) =
+            self.descend(*self.growing / sparsity, *self.clipping, max_steps, cell)?;
         let mut limit = 0.5 / sparsity;
-        while free(limit, most)?.0.is_finite() {
+        while unclipped(limit, max_steps)?.0.is_finite() {
             limit *= libm::pow(2.0, 0.25);
         }
-        // The smallest step size first: what it takes bounds the runs with the others.
-        let mut fewest = most;
+        // Try the smallest step size first; the best count so far caps the later runs.
+        let mut fewest = max_steps;
         for half_power in (-1..=14).rev() {
             let step_size = libm::pow(2.0, -0.5 * f64::from(half_power));
-            fewest = fewest.min(free(step_size, fewest)?.0);
+            fewest = fewest.min(unclipped(step_size, fewest)?.0);
         }
         cell.scalars(&[
             ("reached", f64::from(u8::from(reached.is_finite()))),
@@ -108,26 +113,26 @@ impl Experiment for Exact {
     }
 }
 
-/// Three functions of three variables, fₚ(x) = ⟨aₚ, x⟩² + ¼‖x‖² with a₁ = (−3, 2, 2) and its
-/// rotations; row p is fₚ (Beznosikov et al. 2020, Example 1).
+/// Example 1 of Beznosikov et al. (2020): fₚ(x) = ⟨aₚ, x⟩² + ¼‖x‖² for a₁ = (−3, 2, 2) and its two
+/// cyclic shifts. Row p is fₚ.
 #[derive(Clone, Copy, Debug)]
 pub struct Counterexample;
 
 impl Gradients for Counterexample {
     fn add_gradient(&mut self, at: &[f64], rows: &[u32], factor: f64, out: &mut [f64]) {
-        let share = factor / rows.len() as f64;
+        let weight = factor / rows.len() as f64;
         for row in rows {
             let mut direction = [2.0; 3];
             direction[*row as usize] = -3.0;
             let inner: f64 = direction.iter().zip(at).map(|(a, x)| a * x).sum();
             for ((out, a), x) in out.iter_mut().zip(direction).zip(at) {
-                *out += share * (2.0 * inner * a + 0.5 * x);
+                *out += weight * (2.0 * inner * a + 0.5 * x);
             }
         }
     }
 }
 
-/// Top-1 on three functions from (1, 1, 1).
+/// Runs top-1 on the [`Counterexample`] from (1, 1, 1).
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Divergence {
@@ -141,7 +146,7 @@ impl Experiment for Divergence {
         let parts = [vec![0], vec![1], vec![2]];
         let mut cluster = Cluster::new(vec![1.0; 3], &parts, self.method, 1, streams)?;
         cluster.batch = 0;
-        // Every entry without error correction.
+        // The closed form of every coordinate without error feedback.
         let exact = |step| libm::pow(1.0 + 11.0 * *self.step_size / 6.0, step as f64);
         let mut deviation = 0.0_f64;
         cell.run_steps(

@@ -1,39 +1,41 @@
-//! What the cluster asks of an objective.
+//! The interface between the cluster and an objective.
 
 use harness_numerics::kernels;
 
-/// Gradients of an objective that is a mean over rows, with a regulariser.
+/// The gradients of an objective that is a mean over rows plus a regulariser r.
 pub trait Gradients {
-    /// out ← out + factor · ((1/|rows|) Σᵢ ∇fᵢ(at) + ∇r(at)). Rows may repeat.
+    /// Adds `factor` · ((1/|rows|) Σᵢ ∇fᵢ(at) + ∇r(at)) to `out`. Rows may repeat.
     fn add_gradient(&mut self, at: &[f64], rows: &[u32], factor: f64, out: &mut [f64]);
 
-    /// The same at the point of the call just before: what depends on the point alone is known.
+    /// Like [`Gradients::add_gradient`] at the same point as the previous call, so that work that
+    /// depends only on the point can be reused.
     fn add_another(&mut self, at: &[f64], rows: &[u32], factor: f64, out: &mut [f64]) {
         self.add_gradient(at, rows, factor, out);
     }
 
-    /// out ← out + factor · ∇r(at), if [`Gradients::add_gradient`] leaves r out. All nodes know r,
-    /// and compute its gradient by turns.
+    /// Adds `factor` · ∇r(at) to `out`, if [`Gradients::add_gradient`] omits r. All nodes know r
+    /// and take turns to compute its gradient.
     fn add_regulariser(&mut self, _at: &[f64], _factor: f64, _out: &mut [f64]) {}
 
-    /// Whether the mean over batches of equal size is the gradient over all their rows.
+    /// Returns whether the mean gradient of equally sized batches equals the gradient of their
+    /// union.
     fn averages(&self) -> bool {
         true
     }
 }
 
-/// Gradients of at most some length: longer ones are shortened.
+/// An objective whose gradients are clipped by norm.
 #[derive(Clone, Debug)]
 pub struct Clipped<M> {
-    /// What is clipped.
+    /// The underlying objective.
     pub model: M,
-    /// The length; infinite for none.
+    /// The maximum norm; infinity disables clipping.
     pub limit: f64,
     gradient: Vec<f64>,
 }
 
 impl<M> Clipped<M> {
-    /// Gradients of `model`, at most `limit` long.
+    /// Clips the gradients of `model` to the norm `limit`.
     pub const fn new(model: M, limit: f64) -> Self {
         Self {
             model,
@@ -51,8 +53,8 @@ impl<M: Gradients> Gradients for Clipped<M> {
         self.gradient.clear();
         self.gradient.resize(at.len(), 0.0);
         self.model.add_gradient(at, rows, 1.0, &mut self.gradient);
-        let kept = (self.limit / kernels::norm(&self.gradient)).min(1.0);
-        kernels::axpy(factor * kept, &self.gradient, out);
+        let shrink = (self.limit / kernels::norm(&self.gradient)).min(1.0);
+        kernels::axpy(factor * shrink, &self.gradient, out);
     }
 
     fn add_another(&mut self, at: &[f64], rows: &[u32], factor: f64, out: &mut [f64]) {

@@ -17,24 +17,24 @@ pub struct SparseLogistic {
 }
 
 impl SparseLogistic {
-    /// 1/m, also the weight of the regulariser.
-    fn share(&self) -> f64 {
+    /// Returns 1/m, which is also the regularisation weight.
+    fn row_weight(&self) -> f64 {
         1.0 / self.labels.len() as f64
     }
 
-    /// y aᵀx for every row.
+    /// Returns the margin y aᵀx of every row.
     fn margins(&self, at: &[f64]) -> Vec<f64> {
         let rows = self.labels.iter().enumerate();
         rows.map(|(row, label)| label * self.features.dot(row, at))
             .collect()
     }
 
-    /// f(at).
+    /// Returns f(at).
     pub fn value(&self, at: &[f64]) -> f64 {
         let mut losses = self.margins(at);
         scale(-1.0, &mut losses);
         elementary::softplus_in_place(&mut losses);
-        self.share() * (losses.iter().sum::<f64>() + 0.5 * squared_norm(at))
+        self.row_weight() * (losses.iter().sum::<f64>() + 0.5 * squared_norm(at))
     }
 
     /// Returns ‖∇f(at)‖.
@@ -44,24 +44,24 @@ impl SparseLogistic {
             let factor = -self.labels[row] * elementary::sigmoid(-margin);
             self.features.add_row(row, factor, &mut sum);
         }
-        self.share() * norm(&sum)
+        self.row_weight() * norm(&sum)
     }
 
-    /// Where f is least, by Newton's method with conjugate gradients, until ‖∇f‖ ≤ 1e-8 (so that f is
-    /// exact to m/2 · 1e-16) or rounding stops all progress.
+    /// Returns the minimiser, computed by Newton-CG. Stops when ‖∇f‖ ≤ 1e-8, so that f is accurate
+    /// to m/2 · 1e-16, or when rounding prevents further progress.
     pub fn minimiser(&self) -> Vec<f64> {
-        let share = self.share();
+        let row_weight = self.row_weight();
         let mut point = vec![0.0; self.features.columns];
         let mut value = self.value(&point);
         for _ in 0..60 {
             let mut gradient = point.clone();
-            scale(share, &mut gradient);
+            scale(row_weight, &mut gradient);
             let mut curvature = Vec::new();
             for (row, margin) in self.margins(&point).into_iter().enumerate() {
-                let wrong = elementary::sigmoid(-margin);
-                let factor = -share * self.labels[row] * wrong;
+                let error_probability = elementary::sigmoid(-margin);
+                let factor = -row_weight * self.labels[row] * error_probability;
                 self.features.add_row(row, factor, &mut gradient);
-                curvature.push(share * wrong * (1.0 - wrong));
+                curvature.push(row_weight * error_probability * (1.0 - error_probability));
             }
             let length = norm(&gradient);
             if length <= 1e-8 {
@@ -69,13 +69,13 @@ impl SparseLogistic {
             }
             let operator = |direction: &[f64], out: &mut [f64]| {
                 out.fill(0.0);
-                axpy(share, direction, out);
+                axpy(row_weight, direction, out);
                 for (row, weight) in curvature.iter().enumerate() {
                     let product = self.features.dot(row, direction);
                     self.features.add_row(row, weight * product, out);
                 }
             };
-            // Superlinear convergence needs an accuracy that grows with it.
+            // Superlinear convergence needs a tolerance that shrinks faster than the gradient.
             let step = solve(operator, &gradient, length * length.sqrt().min(0.1));
             let mut damping = 1.0;
             loop {
@@ -98,16 +98,16 @@ impl SparseLogistic {
 
 impl Gradients for &SparseLogistic {
     fn add_gradient(&mut self, at: &[f64], rows: &[u32], factor: f64, out: &mut [f64]) {
-        let share = factor / rows.len() as f64;
+        let row_weight = factor / rows.len() as f64;
         for row in rows {
             let row = *row as usize;
             let label = self.labels[row];
-            let slope = -label * elementary::sigmoid(-label * self.features.dot(row, at));
-            self.features.add_row(row, share * slope, out);
+            let derivative = -label * elementary::sigmoid(-label * self.features.dot(row, at));
+            self.features.add_row(row, row_weight * derivative, out);
         }
     }
 
     fn add_regulariser(&mut self, at: &[f64], factor: f64, out: &mut [f64]) {
-        axpy(factor * self.share(), at, out);
+        axpy(factor * self.row_weight(), at, out);
     }
 }

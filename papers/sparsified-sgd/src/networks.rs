@@ -12,16 +12,16 @@ use crate::cluster::{Clipped, Cluster, Streams, dealt};
 use crate::compressors::{Method, Percent, TopK, kept};
 use crate::watch::{Watch, Watched};
 
-/// Step sizes by name.
+/// The step-size schedule.
 #[derive(Clone, Copy, Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum Schedule {
     Constant,
-    /// a(1 + cos(πt/T)) + 0.003.
+    /// α = a(1 + cos(πt/T)) + 0.003.
     Cosine,
 }
 
-/// Data by name.
+/// The image dataset.
 #[derive(Clone, Copy, Debug, Default, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum Images {
@@ -32,8 +32,8 @@ enum Images {
 }
 
 impl Images {
-    /// The data set, its largest entry, and B.
-    const fn facts(self) -> (&'static str, f64, usize) {
+    /// Returns the dataset's name, its largest pixel value and the batch size B per node.
+    const fn properties(self) -> (&'static str, f64, usize) {
         match self {
             Self::Digits => ("digits", 16.0, 8),
             Self::Mnist => ("mnist-10k", 1.0, 16),
@@ -41,66 +41,67 @@ impl Images {
     }
 }
 
-/// What practitioners do besides.
+/// A training heuristic that is common in practice.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum Heuristic {
     Plain,
-    /// Every node's gradient is at most ½ long.
+    /// Clips each node's gradient to norm ½.
     Clipping,
-    /// The density falls over four epochs.
+    /// Lowers the density gradually over the first four epochs.
     DensityWarmUp,
 }
 
 type Hidden = BoundedInt<1, 10_000>;
 type Epochs = BoundedInt<1, 1_000_000>;
 
-/// A network is trained.
+/// Trains a network and records its loss, accuracy and communication.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Training {
-    /// Without this axis the digits.
+    /// The dataset; the digits by default.
     images: Option<Images>,
     hidden: Hidden,
     epochs: Epochs,
     method: Method,
-    /// Without this axis everything.
+    /// The percentage of entries that are sent; 100 by default.
     percent: Option<Percent>,
     schedule: Schedule,
-    /// α, or a.
+    /// The constant step size α, or the cosine amplitude a.
     step_size: Positive,
-    /// All step sizes are so many times longer.
+    /// A factor on all step sizes.
     step_factor: Option<Positive>,
-    /// Batches are so many times larger, steps fewer and up to four times longer.
+    /// A factor on the batch size. It divides the number of steps, and multiplies the step size by
+    /// up to 4.
     larger: Option<BoundedInt<1, 64>>,
-    /// How much of the velocity is kept.
+    /// The momentum coefficient.
     momentum: Option<OpenFraction>,
     heuristic: Option<Heuristic>,
 }
 
-/// P.
+/// The number of nodes P.
 const NODES: usize = 8;
 
-/// A network about to be trained.
+/// The state of a training run.
 struct Run {
     model: Clipped<NetworkModel<f32>>,
     testing: NetworkModel<f32>,
     cluster: Cluster,
     kept: usize,
     step_sizes: StepSizes,
-    /// ⌊m/(P B)⌋, before batches are made larger.
+    /// ⌊m/(P B)⌋ for the base batch size.
     steps_per_epoch: u64,
     larger: u64,
 }
 
 impl Training {
     fn images(&self) -> (&'static str, f64, usize) {
-        self.images.unwrap_or_default().facts()
+        self.images.unwrap_or_default().properties()
     }
 
     fn start(&self, data: &Dataset, streams: Streams<'_>) -> Result<Run, CellError> {
-        let (_, most, batch) = self.images();
-        let images = Labelled::of(data, most);
+        let (_, max_pixel, batch) = self.images();
+        let images = Labelled::of(data, max_pixel);
         let (training, testing) = every_nth(images.rows(), 5);
         let model = NetworkModel::<f32>::new(&images.select(&training), self.hidden.size());
         let start = model.network.normal(2.0, &mut streams("start", "")?);
@@ -117,13 +118,13 @@ impl Training {
                 node.compressor = Box::new(TopK::warming_up(kept, steps_per_epoch));
             }
         }
-        let longer = larger.min(4) as f64 * self.step_factor.map_or(1.0, |factor| *factor);
-        let step_size = longer * *self.step_size;
+        let step_scale = larger.min(4) as f64 * self.step_factor.map_or(1.0, |factor| *factor);
+        let step_size = step_scale * *self.step_size;
         let step_sizes = match self.schedule {
             Schedule::Constant => StepSizes::Constant(step_size),
             Schedule::Cosine => StepSizes::Cosine {
                 amplitude: step_size,
-                floor: 0.003 * longer,
+                floor: 0.003 * step_scale,
                 steps: (*self.epochs * steps_per_epoch / larger) as f64,
             },
         };
@@ -139,17 +140,17 @@ impl Training {
         })
     }
 
-    /// Trains and records, and counts bits until the loss is at most `target`.
+    /// Trains, records the metrics, and counts the bits needed to reach the loss `target`.
     fn train(&self, target: f64, cell: &CellContext<'_>) -> CellResult {
         let streams: Streams<'_> = &|label, name| cell.substream(label, name);
         let mut run = self.start(cell.dataset(self.images().0)?, streams)?;
         let mut crossing = Crossing::new(target);
         for &epoch in cell.checkpoints() {
-            run.until(epoch, || cell.check_stop())?;
+            run.train_until(epoch, || cell.check_stop())?;
             let parameters = &run.cluster.parameters;
             let (loss, _) = run.model.model.measure(parameters);
             let (_, accuracy) = run.testing.measure(parameters);
-            crossing.follow(loss, &run.cluster);
+            crossing.update(loss, &run.cluster);
             let up = 1e-6 * run.cluster.bits_up();
             let values = [("loss", loss), ("accuracy", accuracy), ("megabits", up)];
             cell.at(epoch, &values)?;
@@ -158,12 +159,12 @@ impl Training {
     }
 }
 
-/// What had been sent, and sent and received, when the loss first came down to a target. Between
-/// two records the logarithm of the loss counts as linear in the bits.
+/// The megabits sent, and sent plus received, when the loss first reaches a target. Between two
+/// checkpoints, the logarithm of the loss is interpolated linearly in the bits.
 struct Crossing {
     target: f64,
-    before: (f64, [f64; 2]),
-    /// Infinite until then.
+    previous: (f64, [f64; 2]),
+    /// Infinite until the target is reached.
     bits: [f64; 2],
 }
 
@@ -171,22 +172,22 @@ impl Crossing {
     const fn new(target: f64) -> Self {
         Self {
             target,
-            before: (f64::NAN, [0.0; 2]),
+            previous: (f64::NAN, [0.0; 2]),
             bits: [f64::INFINITY; 2],
         }
     }
 
-    fn follow(&mut self, loss: f64, cluster: &Cluster) {
+    fn update(&mut self, loss: f64, cluster: &Cluster) {
         let up = 1e-6 * cluster.bits_up();
         let bits = [up, up + 1e-6 * cluster.bits_down as f64];
         if loss <= self.target && self.bits[0].is_infinite() {
-            let (last, sent) = self.before;
-            let way = elementary::ln(last / self.target) / elementary::ln(last / loss);
-            // The first record has none before it.
-            let way = if way.is_nan() { 1.0 } else { way };
-            self.bits = [0, 1].map(|side| sent[side] + way * (bits[side] - sent[side]));
+            let (last, sent) = self.previous;
+            let fraction = elementary::ln(last / self.target) / elementary::ln(last / loss);
+            // The first checkpoint has no predecessor to interpolate from.
+            let fraction = if fraction.is_nan() { 1.0 } else { fraction };
+            self.bits = [0, 1].map(|side| sent[side] + fraction * (bits[side] - sent[side]));
         }
-        self.before = (loss, bits);
+        self.previous = (loss, bits);
     }
 
     fn record(&self, cluster: &Cluster, cell: &CellContext<'_>) -> CellResult {
@@ -200,8 +201,8 @@ impl Crossing {
 }
 
 impl Run {
-    /// Trains to the end of an epoch.
-    fn until(
+    /// Trains until the end of the given epoch.
+    fn train_until(
         &mut self,
         epoch: u64,
         check: impl Fn() -> Result<(), CellError>,
@@ -225,7 +226,7 @@ impl Experiment for Training {
     }
 }
 
-/// The same, with the bits sent until the loss is twice that of dense SGD at its end.
+/// Like [`Training`], and also counts the bits needed to reach twice the final loss of dense SGD.
 #[derive(Debug, Deserialize)]
 #[serde(transparent)]
 pub(crate) struct Race(Training);
@@ -240,8 +241,8 @@ impl Experiment for Race {
     }
 }
 
-/// The bits alone: the loss is looked at after every tenth of the epochs, and the run ends once it
-/// is low enough.
+/// Measures only the bits. The loss is evaluated after every tenth of the epochs, and the run stops
+/// once it reaches the target.
 #[derive(Debug, Deserialize)]
 #[serde(transparent)]
 pub(crate) struct Arrival(Training);
@@ -256,9 +257,9 @@ impl Experiment for Arrival {
         let mut run = self.0.start(cell.dataset(self.0.images().0)?, streams)?;
         let mut crossing = Crossing::new(2.0 * *cell.shared::<DenseLoss>()?);
         for tenths in 0..=10 {
-            run.until((tenths * *self.0.epochs).div_ceil(10), || cell.check_stop())?;
+            run.train_until((tenths * *self.0.epochs).div_ceil(10), || cell.check_stop())?;
             let (loss, _) = run.model.model.measure(&run.cluster.parameters);
-            crossing.follow(loss, &run.cluster);
+            crossing.update(loss, &run.cluster);
             if tenths > 0 && crossing.bits[0].is_finite() {
                 break;
             }
@@ -267,7 +268,7 @@ impl Experiment for Arrival {
     }
 }
 
-/// The last training loss of dense SGD on the digits.
+/// The final training loss of dense SGD on the digits.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) struct DenseLoss {
@@ -298,7 +299,7 @@ impl Shared for DenseLoss {
         };
         let streams: Streams<'_> = &|label, name| setup.substream(label, name);
         let mut run = training.start(setup.dataset(training.images().0)?, streams)?;
-        run.until(*self.epochs, || Ok(()))?;
+        run.train_until(*self.epochs, || Ok(()))?;
         Ok(run.model.model.measure(&run.cluster.parameters).0)
     }
 
@@ -307,7 +308,7 @@ impl Shared for DenseLoss {
     }
 }
 
-/// What is withheld while a network is trained.
+/// Measures the residuals while a network is trained.
 #[derive(Debug, Deserialize)]
 #[serde(transparent)]
 pub(crate) struct Withheld(Training);
@@ -318,7 +319,7 @@ impl Experiment for Withheld {
     }
 
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        /// Every so many steps are watched.
+        /// The number of steps between measurements.
         const EVERY: u64 = 4;
         let streams: Streams<'_> = &|label, name| cell.substream(label, name);
         let mut run = self.0.start(cell.dataset(self.0.images().0)?, streams)?;

@@ -1,4 +1,5 @@
-//! Logistic regression with a regulariser that is not convex, and its squared gradient along runs.
+//! Logistic regression with a non-convex regulariser, and its squared gradient norm during
+//! training.
 
 use harness_cell::ranges::BoundedInt;
 use harness_cell::{CellContext, CellError, CellResult, Dataset, Experiment, Outcome};
@@ -14,32 +15,33 @@ use crate::cluster::{Cluster, Gradients, Streams, dealt, scale};
 use crate::compressors::{Method, kept};
 use crate::watch::Watch;
 
-/// μ.
+/// The regularisation weight μ.
 const WEIGHT: f64 = 0.01;
 
 /// f(x) = (1/m) Σ ln(1 + e^(−y aᵀx)) + μ Σⱼ xⱼ²/(1 + xⱼ²) with rows of unit length.
 #[derive(Clone, Debug)]
 pub struct Nonconvex {
     dimension: usize,
-    /// The rows y a, one after another.
+    /// The rows y a, row-major.
     matrix: Vec<f64>,
     products: Vec<f64>,
-    /// The slopes of x²/(1 + x²) at the last point.
-    slopes: Vec<f64>,
+    /// The gradient of Σⱼ xⱼ²/(1 + xⱼ²) at the most recent point.
+    penalty_gradient: Vec<f64>,
 }
 
 impl Nonconvex {
-    /// From rows times their labels.
+    /// Creates the objective from rows that are already multiplied by their labels.
     pub fn new(matrix: Vec<f64>, dimension: usize) -> Self {
         Self {
             products: vec![0.0; matrix.len() / dimension],
-            slopes: vec![0.0; dimension],
+            penalty_gradient: vec![0.0; dimension],
             matrix,
             dimension,
         }
     }
 
-    /// The breast-cancer data: columns standardised, then unit rows; benign is +1.
+    /// Creates the objective for the breast-cancer data, with standardised columns and then unit
+    /// rows. Benign is +1.
     pub fn cancer(dataset: &Dataset) -> Self {
         let view = View {
             bias: false,
@@ -51,67 +53,68 @@ impl Nonconvex {
         Self::new(classes.absorbed(), width)
     }
 
-    /// m = 8n normal rows of unit length for a random n, y = +1 with probability σ(4aᵀw), w normal.
-    pub fn drawn([smallest, largest]: [u32; 2], draws: &mut ChaCha8Rng) -> Self {
-        let dimension = (smallest + random::below(draws, largest - smallest + 1)) as usize;
+    /// Draws a dimension n and m = 8n Gaussian rows of unit length. A label is +1 with probability
+    /// σ(4aᵀw), for a Gaussian w.
+    pub fn drawn([smallest, largest]: [u32; 2], rng: &mut ChaCha8Rng) -> Self {
+        let dimension = (smallest + random::below(rng, largest - smallest + 1)) as usize;
         let mut normals =
-            |count| -> Vec<f64> { (0..count).map(|_| random::standard_normal(draws)).collect() };
+            |count| -> Vec<f64> { (0..count).map(|_| random::standard_normal(rng)).collect() };
         let model = normals(dimension);
         let mut matrix = normals(8 * dimension * dimension);
         unit_rows(&mut matrix, dimension);
         for row in matrix.chunks_exact_mut(dimension) {
-            let chance = elementary::sigmoid(4.0 * dot(row, &model));
-            if random::unit(draws) >= chance {
+            let probability = elementary::sigmoid(4.0 * dot(row, &model));
+            if random::unit(rng) >= probability {
                 scale(-1.0, row);
             }
         }
         Self::new(matrix, dimension)
     }
 
-    /// m.
+    /// Returns the number of rows m.
     pub const fn rows(&self) -> usize {
         self.products.len()
     }
 
-    /// ‖∇f(at)‖².
+    /// Writes ∇f(at) to `gradient` and returns its squared norm.
     pub fn squared_gradient(&mut self, at: &[f64], gradient: &mut Vec<f64>) -> f64 {
         gradient.resize(self.dimension, 0.0);
         kernels::matrix_vector(&self.matrix, at, &mut self.products);
         scale(-1.0, &mut self.products);
         elementary::sigmoid_in_place(&mut self.products);
         kernels::transposed_vector(&self.matrix, &self.products, gradient);
-        let share = -1.0 / self.rows() as f64;
-        scale(share, gradient);
-        self.set_slopes(at);
-        axpy(WEIGHT, &self.slopes, gradient);
+        let weight = -1.0 / self.rows() as f64;
+        scale(weight, gradient);
+        self.update_penalty_gradient(at);
+        axpy(WEIGHT, &self.penalty_gradient, gradient);
         squared_norm(gradient)
     }
 
-    fn set_slopes(&mut self, at: &[f64]) {
-        for (slope, x) in self.slopes.iter_mut().zip(at) {
+    fn update_penalty_gradient(&mut self, at: &[f64]) {
+        for (derivative, x) in self.penalty_gradient.iter_mut().zip(at) {
             let denominator = 1.0 + x * x;
-            *slope = 2.0 * x / (denominator * denominator);
+            *derivative = 2.0 * x / (denominator * denominator);
         }
     }
 }
 
 impl Gradients for Nonconvex {
     fn add_gradient(&mut self, at: &[f64], rows: &[u32], factor: f64, out: &mut [f64]) {
-        self.set_slopes(at);
+        self.update_penalty_gradient(at);
         self.add_another(at, rows, factor, out);
     }
 
     fn add_another(&mut self, at: &[f64], rows: &[u32], factor: f64, out: &mut [f64]) {
-        let share = factor / rows.len() as f64;
+        let weight = factor / rows.len() as f64;
         vectorised_call(
             #[inline(always)]
             || {
-                axpy(factor * WEIGHT, &self.slopes, out);
+                axpy(factor * WEIGHT, &self.penalty_gradient, out);
                 for row in rows {
                     let start = *row as usize * self.dimension;
                     let row = &self.matrix[start..start + self.dimension];
-                    let slope = -elementary::sigmoid(-dot(row, at));
-                    axpy(share * slope, row, out);
+                    let derivative = -elementary::sigmoid(-dot(row, at));
+                    axpy(weight * derivative, row, out);
                 }
             },
         );
@@ -135,19 +138,19 @@ impl Data {
 }
 
 const CANCER: &str = "breast-cancer";
-/// P.
+/// The number of nodes P.
 const NODES: usize = 8;
 
 #[derive(Clone, Copy, Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum Steps {
-    /// 8/√(1 + t/10).
+    /// α = 8/√(1 + t/10).
     Diminishing,
-    /// 8.
+    /// α = 8.
     Constant,
 }
 
-/// ‖∇f(v)‖² along a run.
+/// Measures ‖∇f(v)‖² during a run.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Stationary {
@@ -162,7 +165,7 @@ impl Experiment for Stationary {
     }
 
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        /// The gradient is looked at every so many steps.
+        /// The number of steps between evaluations of the full gradient.
         const EVERY: u64 = 8;
         let mut model = match self.data {
             Data::Cancer => Nonconvex::cancer(cell.dataset(CANCER)?),
@@ -195,8 +198,9 @@ impl Experiment for Stationary {
     }
 }
 
-/// The mean of ‖∇f(vₜ)‖² over T steps of size α = 1/√T from 0 on the breast-cancer data, and its
-/// derived bound `2 ln 2/(αT) + αLM² + (αLMC′)²` with C′ = (γ + ξ)/(1 − γ) and the run's largest ξ.
+/// Compares the mean of ‖∇f(vₜ)‖² with its derived bound `2 ln 2/(αT) + αLM² + (αLMC′)²`, where C′
+/// = (γ + ξ)/(1 − γ) and ξ is the largest of the run. The run takes T steps of size α = 1/√T from 0
+/// on the breast-cancer data.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Bounded {

@@ -1,7 +1,8 @@
-//! The scheme of the authors' preliminary public code, whose memory is too weak to correct errors.
+//! The scheme of the authors' preliminary public code, whose error feedback is too weak.
 //!
-//! f(y) = ½‖Ay − b‖² over P blocks of rows with exact local gradients g^p. Every node sends
-//! a^p = Q(δ ε^p + g^p), then ε^p ← ε^p + g^p − β a^p and y ← y − β Σₚ a^p, with δ = β.
+//! The objective is f(y) = ½‖Ay − b‖², split into P blocks of rows with exact local gradients g^p.
+//! Each node sends a^p = Q(δ ε^p + g^p). Then ε^p ← ε^p + g^p − β a^p and y ← y − β Σₚ a^p, with δ
+//! = β.
 
 use harness_cell::ranges::Positive;
 use harness_cell::{CellContext, CellError, CellResult, Experiment, Outcome, Setup, Shared};
@@ -15,51 +16,53 @@ use serde::Deserialize;
 use crate::regression::solve;
 use crate::selection::Selector;
 
-/// P.
+/// The number of nodes P.
 const NODES: usize = 8;
-/// n.
+/// The dimension n.
 const DIMENSION: usize = 100;
-/// m.
+/// The number of rows m.
 const ROWS: usize = 1000;
-/// K.
+/// The number of entries K that a node sends.
 const KEPT: usize = 25;
 
-/// The value of an axis `arm`.
+/// The value of the axis `arm`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Arm {
-    /// The weak memory, everything sent.
+    /// Weak error feedback without compression.
     WeakDense,
-    /// The weak memory, one of the n/K blocks of neighbouring coordinates, drawn by every node.
+    /// Weak error feedback; each node sends a random one of the n/K blocks of adjacent coordinates.
     WeakBlock,
-    /// The weak memory, `TopK`.
+    /// Weak error feedback with top-k.
     WeakTopk,
-    /// `TopK` with error correction as published.
+    /// Top-k with error feedback, as published.
     Published,
 }
 
-/// f by Gram matrices.
+/// The objective f, represented by Gram matrices.
 #[derive(Clone, Debug)]
 pub struct LeastSquares {
-    /// Aₚᵀ Aₚ and Aₚᵀ b of every block, for gradients: in single precision they fit into a core's cache.
+    /// Aₚᵀ Aₚ and Aₚᵀ b of each block, for gradients. In single precision they fit in a core's
+    /// cache.
     blocks: Vec<(Vec<f32>, Vec<f32>)>,
     /// Aᵀ A.
     gram: Vec<f64>,
     /// Aᵀ b.
     product: Vec<f64>,
-    /// ½‖b‖² = f(0).
+    /// The initial loss f(0) = ½‖b‖².
     pub start: f64,
-    /// min f.
+    /// The minimum loss.
     pub minimum: f64,
 }
 
 impl LeastSquares {
-    /// Rows uniform on [0, 1)ⁿ scaled to unit length, labels ±1 by coin flips.
-    pub fn drawn(random: &mut ChaCha8Rng) -> Self {
-        let entries = (0..ROWS * DIMENSION).map(|_| random::unit(random));
+    /// Draws rows uniformly from [0, 1)ⁿ, scales them to unit length, and draws labels ±1
+    /// uniformly.
+    pub fn drawn(rng: &mut ChaCha8Rng) -> Self {
+        let entries = (0..ROWS * DIMENSION).map(|_| random::unit(rng));
         let mut matrix: Vec<f64> = entries.collect();
         unit_rows(&mut matrix, DIMENSION);
-        let labels = (0..ROWS).map(|_| f64::from(2 * random::below(random, 2)) - 1.0);
+        let labels = (0..ROWS).map(|_| f64::from(2 * random::below(rng, 2)) - 1.0);
         let labels: Vec<f64> = labels.collect();
         let mut problem = Self {
             blocks: Vec::new(),
@@ -89,7 +92,7 @@ impl LeastSquares {
         problem
     }
 
-    /// f(y) = ½ yᵀAᵀAy − bᵀAy + ½‖b‖².
+    /// Returns f(y) = ½ yᵀAᵀAy − bᵀAy + ½‖b‖².
     pub fn value(&self, point: &[f64]) -> f64 {
         let mut image = vec![0.0; point.len()];
         matrix_vector(&self.gram, point, &mut image);
@@ -97,83 +100,85 @@ impl LeastSquares {
     }
 }
 
-/// Rounded to single precision.
+/// Rounds values to single precision.
 fn single(values: &[f64]) -> Vec<f32> {
     values.iter().map(|value| *value as f32).collect()
 }
 
-/// A run of one arm.
+/// The state of a run of one variant.
 pub struct Preliminary {
     arm: Arm,
-    /// β = δ.
+    /// The step size β = δ.
     step_size: f64,
-    /// y.
+    /// The iterate y.
     pub point: Vec<f64>,
-    memories: Vec<Vec<f64>>,
+    residuals: Vec<Vec<f64>>,
     rounded: Vec<f32>,
     gradient: Vec<f32>,
-    wanted: Vec<f64>,
+    corrected: Vec<f64>,
     sent: Vec<f64>,
     chosen: Vec<u32>,
     selector: Selector,
-    random: ChaCha8Rng,
+    rng: ChaCha8Rng,
 }
 
 impl Preliminary {
-    /// At y = 0 without residuals.
-    pub fn new(arm: Arm, step_size: f64, random: ChaCha8Rng) -> Self {
+    /// Starts at y = 0 with zero residuals.
+    pub fn new(arm: Arm, step_size: f64, rng: ChaCha8Rng) -> Self {
         let zero = vec![0.0; DIMENSION];
         Self {
             arm,
             step_size,
             point: zero.clone(),
-            memories: vec![zero.clone(); NODES],
+            residuals: vec![zero.clone(); NODES],
             rounded: Vec::new(),
             gradient: vec![0.0; DIMENSION],
-            wanted: zero.clone(),
+            corrected: zero.clone(),
             sent: zero,
             chosen: Vec::new(),
             selector: Selector::new(),
-            random,
+            rng,
         }
     }
 
-    /// One step of all nodes.
+    /// Takes one step on all nodes.
     pub fn step(&mut self, problem: &LeastSquares) {
         let beta = self.step_size;
         self.sent.fill(0.0);
         self.rounded.clear();
         self.rounded.extend(self.point.iter().map(|y| *y as f32));
-        for (memory, (gram, product)) in self.memories.iter_mut().zip(&problem.blocks) {
+        for (residual, (gram, product)) in self.residuals.iter_mut().zip(&problem.blocks) {
             self.gradient.fill(0.0);
             let (point, gradient) = (View::rows(&self.rounded, DIMENSION), &mut self.gradient);
             add_product(point, gram, DIMENSION, DIMENSION, gradient);
-            let slopes = gradient.iter().zip(product);
-            for (wanted, (image, product)) in self.wanted.iter_mut().zip(slopes) {
-                *wanted = f64::from(image - product);
+            let terms = gradient.iter().zip(product);
+            for (corrected, (image, product)) in self.corrected.iter_mut().zip(terms) {
+                *corrected = f64::from(image - product);
             }
-            // What is sent is a step of y in units of β, or as published the step itself.
+            // The preliminary code sends a step divided by β; the published method sends the step
+            // itself.
             let unit = if self.arm == Arm::Published {
-                axpy(beta, &self.wanted, memory);
-                self.wanted.copy_from_slice(memory);
+                axpy(beta, &self.corrected, residual);
+                self.corrected.copy_from_slice(residual);
                 1.0
             } else {
-                for (wanted, memory) in self.wanted.iter_mut().zip(&mut *memory) {
-                    let gradient = *wanted;
-                    *wanted += beta * *memory;
-                    *memory += gradient;
+                for (corrected, residual) in self.corrected.iter_mut().zip(&mut *residual) {
+                    let gradient = *corrected;
+                    *corrected += beta * *residual;
+                    *residual += gradient;
                 }
                 beta
             };
             let (kept, dimension) = (KEPT as u32, DIMENSION as u32);
             let block = match self.arm {
                 Arm::WeakTopk | Arm::Published => {
-                    self.selector.select(&self.wanted, KEPT, &mut self.chosen);
+                    self.selector
+                        .select(&self.corrected, KEPT, &mut self.chosen);
                     None
                 }
                 Arm::WeakDense => Some((0, dimension)),
                 Arm::WeakBlock => {
-                    let start = kept * random::below(&mut self.random, dimension / kept);
+                    let start = kept * random::below(&mut self.rng, dimension / kept);
                     Some((start, start + kept))
                 }
             };
@@ -182,16 +187,16 @@ impl Preliminary {
                 self.chosen.extend(start..end);
             }
             for index in &self.chosen {
-                let step = unit * self.wanted[*index as usize];
+                let step = unit * self.corrected[*index as usize];
                 self.sent[*index as usize] += step;
-                memory[*index as usize] -= step;
+                residual[*index as usize] -= step;
             }
         }
         axpy(-1.0, &self.sent, &mut self.point);
     }
 }
 
-/// The problem of the preliminary scheme.
+/// The least-squares problem of the preliminary code.
 #[derive(Debug, Deserialize)]
 pub(crate) struct Blocks {}
 
@@ -209,7 +214,7 @@ impl Shared for Blocks {
     }
 }
 
-/// f over steps for one arm.
+/// Measures the loss of one variant during a run.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct WeakMemory {
@@ -222,17 +227,17 @@ impl Experiment for WeakMemory {
         let problem = &*cell.shared::<Blocks>()?;
         let mut run = Preliminary::new(self.arm, *self.step_size, cell.stream("compressor")?);
         let range = problem.start - problem.minimum;
-        let (mut least, mut last) = (f64::INFINITY, f64::NAN);
+        let (mut lowest, mut last) = (f64::INFINITY, f64::NAN);
         cell.run_steps(
             &mut run,
             |run| run.step(problem),
             |run, _| {
                 last = problem.value(&run.point);
-                least = least.min(last);
+                lowest = lowest.min(last);
                 [("gap", (last - problem.minimum) / range)]
             },
         )?;
-        cell.scalar("rise", (last - least) / range)?;
+        cell.scalar("rise", (last - lowest) / range)?;
         if last.is_finite() {
             return Ok(Outcome::Done);
         }

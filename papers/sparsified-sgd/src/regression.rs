@@ -1,4 +1,4 @@
-//! Linear regression with dense rows of unit length, and exact numbers of it.
+//! Ridge regression with dense rows of unit length, with its exact minimiser and gradient moments.
 
 use harness_cell::user_file::remark;
 use harness_numerics::kernels::{self, Code, axpy, inlined, norm, squared_norm, vectorised};
@@ -15,21 +15,22 @@ pub struct Regression {
     matrix: Vec<f64>,
     targets: Vec<f64>,
     ridge: f64,
-    /// x*.
+    /// The minimiser x*.
     pub minimiser: Vec<f64>,
 }
 
 impl Regression {
-    /// Normal rows scaled to unit length, b = A x + noise with x and the noise normal, λ = `ridge`.
+    /// Draws Gaussian rows scaled to unit length and targets b = A x + noise, with Gaussian x and
+    /// noise. λ is `ridge`.
     pub fn drawn(
         dimension: usize,
         rows: usize,
         noise: f64,
         ridge: f64,
-        random: &mut ChaCha8Rng,
+        rng: &mut ChaCha8Rng,
     ) -> Self {
         let mut normals = |count| -> Vec<f64> {
-            let draws = (0..count).map(|_| random::standard_normal(random));
+            let draws = (0..count).map(|_| random::standard_normal(rng));
             draws.collect()
         };
         let mut matrix = normals(rows * dimension);
@@ -48,9 +49,13 @@ impl Regression {
         let mut right = vec![0.0; dimension];
         kernels::transposed_vector(&drawn.matrix, &drawn.targets, &mut right);
         scale(1.0 / rows as f64, &mut right);
-        drawn.minimiser = solve(|x, out| drawn.curve(x, out), &right, 1e-13 * norm(&right));
+        drawn.minimiser = solve(
+            |x, out| drawn.hessian_product(x, out),
+            &right,
+            1e-13 * norm(&right),
+        );
         let mut residual = vec![0.0; dimension];
-        drawn.curve(&drawn.minimiser, &mut residual);
+        drawn.hessian_product(&drawn.minimiser, &mut residual);
         axpy(-1.0, &right, &mut residual);
         if norm(&residual) > 1e-8 * norm(&right) {
             let message =
@@ -60,13 +65,13 @@ impl Regression {
         drawn
     }
 
-    /// m.
+    /// Returns the number of rows m.
     pub const fn rows(&self) -> usize {
         self.targets.len()
     }
 
-    /// out ← ∇²f · direction.
-    fn curve(&self, direction: &[f64], out: &mut [f64]) {
+    /// Writes the Hessian-vector product ∇²f · direction to `out`.
+    fn hessian_product(&self, direction: &[f64], out: &mut [f64]) {
         let mut products = vec![0.0; self.rows()];
         kernels::matrix_vector(&self.matrix, direction, &mut products);
         scale(1.0 / self.rows() as f64, &mut products);
@@ -74,7 +79,7 @@ impl Regression {
         axpy(self.ridge, direction, out);
     }
 
-    /// ∇²f, row by row.
+    /// Returns the Hessian ∇²f, row-major.
     pub fn hessian(&self) -> Vec<f64> {
         let mut hessian = vec![0.0; self.dimension * self.dimension];
         for row in self.matrix.chunks_exact(self.dimension) {
@@ -87,8 +92,8 @@ impl Regression {
         hessian
     }
 
-    /// E‖G̃(x)‖² where every node draws one row of its part: ‖ḡ‖² + (1/P²) Σₚ (E‖G^p‖² − ‖ḡₚ‖²)
-    /// with ḡₚ the mean gradient of part p and ḡ that of the parts' means.
+    /// Returns E‖G̃(x)‖² when each node samples one row of its partition: ‖ḡ‖² + (1/P²) Σₚ (E‖G^p‖²
+    /// − ‖ḡₚ‖²). Here ḡₚ is the mean gradient of partition p, and ḡ is the mean of the ḡₚ.
     pub fn second_moment(&self, at: &[f64], parts: &[Vec<u32>]) -> f64 {
         let nodes = parts.len() as f64;
         let gradient = |rows: &[u32]| {
@@ -121,7 +126,7 @@ impl Gradients for &Regression {
     }
 }
 
-/// A batch's gradient, compiled as one for the widest vectors.
+/// The gradient of a batch, as one vectorised kernel.
 struct AddGradient<'a> {
     model: &'a Regression,
     at: &'a [f64],
@@ -141,18 +146,18 @@ impl Code for AddGradient<'_> {
     fn call(self) {
         let model = self.model;
         inlined::axpy(self.factor * model.ridge, self.at, self.out);
-        let share = self.factor / self.rows.len() as f64;
+        let weight = self.factor / self.rows.len() as f64;
         for row in self.rows {
             let index = *row as usize;
             let row = &model.matrix[index * model.dimension..(index + 1) * model.dimension];
             let residual = inlined::dot(row, self.at) - model.targets[index];
-            inlined::axpy(share * residual, row, self.out);
+            inlined::axpy(weight * residual, row, self.out);
         }
     }
 }
 
-/// Conjugate gradients for a positive definite operator, from 0 until the residual is at most
-/// `accuracy` long, or for 2,000 steps.
+/// Solves a positive definite system by conjugate gradients from 0. Stops when the residual norm is
+/// at most `accuracy`, or after 2,000 iterations.
 pub fn solve(operator: impl Fn(&[f64], &mut [f64]), target: &[f64], accuracy: f64) -> Vec<f64> {
     let mut solution = vec![0.0; target.len()];
     let (mut residual, mut direction) = (target.to_vec(), target.to_vec());

@@ -2,42 +2,43 @@
 
 use harness_numerics::kernels::{Code, vectorised, vectorised_call};
 
-/// The bits of a number without its sign: ordered as magnitudes are, infinity and not-a-number
+/// The mask that clears the sign bit. The remaining bits order by magnitude, with infinity and NaN
 /// last.
 const MAGNITUDE: u64 = u64::MAX >> 1;
-/// Below this length a sample would be too coarse.
+/// The minimum length for estimating a threshold from a sample.
 const SHORT: usize = 4096;
 const SAMPLE: usize = 1024;
-/// Entries whose comparisons fill one word.
+/// The number of entries per word of the bit mask.
 const WORD: usize = 64;
-/// Up to this K · n, K passes cost less than a threshold and the branches of a partition.
+/// Up to this value of K · n, K linear passes are cheaper than thresholding and partitioning.
 const FEW: usize = 400;
 
-/// Finds the K entries of largest magnitude; of equal ones those with the lowest index.
+/// A selector of the K entries of largest magnitude. Ties go to the lowest index.
 ///
-/// The order is total (magnitudes by `f64::total_cmp`, then indices), so the answer is unique. The
-/// threshold kept from the last call makes the next one faster and cannot change its answer.
+/// The order is total (magnitudes by `f64::total_cmp`, then indices), so the result is unique. The
+/// threshold cached from the previous call speeds up the next one but cannot change its result.
 #[derive(Clone, Debug, Default)]
 pub struct Selector {
     threshold: u64,
-    /// A bit for every entry: whether its magnitude reaches the threshold in question.
+    /// One bit per entry: whether its magnitude reaches the current threshold.
     reached: Vec<u64>,
-    /// The indices of the entries that reach it, ascending, and their magnitudes.
+    /// The indices of those entries in increasing order; `keys` holds their magnitudes.
     candidates: Vec<u32>,
     keys: Vec<u64>,
     ranked: Vec<u64>,
     sample: Vec<u64>,
-    /// The magnitudes of a short vector, and −1 for those that are taken.
-    left: Vec<i64>,
+    /// The magnitudes of a short vector, with −1 for entries that are already selected.
+    remaining: Vec<i64>,
 }
 
 impl Selector {
-    /// A selector without a threshold to start from.
+    /// Creates a selector without a cached threshold.
     pub fn new() -> Self {
         Self::default()
     }
 
-    /// Puts the indices of the `kept` largest entries into `chosen`, ascending. O(n) on average.
+    /// Writes the indices of the `kept` largest entries to `chosen`, in increasing order. Takes
+    /// O(n) time on average.
     pub fn select(&mut self, values: &[f64], kept: usize, chosen: &mut Vec<u32>) {
         chosen.clear();
         if kept >= values.len() {
@@ -55,14 +56,14 @@ impl Selector {
         let are_many = self.candidates.len() > 4 * kept + 8;
         self.ranked.clear();
         self.ranked.extend_from_slice(&self.keys);
-        let place = self.ranked.len() - kept;
-        let (_, smallest, above) = self.ranked.select_nth_unstable(place);
+        let position = self.ranked.len() - kept;
+        let (_, smallest, above) = self.ranked.select_nth_unstable(position);
         let smallest = *smallest;
         let larger = above.iter().filter(|key| **key > smallest).count();
-        // Candidates are in the order of their indices: so is the answer, and so are its ties.
+        // Candidates are in index order, so the result is sorted and ties go to the lowest index.
         let mut ties = kept - larger;
-        // One more than is kept, since every candidate is written before it is counted: a branch
-        // for each would be guessed wrongly too often.
+        // One spare slot lets the loop write every candidate unconditionally, which avoids an
+        // unpredictable branch.
         chosen.resize(kept + 1, 0);
         let mut count = 0;
         for (key, index) in self.keys.iter().zip(&self.candidates) {
@@ -77,26 +78,26 @@ impl Selector {
         }
     }
 
-    /// Takes out the first of the largest entries, `kept` times.
+    /// Selects by removing the first maximum `kept` times.
     fn select_one_by_one(&mut self, values: &[f64], kept: usize, chosen: &mut Vec<u32>) {
-        self.left.resize(values.len(), 0);
+        self.remaining.resize(values.len(), 0);
         vectorised_call(
             #[inline(always)]
             || {
-                for (key, value) in self.left.iter_mut().zip(values) {
+                for (key, value) in self.remaining.iter_mut().zip(values) {
                     *key = magnitude(*value) as i64;
                 }
                 for _ in 0..kept {
-                    let largest = self.left.iter().fold(0, |most, key| most.max(*key));
+                    let largest = self.remaining.iter().fold(0, |max, key| max.max(*key));
                     let mut first = u32::MAX;
-                    for (index, key) in self.left.iter().enumerate() {
+                    for (index, key) in self.remaining.iter().enumerate() {
                         first = first.min(if *key == largest {
                             index as u32
                         } else {
                             u32::MAX
                         });
                     }
-                    self.left[first as usize] = -1;
+                    self.remaining[first as usize] = -1;
                     chosen.push(first);
                 }
             },
@@ -104,7 +105,7 @@ impl Selector {
         chosen.sort_unstable();
     }
 
-    /// Marks at least `kept` entries, the `kept` largest among them.
+    /// Marks at least `kept` entries, including the `kept` largest.
     fn mark_candidates(&mut self, values: &[f64], kept: usize) {
         for _ in 0..8 {
             if self.threshold > 0 && mark(values, self.threshold, &mut self.reached) >= kept {
@@ -122,13 +123,13 @@ impl Selector {
         mark(values, 0, &mut self.reached);
     }
 
-    /// Lists what is marked.
+    /// Collects the indices and magnitudes of the marked entries.
     fn collect_candidates(&mut self, values: &[f64]) {
         self.candidates.clear();
-        for (place, word) in self.reached.iter().enumerate() {
+        for (position, word) in self.reached.iter().enumerate() {
             let mut word = *word;
             while word != 0 {
-                let index = place * WORD + word.trailing_zeros() as usize;
+                let index = position * WORD + word.trailing_zeros() as usize;
                 self.candidates.push(index as u32);
                 word &= word - 1;
             }
@@ -139,7 +140,7 @@ impl Selector {
             .extend(keys.map(|index| magnitude(values[*index as usize])));
     }
 
-    /// A magnitude that probably somewhat more than `kept` entries reach.
+    /// Estimates from a sample a threshold that slightly more than `kept` entries reach.
     fn sampled_threshold(&mut self, values: &[f64], kept: usize) -> Option<u64> {
         let stride = values.len() / SAMPLE;
         self.sample.clear();
@@ -147,11 +148,11 @@ impl Selector {
         self.sample.extend(sampled.map(|value| magnitude(*value)));
         let count = self.sample.len();
         let expected = kept * count / values.len();
-        let place = expected + expected / 4 + 8;
-        if place >= count {
+        let position = expected + expected / 4 + 8;
+        if position >= count {
             return None;
         }
-        let (.., key, _) = self.sample.select_nth_unstable(count - 1 - place);
+        let (.., key, _) = self.sample.select_nth_unstable(count - 1 - position);
         Some(*key)
     }
 }
@@ -160,7 +161,7 @@ fn magnitude(value: f64) -> u64 {
     value.to_bits() & MAGNITUDE
 }
 
-/// Marks the entries whose magnitude is at least `threshold`, and says how many there are.
+/// Marks the entries whose magnitude is at least `threshold`, and returns their number.
 fn mark(values: &[f64], threshold: u64, reached: &mut Vec<u64>) -> usize {
     struct Mark<'a>(&'a [f64], i64, &'a mut [u64]);
     impl Code for Mark<'_> {
@@ -197,8 +198,8 @@ fn mark(values: &[f64], threshold: u64, reached: &mut Vec<u64>) -> usize {
     vectorised(Mark(values, threshold as i64, reached))
 }
 
-/// 1 or 0. Without the sign bit, keys are ordered alike as signed integers, which vectors can
-/// compare.
+/// Returns 1 if the magnitude reaches the threshold, else 0. Without the sign bit, keys can be
+/// compared as signed integers, which vectorises.
 #[expect(
     clippy::inline_always,
     reason = "must be inlined into code that is compiled for wider vectors"

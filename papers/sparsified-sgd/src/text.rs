@@ -1,4 +1,4 @@
-//! Experiments on documents: suboptimality of the methods, and what is withheld.
+//! Experiments on text classification: the methods' suboptimality and their residuals.
 
 use harness_cell::ranges::{AtLeastOne, BoundedInt, Within};
 use harness_cell::{AxisError, CellContext, CellError, CellResult, Experiment, Setup, Shared};
@@ -11,14 +11,14 @@ use crate::documents::{corpus, read, text_like};
 use crate::logistic::SparseLogistic;
 use crate::watch::{Watch, Watched};
 
-/// P.
+/// The number of nodes P.
 const NODES: usize = 8;
-/// Points of a dense run that are kept.
+/// The number of intervals at which the dense run's loss is stored.
 const POINTS: u64 = 100;
-/// The corpus, and the data set, of real documents.
+/// The name of the real corpus and of its dataset.
 const NEWS: &str = "bbc-news";
 
-/// How rows are dealt to nodes.
+/// How rows are partitioned across the nodes.
 #[derive(Clone, Copy, Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum Split {
@@ -27,13 +27,13 @@ enum Split {
     Sorted,
 }
 
-/// The documents of a cell: generated, real, or read from a file in the LIBSVM format.
+/// A corpus: generated, real, or read from a LIBSVM file.
 #[derive(Clone, Debug, Deserialize)]
 pub(crate) struct Text {
     corpus: String,
     terms: BoundedInt<1, 10_000_000>,
     documents: BoundedInt<8, 10_000_000>,
-    /// Mean number of words in a document.
+    /// The mean number of words in a document.
     length: Within<1, 500>,
 }
 
@@ -70,28 +70,28 @@ impl Shared for Text {
     type Made = Documents;
 
     fn validate(&self) -> Result<(), AxisError> {
-        const MOST: u64 = 200_000_000;
+        const MAX_VALUES: u64 = 200_000_000;
         for (axis, count, size) in [
             ("documents", *self.documents, *self.length as u64),
             ("terms", *self.terms, 4 * NODES as u64),
         ] {
-            if count * size > MOST {
-                let message = format!("{count} × {size} is more than {MOST} numbers");
+            if count * size > MAX_VALUES {
+                let message = format!("{count} × {size} is more than {MAX_VALUES} numbers");
                 return Err(AxisError::invalid(axis, message));
             }
         }
-        let refused = |message| Err(AxisError::invalid("corpus", message));
+        let invalid_corpus = |message| Err(AxisError::invalid("corpus", message));
         match self.rows() {
-            Some(Err(message)) => refused(message),
+            Some(Err(message)) => invalid_corpus(message),
             Some(Ok(rows)) if rows.labels.len() < NODES => {
                 let (file, count) = (&self.corpus["file:".len()..], rows.labels.len());
-                refused(format!(
+                invalid_corpus(format!(
                     "{file}: {count} rows are not enough for {NODES} nodes"
                 ))
             }
             None if !["generated", NEWS].contains(&&*self.corpus) => {
                 let corpus = &self.corpus;
-                refused(format!(
+                invalid_corpus(format!(
                     "`{corpus}` is none of `generated`, `{NEWS}` and `file:PATH`"
                 ))
             }
@@ -124,13 +124,13 @@ impl Shared for Text {
     }
 }
 
-/// Documents with their labels, and the best linear model of them.
+/// A labelled corpus with the minimiser of its loss.
 pub(crate) struct Documents {
     model: SparseLogistic,
     minimiser: Vec<f64>,
 }
 
-/// 4/√(1 + t/t₀), t₀ = T/10.
+/// Returns the step sizes 4/√(1 + t/t₀) with t₀ = T/10.
 fn step_sizes(steps: u64) -> StepSizes {
     StepSizes::InverseRoot {
         first: 4.0,
@@ -153,7 +153,7 @@ fn cluster(
     Cluster::new(start, &parts, method, kept, streams)
 }
 
-/// f along dense SGD at 0, T/200, 2T/200, …, T.
+/// The loss of dense SGD at the steps 0, T/100, 2T/100, …, T.
 #[derive(Debug, Deserialize)]
 pub(crate) struct DenseRun {
     corpus: String,
@@ -198,7 +198,7 @@ impl Shared for DenseRun {
     }
 }
 
-/// Suboptimality of a method and of dense SGD on the same rows.
+/// Measures the suboptimality of a method and of dense SGD on the same samples.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct TextMethods {
@@ -212,7 +212,7 @@ pub(crate) struct TextMethods {
 impl Experiment for TextMethods {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let Documents { model, minimiser } = &*cell.shared::<Text>()?;
-        let (least, dense) = (model.value(minimiser), &*cell.shared::<DenseRun>()?);
+        let (minimum, dense) = (model.value(minimiser), &*cell.shared::<DenseRun>()?);
         let steps = cell.last_step();
         let streams: Streams<'_> = &|label, name| cell.substream(label, name);
         let kept = kept(*self.percent, model.features.columns);
@@ -225,16 +225,16 @@ impl Experiment for TextMethods {
             &mut run,
             |run| run.step(&mut &*model, sizes.at(run.steps)),
             |run, step| {
-                let reached = model.value(&run.parameters) - least;
-                let beside = dense[(step * POINTS / steps) as usize] - least;
+                let reached = model.value(&run.parameters) - minimum;
+                let dense_gap = dense[(step * POINTS / steps) as usize] - minimum;
                 if step > steps / 5 * 4 {
                     late += reached;
-                    dense_late += beside;
+                    dense_late += dense_gap;
                     records += 1.0;
                 }
                 [
                     ("suboptimality", reached),
-                    ("dense", beside),
+                    ("dense", dense_gap),
                     ("megabits", 1e-6 * run.bits_up()),
                 ]
             },
@@ -252,7 +252,7 @@ impl Experiment for TextMethods {
     }
 }
 
-/// Where a run starts.
+/// The starting point of a run.
 #[derive(Clone, Copy, Debug, Default, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum Start {
@@ -261,13 +261,13 @@ enum Start {
     Zero,
 }
 
-/// What is withheld at a constant step size.
+/// Measures the residuals at a constant step size.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct TextWithheld {
     method: Method,
     percent: Percent,
-    /// Every so many steps are watched.
+    /// The number of steps between measurements.
     every: BoundedInt<1, 1000>,
     #[serde(default)]
     start: Start,

@@ -1,5 +1,5 @@
-//! What the analysis speaks of, measured along a run: the distance v − x, the constant ξ of
-//! Assumption 1, what a selection leaves out of a gradient, and the path-wise bound.
+//! Measurements of the quantities in the analysis: the distance ‖v − x‖, the constant ξ of
+//! Assumption 1, the compression error, and the pathwise bound.
 
 use harness_cell::{CellContext, CellError, CellResult};
 use harness_numerics::kernels::{axpy, norm};
@@ -11,51 +11,52 @@ use crate::cluster::{Cluster, Gradients, Seen};
 use crate::compressors::{Compressor, Message, Method};
 use crate::selection::Selector;
 
-/// What is read off one step.
+/// The measurements of one step.
 #[derive(Clone, Copy, Debug)]
 pub struct Reading {
-    /// t, counted from 1.
+    /// The step t, counted from 1.
     pub step: u64,
-    /// ‖α G̃‖.
+    /// The norm ‖α G̃‖ of the uncompressed step.
     pub length: f64,
     /// ‖v − x‖ after the step.
     pub distance: f64,
-    /// ξ = ‖`TopK`(mean of what nodes want to send) − mean of what they send‖/‖α G̃‖.
+    /// ξ = ‖top-k(mean of the compressor inputs) − mean of the messages‖/‖α G̃‖.
     pub disagreement: f64,
-    /// ‖G̃ − Q(G̃)‖/‖G̃‖ over √(1 − K/n), for the method's own selection Q.
+    /// The compression error ‖G̃ − Q(G̃)‖/‖G̃‖ of the method's own Q, divided by √(1 − K/n).
     pub error: f64,
 }
 
-/// Watches a cluster of which every node sends K of n entries.
+/// A monitor for a cluster in which each node sends K of n entries.
 pub struct Watch {
     kept: usize,
     selector: Selector,
     compressor: Box<dyn Compressor>,
-    random: ChaCha8Rng,
-    seen: Seen,
+    rng: ChaCha8Rng,
+    means: Seen,
     chosen: Vec<u32>,
     message: Message,
     gradient: Vec<f64>,
     difference: Vec<f64>,
     withheld: Vec<f64>,
-    /// What was read so far.
+    /// The measurements so far.
     pub readings: Vec<Reading>,
-    /// Followed if every step is watched.
+    /// The check of the lemma, which needs every step to be measured.
     pub lemma: Option<Lemma>,
 }
 
-/// The distance lemma: Bₜ₊₁ = γ Bₜ + (γ + ξₜ) ‖αₜ G̃ₜ‖ from B₀ = 0 bounds ‖vₜ − xₜ‖, γ² = 1 − K/n.
+/// A check of the distance lemma: ‖vₜ − xₜ‖ ≤ Bₜ for B₀ = 0, Bₜ₊₁ = γ Bₜ + (γ + ξₜ) ‖αₜ G̃ₜ‖ and γ²
+/// = 1 − K/n.
 #[derive(Clone, Debug)]
 pub struct Lemma {
-    /// xₜ: dense SGD with the gradients taken at vₜ.
+    /// The auxiliary iterate xₜ: dense SGD with gradients evaluated at vₜ.
     auxiliary: Vec<f64>,
     contraction: f64,
     bound: f64,
-    /// The largest entry of |(v − x) − mean of what was withheld| at any step.
+    /// The largest entry of |(v − x) − mean residual| at any step.
     pub identity_gap: f64,
     /// The largest ‖v − x‖/B at any step.
     pub tightness: f64,
-    /// The largest entry withheld at a node over the smallest one that it sent, at any step.
+    /// The largest ratio, at any node and step, of a residual entry to a transmitted entry.
     pub disorder: f64,
 }
 
@@ -71,7 +72,7 @@ impl Lemma {
         }
     }
 
-    fn follow(&mut self, cluster: &Cluster, gradient: &[f64], withheld: &[f64], reading: &Reading) {
+    fn update(&mut self, cluster: &Cluster, gradient: &[f64], withheld: &[f64], reading: &Reading) {
         axpy(-1.0, gradient, &mut self.auxiliary);
         self.bound *= self.contraction;
         self.bound += (self.contraction + reading.disagreement) * reading.length;
@@ -92,14 +93,15 @@ impl Lemma {
 }
 
 impl Watch {
-    /// Of a method with `kept` entries, from `start` on; `random` serves its selection.
-    pub fn new(method: Method, kept: usize, start: &[f64], random: ChaCha8Rng) -> Self {
+    /// Creates a monitor for a run from `start` that sends `kept` entries. A randomised compressor
+    /// draws from `rng`.
+    pub fn new(method: Method, kept: usize, start: &[f64], rng: ChaCha8Rng) -> Self {
         Self {
             kept,
             selector: Selector::new(),
             compressor: method.compressor(kept),
-            random,
-            seen: Seen::default(),
+            rng,
+            means: Seen::default(),
             chosen: Vec::new(),
             message: Message::default(),
             gradient: Vec::new(),
@@ -110,21 +112,21 @@ impl Watch {
         }
     }
 
-    /// One step of the cluster.
+    /// Advances the cluster by one step and records a [`Reading`].
     pub fn step(&mut self, cluster: &mut Cluster, model: &mut impl Gradients, step_size: f64) {
-        let seen = &mut self.seen;
+        let means = &mut self.means;
         cluster.note_settled();
-        cluster.seen_step(model, step_size, seen);
-        self.gradient.clone_from(&seen.wanted);
-        axpy(-1.0, &seen.residual, &mut self.gradient);
+        cluster.seen_step(model, step_size, means);
+        self.gradient.clone_from(&means.wanted);
+        axpy(-1.0, &means.residual, &mut self.gradient);
         let length = norm(&self.gradient);
         self.selector
-            .select(&seen.wanted, self.kept, &mut self.chosen);
+            .select(&means.wanted, self.kept, &mut self.chosen);
         for index in &self.chosen {
-            seen.sent[*index as usize] -= seen.wanted[*index as usize];
+            means.sent[*index as usize] -= means.wanted[*index as usize];
         }
-        let (random, message) = (&mut self.random, &mut self.message);
-        self.compressor.compress(&self.gradient, random, message);
+        let (rng, message) = (&mut self.rng, &mut self.message);
+        self.compressor.compress(&self.gradient, rng, message);
         self.difference.clone_from(&self.gradient);
         message.subtract_from(&mut self.difference);
         cluster.withheld(&mut self.withheld);
@@ -134,16 +136,16 @@ impl Watch {
             step: cluster.steps,
             length,
             distance: norm(&self.withheld),
-            disagreement: norm(&seen.sent) / length,
+            disagreement: norm(&means.sent) / length,
             error: norm(&self.difference) / length / worst,
         };
         if let Some(lemma) = &mut self.lemma {
-            lemma.follow(cluster, &self.gradient, &self.withheld, &reading);
+            lemma.update(cluster, &self.gradient, &self.withheld, &reading);
         }
         self.readings.push(reading);
     }
 
-    /// Readings of the steps after `from` and up to `to`, as shares of the last.
+    /// Returns the readings in the interval (`from`, `to`], given as fractions of the run.
     fn within(&self, from: f64, to: f64) -> impl Iterator<Item = &Reading> {
         let last = self.readings.last().map_or(0.0, |last| last.step as f64);
         let inside = move |reading: &&Reading| {
@@ -158,12 +160,12 @@ impl Watch {
         (squares.iter().sum::<f64>() / squares.len() as f64).sqrt()
     }
 
-    fn disagreement(&self, from: f64, to: f64, share: f64) -> f64 {
+    fn disagreement(&self, from: f64, to: f64, level: f64) -> f64 {
         let values = self.within(from, to).map(|reading| reading.disagreement);
-        quantile(&values.collect::<Vec<_>>(), share)
+        quantile(&values.collect::<Vec<_>>(), level)
     }
 
-    /// The scalars of a run.
+    /// Returns the summary metrics of a run.
     fn summary(&self, cluster: &Cluster) -> Vec<(&'static str, f64)> {
         let distance = |from, to| self.rms(from, to, |reading| reading.distance);
         let errors = || self.readings.iter().map(|reading| reading.error);
@@ -198,28 +200,28 @@ impl Watch {
     }
 }
 
-/// A run that is watched.
+/// A training run with a monitor.
 pub struct Watched {
-    /// The nodes.
+    /// The cluster that is trained.
     pub cluster: Cluster,
-    /// What looks at them.
+    /// The monitor.
     pub watch: Watch,
-    /// αₜ.
+    /// The step sizes αₜ.
     pub step_sizes: StepSizes,
-    /// Every so many steps are watched.
+    /// The number of steps between measurements.
     pub every: u64,
-    /// Steps between one and the next of what the checkpoints count: steps or epochs.
+    /// The number of steps per checkpoint unit: 1 for steps, or the length of an epoch.
     pub stride: u64,
 }
 
 impl Watched {
-    /// Runs to the last checkpoint. Records the median ξ and the r.m.s. ‖v − x‖ since the one before,
-    /// and the scalars.
+    /// Runs to the last checkpoint. Each checkpoint records the median ξ and the root mean square
+    /// of ‖v − x‖ since the previous one; the summary metrics are recorded at the end.
     pub fn run(mut self, model: &mut impl Gradients, cell: &CellContext<'_>) -> CellResult {
         if self.every > 1 {
             self.watch.lemma = None;
         }
-        let mut fresh = 0;
+        let mut first_new = 0;
         for &checkpoint in cell.checkpoints() {
             while self.cluster.steps < checkpoint * self.stride {
                 cell.check_stop()?;
@@ -230,8 +232,8 @@ impl Watched {
                     self.cluster.step(model, size);
                 }
             }
-            let recent = &self.watch.readings[fresh..];
-            fresh = self.watch.readings.len();
+            let recent = &self.watch.readings[first_new..];
+            first_new = self.watch.readings.len();
             record(checkpoint, recent, cell)?;
         }
         cell.scalars(&self.watch.summary(&self.cluster))?;

@@ -1,4 +1,4 @@
-//! What users may get wrong: on an axis, and in a table of their own.
+//! Invalid axis values and invalid user tables.
 
 use harness_cell::Outcome;
 use harness_testkit::one::{point, refuses_nonsense, run};
@@ -34,7 +34,7 @@ fn axes_take_no_nonsense() {
     );
 }
 
-/// What an experiment says to some axes; `None` if it takes them.
+/// Returns the validation error for some axes, or `None` if they are valid.
 fn refusal(experiment: &str, axes: &[(&str, &str)]) -> Option<String> {
     let runs = match experiment {
         "degrees" => "labels",

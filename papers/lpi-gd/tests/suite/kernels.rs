@@ -50,8 +50,8 @@ fn by_least_squares(grid: &Grid, degree: usize, x: &[f64]) -> Vec<f64> {
     let mut normal = vec![0.0; size * size];
     for y in nodes.iter() {
         let (kernel, u) = at(y);
-        for (place, entry) in normal.iter_mut().enumerate() {
-            *entry += kernel * u[place / size] * u[place % size];
+        for (index, entry) in normal.iter_mut().enumerate() {
+            *entry += kernel * u[index / size] * u[index % size];
         }
     }
     let mut c = vec![0.0; size];
@@ -127,11 +127,11 @@ fn sums_are_sums_of_terms_and_have_their_derivatives() {
     let mut rng = ChaCha8Rng::seed_from_u64(8);
     let theta = [0.0; PARAMETERS].map(|_: f64| standard_normal(&mut rng));
     let square: f64 = theta.iter().map(|t| t * t).sum();
-    let term = |place: usize| {
-        let row = &rows.features[place * PARAMETERS..(place + 1) * PARAMETERS];
+    let term = |index: usize| {
+        let row = &rows.features[index * PARAMETERS..(index + 1) * PARAMETERS];
         let z: f64 = row.iter().zip(&theta).map(|(x, t)| x * t).sum();
-        let loss = libm::log1p(libm::exp(z)) - rows.labels[place] * z;
-        weights[place] * (loss + 0.5 * constants[1] * square)
+        let loss = libm::log1p(libm::exp(z)) - rows.labels[index] * z;
+        weights[index] * (loss + 0.5 * constants[1] * square)
     };
     near(&[sum.value(&theta)], &[(0..700).map(term).sum()], 1e-12);
     let mut gradient = [0.0; PARAMETERS];
@@ -161,10 +161,10 @@ fn on_terms(check: impl Fn(&Terms, &Mean, [f64; 2])) {
 }
 
 /// The gradient of one term.
-fn gradient(rows: &Rows, place: usize, mu: f64, theta: &[f64]) -> [f64; PARAMETERS] {
-    let row = &rows.features[place * PARAMETERS..(place + 1) * PARAMETERS];
+fn gradient(rows: &Rows, index: usize, mu: f64, theta: &[f64]) -> [f64; PARAMETERS] {
+    let row = &rows.features[index * PARAMETERS..(index + 1) * PARAMETERS];
     let z: f64 = row.iter().zip(theta).map(|(x, t)| x * t).sum();
-    let residual = 1.0 / (1.0 + libm::exp(-z)) - rows.labels[place];
+    let residual = 1.0 / (1.0 + libm::exp(-z)) - rows.labels[index];
     std::array::from_fn(|j| residual * row[j] + mu * theta[j])
 }
 
@@ -184,8 +184,8 @@ fn schedules_side_by_side_are_plain_stochastic_descent() {
             let (mut rng, mut theta) = (rng.clone(), [0.0; PARAMETERS]);
             let (mut batch, mut average) = (theta, theta);
             for t in 0..160 {
-                let place = below(&mut rng, 700) as usize;
-                let gradient = gradient(&terms.rows, place, mu, &theta);
+                let index = below(&mut rng, 700) as usize;
+                let gradient = gradient(&terms.rows, index, mu, &theta);
                 for j in 0..PARAMETERS {
                     batch[j] += gradient[j] / 16.0;
                     if schedule < 7 {
@@ -239,9 +239,9 @@ fn variance_reduction_is_what_it_says() {
                 mean.sum.gradient(&snapshot, &mut full);
                 calls += 700;
             }
-            let place = below(&mut rng, 700) as usize;
-            let here = gradient(&terms.rows, place, mu, &theta);
-            let there = gradient(&terms.rows, place, mu, &snapshot);
+            let index = below(&mut rng, 700) as usize;
+            let here = gradient(&terms.rows, index, mu, &theta);
+            let there = gradient(&terms.rows, index, mu, &snapshot);
             for j in 0..PARAMETERS {
                 theta[j] -= 0.5 / smoothness * (here[j] - there[j] + full[j]);
             }

@@ -1,4 +1,4 @@
-//! What users may get wrong, and the algorithms.
+//! Input validation and the algorithms.
 
 mod axes;
 mod kernels;

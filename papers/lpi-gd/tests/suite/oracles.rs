@@ -22,9 +22,9 @@ fn fraction(x: f64) -> f64 {
 
 /// Points at 0.1 + 0.8 frac((i + ½)g).
 fn spread(count: usize, strides: &[f64]) -> Points {
-    let coordinate = |place: usize| {
-        let turns = (place / strides.len()) as f64 + 0.5;
-        0.1 + 0.8 * fraction(turns * strides[place % strides.len()])
+    let coordinate = |index: usize| {
+        let turns = (index / strides.len()) as f64 + 0.5;
+        0.1 + 0.8 * fraction(turns * strides[index % strides.len()])
     };
     let coordinates = (0..count * strides.len()).map(coordinate).collect();
     Points::new(strides.len(), coordinates).expect("in the cube")
@@ -139,8 +139,8 @@ fn an_ill_conditioned_loss() {
 
 /// Four classifiers on four clusters of 20 points.
 fn classifiers() -> Tasks {
-    let phase = |place: usize| {
-        let (t, j) = ((place / 24 + 1) as f64, (place % 24 + 1) as f64);
+    let phase = |index: usize| {
+        let (t, j) = ((index / 24 + 1) as f64, (index % 24 + 1) as f64);
         TAU * fraction(0.37 * t * t + 0.61 + 0.13 * j * j)
     };
     let phases: Vec<f64> = (0..4 * 24).map(phase).collect();

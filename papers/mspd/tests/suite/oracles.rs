@@ -105,8 +105,8 @@ fn chebyshev_gossip_has_the_stated_spectrum() {
 fn fixed_median(nodes: usize) -> Median {
     let side = |node: usize| if node < nodes / 2 { 1.0 } else { -1.0 };
     let lipschitz: Vec<f64> = (0..nodes).map(|node| 1.0 + 0.5 * side(node)).collect();
-    let centre = |place: usize| {
-        let (node, column) = (place / 4, place % 4);
+    let centre = |index: usize| {
+        let (node, column) = (index / 4, index % 4);
         let direction = if column % 2 == 0 { 0.5 } else { -0.5 };
         let phase = 1.3 * node as f64 + 2.1 * column as f64;
         0.4 * side(node) * direction + 0.1 * libm::cos(phase)
@@ -157,14 +157,14 @@ fn functions_subgradients_and_constants_fit() {
         assert_consistent(&problem, 0.05);
         // The weights do not enter f̄, whose minimum lies on two diagonals.
         let part = if alone { 1.0 } else { 0.5_f64.sqrt() };
-        let entry = |place| {
-            if place < 5 {
+        let entry = |index| {
+            if index < 5 {
                 1.0 / 5.0_f64.sqrt()
             } else {
                 -1.0 / 165.0_f64.sqrt()
             }
         };
-        let best = (0..problem.dimension()).map(|place| part * entry(place));
+        let best = (0..problem.dimension()).map(|index| part * entry(index));
         let best: Vec<f64> = best.collect();
         assert_close(problem.average(&best), problem.optimum(), 1e-12);
     }
@@ -402,7 +402,7 @@ fn hinge_loss_of_real_data() {
 fn who_has_which_rows_does_not_change_the_average() {
     let whole = breast_cancer(1, Split::InOrder);
     let x: Vec<f64> = (0..32)
-        .map(|place| 0.3 * libm::cos(f64::from(place)))
+        .map(|index| 0.3 * libm::cos(f64::from(index)))
         .collect();
     for (nodes, split) in [(8, Split::Random), (7, Split::ByClass), (71, Split::Random)] {
         let parts = breast_cancer(nodes, split);

@@ -15,13 +15,13 @@ fn closed_forms_in_one_dimension() {
     // x exp(a Bₜ) and x exp(a B₁ − a²/(2m)) have the same path in them.
     let stratonovich = paths.limit(Equation::of(0.0, 0.0), 8);
     let groups = paths.limit(Equation::of(0.25, 0.0), 8);
-    for place in 0..=8 {
-        let ratio = groups[place][0][3] / stratonovich[place][0][3];
-        near(ratio, libm::exp(-0.49 / 8.0 * place as f64 / 8.0), 1e-12);
+    for index in 0..=8 {
+        let ratio = groups[index][0][3] / stratonovich[index][0][3];
+        near(ratio, libm::exp(-0.49 / 8.0 * index as f64 / 8.0), 1e-12);
         // Where c = 0 the solution is linear in its start.
         near(
-            groups[place][1][3],
-            groups[8][0][3] / groups[place][0][3],
+            groups[index][1][3],
+            groups[8][0][3] / groups[index][0][3],
             1e-12,
         );
     }
@@ -104,8 +104,8 @@ fn a_system_follows_a_plain_loop_and_its_network_the_limit_with_all_terms() {
     // Wᴬ of the last paths, entry by entry.
     let end = &coefficients.follow(&noise, true, 1)[1];
     let mut weight = 0.0;
-    for (place, noise) in noise.iter().enumerate() {
-        let time = place as f64 / steps as f64;
+    for (index, noise) in noise.iter().enumerate() {
+        let time = index as f64 / steps as f64;
         let size = 1.0 + 0.5 * libm::sin(2.0 * std::f64::consts::PI * time);
         let moved: f64 = (0..4)
             .map(|l| coefficients.weights[2][1][l] * noise[l][6])

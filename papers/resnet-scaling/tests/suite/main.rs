@@ -111,9 +111,9 @@ fn images_pass_convolutions_and_labels_become_unit_vectors() {
     );
     for (side, layers) in [(8, &[[4, 1]][..]), (28, &[[5, 2], [3, 2]])] {
         let columns = side * side + 1;
-        let value = |place: usize| match place % columns {
-            last if last == side * side => (place / columns % 10) as f64,
-            pixel => ((place * 7 + pixel * 3) % 17) as f64,
+        let value = |index: usize| match index % columns {
+            last if last == side * side => (index / columns % 10) as f64,
+            pixel => ((index * 7 + pixel * 3) % 17) as f64,
         };
         let images = Dataset {
             name: "images".into(),
@@ -173,9 +173,9 @@ fn check_golden<A: Activation>(
     let mut end = start.clone();
     let loss = passes.step::<A>(&mut end, &batch, &mut Method::Descent(1.0));
     near(loss, 0.4 * losses[0], 1e-14);
-    for (place, expected) in [0, 1, 5, 6].into_iter().zip(in_weights) {
+    for (index, expected) in [0, 1, 5, 6].into_iter().zip(in_weights) {
         near(
-            start.weights[place] - end.weights[place],
+            start.weights[index] - end.weights[index],
             0.4 * expected,
             1e-14,
         );
@@ -302,10 +302,10 @@ fn check_gradient<A: Activation, const D: usize, const P: usize>(delta: Delta) {
         (at(1e-5) - at(-1e-5)) / 2e-5
     };
     // The first and the last weight and bias of a layer, and some between.
-    for place in [0, D - 1, 2 * D + 3, D * D - 1, D * D, D * D + D - 1] {
-        let place = Network::<f64, D>::BLOCK + place;
-        let expected = difference(&|network, size| network.weights[place] += size);
-        near(start.weights[place] - end.weights[place], expected, 1e-9);
+    for index in [0, D - 1, 2 * D + 3, D * D - 1, D * D, D * D + D - 1] {
+        let index = Network::<f64, D>::BLOCK + index;
+        let expected = difference(&|network, size| network.weights[index] += size);
+        near(start.weights[index] - end.weights[index], expected, 1e-9);
     }
     if matches!(delta, Delta::Shared | Delta::Layered) {
         let expected = difference(&|network, size| network.scales[0] += size);

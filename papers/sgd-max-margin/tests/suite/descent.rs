@@ -23,8 +23,8 @@ const LOSSES: [Loss; 8] = [
 fn pulls_are_the_slopes_of_the_losses() {
     for loss in LOSSES {
         let mut bend: f64 = 0.0;
-        for place in -60..90 {
-            let (u, h) = (0.1 * f64::from(place) + 0.013, 1e-5);
+        for index in -60..90 {
+            let (u, h) = (0.1 * f64::from(index) + 0.013, 1e-5);
             let slope = (loss.value(u - h) - loss.value(u + h)) / (2.0 * h);
             assert!(
                 (loss.pull(u) - slope).abs() < 1e-9 * (1.0 + slope.abs()),
@@ -137,7 +137,7 @@ fn samplers_draw_what_they_say() {
     for _ in 0..5000 {
         let drawn = batches.next_epoch();
         for batch in drawn.chunks_exact(4) {
-            let repeated = |place: usize| batch[..place].contains(&batch[place]);
+            let repeated = |index: usize| batch[..index].contains(&batch[index]);
             assert!(!(0..4).any(repeated), "{batch:?}");
         }
         for (even_row, uneven_row) in drawn.iter().zip(skewed.next_epoch()) {
@@ -149,7 +149,7 @@ fn samplers_draw_what_they_say() {
         assert!(
             all.iter()
                 .enumerate()
-                .all(|(place, row)| place == *row as usize)
+                .all(|(index, row)| index == *row as usize)
         );
     }
     for row in 0..12 {
@@ -282,9 +282,9 @@ fn a_networks_step_is_its_gradient() {
         };
         (loss(-1e-6) - loss(1e-6)) / 2e-6
     };
-    for (place, unit) in (0..5 * UNITS).map(|it| (it / UNITS, it % UNITS)) {
-        let slope = slope(&|network, h| network.hidden[place][unit] += h);
-        let moved = moved.hidden[place][unit] - network.hidden[place][unit];
+    for (index, unit) in (0..5 * UNITS).map(|it| (it / UNITS, it % UNITS)) {
+        let slope = slope(&|network, h| network.hidden[index][unit] += h);
+        let moved = moved.hidden[index][unit] - network.hidden[index][unit];
         assert!((moved - slope).abs() < 1e-8);
     }
     for unit in 0..UNITS {

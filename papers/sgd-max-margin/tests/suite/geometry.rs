@@ -74,8 +74,8 @@ fn planted_conditions_are_found_again() {
         assert!(margins.drain(k..).all(|margin| margin >= 2.0 - 1e-9));
         assert!(margins.iter().all(|margin| close(*margin, 1.0, 1e-9)));
         // √(αᵢαⱼ) xᵢ·xⱼ has the eigenvalues of Σ αₙxₙxₙᵀ: 1 along ŵ, and the planted ones.
-        let entry = |place: usize| {
-            let ((a, alpha), (b, beta)) = (support[place / k], support[place % k]);
+        let entry = |index: usize| {
+            let ((a, alpha), (b, beta)) = (support[index / k], support[index % k]);
             (alpha * beta).sqrt() * dot(set.rows.row(a), set.rows.row(b))
         };
         let gram: Vec<f64> = (0..k * k).map(entry).collect();

@@ -1,4 +1,4 @@
-//! What users may get wrong, data, and the method against closed forms and naive versions.
+//! Input validation, data, and the method against closed forms and naive implementations.
 
 mod kernels;
 mod method;
@@ -93,7 +93,7 @@ fn rows_of_the_libsvm_format() {
 
 #[test]
 fn triples_of_a_corpus_become_weighted_rows() {
-    // Six documents, the fifth for testing; term 2 stands in all of them.
+    // Six documents, the fifth for testing; term 2 appears in all of them.
     let rows = (0..6).flat_map(|document| {
         let (document, class) = (f64::from(document), f64::from(document % 5));
         [

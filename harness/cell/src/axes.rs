@@ -1,4 +1,4 @@
-//! Named parameter values, and how they become a paper's own struct.
+//! Named parameter values and their deserialisation into a paper's struct.
 
 use std::cmp::Ordering;
 use std::collections::BTreeMap;
@@ -10,9 +10,9 @@ use serde::de::{self, DeserializeOwned};
 use crate::fill::{AxesDeserializer, Extra};
 use crate::value::Value;
 
-/// Axis names with one value each, in alphabetical order: one point of a grid.
+/// A grid point: a map from axis names to values, in alphabetical order.
 ///
-/// Copies are of one tree until one is changed, since all replicates of a point have the same.
+/// Clones share one map (copy on write), because all replicates of a point have the same axes.
 #[derive(Clone, Debug, Default)]
 pub struct Axes(Arc<BTreeMap<String, Value>>);
 
@@ -41,12 +41,12 @@ impl PartialEq for Axes {
 impl Eq for Axes {}
 
 impl Axes {
-    /// No axes.
+    /// Creates an empty set of axes.
     pub fn new() -> Self {
         Self::default()
     }
 
-    /// The value of one axis.
+    /// Returns the value of an axis.
     pub fn get(&self, name: &str) -> Option<&Value> {
         self.0.get(name)
     }
@@ -56,14 +56,14 @@ impl Axes {
         Arc::make_mut(&mut self.0).insert(name.into(), value.into());
     }
 
-    /// The same axes with one value replaced or added.
+    /// Returns these axes with one value replaced or added.
     #[must_use]
     pub fn with(mut self, name: impl Into<String>, value: impl Into<Value>) -> Self {
         self.set(name, value);
         self
     }
 
-    /// The same axes with every value of `other` replaced or added.
+    /// Returns these axes merged with `other`, whose values take precedence.
     #[must_use]
     pub fn overlaid(&self, other: &Self) -> Self {
         let mut axes = self.clone();
@@ -76,7 +76,7 @@ impl Axes {
         axes
     }
 
-    /// Only the named axes; a name that is not here is left out.
+    /// Returns only the named axes, ignoring unknown names.
     #[must_use]
     pub fn only<'a>(&self, names: impl IntoIterator<Item = &'a str>) -> Self {
         names
@@ -86,7 +86,7 @@ impl Axes {
             .collect()
     }
 
-    /// All but the named axes.
+    /// Returns all axes except the named ones.
     #[must_use]
     pub fn without(&self, names: &[String]) -> Self {
         self.iter()
@@ -95,31 +95,31 @@ impl Axes {
             .collect()
     }
 
-    /// Names and values in alphabetical order of the names.
+    /// Iterates over names and values, in alphabetical order of name.
     pub fn iter(&self) -> impl Iterator<Item = (&str, &Value)> {
         self.0.iter().map(|(name, value)| (name.as_str(), value))
     }
 
-    /// The names in alphabetical order.
+    /// Iterates over the names in alphabetical order.
     pub fn names(&self) -> impl Iterator<Item = &str> {
         self.0.keys().map(String::as_str)
     }
 
-    /// Whether there are no axes.
+    /// Returns whether there are no axes.
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 
-    /// Fills a paper's struct, whose fields are named after the axes.
+    /// Deserialises the axes into a struct whose fields are named after them.
     ///
     /// # Errors
-    /// The axis at fault and what it may be.
+    /// Fails with the offending axis and its allowed values.
     pub fn fill<T: DeserializeOwned>(&self) -> Result<T, AxisError> {
-        T::deserialize(AxesDeserializer(self, Extra::Refused))
+        T::deserialize(AxesDeserializer(self, Extra::Rejected))
     }
 
-    /// The same for a struct that may lack a field for one axis, whose value only the recording
-    /// schedule reads.
+    /// Like [`Axes::fill`], but the struct may omit the field for the `schedule` axis, which only
+    /// the recording schedule reads.
     ///
     /// # Errors
     /// As [`Axes::fill`].
@@ -127,12 +127,12 @@ impl Axes {
         T::deserialize(AxesDeserializer(self, Extra::Only(schedule)))
     }
 
-    /// Fills a struct that names some of the axes and sees no other.
+    /// Like [`Axes::fill`], but ignores axes for which the struct has no field.
     ///
     /// # Errors
     /// As [`Axes::fill`].
     pub fn fill_part<T: DeserializeOwned>(&self) -> Result<T, AxisError> {
-        T::deserialize(AxesDeserializer(self, Extra::Unseen))
+        T::deserialize(AxesDeserializer(self, Extra::Ignored))
     }
 }
 
@@ -142,7 +142,7 @@ impl FromIterator<(String, Value)> for Axes {
     }
 }
 
-/// Canonical text `a=1 b=wr`; the identity of a grid point.
+/// Formats the canonical text `a=1 b=wr`, which identifies a grid point.
 impl fmt::Display for Axes {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         for (index, (name, value)) in self.iter().enumerate() {
@@ -155,18 +155,19 @@ impl fmt::Display for Axes {
     }
 }
 
-/// Why a grid point does not fit a paper's struct.
+/// An error from deserialising or validating a grid point.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{}{problem}", axis.as_ref().map(|axis| format!("axis `{axis}`: ")).unwrap_or_default())]
 pub struct AxisError {
-    /// The axis at fault, where one is.
+    /// The offending axis, if known.
     pub axis: Option<String>,
-    /// What is wrong with it.
+    /// The kind of error.
     pub problem: AxisProblem,
 }
 
 impl AxisError {
-    /// A value that has the right type but is not possible, such as a batch that does not divide N.
+    /// Creates an error for a well-typed but invalid value, such as a batch size that does not
+    /// divide N.
     pub fn invalid(axis: &str, message: impl Into<String>) -> Self {
         Self {
             axis: Some(axis.to_owned()),
@@ -175,27 +176,27 @@ impl AxisError {
     }
 }
 
-/// The kinds of misfit between a grid point and a paper's struct.
+/// The ways in which a grid point can fail to match a paper's struct.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum AxisProblem {
     /// The experiment has no such axis.
     #[error("the experiment has no such axis; allowed: {}", allowed.join(", "))]
     UnknownAxis {
-        /// The axes that it has.
+        /// The experiment's axes.
         allowed: Vec<String>,
     },
-    /// The experiment needs this axis and the grid lacks it.
+    /// The grid lacks a required axis.
     #[error("the experiment needs this axis")]
     MissingAxis,
-    /// A word that names nothing.
+    /// The value is not one of the allowed names.
     #[error("`{given}` is unknown; allowed: {}", allowed.join(", "))]
     UnknownValue {
-        /// The word given.
+        /// The given value.
         given: String,
-        /// The words that mean something.
+        /// The allowed values.
         allowed: Vec<String>,
     },
-    /// Another kind of value, or one that is not possible.
+    /// The value has the wrong type or is out of range.
     #[error("{0}")]
     Invalid(String),
 }

@@ -1,4 +1,4 @@
-//! A cell: the smallest piece of work, and its identity.
+//! The cell, which is the smallest unit of work, and its identifier.
 
 use std::cmp::Ordering;
 use std::fmt;
@@ -7,12 +7,12 @@ use std::sync::Arc;
 
 use crate::axes::Axes;
 
-/// The name of a paper or an experiment: text of which many cells hold the same copy.
+/// The name of a paper or an experiment, reference-counted so that cells can share it.
 #[derive(Clone, Eq)]
 pub struct Name(Arc<str>);
 
 impl Name {
-    /// The text.
+    /// Returns the name as a string slice.
     pub fn as_str(&self) -> &str {
         self
     }
@@ -96,7 +96,7 @@ impl fmt::Debug for Name {
     }
 }
 
-/// One run to be made: a pure function of these four things, the root seed and the data.
+/// A unit of work. Its result is a pure function of these four fields, the root seed and the data.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Cell {
     /// The paper's slug.
@@ -105,12 +105,13 @@ pub struct Cell {
     pub experiment: Name,
     /// One value for every axis of the experiment.
     pub axes: Axes,
-    /// Counts from 0.
+    /// The zero-based replicate index.
     pub replicate: u32,
 }
 
 impl Cell {
-    /// The cell's identity: a hash of names and canonical values, never of positions.
+    /// Returns the cell's identifier: a hash of names and canonical values, independent of their
+    /// order in the manifest.
     pub fn id(&self) -> CellId {
         let mut hasher = blake3::Hasher::new_derive_key("optimisation-claims cell v1");
         for part in [&*self.paper, &*self.experiment, &*self.axes.to_string()] {
@@ -121,7 +122,7 @@ impl Cell {
     }
 }
 
-/// `experiment axis=value … replicate=3`.
+/// Formats as `paper/experiment axis=value … replicate=3`.
 impl fmt::Display for Cell {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(
@@ -132,18 +133,19 @@ impl fmt::Display for Cell {
     }
 }
 
-/// Length first, so that no two lists of texts run together to the same bytes.
+/// Hashes a string with a length prefix, so that different lists of strings never yield the same
+/// bytes.
 pub fn hash_text(hasher: &mut blake3::Hasher, text: &str) {
     hasher.update(&(text.len() as u64).to_le_bytes());
     hasher.update(text.as_bytes());
 }
 
-/// The identity of a cell; shown as hexadecimal digits, of which the first twelve name it.
+/// A cell's identifier, displayed in hexadecimal. The first twelve digits are its short form.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct CellId(pub [u8; 32]);
 
 impl CellId {
-    /// The twelve digits under which a cell is shown and asked for.
+    /// Returns the twelve-digit prefix used to display and select a cell.
     pub fn short(&self) -> String {
         self.to_string()[..12].to_owned()
     }

@@ -1,6 +1,6 @@
-//! A data set as papers see it: plain numbers that are already checked.
+//! Validated numeric datasets, as passed to experiments.
 
-/// A table of numbers, row by row.
+/// A row-major table of numbers.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Dataset {
     /// The name of its folder under `datasets/`.
@@ -9,44 +9,44 @@ pub struct Dataset {
     pub rows: usize,
     /// Number of columns, label included.
     pub columns: usize,
-    /// `rows × columns` values, row by row; a label is the last column.
+    /// The `rows × columns` values in row-major order. The label is the last column.
     pub values: Vec<f64>,
 }
 
 impl Dataset {
-    /// One row, label included.
+    /// Returns a row, including its label.
     pub fn row(&self, index: usize) -> &[f64] {
         &self.values[index * self.columns..(index + 1) * self.columns]
     }
 
-    /// One row without its last column.
+    /// Returns a row without its label.
     pub fn features(&self, index: usize) -> &[f64] {
         &self.row(index)[..self.columns - 1]
     }
 
-    /// The last column of one row.
+    /// Returns the label of a row, which is its last column.
     pub fn label(&self, index: usize) -> f64 {
         self.row(index)[self.columns - 1]
     }
 }
 
-/// Why a data set cannot be used.
+/// An error from loading a dataset.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum DatasetError {
-    /// Optional data that the user has not fetched: cells that need it are skipped.
+    /// An optional dataset has not been fetched. Cells that need it are skipped.
     #[error("data set `{name}` is not here; {remedy}")]
     Absent {
-        /// The data set.
+        /// The dataset's name.
         name: String,
-        /// The command that would fetch it.
+        /// The command that fetches it.
         remedy: String,
     },
-    /// A file that should be here is missing or is not what its digest says.
+    /// A required file is missing or does not match its digest.
     #[error("data set `{name}`: {message}")]
     Damaged {
-        /// The data set.
+        /// The dataset's name.
         name: String,
-        /// What is wrong with which file.
+        /// The affected file and its problem.
         message: String,
     },
 }

@@ -1,4 +1,4 @@
-//! What a paper's code gives to the harness: experiments.
+//! The [`Experiment`] trait, which papers implement, and its type-erased [`Runner`].
 
 use std::fmt;
 
@@ -15,40 +15,41 @@ use crate::running::CellContext;
 use crate::setup::{SetupRunner, Shared};
 use crate::value::Value;
 
-/// How a cell ends: an outcome, or why there is none.
+/// The result of running a cell: an outcome or an error.
 pub type CellResult = Result<Outcome, CellError>;
 
-/// An experiment *is* its grid point: the fields of the struct are the axes of the manifest. The
-/// axis that only says when recording ends needs no field.
+/// An experiment at one grid point. The struct's fields are the axes declared in the manifest.
+///
+/// The axis that only sets the last recorded step needs no field.
 pub trait Experiment: DeserializeOwned {
-    /// Refuses grid points whose values are possible one by one and not together. Ranges of single
-    /// values belong to the types of the fields ([`crate::ranges`]).
+    /// Rejects invalid combinations of axis values. The range of a single value is enforced by its
+    /// field's type (see [`crate::ranges`]).
     ///
     /// # Errors
-    /// The axis at fault, usually made by [`AxisError::invalid`].
+    /// Fails with the offending axis, usually via [`AxisError::invalid`].
     fn validate(&self) -> Result<(), AxisError> {
         Ok(())
     }
 
-    /// The data sets that this cell reads.
+    /// Returns the names of the datasets that this cell reads.
     fn datasets(&self) -> Vec<&'static str> {
         Vec::new()
     }
 
-    /// Does the work. Must depend on nothing but the fields, the streams and the data.
+    /// Runs the cell. The result must depend only on the fields, the random streams and the data.
     ///
     /// # Errors
-    /// Bugs and interruptions; a method that diverges is an [`Outcome`].
+    /// Fails on bugs and interruptions only. Divergence is an [`Outcome`], not an error.
     fn run(&self, cell: &CellContext<'_>) -> CellResult;
 }
 
-/// Why a cell stopped without an outcome.
+/// An error that stops a cell without an outcome.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum CellError {
-    /// The whole run is being stopped.
+    /// The run was interrupted.
     #[error("interrupted")]
     Interrupted,
-    /// The manifest and the code do not fit, or an invariant broke.
+    /// The manifest does not match the code, or an invariant was violated.
     #[error("{0}")]
     Bug(String),
 }
@@ -59,26 +60,26 @@ impl From<DatasetError> for CellError {
     }
 }
 
-/// How many set-ups one experiment may share.
-const MOST_SHARED: usize = 4;
+/// The maximum number of shared set-ups per experiment.
+const MAX_SHARED: usize = 4;
 
-/// An experiment behind function pointers, so that a paper can list several.
+/// A type-erased experiment, so that a paper can list several in one slice.
 #[derive(Clone, Copy)]
 pub struct Runner {
-    /// The name that an `[[experiment]]` gives in `runs`, or bears itself.
+    /// The name that an `[[experiment]]` refers to with `runs`, or else with its own name.
     pub name: &'static str,
-    /// Checks that a grid point fits the struct; the second argument is the schedule's axis.
+    /// Validates a grid point. The second argument is the schedule axis.
     pub validate: fn(&Axes, Option<&str>) -> Result<(), AxisError>,
-    /// The data sets that a grid point reads.
+    /// Returns the datasets that a grid point reads.
     pub datasets: fn(&Axes, Option<&str>) -> Vec<&'static str>,
     /// Runs a grid point.
     pub run: fn(&Axes, &CellContext<'_>) -> CellResult,
-    /// The set-ups that its cells share.
-    pub shares: [Option<SetupRunner>; MOST_SHARED],
+    /// The set-ups that the experiment's cells share.
+    pub shares: [Option<SetupRunner>; MAX_SHARED],
 }
 
 impl Runner {
-    /// The runner of an experiment.
+    /// Creates the runner for experiment `E`.
     pub const fn of<E: Experiment>(name: &'static str) -> Self {
         Self {
             name,
@@ -96,13 +97,14 @@ impl Runner {
                     .map_err(|error| CellError::Bug(error.to_string()))?
                     .run(cell)
             },
-            shares: [None; MOST_SHARED],
+            shares: [None; MAX_SHARED],
         }
     }
 
-    /// The runner of an experiment on a set-up that its cells share. Axes that only the set-up
-    /// reads need no field in the experiment; the set-up's own ranges, conditions and data sets
-    /// count for it.
+    /// Creates the runner for experiment `E` on the shared set-up `S`.
+    ///
+    /// `E` needs no fields for axes that only `S` reads. The ranges, validation and datasets of `S`
+    /// also apply to `E`.
     pub const fn on<S: Shared, E: Experiment>(name: &'static str) -> Self {
         fn fill<S: Shared, E: Experiment>(
             axes: &Axes,
@@ -135,27 +137,27 @@ impl Runner {
                     .map_err(|error| CellError::Bug(error.to_string()))?
                     .run(cell)
             },
-            shares: [None; MOST_SHARED],
+            shares: [None; MAX_SHARED],
         }
         .sharing::<S>()
     }
 
-    /// The same, whose cells may ask for a set-up that others share.
+    /// Allows this runner's cells to request the shared set-up `S`.
     ///
     /// # Panics
-    /// When compiled, for more than four set-ups.
+    /// Panics at compile time if there are more than four set-ups.
     #[must_use]
     pub const fn sharing<S: Shared>(mut self) -> Self {
-        let mut place = 0;
-        while self.shares[place].is_some() {
-            place += 1;
+        let mut index = 0;
+        while self.shares[index].is_some() {
+            index += 1;
         }
-        self.shares[place] = Some(SetupRunner::of::<S>());
+        self.shares[index] = Some(SetupRunner::of::<S>());
         self
     }
 }
 
-/// The schedule's axis has a range although no field need have it.
+/// Checks the range of the schedule axis, for which the struct may have no field.
 fn check_last_step(axes: &Axes, schedule: Option<&str>) -> Result<(), AxisError> {
     let Some((axis, value)) = schedule.and_then(|axis| Some((axis, axes.get(axis)?))) else {
         return Ok(());

@@ -1,4 +1,4 @@
-//! How named values become a paper's own struct.
+//! A serde deserialiser from axes to a paper's struct.
 
 use std::cell::Cell;
 
@@ -8,27 +8,27 @@ use serde::de::{self, DeserializeOwned, IntoDeserializer, Visitor};
 use crate::axes::{Axes, AxisError};
 use crate::value::Value;
 
-/// What becomes of an axis for which the struct has no field.
+/// How to treat an axis for which the struct has no field.
 #[derive(Clone, Copy)]
 pub(crate) enum Extra<'a> {
-    /// It is an error.
-    Refused,
-    /// It is an error unless it has this name.
+    /// Reject it.
+    Rejected,
+    /// Reject it unless it has this name.
     Only(Option<&'a str>),
-    /// It is an error unless it has this name or a set-up reads it.
+    /// Reject it unless it has this name or a set-up reads it.
     ReadBySetup(Option<&'a str>, &'a [&'a str]),
-    /// It is left out.
-    Unseen,
+    /// Ignore it.
+    Ignored,
 }
 
 impl Extra<'_> {
-    fn is_left_out(self, axis: &str, fields: &[&str]) -> bool {
+    fn is_ignored(self, axis: &str, fields: &[&str]) -> bool {
         !fields.contains(&axis)
             && match self {
-                Self::Refused => false,
+                Self::Rejected => false,
                 Self::Only(name) => name == Some(axis),
                 Self::ReadBySetup(name, read) => name == Some(axis) || read.contains(&axis),
-                Self::Unseen => true,
+                Self::Ignored => true,
             }
     }
 }
@@ -54,7 +54,7 @@ impl<'de> de::Deserializer<'de> for AxesDeserializer<'_> {
         let extra = self.1;
         let seen = self.0.iter();
         visitor.visit_map(AxesAccess {
-            rest: Box::new(seen.filter(move |(axis, _)| !extra.is_left_out(axis, fields))),
+            rest: Box::new(seen.filter(move |(axis, _)| !extra.is_ignored(axis, fields))),
             value: None,
         })
     }
@@ -73,10 +73,10 @@ impl<'de> de::Deserializer<'de> for AxesDeserializer<'_> {
     }
 }
 
-/// The names of a struct's fields; none for anything else.
+/// Returns the field names of a struct, or an empty slice for any other type.
 pub(crate) fn fields_of<T: DeserializeOwned>() -> &'static [&'static str] {
     let seen = Cell::new(&[] as &[&str]);
-    // It always fails, after saying which fields it has.
+    // This always fails, but records the field names first.
     let _ = T::deserialize(Fields(&seen));
     seen.get()
 }

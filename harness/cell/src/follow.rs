@@ -1,4 +1,4 @@
-//! The loop that most experiments share: from checkpoint to checkpoint, step by step.
+//! The standard training loop: take steps and record metrics at each checkpoint.
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -7,19 +7,19 @@ use crate::experiment::{CellError, CellResult};
 use crate::record::Outcome;
 use crate::running::CellContext;
 
-/// Why a method ends before its last step.
+/// A reason for stopping before the last step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum End {
-    /// Its iterates are infinite, not a number, or beyond the paper's own limit.
+    /// The iterates are infinite, NaN, or above the paper's divergence threshold.
     Diverged,
-    /// It has reached its target; nothing would change any more.
+    /// The method reached its target, so further steps would change nothing.
     Converged,
-    /// It has used up its counted budget before reaching its target.
+    /// The method exhausted its budget before reaching its target.
     OutOfBudget,
 }
 
 impl End {
-    /// The outcome of a run that ended so at a step.
+    /// Returns the outcome of a run that stopped for this reason at `step`.
     pub const fn at(self, step: u64) -> Outcome {
         match self {
             Self::Diverged => Outcome::Diverged { step },
@@ -29,9 +29,9 @@ impl End {
     }
 }
 
-/// What a step may return: nothing, or why the run ends with it.
+/// The return type of a step: `()`, or an optional reason to stop.
 pub trait AfterStep {
-    /// Why the run ends, if it does.
+    /// Returns the reason to stop, if any.
     fn end(self) -> Option<End>;
 }
 
@@ -48,32 +48,35 @@ impl AfterStep for Option<End> {
 }
 
 impl CellContext<'_> {
-    /// Runs a method to the last checkpoint. `step` does one step; `measure` gives the metrics at a
-    /// checkpoint, `[("loss", loss), …]`. Where a step returns an [`End`], the run ends there
-    /// without another record.
+    /// Runs a method up to the last checkpoint.
+    ///
+    /// `step` performs one step, and `measure` returns the metrics at a checkpoint, such as
+    /// `[("loss", loss), …]`. If a step returns an [`End`], the run stops without recording again.
     ///
     /// # Errors
-    /// An interrupted run, or a metric recorded against the rules.
+    /// Fails if the run is interrupted or a metric is recorded inconsistently.
     pub fn run_steps<S, R: AfterStep, M: AsRef<[(&'static str, f64)]>>(
         &self,
         state: &mut S,
         mut step: impl FnMut(&mut S) -> R,
         mut measure: impl FnMut(&mut S, u64) -> M,
     ) -> CellResult {
-        let mut walk = Walk {
+        let mut steps = StepLoop {
             done: 0,
             state,
             cell: self,
         };
-        walk.run(|walk| step(walk.state), &mut measure, |_| Ok(()))
+        steps.run(|steps| step(steps.state), &mut measure, |_| Ok(()))
     }
 
-    /// The same with snapshots: a killed run goes on from the last one. The state must hold
-    /// everything that changes between steps, positions of random streams included; what stays the
-    /// same belongs to the closures.
+    /// Like [`CellContext::run_steps`], but saves snapshots so that a killed run resumes from the
+    /// latest one.
+    ///
+    /// `state` must hold everything that changes between steps, including the state of random
+    /// streams. Constant data belongs in the closures.
     ///
     /// # Errors
-    /// As [`CellContext::run_steps`], or a state that cannot be written.
+    /// As [`CellContext::run_steps`]. Also fails if the state cannot be serialised.
     pub fn run_steps_resumable<S, R: AfterStep, M: AsRef<[(&'static str, f64)]>>(
         &self,
         state: &mut S,
@@ -84,36 +87,36 @@ impl CellContext<'_> {
         S: Serialize + DeserializeOwned,
     {
         let mut done = 0;
-        if let Some((at, kept)) = self.resume::<(u64, S)>() {
+        if let Some((at, saved)) = self.resume::<(u64, S)>() {
             done = at;
-            *state = kept;
+            *state = saved;
         }
-        let mut walk = Walk {
+        let mut steps = StepLoop {
             done,
             state,
             cell: self,
         };
-        let keep = |walk: &Walk<'_, '_, S>| walk.cell.snapshot(&(walk.done, &*walk.state));
-        walk.run(|walk| step(walk.state), &mut measure, keep)
+        let save = |steps: &StepLoop<'_, '_, S>| steps.cell.snapshot(&(steps.done, &*steps.state));
+        steps.run(|steps| step(steps.state), &mut measure, save)
     }
 }
 
-/// A method on its way.
-struct Walk<'w, 'a, S> {
+/// The state of a running step loop.
+struct StepLoop<'w, 'a, S> {
     done: u64,
     state: &'w mut S,
     cell: &'w CellContext<'a>,
 }
 
-impl<S> Walk<'_, '_, S> {
+impl<S> StepLoop<'_, '_, S> {
     fn run<R: AfterStep, M: AsRef<[(&'static str, f64)]>>(
         &mut self,
         mut step: impl FnMut(&mut Self) -> R,
         measure: &mut impl FnMut(&mut S, u64) -> M,
-        keep: impl Fn(&Self) -> Result<(), CellError>,
+        save: impl Fn(&Self) -> Result<(), CellError>,
     ) -> CellResult {
         for &checkpoint in self.cell.checkpoints() {
-            // What was recorded before the snapshot is in the records already.
+            // Checkpoints up to the snapshot have already been recorded.
             if checkpoint < self.done || (checkpoint == self.done && self.done > 0) {
                 continue;
             }
@@ -125,13 +128,13 @@ impl<S> Walk<'_, '_, S> {
                     return Ok(end.at(self.done));
                 }
                 if self.done < checkpoint {
-                    keep(self)?;
+                    save(self)?;
                 }
             }
             let metrics = measure(self.state, checkpoint);
             self.cell.at(checkpoint, metrics.as_ref())?;
             if self.done > 0 {
-                keep(self)?;
+                save(self)?;
             }
         }
         Ok(Outcome::Done)
@@ -154,15 +157,15 @@ mod tests {
     use crate::setup::Unshared;
     use crate::snapshots::Snapshots;
 
-    /// Keeps every state and asks for a stop after some.
+    /// Saves every snapshot and requests a stop after a given number.
     #[derive(Default)]
-    struct Keep {
+    struct MemorySnapshots {
         kept: RefCell<Option<Vec<u8>>>,
         left: Slot<u32>,
         stop: AtomicBool,
     }
 
-    impl Snapshots for Keep {
+    impl Snapshots for MemorySnapshots {
         fn load(&self) -> Option<Vec<u8>> {
             self.kept.borrow().clone()
         }
@@ -178,14 +181,17 @@ mod tests {
         }
     }
 
-    fn with_cell<T>(keep: &Keep, work: impl FnOnce(&CellContext<'_>) -> T) -> (T, Records) {
+    fn with_cell<T>(
+        store: &MemorySnapshots,
+        work: impl FnOnce(&CellContext<'_>) -> T,
+    ) -> (T, Records) {
         let cell = Cell {
             paper: "p".into(),
             experiment: "e".into(),
             axes: Axes::new(),
             replicate: 0,
         };
-        let around = CellInputs {
+        let inputs = CellInputs {
             streams: Streams {
                 root: 1,
                 cell: &cell,
@@ -194,11 +200,11 @@ mod tests {
             schedule_axis: None,
             checkpoints: &[0, 1, 3, 7],
             datasets: &BTreeMap::new(),
-            snapshots: keep,
+            snapshots: store,
             sharing: &Unshared,
             shares: &[],
         };
-        let running = CellContext::new(around, Recorder::new(&keep.stop));
+        let running = CellContext::new(inputs, Recorder::new(&store.stop));
         let result = work(&running);
         (result, running.finish())
     }
@@ -209,15 +215,15 @@ mod tests {
 
     #[test]
     fn it_records_at_every_checkpoint_and_ends_where_a_step_says_so() {
-        let keep = Keep::default();
-        keep.left.set(u32::MAX);
-        let (ended, records) = with_cell(&keep, |cell| {
+        let store = MemorySnapshots::default();
+        store.left.set(u32::MAX);
+        let (ended, records) = with_cell(&store, |cell| {
             cell.run_steps(&mut 1_u64, |x| *x *= 2, |x, _| [("x", *x as f64)])
         });
         assert_eq!(ended, Ok(Outcome::Done));
         assert_eq!(records.curves["x"].steps, [0, 1, 3, 7]);
         assert_eq!(records.curves["x"].values, [1.0, 2.0, 8.0, 128.0]);
-        let (ended, records) = with_cell(&keep, |cell| {
+        let (ended, records) = with_cell(&store, |cell| {
             let step = |x: &mut u64| {
                 *x *= 2;
                 (*x > 20).then_some(End::Diverged)
@@ -230,12 +236,12 @@ mod tests {
 
     #[test]
     fn a_stopped_run_goes_on_from_its_last_step() {
-        let keep = Keep::default();
+        let store = MemorySnapshots::default();
         let mut stops = 0;
         let records = loop {
-            keep.left.set(1);
-            keep.stop.store(false, Ordering::Relaxed);
-            match with_cell(&keep, doubling) {
+            store.left.set(1);
+            store.stop.store(false, Ordering::Relaxed);
+            match with_cell(&store, doubling) {
                 (Ok(_), records) => break records,
                 (Err(CellError::Interrupted), _) => stops += 1,
                 (Err(error), _) => panic!("{error}"),

@@ -1,7 +1,9 @@
-//! What a cell can see: its axes, random streams, data and checkpoints, and where it records.
+//! The API for writing experiments: axes, random streams, datasets, checkpoints and metric
+//! recording.
 //!
-//! A paper's code needs this crate and, for its mathematics, `harness-numerics` and the kits.
-//! Everything here is part of every cell's key; what only judges stands in `harness-core`.
+//! A paper depends on this crate, and on `harness-numerics` and the kits for its mathematics. All
+//! code here is part of every cell's cache key. Code that only evaluates claims is in
+//! `harness-core`.
 
 pub mod axes;
 pub mod cell;

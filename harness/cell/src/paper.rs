@@ -1,4 +1,4 @@
-//! What a paper gives to the harness.
+//! The definition through which a paper registers with the harness.
 
 use std::fmt;
 
@@ -6,32 +6,33 @@ use crate::axes::Axes;
 use crate::experiment::Runner;
 use crate::record::Run;
 
-/// One paper: its manifest, its experiments and the statistics that only it needs.
+/// A paper: its manifest, experiments and custom statistics.
 #[derive(Clone, Copy, Debug)]
 pub struct Paper {
     /// The name of its folder, package and report.
     pub slug: &'static str,
     /// The text of its `paper.toml`.
     pub manifest: &'static str,
-    /// Its experiments' code; an `[[experiment]]` of the manifest says which it `runs`.
+    /// The experiment runners. Each `[[experiment]]` in the manifest selects one with `runs`.
     pub experiments: &'static [Runner],
-    /// Statistics that tests name by `statistic = "…"`; usually none.
+    /// Custom statistics, which tests select with `statistic = "…"`. Usually empty.
     pub checks: &'static [Check],
 }
 
 impl Paper {
-    /// The code of a name.
+    /// Returns the runner with the given name.
     pub fn runner(&self, name: &str) -> Option<&Runner> {
         self.experiments.iter().find(|runner| runner.name == name)
     }
 }
 
-/// A statistic that the keys of a test do not express: one number from one replicate's runs.
+/// A custom statistic that maps one replicate's runs to a number, for tests that the manifest's
+/// keys cannot express.
 #[derive(Clone, Copy)]
 pub struct Check {
     /// The name used by `statistic = "…"` in the manifest.
     pub name: &'static str,
-    /// Not a number where the runs do not allow an answer.
+    /// Computes the statistic. Returns NaN if it is undefined for these runs.
     pub evaluate: fn(&CheckView<'_>) -> f64,
 }
 
@@ -43,15 +44,15 @@ impl fmt::Debug for Check {
 
 /// The runs of one replicate that a test selects, labelled by the axis values of the claim.
 ///
-/// Under an ablation the labels stay and the runs are those of the substituted cells.
+/// In an ablation the labels are unchanged, and the runs come from the substituted cells.
 #[derive(Clone, Debug)]
 pub struct CheckView<'a> {
-    /// Label and run, ordered by label.
+    /// Pairs of label and run, sorted by label.
     pub runs: Vec<(Axes, &'a Run)>,
 }
 
 impl<'a> CheckView<'a> {
-    /// The first run whose label has all these values.
+    /// Returns the first run whose label contains all of `values`.
     pub fn find(&self, values: &Axes) -> Option<&'a Run> {
         let fits = |label: &Axes| {
             values

@@ -1,5 +1,4 @@
-//! Types for axes that refuse what makes no sense, with the axis, the value and the range in the
-//! error.
+//! Range-checked types for axes. Their errors name the axis, the value and the allowed range.
 
 use std::fmt;
 use std::ops::Deref;
@@ -18,16 +17,16 @@ macro_rules! number {
         pub struct $name(f64);
 
         impl $name {
-            /// What its values are, in words.
+            /// A description of the allowed range.
             pub const RANGE: &'static str = $wanted;
 
-            /// The value, if it is in the range.
+            /// Returns `None` if `value` is out of range.
             pub fn new(value: f64) -> Option<Self> {
                 let is_in_range: fn(f64) -> bool = $test;
                 is_in_range(value).then_some(Self(value))
             }
 
-            /// The number.
+            /// Returns the value.
             pub const fn get(self) -> f64 {
                 self.0
             }
@@ -54,7 +53,7 @@ fn refused<E: de::Error>(value: f64, wanted: &str) -> E {
     E::custom(format!("{} is not {wanted}", Value::from(value)))
 }
 
-/// Any number; what is none is refused with what was wanted.
+/// Deserialises any number. The error for other types names the `wanted` range.
 fn number<'de, D: Deserializer<'de>>(deserializer: D, wanted: &str) -> Result<f64, D::Error> {
     struct Number<'a>(&'a str);
 
@@ -84,49 +83,49 @@ number!(
     f64::is_finite
 );
 number!(
-    /// A finite number above 0 (subnormal numbers are not: they lose their digits).
+    /// A finite, positive number. Subnormal numbers are rejected because they lose precision.
     Positive,
     "a finite number above 0",
     |value| value.is_normal() && value > 0.0
 );
 number!(
-    /// A finite number, 0 or above.
+    /// A finite, non-negative number.
     NonNegative,
     "a finite number, 0 or above",
     |value| value.is_finite() && value >= 0.0
 );
 number!(
-    /// A number from 0 to 1, both included.
+    /// A number in the closed interval from 0 to 1.
     Fraction,
     "a number from 0 to 1",
     |value| (0.0..=1.0).contains(&value)
 );
 number!(
-    /// A number between 0 and 1, neither included.
+    /// A number strictly between 0 and 1.
     OpenFraction,
     "a number between 0 and 1, neither included",
     |value| value > 0.0 && value < 1.0
 );
 
-/// A number from `LEAST` to `MOST`, both included.
+/// A number in the closed interval from `MIN` to `MAX`.
 #[derive(Clone, Copy, Debug, PartialEq, PartialOrd)]
-pub struct Within<const LEAST: i64, const MOST: i64>(f64);
+pub struct Within<const MIN: i64, const MAX: i64>(f64);
 
-impl<const LEAST: i64, const MOST: i64> Within<LEAST, MOST> {
-    /// The value, if it is in the range.
+impl<const MIN: i64, const MAX: i64> Within<MIN, MAX> {
+    /// Returns `None` if `value` is out of range.
     pub fn new(value: f64) -> Option<Self> {
-        (LEAST as f64..=MOST as f64)
+        (MIN as f64..=MAX as f64)
             .contains(&value)
             .then_some(Self(value))
     }
 
-    /// The number.
+    /// Returns the value.
     pub const fn get(self) -> f64 {
         self.0
     }
 }
 
-impl<const LEAST: i64, const MOST: i64> Deref for Within<LEAST, MOST> {
+impl<const MIN: i64, const MAX: i64> Deref for Within<MIN, MAX> {
     type Target = f64;
 
     fn deref(&self) -> &f64 {
@@ -134,44 +133,44 @@ impl<const LEAST: i64, const MOST: i64> Deref for Within<LEAST, MOST> {
     }
 }
 
-impl<'de, const LEAST: i64, const MOST: i64> Deserialize<'de> for Within<LEAST, MOST> {
+impl<'de, const MIN: i64, const MAX: i64> Deserialize<'de> for Within<MIN, MAX> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let wanted = format!("a number from {LEAST} to {MOST}");
+        let wanted = format!("a number from {MIN} to {MAX}");
         let value = number(deserializer, &wanted)?;
         Self::new(value).ok_or_else(|| refused(value, &wanted))
     }
 }
 
-/// A whole number from `LEAST` to `MOST`.
+/// An integer from `MIN` to `MAX`, inclusive.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct BoundedInt<const LEAST: u64, const MOST: u64>(u64);
+pub struct BoundedInt<const MIN: u64, const MAX: u64>(u64);
 
-/// A count that is at least 1 and small enough to be held in memory or waited for.
+/// A count from 1 to 10⁹. The upper limit bounds memory use and running time.
 pub type AtLeastOne = BoundedInt<1, 1_000_000_000>;
 
-impl<const LEAST: u64, const MOST: u64> BoundedInt<LEAST, MOST> {
-    /// The value, if it is in the range.
+impl<const MIN: u64, const MAX: u64> BoundedInt<MIN, MAX> {
+    /// Returns `None` if `value` is out of range.
     pub fn new(value: u64) -> Option<Self> {
-        (LEAST..=MOST).contains(&value).then_some(Self(value))
+        (MIN..=MAX).contains(&value).then_some(Self(value))
     }
 
-    /// The number.
+    /// Returns the value.
     pub const fn get(self) -> u64 {
         self.0
     }
 
-    /// What its values are, in words.
+    /// Returns a description of the allowed range.
     pub fn range() -> String {
-        format!("a whole number from {LEAST} to {MOST}")
+        format!("a whole number from {MIN} to {MAX}")
     }
 
-    /// The number as a length or an index.
+    /// Returns the value as a `usize`, for lengths and indices.
     pub const fn size(self) -> usize {
         self.0 as usize
     }
 }
 
-impl<const LEAST: u64, const MOST: u64> Deref for BoundedInt<LEAST, MOST> {
+impl<const MIN: u64, const MAX: u64> Deref for BoundedInt<MIN, MAX> {
     type Target = u64;
 
     fn deref(&self) -> &u64 {
@@ -179,10 +178,10 @@ impl<const LEAST: u64, const MOST: u64> Deref for BoundedInt<LEAST, MOST> {
     }
 }
 
-impl<'de, const LEAST: u64, const MOST: u64> Deserialize<'de> for BoundedInt<LEAST, MOST> {
+impl<'de, const MIN: u64, const MAX: u64> Deserialize<'de> for BoundedInt<MIN, MAX> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let value = number(deserializer, &Self::range())?;
-        // What is no whole number, or too large for an exact one, is out of every range.
+        // Reject non-integers and values too large to be represented exactly.
         let known =
             (value.fract().abs().to_bits() == 0 && value >= 0.0).then(|| Self::new(value as u64));
         known

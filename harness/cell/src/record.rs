@@ -1,4 +1,4 @@
-//! What a cell leaves behind: how it ended and what it recorded.
+//! The result of a cell: its outcome and recorded metrics.
 
 use std::collections::BTreeMap;
 
@@ -6,40 +6,41 @@ use serde::{Deserialize, Serialize};
 
 use crate::cell::{Cell, hash_text};
 
-/// How a cell ended.
+/// The final status of a cell.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Outcome {
-    /// It did all its work.
+    /// The cell ran to completion.
     Done,
-    /// Its iterates became infinite, not a number, or larger than the paper's own limit.
+    /// The iterates became infinite, NaN, or larger than the paper's divergence threshold.
     Diverged {
-        /// The step at which that was seen.
+        /// The step at which divergence was detected.
         step: u64,
     },
-    /// It used up its counted budget before reaching its target.
+    /// The method exhausted its budget before reaching its target.
     OutOfBudget {
-        /// The step at which the budget ended.
+        /// The step at which the budget ran out.
         step: u64,
     },
-    /// It could not be run here, for instance because optional data is absent.
+    /// The cell could not be run, for example because an optional dataset is missing.
     Skipped {
-        /// Why, and what would mend it.
+        /// The cause and its remedy.
         reason: String,
     },
-    /// A bug: an error or a panic. Never remembered as a result.
+    /// The cell returned an error or panicked. Failures are never cached.
     Failed {
-        /// What was caught.
+        /// The error or panic message.
         message: String,
     },
-    /// It reached its target before its last step.
+    /// The method reached its target before the last step.
     Converged {
-        /// The step at which that was seen.
+        /// The step at which convergence was detected.
         step: u64,
     },
 }
 
 impl Outcome {
-    /// The word for tables: `done`, `diverged`, `out-of-budget`, `skipped`, `failed`, `converged`.
+    /// Returns the name used in tables: `done`, `diverged`, `out-of-budget`, `skipped`, `failed` or
+    /// `converged`.
     pub const fn name(&self) -> &'static str {
         match self {
             Self::Done => "done",
@@ -51,7 +52,7 @@ impl Outcome {
         }
     }
 
-    /// All words that [`Outcome::name`] can give.
+    /// All values that [`Outcome::name`] can return.
     pub const NAMES: [&'static str; 6] = [
         "done",
         "diverged",
@@ -62,23 +63,23 @@ impl Outcome {
     ];
 }
 
-/// One metric over the steps of one run.
+/// The values of one metric over the steps of a run.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Curve {
-    /// Strictly increasing.
+    /// The steps, strictly increasing.
     pub steps: Vec<u64>,
-    /// One for each step; may be infinite or not a number, which is data.
+    /// One value per step. Infinities and NaN are valid data.
     pub values: Vec<f64>,
 }
 
 impl Curve {
-    /// Steps with their values.
+    /// Iterates over `(step, value)` pairs.
     pub fn points(&self) -> impl Iterator<Item = (u64, f64)> + '_ {
         self.steps.iter().copied().zip(self.values.iter().copied())
     }
 }
 
-/// Everything that a run recorded, by metric name.
+/// All metrics that a run recorded, by name.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Records {
     /// Metrics recorded once.
@@ -88,7 +89,7 @@ pub struct Records {
 }
 
 impl Records {
-    /// A hash of every bit recorded and of the outcome: equal digests are equal results.
+    /// Returns a hash of the outcome and all recorded bits. Equal digests mean identical results.
     pub fn digest(&self, outcome: &Outcome) -> String {
         let mut hasher = blake3::Hasher::new_derive_key("optimisation-claims result v1");
         hasher.update(format!("{outcome:?}").as_bytes());
@@ -107,13 +108,13 @@ impl Records {
     }
 }
 
-/// A finished cell.
+/// A completed cell with its result.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Run {
-    /// What was run.
+    /// The cell that was run.
     pub cell: Cell,
-    /// How it ended.
+    /// Its final status.
     pub outcome: Outcome,
-    /// What it recorded.
+    /// Its recorded metrics.
     pub records: Records,
 }

@@ -1,12 +1,12 @@
-//! Where a running cell writes its measurements.
+//! Metric recording for a running cell.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use crate::experiment::CellError;
 use crate::record::Records;
 
-/// Collects what one cell measures: code offers metrics, the manifest picks among them.
-/// Non-finite values are data.
+/// A collector of one cell's metrics, from which the manifest selects those it needs. Non-finite
+/// values are valid data.
 #[derive(Debug)]
 pub struct Recorder<'a> {
     stop: &'a AtomicBool,
@@ -14,7 +14,7 @@ pub struct Recorder<'a> {
 }
 
 impl<'a> Recorder<'a> {
-    /// An empty recorder; when `stop` becomes true, the next recording ends the cell.
+    /// Creates an empty recorder. Once `stop` is true, the next recording interrupts the cell.
     pub fn new(stop: &'a AtomicBool) -> Self {
         Self {
             stop,
@@ -22,16 +22,16 @@ impl<'a> Recorder<'a> {
         }
     }
 
-    /// Records a metric once.
+    /// Records a scalar metric.
     ///
     /// # Errors
-    /// A metric recorded twice, or an interrupted run.
+    /// Fails if the metric was already recorded or the run is interrupted.
     pub fn scalar(&mut self, metric: &str, value: f64) -> Result<(), CellError> {
         self.check_stop()?;
         let before = self
             .records
             .scalars
-            .insert(metric.to_owned(), one_nan(value));
+            .insert(metric.to_owned(), canonical_nan(value));
         if before.is_some() || self.records.curves.contains_key(metric) {
             return Err(CellError::Bug(format!(
                 "metric `{metric}` is recorded twice"
@@ -40,7 +40,7 @@ impl<'a> Recorder<'a> {
         Ok(())
     }
 
-    /// Records several metrics once each.
+    /// Records several scalar metrics.
     ///
     /// # Errors
     /// As [`Recorder::scalar`].
@@ -50,11 +50,11 @@ impl<'a> Recorder<'a> {
             .try_for_each(|(metric, value)| self.scalar(metric, *value))
     }
 
-    /// Records metrics at one step; the steps of a metric must increase.
+    /// Records metrics at `step`. Each metric's steps must be strictly increasing.
     ///
     /// # Errors
-    /// A step that does not increase, a metric that was recorded once already, or an interrupted
-    /// run.
+    /// Fails if `step` does not increase, a metric was already recorded as a scalar, or the run is
+    /// interrupted.
     pub fn at(&mut self, step: u64, values: &[(&str, f64)]) -> Result<(), CellError> {
         self.check_stop()?;
         for (metric, value) in values {
@@ -74,12 +74,12 @@ impl<'a> Recorder<'a> {
                 return Err(CellError::Bug(message));
             }
             curve.steps.push(step);
-            curve.values.push(one_nan(*value));
+            curve.values.push(canonical_nan(*value));
         }
         Ok(())
     }
 
-    /// Ends the cell if the run is being interrupted. Recording does this too.
+    /// Checks whether the run has been interrupted. Every recording also does this.
     ///
     /// # Errors
     /// [`CellError::Interrupted`].
@@ -91,24 +91,25 @@ impl<'a> Recorder<'a> {
         }
     }
 
-    /// What has been recorded so far.
+    /// Returns the metrics recorded so far.
     pub const fn records(&self) -> &Records {
         &self.records
     }
 
-    /// Goes back to what had been recorded when a snapshot was taken.
+    /// Restores the records from a snapshot.
     pub(crate) fn restore(&mut self, records: Records) {
         self.records = records;
     }
 
-    /// Hands over the records.
+    /// Consumes the recorder and returns its records.
     pub fn finish(self) -> Records {
         self.records
     }
 }
 
-/// Not-a-number has many bit patterns, and which one an operation gives depends on the processor.
-const fn one_nan(value: f64) -> f64 {
+/// Maps every NaN to one bit pattern, because the pattern that an operation produces depends on the
+/// CPU.
+const fn canonical_nan(value: f64) -> f64 {
     if value.is_nan() { f64::NAN } else { value }
 }
 

@@ -1,4 +1,4 @@
-//! The one handle of a running cell: its streams, data, checkpoints, recordings and snapshots.
+//! The context of a running cell: streams, datasets, checkpoints, recording and snapshots.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -18,93 +18,94 @@ use crate::seeds::Streams;
 use crate::setup::{SetupRunner, Sharing};
 use crate::snapshots::Snapshots;
 
-/// What the harness gives to a cell.
+/// The inputs that the harness provides to a cell.
 pub struct CellInputs<'a> {
     /// The cell's random streams.
     pub streams: Streams<'a>,
-    /// The axis whose value is the last recorded step; its struct needs no field for it.
+    /// The axis whose value is the last recorded step. The experiment needs no field for it.
     pub schedule_axis: Option<&'a str>,
-    /// The steps at which the manifest asks for a recording, strictly increasing.
+    /// The steps at which to record metrics, strictly increasing.
     pub checkpoints: &'a [u64],
-    /// The data sets that the cell asked for.
+    /// The datasets that the cell requested.
     pub datasets: &'a BTreeMap<String, Dataset>,
-    /// Where a long cell keeps its state.
+    /// The snapshot storage for long-running cells.
     pub snapshots: &'a dyn Snapshots,
-    /// Where set-ups are kept for other cells.
+    /// The cache of set-ups shared between cells.
     pub sharing: &'a dyn Sharing,
-    /// The set-ups that its experiment shares.
+    /// The set-ups that the experiment declares as shared.
     pub shares: &'a [Option<SetupRunner>],
 }
 
-/// A cell at work: everything that it can see besides its own axes, and where it records.
+/// The context passed to a running cell. It provides all inputs other than the axes, and records
+/// metrics.
 pub struct CellContext<'a> {
-    around: CellInputs<'a>,
+    inputs: CellInputs<'a>,
     recorder: RefCell<Recorder<'a>>,
 }
 
 impl<'a> CellContext<'a> {
-    /// A cell about to run.
-    pub fn new(around: CellInputs<'a>, recorder: Recorder<'a>) -> Self {
+    /// Creates the context for a cell.
+    pub fn new(inputs: CellInputs<'a>, recorder: Recorder<'a>) -> Self {
         Self {
-            around,
+            inputs,
             recorder: RefCell::new(recorder),
         }
     }
 
-    /// Which replicate this is, from 0.
+    /// Returns the zero-based replicate index.
     pub const fn replicate(&self) -> u32 {
-        self.around.streams.cell.replicate
+        self.inputs.streams.cell.replicate
     }
 
-    /// The random stream of a declared label.
+    /// Returns the random stream with the given label.
     ///
     /// # Errors
-    /// A label that the manifest does not declare.
+    /// Fails if the manifest does not declare `label`.
     pub fn stream(&self, label: &str) -> Result<ChaCha8Rng, CellError> {
         self.substream(label, "")
     }
 
-    /// One of several streams of a declared label, told apart by a name such as `node=3`.
+    /// Returns an independent substream of `label`, identified by a `detail` such as `node=3`.
     ///
     /// # Errors
-    /// A label that the manifest does not declare.
+    /// Fails if the manifest does not declare `label`.
     pub fn substream(&self, label: &str, detail: &str) -> Result<ChaCha8Rng, CellError> {
-        self.around.streams.stream(label, detail).ok_or_else(|| {
+        self.inputs.streams.stream(label, detail).ok_or_else(|| {
             CellError::Bug(format!("stream `{label}` is not declared under `streams`"))
         })
     }
 
-    /// A data set that the experiment's `datasets` method named for this cell.
+    /// Returns a dataset that the experiment's `datasets` method requested for this cell.
     ///
     /// # Errors
-    /// A data set that it did not name.
+    /// Fails if the dataset was not requested.
     pub fn dataset(&self, name: &str) -> Result<&Dataset, CellError> {
-        self.around.datasets.get(name).ok_or_else(|| {
+        self.inputs.datasets.get(name).ok_or_else(|| {
             CellError::Bug(format!(
                 "data set `{name}` was not asked for by `datasets()`"
             ))
         })
     }
 
-    /// The steps at which the manifest asks for a recording, strictly increasing.
+    /// Returns the steps at which the manifest asks for metrics, strictly increasing.
     pub const fn checkpoints(&self) -> &'a [u64] {
-        self.around.checkpoints
+        self.inputs.checkpoints
     }
 
-    /// The last of the checkpoints; 0 where nothing is recorded over steps.
+    /// Returns the last checkpoint, or 0 if there are none.
     pub fn last_step(&self) -> u64 {
         self.checkpoints().last().copied().unwrap_or_default()
     }
 
-    /// Records a metric once.
+    /// Records a scalar metric.
     ///
     /// # Errors
-    /// A metric recorded twice, or an interrupted run.
+    /// Fails if the metric was already recorded or the run is interrupted.
     pub fn scalar(&self, metric: &str, value: f64) -> Result<(), CellError> {
         self.recorder.borrow_mut().scalar(metric, value)
     }
 
-    /// Records several metrics once each.
+    /// Records several scalar metrics.
     ///
     /// # Errors
     /// As [`CellContext::scalar`].
@@ -112,16 +113,16 @@ impl<'a> CellContext<'a> {
         self.recorder.borrow_mut().scalars(values)
     }
 
-    /// Records metrics at one step; the steps of a metric must increase.
+    /// Records metrics at `step`. Each metric's steps must be strictly increasing.
     ///
     /// # Errors
-    /// A step that does not increase, or an interrupted run.
+    /// Fails if `step` does not increase or the run is interrupted.
     pub fn at(&self, step: u64, values: &[(&str, f64)]) -> Result<(), CellError> {
         self.recorder.borrow_mut().at(step, values)
     }
 
-    /// Ends the cell if the run is being interrupted. Recording does this too, and so does every
-    /// step of [`run_steps`](CellContext::run_steps).
+    /// Checks whether the run has been interrupted. Every recording and every step of
+    /// [`run_steps`](CellContext::run_steps) also does this.
     ///
     /// # Errors
     /// [`CellError::Interrupted`].
@@ -129,62 +130,66 @@ impl<'a> CellContext<'a> {
         self.recorder.borrow().check_stop()
     }
 
-    /// The state that an interrupted run of this cell left, with its recordings put back.
-    /// A snapshot that does not fit is dropped, and the cell starts again.
+    /// Returns the state saved by an interrupted run of this cell, and restores its records.
+    ///
+    /// Returns `None` if there is no snapshot or it cannot be decoded. The cell then starts afresh.
     pub fn resume<S: DeserializeOwned>(&self) -> Option<S> {
-        let bytes = self.around.snapshots.load()?;
+        let bytes = self.inputs.snapshots.load()?;
         let (records, state): (Records, S) = postcard::from_bytes(&bytes).ok()?;
         self.recorder.borrow_mut().restore(records);
         Some(state)
     }
 
-    /// Keeps the state and all recordings, if a snapshot is due. The state must hold everything
-    /// that the rest of the run depends on, positions of random streams included.
+    /// Saves `state` and all records if a snapshot is due.
+    ///
+    /// The state must hold everything that the rest of the run depends on, including the state of
+    /// random streams.
     ///
     /// # Errors
-    /// A state that cannot be written.
+    /// Fails if the state cannot be serialised.
     pub fn snapshot<S: Serialize>(&self, state: &S) -> Result<(), CellError> {
-        if self.around.snapshots.due() {
+        if self.inputs.snapshots.due() {
             let recorder = self.recorder.borrow();
             let bytes = postcard::to_allocvec(&(recorder.records(), state))
                 .map_err(|error| CellError::Bug(format!("snapshot: {error}")))?;
-            self.around.snapshots.save(&bytes);
+            self.inputs.snapshots.save(&bytes);
         }
         Ok(())
     }
 
-    /// Whether [`CellContext::snapshot`] would keep a state now: for states that are costly to gather.
+    /// Returns whether [`CellContext::snapshot`] would save now. Useful when the state is expensive
+    /// to collect.
     pub fn snapshot_is_due(&self) -> bool {
-        self.around.snapshots.due()
+        self.inputs.snapshots.due()
     }
 
-    /// Hands over what was recorded.
+    /// Consumes the context and returns its records.
     pub fn finish(self) -> Records {
         self.recorder.into_inner().finish()
     }
 
-    /// The axis whose value is the last recorded step.
+    /// Returns the axis whose value is the last recorded step.
     pub(crate) const fn schedule_axis(&self) -> Option<&'a str> {
-        self.around.schedule_axis
+        self.inputs.schedule_axis
     }
 
     pub(crate) const fn streams(&self) -> &Streams<'a> {
-        &self.around.streams
+        &self.inputs.streams
     }
 
     pub(crate) const fn sharing(&self) -> &'a dyn Sharing {
-        self.around.sharing
+        self.inputs.sharing
     }
 
     pub(crate) const fn shares(&self) -> &'a [Option<SetupRunner>] {
-        self.around.shares
+        self.inputs.shares
     }
 }
 
 impl fmt::Debug for CellContext<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("CellContext")
-            .field("cell", &self.around.streams.cell)
+            .field("cell", &self.inputs.streams.cell)
             .finish_non_exhaustive()
     }
 }

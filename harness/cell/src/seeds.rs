@@ -1,4 +1,4 @@
-//! Random streams, keyed by names.
+//! Random streams, seeded by name.
 
 use std::collections::BTreeMap;
 
@@ -7,35 +7,35 @@ use rand_chacha::ChaCha8Rng;
 
 use crate::cell::{Cell, hash_text};
 
-/// The repository's one root seed. Every committed result is drawn from it; it never changes.
+/// The root seed from which all committed results are derived. It never changes.
 pub const ROOT_SEED: u64 = 20_261_124;
 
-/// What a stream varies with, besides the root seed, the paper, its label and the replicate.
+/// What a stream depends on, in addition to the root seed, paper, label and replicate.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Scope {
-    /// Nothing else: all experiments of the paper see the same draws.
+    /// Nothing else: all experiments of the paper share the stream.
     Paper,
-    /// The experiment: all its cells of one replicate see the same draws.
+    /// The experiment: all of its cells with the same replicate share the stream.
     Experiment,
     /// The experiment and the values of these axes.
     Axes(Vec<String>),
 }
 
-/// The streams that one cell may draw from.
+/// The random streams available to one cell.
 #[derive(Clone, Debug)]
 pub struct Streams<'a> {
-    /// The seed from which everything is derived.
+    /// The root seed.
     pub root: u64,
-    /// The cell that draws.
+    /// The cell that uses the streams.
     pub cell: &'a Cell,
-    /// The declared labels.
+    /// The scope of each declared label.
     pub scopes: &'a BTreeMap<String, Scope>,
 }
 
 impl Streams<'_> {
-    /// The stream of a declared label, or `None` if it is not declared.
+    /// Returns the stream for `label`, or `None` if the label is not declared.
     ///
-    /// `detail` tells apart several streams of one label, such as one for each node.
+    /// `detail` distinguishes substreams of one label, such as one per node.
     pub fn stream(&self, label: &str, detail: &str) -> Option<ChaCha8Rng> {
         let text = self.path(label)?;
         let mut hasher = blake3::Hasher::new_derive_key("optimisation-claims stream v1");
@@ -45,7 +45,8 @@ impl Streams<'_> {
         Some(ChaCha8Rng::from_seed(*hasher.finalize().as_bytes()))
     }
 
-    /// What the stream of a label is keyed by, as text; `None` if the label is not declared.
+    /// Returns the string that seeds the stream for `label`, or `None` if the label is not
+    /// declared.
     pub fn path(&self, label: &str) -> Option<String> {
         let Cell {
             paper,
@@ -53,7 +54,7 @@ impl Streams<'_> {
             axes,
             replicate,
         } = self.cell;
-        let place = match self.scopes.get(label)? {
+        let scope = match self.scopes.get(label)? {
             Scope::Paper => String::new(),
             Scope::Experiment => format!("/{experiment}"),
             Scope::Axes(names) => {
@@ -63,10 +64,11 @@ impl Streams<'_> {
                 )
             }
         };
-        Some(format!("{paper}{place}:{label}#{replicate}"))
+        Some(format!("{paper}{scope}:{label}#{replicate}"))
     }
 
-    /// All paths, one a line: the part of a cell's key that says where its randomness comes from.
+    /// Returns the root seed and all stream paths, one per line. This is the part of a cell's cache
+    /// key that identifies its randomness.
     pub fn paths(&self) -> String {
         let lines: Vec<String> = self
             .scopes

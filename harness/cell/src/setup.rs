@@ -1,9 +1,10 @@
-//! Set-up that cells share: an instance, its factorisation, a reference solution.
+//! Set-up shared between cells, such as a problem instance, its factorisation or a reference
+//! solution.
 //!
-//! A set-up is a struct like an experiment's, whose fields are the axes that it depends on. It sees
-//! these, the streams that it names and its data sets, and nothing else; so cells that agree in
-//! them may use one value, made once in a run and freed by its last user. That changes no result:
-//! `verify` makes every cell's own.
+//! Like an experiment, a set-up is a struct whose fields are the axes that it depends on. It can
+//! access only those axes, the streams that it declares and its datasets. Cells that agree on these
+//! can therefore share one value, which is built once per run and freed after its last use. Sharing
+//! does not affect results: `verify` rebuilds the set-up for every cell.
 
 use std::any::{Any, type_name};
 use std::fmt;
@@ -20,40 +21,40 @@ use crate::fill::fields_of;
 use crate::running::CellContext;
 use crate::seeds::Streams;
 
-/// Something expensive that several cells need alike. Its fields are axes of the experiments that
-/// share it.
+/// An expensive value that several cells share. The fields are axes of the experiments that use it.
 pub trait Shared: DeserializeOwned + 'static {
-    /// The labels of the streams that it draws from.
+    /// The labels of the random streams that the set-up uses.
     const STREAMS: &'static [&'static str];
 
-    /// What is made.
+    /// The type of the shared value.
     type Made: Send + Sync + 'static;
 
-    /// Refuses axes that are possible one by one and not together, for the experiments
-    /// [`on`](crate::experiment::Runner::on) it.
+    /// Rejects invalid combinations of axis values. Applies to experiments registered with
+    /// [`on`](crate::experiment::Runner::on).
     ///
     /// # Errors
-    /// The axis at fault.
+    /// Fails with the offending axis.
     fn validate(&self) -> Result<(), AxisError> {
         Ok(())
     }
 
-    /// The data sets that it reads, for the experiments [`on`](crate::experiment::Runner::on) it.
+    /// Returns the datasets that the set-up reads. Applies to experiments registered with
+    /// [`on`](crate::experiment::Runner::on).
     fn datasets(&self) -> Vec<&'static str> {
         Vec::new()
     }
 
-    /// Makes it.
+    /// Builds the shared value.
     ///
     /// # Errors
-    /// Whatever fails, fails each cell that asks for it.
+    /// An error fails every cell that requests the value.
     fn make(&self, setup: &Setup<'_, '_>) -> Result<Self::Made, CellError>;
 
-    /// About how many bytes it holds; at most 2 GiB are kept in all.
+    /// Returns the approximate size of the value in bytes. The cache holds at most 2 GiB in total.
     fn bytes(made: &Self::Made) -> usize;
 }
 
-/// What a set-up may ask of the harness.
+/// The context passed to a set-up while it is built.
 #[derive(Debug)]
 pub struct Setup<'r, 'a> {
     cell: &'r CellContext<'a>,
@@ -61,15 +62,15 @@ pub struct Setup<'r, 'a> {
 }
 
 impl Setup<'_, '_> {
-    /// The random stream of one of its labels.
+    /// Returns the random stream with the given label.
     ///
     /// # Errors
-    /// A label that the set-up does not name, or the manifest does not declare.
+    /// Fails unless both the set-up and the manifest declare `label`.
     pub fn stream(&self, label: &str) -> Result<ChaCha8Rng, CellError> {
         self.substream(label, "")
     }
 
-    /// One of several streams of one of its labels.
+    /// Returns an independent substream of `label`, identified by `detail`.
     ///
     /// # Errors
     /// As [`Setup::stream`].
@@ -82,28 +83,28 @@ impl Setup<'_, '_> {
         }
     }
 
-    /// A data set that the experiment's `datasets` method named. Which ones it reads must follow
-    /// from the set-up's own fields.
+    /// Returns a dataset that the experiment's `datasets` method requested. The choice of dataset
+    /// must depend only on the set-up's own fields.
     ///
     /// # Errors
-    /// A data set that it did not name.
+    /// Fails if the dataset was not requested.
     pub fn dataset(&self, name: &str) -> Result<&Dataset, CellError> {
         self.cell.dataset(name)
     }
 }
 
-/// What tells apart two values of a set-up.
+/// The cache key of a set-up value.
 pub type SetupKey = [u8; 32];
 
-/// A value and about how many bytes it holds.
+/// A type-erased set-up value and its approximate size in bytes.
 pub type Made = (Arc<dyn Any + Send + Sync>, usize);
 
-/// Where values are kept for other cells.
+/// A cache of set-up values shared between cells.
 pub trait Sharing {
-    /// The value of a key, made now if nobody made it before.
+    /// Returns the value for `key`, calling `make` if it is not yet cached.
     ///
     /// # Errors
-    /// Whatever making it gave, the first time.
+    /// Returns the error from the first attempt to build the value.
     fn get(
         &self,
         key: SetupKey,
@@ -111,7 +112,7 @@ pub trait Sharing {
     ) -> Result<Arc<dyn Any + Send + Sync>, CellError>;
 }
 
-/// Keeps nothing.
+/// A [`Sharing`] implementation that caches nothing.
 #[derive(Clone, Copy, Debug)]
 pub struct Unshared;
 
@@ -125,16 +126,16 @@ impl Sharing for Unshared {
     }
 }
 
-/// A set-up behind a function pointer.
+/// A type-erased set-up.
 #[derive(Clone, Copy)]
 pub struct SetupRunner {
     name: fn() -> &'static str,
-    /// The key under which a cell's value is kept.
+    /// Computes the cache key of a cell's set-up value.
     pub key: fn(&Axes, &Streams<'_>) -> SetupKey,
 }
 
 impl SetupRunner {
-    /// The runner of a set-up.
+    /// Creates the runner for set-up `S`.
     pub const fn of<S: Shared>() -> Self {
         Self {
             name: type_name::<S>,
@@ -142,7 +143,7 @@ impl SetupRunner {
         }
     }
 
-    /// Whether this is the set-up of a type.
+    /// Returns whether this is the runner for `S`.
     pub(crate) fn is_of<S: Shared>(&self) -> bool {
         (self.name)() == type_name::<S>()
     }
@@ -162,18 +163,18 @@ fn key<S: Shared>(axes: &Axes, streams: &Streams<'_>) -> SetupKey {
     hash_text(&mut hasher, &own.to_string());
     hasher.update(&streams.root.to_le_bytes());
     for label in S::STREAMS {
-        // An undeclared label fails when it is drawn from.
+        // An undeclared label is reported later, when its stream is requested.
         hash_text(&mut hasher, &streams.path(label).unwrap_or_default());
     }
     *hasher.finalize().as_bytes()
 }
 
 impl CellContext<'_> {
-    /// A set-up that this cell shares with others; the experiment's runner must be
-    /// [`sharing`](crate::experiment::Runner::sharing) it.
+    /// Returns the shared set-up `S`, which the experiment's runner must declare with
+    /// [`sharing`](crate::experiment::Runner::sharing).
     ///
     /// # Errors
-    /// Whatever making it gave, or a set-up that is not declared.
+    /// Fails if the set-up is not declared or cannot be built.
     pub fn shared<S: Shared>(&self) -> Result<Arc<S::Made>, CellError> {
         let name = type_name::<S>();
         let bug = |problem: &str| CellError::Bug(format!("set-up `{name}`: {problem}"));

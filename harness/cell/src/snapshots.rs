@@ -1,16 +1,16 @@
-//! Where a long cell keeps its state.
+//! Snapshot storage, which lets long-running cells resume.
 
-/// Where a cell's snapshots are kept between processes. The harness decides how often one is due.
+/// Persistent storage for a cell's snapshots. The harness decides how often one is due.
 pub trait Snapshots {
-    /// The last snapshot of this cell, if there is an undamaged one.
+    /// Returns the cell's latest snapshot, if there is an intact one.
     fn load(&self) -> Option<Vec<u8>>;
-    /// Whether enough has been computed since the last one.
+    /// Returns whether enough work has been done since the last snapshot to save another.
     fn due(&self) -> bool;
-    /// Keeps a snapshot instead of the last one.
+    /// Saves a snapshot, replacing the previous one.
     fn save(&self, bytes: &[u8]);
 }
 
-/// Keeps no snapshots.
+/// A [`Snapshots`] implementation that saves nothing.
 #[derive(Clone, Copy, Debug)]
 pub struct NoSnapshots;
 

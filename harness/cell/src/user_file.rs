@@ -1,23 +1,22 @@
-//! A file of the user's own, named by an axis as `file:PATH`.
+//! User-supplied files, which an axis names as `file:PATH`.
 //!
-//! Its bytes are read once in the life of the process, by whoever asks first; so the digest that
-//! enters a cell's key and the numbers that the cell reads are of the same bytes, whatever becomes
-//! of the file meanwhile.
+//! Each file is read once per process and cached. The digest in a cell's cache key and the data
+//! that the cell reads therefore come from the same bytes, even if the file changes meanwhile.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::Write as _;
 use std::sync::{Arc, Mutex, PoisonError};
 
-/// The most bytes that a file may have: 2 GiB.
+/// The maximum file size in bytes: 2 GiB.
 pub const LARGEST: u64 = 2 << 30;
 
-/// The longest excerpt of a file that a message shows, in characters.
-const LONGEST_EXCERPT: usize = 40;
+/// The maximum length of a file excerpt in a message, in characters.
+const MAX_EXCERPT_CHARS: usize = 40;
 
-/// The bytes of a file, as they were when it was first read.
+/// Returns the contents of a file as they were when it was first read.
 ///
 /// # Errors
-/// As [`read`]. A failure is not remembered.
+/// As [`read`]. Failures are not cached.
 pub fn bytes(path: &str) -> Result<Arc<[u8]>, String> {
     static READ: Mutex<BTreeMap<String, Arc<[u8]>>> = Mutex::new(BTreeMap::new());
     let mut read = READ.lock().unwrap_or_else(PoisonError::into_inner);
@@ -29,35 +28,37 @@ pub fn bytes(path: &str) -> Result<Arc<[u8]>, String> {
     Ok(fresh)
 }
 
-/// The bytes of a file as they are now.
+/// Reads the current contents of a file, bypassing the cache.
 ///
 /// # Errors
-/// A file that cannot be read, that is no regular file (a folder, a pipe, a device), or that is larger
-/// than [`LARGEST`]: that is found out before anything is read.
+/// Fails if the file is unreadable, is not a regular file (a directory, pipe or device), or is
+/// larger than [`LARGEST`]. Type and size are checked before reading.
 pub fn read(path: &str) -> Result<Vec<u8>, String> {
     let metadata = std::fs::metadata(path).map_err(|error| error.to_string())?;
     if !metadata.is_file() {
         return Err("is not a regular file".to_owned());
     }
     if metadata.len() > LARGEST {
-        let most = LARGEST >> 30;
-        return Err(format!("is larger than {most} GiB, the most that is read"));
+        let max_gib = LARGEST >> 30;
+        return Err(format!(
+            "is larger than {max_gib} GiB, the most that is read"
+        ));
     }
     std::fs::read(path).map_err(|error| error.to_string())
 }
 
-/// The text of a file, without a byte-order mark.
+/// Returns the text of a file, without a byte-order mark.
 ///
 /// # Errors
-/// As [`bytes`], and a file that is not UTF-8, with the line.
+/// As [`bytes`]. Also fails, with the line number, if the file is not valid UTF-8.
 pub fn text(path: &str) -> Result<String, String> {
     decoded(&bytes(path)?).map(str::to_owned)
 }
 
-/// Bytes as text, without a byte-order mark.
+/// Decodes bytes as UTF-8, stripping a byte-order mark.
 ///
 /// # Errors
-/// Another encoding than UTF-8, with the line where that shows.
+/// Fails on any other encoding, with the line number of the first invalid byte.
 pub fn decoded(bytes: &[u8]) -> Result<&str, String> {
     if bytes.starts_with(b"\xff\xfe") || bytes.starts_with(b"\xfe\xff") {
         return Err("is text in UTF-16; save it as UTF-8".to_owned());
@@ -70,10 +71,14 @@ pub fn decoded(bytes: &[u8]) -> Result<&str, String> {
     })
 }
 
-/// A word of a file as it may stand in a message: short, and nothing that a terminal obeys.
+/// Makes text from a file safe to quote in a message: truncates it and replaces control characters.
 pub fn excerpt(word: &str) -> String {
-    let mut shown: String = word.chars().take(LONGEST_EXCERPT).map(printable).collect();
-    if word.chars().nth(LONGEST_EXCERPT).is_some() {
+    let mut shown: String = word
+        .chars()
+        .take(MAX_EXCERPT_CHARS)
+        .map(printable)
+        .collect();
+    if word.chars().nth(MAX_EXCERPT_CHARS).is_some() {
         shown.push('…');
     }
     shown
@@ -87,22 +92,22 @@ fn printable(c: char) -> char {
     }
 }
 
-/// Warns of something in a file, as [`say`] does.
+/// Prints a warning about a file, once per process like [`say`].
 pub fn remark(path: &str, message: &str) {
-    say_once(&format!("warning: `{path}`: {message}"));
+    print_once(&format!("warning: `{path}`: {message}"));
 }
 
-/// Says something of a file on standard error, the first time in the life of the process: many
-/// cells read the same one.
+/// Prints a note about a file to standard error. Each note is printed once per process, because
+/// many cells read the same file.
 pub fn say(path: &str, message: &str) {
-    say_once(&format!("`{path}`: {message}"));
+    print_once(&format!("`{path}`: {message}"));
 }
 
-fn say_once(text: &str) {
-    static SAID: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
-    let mut said = SAID.lock().unwrap_or_else(PoisonError::into_inner);
-    if said.insert(text.to_owned()) {
-        // Losing a warning must not lose the run.
+fn print_once(text: &str) {
+    static PRINTED: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
+    let mut printed = PRINTED.lock().unwrap_or_else(PoisonError::into_inner);
+    if printed.insert(text.to_owned()) {
+        // A failure to print a warning must not abort the run.
         let _ = writeln!(std::io::stderr(), "{text}");
     }
 }
@@ -141,7 +146,7 @@ mod tests {
     fn what_is_too_large_is_refused_before_it_is_read() {
         let path = std::env::temp_dir().join(format!("too-large-{}", std::process::id()));
         let file = std::fs::File::create(&path).expect("a file");
-        // It takes no room on the disk.
+        // The file is sparse, so it uses no disk space.
         file.set_len(LARGEST + 1).expect("a length");
         let refused = read(&path.to_string_lossy()).expect_err("too large");
         std::fs::remove_file(&path).expect("removed");

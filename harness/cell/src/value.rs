@@ -1,35 +1,35 @@
-//! The value of an axis, in one canonical form.
+//! Axis values in canonical form.
 
 use std::cmp::Ordering;
 use std::fmt;
 
-/// A parameter value as it stands in a manifest.
+/// A parameter value from a manifest.
 ///
-/// Built by the `From` implementations only, which keep one form per number: an integral float of
-/// magnitude below 2⁵³ becomes an integer, so that `1` and `1.0` are the same cell.
+/// Construct it only through the `From` implementations, which canonicalise numbers: an integral
+/// float of magnitude below 2⁵³ becomes an integer, so `1` and `1.0` identify the same cell.
 #[derive(Clone, Debug)]
 pub enum Value {
     /// `true` or `false`.
     Bool(bool),
-    /// A whole number.
+    /// An integer.
     Int(i64),
     /// A number with a fractional part, or too large for an exact integer. Never NaN.
     Float(f64),
-    /// A word, usually the name of a method, data set or loss.
+    /// A string, usually the name of a method, dataset or loss.
     Text(String),
 }
 
 impl Value {
-    /// The number this value stands for, if it is one.
+    /// Returns the value as a float, if it is a number.
     pub fn as_f64(&self) -> Option<f64> {
         match self {
-            Self::Int(whole) => Some(*whole as f64),
+            Self::Int(integer) => Some(*integer as f64),
             Self::Float(number) => Some(*number),
             Self::Bool(_) | Self::Text(_) => None,
         }
     }
 
-    /// The word this value stands for, if it is one.
+    /// Returns the value as a string, if it is text.
     pub fn as_text(&self) -> Option<&str> {
         match self {
             Self::Text(text) => Some(text),
@@ -37,13 +37,13 @@ impl Value {
         }
     }
 
-    /// Reads a value typed on a command line: `true`, `12`, `1e5`, `0.5`, or else a word.
+    /// Parses a command-line value such as `true`, `12`, `1e5` or `0.5`. Anything else is text.
     pub fn parse(text: &str) -> Self {
         match text {
             "true" => Self::Bool(true),
             "false" => Self::Bool(false),
             _ => match (text.parse::<i64>(), text.parse::<f64>()) {
-                (Ok(whole), _) => Self::Int(whole),
+                (Ok(integer), _) => Self::Int(integer),
                 (_, Ok(number)) if number.is_finite() => Self::from(number),
                 _ => Self::Text(text.to_owned()),
             },
@@ -100,7 +100,7 @@ impl From<String> for Value {
     }
 }
 
-/// Canonical text: shortest digits that read back to the same number.
+/// Formats the canonical text: the shortest digits that round-trip.
 impl fmt::Display for Value {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -118,7 +118,7 @@ impl fmt::Display for Value {
     }
 }
 
-/// Booleans, then numbers by size, then words by spelling.
+/// Orders booleans first, then numbers by value, then strings lexicographically.
 impl Ord for Value {
     fn cmp(&self, other: &Self) -> Ordering {
         match (self, other) {

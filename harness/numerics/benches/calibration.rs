@@ -1,9 +1,9 @@
-//! What this machine can do: the limits that the kernels' times are read against.
+//! Hardware limits against which the kernel timings are compared.
 //!
-//! A triad moves 24 bytes an element, from the first cache to memory; sums in registers show the
-//! most operations a core makes, first as products and then sums (the bound for everything here,
-//! since results never fuse), then fused for reference; and the cost of one exponential and one
-//! hyperbolic tangent where a thousand stand in a row.
+//! The triad measures bandwidth from the L1 cache to main memory, at 24 bytes per element.
+//! Register-only sums measure a core's peak throughput, both with separate multiplies and adds (the
+//! relevant bound, since results never use FMA) and with FMA for reference. The last group measures
+//! the cost of `exp` and `tanh` per element of a 1000-element array.
 
 #![expect(
     clippy::disallowed_methods,
@@ -19,7 +19,7 @@ use harness_tools::criterion::{
     BenchmarkId, Criterion, Throughput, criterion_group, criterion_main,
 };
 
-/// Bytes of the three arrays together: first cache, second, third, memory.
+/// Combined size of the three arrays in bytes, chosen for L1, L2, L3 and main memory.
 const WORKING_SETS: [(usize, &str); 4] = [
     (24 << 10, "24KiB"),
     (1536 << 10, "1536KiB"),
@@ -48,12 +48,12 @@ fn triad(criterion: &mut Criterion) {
     group.finish();
 }
 
-/// Vectors of independent sums: enough to hide the latency of an operation, few enough to stay in
+/// Number of independent accumulator vectors: enough to hide latency, few enough to stay in
 /// registers.
 const SUMS: usize = 3;
 const ROUNDS: u64 = 1000;
 
-/// Rounds of an operation on `SUMS` vectors of `$lanes` numbers, compiled for wide vectors.
+/// Repeats an operation on `SUMS` vectors of `$lanes` numbers, compiled for wide SIMD.
 macro_rules! rounds {
     ($name:ident, $real:ty, $lanes:literal, $operation:expr) => {
         struct $name([[$real; $lanes]; SUMS]);
@@ -102,7 +102,7 @@ fn operations(criterion: &mut Criterion) {
     group.finish();
 }
 
-/// Name and function.
+/// A named function.
 type Form = (&'static str, fn(&mut [f64]));
 
 fn functions(criterion: &mut Criterion) {

@@ -1,4 +1,4 @@
-//! Costs of the fixed-order kernels, beside the linear-algebra library's product.
+//! Benchmarks of the fixed-order kernels against the linear-algebra library's product.
 
 use std::hint::black_box;
 
@@ -53,7 +53,7 @@ fn matrix_products(criterion: &mut Criterion) {
     group.finish();
 }
 
-/// Name and function.
+/// A named function.
 type Form = (&'static str, fn(&mut [f64]));
 
 fn functions(criterion: &mut Criterion) {

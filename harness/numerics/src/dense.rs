@@ -1,22 +1,23 @@
-//! Small dense factorisations in a fixed order, for systems that are iterated on.
+//! Small dense factorisations with a fixed order of operations, safe to use inside iterations.
 
 use crate::kernels;
 
-/// A least-squares solver by Householder reflections, built column by column.
+/// A least-squares solver based on a Householder QR factorisation, built column by column.
 ///
-/// Columns that depend on earlier ones, up to `tolerance` times their own length, are refused.
+/// A column is rejected if its distance from the span of the earlier ones is at most `tolerance`
+/// times its norm.
 #[derive(Clone, Debug)]
 pub struct LeastSquares {
     rows: usize,
     tolerance: f64,
-    /// The unit normals of the reflections, one after another; the first j entries of the j-th are 0.
+    /// The unit Householder vectors, concatenated. The first j entries of vector j are 0.
     normals: Vec<f64>,
     /// The upper triangular factor: column j has j + 1 entries.
     triangle: Vec<Vec<f64>>,
 }
 
 impl LeastSquares {
-    /// No columns yet, each of which will have `rows` entries.
+    /// Creates an empty factorisation for columns of length `rows`.
     pub const fn new(rows: usize, tolerance: f64) -> Self {
         Self {
             rows,
@@ -26,112 +27,118 @@ impl LeastSquares {
         }
     }
 
-    /// Number of columns.
+    /// Returns the number of columns.
     pub const fn columns(&self) -> usize {
         self.triangle.len()
     }
 
-    /// Forgets all columns from this one on.
+    /// Keeps only the first `columns` columns.
     pub fn truncate(&mut self, columns: usize) {
         self.triangle.truncate(columns);
         self.normals.truncate(columns * self.rows);
     }
 
-    /// Adds a column. `false`, and nothing changed, if it depends on the earlier ones.
+    /// Appends a column. Returns `false` and changes nothing if it is linearly dependent on the
+    /// earlier ones.
     pub fn push(&mut self, column: &[f64]) -> bool {
-        let place = self.columns();
-        if place >= self.rows {
+        let index = self.columns();
+        if index >= self.rows {
             return false;
         }
         let mut image = column.to_vec();
         self.reflect(&mut image);
-        let rest = kernels::squared_norm(&image[place..]).sqrt();
-        let whole = kernels::squared_norm(column).sqrt();
-        if rest.is_nan() || rest <= self.tolerance * whole {
+        let residual = kernels::squared_norm(&image[index..]).sqrt();
+        let column_norm = kernels::squared_norm(column).sqrt();
+        if residual.is_nan() || residual <= self.tolerance * column_norm {
             return false;
         }
-        let pivot = if image[place] > 0.0 { -rest } else { rest };
+        let pivot = if image[index] > 0.0 {
+            -residual
+        } else {
+            residual
+        };
         let mut normal = image.clone();
-        normal[..place].fill(0.0);
-        normal[place] -= pivot;
+        normal[..index].fill(0.0);
+        normal[index] -= pivot;
         let length = kernels::squared_norm(&normal).sqrt();
         self.normals
             .extend(normal.iter().map(|entry| entry / length));
-        image.truncate(place);
+        image.truncate(index);
         image.push(pivot);
         self.triangle.push(image);
         true
     }
 
-    /// The coefficients z that minimise ‖Σ zⱼ columnⱼ − target‖.
+    /// Returns the coefficients z that minimise ‖Σ zⱼ columnⱼ − target‖.
     pub fn solve(&self, target: &[f64]) -> Vec<f64> {
         let mut image = target.to_vec();
         self.reflect(&mut image);
         image.truncate(self.columns());
-        for place in (0..self.columns()).rev() {
-            let solved = image[place] / self.triangle[place][place];
-            image[place] = solved;
-            let (above, _) = image.split_at_mut(place);
-            kernels::axpy(-solved, &self.triangle[place][..place], above);
+        for index in (0..self.columns()).rev() {
+            let solved = image[index] / self.triangle[index][index];
+            image[index] = solved;
+            let (above, _) = image.split_at_mut(index);
+            kernels::axpy(-solved, &self.triangle[index][..index], above);
         }
         image
     }
 
-    /// The shortest w with columnⱼ · w = valueⱼ for every j.
+    /// Returns the minimum-norm w such that columnⱼ · w = valueⱼ for every j.
     pub fn shortest_solution(&self, values: &[f64]) -> Vec<f64> {
         let mut solution = vec![0.0; self.rows];
-        for (place, value) in values.iter().enumerate().take(self.columns()) {
-            let column = &self.triangle[place];
-            let known = kernels::dot(&column[..place], &solution[..place]);
-            solution[place] = (value - known) / column[place];
+        for (index, value) in values.iter().enumerate().take(self.columns()) {
+            let column = &self.triangle[index];
+            let known = kernels::dot(&column[..index], &solution[..index]);
+            solution[index] = (value - known) / column[index];
         }
         for normal in self.normals.chunks_exact(self.rows).rev() {
-            let height = kernels::dot(normal, &solution);
-            kernels::axpy(-2.0 * height, normal, &mut solution);
+            let projection = kernels::dot(normal, &solution);
+            kernels::axpy(-2.0 * projection, normal, &mut solution);
         }
         solution
     }
 
-    /// The solution x of (Σ columnⱼ columnⱼᵀ restricted to Gram form) Gx = values, where
-    /// Gᵢⱼ = columnᵢ · columnⱼ.
+    /// Solves G x = `values` for the Gram matrix Gᵢⱼ = columnᵢ · columnⱼ.
     pub fn solve_gram(&self, values: &[f64]) -> Vec<f64> {
         let mut solution = values.to_vec();
         let count = self.columns();
-        for place in 0..count {
-            let column = &self.triangle[place];
-            let known = kernels::dot(&column[..place], &solution[..place]);
-            solution[place] = (solution[place] - known) / column[place];
+        for index in 0..count {
+            let column = &self.triangle[index];
+            let known = kernels::dot(&column[..index], &solution[..index]);
+            solution[index] = (solution[index] - known) / column[index];
         }
-        for place in (0..count).rev() {
-            let solved = solution[place] / self.triangle[place][place];
-            solution[place] = solved;
-            let (above, _) = solution.split_at_mut(place);
-            kernels::axpy(-solved, &self.triangle[place][..place], above);
+        for index in (0..count).rev() {
+            let solved = solution[index] / self.triangle[index][index];
+            solution[index] = solved;
+            let (above, _) = solution.split_at_mut(index);
+            kernels::axpy(-solved, &self.triangle[index][..index], above);
         }
         solution
     }
 
     fn reflect(&self, image: &mut [f64]) {
         for normal in self.normals.chunks_exact(self.rows) {
-            let height = kernels::dot(normal, image);
-            kernels::axpy(-2.0 * height, normal, image);
+            let projection = kernels::dot(normal, image);
+            kernels::axpy(-2.0 * projection, normal, image);
         }
     }
 }
 
-/// The lower triangular L with L Lᵀ = A, row-major with zeros above; reads the lower triangle of
-/// A only. `None` if A is not positive definite to working precision.
+/// Returns the Cholesky factor L with L Lᵀ = A, row-major with zeros above the diagonal.
+///
+/// Reads only the lower triangle of A. Returns `None` if A is not positive definite to working
+/// precision.
 pub fn cholesky(matrix: &[f64], order: usize) -> Option<Vec<f64>> {
     let mut factor = vec![0.0; order * order];
     for row in 0..order {
         for column in 0..=row {
             let (left, right) = (&factor[row * order..], &factor[column * order..]);
             let known = kernels::dot(&left[..column], &right[..column]);
-            let rest = matrix[row * order + column] - known;
+            let residual = matrix[row * order + column] - known;
             factor[row * order + column] = if row > column {
-                rest / factor[column * order + column]
-            } else if rest > 0.0 {
-                rest.sqrt()
+                residual / factor[column * order + column]
+            } else if residual > 0.0 {
+                residual.sqrt()
             } else {
                 return None;
             };
@@ -150,8 +157,8 @@ pub fn solve_lower(factor: &[f64], values: &mut [f64]) {
     }
 }
 
-/// Solves A x = b in place for a symmetric positive definite A. `false`, and nothing changed, if
-/// A is not positive definite to working precision.
+/// Solves A x = b in place for a symmetric positive definite A. Returns `false` and changes nothing
+/// if A is not positive definite to working precision.
 pub fn solve_positive_definite(matrix: &[f64], values: &mut [f64]) -> bool {
     let order = values.len();
     let Some(factor) = cholesky(matrix, order) else {
@@ -168,8 +175,8 @@ pub fn solve_positive_definite(matrix: &[f64], values: &mut [f64]) -> bool {
     true
 }
 
-/// Solves A x = b in place for a square row-major A by elimination with row exchanges. `false` if
-/// A is singular to working precision; then `values` holds nothing of use.
+/// Solves A x = b in place for a square row-major A by Gaussian elimination with partial pivoting.
+/// Returns `false`, leaving `values` unspecified, if A is singular to working precision.
 pub fn solve_square(matrix: &mut [f64], values: &mut [f64]) -> bool {
     let order = values.len();
     for column in 0..order {
@@ -185,15 +192,15 @@ pub fn solve_square(matrix: &mut [f64], values: &mut [f64]) -> bool {
             return false;
         }
         if pivot > column {
-            for place in 0..order {
-                matrix.swap(pivot * order + place, column * order + place);
+            for index in 0..order {
+                matrix.swap(pivot * order + index, column * order + index);
             }
             values.swap(pivot, column);
         }
         for row in column + 1..order {
             let factor = matrix[row * order + column] / diagonal;
-            for place in column..order {
-                matrix[row * order + place] -= factor * matrix[column * order + place];
+            for index in column..order {
+                matrix[row * order + index] -= factor * matrix[column * order + index];
             }
             values[row] -= factor * values[column];
         }

@@ -1,12 +1,12 @@
 //! Portable elementary functions.
 //!
-//! Every function is a fixed sequence of additions, multiplications, divisions and selections on
-//! `f64`, without branches, tables or fused operations. It therefore gives the same bits on every
-//! CPU, alone or inside a vectorised loop. The slice forms run at the CPU's widest vectors.
+//! Every function is a fixed sequence of `f64` additions, multiplications, divisions and selects,
+//! without branches, lookup tables or FMA. It therefore gives the same bits on every CPU, in scalar
+//! and vectorised code. The slice versions use the widest SIMD available.
 //!
-//! Largest distances from `libm` on dense samples, in units in the last place: `exp` 1, `ln` 0,
-//! `log1p` 1, `sigmoid` 2, `softplus` 3, `tanh` 4. The library's own error is below one unit for
-//! the first three. The tests assert these numbers.
+//! The maximum differences from `libm` on dense samples, in units in the last place (ulp), are:
+//! `exp` 1, `ln` 0, `log1p` 1, `sigmoid` 2, `softplus` 3, `tanh` 4. For the first three, `libm`
+//! itself is accurate to within 1 ulp. The tests assert these bounds.
 
 #![expect(
     clippy::inline_always,
@@ -15,17 +15,17 @@
 
 use pulp::Arch;
 
-/// 1.5 · 2⁵²: adding it rounds to a whole number, which then stands in the low bits.
+/// 1.5 · 2⁵². Adding it rounds to an integer, which ends up in the low bits of the mantissa.
 const ROUNDER: f64 = 6_755_399_441_055_744.0;
 const LOG2_E: f64 = std::f64::consts::LOG2_E;
 /// The leading 33 bits of ln 2, so that its product with an exponent is exact.
 const LN2_HIGH: f64 = 0.693_147_180_485_539_1;
-/// ln 2 less its leading bits.
+/// The remainder ln 2 − `LN2_HIGH`.
 const LN2_LOW: f64 = 7.440_617_110_012_397e-11;
-/// Where eˣ becomes smaller than the smallest normal number.
+/// The threshold below which eˣ is treated as subnormal.
 const EXP_SUBNORMAL: f64 = -708.0;
 
-/// Splits x = k ln 2 + r with |r| ≤ ln 2 / 2: (k, the bits whose low end is k, eʳ − 1).
+/// Reduces x = k ln 2 + r with |r| ≤ ln 2 / 2. Returns (k, k as integer bits, eʳ − 1).
 #[inline(always)]
 fn reduce(x: f64) -> (f64, u64, f64) {
     // (eʳ − 1 − r)/r² interpolated at ten Chebyshev nodes; relative error of eʳ below 2e-17.
@@ -53,20 +53,20 @@ fn reduce(x: f64) -> (f64, u64, f64) {
     (k, bits, r + r2 * quotient)
 }
 
-/// 2ᵏ from the low bits of k, for −1022 ≤ k ≤ 1023.
+/// Returns 2ᵏ from the low bits of k, for −1022 ≤ k ≤ 1023.
 #[inline(always)]
 const fn power_of_two(k: u64) -> f64 {
     f64::from_bits(k.wrapping_add(1023) << 52)
 }
 
-/// eˣ. Overflows to infinity above 709.78…, becomes subnormal below −708.40… (rounded once) and 0
-/// below −745.13…; not-a-number stays so.
+/// Returns eˣ. The result overflows to infinity above 709.78…, is subnormal (rounded once) below
+/// −708.40…, and is 0 below −745.13…. NaN propagates.
 #[inline(always)]
 pub fn exp(x: f64) -> f64 {
     let bounded = if x > 710.0 { 710.0 } else { x };
     let bounded = if bounded < -746.0 { -746.0 } else { bounded };
     let (k, bits, fraction) = reduce(bounded);
-    // Two factors, since 2ᵏ itself may be out of range.
+    // Scale in two steps, since 2ᵏ itself may be out of range.
     let half = (k * 0.5 + ROUNDER)
         .to_bits()
         .wrapping_sub(ROUNDER.to_bits());
@@ -74,7 +74,7 @@ pub fn exp(x: f64) -> f64 {
     if x.is_nan() { x } else { value }
 }
 
-/// eˣ for x ≤ 0, with 0 instead of subnormal results: shorter than [`exp`].
+/// Returns eˣ for x ≤ 0, flushing subnormal results to 0. Cheaper than [`exp`].
 #[inline(always)]
 pub fn exp_of_nonpositive(x: f64) -> f64 {
     let (_, bits, fraction) = reduce(x);
@@ -83,7 +83,7 @@ pub fn exp_of_nonpositive(x: f64) -> f64 {
     if x.is_nan() { x } else { value }
 }
 
-/// Natural logarithm. −∞ at 0, not-a-number below, subnormal arguments included.
+/// Returns the natural logarithm: −∞ at 0 and NaN for negative x. Subnormal x is supported.
 #[inline(always)]
 pub fn ln(x: f64) -> f64 {
     const TWO_TO_54: f64 = 18_014_398_509_481_984.0;
@@ -124,7 +124,7 @@ pub fn ln(x: f64) -> f64 {
     if x < 0.0 { f64::NAN } else { value }
 }
 
-/// ln(1 + x), accurate for small x.
+/// Returns ln(1 + x), accurately even for small x.
 #[inline(always)]
 pub fn log1p(x: f64) -> f64 {
     let sum = 1.0 + x;
@@ -133,24 +133,24 @@ pub fn log1p(x: f64) -> f64 {
     ln(sum) + if regular { lost } else { 0.0 }
 }
 
-/// 1/(1 + e⁻ˣ): the logistic function. Accurate in both tails; 0 below −708.
+/// Returns the logistic function 1/(1 + e⁻ˣ). It is accurate in both tails, and 0 below −708.
 #[inline(always)]
 pub fn sigmoid(x: f64) -> f64 {
     let decayed = exp_of_nonpositive(-x.abs());
     (if x < 0.0 { decayed } else { 1.0 }) / (1.0 + decayed)
 }
 
-/// ln(1 + eˣ), without overflow.
+/// Returns ln(1 + eˣ) without overflow.
 #[inline(always)]
 pub fn softplus(x: f64) -> f64 {
     let positive = if x > 0.0 { x } else { 0.0 };
     positive + log1p(exp_of_nonpositive(-x.abs()))
 }
 
-/// Hyperbolic tangent.
+/// Returns the hyperbolic tangent.
 #[inline(always)]
 pub fn tanh(x: f64) -> f64 {
-    // Beyond 22 the result is 1 to the last bit.
+    // Above 22 the result rounds to exactly 1.
     let size = if x.abs() > 22.0 { 22.0 } else { x.abs() };
     let (_, bits, fraction) = reduce(2.0 * size);
     let power = power_of_two(bits);
@@ -178,26 +178,26 @@ macro_rules! slice_form {
 }
 
 slice_form! {
-    /// [`exp`] of every element; the same bits as one by one.
+    /// Applies [`exp`] elementwise, with the same bits as the scalar function.
     exp_in_place = exp
 }
 slice_form! {
-    /// [`ln`] of every element; the same bits as one by one.
+    /// Applies [`ln`] elementwise, with the same bits as the scalar function.
     ln_in_place = ln
 }
 slice_form! {
-    /// [`log1p`] of every element; the same bits as one by one.
+    /// Applies [`log1p`] elementwise, with the same bits as the scalar function.
     log1p_in_place = log1p
 }
 slice_form! {
-    /// [`sigmoid`] of every element; the same bits as one by one.
+    /// Applies [`sigmoid`] elementwise, with the same bits as the scalar function.
     sigmoid_in_place = sigmoid
 }
 slice_form! {
-    /// [`softplus`] of every element; the same bits as one by one.
+    /// Applies [`softplus`] elementwise, with the same bits as the scalar function.
     softplus_in_place = softplus
 }
 slice_form! {
-    /// [`tanh`] of every element; the same bits as one by one.
+    /// Applies [`tanh`] elementwise, with the same bits as the scalar function.
     tanh_in_place = tanh
 }

@@ -1,33 +1,33 @@
-//! Vector and matrix products in a fixed order.
+//! Vector and matrix products with a fixed summation order.
 //!
-//! A dot product is eight interleaved partial sums added pairwise, whatever the CPU's vectors
-//! hold; products and sums are never fused. So the same bits come out everywhere, and they may be
-//! iterated on. Matrices are row-major slices.
+//! A dot product uses eight interleaved partial sums, added pairwise, regardless of the SIMD width,
+//! and never uses FMA. Results are therefore bit-identical on every CPU and safe to use inside
+//! iterations. Matrices are row-major slices.
 //!
-//! The functions of [`inlined`] are for loops that are themselves compiled for wider vectors by
-//! [`vectorised`]; the others choose the vector width at each call.
+//! Use the functions in [`inlined`] inside loops that [`vectorised`] already compiles for wide
+//! SIMD. The other functions select the SIMD width on each call.
 
 use pulp::Arch;
-/// Code with its inputs, to be compiled once for each vector width: implement it with an
-/// always-inlined `call`. For a closure use [`vectorised_call`].
+/// A computation that is compiled once per SIMD width. Mark its `call` method `#[inline(always)]`.
+/// For a closure, use [`vectorised_call`].
 pub use pulp::NullaryFnOnce as Code;
 
 /// Number of partial sums of a dot product.
 const LANES: usize = 8;
 
-/// Rows of a matrix that are worked on together.
+/// Number of matrix rows processed together.
 const ROWS: usize = 4;
 
-/// Runs code compiled for the widest vectors of this CPU. What it calls must be inlined.
+/// Runs `code` compiled for the widest SIMD of this CPU. Everything it calls must be inlined.
 #[inline]
 pub fn vectorised<R>(code: impl Code<Output = R>) -> R {
     Arch::new().dispatch(code)
 }
 
-/// [`vectorised`] for a closure, which must be marked `#[inline(always)]`.
+/// Like [`vectorised`], but for a closure, which must be marked `#[inline(always)]`.
 ///
-/// Called by reference: the adapter that calls a closure by value is not inlined, and what stands
-/// in it is compiled for the narrowest vectors.
+/// The closure is called by reference, because the shim that calls it by value is not inlined and
+/// would be compiled for the narrowest SIMD width.
 #[inline]
 pub fn vectorised_call<R>(code: impl FnMut() -> R) -> R {
     struct ByReference<F>(F);
@@ -57,7 +57,7 @@ pub mod inlined {
 
     use super::{LANES, ROWS};
 
-    /// Σ xᵢ yᵢ over the shorter length.
+    /// Returns Σ xᵢ yᵢ over the shorter of the two lengths.
     #[inline(always)]
     pub fn dot(x: &[f64], y: &[f64]) -> f64 {
         let length = x.len().min(y.len());
@@ -72,7 +72,7 @@ pub mod inlined {
         finish(sums, x_rest, y_rest)
     }
 
-    /// y ← y + a x over the shorter length.
+    /// Computes y ← y + a x over the shorter of the two lengths.
     #[inline(always)]
     pub fn axpy(a: f64, x: &[f64], y: &mut [f64]) {
         for (y, x) in y.iter_mut().zip(x) {
@@ -80,7 +80,7 @@ pub mod inlined {
         }
     }
 
-    /// out ← A x for A of shape (length of out, length of x). Each entry is a [`dot`].
+    /// Computes out ← A x for A of shape `(out.len(), x.len())`. Each entry is a [`dot`].
     #[inline(always)]
     pub fn matrix_vector(matrix: &[f64], x: &[f64], out: &mut [f64]) {
         let columns = x.len();
@@ -98,8 +98,8 @@ pub mod inlined {
         }
     }
 
-    /// [`dot`] of two rows with the same vector, so that neither's sums wait for their own. All of
-    /// the same length.
+    /// Computes the [`dot`] of two rows with `x`, interleaved to hide latency. All three slices
+    /// must have the same length.
     #[inline(always)]
     fn two_dots(upper: &[f64], lower: &[f64], x: &[f64]) -> [f64; 2] {
         let (upper_blocks, upper_rest) = upper.as_chunks::<LANES>();
@@ -117,7 +117,7 @@ pub mod inlined {
         [finish(a, upper_rest, x_rest), finish(b, lower_rest, x_rest)]
     }
 
-    /// The partial sums of a [`dot`] with what is left of the vectors, as one number.
+    /// Adds the remainder elements to the partial sums of a [`dot`] and reduces them.
     #[inline(always)]
     fn finish(mut sums: [f64; LANES], x_rest: &[f64], y_rest: &[f64]) -> f64 {
         for (sum, (x, y)) in sums.iter_mut().zip(x_rest.iter().zip(y_rest)) {
@@ -126,7 +126,7 @@ pub mod inlined {
         ((sums[0] + sums[1]) + (sums[2] + sums[3])) + ((sums[4] + sums[5]) + (sums[6] + sums[7]))
     }
 
-    /// out ← Aᵀ y for A of shape (length of y, length of out), summed in the order of the rows.
+    /// Computes out ← Aᵀ y for A of shape `(y.len(), out.len())`, summing in row order.
     #[inline(always)]
     pub fn transposed_vector(matrix: &[f64], y: &[f64], out: &mut [f64]) {
         out.fill(0.0);
@@ -149,7 +149,7 @@ pub mod inlined {
     }
 }
 
-/// Σ xᵢ yᵢ over the shorter length.
+/// Returns Σ xᵢ yᵢ over the shorter of the two lengths.
 pub fn dot(x: &[f64], y: &[f64]) -> f64 {
     vectorised_call(
         #[inline(always)]
@@ -157,7 +157,7 @@ pub fn dot(x: &[f64], y: &[f64]) -> f64 {
     )
 }
 
-/// y ← y + a x over the shorter length.
+/// Computes y ← y + a x over the shorter of the two lengths.
 pub fn axpy(a: f64, x: &[f64], y: &mut [f64]) {
     vectorised_call(
         #[inline(always)]
@@ -165,7 +165,7 @@ pub fn axpy(a: f64, x: &[f64], y: &mut [f64]) {
     );
 }
 
-/// out ← A x for A of shape (length of out, length of x).
+/// Computes out ← A x for A of shape `(out.len(), x.len())`.
 pub fn matrix_vector(matrix: &[f64], x: &[f64], out: &mut [f64]) {
     vectorised_call(
         #[inline(always)]
@@ -173,7 +173,7 @@ pub fn matrix_vector(matrix: &[f64], x: &[f64], out: &mut [f64]) {
     );
 }
 
-/// out ← Aᵀ y for A of shape (length of y, length of out), summed in the order of the rows.
+/// Computes out ← Aᵀ y for A of shape `(y.len(), out.len())`, summing in row order.
 pub fn transposed_vector(matrix: &[f64], y: &[f64], out: &mut [f64]) {
     vectorised_call(
         #[inline(always)]
@@ -181,12 +181,12 @@ pub fn transposed_vector(matrix: &[f64], y: &[f64], out: &mut [f64]) {
     );
 }
 
-/// ‖x‖².
+/// Returns the squared Euclidean norm ‖x‖².
 pub fn squared_norm(x: &[f64]) -> f64 {
     dot(x, x)
 }
 
-/// ‖x‖.
+/// Returns the Euclidean norm ‖x‖.
 pub fn norm(x: &[f64]) -> f64 {
     squared_norm(x).sqrt()
 }

@@ -1,9 +1,10 @@
-//! Numerical ground that every paper stands on.
+//! Deterministic numerical routines shared by all papers.
 //!
-//! What is iterated on must have the same bits on every CPU: [`elementary`] functions, [`kernels`],
-//! matrix [`products`], small [`dense`] factorisations, [`newton`], a [`mod@line`] through points, [`statistics`], [`random`] and [`normal`] draws are fixed sequences of
-//! IEEE operations, some of them for both precisions of [`real`].
-//! [`spectrum`] uses a linear-algebra library for set-up and rounds what it returns.
+//! Values that feed an iteration must be bit-identical on every CPU. These modules therefore use
+//! fixed sequences of IEEE operations: [`elementary`] functions, vector [`kernels`], matrix
+//! [`products`], small [`dense`] factorisations, [`newton`], [`mod@line`] fitting, [`statistics`],
+//! and [`random`] and [`normal`] sampling. Some are generic over both precisions through [`real`].
+//! [`spectrum`] is for set-up only: it calls a linear-algebra library and rounds the results.
 
 pub mod dense;
 pub mod elementary;

@@ -1,21 +1,21 @@
-//! A straight line through points.
+//! Least-squares line fitting.
 
 /// A fitted line.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Line {
-    /// Rise per unit of x.
+    /// The slope.
     pub slope: f64,
     /// The value at x = 0.
     pub intercept: f64,
-    /// The standard error of the slope if the residuals were independent, from n − 2 degrees of
-    /// freedom; not a number for two points. Points of one curve are not independent: for show,
-    /// never for verdicts.
+    /// The standard error of the slope, assuming independent residuals, with n − 2 degrees of
+    /// freedom (NaN for two points). Points on one curve are not independent, so use it for display
+    /// only, never for verdicts.
     pub slope_error: f64,
 }
 
-/// The least-squares line through points (x, y), about the means.
+/// Fits a least-squares line to points (x, y), centring them first.
 ///
-/// `None` if there are fewer than two different x, or if anything is not finite.
+/// Returns `None` if there are fewer than two distinct x values or any value is not finite.
 pub fn fit_line(points: &[(f64, f64)]) -> Option<Line> {
     let n = points.len() as f64;
     let finite = points.iter().all(|(x, y)| x.is_finite() && y.is_finite());

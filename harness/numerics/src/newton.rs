@@ -1,25 +1,28 @@
-//! Minimisers of smooth, convex functions to rounding accuracy, against which gaps are measured.
+//! Newton's method for smooth convex functions, giving the reference minimisers against which
+//! optimality gaps are measured.
 
 use crate::dense::solve_positive_definite;
 use crate::kernels::norm;
 
-/// Most steps; quadratic convergence needs about ten.
-const STEPS: usize = 100;
+/// The iteration limit. Quadratic convergence needs about ten iterations.
+const MAX_ITERATIONS: usize = 100;
 
-/// A function with its derivatives.
+/// A twice-differentiable function.
 pub trait Smooth {
-    /// The value at a point.
+    /// Returns the value at `point`.
     fn value(&mut self, point: &[f64]) -> f64;
-    /// out ← the gradient.
+    /// Writes the gradient at `point` to `out`.
     fn gradient(&mut self, point: &[f64], out: &mut [f64]);
-    /// out ← the Hessian, row by row.
+    /// Writes the row-major Hessian at `point` to `out`.
     fn hessian(&mut self, point: &[f64], out: &mut [f64]);
 }
 
-/// The minimiser by damped Newton steps from `start`, which end when a step is 10⁻¹⁴ of the point's
-/// length or no part of it down to 10⁻⁶ lowers the value: what is flat and far away is not reached.
+/// Minimises `function` by damped Newton steps from `start`.
 ///
-/// `None` if the Hessian is not positive definite on the way.
+/// Stops when the step norm falls to 10⁻¹⁴ relative to the point's norm, or when backtracking down
+/// to a factor of 10⁻⁶ finds no decrease. A distant minimiser in a flat region may not be reached.
+///
+/// Returns `None` if the Hessian at an iterate is not positive definite.
 pub fn minimise(function: &mut impl Smooth, start: Vec<f64>) -> Option<Vec<f64>> {
     let mut point = start;
     let mut trial = point.clone();
@@ -27,7 +30,7 @@ pub fn minimise(function: &mut impl Smooth, start: Vec<f64>) -> Option<Vec<f64>>
     let mut step = point.clone();
     let mut hessian = vec![0.0; point.len() * point.len()];
     let mut value = function.value(&point);
-    for _ in 0..STEPS {
+    for _ in 0..MAX_ITERATIONS {
         function.gradient(&point, &mut gradient);
         function.hessian(&point, &mut hessian);
         step.copy_from_slice(&gradient);
@@ -36,7 +39,7 @@ pub fn minimise(function: &mut impl Smooth, start: Vec<f64>) -> Option<Vec<f64>>
         }
         let length = norm(&step);
         let mut damping = 1.0;
-        // Rounding may make the last, tiny step look like a rise; it is then the end.
+        // Rounding can make the last tiny step look like an increase, which ends the iteration.
         let improved = loop {
             for (trial, (point, step)) in trial.iter_mut().zip(point.iter().zip(&step)) {
                 *trial = point - damping * step;

@@ -1,6 +1,6 @@
-//! Normal draws by three algorithms, each with bits of its own: [`random::standard_normal`] drops
-//! the second half of every pair of the polar method, [`Paired`] uses it, and [`fill_inverted`]
-//! takes one word a draw.
+//! Gaussian sampling. The three algorithms produce different sequences: [`random::standard_normal`]
+//! discards the second value of each pair from the polar method, [`Paired`] uses both, and
+//! [`fill_inverted`] inverts the CDF with one random word per sample.
 //!
 //! [`random::standard_normal`]: crate::random::standard_normal
 
@@ -15,64 +15,64 @@ use crate::elementary;
 use crate::kernels::vectorised_call;
 use crate::random::uniform;
 
-/// Two standard normal numbers by Marsaglia's polar method. Two 64-bit words a trial; a trial
-/// succeeds with probability π/4.
-pub(crate) fn pair(generator: &mut impl Rng) -> [f64; 2] {
+/// Draws two standard normal samples by Marsaglia's polar method. Each trial consumes two 64-bit
+/// words and succeeds with probability π/4.
+pub(crate) fn pair(rng: &mut impl Rng) -> [f64; 2] {
     loop {
-        if let (point, true) = trial(generator) {
-            return stretched(point);
+        if let (point, true) = trial(rng) {
+            return to_normal(point);
         }
     }
 }
 
-/// A point of the square around 0, and whether it lies in the unit disc without its centre.
+/// Draws a point from the square (−1, 1)² and reports whether it lies in the punctured unit disc.
 #[inline]
-fn trial(generator: &mut impl Rng) -> ([f64; 2], bool) {
-    let x = uniform(generator, -1.0, 1.0);
-    let y = uniform(generator, -1.0, 1.0);
+fn trial(rng: &mut impl Rng) -> ([f64; 2], bool) {
+    let x = uniform(rng, -1.0, 1.0);
+    let y = uniform(rng, -1.0, 1.0);
     let square = x * x + y * y;
     ([x, y], square > 0.0 && square < 1.0)
 }
 
-/// From a uniform point of the unit disc to two standard normal numbers.
+/// Maps a uniform point in the unit disc to two standard normal samples.
 #[inline(always)]
-fn stretched([x, y]: [f64; 2]) -> [f64; 2] {
+fn to_normal([x, y]: [f64; 2]) -> [f64; 2] {
     let square = x * x + y * y;
     let factor = (-2.0 * elementary::ln(square) / square).sqrt();
     [x * factor, y * factor]
 }
 
-/// Standard normal draws, both of each [`pair`].
+/// A standard normal sampler that uses both values of each pair from the polar method.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Paired {
     spare: Option<f64>,
 }
 
 impl Paired {
-    /// The next draw.
-    pub fn draw(&mut self, generator: &mut impl Rng) -> f64 {
+    /// Draws the next sample.
+    pub fn draw(&mut self, rng: &mut impl Rng) -> f64 {
         if let Some(value) = self.spare.take() {
             return value;
         }
-        let [first, second] = pair(generator);
+        let [first, second] = pair(rng);
         self.spare = Some(second);
         first
     }
 }
 
-/// Fills with independent N(0, deviation²), pair by pair: the draws of a fresh [`Paired`].
-pub fn fill_paired(generator: &mut impl Rng, deviation: f64, out: &mut [f64]) {
+/// Fills `out` with independent N(0, deviation²) samples, in the sequence of a new [`Paired`].
+pub fn fill_paired(rng: &mut impl Rng, deviation: f64, out: &mut [f64]) {
     let (pairs, rest) = out.as_chunks_mut::<2>();
-    // A failed trial is overwritten by the next one, which spares a branch that cannot be predicted.
+    // The next trial overwrites a rejected one, which avoids an unpredictable branch.
     let mut filled = 0;
-    while let Some(place) = pairs.get_mut(filled) {
-        let (point, is_inside) = trial(generator);
-        *place = point;
+    while let Some(index) = pairs.get_mut(filled) {
+        let (point, is_inside) = trial(rng);
+        *index = point;
         filled += usize::from(is_inside);
     }
     stretch(pairs, deviation);
     if let [last] = rest {
-        *last = deviation * pair(generator)[0];
+        *last = deviation * pair(rng)[0];
     }
 }
 
@@ -81,29 +81,29 @@ fn stretch(points: &mut [[f64; 2]], deviation: f64) {
         #[inline(always)]
         || {
             for point in &mut *points {
-                let [x, y] = stretched(*point);
+                let [x, y] = to_normal(*point);
                 *point = [deviation * x, deviation * y];
             }
         },
     );
 }
 
-/// `count` independent N(0, deviation²) by [`fill_paired`].
-pub fn paired(generator: &mut impl Rng, deviation: f64, count: usize) -> Vec<f64> {
+/// Returns `count` independent N(0, deviation²) samples, using [`fill_paired`].
+pub fn paired(rng: &mut impl Rng, deviation: f64, count: usize) -> Vec<f64> {
     let mut values = vec![0.0; count];
-    fill_paired(generator, deviation, &mut values);
+    fill_paired(rng, deviation, &mut values);
     values
 }
 
-/// A uniform number in (−½, ½), never an end: the middle of one of 2⁵² equal intervals.
+/// Draws uniformly from the open interval (−½, ½): the midpoint of one of 2⁵² equal subintervals.
 #[inline]
 fn centred(rng: &mut impl Rng) -> f64 {
     const STEP: f64 = 1.0 / 4_503_599_627_370_496.0;
     ((rng.next_u64() >> 12) as f64 + 0.5) * STEP - 0.5
 }
 
-/// Fills `out` with independent standard normal numbers by inversion of their distribution. One
-/// 64-bit word each.
+/// Fills `out` with independent standard normal samples by inverting the CDF. Consumes one 64-bit
+/// word per sample.
 pub fn fill_inverted(rng: &mut impl Rng, out: &mut [f64]) {
     for value in out.iter_mut() {
         *value = centred(rng);
@@ -114,20 +114,20 @@ pub fn fill_inverted(rng: &mut impl Rng, out: &mut [f64]) {
 /// Half-width of the central region of Wichura's approximation.
 const CENTRE: f64 = 0.425;
 
-/// Where the approximation of the tails changes: p = exp(−25).
+/// The value of √(−ln p) at which the tail approximation switches: p = exp(−25).
 const FAR: f64 = 5.0;
 
-/// From p − ½ to the normal quantile of p, in place (Wichura's algorithm AS 241, relative error
+/// Replaces each p − ½ with the normal quantile of p (Wichura's algorithm AS 241, relative error
 /// about 1e-16).
 fn invert(centred: &mut [f64]) {
     const BLOCK: usize = 64;
-    let (mut places, mut tails) = ([0; BLOCK], [0.0; BLOCK]);
+    let (mut indices, mut tails) = ([0; BLOCK], [0.0; BLOCK]);
     let (mut roots, mut sizes) = ([0.0; BLOCK], [0.0; BLOCK]);
     for block in centred.chunks_mut(BLOCK) {
-        // What is in no tail is overwritten by the next number, which spares a branch.
+        // Collect the tail values without branching: the next value overwrites a central one.
         let mut count = 0;
-        for (place, &q) in block.iter().enumerate() {
-            (places[count], tails[count]) = (place, q);
+        for (index, &q) in block.iter().enumerate() {
+            (indices[count], tails[count]) = (index, q);
             count += usize::from(q.abs() > CENTRE);
         }
         vectorised_call(
@@ -136,7 +136,7 @@ fn invert(centred: &mut [f64]) {
                 for value in block.iter_mut() {
                     *value = central(*value);
                 }
-                // Whole vectors; what they hold beyond `count` is not used.
+                // Round up to full SIMD vectors. Entries beyond `count` are ignored.
                 for k in 0..count.next_multiple_of(4).min(BLOCK) {
                     roots[k] = (-elementary::ln(0.5 - tails[k].abs())).sqrt();
                     sizes[k] = tail(roots[k]);
@@ -149,7 +149,7 @@ fn invert(centred: &mut [f64]) {
             } else {
                 sizes[k]
             };
-            block[places[k]] = size.copysign(tails[k]);
+            block[indices[k]] = size.copysign(tails[k]);
         }
     }
 }
@@ -193,7 +193,7 @@ fn central(q: f64) -> f64 {
     )
 }
 
-/// The quantile's size where √(−ln p) is at most [`FAR`].
+/// Returns the quantile's magnitude for √(−ln p) ≤ [`FAR`].
 #[inline(always)]
 fn tail(root: f64) -> f64 {
     let r = root - 1.6;
@@ -224,7 +224,7 @@ fn tail(root: f64) -> f64 {
     )
 }
 
-/// The quantile's size where √(−ln p) is larger than [`FAR`].
+/// Returns the quantile's magnitude for √(−ln p) > [`FAR`].
 #[cold]
 fn far_tail(root: f64) -> f64 {
     let r = root - FAR;

@@ -1,25 +1,25 @@
-//! Matrix products whose every entry is a sum in the order of the inner index.
+//! Matrix products in which each entry is summed in the order of the inner index.
 //!
-//! Tiles of the result are kept in registers while the inner index runs; since an entry is always
-//! summed alone and in the same order, tiles and vector widths do not change a bit.
+//! Tiles of the result stay in registers during the inner loop. Each entry is accumulated
+//! separately and in the same order, so the result does not depend on tile size or SIMD width.
 
 pub(crate) mod tiles;
 
 use crate::real::Real;
 
-/// A matrix within a slice: entry (i, j) stands at i · `row_stride` + j · `column_stride`.
+/// A strided matrix view. Entry (i, j) is at index i · `row_stride` + j · `column_stride`.
 #[derive(Clone, Copy, Debug)]
 pub struct View<'a, T> {
-    /// Where the entries are.
+    /// The underlying storage.
     pub entries: &'a [T],
-    /// Distance of neighbours in a column.
+    /// The stride between consecutive rows.
     pub row_stride: usize,
-    /// Distance of neighbours in a row.
+    /// The stride between consecutive columns.
     pub column_stride: usize,
 }
 
 impl<'a, T> View<'a, T> {
-    /// A row-major matrix.
+    /// Creates a view of a row-major matrix.
     pub const fn rows(entries: &'a [T], columns: usize) -> Self {
         Self {
             entries,
@@ -28,7 +28,7 @@ impl<'a, T> View<'a, T> {
         }
     }
 
-    /// The transpose of a row-major matrix with so many columns.
+    /// Creates a view of the transpose of a row-major matrix with `columns` columns.
     pub const fn transposed(entries: &'a [T], columns: usize) -> Self {
         Self {
             entries,
@@ -38,8 +38,8 @@ impl<'a, T> View<'a, T> {
     }
 }
 
-/// out ← out + left · right, where `right` is row-major of shape (inner, columns) and `out`
-/// row-major with as many columns.
+/// Computes out ← out + left · right. `right` is row-major of shape (inner, columns), and `out` is
+/// row-major with the same number of columns.
 pub fn add_product<T: Real>(
     left: View<'_, T>,
     right: &[T],

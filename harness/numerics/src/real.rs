@@ -1,4 +1,4 @@
-//! The two precisions, for code that is written once.
+//! A trait for code that is generic over `f32` and `f64`.
 
 #![expect(
     clippy::inline_always,
@@ -12,8 +12,8 @@ use crate::elementary;
 use crate::kernels::vectorised_call;
 use crate::products::{View, tiles};
 
-/// `f32` or `f64`: arithmetic, and functions that have the same bits in every loop and on every
-/// CPU.
+/// `f32` or `f64`, with arithmetic and elementary functions that give the same bits in every loop
+/// and on every CPU.
 pub trait Real:
     Copy
     + Debug
@@ -31,33 +31,33 @@ pub trait Real:
     + Sync
     + 'static
 {
-    /// 0.
+    /// Zero.
     const ZERO: Self;
-    /// 1.
+    /// One.
     const ONE: Self;
     /// Rounds to this precision.
     #[must_use]
     fn from_f64(value: f64) -> Self;
-    /// The exact value.
+    /// Converts exactly to `f64`.
     fn to_f64(self) -> f64;
-    /// Correctly rounded square root.
+    /// Returns the correctly rounded square root.
     #[must_use]
     fn sqrt(self) -> Self;
-    /// Magnitude.
+    /// Returns the absolute value.
     #[must_use]
     fn abs(self) -> Self;
-    /// Hyperbolic tangent.
+    /// Returns the hyperbolic tangent.
     #[must_use]
     fn tanh(self) -> Self;
-    /// eˣ.
+    /// Returns eˣ.
     #[must_use]
     fn exp(self) -> Self;
-    /// Natural logarithm.
+    /// Returns the natural logarithm.
     #[must_use]
     fn ln(self) -> Self;
 
-    /// What [`add_product`](crate::products::add_product) computes; `f32` and `f64` do it in vector
-    /// registers.
+    /// Implements [`add_product`](crate::products::add_product). `f32` and `f64` override it with a
+    /// SIMD version.
     #[doc(hidden)]
     fn add_product(left: View<'_, Self>, right: &[Self], columns: usize, out: &mut [Self]) {
         for (i, sums) in out.chunks_exact_mut(columns).enumerate() {
@@ -70,7 +70,7 @@ pub trait Real:
         }
     }
 
-    /// [`Real::tanh`] of every element, at the CPU's widest vectors.
+    /// Applies [`Real::tanh`] elementwise, using the widest SIMD available.
     fn tanh_in_place(values: &mut [Self]) {
         vectorised_call(
             #[inline(always)]
@@ -82,7 +82,7 @@ pub trait Real:
         );
     }
 
-    /// [`Real::exp`] of every element, at the CPU's widest vectors.
+    /// Applies [`Real::exp`] elementwise, using the widest SIMD available.
     fn exp_in_place(values: &mut [Self]) {
         vectorised_call(
             #[inline(always)]
@@ -187,12 +187,12 @@ impl Real for f32 {
     }
 }
 
-/// tanh in single precision, without branches: largest error seen over all exponents 3 units in
-/// the last place (1.6 · 10⁻⁷ absolutely). Not-a-number stays so.
+/// Returns tanh x in single precision, without branches. The largest error observed over all
+/// exponents is 3 ulp (1.6 · 10⁻⁷ absolute). NaN propagates.
 #[inline(always)]
 pub fn tanh_single(x: f32) -> f32 {
-    // (eʳ − 1 − r)/r² interpolated at six Chebyshev nodes of |r| ≤ ln 2 / 2, with an error
-    // of eʳ − 1 of 5.4e-10 relative to itself, then rounded to single precision.
+    // (eʳ − 1 − r)/r² interpolated at six Chebyshev nodes on |r| ≤ ln 2 / 2, then rounded to single
+    // precision. Before rounding, the relative error of eʳ − 1 is 5.4e-10.
     const C: [f32; 6] = [
         0.5,
         0.166_666_67,
@@ -201,12 +201,13 @@ pub fn tanh_single(x: f32) -> f32 {
         0.001_393_364_2,
         0.000_198_909_81,
     ];
-    /// 1.5 · 2²³: adding it rounds to a whole number, which then stands in the low bits.
+    /// 1.5 · 2²³. Adding it rounds to an integer, which ends up in the low bits of the mantissa.
     const ROUNDER: f32 = 12_582_912.0;
-    /// ln 2 in few bits, so that its product with a small whole number is exact, and the rest.
+    /// The leading bits of ln 2, whose product with a small integer is exact. `LN2_LOW` is the
+    /// remainder.
     const LN2_HIGH: f32 = 0.693_359_4;
     const LN2_LOW: f32 = -2.121_944_4e-4;
-    // Beyond 9.02 the result is 1 to the last bit.
+    // Above 9.02 the result rounds to exactly 1.
     let size = if x.abs() > 10.0 { 10.0 } else { x.abs() };
     let y = size + size;
     let shifted = y * std::f32::consts::LOG2_E + ROUNDER;
@@ -227,7 +228,7 @@ pub fn tanh_single(x: f32) -> f32 {
 mod tests {
     use super::*;
 
-    /// Distance from the true value in units in the last place of the true value.
+    /// Returns the error in ulps of the exact value.
     fn error_in_ulps(x: f32) -> f64 {
         let exact = libm::tanh(f64::from(x));
         let rounded = exact as f32;

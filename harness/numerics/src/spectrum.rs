@@ -1,30 +1,30 @@
 //! Singular values and eigenvalues for set-up, rounded so that they do not depend on the CPU.
 //!
-//! The linear-algebra library underneath chooses its instructions by CPU, and its last bits with
-//! them. What is returned is rounded to the last of [`DIGITS`] significant decimal digits of the
-//! largest value, far above that noise.
+//! The underlying linear-algebra library selects instructions by CPU, which affects its last bits.
+//! Results are therefore rounded at the last of the largest value's [`DIGITS`] significant decimal
+//! digits, far above that noise.
 
 use std::sync::Once;
 
 use faer::{MatRef, Par, Side};
 
-/// Significant decimal digits of the largest value returned here.
+/// The number of significant decimal digits kept in the largest value of a spectrum.
 pub const DIGITS: u32 = 10;
 
-/// Why there is no spectrum.
+/// An error from computing a spectrum.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum SpectrumError {
     /// The number of entries is not rows × columns.
     #[error("a matrix of {rows} × {columns} was given {entries} entries")]
     Shape {
-        /// Rows asked for.
+        /// The requested number of rows.
         rows: usize,
-        /// Columns asked for.
+        /// The requested number of columns.
         columns: usize,
-        /// Entries given.
+        /// The actual number of entries.
         entries: usize,
     },
-    /// Not-a-number or infinite entries, as a rule.
+    /// The iteration did not converge, usually because of NaN or infinite entries.
     #[error("the iteration for the spectrum did not converge")]
     NoConvergence,
 }
@@ -43,10 +43,10 @@ fn view(matrix: &[f64], rows: usize, columns: usize) -> Result<MatRef<'_, f64>, 
     }
 }
 
-/// The singular values of a row-major matrix, largest first.
+/// Returns the singular values of a row-major matrix in descending order.
 ///
 /// # Errors
-/// A wrong shape or entries that are not finite.
+/// Fails if the shape is wrong or an entry is not finite.
 pub fn singular_values(
     matrix: &[f64],
     rows: usize,
@@ -58,7 +58,7 @@ pub fn singular_values(
     Ok(rounded(&values))
 }
 
-/// The largest singular value of a row-major matrix; 0 for an empty one.
+/// Returns the largest singular value of a row-major matrix, or 0 if it is empty.
 ///
 /// # Errors
 /// As [`singular_values`].
@@ -73,10 +73,10 @@ pub fn largest_singular_value(
         .unwrap_or(0.0))
 }
 
-/// The eigenvalues of a symmetric matrix, smallest first; only its lower triangle is read.
+/// Returns the eigenvalues of a symmetric matrix in ascending order. Reads only the lower triangle.
 ///
 /// # Errors
-/// A wrong shape or entries that are not finite.
+/// Fails if the shape is wrong or an entry is not finite.
 pub fn symmetric_eigenvalues(matrix: &[f64], order: usize) -> Result<Vec<f64>, SpectrumError> {
     let values = view(matrix, order, order)?
         .self_adjoint_eigenvalues(Side::Lower)
@@ -84,13 +84,13 @@ pub fn symmetric_eigenvalues(matrix: &[f64], order: usize) -> Result<Vec<f64>, S
     Ok(rounded(&values))
 }
 
-/// Rounds to the last of the largest value's [`DIGITS`] digits: the noise of every value is that
-/// of the largest, so a small value has fewer digits to trust, and one below the noise becomes 0.
+/// Rounds all values at the last of the largest value's [`DIGITS`] digits. They all share the same
+/// absolute error, so smaller values keep fewer digits, and those below the error become 0.
 fn rounded(values: &[f64]) -> Vec<f64> {
     let largest = values
         .iter()
-        .fold(0.0_f64, |most, value| most.max(value.abs()));
-    // Rounded first: noise must not decide on which side of a power of ten the largest lies.
+        .fold(0.0_f64, |max, value| max.max(value.abs()));
+    // Round first, so that noise cannot move the largest value across a power of ten.
     let highest = decimal_exponent(round_significant(largest, DIGITS));
     let digits = |value: f64| DIGITS as i32 - (highest - decimal_exponent(value));
     values
@@ -102,7 +102,7 @@ fn rounded(values: &[f64]) -> Vec<f64> {
         .collect()
 }
 
-/// The power of ten of the first significant digit; far below all others for 0.
+/// Returns the decimal exponent of the leading digit, or a very negative number for 0.
 fn decimal_exponent(value: f64) -> i32 {
     const BELOW: i32 = -10_000;
     let text = format!("{value:e}");
@@ -114,13 +114,13 @@ fn decimal_exponent(value: f64) -> i32 {
     }
 }
 
-/// Rounds to a number of significant decimal digits, 1 to 17, through decimal text: exact, and
-/// the same everywhere. Infinities and not-a-number stay.
+/// Rounds to `digits` significant decimal digits (1 to 17). Going through decimal text makes this
+/// exact and portable. Infinities and NaN are unchanged.
 pub fn round_significant(value: f64, digits: u32) -> f64 {
     if !value.is_finite() {
         return value;
     }
     let decimals = digits.clamp(1, 17) as usize - 1;
-    // The text of a finite number always reads back.
+    // Parsing a formatted finite number cannot fail.
     format!("{value:.decimals$e}").parse().unwrap_or(value)
 }

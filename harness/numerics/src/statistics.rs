@@ -1,30 +1,31 @@
 //! Order statistics.
 
-/// The quantile of type 7 of Hyndman and Fan: linear between the neighbours of place (n − 1)·p.
+/// Returns the `p`-quantile (type 7 of Hyndman and Fan), interpolating linearly at index (n − 1)·p
+/// of the sorted values.
 ///
-/// `p` is taken into [0, 1]. Not a number if there are no values, if one is not a number, or if the
-/// place lies between −∞ and ∞.
+/// `p` is clamped to [0, 1]. Returns NaN if `values` is empty or contains NaN, or if the
+/// interpolation is between −∞ and ∞.
 pub fn quantile(values: &[f64], p: f64) -> f64 {
     if values.is_empty() || p.is_nan() || values.iter().any(|value| value.is_nan()) {
         return f64::NAN;
     }
     let mut sorted = values.to_vec();
     sorted.sort_by(f64::total_cmp);
-    let place = (sorted.len() - 1) as f64 * p.clamp(0.0, 1.0);
-    let below = place.floor();
-    let share = place - below;
+    let position = (sorted.len() - 1) as f64 * p.clamp(0.0, 1.0);
+    let below = position.floor();
+    let fraction = position - below;
     let low = sorted[below as usize];
     let high = sorted[(below as usize + 1).min(sorted.len() - 1)];
-    if share <= 0.0 || low.total_cmp(&high).is_eq() {
+    if fraction <= 0.0 || low.total_cmp(&high).is_eq() {
         low
     } else if (high - low).is_finite() {
-        low + share * (high - low)
+        low + fraction * (high - low)
     } else {
-        (1.0 - share) * low + share * high
+        (1.0 - fraction) * low + fraction * high
     }
 }
 
-/// The middle value, or the mean of the two middle ones.
+/// Returns the median. For an even count, this is the mean of the two middle values.
 pub fn median(values: &[f64]) -> f64 {
     quantile(values, 0.5)
 }

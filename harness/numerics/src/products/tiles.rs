@@ -1,4 +1,4 @@
-//! The matrix product in vector registers, compiled once for each precision.
+//! The register-tiled matrix product, compiled once per precision.
 
 #![expect(
     clippy::inline_always,
@@ -12,18 +12,18 @@ use pulp::{Arch, Scalar, Simd, WithSimd};
 
 use super::View;
 
-/// Rows of a tile. With two vectors in each, eight sums are under way at a time.
+/// Rows per tile. With two vectors per row, there are eight independent accumulators.
 const TILE_ROWS: usize = 4;
 
-/// A precision with its vector instructions.
+/// A floating-point type with its SIMD operations.
 pub(crate) trait Vectors: Pod {
     type Vector<S: Simd>: Pod;
     fn splat<S: Simd>(self, simd: S) -> Self::Vector<S>;
-    /// sum + a · b, rounded twice.
+    /// Returns sum + a · b, rounded twice (no FMA).
     fn add_product<S: Simd>(simd: S, sum_a_b: [Self::Vector<S>; 3]) -> Self::Vector<S>;
 }
 
-/// Numbers in a vector.
+/// Returns the number of SIMD lanes.
 const fn lanes<T: Vectors, S: Simd>() -> usize {
     size_of::<T::Vector<S>>() / size_of::<T>()
 }
@@ -49,7 +49,7 @@ macro_rules! vectors {
 vectors!(f32: f32s, splat_f32s, add_f32s, mul_f32s);
 vectors!(f64: f64s, splat_f64s, add_f64s, mul_f64s);
 
-/// out ← out + left · right for row-major `right` and `out` of so many columns, at least one.
+/// Computes out ← out + left · right for row-major `right` and `out` with `columns` ≥ 1 columns.
 pub(crate) fn add_product<T: Vectors>(
     left: View<'_, T>,
     right: &[T],
@@ -104,7 +104,8 @@ impl<T: Vectors> Factors<'_, T> {
         }
     }
 
-    /// A few rows of the result. The two usual layouts of `left` need fewer checks of bounds.
+    /// Computes `ROWS` rows of the result. The two common layouts of `left` are special-cased to
+    /// save bounds checks.
     #[inline(always)]
     fn strip<S: Simd, const ROWS: usize>(self, simd: S, row: usize, out: &mut [T]) {
         let (down, across) = (self.left.row_stride, self.left.column_stride);
@@ -134,8 +135,8 @@ impl<T: Vectors> Factors<'_, T> {
         }
     }
 
-    /// Cuts a strip into tiles. Only a strip of one vector has a tile of one, so that a last vector
-    /// that is not full has a neighbour to overlap.
+    /// Splits a strip into tiles. A tile is one vector wide only if the entire strip is, so that a
+    /// partial last vector always has a neighbour to overlap.
     #[inline(always)]
     fn tiles<S: Simd, const ROWS: usize>(
         self,
@@ -148,7 +149,7 @@ impl<T: Vectors> Factors<'_, T> {
         while column < self.columns {
             column += match (self.columns - column).div_ceil(lanes) {
                 1 => self.tile::<S, ROWS, 1>(simd, column, out, left),
-                // Twelve sums and their factors would not fit into sixteen registers.
+                // Twelve accumulators and their operands would not fit in sixteen registers.
                 3 if ROWS == TILE_ROWS => {
                     let (upper, lower) = out.split_at_mut(2 * self.columns);
                     self.tile::<S, 2, 3>(simd, column, upper, left);
@@ -168,8 +169,8 @@ impl<T: Vectors> Factors<'_, T> {
         }
     }
 
-    /// Adds to the tile that begins at a column, and gives its width. Where vectors overlap, both
-    /// compute the same numbers.
+    /// Accumulates the tile that starts at `column` and returns its width. Overlapping vectors
+    /// compute identical values.
     #[inline(always)]
     fn tile<S: Simd, const ROWS: usize, const VECTORS: usize>(
         self,
@@ -193,7 +194,7 @@ impl<T: Vectors> Factors<'_, T> {
                 *sum = cast_slice(&out[row * columns + start(vector)..][..lanes])[0];
             }
         }
-        // Checked here, so that it need not be in the loop.
+        // Hoists the bounds check out of the loop.
         assert!(column < columns && (VECTORS - 1) * lanes <= columns - column);
         let mut rest = self.right;
         for k in 0..self.inner {

@@ -4,7 +4,8 @@ use harness_numerics::elementary::{
 
 use crate::{sequence, ulps};
 
-/// The largest distance to a reference over a million points between two ends.
+/// Returns the maximum error in ulps against `reference` over a million points from `low` to
+/// `high`.
 fn worst(function: fn(f64) -> f64, reference: fn(f64) -> f64, low: f64, high: f64) -> u64 {
     let points = sequence(1).take(1_000_000).map(|u| low + (high - low) * u);
     points
@@ -89,7 +90,7 @@ fn sigmoid_softplus_and_tanh_are_close_to_libm() {
     assert_eq!(softplus(1e3).to_bits(), 1e3_f64.to_bits());
 }
 
-/// The slice forms run vectorised code; each element must have the bits of the scalar form.
+/// The vectorised slice versions must match the scalar versions bit for bit.
 #[test]
 fn slice_forms_have_the_bits_of_the_scalar_forms() {
     type Forms = (fn(&mut [f64]), fn(f64) -> f64);
@@ -120,7 +121,7 @@ fn slice_forms_have_the_bits_of_the_scalar_forms() {
     }
 }
 
-/// Bits that may never change: every committed result depends on them.
+/// These bits must never change: every committed result depends on them.
 #[test]
 fn golden_bits() {
     let bits = |x: f64| x.to_bits();

@@ -8,7 +8,7 @@ fn vector(seed: u64, length: usize) -> Vec<f64> {
     sequence(seed).take(length).map(|u| u - 0.5).collect()
 }
 
-/// The documented order of summation, spelt out.
+/// A direct implementation of the documented summation order.
 fn dot_by_definition(x: &[f64], y: &[f64]) -> f64 {
     let mut sums = [0.0; 8];
     for index in 0..x.len() {

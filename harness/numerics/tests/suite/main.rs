@@ -8,7 +8,7 @@ mod products;
 mod random;
 mod spectrum;
 
-/// Distance in units in the last place; 0 for two not-a-numbers.
+/// Returns the distance in ulps, or 0 for two NaNs.
 fn ulps(a: f64, b: f64) -> u64 {
     let order = |x: f64| {
         let bits = x.to_bits() as i64;
@@ -21,7 +21,7 @@ fn ulps(a: f64, b: f64) -> u64 {
     }
 }
 
-/// A fixed sequence of numbers on [0, 1).
+/// Returns a deterministic sequence of numbers in [0, 1).
 fn sequence(seed: u64) -> impl Iterator<Item = f64> {
     let mut state = seed;
     std::iter::repeat_with(move || {

@@ -24,7 +24,7 @@ impl Smooth for Coupled {
 
 #[test]
 fn the_minimiser_is_found_to_rounding() {
-    // Without the coupling it is ln a; far starts need damping.
+    // Without coupling the minimiser is ln a. Distant starting points need damping.
     for start in [[0.0, 0.0], [-8.0, 5.0]] {
         let found = minimise(&mut Coupled([2.0, 0.5], 0.0), start.to_vec()).expect("convex");
         assert!(

@@ -1,4 +1,4 @@
-//! Matrix products against plain sums, whose bits they have.
+//! Tests that matrix products match naive sums bit for bit.
 
 use harness_numerics::products::{View, add_product};
 use harness_numerics::real::Real;
@@ -11,7 +11,7 @@ fn numbers<T: Real>(count: usize, seed: u64) -> Vec<T> {
 }
 
 fn check<T: Real>() {
-    // Every way to cut a row into tiles, for vectors of up to eight numbers.
+    // Cover every tiling of a row, for SIMD widths up to eight.
     let shapes = (1..=100).flat_map(|columns| [(1, 1, columns), (6, 0, columns), (9, 5, columns)]);
     for (rows, inner, columns) in shapes {
         let left: Vec<T> = numbers(rows * inner, 1);
@@ -23,7 +23,7 @@ fn check<T: Real>() {
         };
         let flipped: Vec<T> = (0..inner)
             .flat_map(|k| (0..rows).map(move |i| i * inner + k))
-            .map(|place| left[place])
+            .map(|index| left[index])
             .collect();
         let doubled: Vec<T> = left.iter().flat_map(|entry| [*entry, T::ONE]).collect();
         let spread = View {

@@ -3,7 +3,7 @@ use harness_numerics::random::{below, select_front, shuffle, standard_normal, un
 use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
 
-/// Chi-squared statistic of counts against equal shares.
+/// Returns the chi-squared statistic of `counts` against the uniform distribution.
 fn chi_squared(counts: &[u32]) -> f64 {
     let expected = f64::from(counts.iter().sum::<u32>()) / counts.len() as f64;
     let excess = counts.iter().map(|count| f64::from(*count) - expected);
@@ -12,11 +12,11 @@ fn chi_squared(counts: &[u32]) -> f64 {
 
 #[test]
 fn bounded_integers_are_uniform() {
-    let mut generator = ChaCha8Rng::seed_from_u64(1);
+    let mut rng = ChaCha8Rng::seed_from_u64(1);
     for bound in [1, 2, 3, 7, 8, 30] {
         let mut counts = vec![0; bound as usize];
         for _ in 0..bound * 10_000 {
-            counts[below(&mut generator, bound) as usize] += 1;
+            counts[below(&mut rng, bound) as usize] += 1;
         }
         let freedom = f64::from(bound - 1);
         assert!(chi_squared(&counts) < freedom + 5.0 * (2.0 * freedom + 1.0).sqrt());
@@ -24,7 +24,7 @@ fn bounded_integers_are_uniform() {
     // A bound above 2³¹ rejects almost half of all words: a biased method would miss its mean.
     let bound = 3 << 30;
     let mean = (0..100_000)
-        .map(|_| f64::from(below(&mut generator, bound)))
+        .map(|_| f64::from(below(&mut rng, bound)))
         .sum::<f64>()
         / 1e5;
     assert!((mean / f64::from(bound) - 0.5).abs() < 5.0 * 0.288_7 / 316.2);
@@ -32,15 +32,15 @@ fn bounded_integers_are_uniform() {
 
 #[test]
 fn shuffles_and_selections_are_uniform() {
-    let mut generator = ChaCha8Rng::seed_from_u64(2);
+    let mut rng = ChaCha8Rng::seed_from_u64(2);
     let mut shuffles = std::collections::BTreeMap::new();
     let mut pairs = std::collections::BTreeMap::new();
     let mut persistent = [0, 1, 2, 3];
     for _ in 0..24_000 {
         let mut fresh = [0, 1, 2, 3];
-        shuffle(&mut generator, &mut fresh);
+        shuffle(&mut rng, &mut fresh);
         *shuffles.entry(fresh).or_insert(0) += 1;
-        select_front(&mut generator, &mut persistent, 2);
+        select_front(&mut rng, &mut persistent, 2);
         *pairs.entry([persistent[0], persistent[1]]).or_insert(0) += 1;
     }
     let counts: Vec<u32> = shuffles.into_values().collect();
@@ -51,7 +51,7 @@ fn shuffles_and_selections_are_uniform() {
     assert!(chi_squared(&counts) < 11.0 + 5.0 * 4.7);
 }
 
-/// Draws of N(0, 1) against the law's moments, tails and independence of neighbours.
+/// Checks the moments, tails and serial independence of N(0, 1) samples.
 fn check_normal(draws: &[f64]) {
     let moment = |power: i32| {
         let power = |x: &f64| (0..power).fold(1.0, |product, _| product * x);
@@ -69,14 +69,12 @@ fn check_normal(draws: &[f64]) {
 
 #[test]
 fn normal_numbers_follow_the_normal_law() {
-    let mut generator = ChaCha8Rng::seed_from_u64(3);
-    let draws: Vec<f64> = (0..200_000)
-        .map(|_| standard_normal(&mut generator))
-        .collect();
+    let mut rng = ChaCha8Rng::seed_from_u64(3);
+    let draws: Vec<f64> = (0..200_000).map(|_| standard_normal(&mut rng)).collect();
     check_normal(&draws);
-    check_normal(&paired(&mut generator, 1.0, 200_001));
+    check_normal(&paired(&mut rng, 1.0, 200_001));
     let mut draws = vec![0.0; 200_000];
-    fill_inverted(&mut generator, &mut draws);
+    fill_inverted(&mut rng, &mut draws);
     check_normal(&draws);
 }
 
@@ -84,17 +82,14 @@ fn normal_numbers_follow_the_normal_law() {
 fn paired_draws_are_both_halves_of_the_polar_method() {
     let stream = || ChaCha8Rng::seed_from_u64(4);
     let filled = paired(&mut stream(), 2.0, 7);
-    let (mut normal, mut generator) = (Paired::default(), stream());
+    let (mut normal, mut rng) = (Paired::default(), stream());
     for draw in &filled {
-        assert_eq!(
-            (2.0 * normal.draw(&mut generator)).to_bits(),
-            draw.to_bits()
-        );
+        assert_eq!((2.0 * normal.draw(&mut rng)).to_bits(), draw.to_bits());
     }
-    // The other form drops every second one.
-    let mut generator = stream();
+    // `standard_normal` discards every second sample.
+    let mut rng = stream();
     for draw in filled.iter().step_by(2) {
-        let single = standard_normal(&mut generator);
+        let single = standard_normal(&mut rng);
         assert_eq!((2.0 * single).to_bits(), draw.to_bits());
     }
 }

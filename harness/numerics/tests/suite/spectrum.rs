@@ -21,7 +21,7 @@ fn spectra_of_known_matrices() {
 fn small_values_have_the_noise_of_the_largest() {
     let eigenvalues = symmetric_eigenvalues(&[1e6, 0.0, 0.0, 1.0 / 3.0], 2).unwrap();
     assert_eq!(eigenvalues, [0.333, 1e6]);
-    // Just below a power of ten is the same, so that noise there changes nothing.
+    // A value just below a power of ten rounds the same way, so noise there has no effect.
     let below = 1e6_f64.next_down();
     let eigenvalues = symmetric_eigenvalues(&[below, 0.0, 0.0, 1.0 / 3.0], 2).unwrap();
     assert_eq!(eigenvalues, [0.333, 1e6]);

@@ -1,4 +1,5 @@
-//! Instructions of gradients, of a normalised network's too, and of a Hessian–vector product.
+//! Instruction counts of gradients, with and without batch normalisation, and of a Hessian–vector
+//! product.
 
 #![allow(missing_docs, reason = "written by the benchmark macros")]
 #![allow(unreachable_pub, reason = "written by the benchmark macros")]

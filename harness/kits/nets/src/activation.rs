@@ -1,25 +1,25 @@
-//! What follows a layer's affine map, entry by entry.
+//! Elementwise activation functions.
 
 use harness_numerics::real::Real;
 
 use crate::entries::each;
 
-/// φ.
+/// An activation function φ.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Activation<T> {
-    /// z.
+    /// φ(z) = z.
     Identity,
-    /// tanh z.
+    /// φ(z) = tanh z.
     Tanh,
-    /// max(z, 0). Not-a-number is passed on, so that divergence is seen.
+    /// φ(z) = max(z, 0). NaN propagates, so that divergence remains visible.
     Relu {
-        /// What counts as φ′(0).
+        /// The value used for φ′(0).
         slope_at_zero: T,
     },
 }
 
 impl<T: Real> Activation<T> {
-    /// Replaces z by φ(z).
+    /// Replaces each z with φ(z).
     pub fn apply(self, values: &mut [T]) {
         match self {
             Self::Identity => {}
@@ -28,53 +28,55 @@ impl<T: Real> Activation<T> {
         }
     }
 
-    /// Whether φ′(z) does not follow from φ(z), so that z must be kept.
+    /// Returns whether the backward pass needs z, because φ(z) does not determine φ′(z).
     pub(crate) fn needs_argument(self) -> bool {
         matches!(self, Self::Relu { slope_at_zero } if slope_at_zero != T::ZERO)
     }
 
-    /// Multiplies slopes by φ′(z), given φ(z). `arguments` is z where φ(z) does not tell φ′(z):
-    /// for `Relu` with another slope at 0 than 0.
-    pub fn pull_back(self, values: &[T], arguments: &[T], slopes: &mut [T]) {
+    /// Backpropagates through the activation by multiplying `gradient` by φ′(z).
+    ///
+    /// `values` holds φ(z). `arguments` holds z, and is read only for `Relu` with a non-zero
+    /// `slope_at_zero`.
+    pub fn pull_back(self, values: &[T], arguments: &[T], gradient: &mut [T]) {
         match self {
             Self::Identity => {}
-            Self::Tanh => each(slopes, [values], |slope, [value]| {
-                slope * (T::ONE - value * value)
+            Self::Tanh => each(gradient, [values], |grad, [value]| {
+                grad * (T::ONE - value * value)
             }),
             Self::Relu { slope_at_zero } if self.needs_argument() => {
-                each(slopes, [arguments], |slope, [z]| {
-                    let slope = if z == T::ZERO {
-                        slope * slope_at_zero
+                each(gradient, [arguments], |grad, [z]| {
+                    let grad = if z == T::ZERO {
+                        grad * slope_at_zero
                     } else {
-                        slope
+                        grad
                     };
-                    if z < T::ZERO { T::ZERO } else { slope }
+                    if z < T::ZERO { T::ZERO } else { grad }
                 });
             }
-            Self::Relu { .. } => each(slopes, [values], |slope, [value]| {
-                if value <= T::ZERO { T::ZERO } else { slope }
+            Self::Relu { .. } => each(gradient, [values], |grad, [value]| {
+                if value <= T::ZERO { T::ZERO } else { grad }
             }),
         }
     }
 
-    /// tangents ← tangents · φ′(z) + slopes · φ″(z) ż, given φ(z) and its derivative
-    /// φ′(z) ż along a direction: the derivative of [`Activation::pull_back`]. `slopes` are
-    /// those that it is given.
+    /// Computes the directional derivative of [`Activation::pull_back`]: tangents ← tangents ·
+    /// φ′(z) + gradient · φ″(z) ż. Takes φ(z), its tangent φ′(z) ż, and the `gradient` passed to
+    /// `pull_back`.
     pub(crate) fn pull_back_tangent(
         self,
         (values, value_tangents): (&[T], &[T]),
         arguments: &[T],
-        slopes: &[T],
+        gradient: &[T],
         tangents: &mut [T],
     ) {
         self.pull_back(values, arguments, tangents);
         if self == Self::Tanh {
             each(
                 tangents,
-                [values, value_tangents, slopes],
-                |tangent, [value, change, slope]| {
+                [values, value_tangents, gradient],
+                |tangent, [value, change, grad]| {
                     let product = value * change;
-                    tangent - (product + product) * slope
+                    tangent - (product + product) * grad
                 },
             );
         }

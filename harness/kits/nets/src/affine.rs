@@ -1,9 +1,9 @@
-//! The affine map of a layer with its derivatives. Weights are inputs × outputs, row-major.
+//! A layer's affine map and its derivatives. Weights are row-major, of shape inputs × outputs.
 
 use harness_numerics::products::{View, add_product};
 use harness_numerics::real::Real;
 
-/// out ← inputs · weights + bias for a batch of rows; an empty bias counts as 0.
+/// Computes out ← inputs · weights + bias for a batch of rows. An empty bias is treated as 0.
 pub fn affine<T: Real>(
     inputs: &[T],
     weights: &[T],
@@ -16,7 +16,8 @@ pub fn affine<T: Real>(
     if bias.is_empty() {
         out.resize(rows * columns, T::ZERO);
     } else {
-        // By doubling: a copy for each row takes as long as a narrow layer's product.
+        // Broadcast the bias by doubling: one copy per row costs as much as a narrow layer's
+        // product.
         out.extend_from_slice(bias);
         while out.len() < rows * columns {
             out.extend_from_within(..out.len().min(rows * columns - out.len()));
@@ -26,25 +27,26 @@ pub fn affine<T: Real>(
     add_product(View::rows(inputs, width), weights, width, columns, out);
 }
 
-/// weights ← weights + inputsᵀ · slopes: adds a gradient, given the slopes of the map's outputs.
+/// Accumulates the weight gradient, weights ← weights + inputsᵀ · G, where G is the gradient with
+/// respect to the outputs.
 pub fn add_weights_gradient<T: Real>(
     inputs: &[T],
-    slopes: &[T],
+    output_gradient: &[T],
     (width, columns): (usize, usize),
     weights: &mut [T],
 ) {
-    let rows = slopes.len() / columns;
+    let rows = output_gradient.len() / columns;
     add_product(
         View::transposed(inputs, width),
-        slopes,
+        output_gradient,
         rows,
         columns,
         weights,
     );
 }
 
-/// bias ← bias + Σ slopes over rows, in their order.
-pub fn add_bias_gradient<T: Real>(slopes: &[T], bias: &mut [T]) {
+/// Accumulates the bias gradient by adding the rows of the output gradient to `bias`, in order.
+pub fn add_bias_gradient<T: Real>(output_gradient: &[T], bias: &mut [T]) {
     if bias.is_empty() {
         return;
     }
@@ -54,12 +56,19 @@ pub fn add_bias_gradient<T: Real>(slopes: &[T], bias: &mut [T]) {
         row_stride: 0,
         column_stride: 0,
     };
-    add_product(ones, slopes, slopes.len() / bias.len(), bias.len(), bias);
+    add_product(
+        ones,
+        output_gradient,
+        output_gradient.len() / bias.len(),
+        bias.len(),
+        bias,
+    );
 }
 
-/// out ← out + slopes · weightsᵀ: the slopes of the map's inputs. `transposed` is scratch space.
+/// Accumulates the input gradient, out ← out + G · weightsᵀ, where G is the gradient with respect
+/// to the outputs. `transposed` is a scratch buffer.
 pub fn add_input_slopes<T: Real>(
-    slopes: &[T],
+    output_gradient: &[T],
     weights: &[T],
     (width, columns): (usize, usize),
     transposed: &mut Vec<T>,
@@ -71,5 +80,11 @@ pub fn add_input_slopes<T: Real>(
             *entry = row[column];
         }
     }
-    add_product(View::rows(slopes, columns), transposed, columns, width, out);
+    add_product(
+        View::rows(output_gradient, columns),
+        transposed,
+        columns,
+        width,
+        out,
+    );
 }

@@ -1,5 +1,5 @@
-//! Hessian–vector products, exactly: the derivative of the gradient along a direction, by forward
-//! differentiation of both passes (Pearlmutter 1994).
+//! Exact Hessian–vector products by forward-mode differentiation of the forward and backward passes
+//! (Pearlmutter 1994).
 
 use harness_numerics::products::{View, add_product};
 use harness_numerics::real::Real;
@@ -11,14 +11,14 @@ use crate::normalisation::NormalisedTangent;
 use crate::passes::{scale_and_shift, scale_and_shift_mut};
 use crate::workspace::{Pass, Workspace, copy, source};
 
-/// The derivatives of a [`Workspace`] along a direction. Its room is kept from product to product.
+/// The directional derivatives of a [`Workspace`]. The buffers are reused between products.
 #[derive(Clone, Debug, Default)]
 pub struct Tangents<T> {
     layers: Vec<LayerTangent<T>>,
-    /// Of the backward pass at the point, by layer.
-    point: Vec<LayerSlopes<T>>,
+    /// The gradients from the backward pass at the current parameters, by layer.
+    point: Vec<LayerGradients<T>>,
     transposed: Vec<T>,
-    slopes: Vec<T>,
+    upstream: Vec<T>,
     next: Vec<T>,
 }
 
@@ -28,23 +28,25 @@ struct LayerTangent<T> {
     normalised: NormalisedTangent<T>,
 }
 
-/// The slopes of the loss at the three stages of a layer.
+/// The gradients of the loss at the three stages of a layer.
 #[derive(Clone, Debug, Default)]
-struct LayerSlopes<T> {
-    /// In what the layer gives.
+struct LayerGradients<T> {
+    /// With respect to the layer's outputs.
     values: Vec<T>,
-    /// In what its activation is given; kept only if the layer is normalised.
+    /// With respect to the pre-activations. Stored only if the layer is normalised.
     arguments: Vec<T>,
-    /// In what its affine map gives.
+    /// With respect to the outputs of the affine map.
     affine: Vec<T>,
 }
 
 impl<T: Real> Network<T> {
-    /// out ← out + factor · ∇²(sum of losses) · direction. Normalised layers are differentiated
-    /// through their statistics, unless [`Workspace::hold_statistics`] makes these constants.
+    /// Computes out ← out + factor · ∇²(sum of losses) · direction.
+    ///
+    /// Batch normalisation is differentiated through its statistics, unless
+    /// [`Workspace::hold_statistics`] has frozen them.
     #[expect(
         clippy::too_many_arguments,
-        reason = "a point, a direction, a batch, room and result"
+        reason = "a point, a direction, a batch, buffers and the result"
     )]
     pub fn hessian_product(
         &self,
@@ -63,7 +65,8 @@ impl<T: Real> Network<T> {
         );
     }
 
-    /// The part of [`Network::hessian_product`] that is the same for all directions: both passes.
+    /// Runs the forward and backward passes, which are the part of [`Network::hessian_product`]
+    /// that does not depend on the direction.
     pub fn prepare_hessian(
         &self,
         parameters: &[T],
@@ -77,25 +80,26 @@ impl<T: Real> Network<T> {
         workspace.set_slopes_of(targets, self.outputs(), factor);
         tangents
             .point
-            .resize_with(self.layers().len(), LayerSlopes::default);
-        for (place, kept) in tangents.point.iter_mut().enumerate().rev() {
-            copy(&workspace.slopes, &mut kept.values);
-            self.back_to_affine(place, parameters, workspace, &mut (), |_, slopes| {
-                copy(slopes, &mut kept.arguments);
+            .resize_with(self.layers().len(), LayerGradients::default);
+        for (index, kept) in tangents.point.iter_mut().enumerate().rev() {
+            copy(&workspace.upstream, &mut kept.values);
+            self.back_to_affine(index, parameters, workspace, &mut (), |_, upstream| {
+                copy(upstream, &mut kept.arguments);
             });
-            copy(&workspace.slopes, &mut kept.affine);
-            if place > 0 {
-                self.back_to_inputs(place, parameters, workspace);
+            copy(&workspace.upstream, &mut kept.affine);
+            if index > 0 {
+                self.back_to_inputs(index, parameters, workspace);
             }
         }
     }
 
-    /// The rest of [`Network::hessian_product`], for any number of directions after one
-    /// [`Network::prepare_hessian`] with the same arguments. No other pass may use the workspace in
-    /// between.
+    /// Completes [`Network::hessian_product`] for one direction.
+    ///
+    /// Call it any number of times after one [`Network::prepare_hessian`] with the same arguments.
+    /// No other pass may use the workspace in between.
     #[expect(
         clippy::too_many_arguments,
-        reason = "a point, a direction, a batch, room and result"
+        reason = "a point, a direction, a batch, buffers and the result"
     )]
     pub fn prepared_hessian_product(
         &self,
@@ -110,12 +114,12 @@ impl<T: Real> Network<T> {
     ) {
         self.forward_tangent(parameters, direction, inputs, workspace, tangents);
         let last = self.layers().len() - 1;
-        copy(&tangents.layers[last].values, &mut tangents.slopes);
-        targets.slope_tangents(
+        copy(&tangents.layers[last].values, &mut tangents.upstream);
+        targets.gradient_tangents(
             &tangents.point[last].values,
             self.outputs(),
             factor,
-            &mut tangents.slopes,
+            &mut tangents.upstream,
         );
         self.backward_tangent(parameters, direction, inputs, workspace, tangents, out);
     }
@@ -131,21 +135,21 @@ impl<T: Real> Network<T> {
         tangents
             .layers
             .resize_with(self.layers().len(), LayerTangent::default);
-        for (place, layer) in self.layers().iter().enumerate() {
-            let places = &self.places()[place];
-            let (before, own) = tangents.layers.split_at_mut(place);
+        for (index, layer) in self.layers().iter().enumerate() {
+            let ranges = &self.places()[index];
+            let (before, own) = tangents.layers.split_at_mut(index);
             let own = &mut own[0];
-            let (done, pass) = (&workspace.layers[..place], &workspace.layers[place]);
+            let (done, pass) = (&workspace.layers[..index], &workspace.layers[index]);
             affine(
                 source(done, inputs),
-                &direction[places.weights.clone()],
-                &direction[places.bias.clone()],
-                self.shape(place),
+                &direction[ranges.weights.clone()],
+                &direction[ranges.bias.clone()],
+                self.shape(index),
                 &mut own.values,
             );
             if let Some(before) = before.last() {
-                let weights = &parameters[places.weights.clone()];
-                let (width, columns) = self.shape(place);
+                let weights = &parameters[ranges.weights.clone()];
+                let (width, columns) = self.shape(index);
                 let before = View::rows(&before.values, width);
                 add_product(before, weights, width, columns, &mut own.values);
             }
@@ -153,8 +157,8 @@ impl<T: Real> Network<T> {
                 own.normalised.forward(
                     &pass.normalised,
                     workspace.held,
-                    scale_and_shift(parameters, places),
-                    scale_and_shift(direction, places),
+                    scale_and_shift(parameters, ranges),
+                    scale_and_shift(direction, ranges),
                     &mut own.values,
                 );
             }
@@ -180,51 +184,51 @@ impl<T: Real> Network<T> {
             layers,
             point,
             transposed,
-            slopes: changes,
+            upstream: changes,
             next,
         } = tangents;
-        for (place, slopes) in point.iter().enumerate().rev() {
-            let (layer, places) = (&self.layers()[place], &self.places()[place]);
-            let shape = self.shape(place);
-            let (done, pass) = (&workspace.layers[..place], &workspace.layers[place]);
-            let (before, own) = layers.split_at_mut(place);
+        for (index, upstream) in point.iter().enumerate().rev() {
+            let (layer, ranges) = (&self.layers()[index], &self.places()[index]);
+            let shape = self.shape(index);
+            let (done, pass) = (&workspace.layers[..index], &workspace.layers[index]);
+            let (before, own) = layers.split_at_mut(index);
             let own = &mut own[0];
             let both = (pass.values.as_slice(), own.values.as_slice());
             layer
                 .activation
-                .pull_back_tangent(both, &pass.arguments, &slopes.values, changes);
+                .pull_back_tangent(both, &pass.arguments, &upstream.values, changes);
             if layer.normalisation.is_some() {
-                let (scale, shift) = scale_and_shift_mut(out, places);
+                let (scale, shift) = scale_and_shift_mut(out, ranges);
                 own.normalised.add_gradient(
                     &pass.normalised,
-                    (&slopes.arguments, changes),
+                    (&upstream.arguments, changes),
                     scale,
                     shift,
                 );
                 own.normalised.backward(
                     &pass.normalised,
                     workspace.held,
-                    scale_and_shift(parameters, places),
-                    scale_and_shift(direction, places),
-                    [&slopes.arguments, &slopes.affine],
+                    scale_and_shift(parameters, ranges),
+                    scale_and_shift(direction, ranges),
+                    [&upstream.arguments, &upstream.affine],
                     changes,
                 );
             }
-            let weights = &mut out[places.weights.clone()];
+            let weights = &mut out[ranges.weights.clone()];
             add_weights_gradient(source(done, inputs), changes, shape, weights);
-            add_bias_gradient(changes, &mut out[places.bias.clone()]);
+            add_bias_gradient(changes, &mut out[ranges.bias.clone()]);
             if let Some(before) = before.last() {
                 add_weights_gradient(
                     &before.values,
-                    &slopes.affine,
+                    &upstream.affine,
                     shape,
-                    &mut out[places.weights.clone()],
+                    &mut out[ranges.weights.clone()],
                 );
                 next.clear();
                 next.resize(before.values.len(), T::ZERO);
-                let along = &direction[places.weights.clone()];
-                let weights = &parameters[places.weights.clone()];
-                add_input_slopes(&slopes.affine, along, shape, transposed, next);
+                let along = &direction[ranges.weights.clone()];
+                let weights = &parameters[ranges.weights.clone()];
+                add_input_slopes(&upstream.affine, along, shape, transposed, next);
                 add_input_slopes(changes, weights, shape, transposed, next);
                 std::mem::swap(changes, next);
             }

@@ -1,4 +1,4 @@
-//! Loops over the entries of a batch, at the widest vectors of the processor.
+//! Vectorised elementwise loops and column reductions over a batch.
 
 #![expect(
     clippy::inline_always,
@@ -11,11 +11,10 @@ use std::hint::black_box;
 use harness_numerics::kernels::vectorised_call;
 use harness_numerics::real::Real;
 
-/// Columns that are worked on together.
+/// Number of columns processed together.
 const LANES: usize = 4;
 
-/// Replaces each value by what `entry` makes of it and of the entries at its place in `others`, over
-/// the shortest length.
+/// Replaces each value with `entry(value, others at the same index)`, over the shortest length.
 pub(crate) fn each<T: Real, const N: usize>(
     values: &mut [T],
     others: [&[T]; N],
@@ -23,30 +22,30 @@ pub(crate) fn each<T: Real, const N: usize>(
 ) {
     let length = others
         .iter()
-        .fold(values.len(), |least, other| least.min(other.len()));
-    // Where a value may stay as it is, the compiler would store under a mask, which is many times slower on
-    // some processors. It cannot know that this factor changes nothing.
+        .fold(values.len(), |min, other| min.min(other.len()));
+    // If a value may stay unchanged, the compiler emits masked stores, which are many times slower
+    // on some CPUs. Multiplying by an opaque 1 prevents this.
     let one = black_box(T::ONE);
     vectorised_call(
         #[inline(always)]
         || {
             let (values, others) = (&mut values[..length], others.map(|other| &other[..length]));
-            for place in 0..length {
-                values[place] = one * entry(values[place], from_fn(|k| others[k][place]));
+            for index in 0..length {
+                values[index] = one * entry(values[index], from_fn(|k| others[k][index]));
             }
         },
     );
 }
 
-/// The same for tables whose rows are as long as each of `columns`; `entry` is given the numbers of
-/// its column as well.
+/// Like [`each`], for row-major tables. `entry` also receives the per-column constants from
+/// `columns`, whose length is the row width.
 pub(crate) fn each_by_column<T: Real, const N: usize, const M: usize>(
     values: &mut [T],
     others: [&[T]; N],
     columns: [&[T]; M],
     entry: impl Fn(T, [T; N], [T; M]) -> T,
 ) {
-    /// Rows that stay in the nearest cache while their columns are visited in turn.
+    /// Rows per block, chosen to stay in the L1 cache while the columns are visited.
     const ROWS: usize = 32;
     let width = columns[0].len();
     vectorised_call(
@@ -54,11 +53,11 @@ pub(crate) fn each_by_column<T: Real, const N: usize, const M: usize>(
         || {
             for (block, values) in values.chunks_mut(ROWS * width).enumerate() {
                 let others = others.map(|other| &other[block * ROWS * width..][..values.len()]);
-                let whole = width - width % LANES;
-                for column in (0..whole).step_by(LANES) {
+                let full = width - width % LANES;
+                for column in (0..full).step_by(LANES) {
                     some_columns::<T, N, M, LANES>(values, others, columns, column, &entry);
                 }
-                for column in whole..width {
+                for column in full..width {
                     some_columns::<T, N, M, 1>(values, others, columns, column, &entry);
                 }
             }
@@ -86,22 +85,22 @@ fn some_columns<T: Real, const N: usize, const M: usize, const L: usize>(
     }
 }
 
-/// sums ← sums + Σ over rows, in their order, of what `entry` makes of the tables' entries and of
-/// the numbers of their column.
+/// Adds to each column's sum the values of `entry(table entries, per-column constants)`, in row
+/// order.
 pub(crate) fn add_column_sums<T: Real, const N: usize, const M: usize>(
     sums: &mut [T],
     tables: [&[T]; N],
     columns: [&[T]; M],
     entry: impl Fn([T; N], [T; M]) -> T,
 ) {
-    let whole = sums.len() - sums.len() % LANES;
+    let full = sums.len() - sums.len() % LANES;
     vectorised_call(
         #[inline(always)]
         || {
-            for column in (0..whole).step_by(LANES) {
+            for column in (0..full).step_by(LANES) {
                 some_sums::<T, N, M, LANES>(sums, tables, columns, column, &entry);
             }
-            for column in whole..sums.len() {
+            for column in full..sums.len() {
                 some_sums::<T, N, M, 1>(sums, tables, columns, column, &entry);
             }
         },
@@ -129,7 +128,7 @@ fn some_sums<T: Real, const N: usize, const M: usize, const L: usize>(
     sums[column..column + L].copy_from_slice(&own);
 }
 
-/// For each of `L` places from `start` on, the entries of all slices there.
+/// Gathers the entries of all slices at each of the `L` indices from `start`.
 #[inline(always)]
 fn lanes<T: Real, const N: usize, const L: usize>(slices: [&[T]; N], start: usize) -> [[T; N]; L] {
     let mut lanes = [[T::ZERO; N]; L];

@@ -1,9 +1,8 @@
-//! Small dense networks in a fixed order of operations, for `f32` and `f64`.
+//! Small fully connected networks in `f32` or `f64`, with a fixed order of operations.
 //!
-//! A [`Network`] is a shape; its parameters are one flat slice, and what a pass computes stands in
-//! a [`Workspace`] that is allocated once. A batch is row-major, one row for each example. What a
-//! network is trained on is a [`Targets`]: classes (softmax and cross-entropy) or values (half the
-//! squared distance).
+//! A [`Network`] describes an architecture. Its parameters are one flat slice, and activations are
+//! stored in a reusable [`Workspace`]. A batch is row-major, with one row per example. [`Targets`]
+//! selects the loss: softmax cross-entropy for classes, or half the squared error for values.
 //!
 //! ```
 //! use kit_nets::{Activation, Network, Targets, Workspace};
@@ -24,8 +23,9 @@
 //! );
 //! ```
 //!
-//! [`Network::forward_with`] and [`Network::backward_with`] take [`Hooks`] that may change what
-//! flows between layers. [`Network::hessian_product`] is exact.
+//! [`Network::forward_with`] and [`Network::backward_with`] take [`Hooks`] that can modify
+//! activations and gradients between layers. [`Network::hessian_product`] computes exact
+//! Hessian–vector products.
 
 mod activation;
 pub mod affine;

@@ -1,21 +1,21 @@
-//! Losses of a batch of outputs, with first and second derivatives.
+//! Loss functions on a batch of outputs, with first and second derivatives.
 
 use harness_numerics::real::Real;
 
 #[expect(deprecated, reason = "released names")]
 pub use crate::compat::{count_right, largest};
 
-/// What the outputs should be, one row or class for each example, and with it the loss.
+/// The targets of a batch, one per example. The variant determines the loss.
 #[derive(Clone, Copy, Debug)]
 pub enum Targets<'a, T> {
-    /// −ln softmax(outputs) at the class.
+    /// Class labels, with the cross-entropy loss −ln softmax(outputs) at the label.
     Classes(&'a [u32]),
-    /// ½ ‖outputs − values‖².
+    /// Regression targets, with the squared loss ½ ‖outputs − values‖².
     Values(&'a [T]),
 }
 
 impl<T: Real> Targets<'_, T> {
-    /// Number of examples with so many outputs each.
+    /// Returns the number of examples, given `width` outputs per example.
     pub const fn rows(&self, width: usize) -> usize {
         match self {
             Self::Classes(classes) => classes.len(),
@@ -23,11 +23,12 @@ impl<T: Real> Targets<'_, T> {
         }
     }
 
-    /// The sum of the losses over the batch. Uses up the outputs, rows of `width`.
+    /// Returns the sum of the losses over the batch. May overwrite `outputs`, whose rows have
+    /// length `width`.
     pub fn total(&self, outputs: &mut [T], width: usize) -> T {
         match self {
             Self::Classes(classes) => {
-                subtract_largest(outputs, width);
+                subtract_row_max(outputs, width);
                 let own = sum(rows(outputs, classes, width).map(|(row, class)| row[class]));
                 T::exp_in_place(outputs);
                 let logarithms = outputs
@@ -42,11 +43,11 @@ impl<T: Real> Targets<'_, T> {
         }
     }
 
-    /// outputs ← factor · ∂(sum of losses)/∂outputs.
+    /// Replaces the outputs with the loss gradient: outputs ← factor · ∂(sum of losses)/∂outputs.
     pub fn slopes(&self, outputs: &mut [T], width: usize, factor: T) {
         match self {
             Self::Classes(classes) => {
-                subtract_largest(outputs, width);
+                subtract_row_max(outputs, width);
                 T::exp_in_place(outputs);
                 for (row, class) in outputs.chunks_exact_mut(width).zip(*classes) {
                     let scale = factor / sum(row.iter().copied());
@@ -64,22 +65,28 @@ impl<T: Real> Targets<'_, T> {
         }
     }
 
-    /// tangents ← the derivative of [`Targets::slopes`] along the outputs' tangents, given those
-    /// slopes with the same factor.
-    pub(crate) fn slope_tangents(&self, slopes: &[T], width: usize, factor: T, tangents: &mut [T]) {
+    /// Replaces the output tangents with the directional derivative of [`Targets::slopes`].
+    /// `gradient` is the result of that function for the same `factor`.
+    pub(crate) fn gradient_tangents(
+        &self,
+        gradient: &[T],
+        width: usize,
+        factor: T,
+        tangents: &mut [T],
+    ) {
         match self {
-            // factor · softmax = slopes + factor · indicator.
+            // factor · softmax = gradient + factor · one-hot label.
             Self::Classes(classes) => {
                 let rows = tangents
                     .chunks_exact_mut(width)
-                    .zip(slopes.chunks_exact(width));
-                for ((tangents, slopes), class) in rows.zip(*classes) {
+                    .zip(gradient.chunks_exact(width));
+                for ((tangents, gradient), class) in rows.zip(*classes) {
                     let class = *class as usize;
-                    let weighted = tangents.iter().zip(slopes).map(|(t, s)| *t * *s);
+                    let weighted = tangents.iter().zip(gradient).map(|(t, s)| *t * *s);
                     let mean = sum(weighted) / factor + tangents[class];
                     let own = factor * (tangents[class] - mean);
-                    for (tangent, slope) in tangents.iter_mut().zip(slopes) {
-                        *tangent = *slope * (*tangent - mean);
+                    for (tangent, grad) in tangents.iter_mut().zip(gradient) {
+                        *tangent = *grad * (*tangent - mean);
                     }
                     tangents[class] += own;
                 }
@@ -93,19 +100,19 @@ impl<T: Real> Targets<'_, T> {
     }
 }
 
-/// The number of rows whose class has the largest output; of equal ones the lowest class.
+/// Counts the rows whose largest output is at the true class. Ties go to the lowest class.
 pub fn count_correct<T: Real>(outputs: &[T], width: usize, classes: &[u32]) -> usize {
     rows(outputs, classes, width)
         .filter(|(row, class)| argmax(row) == *class)
         .count()
 }
 
-/// The place of the largest entry; of equal ones the first.
+/// Returns the index of the largest entry, or the first such index in a tie.
 pub fn argmax<T: Real>(row: &[T]) -> usize {
     let mut best = 0;
-    for (place, value) in row.iter().enumerate() {
+    for (index, value) in row.iter().enumerate() {
         if *value > row[best] {
-            best = place;
+            best = index;
         }
     }
     best
@@ -120,20 +127,19 @@ fn rows<'a, T>(
     outputs.chunks_exact(width).zip(classes)
 }
 
-/// In the order given.
+/// Sums from left to right.
 fn sum<T: Real>(values: impl Iterator<Item = T>) -> T {
     values.fold(T::ZERO, |sum, value| sum + value)
 }
 
-/// Subtracts its largest entry from every row, so that nothing overflows.
-fn subtract_largest<T: Real>(outputs: &mut [T], width: usize) {
+/// Subtracts each row's maximum to prevent overflow in the softmax.
+fn subtract_row_max<T: Real>(outputs: &mut [T], width: usize) {
     for row in outputs.chunks_exact_mut(width) {
-        let most = row.iter().fold(
-            row[0],
-            |most, value| if *value > most { *value } else { most },
-        );
+        let max = row
+            .iter()
+            .fold(row[0], |max, value| if *value > max { *value } else { max });
         for value in row {
-            *value -= most;
+            *value -= max;
         }
     }
 }

@@ -1,4 +1,4 @@
-//! The shape of a network, and where its parameters stand.
+//! Network architecture and parameter layout.
 
 use std::ops::Range;
 
@@ -7,10 +7,10 @@ use harness_numerics::real::Real;
 use crate::activation::Activation;
 use crate::normalisation::Normalisation;
 
-/// One layer: affine map, batch normalisation if there is one, activation.
+/// A layer: an affine map, optional batch normalisation, and an activation.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Layer<T> {
-    /// Width of what it gives.
+    /// The output width.
     pub outputs: usize,
     /// Whether the affine map has a bias.
     pub bias: bool,
@@ -20,20 +20,22 @@ pub struct Layer<T> {
     pub activation: Activation<T>,
 }
 
-/// Where a layer's parameters stand in the flat slice, in this order; empty where there are none.
+/// The index ranges of a layer's parameters in the flat slice, in storage order. Absent parameters
+/// have empty ranges.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Places {
-    /// The weights, inputs × outputs, row-major: those into output j are j, j + outputs, ….
+    /// The weights, row-major of shape inputs × outputs. Those into output j are at j, j + outputs,
+    /// ….
     pub weights: Range<usize>,
     /// The bias.
     pub bias: Range<usize>,
-    /// γ of a batch normalisation.
+    /// The batch normalisation scale γ.
     pub scale: Range<usize>,
-    /// β of a batch normalisation.
+    /// The batch normalisation shift β.
     pub shift: Range<usize>,
 }
 
-/// Layers one after another. The parameters are one slice, layer by layer as [`Places`] says.
+/// A sequence of layers. The parameters form one flat slice, laid out as described by [`Places`].
 #[derive(Clone, Debug, PartialEq)]
 pub struct Network<T> {
     inputs: usize,
@@ -42,16 +44,16 @@ pub struct Network<T> {
 }
 
 impl<T: Real> Network<T> {
-    /// Layers on inputs of this width.
+    /// Creates a network from its input width and layers.
     ///
     /// # Panics
-    /// If there is no layer or a width is 0.
+    /// Panics if there are no layers or a width is 0.
     pub fn new(inputs: usize, layers: Vec<Layer<T>>) -> Self {
         assert!(
             inputs > 0 && !layers.is_empty() && layers.iter().all(|layer| layer.outputs > 0),
             "a network needs layers, and every width is at least 1"
         );
-        let mut places = Vec::new();
+        let mut ranges = Vec::new();
         let (mut width, mut end) = (inputs, 0);
         let mut take = |count: usize| {
             let range = end..end + count;
@@ -61,7 +63,7 @@ impl<T: Real> Network<T> {
         for layer in &layers {
             let affine = layer.normalisation.is_some_and(|it| it.affine);
             let normalised = if affine { layer.outputs } else { 0 };
-            places.push(Places {
+            ranges.push(Places {
                 weights: take(width * layer.outputs),
                 bias: take(if layer.bias { layer.outputs } else { 0 }),
                 scale: take(normalised),
@@ -72,22 +74,23 @@ impl<T: Real> Network<T> {
         Self {
             inputs,
             layers,
-            places,
+            places: ranges,
         }
     }
 
-    /// Affine layers between these widths with biases, and an activation after all but the last.
+    /// Creates a multilayer perceptron with the given widths. Every layer has a bias, and all but
+    /// the last use the `hidden` activation.
     ///
     /// # Panics
-    /// If there are fewer than two widths or one is 0.
+    /// Panics if there are fewer than two widths or a width is 0.
     pub fn dense(widths: &[usize], hidden: Activation<T>) -> Self {
         let last = widths.len().saturating_sub(1);
         let layers = widths.iter().enumerate().skip(1);
-        let layers = layers.map(|(place, outputs)| Layer {
+        let layers = layers.map(|(index, outputs)| Layer {
             outputs: *outputs,
             bias: true,
             normalisation: None,
-            activation: if place < last {
+            activation: if index < last {
                 hidden
             } else {
                 Activation::Identity
@@ -96,8 +99,8 @@ impl<T: Real> Network<T> {
         Self::new(widths[0], layers.collect())
     }
 
-    /// The same with a batch normalisation in place of the bias of every layer, or of every layer
-    /// but the last, which then keeps its bias.
+    /// Replaces each layer's bias with batch normalisation. The last layer is changed only if
+    /// `last_too` is true.
     #[must_use]
     pub fn normalised(mut self, normalisation: Normalisation<T>, last_too: bool) -> Self {
         let count = self.layers.len() - usize::from(!last_too);
@@ -108,32 +111,32 @@ impl<T: Real> Network<T> {
         Self::new(self.inputs, self.layers)
     }
 
-    /// Width of the inputs.
+    /// Returns the input width.
     pub const fn inputs(&self) -> usize {
         self.inputs
     }
 
-    /// Width of the outputs.
+    /// Returns the output width.
     pub fn outputs(&self) -> usize {
         self.layers[self.layers.len() - 1].outputs
     }
 
-    /// The layers.
+    /// Returns the layers.
     pub fn layers(&self) -> &[Layer<T>] {
         &self.layers
     }
 
-    /// Where each layer's parameters stand.
+    /// Returns the parameter index ranges of each layer.
     pub fn places(&self) -> &[Places] {
         &self.places
     }
 
-    /// Number of parameters: n.
+    /// Returns the number of parameters.
     pub fn parameters(&self) -> usize {
         self.places[self.places.len() - 1].shift.end
     }
 
-    /// (inputs, outputs) of a layer.
+    /// Returns the (input, output) widths of a layer.
     pub fn shape(&self, layer: usize) -> (usize, usize) {
         let before = layer.checked_sub(1);
         let width = before.map_or(self.inputs, |before| self.layers[before].outputs);

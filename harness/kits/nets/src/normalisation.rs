@@ -1,5 +1,5 @@
-//! Batch normalisation (Ioffe and Szegedy 2015): y = γ x + β with x = (u − mean)/√(variance + floor)
-//! for every column u of a batch, with the biased variance.
+//! Batch normalisation (Ioffe and Szegedy 2015). Each column u of a batch becomes y = γ x + β,
+//! where x = (u − mean)/√(variance + floor) and the variance is the biased estimate.
 
 mod tangent;
 
@@ -10,31 +10,31 @@ use crate::workspace::copy;
 
 pub(crate) use tangent::NormalisedTangent;
 
-/// How a layer is normalised.
+/// The batch normalisation settings of a layer.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Normalisation<T> {
-    /// What is added to the variance; with 0 the outputs do not feel the size of the weights.
+    /// The ε added to the variance. With 0, the outputs are invariant to the scale of the weights.
     pub floor: T,
-    /// Whether there are γ and β; else they are 1 and 0.
+    /// Whether γ and β are learnt. Otherwise they are fixed at 1 and 0.
     pub affine: bool,
 }
 
-/// What the backward pass needs of the forward pass.
+/// Values that the forward pass saves for the backward pass.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Normalised<T> {
-    /// The columns' means.
+    /// The column means.
     means: Vec<T>,
     /// 1/√(variance + floor) of every column.
     factors: Vec<T>,
-    /// x.
+    /// The normalised values x.
     values: Vec<T>,
     sums: [Vec<T>; 2],
-    /// A row of each, for layers without γ and β.
+    /// Constant rows that replace γ and β in layers without them.
     ones: Vec<T>,
     zeros: Vec<T>,
 }
 
-/// γ and β, or nothing.
+/// γ and β, both empty if the layer has none.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct ScaleAndShift<'a, T> {
     pub(crate) scale: &'a [T],
@@ -42,7 +42,7 @@ pub(crate) struct ScaleAndShift<'a, T> {
 }
 
 impl<'a, T> ScaleAndShift<'a, T> {
-    /// γ and β, or these in their place.
+    /// Returns γ and β, or the given defaults if the layer has none.
     const fn or(self, scale: &'a [T], shift: &'a [T]) -> [&'a [T]; 2] {
         if self.scale.is_empty() {
             [scale, shift]
@@ -52,8 +52,7 @@ impl<'a, T> ScaleAndShift<'a, T> {
     }
 }
 
-/// out ← the mean over rows of what `entry` makes of the tables' entries and of the numbers of their
-/// column.
+/// Writes to `out` the column means of `entry(table entries, per-column constants)`.
 fn column_means<T: Real, const N: usize, const M: usize>(
     out: &mut [T],
     tables: [&[T]; N],
@@ -68,7 +67,7 @@ fn column_means<T: Real, const N: usize, const M: usize>(
     }
 }
 
-/// Makes rows of zeros.
+/// Resets each row to `width` zeros.
 fn reset<T: Real>(rows: &mut [Vec<T>], width: usize) {
     for row in rows {
         row.clear();
@@ -77,7 +76,7 @@ fn reset<T: Real>(rows: &mut [Vec<T>], width: usize) {
 }
 
 impl<T: Real> Normalised<T> {
-    /// Replaces the columns u by y. With `held` statistics those of an earlier pass are used.
+    /// Replaces u with y. If `held` is true, reuses the statistics of an earlier pass.
     pub(crate) fn forward(
         &mut self,
         width: usize,
@@ -115,54 +114,54 @@ impl<T: Real> Normalised<T> {
         });
     }
 
-    /// Adds the gradients of γ and β, given the slopes of y.
-    pub(crate) fn add_gradient(&self, slopes: &[T], scale: &mut [T], shift: &mut [T]) {
-        add_column_sums(scale, [slopes, &self.values], [], |[slope, x], []| {
-            slope * x
+    /// Accumulates the gradients of γ and β, given the gradient with respect to y.
+    pub(crate) fn add_gradient(&self, gradient: &[T], scale: &mut [T], shift: &mut [T]) {
+        add_column_sums(scale, [gradient, &self.values], [], |[grad, x], []| {
+            grad * x
         });
-        add_column_sums(shift, [slopes], [], |[slope], []| slope);
+        add_column_sums(shift, [gradient], [], |[grad], []| grad);
     }
 
-    /// Adds one row's part of the gradients of γ and β.
+    /// Accumulates one row's contribution to the gradients of γ and β.
     pub(crate) fn add_row_gradient(
         &self,
         row: usize,
-        slopes: &[T],
+        gradient: &[T],
         scale: &mut [T],
         shift: &mut [T],
     ) {
         let width = scale.len();
         let row = row * width..(row + 1) * width;
-        let entries = slopes[row.clone()].iter().zip(&self.values[row]);
-        for ((scale, shift), (slope, value)) in scale.iter_mut().zip(shift).zip(entries) {
-            *scale += *slope * *value;
-            *shift += *slope;
+        let entries = gradient[row.clone()].iter().zip(&self.values[row]);
+        for ((scale, shift), (grad, value)) in scale.iter_mut().zip(shift).zip(entries) {
+            *scale += *grad * *value;
+            *shift += *grad;
         }
     }
 
-    /// Replaces the slopes of y by those of u.
+    /// Replaces the gradient with respect to y with the gradient with respect to u.
     pub(crate) fn backward(
         &mut self,
         width: usize,
         held: bool,
         affine: ScaleAndShift<'_, T>,
-        slopes: &mut [T],
+        gradient: &mut [T],
     ) {
         let [scale, _] = affine.or(&self.ones, &self.zeros);
-        each_by_column(slopes, [], [scale], |slope, [], [scale]| scale * slope);
+        each_by_column(gradient, [], [scale], |grad, [], [scale]| scale * grad);
         reset(&mut self.sums, width);
         let [plain, along] = &mut self.sums;
         if !held {
-            column_means(plain, [slopes], [], |[slope], []| slope);
-            column_means(along, [slopes, &self.values], [], |[slope, x], []| {
-                slope * x
+            column_means(plain, [gradient], [], |[grad], []| grad);
+            column_means(along, [gradient, &self.values], [], |[grad, x], []| {
+                grad * x
             });
         }
         each_by_column(
-            slopes,
+            gradient,
             [&self.values],
             [&self.factors, plain, along],
-            |slope, [x], [factor, plain, along]| factor * (slope - plain - x * along),
+            |grad, [x], [factor, plain, along]| factor * (grad - plain - x * along),
         );
     }
 }

@@ -9,12 +9,12 @@ use crate::normalisation::{Normalised, ScaleAndShift};
 use crate::workspace::{Hooks, Pass, Workspace, copy, source};
 
 impl<T: Real> Network<T> {
-    /// Computes the outputs of a batch: inputs are rows × [`Network::inputs`].
+    /// Runs the forward pass on a batch of shape rows × [`Network::inputs`].
     pub fn forward(&self, parameters: &[T], inputs: &[T], workspace: &mut Workspace<T>) {
         self.forward_with(parameters, inputs, workspace, &mut ());
     }
 
-    /// [`Network::forward`] with hooks.
+    /// Like [`Network::forward`], with hooks.
     pub fn forward_with(
         &self,
         parameters: &[T],
@@ -24,15 +24,15 @@ impl<T: Real> Network<T> {
     ) {
         let count = self.layers().len();
         workspace.layers.resize_with(count, Pass::default);
-        for (place, layer) in self.layers().iter().enumerate() {
-            let places = &self.places()[place];
-            let (before, pass) = workspace.layers.split_at_mut(place);
+        for (index, layer) in self.layers().iter().enumerate() {
+            let ranges = &self.places()[index];
+            let (before, pass) = workspace.layers.split_at_mut(index);
             let (pass, inputs) = (&mut pass[0], source(before, inputs));
             affine(
                 inputs,
-                &parameters[places.weights.clone()],
-                &parameters[places.bias.clone()],
-                self.shape(place),
+                &parameters[ranges.weights.clone()],
+                &parameters[ranges.bias.clone()],
+                self.shape(index),
                 &mut pass.values,
             );
             if let Some(normalisation) = layer.normalisation {
@@ -40,7 +40,7 @@ impl<T: Real> Network<T> {
                     layer.outputs,
                     normalisation.floor,
                     workspace.held,
-                    scale_and_shift(parameters, places),
+                    scale_and_shift(parameters, ranges),
                     &mut pass.values,
                 );
             }
@@ -48,14 +48,14 @@ impl<T: Real> Network<T> {
                 copy(&pass.values, &mut pass.arguments);
             }
             layer.activation.apply(&mut pass.values);
-            if place + 1 < count {
-                hooks.values(place, &mut pass.values);
+            if index + 1 < count {
+                hooks.values(index, &mut pass.values);
             }
         }
     }
 
-    /// gradient ← gradient + the gradient of the loss whose slopes in the outputs were set, after a
-    /// forward pass of the same batch.
+    /// Backpropagates the output gradient set in `workspace` and adds the parameter gradient to
+    /// `gradient`. Call it after a forward pass on the same batch.
     pub fn backward(
         &self,
         parameters: &[T],
@@ -66,7 +66,7 @@ impl<T: Real> Network<T> {
         self.backward_with(parameters, inputs, workspace, gradient, &mut ());
     }
 
-    /// [`Network::backward`] with the hooks of the forward pass.
+    /// Like [`Network::backward`], with the hooks used in the forward pass.
     pub fn backward_with(
         &self,
         parameters: &[T],
@@ -75,30 +75,39 @@ impl<T: Real> Network<T> {
         gradient: &mut [T],
         hooks: &mut impl Hooks<T>,
     ) {
-        for place in (0..self.layers().len()).rev() {
-            self.back_to_affine(place, parameters, workspace, hooks, |normalised, slopes| {
-                let (scale, shift) = scale_and_shift_mut(gradient, &self.places()[place]);
-                normalised.add_gradient(slopes, scale, shift);
-            });
-            let Workspace { layers, slopes, .. } = &mut *workspace;
-            let places = &self.places()[place];
-            let inputs = source(&layers[..place], inputs);
-            let weights = &mut gradient[places.weights.clone()];
-            add_weights_gradient(inputs, slopes, self.shape(place), weights);
-            add_bias_gradient(slopes, &mut gradient[places.bias.clone()]);
-            if place > 0 {
-                self.back_to_inputs(place, parameters, workspace);
+        for index in (0..self.layers().len()).rev() {
+            self.back_to_affine(
+                index,
+                parameters,
+                workspace,
+                hooks,
+                |normalised, upstream| {
+                    let (scale, shift) = scale_and_shift_mut(gradient, &self.places()[index]);
+                    normalised.add_gradient(upstream, scale, shift);
+                },
+            );
+            let Workspace {
+                layers, upstream, ..
+            } = &mut *workspace;
+            let ranges = &self.places()[index];
+            let inputs = source(&layers[..index], inputs);
+            let weights = &mut gradient[ranges.weights.clone()];
+            add_weights_gradient(inputs, upstream, self.shape(index), weights);
+            add_bias_gradient(upstream, &mut gradient[ranges.bias.clone()]);
+            if index > 0 {
+                self.back_to_inputs(index, parameters, workspace);
             }
         }
     }
 
-    /// After a backward pass: the slopes of the loss in the batch's inputs, rows × inputs.
+    /// Returns the gradient of the loss with respect to the inputs, of shape rows × inputs. Call it
+    /// after a backward pass.
     pub fn input_slopes<'w>(&self, parameters: &[T], workspace: &'w mut Workspace<T>) -> &'w [T] {
         self.back_to_inputs(0, parameters, workspace);
-        &workspace.slopes
+        &workspace.upstream
     }
 
-    /// gradient ← gradient + factor · ∇(sum of losses): both passes.
+    /// Runs both passes and computes gradient ← gradient + factor · ∇(sum of losses).
     pub fn add_gradient(
         &self,
         parameters: &[T],
@@ -113,10 +122,11 @@ impl<T: Real> Network<T> {
         self.backward(parameters, inputs, workspace, gradient);
     }
 
-    /// The gradient of every example's loss, one row of [`Network::parameters`] for each.
+    /// Computes per-example gradients, one row of length [`Network::parameters`] per example.
     ///
     /// # Panics
-    /// If a layer is normalised over the batch: then the examples have no losses of their own.
+    /// Panics if a layer uses batch normalisation with statistics that are not frozen, because
+    /// per-example losses are then undefined.
     pub fn sample_gradients(
         &self,
         parameters: &[T],
@@ -138,102 +148,102 @@ impl<T: Real> Network<T> {
         let count = self.parameters();
         gradients.clear();
         gradients.resize(targets.rows(self.outputs()) * count, T::ZERO);
-        for place in (0..self.layers().len()).rev() {
-            let (width, columns) = self.shape(place);
-            let places = &self.places()[place];
+        for index in (0..self.layers().len()).rev() {
+            let (width, columns) = self.shape(index);
+            let ranges = &self.places()[index];
             self.back_to_affine(
-                place,
+                index,
                 parameters,
                 workspace,
                 &mut (),
-                |normalised, slopes| {
+                |normalised, upstream| {
                     let rows = gradients.chunks_exact_mut(count);
                     for (row, gradient) in rows.enumerate() {
-                        let (scale, shift) = scale_and_shift_mut(gradient, places);
-                        normalised.add_row_gradient(row, slopes, scale, shift);
+                        let (scale, shift) = scale_and_shift_mut(gradient, ranges);
+                        normalised.add_row_gradient(row, upstream, scale, shift);
                     }
                 },
             );
-            let inputs = source(&workspace.layers[..place], inputs);
+            let inputs = source(&workspace.layers[..index], inputs);
             let rows = inputs
                 .chunks_exact(width)
-                .zip(workspace.slopes.chunks_exact(columns));
-            for (gradient, (inputs, slopes)) in gradients.chunks_exact_mut(count).zip(rows) {
-                let weights = &mut gradient[places.weights.clone()];
-                add_weights_gradient(inputs, slopes, (width, columns), weights);
-                add_bias_gradient(slopes, &mut gradient[places.bias.clone()]);
+                .zip(workspace.upstream.chunks_exact(columns));
+            for (gradient, (inputs, upstream)) in gradients.chunks_exact_mut(count).zip(rows) {
+                let weights = &mut gradient[ranges.weights.clone()];
+                add_weights_gradient(inputs, upstream, (width, columns), weights);
+                add_bias_gradient(upstream, &mut gradient[ranges.bias.clone()]);
             }
-            if place > 0 {
-                self.back_to_inputs(place, parameters, workspace);
+            if index > 0 {
+                self.back_to_inputs(index, parameters, workspace);
             }
         }
     }
 
-    /// From the slopes of what a layer gives to those of its affine map. `take` is shown the
-    /// slopes behind the normalisation, if there is one.
+    /// Backpropagates from a layer's outputs to the outputs of its affine map. If the layer is
+    /// normalised, `take` receives the gradient with respect to the normalisation's outputs.
     pub(crate) fn back_to_affine(
         &self,
-        place: usize,
+        index: usize,
         parameters: &[T],
         workspace: &mut Workspace<T>,
         hooks: &mut impl Hooks<T>,
         mut take: impl FnMut(&Normalised<T>, &[T]),
     ) {
-        let layer = &self.layers()[place];
+        let layer = &self.layers()[index];
         let Workspace {
             layers,
-            slopes,
+            upstream,
             held,
             ..
         } = workspace;
-        let pass = &mut layers[place];
-        if place + 1 < self.layers().len() {
-            hooks.slopes(place, slopes);
+        let pass = &mut layers[index];
+        if index + 1 < self.layers().len() {
+            hooks.slopes(index, upstream);
         }
         layer
             .activation
-            .pull_back(&pass.values, &pass.arguments, slopes);
+            .pull_back(&pass.values, &pass.arguments, upstream);
         if layer.normalisation.is_some() {
-            take(&pass.normalised, slopes);
-            let affine = scale_and_shift(parameters, &self.places()[place]);
+            take(&pass.normalised, upstream);
+            let affine = scale_and_shift(parameters, &self.places()[index]);
             pass.normalised
-                .backward(layer.outputs, *held, affine, slopes);
+                .backward(layer.outputs, *held, affine, upstream);
         }
     }
 
-    /// From the slopes of a layer's affine map to those of its inputs.
+    /// Backpropagates through a layer's affine map to its inputs.
     pub(crate) fn back_to_inputs(
         &self,
-        place: usize,
+        index: usize,
         parameters: &[T],
         workspace: &mut Workspace<T>,
     ) {
-        let (width, columns) = self.shape(place);
+        let (width, columns) = self.shape(index);
         let Workspace {
-            slopes,
+            upstream,
             next,
             transposed,
             ..
         } = workspace;
         next.clear();
-        next.resize(slopes.len() / columns * width, T::ZERO);
-        let weights = &parameters[self.places()[place].weights.clone()];
-        add_input_slopes(slopes, weights, (width, columns), transposed, next);
-        std::mem::swap(slopes, next);
+        next.resize(upstream.len() / columns * width, T::ZERO);
+        let weights = &parameters[self.places()[index].weights.clone()];
+        add_input_slopes(upstream, weights, (width, columns), transposed, next);
+        std::mem::swap(upstream, next);
     }
 }
 
-pub(crate) fn scale_and_shift<'a, T>(parameters: &'a [T], places: &Places) -> ScaleAndShift<'a, T> {
+pub(crate) fn scale_and_shift<'a, T>(parameters: &'a [T], ranges: &Places) -> ScaleAndShift<'a, T> {
     ScaleAndShift {
-        scale: &parameters[places.scale.clone()],
-        shift: &parameters[places.shift.clone()],
+        scale: &parameters[ranges.scale.clone()],
+        shift: &parameters[ranges.shift.clone()],
     }
 }
 
-/// γ and β, which stand side by side.
+/// Returns γ and β, which are adjacent in the parameter slice.
 pub(crate) fn scale_and_shift_mut<'a, T>(
     parameters: &'a mut [T],
-    places: &Places,
+    ranges: &Places,
 ) -> (&'a mut [T], &'a mut [T]) {
-    parameters[places.scale.start..places.shift.end].split_at_mut(places.scale.len())
+    parameters[ranges.scale.start..ranges.shift.end].split_at_mut(ranges.scale.len())
 }

@@ -1,69 +1,70 @@
-//! What a pass computes and keeps, and what may be done to it on the way.
+//! Buffers for the forward and backward passes, and hooks between layers.
 
 use harness_numerics::real::Real;
 
 use crate::loss::Targets;
 use crate::normalisation::Normalised;
 
-/// What the passes over a batch compute. Its room is kept from batch to batch.
+/// The activations and gradients of a batch. The buffers are reused between batches.
 #[derive(Clone, Debug, Default)]
 pub struct Workspace<T> {
     pub(crate) layers: Vec<Pass<T>>,
-    /// Slopes of the loss at the layer where the backward pass is.
-    pub(crate) slopes: Vec<T>,
+    /// The gradient of the loss at the current stage of the backward pass.
+    pub(crate) upstream: Vec<T>,
     pub(crate) next: Vec<T>,
     pub(crate) transposed: Vec<T>,
     pub(crate) held: bool,
 }
 
-/// A layer's part of a forward pass.
+/// The values that one layer saves in the forward pass.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Pass<T> {
-    /// What it gives: rows × outputs.
+    /// The activations, of shape rows × outputs.
     pub(crate) values: Vec<T>,
-    /// What its activation was given, if that is needed again.
+    /// The pre-activations, if the backward pass needs them.
     pub(crate) arguments: Vec<T>,
     pub(crate) normalised: Normalised<T>,
 }
 
 impl<T: Real> Workspace<T> {
-    /// What the last forward pass gave: rows × outputs.
+    /// Returns the outputs of the last forward pass, of shape rows × outputs.
     pub fn outputs(&self) -> &[T] {
         self.layers.last().map_or(&[], |last| &last.values)
     }
 
-    /// What a layer gave: rows × outputs of the layer.
+    /// Returns a layer's activations, of shape rows × the layer's outputs.
     pub fn values(&self, layer: usize) -> &[T] {
         &self.layers[layer].values
     }
 
-    /// Sets the slopes of a loss in the outputs, with which a backward pass starts: rows × outputs.
-    pub fn set_output_slopes(&mut self, slopes: &[T]) {
-        self.slopes.clear();
-        self.slopes.extend_from_slice(slopes);
+    /// Sets the output gradient, of shape rows × outputs, from which the backward pass starts.
+    pub fn set_output_slopes(&mut self, gradient: &[T]) {
+        self.upstream.clear();
+        self.upstream.extend_from_slice(gradient);
     }
 
-    /// Sets factor · ∂(sum of losses)/∂outputs of the last forward pass as the slopes in the
-    /// outputs.
+    /// Sets the output gradient to factor · ∂(sum of losses)/∂outputs for the last forward pass.
     pub fn set_slopes_of(&mut self, targets: Targets<'_, T>, width: usize, factor: T) {
         copy(
             self.layers.last().map_or(&[], |last| &last.values),
-            &mut self.slopes,
+            &mut self.upstream,
         );
-        targets.slopes(&mut self.slopes, width, factor);
+        targets.slopes(&mut self.upstream, width, factor);
     }
 
-    /// The sum of the losses of the last forward pass.
+    /// Returns the sum of the losses of the last forward pass.
     pub fn total_loss(&mut self, targets: Targets<'_, T>, width: usize) -> T {
         copy(
             self.layers.last().map_or(&[], |last| &last.values),
-            &mut self.slopes,
+            &mut self.upstream,
         );
-        targets.total(&mut self.slopes, width)
+        targets.total(&mut self.upstream, width)
     }
 
-    /// From now on the means and deviations of the last forward pass stay, as constants in every
-    /// derivative; or (`false`) each forward pass takes those of its own batch again.
+    /// Freezes (`true`) or unfreezes the batch normalisation statistics.
+    ///
+    /// While frozen, the means and standard deviations of the last forward pass are reused and
+    /// treated as constants in all derivatives. Otherwise each forward pass computes its own.
     pub const fn hold_statistics(&mut self, held: bool) {
         self.held = held;
     }
@@ -74,7 +75,7 @@ pub(crate) fn copy<T: Copy>(from: &[T], to: &mut Vec<T>) {
     to.extend_from_slice(from);
 }
 
-/// out ← the rows of these indices of a row-major table.
+/// Replaces the contents of `out` with the given rows of a row-major table.
 pub fn gather<T: Copy>(table: &[T], width: usize, rows: &[u32], out: &mut Vec<T>) {
     out.clear();
     for row in rows {
@@ -83,18 +84,19 @@ pub fn gather<T: Copy>(table: &[T], width: usize, rows: &[u32], out: &mut Vec<T>
     }
 }
 
-/// What may be done to the numbers that flow between layers: rounding them, say.
+/// Callbacks that modify activations and gradients between layers, for example to quantise them.
 pub trait Hooks<T> {
-    /// Changes what a layer, not the last, gives to the next.
+    /// Modifies a hidden layer's activations before the next layer reads them.
     fn values(&mut self, _layer: usize, _values: &mut [T]) {}
-    /// Changes the slopes of the loss in those values, before they go back through the activation.
-    fn slopes(&mut self, _layer: usize, _slopes: &mut [T]) {}
+    /// Modifies the gradient with respect to those activations, before it is backpropagated through
+    /// the activation function.
+    fn slopes(&mut self, _layer: usize, _gradient: &mut [T]) {}
 }
 
-/// Changes nothing.
+/// No-op hooks.
 impl<T> Hooks<T> for () {}
 
-/// What a layer was given: the values of the layer before, or the inputs.
+/// Returns a layer's inputs: the previous layer's activations, or the network's inputs.
 pub(crate) fn source<'a, T>(before: &'a [Pass<T>], inputs: &'a [T]) -> &'a [T] {
     before.last().map_or(inputs, |pass| &pass.values)
 }

@@ -1,4 +1,4 @@
-//! The derivative of both passes along a direction.
+//! Directional derivatives of the forward and backward passes of batch normalisation.
 
 use harness_numerics::real::Real;
 
@@ -6,18 +6,18 @@ use super::{Normalised, ScaleAndShift, column_means, reset};
 use crate::entries::{add_column_sums, each_by_column};
 use crate::workspace::copy;
 
-/// The derivative of the forward pass along a direction.
+/// The directional derivative of the forward pass.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct NormalisedTangent<T> {
-    /// ẋ.
+    /// The tangent ẋ of the normalised values.
     values: Vec<T>,
-    /// mean(x ċ) of every column with ċ = u̇ − mean u̇; 0 if the statistics are held.
+    /// mean(x ċ) for each column, where ċ = u̇ − mean u̇. Zero if the statistics are frozen.
     stretches: Vec<T>,
     sums: [Vec<T>; 2],
 }
 
 impl<T: Real> NormalisedTangent<T> {
-    /// Replaces u̇ by ẏ; `direction` holds γ̇ and β̇.
+    /// Replaces u̇ with ẏ. `direction` holds γ̇ and β̇.
     pub(crate) fn forward(
         &mut self,
         point: &Normalised<T>,
@@ -69,28 +69,28 @@ impl<T: Real> NormalisedTangent<T> {
     pub(crate) fn add_gradient(
         &self,
         point: &Normalised<T>,
-        (slopes, tangents): (&[T], &[T]),
+        (gradient, tangents): (&[T], &[T]),
         scale: &mut [T],
         shift: &mut [T],
     ) {
         add_column_sums(
             scale,
-            [tangents, &point.values, slopes, &self.values],
+            [tangents, &point.values, gradient, &self.values],
             [],
-            |[tangent, x, slope, change], []| tangent * x + slope * change,
+            |[tangent, x, grad, change], []| tangent * x + grad * change,
         );
         add_column_sums(shift, [tangents], [], |[tangent], []| tangent);
     }
 
-    /// Replaces the tangents of y's slopes by those of u's slopes, given the slopes of y and of u from
-    /// the point's backward pass.
+    /// Replaces the tangent of ∂L/∂y with the tangent of ∂L/∂u, given both gradients from the
+    /// backward pass.
     pub(crate) fn backward(
         &mut self,
         point: &Normalised<T>,
         held: bool,
         affine: ScaleAndShift<'_, T>,
         direction: ScaleAndShift<'_, T>,
-        [y_slopes, u_slopes]: [&[T]; 2],
+        [y_gradient, u_gradient]: [&[T]; 2],
         tangents: &mut [T],
     ) {
         let Normalised {
@@ -103,9 +103,9 @@ impl<T: Real> NormalisedTangent<T> {
         let ([scale, _], [scale_change, _]) = (affine.or(ones, zeros), direction.or(zeros, zeros));
         each_by_column(
             tangents,
-            [y_slopes],
+            [y_gradient],
             [scale, scale_change],
-            |tangent, [slope], [scale, scale_change]| scale_change * slope + scale * tangent,
+            |tangent, [grad], [scale, scale_change]| scale_change * grad + scale * tangent,
         );
         reset(&mut self.sums, ones.len());
         let [plain, along] = &mut self.sums;
@@ -113,18 +113,18 @@ impl<T: Real> NormalisedTangent<T> {
             column_means(plain, [tangents], [], |[tangent], []| tangent);
             column_means(
                 along,
-                [tangents, values, y_slopes, &self.values],
+                [tangents, values, y_gradient, &self.values],
                 [scale],
-                |[tangent, x, slope, change], [scale]| tangent * x + scale * slope * change,
+                |[tangent, x, grad, change], [scale]| tangent * x + scale * grad * change,
             );
         }
         each_by_column(
             tangents,
-            [values, &self.values, u_slopes],
+            [values, &self.values, u_gradient],
             [factors, plain, along, &point.sums[1], &self.stretches],
-            |tangent, [x, change, slope], [factor, plain, along, before, stretch]| {
+            |tangent, [x, change, grad], [factor, plain, along, before, stretch]| {
                 let rest = tangent - plain - change * before - x * along;
-                factor * (rest - stretch * slope)
+                factor * (rest - stretch * grad)
             },
         );
     }

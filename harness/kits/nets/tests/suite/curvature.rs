@@ -2,7 +2,7 @@ use kit_nets::{Activation, Network, Tangents, Targets, Workspace};
 
 use super::{ROWS, assert_close, networks, normals, parameters, targets};
 
-/// All products with unit vectors: the Hessian, row by row.
+/// Builds the row-major Hessian from its products with all unit vectors.
 pub(super) fn hessian(
     network: &Network<f64>,
     at: &[f64],
@@ -13,9 +13,9 @@ pub(super) fn hessian(
 ) -> Vec<f64> {
     let mut tangents = Tangents::default();
     let mut out = vec![0.0; at.len() * at.len()];
-    for (place, row) in out.chunks_exact_mut(at.len()).enumerate() {
+    for (index, row) in out.chunks_exact_mut(at.len()).enumerate() {
         let mut unit = vec![0.0; at.len()];
-        unit[place] = 1.0;
+        unit[index] = 1.0;
         network.hessian_product(
             at,
             &unit,
@@ -119,9 +119,9 @@ fn one_preparation_serves_all_directions() {
             let expected = hessian(&network, &at, &inputs, targets, 2.0, &mut workspace);
             let (mut workspace, mut tangents) = Default::default();
             network.prepare_hessian(&at, &inputs, targets, 2.0, &mut workspace, &mut tangents);
-            for (place, expected) in expected.chunks_exact(at.len()).enumerate() {
+            for (index, expected) in expected.chunks_exact(at.len()).enumerate() {
                 let (mut unit, mut row) = (vec![0.0; at.len()], vec![0.0; at.len()]);
-                unit[place] = 1.0;
+                unit[index] = 1.0;
                 network.prepared_hessian_product(
                     &at,
                     &unit,

@@ -1,5 +1,6 @@
-//! Golden values of networks on the first hundred digits, computed with another program: 16-6-5-10,
-//! tanh, parameters sin(1 + k) times √(2/fan-in) in weights and 0.1 elsewhere, scales 1 more.
+//! Reference values on the first hundred digits, computed with an independent program. The network
+//! is 16-6-5-10 with tanh. Parameter k is sin(1 + k), times √(2/fan-in) for weights and 0.1
+//! otherwise, plus 1 for scales.
 
 use harness_engine::Datasets;
 use harness_testkit::conformance::datasets_folder;
@@ -19,15 +20,15 @@ fn parameters(network: &Network<f64>) -> Vec<f64> {
     let mut at: Vec<f64> = (0..network.parameters())
         .map(|k| libm::sin(1.0 + k as f64))
         .collect();
-    for (layer, places) in network.places().iter().enumerate() {
+    for (layer, ranges) in network.places().iter().enumerate() {
         let scale = (2.0 / network.shape(layer).0 as f64).sqrt();
-        at[places.weights.clone()]
+        at[ranges.weights.clone()]
             .iter_mut()
             .for_each(|x| *x *= scale);
-        at[places.bias.start..places.shift.end]
+        at[ranges.bias.start..ranges.shift.end]
             .iter_mut()
             .for_each(|x| *x *= 0.1);
-        at[places.scale.clone()].iter_mut().for_each(|x| *x += 1.0);
+        at[ranges.scale.clone()].iter_mut().for_each(|x| *x += 1.0);
     }
     at
 }

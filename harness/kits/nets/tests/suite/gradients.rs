@@ -44,15 +44,15 @@ fn gradients_of_examples_add_up_to_that_of_the_batch() {
             workspace.hold_statistics(true);
             let mut each = Vec::new();
             network.sample_gradients(&at, &inputs, targets, &mut workspace, &mut each);
-            let mut whole = vec![0.0; at.len()];
-            network.add_gradient(&at, &inputs, targets, 1.0, &mut workspace, &mut whole);
+            let mut full = vec![0.0; at.len()];
+            network.add_gradient(&at, &inputs, targets, 1.0, &mut workspace, &mut full);
             let mut sum = vec![0.0; at.len()];
             for row in each.chunks_exact(at.len()) {
                 for (sum, entry) in sum.iter_mut().zip(row) {
                     *sum += entry;
                 }
             }
-            assert_close(&sum, &whole, 1e-13);
+            assert_close(&sum, &full, 1e-13);
             // The third example alone.
             let alone = match targets {
                 Targets::Classes(classes) => Targets::Classes(&classes[2..3]),
@@ -163,7 +163,7 @@ fn a_normalised_layer_feels_neither_the_size_of_its_weights_nor_a_shift_of_its_i
     assert_close(&again, &gradient, 1e-12);
 }
 
-/// Doubles what goes forward in layer 0 and trebles what comes back.
+/// Doubles the activations of layer 0 and triples their gradient.
 struct Doubling;
 
 impl Hooks<f64> for Doubling {
@@ -176,11 +176,11 @@ impl Hooks<f64> for Doubling {
         }
     }
 
-    fn slopes(&mut self, layer: usize, slopes: &mut [f64]) {
+    fn slopes(&mut self, layer: usize, gradient: &mut [f64]) {
         assert!(layer < 2, "the outputs' slopes are left alone");
         if layer == 0 {
-            for slope in slopes {
-                *slope *= 3.0;
+            for grad in gradient {
+                *grad *= 3.0;
             }
         }
     }
@@ -195,18 +195,18 @@ fn hooks_see_every_layer_but_the_last_in_both_passes() {
     for weight in &mut doubled[network.places()[1].weights.clone()] {
         *weight *= 2.0;
     }
-    let slopes: Vec<f64> = normals(ROWS * 2, 4);
+    let gradient: Vec<f64> = normals(ROWS * 2, 4);
     let mut plain = (Workspace::default(), vec![0.0; at.len()]);
     network.forward(&doubled, &inputs, &mut plain.0);
-    plain.0.set_output_slopes(&slopes);
+    plain.0.set_output_slopes(&gradient);
     network.backward(&doubled, &inputs, &mut plain.0, &mut plain.1);
     let mut hooked = (Workspace::default(), vec![0.0; at.len()]);
     network.forward_with(&at, &inputs, &mut hooked.0, &mut Doubling);
     assert_close(hooked.0.outputs(), plain.0.outputs(), 1e-15);
-    hooked.0.set_output_slopes(&slopes);
+    hooked.0.set_output_slopes(&gradient);
     network.backward_with(&at, &inputs, &mut hooked.0, &mut hooked.1, &mut Doubling);
     let first = network.places()[0].weights.clone();
-    // Back through halved weights, then trebled.
+    // The gradient passes through halved weights and is then tripled.
     let expected: Vec<f64> = plain.1[first.clone()].iter().map(|g| 1.5 * g).collect();
     assert_close(&hooked.1[first], &expected, 1e-15);
     let last = network.places()[2].weights.clone();
@@ -227,9 +227,9 @@ fn initial_weights_have_the_variance_asked_for() {
         let square = weights.iter().map(|w| w * w).sum::<f64>() / weights.len() as f64;
         assert!((square * fan_in / 2.0 - 1.0).abs() < 0.05, "{square}");
     }
-    let places = &network.places()[0];
-    assert_close(&at[places.scale.clone()], &[1.0; 100], 0.0);
-    assert_close(&at[places.shift.clone()], &[0.0; 100], 0.0);
+    let ranges = &network.places()[0];
+    assert_close(&at[ranges.scale.clone()], &[1.0; 100], 0.0);
+    assert_close(&at[ranges.shift.clone()], &[0.0; 100], 0.0);
     let uniform = network.uniform(&mut rng);
     let bias = &uniform[network.places()[1].bias.clone()];
     assert!(bias.iter().all(|b| b.abs() <= 0.1) && bias.iter().any(|b| b.abs() > 0.08));

@@ -1,4 +1,4 @@
-//! Networks against differences, closed forms, a plain second implementation and golden values.
+//! Tests against finite differences, closed forms, a naive implementation and reference values.
 
 mod curvature;
 mod golden;
@@ -27,7 +27,7 @@ fn assert_close(found: &[f64], expected: &[f64], tolerance: f64) {
     assert!(relative <= tolerance, "relative distance {relative}");
 }
 
-/// Networks of every kind of layer.
+/// Returns networks that cover every kind of layer.
 fn networks() -> Vec<Network<f64>> {
     let floor = |floor: f64, affine: bool| Normalisation { floor, affine };
     let tanh = Network::dense(&[4, 5, 3, 3], Activation::Tanh);
@@ -42,11 +42,11 @@ fn networks() -> Vec<Network<f64>> {
     ]
 }
 
-/// Random parameters at which scales are near 1.
+/// Returns random parameters whose batch normalisation scales are near 1.
 fn parameters(network: &Network<f64>, seed: u64) -> Vec<f64> {
     let mut parameters = normals(network.parameters(), seed);
-    for places in network.places() {
-        for scale in &mut parameters[places.scale.clone()] {
+    for ranges in network.places() {
+        for scale in &mut parameters[ranges.scale.clone()] {
             *scale = 1.0 + 0.2 * *scale;
         }
     }
@@ -72,16 +72,16 @@ fn total(
     workspace.total_loss(targets, network.outputs())
 }
 
-/// Central differences of a function of a vector, entry by entry.
+/// Approximates a gradient by central differences.
 fn differences(at: &[f64], step: f64, mut of: impl FnMut(&[f64]) -> f64) -> Vec<f64> {
     let mut moved = at.to_vec();
     (0..at.len())
-        .map(|place| {
-            moved[place] = at[place] + step;
+        .map(|index| {
+            moved[index] = at[index] + step;
             let above = of(&moved);
-            moved[place] = at[place] - step;
+            moved[index] = at[index] - step;
             let below = of(&moved);
-            moved[place] = at[place];
+            moved[index] = at[index];
             (above - below) / (2.0 * step)
         })
         .collect()

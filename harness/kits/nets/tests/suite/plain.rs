@@ -1,4 +1,4 @@
-//! A second implementation, number by number, without anything of the first.
+//! An independent scalar implementation that shares no code with the crate.
 
 use harness_numerics::real::Real;
 use kit_nets::{Activation, Network, Targets, Workspace};

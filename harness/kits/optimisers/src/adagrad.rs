@@ -1,18 +1,18 @@
-//! `AdaGrad` with one step size for all coordinates.
+//! AdaGrad-Norm: AdaGrad with a single step size for all coordinates.
 
 use harness_numerics::kernels::inlined::dot;
 
-/// b² ← b² + ‖g‖², w ← w − (step size/b) g (Ward, Wu and Bottou 2019): b is updated before the step.
+/// AdaGrad-Norm (Ward, Wu and Bottou 2019): b² ← b² + ‖g‖², then w ← w − (η/b) g.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct AdaGradNorm {
-    /// η.
+    /// The base step size η.
     pub step_size: f64,
-    /// b².
+    /// The accumulator b².
     pub square: f64,
 }
 
 impl AdaGradNorm {
-    /// From b₀.
+    /// Creates the optimiser with b₀ = `start`.
     pub const fn new(step_size: f64, start: f64) -> Self {
         Self {
             step_size,
@@ -20,7 +20,7 @@ impl AdaGradNorm {
         }
     }
 
-    /// One step. No move where b is still 0.
+    /// Takes one step. The parameters are unchanged while b = 0.
     #[inline(always)]
     pub fn step(&mut self, parameters: &mut [f64], gradient: &[f64]) {
         self.square += dot(gradient, gradient);

@@ -1,37 +1,38 @@
-//! ADAM (Kingma and Ba 2015).
+//! Adam (Kingma and Ba 2015).
 
 use harness_numerics::real::Real;
 
-/// What the means keep of the past and take of the new: β and 1 − β of both moments.
+/// The decay rates of Adam's first and second moment estimates.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Memories {
-    /// β₁ and β₂.
+    /// The decay rates β₁ and β₂.
     pub keep: [f64; 2],
-    /// 1 − β₁ and 1 − β₂, where their last bits are chosen.
+    /// The weights 1 − β₁ and 1 − β₂ of the new gradient, given explicitly to control their
+    /// rounding.
     pub take: [f64; 2],
 }
 
 impl Memories {
-    /// 0.9 and 0.999, with 0.1 and 0.001.
+    /// The standard rates β₁ = 0.9 and β₂ = 0.999, with weights 0.1 and 0.001.
     pub const USUAL: Self = Self {
         keep: [0.9, 0.999],
         take: [0.1, 0.001],
     };
 }
 
-/// w ← w − step size · m̂/(√v̂ + ε) with m̂ = m/(1 − β₁ᵗ), v̂ = v/(1 − β₂ᵗ).
+/// Adam: w ← w − step size · m̂/(√v̂ + ε), where m̂ = m/(1 − β₁ᵗ) and v̂ = v/(1 − β₂ᵗ).
 ///
-/// [`Adam::begin`] starts a step, then [`Adam::update`] or [`Adam::update_as_printed`] changes the
-/// parameters, all at once or part by part. The two differ in the order of operations alone, and
-/// so in the last bits.
+/// Call [`Adam::begin`] to start a step, then [`Adam::update`] or [`Adam::update_as_printed`] on
+/// all parameters or on one block at a time. The two updates differ only in the order of
+/// operations, and hence in rounding.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Adam<T> {
     step_size: f64,
     memories: Memories,
     epsilon: f64,
-    /// m.
+    /// The first moment estimate m.
     pub first: Vec<T>,
-    /// v.
+    /// The second moment estimate v.
     pub second: Vec<T>,
     steps: u64,
     /// β₁ᵗ and β₂ᵗ.
@@ -39,7 +40,7 @@ pub struct Adam<T> {
 }
 
 impl<T: Real> Adam<T> {
-    /// Empty moments.
+    /// Creates the optimiser with zero moments.
     pub fn new(parameters: usize, step_size: f64, memories: Memories, epsilon: f64) -> Self {
         Self {
             step_size,
@@ -52,18 +53,18 @@ impl<T: Real> Adam<T> {
         }
     }
 
-    /// The same method with these moments after so many steps, to the last bit.
+    /// Restores the state after `steps` steps with the given moments, bit for bit.
     #[must_use]
     pub fn resumed(mut self, steps: u64, (first, second): (Vec<T>, Vec<T>)) -> Self {
         (self.first, self.second) = (first, second);
-        // The powers are built up in the same order, so that every bit is the same.
+        // Recompute the powers by repeated multiplication to reproduce their rounding.
         for _ in 0..steps {
             self.begin();
         }
         self
     }
 
-    /// Number of steps begun: t.
+    /// Returns t, the number of steps begun.
     pub const fn steps(&self) -> u64 {
         self.steps
     }
@@ -82,31 +83,31 @@ impl<T: Real> Adam<T> {
         }
     }
 
-    /// Changes the parameters whose moments stand from `offset` on. Both corrections are made once
-    /// for all parameters: step size/(1 − β₁ᵗ) and 1/√(1 − β₂ᵗ).
+    /// Updates the parameters whose moments start at `offset`. The bias corrections are precomputed
+    /// as step size/(1 − β₁ᵗ) and 1/√(1 − β₂ᵗ).
     #[inline(always)]
     pub fn update(&mut self, offset: usize, parameters: &mut [T], gradient: &[T]) {
         let rate = T::from_f64(self.step_size / (1.0 - self.powers[0]));
         let correction = T::from_f64(1.0 / (1.0 - self.powers[1]).sqrt());
         let epsilon = T::from_f64(self.epsilon);
-        self.each(offset, parameters, gradient, |m, v| {
+        self.apply(offset, parameters, gradient, |m, v| {
             (rate * m) / (v.sqrt() * correction + epsilon)
         });
     }
 
-    /// The same in the order in which the algorithm is printed.
+    /// Like [`Adam::update`], but with the order of operations of the published pseudocode.
     #[inline(always)]
     pub fn update_as_printed(&mut self, offset: usize, parameters: &mut [T], gradient: &[T]) {
         let rest = self.powers.map(|power| T::from_f64(1.0 - power));
         let (step_size, epsilon) = (T::from_f64(self.step_size), T::from_f64(self.epsilon));
-        self.each(offset, parameters, gradient, |m, v| {
+        self.apply(offset, parameters, gradient, |m, v| {
             step_size * (m / rest[0]) / ((v / rest[1]).sqrt() + epsilon)
         });
     }
 
-    /// Moves the moments and subtracts what `change` makes of them.
+    /// Updates the moments and subtracts `change(m, v)` from each parameter.
     #[inline(always)]
-    fn each(
+    fn apply(
         &mut self,
         offset: usize,
         parameters: &mut [T],
@@ -119,11 +120,11 @@ impl<T: Real> Adam<T> {
         let first = &mut self.first[offset..offset + count];
         let second = &mut self.second[offset..offset + count];
         let gradient = &gradient[..count];
-        for place in 0..count {
-            let g = gradient[place];
-            first[place] = keep[0] * first[place] + take[0] * g;
-            second[place] = keep[1] * second[place] + take[1] * (g * g);
-            parameters[place] -= change(first[place], second[place]);
+        for index in 0..count {
+            let g = gradient[index];
+            first[index] = keep[0] * first[index] + take[0] * g;
+            second[index] = keep[1] * second[index] + take[1] * (g * g);
+            parameters[index] -= change(first[index], second[index]);
         }
     }
 }

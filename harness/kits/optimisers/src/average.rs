@@ -1,18 +1,18 @@
-//! The average of iterates (Polyak and Juditsky 1992; Izmailov et al. 2018 for networks).
+//! Iterate averaging (Polyak and Juditsky 1992; Izmailov et al. 2018 for neural networks).
 
 use harness_numerics::real::Real;
 
-/// The weighted mean of what was added, kept up to date.
+/// A running weighted mean of iterates.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Average<T> {
-    /// The mean; 0 before anything was added.
+    /// The current mean, initially 0.
     pub mean: Vec<T>,
     /// The sum of the weights.
     pub weight: T,
 }
 
 impl<T: Real> Average<T> {
-    /// Of nothing.
+    /// Creates an empty average.
     pub fn new(parameters: usize) -> Self {
         Self {
             mean: vec![T::ZERO; parameters],
@@ -20,8 +20,9 @@ impl<T: Real> Average<T> {
         }
     }
 
-    /// mean ← mean + weight · (w − mean)/(sum of weights). With weight 1 always it is the plain
-    /// mean of all; the first one is taken as it is.
+    /// Adds an iterate: mean ← mean + weight · (w − mean)/(sum of weights).
+    ///
+    /// Unit weights give the arithmetic mean, and the first iterate is then copied exactly.
     #[inline(always)]
     pub fn add(&mut self, parameters: &[T], weight: T) {
         self.weight += weight;

@@ -1,8 +1,8 @@
-//! Gradient descent, and three methods with a memory of the last step.
+//! Gradient descent and three momentum methods.
 
 use harness_numerics::real::Real;
 
-/// w ← w − step size · g.
+/// Takes a gradient descent step: w ← w − step size · g.
 #[inline(always)]
 pub fn descend<T: Real>(step_size: T, parameters: &mut [T], gradient: &[T]) {
     for (w, g) in parameters.iter_mut().zip(gradient) {
@@ -10,17 +10,18 @@ pub fn descend<T: Real>(step_size: T, parameters: &mut [T], gradient: &[T]) {
     }
 }
 
-/// v ← μ v − step size · g, w ← w + v, from v = 0 (Polyak 1964): w⁺ = w − s g + μ (w − w⁻).
+/// Polyak's heavy-ball method (1964): v ← μ v − s g, then w ← w + v, for step size s. Equivalently,
+/// w⁺ = w − s g + μ (w − w⁻).
 #[derive(Clone, Debug, PartialEq)]
 pub struct HeavyBall<T> {
-    /// μ.
+    /// The momentum coefficient μ.
     pub momentum: T,
-    /// v.
+    /// The velocity v.
     pub velocity: Vec<T>,
 }
 
 impl<T: Real> HeavyBall<T> {
-    /// At rest.
+    /// Creates the optimiser with zero velocity.
     pub fn new(parameters: usize, momentum: T) -> Self {
         Self {
             momentum,
@@ -28,7 +29,7 @@ impl<T: Real> HeavyBall<T> {
         }
     }
 
-    /// One step.
+    /// Takes one step.
     #[inline(always)]
     pub fn step(&mut self, step_size: T, parameters: &mut [T], gradient: &[T]) {
         let momentum = self.momentum;
@@ -39,20 +40,22 @@ impl<T: Real> HeavyBall<T> {
     }
 }
 
-/// v ← μ v + (g + decay · w), w ← w − step size · v, from v = 0: momentum as libraries for networks
-/// write it. With a constant step size and no decay it is [`HeavyBall`] up to rounding.
+/// SGD with momentum as in deep-learning libraries: v ← μ v + (g + decay · w), then w ← w − step
+/// size · v.
+///
+/// With a constant step size and no weight decay, it equals [`HeavyBall`] up to rounding.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Momentum<T> {
-    /// μ.
+    /// The momentum coefficient μ.
     pub momentum: T,
-    /// Weight decay: λ of (λ/2)‖w‖² in the loss.
+    /// The weight decay λ, which corresponds to a penalty (λ/2)‖w‖².
     pub decay: T,
-    /// v.
+    /// The velocity v.
     pub velocity: Vec<T>,
 }
 
 impl<T: Real> Momentum<T> {
-    /// At rest.
+    /// Creates the optimiser with zero velocity.
     pub fn new(parameters: usize, momentum: T, decay: T) -> Self {
         Self {
             momentum,
@@ -61,7 +64,7 @@ impl<T: Real> Momentum<T> {
         }
     }
 
-    /// One step.
+    /// Takes one step.
     #[inline(always)]
     pub fn step(&mut self, step_size: T, parameters: &mut [T], gradient: &[T]) {
         let (momentum, decay) = (self.momentum, self.decay);
@@ -72,23 +75,23 @@ impl<T: Real> Momentum<T> {
     }
 }
 
-/// θ⁺ = w − step size · g(w), w⁺ = θ⁺ + β (θ⁺ − θ), from θ = w (Nesterov 1983). The parameters are
-/// w, where gradients are taken.
+/// Nesterov's accelerated gradient (1983): θ⁺ = w − step size · g(w), then w⁺ = θ⁺ + β (θ⁺ − θ).
+/// The parameters are the look-ahead point w, at which gradients are evaluated.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Nesterov<T> {
-    /// θ.
+    /// The iterate θ.
     pub point: Vec<T>,
 }
 
 impl<T: Real> Nesterov<T> {
-    /// From the parameters where the first gradient is taken.
+    /// Creates the optimiser with θ = w = `parameters`.
     pub fn new(parameters: &[T]) -> Self {
         Self {
             point: parameters.to_vec(),
         }
     }
 
-    /// One step with this β.
+    /// Takes one step with β = `momentum`.
     #[inline(always)]
     pub fn step(&mut self, step_size: T, momentum: T, parameters: &mut [T], gradient: &[T]) {
         for ((w, point), g) in parameters.iter_mut().zip(&mut self.point).zip(gradient) {

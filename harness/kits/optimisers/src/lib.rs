@@ -1,6 +1,7 @@
-//! First-order methods, step sizes and averages: plain structs over slices, for `f32` and `f64`.
+//! First-order optimisers, step-size schedules and iterate averaging: plain structs that operate on
+//! `f32` or `f64` slices.
 //!
-//! A method holds its own state and is given parameters and gradient, both of the same length:
+//! An optimiser owns its state. Each step takes the parameters and a gradient of the same length:
 //!
 //! ```
 //! use kit_optimisers::Momentum;
@@ -10,8 +11,8 @@
 //! momentum.step(0.1, &mut parameters, &gradient);
 //! ```
 //!
-//! A negative step size makes of each a method that climbs, bit by bit the one that is given −g.
-//! Everything is to be inlined into loops that are compiled for wider vectors.
+//! A negative step size performs gradient ascent, with results bit-identical to passing −g. The
+//! updates are always inlined, so that they are vectorised with the calling loop.
 
 #![expect(
     clippy::inline_always,

@@ -1,41 +1,41 @@
-//! Step sizes that follow a rule.
+//! Step-size schedules.
 
-/// A rule that gives the step size of step t = 0, 1, …
+/// A schedule that gives the step size at step t = 0, 1, …
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum StepSizes {
-    /// Always the same.
+    /// A constant step size.
     Constant(f64),
-    /// first/√(1 + t/decay).
+    /// Inverse square-root decay: first/√(1 + t/decay).
     InverseRoot {
-        /// α₀.
+        /// The initial step size α₀.
         first: f64,
-        /// Steps until the square of the step size has halved.
+        /// The number of steps after which the squared step size has halved.
         decay: f64,
     },
-    /// amplitude (1 + cos(πt/T)) + floor.
+    /// Cosine annealing: amplitude (1 + cos(πt/T)) + floor.
     Cosine {
-        /// Half the range.
+        /// Half the difference between the initial and final step sizes.
         amplitude: f64,
-        /// What is left at the end.
+        /// The final step size.
         floor: f64,
-        /// T.
+        /// The length T of the schedule.
         steps: f64,
     },
-    /// `first` until `from`, linear to `last` at `to`, then `last`.
+    /// A linear ramp from `first` at step `from` to `last` at step `to`, constant outside.
     Ramp {
-        /// α₀.
+        /// The initial step size α₀.
         first: f64,
-        /// What is left at the end.
+        /// The final step size.
         last: f64,
         /// The last step with `first`.
         from: f64,
-        /// The first step with `last`; later than `from`.
+        /// The first step with `last`. Must be greater than `from`.
         to: f64,
     },
 }
 
 impl StepSizes {
-    /// αₜ.
+    /// Returns the step size αₜ at t = `step`.
     pub fn at(&self, step: u64) -> f64 {
         let t = step as f64;
         match *self {
@@ -52,8 +52,8 @@ impl StepSizes {
                 from,
                 to,
             } => {
-                let share = ((t - from) / (to - from)).clamp(0.0, 1.0);
-                first + share * (last - first)
+                let fraction = ((t - from) / (to - from)).clamp(0.0, 1.0);
+                first + fraction * (last - first)
             }
         }
     }

@@ -1,4 +1,4 @@
-//! Methods against their closed forms on quadratics and constant gradients.
+//! Tests of the optimisers against closed forms on quadratics and constant gradients.
 
 use kit_optimisers::{
     AdaGradNorm, Adam, Average, HeavyBall, Memories, Momentum, Nesterov, StepSizes, descend,
@@ -12,8 +12,8 @@ fn assert_close(found: f64, expected: f64, tolerance: f64) {
     );
 }
 
-/// The places of a method on λx²/2 from 1 with step size 1, λ = 1/16.
-fn places(steps: usize, mut step: impl FnMut(&mut [f64], &[f64])) -> Vec<f64> {
+/// Returns a method's iterates on λx²/2 with λ = 1/16, starting from 1 with step size 1.
+fn iterates(steps: usize, mut step: impl FnMut(&mut [f64], &[f64])) -> Vec<f64> {
     let mut x = [1.0];
     let steps = (0..steps).map(|_| {
         let gradient = x.map(|x| x / 16.0);
@@ -25,17 +25,17 @@ fn places(steps: usize, mut step: impl FnMut(&mut [f64], &[f64])) -> Vec<f64> {
 
 #[test]
 fn descent_shrinks_by_its_factor() {
-    let found = places(40, |x, g| descend(1.0, x, g));
+    let found = iterates(40, |x, g| descend(1.0, x, g));
     assert_close(found[39], libm::pow(15.0 / 16.0, 40.0), 1e-14);
-    // Up the hill with a negative step size.
-    assert_close(places(1, |x, g| descend(-1.0, x, g))[0], 17.0 / 16.0, 0.0);
+    // A negative step size ascends.
+    assert_close(iterates(1, |x, g| descend(-1.0, x, g))[0], 17.0 / 16.0, 0.0);
 }
 
 #[test]
 fn nesterovs_method_has_its_double_root() {
-    // β = (√16 − 1)/(√16 + 1): z = ¾ twice, with eₜ = zᵗ (1 + t/5).
+    // β = (√16 − 1)/(√16 + 1) gives the double root z = ¾, so eₜ = zᵗ (1 + t/5).
     let mut method = Nesterov::new(&[1.0]);
-    let found = places(40, |x, g| method.step(1.0, 0.6, x, g));
+    let found = iterates(40, |x, g| method.step(1.0, 0.6, x, g));
     for (t, expected) in [
         (1, 0.9),
         (2, 0.7875),
@@ -44,32 +44,32 @@ fn nesterovs_method_has_its_double_root() {
     ] {
         assert_close(found[t - 1], expected, 1e-12);
     }
-    // Without momentum it is descent, bit by bit.
+    // Without momentum it is bit-identical to gradient descent.
     let mut method = Nesterov::new(&[1.0]);
-    let plain = places(9, |x, g| descend(1.0, x, g));
-    assert_eq!(places(9, |x, g| method.step(1.0, 0.0, x, g)), plain);
+    let plain = iterates(9, |x, g| descend(1.0, x, g));
+    assert_eq!(iterates(9, |x, g| method.step(1.0, 0.0, x, g)), plain);
 }
 
 #[test]
 fn the_heavy_ball_has_its_double_root() {
-    // β = (1 − √λ)²: z = ¾ twice, e₀ = 1, e₁ = 15/16, so eₜ = zᵗ (1 + t/4).
+    // β = (1 − √λ)² gives the double root z = ¾. With e₀ = 1 and e₁ = 15/16, eₜ = zᵗ (1 + t/4).
     let mut ball = HeavyBall::new(1, 0.5625);
-    let found = places(40, |x, g| ball.step(1.0, x, g));
+    let found = iterates(40, |x, g| ball.step(1.0, x, g));
     for t in [1, 7, 40_u8] {
-        let place = usize::from(t) - 1;
+        let index = usize::from(t) - 1;
         let t = f64::from(t);
-        assert_close(found[place], libm::pow(0.75, t) * (1.0 + t / 4.0), 1e-13);
+        assert_close(found[index], libm::pow(0.75, t) * (1.0 + t / 4.0), 1e-13);
     }
     let mut momentum = Momentum::new(1, 0.5625, 0.0);
-    for (one, other) in places(40, |x, g| momentum.step(1.0, x, g))
+    for (one, other) in iterates(40, |x, g| momentum.step(1.0, x, g))
         .iter()
         .zip(&found)
     {
         assert_close(*one, *other, 1e-15);
     }
-    // Decay is the gradient of λw²/2.
+    // Weight decay is the gradient of λw²/2.
     let mut decaying = Momentum::new(1, 0.5625, 1.0 / 16.0);
-    let flat = places(40, |x, _| decaying.step(1.0, x, &[0.0]));
+    let flat = iterates(40, |x, _| decaying.step(1.0, x, &[0.0]));
     assert_close(flat[39], found[39], 1e-15);
 }
 
@@ -84,7 +84,7 @@ fn adam_moves_by_its_step_size_and_forgets_as_it_should() {
     }
     assert_close(w[0], -0.5 * 3.0 / (3.0 + 1e-8), 1e-12);
     assert_close(w[1], 0.5 * 0.2 / (0.2 + 1e-8), 1e-12);
-    // A gradient g, then none: m̂ = 0.09 g/0.19, v̂ = 0.000999 g²/0.001999.
+    // After the gradients g and 0: m̂ = 0.09 g/0.19, v̂ = 0.000999 g²/0.001999.
     let mut adam = Adam::<f64>::new(1, 1.0, Memories::USUAL, 0.0);
     let mut w = [0.0];
     for g in [2.0, 0.0] {

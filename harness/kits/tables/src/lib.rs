@@ -1,8 +1,8 @@
-//! Labelled tables as methods use them: standardised, split, as one-hot rows or as two classes.
+//! Preprocessing for labelled datasets: standardisation, train/test splits, one-hot encoding and
+//! binary classification tasks.
 //!
-//! [`Labelled`] is a table whose labels are classes, [`View`] a choice of two of them; the views
-//! that papers share have names in [`views`]. Statistics of columns are summed in the order of the
-//! rows.
+//! [`Labelled`] is a multiclass dataset, and a [`View`] derives a binary task from a dataset.
+//! [`views`] defines the tasks that several papers use. Column statistics are summed in row order.
 
 mod labelled;
 mod split;

@@ -1,18 +1,18 @@
-//! Columns of mean 0 and deviation 1, rows of length 1.
+//! Column standardisation and row normalisation.
 
 use harness_numerics::kernels;
 
-/// The mean and the deviation of every column of a row-major table.
+/// The mean and standard deviation of each column of a row-major table.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Moments {
-    /// The means.
+    /// The column means.
     pub means: Vec<f64>,
-    /// The population's standard deviations; 1 for a column that is constant.
+    /// The population standard deviations, or 1 for a constant column.
     pub deviations: Vec<f64>,
 }
 
 impl Moments {
-    /// Of the first `width` entries of rows.
+    /// Computes the moments of the first `width` columns.
     pub fn of<'a>(width: usize, rows: impl ExactSizeIterator<Item = &'a [f64]> + Clone) -> Self {
         let count = rows.len() as f64;
         let mut means = vec![0.0; width];
@@ -46,7 +46,7 @@ impl Moments {
         }
     }
 
-    /// Subtracts the means from every row and divides by the deviations.
+    /// Subtracts the means from every row and divides by the standard deviations.
     pub fn standardise(&self, table: &mut [f64]) {
         self.centre(table);
         for row in table.chunks_exact_mut(self.means.len().max(1)) {
@@ -57,7 +57,7 @@ impl Moments {
     }
 }
 
-/// Divides every row of `width` entries by its Euclidean norm; a row of zeros stays.
+/// Scales each row of `width` entries to unit Euclidean norm. Zero rows are unchanged.
 pub fn unit_rows(table: &mut [f64], width: usize) {
     for row in table.chunks_exact_mut(width) {
         let length = kernels::squared_norm(row).sqrt();

@@ -1,47 +1,47 @@
-//! Two classes of a table, as +1 and −1.
+//! Binary classification tasks with labels +1 and −1.
 
 use harness_cell::Dataset;
 
 use crate::standardise::Moments;
 
-/// How a data set becomes two classes.
+/// A recipe that turns a dataset into a binary classification task.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct View {
     /// The label that becomes +1.
     pub positive: f64,
-    /// The label that becomes −1; `None` for all others.
+    /// The label that becomes −1, or `None` for one-versus-rest.
     pub negative: Option<f64>,
-    /// How the features are scaled.
+    /// The feature scaling.
     pub scaling: Scaling,
-    /// Whether a constant 1 is appended.
+    /// Whether to append a constant feature 1.
     pub bias: bool,
 }
 
-/// How features are scaled.
+/// A feature scaling method.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Scaling {
-    /// Not at all.
+    /// No scaling.
     Raw,
-    /// Divided by a number.
+    /// Division by a constant.
     Divided(f64),
-    /// (x − mean)/std per column, over all rows of the data set, with the population's std.
-    /// Constant columns become 0.
+    /// (x − mean)/std per column, using the mean and population standard deviation of the entire
+    /// dataset. Constant columns become 0.
     Standardised,
 }
 
-/// Rows of two classes, in the order of the data set.
+/// A binary classification dataset, with rows in their original order.
 #[derive(Clone, Debug, PartialEq)]
 pub struct TwoClasses {
-    /// Numbers in a row.
+    /// The number of features per row.
     pub width: usize,
-    /// The rows, one after another.
+    /// The features in row-major order.
     pub inputs: Vec<f64>,
-    /// +1 or −1 for every row.
+    /// The label of each row: +1 or −1.
     pub signs: Vec<f64>,
 }
 
 impl View {
-    /// The view of a data set.
+    /// Applies the view to a dataset.
     pub fn of(&self, data: &Dataset) -> TwoClasses {
         let features = data.columns - 1;
         let width = features + usize::from(self.bias);
@@ -77,7 +77,7 @@ impl View {
         }
     }
 
-    /// +1, −1, or `None` for a row that the view leaves out.
+    /// Maps a label to +1 or −1, or to `None` if the view excludes it.
     fn sign(&self, label: f64) -> Option<f64> {
         let is = |other: f64| (label - other).abs() < 0.5;
         if is(self.positive) {
@@ -91,7 +91,7 @@ impl View {
 }
 
 impl TwoClasses {
-    /// The rows times their signs, so that every label is +1.
+    /// Returns the rows multiplied by their labels, so that every label becomes +1.
     pub fn absorbed(mut self) -> Vec<f64> {
         let rows = self.inputs.chunks_exact_mut(self.width);
         for (row, sign) in rows.zip(&self.signs) {

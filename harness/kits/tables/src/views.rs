@@ -1,8 +1,8 @@
-//! The views of shipped data sets that papers share.
+//! Binary tasks on the bundled datasets that several papers use.
 
 use crate::two_classes::{Scaling, View};
 
-/// Iris: setosa against the rest, standardised.
+/// Iris: setosa versus the rest, standardised.
 pub const IRIS_SETOSA: View = View {
     positive: 0.0,
     negative: None,
@@ -10,7 +10,7 @@ pub const IRIS_SETOSA: View = View {
     bias: false,
 };
 
-/// Digits: 0 against 1, pixels divided by 16.
+/// Digits: 0 versus 1, with pixels divided by 16.
 pub const DIGITS_ZERO_ONE: View = View {
     positive: 0.0,
     negative: Some(1.0),
@@ -18,14 +18,14 @@ pub const DIGITS_ZERO_ONE: View = View {
     bias: false,
 };
 
-/// Digits: 4 against 9, pixels divided by 16.
+/// Digits: 4 versus 9, with pixels divided by 16.
 pub const DIGITS_FOUR_NINE: View = View {
     positive: 4.0,
     negative: Some(9.0),
     ..DIGITS_ZERO_ONE
 };
 
-/// Breast cancer: benign against malignant, standardised, with a bias.
+/// Breast cancer: benign versus malignant, standardised, with a bias feature.
 pub const BREAST_CANCER: View = View {
     positive: 1.0,
     negative: None,
@@ -33,7 +33,7 @@ pub const BREAST_CANCER: View = View {
     bias: true,
 };
 
-/// Wine: the first cultivar against the rest, standardised, with a bias.
+/// Wine: the first cultivar versus the rest, standardised, with a bias feature.
 pub const WINE: View = View {
     positive: 0.0,
     negative: None,

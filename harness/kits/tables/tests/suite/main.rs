@@ -1,4 +1,4 @@
-//! Tables against what is computed by hand, and the shapes of the shipped sets.
+//! Tests against closed-form examples and the shapes of the bundled datasets.
 
 use harness_cell::Dataset;
 use harness_engine::Datasets;
@@ -62,7 +62,7 @@ fn views_choose_sign_and_scale() {
         ..view
     };
     assert_eq!(rest.of(&data).signs, [-1.0, -1.0, 1.0]);
-    // Moments are those of all rows, also of those that are left out.
+    // The moments cover all rows, including those that the view excludes.
     let standard = View {
         scaling: Scaling::Standardised,
         ..view

@@ -1,53 +1,53 @@
-//! Which rows are in the next batch.
+//! Mini-batch sampling.
 
 use harness_numerics::random::{below, shuffle};
 use rand::Rng;
 
-/// Batches of one size from a table's rows.
+/// A sampler of fixed-size mini-batches of row indices.
 #[derive(Clone, Debug)]
 pub struct Batches {
-    /// The rows in the order of this epoch; or those of the last batch, if they are replaced.
+    /// The current epoch's permutation, or the last batch when sampling with replacement.
     order: Vec<u32>,
     size: usize,
-    /// Where the next batch starts.
+    /// The offset of the next batch in `order`.
     next: usize,
-    /// The number of rows, if every draw is from all of them.
-    replaced: Option<u32>,
+    /// The number of rows, when sampling with replacement.
+    replacement_rows: Option<u32>,
 }
 
 impl Batches {
-    /// From a fresh permutation in each epoch. What is left of one, less than a batch, is dropped.
+    /// Creates a sampler that reshuffles in each epoch and drops the last incomplete batch.
     ///
     /// # Panics
-    /// If a batch has no rows, or more than there are.
+    /// Panics if `size` is 0 or greater than `rows`.
     pub fn of_epochs(rows: usize, size: usize) -> Self {
         assert!((1..=rows).contains(&size), "{size} of {rows} rows");
         Self {
             order: (0..rows as u32).collect(),
             size,
             next: 0,
-            replaced: None,
+            replacement_rows: None,
         }
     }
 
-    /// Every row drawn from all of them, whatever was drawn before. An epoch is one batch.
+    /// Creates a sampler that draws rows uniformly with replacement. Each batch counts as an epoch.
     pub fn with_replacement(rows: usize, size: usize) -> Self {
         Self {
             order: vec![0; size],
             size,
             next: 0,
-            replaced: Some(rows as u32),
+            replacement_rows: Some(rows as u32),
         }
     }
 
-    /// Whether the next batch is the first one of an epoch.
+    /// Returns whether the next batch starts an epoch.
     pub const fn is_at_start(&self) -> bool {
         self.next == 0
     }
 
-    /// The rows of the next batch. A permutation is drawn at the start of its epoch.
+    /// Returns the row indices of the next batch, reshuffling at the start of an epoch.
     pub fn draw(&mut self, rng: &mut impl Rng) -> &[u32] {
-        if let Some(rows) = self.replaced {
+        if let Some(rows) = self.replacement_rows {
             self.order.fill_with(|| below(rng, rows));
             return &self.order;
         }

@@ -1,4 +1,4 @@
-//! Examples: rows with what a network should make of them.
+//! Training examples: inputs with their targets.
 
 use harness_cell::Dataset;
 use harness_numerics::real::Real;
@@ -6,26 +6,28 @@ use kit_nets::{Targets, Workspace, gather, loss::count_correct};
 use kit_tables::{Labelled, shuffled};
 use rand::Rng;
 
-/// The largest value of a pixel in the data set `digits`.
-const WHITE: f64 = 16.0;
+/// The maximum pixel value in the `digits` dataset.
+const MAX_PIXEL: f64 = 16.0;
 
-/// The data set `digits` in random order, with pixels in [0, 1]: the first `count` images, and the
-/// others. It has 1797 images of 8 × 8 pixels in ten classes. Draws one permutation.
+/// Shuffles the `digits` dataset, scales its pixels to [0, 1], and splits it into the first `count`
+/// images and the rest.
+///
+/// The dataset has 1797 images of 8 × 8 pixels in ten classes. Draws one permutation from `rng`.
 pub fn digits(data: &Dataset, count: usize, rng: &mut impl Rng) -> [Labelled; 2] {
-    let images = Labelled::of(data, WHITE);
+    let images = Labelled::of(data, MAX_PIXEL);
     let order = shuffled(images.rows(), rng);
     let (first, others) = order.split_at(count);
     [first, others].map(|rows| images.select(rows))
 }
 
-/// A table of inputs with its targets, borrowed.
+/// A borrowed table of inputs and their targets.
 #[derive(Clone, Copy, Debug)]
 pub struct Examples<'a, T> {
-    /// Inputs of the network; at least 1.
+    /// The input dimension, at least 1.
     pub width: usize,
-    /// Rows × width.
+    /// The inputs, of shape rows × width.
     pub inputs: &'a [T],
-    /// What the outputs should be.
+    /// The targets.
     pub targets: Targets<'a, T>,
 }
 
@@ -40,19 +42,19 @@ impl<'a> From<&'a Labelled> for Examples<'a, f64> {
 }
 
 impl<T: Real> Examples<'_, T> {
-    /// How many.
+    /// Returns the number of examples.
     pub const fn rows(&self) -> usize {
         self.inputs.len() / self.width
     }
 
-    /// The mean loss, after a forward pass over these inputs.
+    /// Returns the mean loss. Call it after a forward pass over these inputs.
     pub fn mean_loss(&self, workspace: &mut Workspace<T>) -> f64 {
         let width = workspace.outputs().len() / self.rows();
         workspace.total_loss(self.targets, width).to_f64() / self.rows() as f64
     }
 
-    /// The share whose class has the largest output, after a forward pass over these inputs;
-    /// not-a-number without classes.
+    /// Returns the fraction of correctly classified examples, or NaN if the targets are not
+    /// classes. Call it after a forward pass over these inputs.
     pub fn accuracy(&self, workspace: &Workspace<T>) -> f64 {
         let Targets::Classes(classes) = self.targets else {
             return f64::NAN;
@@ -62,18 +64,18 @@ impl<T: Real> Examples<'_, T> {
     }
 }
 
-/// Some examples in a table of their own. Its room is kept from batch to batch.
+/// An owned mini-batch whose buffers are reused between batches.
 #[derive(Clone, Debug, Default)]
 pub struct Batch<T> {
     width: usize,
     inputs: Vec<T>,
-    /// One of them is empty.
+    /// Only one of `classes` and `values` is in use; the other is empty.
     classes: Vec<u32>,
     values: Vec<T>,
 }
 
 impl<T: Real> Batch<T> {
-    /// Copies these rows, in this order, in place of what is there.
+    /// Replaces the batch with the given rows of `all`, in the given order.
     pub fn gather(&mut self, all: Examples<'_, T>, rows: &[u32]) {
         self.width = all.width;
         gather(all.inputs, all.width, rows, &mut self.inputs);
@@ -89,7 +91,7 @@ impl<T: Real> Batch<T> {
         }
     }
 
-    /// What was copied last.
+    /// Returns the most recently gathered examples.
     pub fn examples(&self) -> Examples<'_, T> {
         Examples {
             width: self.width,

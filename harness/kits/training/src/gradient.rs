@@ -1,4 +1,4 @@
-//! The gradient of one batch after another.
+//! Mini-batch gradients.
 
 use harness_numerics::real::Real;
 use kit_nets::{Network, Workspace};
@@ -7,12 +7,12 @@ use rand::Rng;
 use crate::batches::Batches;
 use crate::examples::{Batch, Examples};
 
-/// A network with the examples that it learns from. Nothing is allocated from step to step.
+/// A stochastic gradient oracle for a network and its training set. Steps do not allocate.
 #[derive(Clone, Debug)]
 pub struct Training<'a, T> {
-    /// What the next batch is made of.
+    /// The mini-batch sampler.
     pub batches: Batches,
-    /// What the passes compute; statistics that it holds stay held.
+    /// The buffers of the forward and backward passes. Frozen batch statistics remain frozen.
     pub workspace: Workspace<T>,
     network: &'a Network<T>,
     examples: Examples<'a, T>,
@@ -21,7 +21,7 @@ pub struct Training<'a, T> {
 }
 
 impl<'a, T: Real> Training<'a, T> {
-    /// The examples must be as wide as the network's inputs.
+    /// Creates the oracle. The examples' width must equal the network's input width.
     pub fn new(network: &'a Network<T>, examples: Examples<'a, T>, batches: Batches) -> Self {
         Self {
             batches,
@@ -33,7 +33,7 @@ impl<'a, T: Real> Training<'a, T> {
         }
     }
 
-    /// The gradient of the next batch's mean loss, one entry for each parameter.
+    /// Samples the next mini-batch and returns the gradient of its mean loss.
     pub fn gradient(&mut self, parameters: &[T], rng: &mut impl Rng) -> &[T] {
         self.batch.gather(self.examples, self.batches.draw(rng));
         let batch = self.batch.examples();

@@ -1,5 +1,4 @@
-//! Stochastic gradients of small networks: which examples are in a batch, and what is learnt from
-//! them, for `f32` and `f64`.
+//! Mini-batch sampling and stochastic gradients for small networks, in `f32` or `f64`.
 //!
 //! ```
 //! use kit_nets::{Activation, Network, Targets};
@@ -13,16 +12,16 @@
 //!     inputs: &[0.5, -1.0, 2.0, 0.3, 1.0, 1.0],
 //!     targets: Targets::Classes(&[1, 0, 0]),
 //! };
-//! let mut random = rand_chacha::ChaCha8Rng::seed_from_u64(1);
-//! let mut parameters = network.normal(1.0, &mut random);
+//! let mut rng = rand_chacha::ChaCha8Rng::seed_from_u64(1);
+//! let mut parameters = network.normal(1.0, &mut rng);
 //! let mut training = Training::new(&network, examples, Batches::of_epochs(3, 2));
 //! for _ in 0..10 {
-//!     let gradient = training.gradient(&parameters, &mut random);
+//!     let gradient = training.gradient(&parameters, &mut rng);
 //!     descend(0.1, &mut parameters, gradient);
 //! }
 //! ```
 //!
-//! [`digits`] gives the images that small networks are trained on here.
+//! [`digits`] loads the image dataset on which the papers train small networks.
 
 mod batches;
 mod examples;

@@ -1,4 +1,4 @@
-//! Batches take every row as often as they should, and their gradients are means over examples.
+//! Tests that sampling is uniform and that mini-batch gradients are means over examples.
 
 use harness_engine::Datasets;
 use harness_numerics::normal::paired;
@@ -45,7 +45,7 @@ fn replaced_rows_are_uniform_and_independent() {
         let rows = batches.draw(&mut rng);
         counts[(4 * rows[0] + rows[1]) as usize] += 1.0;
     }
-    // χ² with 15 degrees of freedom: above 37.7 once in a thousand seeds.
+    // χ² with 15 degrees of freedom exceeds 37.7 with probability 0.001.
     let squares = counts.map(|count: f64| (count - 1000.0) * (count - 1000.0) / 1000.0);
     assert!(squares.iter().sum::<f64>() < 37.7, "{counts:?}");
 }
@@ -71,10 +71,10 @@ fn a_gradient_is_the_mean_over_the_batch() {
             for _ in 0..5 {
                 let found = training.gradient(&parameters, &mut own);
                 let rows = batches.draw(&mut same);
-                for (place, found) in found.iter().enumerate() {
+                for (index, found) in found.iter().enumerate() {
                     let slopes = rows.iter().map(|row| {
                         let start = *row as usize * network.parameters();
-                        single[start + place]
+                        single[start + index]
                     });
                     let mean = slopes.sum::<f64>() / rows.len() as f64;
                     assert!((found - mean).abs() < 1e-14, "{found} is not {mean}");
@@ -113,14 +113,14 @@ fn digits_are_split_in_random_order() {
     let data = data.expect("the data are committed");
     let [first, others] = digits(&data, 1400, &mut random());
     assert_eq!((first.rows(), others.rows(), first.width), (1400, 397, 64));
-    let most = first.inputs.iter().copied().fold(0.0, f64::max);
-    assert_eq!(most.to_bits(), 1.0_f64.to_bits());
-    // The file has 178 zeros among 1797 digits, and they come first and tenth and …
+    let max = first.inputs.iter().copied().fold(0.0, f64::max);
+    assert_eq!(max.to_bits(), 1.0_f64.to_bits());
+    // 178 of the 1797 digits are zeros. The unshuffled file starts with the classes in order.
     let zeros = |classes: &[u32]| classes.iter().filter(|class| **class == 0).count();
     assert_eq!(zeros(&first.classes) + zeros(&others.classes), 178);
     assert!(first.classes[..10] != [0, 1, 2, 3, 4, 5, 6, 7, 8, 9]);
 
-    // Without weights all classes are as likely, and the first one is taken.
+    // With zero weights all classes are equally likely, and the first is predicted.
     let network = Network::dense(&[64, 10], Activation::Identity);
     let (nothing, mut workspace) = (vec![0.0; 650], Workspace::default());
     let mut batch = Batch::default();
@@ -128,7 +128,7 @@ fn digits_are_split_in_random_order() {
     let examples = batch.examples();
     network.forward(&nothing, examples.inputs, &mut workspace);
     let chosen = [3, 1, 4, 1, 5].map(|row| others.classes[row]);
-    let share = zeros(&chosen) as f64 / 5.0;
-    assert!((examples.accuracy(&workspace) - share).abs() < 1e-15);
+    let fraction = zeros(&chosen) as f64 / 5.0;
+    assert!((examples.accuracy(&workspace) - fraction).abs() < 1e-15);
     assert!((examples.mean_loss(&mut workspace) - std::f64::consts::LN_10).abs() < 1e-14);
 }

@@ -1,38 +1,38 @@
-//! Jacobi's rotations of rows, and a test whether a norm is below a bound.
+//! One-sided Jacobi rotations, and a test for a bound on the spectral norm.
 
 use harness_numerics::kernels::{inlined, vectorised_call};
 
 use crate::matrix::Matrix;
 
-/// Rows count as orthogonal at this cosine.
+/// Rows count as orthogonal if their cosine is at most this.
 const ORTHOGONAL: f64 = 1e-14;
-/// Singular values below this share of the largest count as 0.
+/// Singular values below this fraction of the largest are treated as 0.
 pub(crate) const NEGLIGIBLE: f64 = 1e-13;
-const MOST_SWEEPS: usize = 60;
+const MAX_SWEEPS: usize = 60;
 
-/// One-sided Jacobi iteration (Hestenes 1958): rotates pairs of rows until all are orthogonal, and
-/// the rows of `turned`, if there are any, with them. The squared lengths of the rows.
-pub fn orthogonalise(matrix: &mut Matrix, turned: &mut Matrix) -> Vec<f64> {
+/// Orthogonalises the rows of `matrix` by one-sided Jacobi rotations (Hestenes 1958) and returns
+/// their squared norms. The same rotations are applied to `rotated`, unless it is empty.
+pub fn orthogonalise(matrix: &mut Matrix, rotated: &mut Matrix) -> Vec<f64> {
     let mut squares = vec![0.0; matrix.rows];
     vectorised_call(
         #[inline(always)]
         || {
-            let mut sweeps = 0..MOST_SWEEPS;
-            while sweeps.next().is_some() && !is_unchanged(matrix, turned, &mut squares) {}
+            let mut sweeps = 0..MAX_SWEEPS;
+            while sweeps.next().is_some() && !is_unchanged(matrix, rotated, &mut squares) {}
         },
     );
     squares
 }
 
-/// One sweep; whether there was nothing to rotate.
+/// Performs one sweep and returns whether no rotation was needed.
 #[expect(clippy::inline_always, reason = "must be compiled for wider vectors")]
 #[inline(always)]
-fn is_unchanged(matrix: &mut Matrix, turned: &mut Matrix, squares: &mut [f64]) -> bool {
+fn is_unchanged(matrix: &mut Matrix, rotated: &mut Matrix, squares: &mut [f64]) -> bool {
     let rows = matrix.entries.chunks_exact(matrix.columns);
     for (square, row) in squares.iter_mut().zip(rows) {
         *square = inlined::dot(row, row);
     }
-    // Rows that are nothing but rounding errors are left alone.
+    // Skip rows that consist only of rounding error.
     let floor = NEGLIGIBLE * NEGLIGIBLE * squares.iter().sum::<f64>();
     let mut is_unchanged = true;
     for second in 1..matrix.rows {
@@ -50,8 +50,8 @@ fn is_unchanged(matrix: &mut Matrix, turned: &mut Matrix, squares: &mut [f64]) -
             rotate([x, y], cosine, cosine * tangent);
             squares[first] -= tangent * product;
             squares[second] += tangent * product;
-            if turned.rows > 0 {
-                rotate(turned.pair(first, second), cosine, cosine * tangent);
+            if rotated.rows > 0 {
+                rotate(rotated.pair(first, second), cosine, cosine * tangent);
             }
         }
     }
@@ -66,8 +66,11 @@ fn rotate([x, y]: [&mut [f64]; 2], cosine: f64, sine: f64) {
     }
 }
 
-/// Whether a matrix C has norm below `bound`: whether bound²·I − C·Cᵀ is positive definite. `gram` is
-/// room for rows² numbers. Right up to relative errors of some 1e-14.
+/// Returns whether the spectral norm of C = `matrix` is below `bound`, by testing whether bound²·I
+/// − C·Cᵀ is positive definite.
+///
+/// `gram` is a scratch buffer of rows² entries. The test is accurate to a relative error of about
+/// 1e-14.
 pub fn is_within(matrix: &Matrix, bound: f64, gram: &mut [f64]) -> bool {
     let (order, columns) = (matrix.rows, matrix.columns);
     vectorised_call(
@@ -80,7 +83,8 @@ pub fn is_within(matrix: &Matrix, bound: f64, gram: &mut [f64]) -> bool {
                 }
                 gram[i * (order + 1)] += bound * bound;
             }
-            // Elimination in the upper triangle: a matrix is definite if its pivots are positive.
+            // Eliminate in the upper triangle. The matrix is positive definite if all pivots are
+            // positive.
             for k in 0..order {
                 let (above, below) = gram.split_at_mut((k + 1) * order);
                 let pivots = &above[k * order..];

@@ -1,12 +1,12 @@
-//! Singular values and eigenvalues in a fixed order of operations: the same bits on every CPU, so
-//! that an iteration may go on with them.
+//! Singular values and eigenvalues with a fixed order of operations. Results are bit-identical on
+//! every CPU and therefore safe to use inside iterations.
 //!
-//! | what is known | what is asked | |
+//! | Input | Output | Use |
 //! |---|---|---|
 //! | a small matrix | singular values and vectors | [`Matrix::svd`], [`Matrix::norm`] |
-//! | a symmetric matrix | all eigenvalues, weights of a vector | [`tridiagonalise`] |
-//! | a symmetric map by its products | outermost eigenvalues, a quadrature rule | [`Lanczos`] |
-//! | a convolution's kernel | its norm | [`convolution_norm`] |
+//! | a symmetric matrix | all eigenvalues, spectral weights of a vector | [`tridiagonalise`] |
+//! | symmetric matrix–vector products | extreme eigenvalues, a quadrature rule | [`Lanczos`] |
+//! | a convolution kernel | spectral norm | [`convolution_norm`] |
 //!
 //! ```
 //! use kit_spectra::{Lanczos, Matrix};

@@ -14,12 +14,12 @@ pub struct Matrix {
     pub rows: usize,
     /// Number of columns, at least 1.
     pub columns: usize,
-    /// Row after row.
+    /// The entries in row-major order.
     pub entries: Vec<f64>,
 }
 
 impl Matrix {
-    /// From the entries, row after row.
+    /// Creates a matrix from its entries in row-major order.
     pub fn new(columns: usize, entries: Vec<f64>) -> Self {
         let rows = entries.len() / columns;
         Self {
@@ -29,31 +29,31 @@ impl Matrix {
         }
     }
 
-    /// I.
+    /// Creates the identity matrix.
     pub fn identity(order: usize) -> Self {
         let mut entries = vec![0.0; order * order];
         entries.iter_mut().step_by(order + 1).for_each(|x| *x = 1.0);
         Self::new(order, entries)
     }
 
-    /// One row.
+    /// Returns a row.
     pub fn row(&self, index: usize) -> &[f64] {
         &self.entries[index * self.columns..(index + 1) * self.columns]
     }
 
-    /// The same to be changed.
+    /// Returns a mutable row.
     pub fn row_mut(&mut self, index: usize) -> &mut [f64] {
         &mut self.entries[index * self.columns..(index + 1) * self.columns]
     }
 
-    /// Some rows in this order.
+    /// Returns the given rows in the given order.
     #[must_use]
     pub fn select(&self, rows: &[usize]) -> Self {
         let rows = rows.iter().flat_map(|index| self.row(*index));
         Self::new(self.columns, rows.copied().collect())
     }
 
-    /// Every row times its factor.
+    /// Returns the matrix with each row multiplied by its factor.
     #[must_use]
     pub fn scaled(&self, factors: &[f64]) -> Self {
         let rows = self.entries.chunks_exact(self.columns).zip(factors);
@@ -61,7 +61,7 @@ impl Matrix {
         Self::new(self.columns, entries.collect())
     }
 
-    /// The transpose.
+    /// Returns the transpose.
     #[must_use]
     pub fn transposed(&self) -> Self {
         let column = |index| self.entries.iter().skip(index).step_by(self.columns);
@@ -69,7 +69,7 @@ impl Matrix {
         Self::new(self.rows, entries.collect())
     }
 
-    /// The product with a matrix of as many rows as this one has columns.
+    /// Returns the product self · right. `right` must have as many rows as `self` has columns.
     #[must_use]
     pub fn times(&self, right: &Self) -> Self {
         let mut entries = vec![0.0; self.rows * right.columns];
@@ -79,15 +79,15 @@ impl Matrix {
         Self::new(columns, entries)
     }
 
-    /// The largest singular value.
+    /// Returns the spectral norm, which is the largest singular value.
     pub fn norm(&self) -> f64 {
-        let squares = orthogonalise(&mut self.lying(), &mut Self::new(1, Vec::new()));
+        let squares = orthogonalise(&mut self.wide(), &mut Self::new(1, Vec::new()));
         squares.into_iter().fold(0.0, f64::max).sqrt()
     }
 
-    /// The singular value decomposition.
+    /// Computes the singular value decomposition.
     pub fn svd(&self) -> Svd {
-        let mut long = self.lying();
+        let mut long = self.wide();
         let mut short = Self::identity(long.rows);
         let lengths = orthogonalise(&mut long, &mut short);
         let lengths: Vec<f64> = lengths.into_iter().map(f64::sqrt).collect();
@@ -98,8 +98,8 @@ impl Matrix {
         let values: Vec<f64> = kept.iter().map(|j| lengths[*j]).collect();
         let inverses: Vec<f64> = values.iter().map(|s| 1.0 / s).collect();
         let (short, long) = (short.select(&kept), long.select(&kept).scaled(&inverses));
-        let is_lying = self.rows <= self.columns;
-        let (left, right) = if is_lying {
+        let is_wide = self.rows <= self.columns;
+        let (left, right) = if is_wide {
             (short, long)
         } else {
             (long, short)
@@ -111,8 +111,8 @@ impl Matrix {
         }
     }
 
-    /// It or its transpose, whichever has no more rows than columns.
-    fn lying(&self) -> Self {
+    /// Returns the matrix or its transpose, whichever has no more rows than columns.
+    fn wide(&self) -> Self {
         if self.rows <= self.columns {
             self.clone()
         } else {
@@ -120,7 +120,7 @@ impl Matrix {
         }
     }
 
-    /// Two rows, the first one before the second.
+    /// Returns two mutable rows. Requires `first` < `second`.
     pub(crate) fn pair(&mut self, first: usize, second: usize) -> [&mut [f64]; 2] {
         let (before, after) = self.entries.split_at_mut(second * self.columns);
         let first = &mut before[first * self.columns..][..self.columns];
@@ -128,33 +128,34 @@ impl Matrix {
     }
 }
 
-/// M = Σ sⱼ uⱼ vⱼᵀ over the positive singular values, largest first.
+/// A compact SVD, M = Σ sⱼ uⱼ vⱼᵀ, over the positive singular values in descending order.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Svd {
-    /// sⱼ.
+    /// The singular values sⱼ.
     pub values: Vec<f64>,
-    /// uⱼ, one a row.
+    /// The left singular vectors uⱼ, one per row.
     pub left: Matrix,
-    /// vⱼ, one a row.
+    /// The right singular vectors vⱼ, one per row.
     pub right: Matrix,
 }
 
 impl Svd {
-    /// The largest singular value.
+    /// Returns the largest singular value.
     pub fn norm(&self) -> f64 {
         self.values.first().copied().unwrap_or(0.0)
     }
 
-    /// M.
+    /// Reconstructs the matrix M.
     pub fn matrix(&self) -> Matrix {
         let left = self.left.scaled(&self.values).transposed();
         left.times(&self.right)
     }
 }
 
-/// `count` orthonormal vectors of this length, at most so many, one a row: the first rows of a
-/// Haar-distributed matrix. Gram–Schmidt on normal vectors, twice for orthogonality to the last
-/// digits.
+/// Draws the first `count` rows of a Haar-distributed orthogonal matrix of order `length`. Requires
+/// `count` ≤ `length`.
+///
+/// Applies Gram–Schmidt to Gaussian vectors twice, for orthogonality to working precision.
 pub fn orthonormal(count: usize, length: usize, rng: &mut impl Rng) -> Matrix {
     let mut entries = paired(rng, 1.0, count * length);
     for index in 0..count {
@@ -170,7 +171,7 @@ pub fn orthonormal(count: usize, length: usize, rng: &mut impl Rng) -> Matrix {
     Matrix::new(length, entries)
 }
 
-/// Divides by the length; 0 stays.
+/// Scales a vector to unit norm. The zero vector is unchanged.
 pub fn normalise(vector: &mut [f64]) {
     let length = norm(vector);
     if length > 0.0 {

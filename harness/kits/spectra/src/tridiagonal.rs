@@ -1,27 +1,28 @@
-//! All eigenvalues of a symmetric matrix from its entries: Householder's reflections, then QL steps.
+//! All eigenvalues of a dense symmetric matrix, by Householder tridiagonalisation and QL iteration.
 
 use harness_numerics::kernels::{axpy, dot, inlined, norm, vectorised_call};
 
 /// A symmetric tridiagonal matrix T.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Tridiagonal {
-    /// T₁₁, T₂₂, ….
+    /// The diagonal T₁₁, T₂₂, ….
     pub diagonal: Vec<f64>,
-    /// T₁₂, T₂₃, …: one fewer.
+    /// The off-diagonal T₁₂, T₂₃, …, which is one entry shorter.
     pub beside: Vec<f64>,
 }
 
-/// Most QL steps for one eigenvalue; two or three are usual.
-const QL_STEPS: usize = 60;
+/// The maximum number of QL steps per eigenvalue. Two or three are typical.
+const MAX_QL_STEPS: usize = 60;
 
 impl Tridiagonal {
-    /// The eigenvalues, smallest first, by QL steps with implicit shifts (EISPACK's `tql2`), each
-    /// to a few roundings of the largest.
+    /// Returns the eigenvalues in ascending order, by QL iteration with implicit shifts (EISPACK's
+    /// `tql2`). Each is accurate to a few ulps of the largest.
     ///
-    /// `table` has as many rows as T, row by row. With T = U diag(λ) Uᵀ it is multiplied by Uᵀ: a
-    /// column becomes its coefficients, the identity the eigenvectors, one in each row.
+    /// `table` is row-major with as many rows as T. For T = U diag(λ) Uᵀ, it is multiplied by Uᵀ in
+    /// place: a column becomes its coordinates in the eigenbasis, and the identity becomes the
+    /// eigenvectors, one per row.
     ///
-    /// Not-a-number comes out where it goes in.
+    /// NaN entries propagate to the result.
     pub fn eigenvalues(&self, table: &mut [f64]) -> Vec<f64> {
         let order = self.diagonal.len();
         if order == 0 {
@@ -37,31 +38,31 @@ impl Tridiagonal {
             let mut steps = 0;
             loop {
                 let mut block = first..order - 1;
-                let last = block.find(|place| beside[*place].abs() <= negligible);
+                let last = block.find(|index| beside[*index].abs() <= negligible);
                 let last = last.unwrap_or(order - 1);
                 if last == first {
                     break;
                 }
                 steps += 1;
-                if steps > QL_STEPS {
+                if steps > MAX_QL_STEPS {
                     table.fill(f64::NAN);
                     return vec![f64::NAN; order];
                 }
                 ql_step(&mut values, &mut beside, first, last, table, width);
             }
         }
-        let mut places: Vec<usize> = (0..order).collect();
-        places.sort_by(|a, b| values[*a].total_cmp(&values[*b]));
+        let mut indices: Vec<usize> = (0..order).collect();
+        indices.sort_by(|a, b| values[*a].total_cmp(&values[*b]));
         let before = table.to_vec();
-        for (place, from) in places.iter().enumerate() {
+        for (index, from) in indices.iter().enumerate() {
             let row = &before[from * width..(from + 1) * width];
-            table[place * width..(place + 1) * width].copy_from_slice(row);
+            table[index * width..(index + 1) * width].copy_from_slice(row);
         }
-        places.iter().map(|place| values[*place]).collect()
+        indices.iter().map(|index| values[*index]).collect()
     }
 }
 
-/// One QL step with an implicit shift on the block from `first` to `last`.
+/// Performs one QL step with an implicit shift on the block from `first` to `last`.
 fn ql_step(
     values: &mut [f64],
     beside: &mut [f64],
@@ -74,24 +75,24 @@ fn ql_step(
     let root = (ratio * ratio + 1.0).sqrt().copysign(ratio);
     let mut bulge = values[last] - values[first] + beside[first] / (ratio + root);
     let (mut sine, mut cosine, mut shift) = (1.0, 1.0, 0.0);
-    for place in (first..last).rev() {
-        let (over, under) = (sine * beside[place], cosine * beside[place]);
+    for index in (first..last).rev() {
+        let (over, under) = (sine * beside[index], cosine * beside[index]);
         let length = (over * over + bulge * bulge).sqrt();
-        beside[place + 1] = length;
+        beside[index + 1] = length;
         if length <= 0.0 {
             // The block has split here.
-            values[place + 1] -= shift;
+            values[index + 1] -= shift;
             beside[last] = 0.0;
             return;
         }
         (sine, cosine) = (over / length, bulge / length);
-        bulge = values[place + 1] - shift;
-        let turned = (values[place] - bulge) * sine + 2.0 * cosine * under;
-        shift = sine * turned;
-        values[place + 1] = bulge + shift;
-        bulge = cosine * turned - under;
-        let (above, below) = table.split_at_mut((place + 1) * width);
-        let rows = above[place * width..].iter_mut().zip(&mut below[..width]);
+        bulge = values[index + 1] - shift;
+        let rotated = (values[index] - bulge) * sine + 2.0 * cosine * under;
+        shift = sine * rotated;
+        values[index + 1] = bulge + shift;
+        bulge = cosine * rotated - under;
+        let (above, below) = table.split_at_mut((index + 1) * width);
+        let rows = above[index * width..].iter_mut().zip(&mut below[..width]);
         for (upper, lower) in rows {
             (*upper, *lower) = (
                 cosine * *upper - sine * *lower,
@@ -104,18 +105,18 @@ fn ql_step(
     beside[last] = 0.0;
 }
 
-/// T = `QᵀAQ` for a symmetric matrix A, row by row, of which the lower triangle is read and used up;
-/// `vector` becomes Qᵀ times itself.
+/// Reduces a row-major symmetric matrix A to T = `QᵀAQ`, and multiplies `vector` by Qᵀ in place.
+/// Reads and overwrites the lower triangle of A.
 ///
-/// Householder's reflections from the last row up. The change that one makes to A is written while
-/// the next one reads it: the matrix comes through the cache once for each.
+/// Householder reflections are applied from the last row upwards. Each reflection's update of A is
+/// fused with the next one's product, so the matrix passes through the cache once per reflection.
 pub fn tridiagonalise(matrix: &mut [f64], vector: &mut [f64]) -> Tridiagonal {
     let order = vector.len();
     let mut reduced = Tridiagonal {
         diagonal: vec![0.0; order],
         beside: vec![0.0; order.saturating_sub(1)],
     };
-    // Still to be subtracted from A: normal · change ᵀ + change · normalᵀ.
+    // The pending update to subtract from A is normal · changeᵀ + change · normalᵀ.
     let (mut normal, mut change) = (vec![0.0; order], vec![0.0; order]);
     let (mut next, mut product) = (vec![0.0; order], vec![0.0; order]);
     for last in (0..order).rev() {
@@ -127,7 +128,8 @@ pub fn tridiagonalise(matrix: &mut [f64], vector: &mut [f64]) -> Tridiagonal {
         if last == 0 {
             break;
         }
-        // The row without its diagonal is turned onto its last coordinate, away from it.
+        // Reflect the off-diagonal part of the row onto its last coordinate, choosing the sign that
+        // avoids cancellation.
         let next = {
             next.truncate(last);
             next.copy_from_slice(&row[..last]);
@@ -147,13 +149,13 @@ pub fn tridiagonalise(matrix: &mut [f64], vector: &mut [f64]) -> Tridiagonal {
                 *entry /= length;
             }
         }
-        let height = dot(next, &vector[..last]);
-        axpy(-2.0 * height, next, &mut vector[..last]);
+        let projection = dot(next, &vector[..last]);
+        axpy(-2.0 * projection, next, &mut vector[..last]);
         product.truncate(last);
         change_and_multiply(above, order, [&normal, &change], next, &mut product);
-        let height = dot(next, &product);
+        let projection = dot(next, &product);
         for (entry, along) in product.iter_mut().zip(&*next) {
-            *entry = 2.0 * (*entry - height * along);
+            *entry = 2.0 * (*entry - projection * along);
         }
         std::mem::swap(&mut normal, next);
         std::mem::swap(&mut change, &mut product);
@@ -161,8 +163,8 @@ pub fn tridiagonalise(matrix: &mut [f64], vector: &mut [f64]) -> Tridiagonal {
     reduced
 }
 
-/// A ← A − normal · changeᵀ − change · normalᵀ and product ← A · direction, on the lower triangle
-/// of a symmetric A whose rows stand `stride` apart.
+/// Computes A ← A − normal · changeᵀ − change · normalᵀ and product ← A · direction, using the
+/// lower triangle of a symmetric A with row stride `stride`.
 fn change_and_multiply(
     matrix: &mut [f64],
     stride: usize,
@@ -174,14 +176,14 @@ fn change_and_multiply(
         #[inline(always)]
         || {
             product.fill(0.0);
-            for (place, row) in matrix.chunks_exact_mut(stride).enumerate() {
-                let row = &mut row[..=place];
-                let (along, beside) = (normal[place], change[place]);
+            for (index, row) in matrix.chunks_exact_mut(stride).enumerate() {
+                let row = &mut row[..=index];
+                let (along, beside) = (normal[index], change[index]);
                 for (entry, (normal, change)) in row.iter_mut().zip(normal.iter().zip(change)) {
                     *entry -= along * change + beside * normal;
                 }
-                product[place] = inlined::dot(row, direction);
-                inlined::axpy(direction[place], &row[..place], product);
+                product[index] = inlined::dot(row, direction);
+                inlined::axpy(direction[index], &row[..index], product);
             }
         },
     );

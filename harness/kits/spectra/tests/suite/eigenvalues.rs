@@ -1,4 +1,4 @@
-//! Eigenvalues against another library, closed forms and residuals.
+//! Tests of eigenvalues against another library, closed forms and residuals.
 
 use harness_numerics::kernels::{dot, norm};
 use harness_numerics::normal::paired;
@@ -7,12 +7,12 @@ use kit_spectra::{Lanczos, Measure, Tridiagonal, tridiagonalise};
 
 use crate::{near, random};
 
-/// A symmetric matrix, row by row.
+/// Returns a random row-major symmetric matrix.
 fn symmetric(order: usize) -> Vec<f64> {
     let entries = paired(&mut random(7), 1.0, order * order);
     let at = |row: usize, column: usize| entries[row * order + column];
     (0..order * order)
-        .map(|place| at(place / order, place % order) + at(place % order, place / order))
+        .map(|index| at(index / order, index % order) + at(index % order, index / order))
         .collect()
 }
 
@@ -34,7 +34,7 @@ fn reflections_and_ql_steps_agree_with_another_library() {
         for (found, expected) in values.iter().zip(&expected) {
             assert!((found - expected).abs() < 1e-8, "{found} is not {expected}");
         }
-        // vᵀAᵏv = Σ c² λᵏ: the coefficients belong to the eigenvalues.
+        // vᵀAᵏv = Σ c² λᵏ checks that each coefficient is paired with its eigenvalue.
         let mut image = vector.clone();
         for power in 0..4 {
             let by_values = values
@@ -62,7 +62,7 @@ fn the_identity_becomes_the_eigenvectors() {
         1 => matrix.beside[row.min(column)],
         _ => 0.0,
     };
-    let dense: Vec<f64> = (0..25).map(|place| entry(place / 5, place % 5)).collect();
+    let dense: Vec<f64> = (0..25).map(|index| entry(index / 5, index % 5)).collect();
     for (value, vector) in values.iter().zip(vectors.chunks_exact(5)) {
         near(norm(vector), 1.0, 1e-14);
         for (image, x) in times(&dense, vector).iter().zip(vector) {

@@ -1,4 +1,4 @@
-//! Spectra against another library, closed forms, and the maps themselves.
+//! Tests of spectra against another library, closed forms and explicit matrices.
 
 mod eigenvalues;
 
@@ -53,22 +53,23 @@ fn random_vectors_are_orthonormal_and_uniform() {
             assert!((dot(vectors.row(i), vectors.row(j)) - expected).abs() < 1e-14);
         }
     }
-    // E x⁴ = 3/(n(n + 2)) for every entry of a uniform unit vector: 0.2 at n = 3, deviation 0.0003.
+    // E x⁴ = 3/(n(n + 2)) for each entry of a uniform unit vector: 0.2 at n = 3, with standard
+    // error 0.0003.
     let mut rng = random(5);
     let draws = (0..10_000).map(|_| orthonormal(3, 3, &mut rng).entries);
     let fourth: f64 = draws.flatten().map(|x| x * x * x * x).sum();
     near(fourth / 90_000.0, 0.2, 0.01);
 }
 
-/// The convolution as a matrix, entry by entry.
+/// Builds the explicit matrix of a convolution.
 fn dense(kernel: &[f64], [outputs, inputs]: [usize; 2], [width, side]: [usize; 2]) -> Matrix {
     let area = side * side;
     let mut matrix = Matrix::new(inputs * area, vec![0.0; outputs * inputs * area * area]);
-    for (place, weight) in kernel.iter().enumerate() {
-        let (pair, place) = (place / (width * width), place % (width * width));
+    for (index, weight) in kernel.iter().enumerate() {
+        let (pair, index) = (index / (width * width), index % (width * width));
         for pixel in 0..area {
-            let row = (pixel / side + place / width) % side;
-            let column = (pixel % side + place % width) % side;
+            let row = (pixel / side + index / width) % side;
+            let column = (pixel % side + index % width) % side;
             let from = pair % inputs * area + row * side + column;
             matrix.row_mut(pair / inputs * area + pixel)[from] += weight;
         }
@@ -90,7 +91,7 @@ fn the_norm_of_a_convolution_is_that_of_its_matrix() {
         let expected = dense(&kernel, channels, sides).norm();
         near(convolution_norm(&kernel, channels, sides), expected, 1e-12);
     }
-    // A kernel without negative weights passes a constant image best; a shift changes no length.
+    // A non-negative kernel attains its norm on a constant image. A shift is an isometry.
     let positive: Vec<f64> = (1..10).map(f64::from).collect();
     near(convolution_norm(&positive, [1, 1], [3, 6]), 45.0, 1e-12);
     let shift = [0.0, 0.0, -1.0, 0.0];

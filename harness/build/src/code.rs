@@ -1,24 +1,24 @@
-//! A source file as the compiler sees it outside tests: tokens without comments.
+//! Tokenises a source file, dropping comments and test-only code.
 
 use proc_macro2::{Delimiter, Group, Spacing, TokenStream, TokenTree};
 
 use crate::error::BuildError;
 
-/// The tokens of one file that can change a result.
+/// The tokens of one file that can affect a result.
 #[derive(Debug)]
 pub(crate) struct Code {
     pub(crate) tokens: Vec<TokenTree>,
-    /// The modules in files of their own that exist in tests only.
+    /// The names of out-of-line modules that are compiled only in tests.
     pub(crate) test_modules: Vec<String>,
 }
 
 impl Code {
-    /// Reads a file's text; `None` if it is no Rust.
+    /// Tokenises a file. Returns `None` if the text is not valid Rust.
     pub(crate) fn of(text: &str) -> Option<Self> {
         let stream: TokenStream = text.parse().ok()?;
         let mut test_modules = Vec::new();
-        let tokens = kept(stream, &mut test_modules);
-        // A module may have one file in tests and another elsewhere.
+        let tokens = strip(stream, &mut test_modules);
+        // A module may also be declared for non-test builds, with a different file.
         test_modules.retain(|name| count(&tokens, name) == 0);
         Some(Self {
             tokens,
@@ -27,47 +27,47 @@ impl Code {
     }
 }
 
-/// Leaves out documentation and items that exist in tests only.
-fn kept(stream: TokenStream, test_modules: &mut Vec<String>) -> Vec<TokenTree> {
+/// Removes documentation and test-only items.
+fn strip(stream: TokenStream, test_modules: &mut Vec<String>) -> Vec<TokenTree> {
     let trees: Vec<TokenTree> = stream.into_iter().collect();
     let mut kept_trees = Vec::with_capacity(trees.len());
-    let mut place = 0;
-    while let Some(tree) = trees.get(place) {
-        if let Some((attribute, after)) = attribute(&trees, place) {
+    let mut index = 0;
+    while let Some(tree) = trees.get(index) {
+        if let Some((attribute, after)) = attribute(&trees, index) {
             if is_documentation(attribute) {
-                place = after;
+                index = after;
                 continue;
             }
-            if is_for_tests(attribute)
+            if is_test_only(attribute)
                 && let Some(end) = end_of_item(&trees, after)
             {
                 test_modules.extend(declared_module(&trees[after..end]));
-                place = end;
+                index = end;
                 continue;
             }
         }
         kept_trees.push(match tree {
             TokenTree::Group(group) => {
-                // Where the file of a module inside another stands is not followed up.
-                let inner = kept(group.stream(), &mut Vec::new());
+                // Test modules nested inside inline modules are not resolved to files.
+                let inner = strip(group.stream(), &mut Vec::new());
                 Group::new(group.delimiter(), inner.into_iter().collect()).into()
             }
             other => other.clone(),
         });
-        place += 1;
+        index += 1;
     }
     kept_trees
 }
 
-/// The content of an attribute that starts at a place, and the place after it.
-pub(crate) fn attribute(trees: &[TokenTree], place: usize) -> Option<(&Group, usize)> {
-    if !is_punct(trees.get(place)?, '#') {
+/// Parses the attribute that starts at `index`. Returns its contents and the index after it.
+pub(crate) fn attribute(trees: &[TokenTree], index: usize) -> Option<(&Group, usize)> {
+    if !is_punct(trees.get(index)?, '#') {
         return None;
     }
-    let inner = usize::from(is_punct(trees.get(place + 1)?, '!'));
-    match trees.get(place + 1 + inner)? {
+    let inner = usize::from(is_punct(trees.get(index + 1)?, '!'));
+    match trees.get(index + 1 + inner)? {
         TokenTree::Group(group) if group.delimiter() == Delimiter::Bracket => {
-            Some((group, place + inner + 2))
+            Some((group, index + inner + 2))
         }
         _ => None,
     }
@@ -78,8 +78,8 @@ fn is_documentation(attribute: &Group) -> bool {
     first.is_some_and(|tree| is_ident(&tree, "doc"))
 }
 
-/// `#[test]` or `#[cfg(test)]`.
-fn is_for_tests(attribute: &Group) -> bool {
+/// Returns whether the attribute is `#[test]` or `#[cfg(test)]`.
+fn is_test_only(attribute: &Group) -> bool {
     let trees = parts_of(attribute);
     match trees.as_slice() {
         [one] => is_ident(one, "test"),
@@ -90,17 +90,17 @@ fn is_for_tests(attribute: &Group) -> bool {
     }
 }
 
-/// The place after the item at a place; `None` for what is no item, such as a field. The end is
-/// never put too late, so no token is left out that is not the item's.
-fn end_of_item(trees: &[TokenTree], mut place: usize) -> Option<usize> {
-    while let Some((_, after)) = attribute(trees, place) {
-        place = after;
+/// Returns the index after the item that starts at `index`, or `None` for a non-item such as a
+/// field. The end is never overestimated, so tokens outside the item are never dropped.
+fn end_of_item(trees: &[TokenTree], mut index: usize) -> Option<usize> {
+    while let Some((_, after)) = attribute(trees, index) {
+        index = after;
     }
-    if is_ident(trees.get(place)?, "pub") {
-        place += 1;
-        if matches!(trees.get(place)?, TokenTree::Group(group) if group.delimiter() == Delimiter::Parenthesis)
+    if is_ident(trees.get(index)?, "pub") {
+        index += 1;
+        if matches!(trees.get(index)?, TokenTree::Group(group) if group.delimiter() == Delimiter::Parenthesis)
         {
-            place += 1;
+            index += 1;
         }
     }
     let words = [
@@ -122,13 +122,13 @@ fn end_of_item(trees: &[TokenTree], mut place: usize) -> Option<usize> {
     ];
     let word = words
         .into_iter()
-        .find(|word| is_ident(&trees[place], word))?;
-    let starts_a_function = trees.get(place + 1).is_some_and(|next| {
+        .find(|word| is_ident(&trees[index], word))?;
+    let starts_a_function = trees.get(index + 1).is_some_and(|next| {
         ["fn", "unsafe", "async", "extern"]
             .iter()
             .any(|w| is_ident(next, w))
     });
-    // These hold braces that are not their end.
+    // These items can contain braces that do not end them.
     let only_semicolon = match word {
         "use" | "static" | "type" => true,
         "const" => !starts_a_function,
@@ -138,11 +138,11 @@ fn end_of_item(trees: &[TokenTree], mut place: usize) -> Option<usize> {
         TokenTree::Group(group) => !only_semicolon && group.delimiter() == Delimiter::Brace,
         other => is_punct(other, ';'),
     };
-    let length = trees[place..].iter().position(is_end)?;
-    Some(place + length + 1)
+    let length = trees[index..].iter().position(is_end)?;
+    Some(index + length + 1)
 }
 
-/// The name in `mod name;` at the end of an item.
+/// Returns the module name if the item ends in `mod name;`.
 pub(crate) fn declared_module(item: &[TokenTree]) -> Option<String> {
     match item {
         [.., word, TokenTree::Ident(name), end] if is_ident(word, "mod") && is_punct(end, ';') => {
@@ -152,7 +152,7 @@ pub(crate) fn declared_module(item: &[TokenTree]) -> Option<String> {
     }
 }
 
-/// What stands inside a group.
+/// Returns the tokens inside a group.
 pub(crate) fn parts_of(group: &Group) -> Vec<TokenTree> {
     group.stream().into_iter().collect()
 }
@@ -165,13 +165,13 @@ pub(crate) fn is_ident(tree: &TokenTree, word: &str) -> bool {
     matches!(tree, TokenTree::Ident(ident) if *ident == word)
 }
 
-/// Whether two trees are `::`.
-pub(crate) fn is_path_sign(trees: &[TokenTree]) -> bool {
+/// Returns whether the tokens start with `::`.
+pub(crate) fn is_path_separator(trees: &[TokenTree]) -> bool {
     matches!(trees, [a, b, ..] if is_punct(a, ':') && is_punct(b, ':'))
 }
 
-/// Calls a function with every list of tokens: the whole and, inside it, every group's.
-pub(crate) fn every_list(
+/// Calls `visit` on the token list and, recursively, on the contents of every group.
+pub(crate) fn visit_token_lists(
     trees: &[TokenTree],
     visit: &mut impl FnMut(&[TokenTree]) -> Result<(), BuildError>,
 ) -> Result<(), BuildError> {
@@ -179,13 +179,13 @@ pub(crate) fn every_list(
     for tree in trees {
         if let TokenTree::Group(group) = tree {
             let inner = parts_of(group);
-            every_list(&inner, visit)?;
+            visit_token_lists(&inner, visit)?;
         }
     }
     Ok(())
 }
 
-/// How often a word stands anywhere.
+/// Counts the occurrences of an identifier, including inside groups.
 pub(crate) fn count(trees: &[TokenTree], word: &str) -> usize {
     let in_tree = |tree: &TokenTree| match tree {
         TokenTree::Group(group) => count(&parts_of(group), word),
@@ -194,7 +194,7 @@ pub(crate) fn count(trees: &[TokenTree], word: &str) -> usize {
     trees.iter().map(in_tree).sum()
 }
 
-/// Hashes tokens so that no two lists of them give the same bytes.
+/// Hashes tokens with an encoding that is unique to each token list.
 pub(crate) fn hash(trees: &[TokenTree], hasher: &mut blake3::Hasher) {
     for tree in trees {
         let mut write = |kind: u8, text: &str| {

@@ -1,10 +1,10 @@
-//! Why digests cannot be made.
+//! The crate's error type.
 
 use std::fmt;
 use std::path::Path;
 
-/// One message for whoever builds the program. Its debug form is the message too, because that is
-/// what a build script that fails prints.
+/// An error from computing digests. `Debug` prints the plain message, because a failing build
+/// script prints its error with `Debug`.
 pub struct BuildError(pub(crate) String);
 
 impl fmt::Display for BuildError {
@@ -21,7 +21,7 @@ impl fmt::Debug for BuildError {
 
 impl std::error::Error for BuildError {}
 
-/// What happened to a file or folder.
+/// Creates an error about a file or directory.
 pub(crate) fn at(path: &Path, error: impl fmt::Display) -> BuildError {
     BuildError(format!("{}: {error}", path.display()))
 }

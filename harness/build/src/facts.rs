@@ -1,4 +1,4 @@
-//! Which sources and packages each registered paper's cells are made from.
+//! Determines the sources and packages on which each registered paper's cells depend.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -7,49 +7,49 @@ use crate::error::{BuildError, at};
 use crate::metadata::{Metadata, Package};
 use crate::sources::{Sources, folder_digest, harmless, sources};
 
-/// The judge, which is in no key unless an experiment uses it.
-const JUDGE: &str = "harness-core";
-/// What every cell sees.
+/// The crate that evaluates claims. It enters a cache key only if an experiment uses it.
+const CORE: &str = "harness-core";
+/// The crate on which every cell depends.
 const CELL: &str = "harness-cell";
-/// Where the readers of data sets stand.
+/// The crate and directory of the dataset readers.
 const READERS: (&str, &str) = ("harness-engine", "src/datasets");
-/// What reads the files that axes name. Only cells with such an axis call it.
+/// The crate that reads files named by axes. Only cells with such an axis call it.
 const FILES: &str = "kit-files";
 
-/// What the cells of a program's papers are made from.
+/// The build digests of a program's papers.
 #[derive(Clone, Debug)]
 pub struct Facts {
     /// The papers that the program depends on, sorted by slug.
     pub papers: Vec<PaperSources>,
-    /// A digest of what reads the files that axes name; empty if nothing does.
+    /// A digest of the readers for files named by axes, or empty if there are none.
     pub files: String,
-    /// Files and folders with which the facts can change.
+    /// The files and directories whose changes can affect the digests.
     pub watched: Vec<PathBuf>,
 }
 
-/// What one paper's cells are made from.
+/// The digests of the code on which one paper's cells depend.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PaperSources {
-    /// The name of its package.
+    /// The paper's package name.
     pub slug: String,
     /// A digest of its own sources.
     pub sources: String,
     /// A digest of the sources that it shares with other papers.
     pub shared: String,
-    /// A digest of the packages of registries.
+    /// A digest of its registry dependencies.
     pub packages: String,
-    /// The crates whose sources are shared, sorted.
+    /// The crates that make up the shared sources, sorted.
     pub reached: Vec<String>,
-    /// The paper's modules that only judge.
+    /// The paper's modules that are excluded because they only evaluate claims.
     pub left_out: Vec<String>,
 }
 
-/// Finds the papers among the normal dependencies of the program with this `Cargo.toml`: packages
-/// with a `paper.toml` beside their own.
+/// Computes the digests for the program with the given `Cargo.toml`. Its papers are the normal
+/// dependencies that have a `paper.toml`.
 ///
 /// # Errors
-/// A workspace that cargo cannot resolve, a file that cannot be read, or an included file that is
-/// not named by a literal.
+/// Fails if cargo cannot resolve the workspace, a file is unreadable, or an included file is not
+/// named by a literal.
 pub fn facts_of(cargo: &Path, manifest: &Path, target: &str) -> Result<Facts, BuildError> {
     let metadata = Metadata::read(cargo, manifest, target)?;
     let canonical = manifest
@@ -63,7 +63,7 @@ pub fn facts_of(cargo: &Path, manifest: &Path, target: &str) -> Result<Facts, Bu
                 .is_ok_and(|path| path == canonical)
         })
         .ok_or_else(|| at(manifest, "not a package of its workspace"))?;
-    let mut maker = Maker {
+    let mut builder = FactsBuilder {
         metadata: &metadata,
         known: BTreeMap::new(),
         watched: vec![
@@ -73,31 +73,33 @@ pub fn facts_of(cargo: &Path, manifest: &Path, target: &str) -> Result<Facts, Bu
         readers: String::new(),
         harmless: BTreeSet::new(),
     };
-    if let Some(judge) = metadata.find(|package| package.name == JUDGE) {
-        maker.harmless = harmless(judge, &CELL.replace('-', "_"))?;
-        maker.watched.extend(judge.start("lib").map(Path::to_owned));
+    if let Some(judge) = metadata.find(|package| package.name == CORE) {
+        builder.harmless = harmless(judge, &CELL.replace('-', "_"))?;
+        builder
+            .watched
+            .extend(judge.start("lib").map(Path::to_owned));
     }
     if let Some(engine) = metadata.find(|package| package.name == READERS.0) {
         let folder = engine.folder().join(READERS.1);
-        maker.readers = folder_digest(engine.folder(), &folder)?;
-        maker.watched.push(folder);
+        builder.readers = folder_digest(engine.folder(), &folder)?;
+        builder.watched.push(folder);
     }
     let mut papers = Vec::new();
     for (edge, package) in metadata.dependencies(program) {
         if edge.is_normal() && package.folder().join("paper.toml").is_file() {
-            papers.push(maker.paper(package)?);
+            papers.push(builder.paper(package)?);
         }
     }
     papers.sort_by(|a, b| a.slug.cmp(&b.slug));
     let files = match metadata.find(|package| package.name == FILES) {
         Some(package) => {
-            let made_from = maker.paper(package)?;
+            let made_from = builder.paper(package)?;
             digest(&[made_from.sources, made_from.shared, made_from.packages])
         }
         None => String::new(),
     };
-    let mut watched = maker.watched;
-    // Their features unify, so any member can change what the others are built with.
+    let mut watched = builder.watched;
+    // Cargo unifies features, so any member can change how the others are built.
     let members = metadata
         .packages
         .iter()
@@ -112,16 +114,16 @@ pub fn facts_of(cargo: &Path, manifest: &Path, target: &str) -> Result<Facts, Bu
     })
 }
 
-struct Maker<'a> {
+struct FactsBuilder<'a> {
     metadata: &'a Metadata,
     known: BTreeMap<&'a str, Sources>,
     watched: Vec<PathBuf>,
     readers: String,
-    /// What the judge passes on to experiments.
+    /// The names that `harness-core` merely re-exports for experiments.
     harmless: BTreeSet<String>,
 }
 
-impl<'a> Maker<'a> {
+impl<'a> FactsBuilder<'a> {
     fn paper(&mut self, paper: &'a Package) -> Result<PaperSources, BuildError> {
         let reached = self.reached(paper)?;
         let mut own = Vec::new();
@@ -130,7 +132,7 @@ impl<'a> Maker<'a> {
         let mut names = Vec::new();
         for package in reached.into_values() {
             let identity = self.metadata.identity(package);
-            let place = if package.name == paper.name {
+            let parts = if package.name == paper.name {
                 &mut own
             } else if package.is_local() {
                 names.push(package.name.clone());
@@ -138,11 +140,11 @@ impl<'a> Maker<'a> {
             } else {
                 &mut packages
             };
-            place.push(identity);
+            parts.push(identity);
             if let Some(sources) = self.known.get(&*package.name) {
-                place.push(sources.digest.clone());
+                parts.push(sources.digest.clone());
                 let edges = self.metadata.dependencies(package).into_iter();
-                place.extend(edges.map(|(edge, other)| format!("{} = {}", edge.name, other.name)));
+                parts.extend(edges.map(|(edge, other)| format!("{} = {}", edge.name, other.name)));
             }
         }
         Ok(PaperSources {
@@ -158,20 +160,20 @@ impl<'a> Maker<'a> {
         })
     }
 
-    /// The packages that a paper's cells are made from, by what identifies them.
+    /// Returns the packages on which a paper's cells depend, keyed by their identity string.
     fn reached(&mut self, paper: &'a Package) -> Result<BTreeMap<String, &'a Package>, BuildError> {
         let mut reached = BTreeMap::new();
-        let mut open = vec![paper];
-        open.extend(self.metadata.find(|package| package.name == CELL));
-        while let Some(package) = open.pop() {
+        let mut pending = vec![paper];
+        pending.extend(self.metadata.find(|package| package.name == CELL));
+        while let Some(package) = pending.pop() {
             let identity = self.metadata.identity(package);
             if reached.insert(identity, package).is_some() {
                 continue;
             }
             let judges = !package.is_local() || self.sources(package)?.judges;
             for (_, dependency) in self.metadata.dependencies(package) {
-                if dependency.name != FILES && (dependency.name != JUDGE || judges) {
-                    open.push(dependency);
+                if dependency.name != FILES && (dependency.name != CORE || judges) {
+                    pending.push(dependency);
                 }
             }
         }
@@ -183,7 +185,7 @@ impl<'a> Maker<'a> {
             let dependencies = self.metadata.dependencies(package);
             let judge = dependencies
                 .iter()
-                .find(|(_, other)| other.name == JUDGE)
+                .find(|(_, other)| other.name == CORE)
                 .map(|(edge, _)| (edge.name.as_str(), &self.harmless));
             let made = sources(package, judge)?;
             self.watched.extend(made.watched.iter().cloned());
@@ -193,7 +195,7 @@ impl<'a> Maker<'a> {
     }
 }
 
-/// Hashes texts so that no two lists of them run together to the same bytes.
+/// Hashes strings with length prefixes, so that different lists never yield the same bytes.
 fn digest(texts: &[String]) -> String {
     let mut hasher = blake3::Hasher::new();
     for text in texts {

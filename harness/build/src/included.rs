@@ -1,32 +1,33 @@
-//! The files that a source file names: `include_str!` and its like, and `#[path]`.
+//! Finds the files that a source file references through `include_str!`, similar macros and
+//! `#[path]`.
 
 use std::path::{Path, PathBuf};
 
 use proc_macro2::{Delimiter, TokenTree};
 
-use crate::code::{attribute, every_list, is_ident, is_punct, parts_of};
+use crate::code::{attribute, is_ident, is_punct, parts_of, visit_token_lists};
 use crate::error::{BuildError, at};
 
-/// The files named in the tokens of `file`, a source of the package in `folder`.
+/// Returns the files referenced by `file`, a source of the package in `folder`.
 ///
 /// # Errors
-/// A name that is not a literal, so that nobody can say which file it is.
+/// Fails if a path is not a literal, because the file then cannot be determined.
 pub(crate) fn included(
     trees: &[TokenTree],
     file: &Path,
     folder: &Path,
 ) -> Result<Vec<PathBuf>, BuildError> {
-    let beside = file.parent().unwrap_or(Path::new(""));
+    let parent = file.parent().unwrap_or(Path::new(""));
     let mut files = Vec::new();
-    every_list(trees, &mut |list| {
-        for (place, tree) in list.iter().enumerate() {
-            let after = &list[place + 1..];
-            if let Some((attribute, _)) = attribute(list, place)
+    visit_token_lists(trees, &mut |list| {
+        for (index, tree) in list.iter().enumerate() {
+            let after = &list[index + 1..];
+            if let Some((attribute, _)) = attribute(list, index)
                 && let [word, sign, literal] = parts_of(attribute).as_slice()
                 && is_ident(word, "path")
                 && is_punct(sign, '=')
             {
-                files.extend(text_of(literal).map(|name| beside.join(name)));
+                files.extend(text_of(literal).map(|name| parent.join(name)));
             }
             let Some(name) = ["include", "include_str", "include_bytes"]
                 .into_iter()
@@ -41,8 +42,9 @@ pub(crate) fn included(
                 continue;
             }
             match named(&parts_of(arguments), folder) {
-                Some(Named::File(path)) => files.push(beside.join(path)),
-                // The build script makes it, and everything that the script may read is hashed.
+                Some(Named::File(path)) => files.push(parent.join(path)),
+                // The build script generates this file, and all of the script's possible inputs are
+                // hashed.
                 Some(Named::Generated) => {}
                 None => {
                     let message = "must name its file by a literal, so that keys can hold it";
@@ -60,7 +62,7 @@ enum Named {
     Generated,
 }
 
-/// `"file"` or `concat!(env!("CARGO_MANIFEST_DIR"), "file")`.
+/// Parses `"file"` or `concat!(env!("CARGO_MANIFEST_DIR"), "file")`.
 fn named(arguments: &[TokenTree], folder: &Path) -> Option<Named> {
     match arguments {
         [literal] | [literal, TokenTree::Punct(_)] => {
@@ -92,7 +94,7 @@ fn named(arguments: &[TokenTree], folder: &Path) -> Option<Named> {
     }
 }
 
-/// The text of a string literal without escapes.
+/// Returns the contents of a string literal, or `None` if it contains escapes.
 fn text_of(tree: &TokenTree) -> Option<String> {
     match tree {
         TokenTree::Literal(literal) => {

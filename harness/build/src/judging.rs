@@ -1,29 +1,29 @@
-//! What of a crate only judges results and so is in no key.
+//! Detects code that only evaluates claims and can therefore be excluded from cache keys.
 
 use std::collections::BTreeSet;
 
 use proc_macro2::TokenTree;
 
-use crate::code::{count, every_list, is_ident, is_path_sign, is_punct, parts_of};
+use crate::code::{count, is_ident, is_path_separator, is_punct, parts_of, visit_token_lists};
 
-/// What the `lib.rs` of the judge passes on to experiments: everything of `cell`, and the types with
-/// which a paper registers.
-pub(crate) fn not_judging(lib: &[TokenTree], cell: &str) -> BTreeSet<String> {
+/// Returns the names that `harness-core` re-exports for experiments: the items from the `cell`
+/// crate and the types with which a paper registers.
+pub(crate) fn reexported_names(lib: &[TokenTree], cell: &str) -> BTreeSet<String> {
     let mut names = BTreeSet::from(["paper".to_owned()]);
     for statement in lib.split(|tree| is_punct(tree, ';')) {
-        let place = statement.iter().position(|tree| is_ident(tree, "use"));
-        let Some([TokenTree::Ident(from), path @ ..]) = place.map(|place| &statement[place + 1..])
+        let index = statement.iter().position(|tree| is_ident(tree, "use"));
+        let Some([TokenTree::Ident(from), path @ ..]) = index.map(|index| &statement[index + 1..])
         else {
             continue;
         };
-        if is_path_sign(path) && (*from == cell || names.contains(&from.to_string())) {
+        if is_path_separator(path) && (*from == cell || names.contains(&from.to_string())) {
             names.extend(entries(&path[2..]));
         }
     }
     names
 }
 
-/// The first names in `{a, b::c}` or `a::b`.
+/// Returns the first segment of each path in `{a, b::c}` or `a::b`.
 fn entries(path: &[TokenTree]) -> Vec<String> {
     let name = |tree: Option<&TokenTree>| tree.map_or(String::new(), ToString::to_string);
     match path.first() {
@@ -38,20 +38,21 @@ fn entries(path: &[TokenTree]) -> Vec<String> {
     }
 }
 
-/// Whether tokens use something of the judge, known to them as `core`, that is not in `harmless`.
-pub(crate) fn uses_what_judges(
+/// Returns whether the tokens use an item of `harness-core`, imported as `core`, that is not in
+/// `harmless`.
+pub(crate) fn uses_claim_evaluation(
     trees: &[TokenTree],
     core: &str,
     harmless: &BTreeSet<String>,
 ) -> bool {
     let mut found = false;
-    let visited = every_list(trees, &mut |list| {
-        for (place, tree) in list.iter().enumerate() {
+    let visited = visit_token_lists(trees, &mut |list| {
+        for (index, tree) in list.iter().enumerate() {
             if !is_ident(tree, core) {
                 continue;
             }
-            let after = &list[place + 1..];
-            let is_harmless = is_path_sign(after)
+            let after = &list[index + 1..];
+            let is_harmless = is_path_separator(after)
                 && entries(&after[2..])
                     .iter()
                     .all(|name| harmless.contains(name));
@@ -62,16 +63,18 @@ pub(crate) fn uses_what_judges(
     found || visited.is_err()
 }
 
-/// The modules that the tokens of `lib.rs` name in `checks: …` of their `Paper`, each with how often
-/// its name stands there for that purpose, its declaration included.
+/// Returns the modules that `lib.rs` names in the `checks` field of its `Paper`. Each comes with
+/// the number of occurrences of its name that this use and its declaration account for.
 pub(crate) fn statistics_modules(lib: &[TokenTree]) -> Vec<(String, usize)> {
     let mut modules: Vec<(String, usize)> = Vec::new();
-    let _ = every_list(lib, &mut |list| {
-        for (place, tree) in list.iter().enumerate() {
-            let [sign, value @ ..] = &list[place + 1..] else {
+    let _ = visit_token_lists(lib, &mut |list| {
+        for (index, tree) in list.iter().enumerate() {
+            let [sign, value @ ..] = &list[index + 1..] else {
                 continue;
             };
-            if !is_ident(tree, "checks") || !is_punct(sign, ':') || is_path_sign(&list[place + 1..])
+            if !is_ident(tree, "checks")
+                || !is_punct(sign, ':')
+                || is_path_separator(&list[index + 1..])
             {
                 continue;
             }
@@ -90,15 +93,15 @@ pub(crate) fn statistics_modules(lib: &[TokenTree]) -> Vec<(String, usize)> {
     modules
 }
 
-/// The first names of all paths.
+/// Returns the first segment of every path.
 fn first_segments(trees: &[TokenTree]) -> Vec<String> {
     let mut names = Vec::new();
-    for (place, tree) in trees.iter().enumerate() {
+    for (index, tree) in trees.iter().enumerate() {
         match tree {
             TokenTree::Group(group) => names.extend(first_segments(&parts_of(group))),
             TokenTree::Ident(name)
-                if is_path_sign(&trees[place + 1..])
-                    && !(place >= 2 && is_path_sign(&trees[place - 2..])) =>
+                if is_path_separator(&trees[index + 1..])
+                    && !(index >= 2 && is_path_separator(&trees[index - 2..])) =>
             {
                 names.push(name.to_string());
             }
@@ -108,27 +111,27 @@ fn first_segments(trees: &[TokenTree]) -> Vec<String> {
     names
 }
 
-/// Whether a file below `lib.rs` uses the module `name` of its crate's root. Another crate's module
-/// may bear the name, by its path or imported into the file.
+/// Returns whether a file other than `lib.rs` uses the crate's top-level module `name`. Ignores
+/// another crate's module of the same name, whether qualified or imported.
 pub(crate) fn uses_own_module(trees: &[TokenTree], name: &str) -> bool {
     let imported = from_elsewhere(trees, name);
     own_uses(trees, name, imported)
 }
 
-/// What a name or group at a place is looked up in: `Some(true)` for the crate's own modules,
-/// `Some(false)` for another path, `None` without a path.
-fn path_before(trees: &[TokenTree], place: usize) -> Option<bool> {
-    if place < 2 || !is_path_sign(&trees[place - 2..]) {
+/// Classifies the path prefix of the token at `index`: `Some(true)` for this crate, `Some(false)`
+/// for any other path, and `None` if there is no prefix.
+fn path_before(trees: &[TokenTree], index: usize) -> Option<bool> {
+    if index < 2 || !is_path_separator(&trees[index - 2..]) {
         return None;
     }
     let own = ["crate", "self", "super"];
-    let before = place.checked_sub(3).map(|place| &trees[place]);
+    let before = index.checked_sub(3).map(|index| &trees[index]);
     Some(before.is_some_and(|tree| own.iter().any(|word| is_ident(tree, word))))
 }
 
 fn from_elsewhere(trees: &[TokenTree], name: &str) -> bool {
-    trees.iter().enumerate().any(|(place, tree)| {
-        let elsewhere = path_before(trees, place) == Some(false);
+    trees.iter().enumerate().any(|(index, tree)| {
+        let elsewhere = path_before(trees, index) == Some(false);
         match tree {
             TokenTree::Group(group) if elsewhere => count(&parts_of(group), name) > 0,
             TokenTree::Group(group) => from_elsewhere(&parts_of(group), name),
@@ -138,8 +141,8 @@ fn from_elsewhere(trees: &[TokenTree], name: &str) -> bool {
 }
 
 fn own_uses(trees: &[TokenTree], name: &str, imported: bool) -> bool {
-    trees.iter().enumerate().any(|(place, tree)| {
-        let own = path_before(trees, place);
+    trees.iter().enumerate().any(|(index, tree)| {
+        let own = path_before(trees, index);
         match tree {
             TokenTree::Group(group) if own.is_some() => {
                 own == Some(true) && count(&parts_of(group), name) > 0

@@ -1,20 +1,20 @@
-//! For build scripts: what every paper's results are made from, as digests.
+//! Build-script support that computes digests of the code behind each paper's results.
 //!
-//! A program that registers papers has a build script of one line, `harness_build::state_facts()`,
-//! and a `main` that passes on `harness_cli::facts!()`. A digest covers what can change a cell and
-//! nothing else:
+//! A program that registers papers calls `harness_build::state_facts()` in its build script and
+//! passes on `harness_cli::facts!()` in `main`. The digests cover exactly what can affect a cell:
 //!
-//! - the tokens of the paper's sources, of `harness-cell` and of every other crate without a
-//!   registry (kits, `harness-numerics`) that the paper reaches by normal dependencies;
+//! - the tokens of the paper, of `harness-cell`, and of every other local crate (kits,
+//!   `harness-numerics`) among the paper's transitive normal dependencies;
 //! - the files that those sources include;
-//! - the readers of data sets;
-//! - name, version, checksum and features of the packages of registries that all these reach.
+//! - the dataset readers;
+//! - the name, version, checksum and features of all registry packages that these depend on.
 //!
-//! Versions are those in `Cargo.lock`. `cargo install` compiles others unless it is called with
-//! `--locked`; then a warning says so, and the program finds no results of other builds.
+//! Versions are taken from `Cargo.lock`. Without `--locked`, `cargo install` may compile other
+//! versions. The build then prints a warning, and the program does not reuse results of other
+//! builds.
 //!
-//! Comments, documentation, tests, benchmarks, `harness-core` (which judges) and the module with a
-//! paper's own statistics are left out.
+//! Comments, documentation, tests, benchmarks, `harness-core` (which evaluates claims) and a
+//! paper's own statistics module are excluded.
 
 mod code;
 mod error;

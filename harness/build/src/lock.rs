@@ -1,12 +1,13 @@
-//! Whether a program is compiled from the versions in `Cargo.lock`, which are those that cargo tells.
+//! Detects builds that ignore `Cargo.lock`, whose versions are the ones `cargo metadata` reports.
 
 use std::fs;
 use std::os::unix::process::parent_id;
 use std::time::{SystemTime, UNIX_EPOCH};
 
-/// What marks the packages of this build as others than those of `Cargo.lock`: `cargo install` without
-/// `--locked` takes the newest ones that fit, and tells nobody which. Empty where that is not so, or
-/// cannot be seen, as on macOS.
+/// Returns a unique marker if this build may use versions other than those in `Cargo.lock`.
+///
+/// Without `--locked`, `cargo install` picks the newest compatible versions and does not report
+/// them. The marker is empty otherwise, or if this cannot be detected, as on macOS.
 pub(crate) fn other_packages() -> String {
     let cargo = fs::read(format!("/proc/{}/cmdline", parent_id()));
     if !ignores_lock(&cargo.unwrap_or_default()) {
@@ -15,7 +16,7 @@ pub(crate) fn other_packages() -> String {
     format!(" but newer, built at {}", now())
 }
 
-/// Whether a command line, with a zero byte after each word, is such a call.
+/// Returns whether a NUL-separated command line is an install that ignores the lock file.
 fn ignores_lock(command: &[u8]) -> bool {
     let has = |wanted: &str| {
         command

@@ -1,4 +1,4 @@
-//! The packages of a workspace and what depends on what, as cargo resolves them.
+//! The workspace's packages and dependency graph, as resolved by cargo.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -8,7 +8,7 @@ use serde::Deserialize;
 
 use crate::error::{BuildError, at};
 
-/// What `cargo metadata` says, as far as it is needed.
+/// The relevant part of the output of `cargo metadata`.
 #[derive(Debug, Deserialize)]
 pub(crate) struct Metadata {
     pub(crate) packages: Vec<Package>,
@@ -19,13 +19,12 @@ pub(crate) struct Metadata {
     checksums: BTreeMap<[String; 3], String>,
 }
 
-/// One package.
 #[derive(Debug, Deserialize)]
 pub(crate) struct Package {
     id: String,
     pub(crate) name: String,
     version: String,
-    /// The registry or repository; none for a folder on this machine.
+    /// The registry or repository, or `None` for a local path.
     source: Option<String>,
     edition: String,
     pub(crate) manifest_path: PathBuf,
@@ -50,10 +49,10 @@ struct Node {
     features: Vec<String>,
 }
 
-/// A dependency that is in use.
+/// A resolved dependency.
 #[derive(Debug, Deserialize)]
 pub(crate) struct Edge {
-    /// The name by which the sources know it.
+    /// The name under which the sources import it.
     pub(crate) name: String,
     pkg: String,
     dep_kinds: Vec<Kind>,
@@ -61,24 +60,24 @@ pub(crate) struct Edge {
 
 #[derive(Debug, Deserialize)]
 struct Kind {
-    /// `dev` or `build`; none for a normal dependency.
+    /// `dev` or `build`, or `None` for a normal dependency.
     kind: Option<String>,
 }
 
 impl Edge {
-    fn is_for_tests(&self) -> bool {
+    fn is_test_only(&self) -> bool {
         let is_dev = |kind: &Kind| kind.kind.as_deref() == Some("dev");
         self.dep_kinds.iter().all(is_dev)
     }
 
-    /// A normal dependency.
     pub(crate) fn is_normal(&self) -> bool {
         self.dep_kinds.iter().any(|kind| kind.kind.is_none())
     }
 }
 
 impl Package {
-    /// Whether it is a folder on this machine, so that its sources can change under one version.
+    /// Returns whether this is a path dependency, whose sources can change without a version
+    /// change.
     pub(crate) const fn is_local(&self) -> bool {
         self.source.is_none()
     }
@@ -87,7 +86,7 @@ impl Package {
         self.manifest_path.parent().unwrap_or(Path::new(""))
     }
 
-    /// The file that a target of this kind starts at.
+    /// Returns the root source file of the target of the given kind.
     pub(crate) fn start(&self, kind: &str) -> Option<&Path> {
         let is_it = |target: &&Target| target.kind.iter().any(|other| other == kind);
         let found = self.targets.iter().find(is_it);
@@ -96,22 +95,22 @@ impl Package {
 }
 
 impl Metadata {
-    /// Asks cargo about the workspace of a manifest, without the network as long as that will do.
+    /// Runs `cargo metadata` for a manifest's workspace, offline if possible.
     ///
-    /// Only packages for `target` are asked for: others may never have been fetched.
+    /// Only packages for `target` are requested, because others may never have been fetched.
     pub(crate) fn read(cargo: &Path, manifest: &Path, target: &str) -> Result<Self, BuildError> {
         let ask = |more: &[&str]| -> Result<Output, BuildError> {
             let mut command = Command::new(cargo);
             command.args(["metadata", "--format-version=1", "--locked"]);
             command.args(["--filter-platform", target, "--manifest-path"]);
             command.arg(manifest).args(more);
-            // That is where cargo looks for its configuration.
+            // Cargo looks for its configuration relative to the working directory.
             command.current_dir(manifest.parent().unwrap_or(Path::new(".")));
             command.output().map_err(|error| at(cargo, error))
         };
         let mut output = ask(&["--offline"])?;
         if !output.status.success() {
-            // A build of a part of the workspace fetches less than the whole needs.
+            // A partial build may not have fetched everything that the workspace needs.
             output = ask(&[])?;
         }
         if !output.status.success() {
@@ -126,7 +125,7 @@ impl Metadata {
         Ok(metadata)
     }
 
-    /// The package that a program's build script belongs to, or that bears a name.
+    /// Returns the first package that satisfies the predicate.
     pub(crate) fn find(&self, wanted: impl Fn(&Package) -> bool) -> Option<&Package> {
         self.packages.iter().find(|package| wanted(package))
     }
@@ -135,7 +134,7 @@ impl Metadata {
         self.resolve.nodes.iter().find(|node| node.id == package.id)
     }
 
-    /// What a package is built with: normal dependencies and those of its build script.
+    /// Returns a package's normal and build dependencies.
     pub(crate) fn dependencies(&self, package: &Package) -> Vec<(&Edge, &Package)> {
         let edges = self
             .node(package)
@@ -143,13 +142,13 @@ impl Metadata {
             .unwrap_or_default()
             .iter();
         edges
-            .filter(|edge| !edge.is_for_tests())
+            .filter(|edge| !edge.is_test_only())
             .filter_map(|edge| Some((edge, self.find(|other| other.id == edge.pkg)?)))
             .collect()
     }
 
-    /// One line that changes whenever the package of a registry does; of a folder, what its
-    /// sources do not say.
+    /// Returns a string that changes whenever a registry package does. For a local package, it
+    /// covers what the sources do not: edition and features.
     pub(crate) fn identity(&self, package: &Package) -> String {
         let source = package.source.clone().unwrap_or_default();
         let entry = [package.name.clone(), package.version.clone(), source];
@@ -161,14 +160,14 @@ impl Metadata {
         features.sort_unstable();
         let features = features.join(",");
         if package.is_local() {
-            // A folder's version is a label.
+            // A local package's version does not identify its contents.
             return format!("{name} {} [{features}]", package.edition);
         }
         format!("{name} {version} {source} {checksum} [{features}]")
     }
 }
 
-/// The checksums of a lock file.
+/// Parses the checksums of a lock file.
 fn checksums(text: &str) -> BTreeMap<[String; 3], String> {
     let mut all = BTreeMap::new();
     for entry in text.split("[[package]]").skip(1) {

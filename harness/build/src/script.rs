@@ -9,11 +9,11 @@ use crate::error::{BuildError, at};
 use crate::facts::facts_of;
 use crate::lock::other_packages;
 
-/// Writes `$OUT_DIR/build_facts.rs`, which `harness_cli::facts!()` reads, and tells cargo when it
-/// has to be written again.
+/// Writes `$OUT_DIR/build_facts.rs`, which `harness_cli::facts!()` reads, and tells cargo when to
+/// regenerate it.
 ///
 /// # Errors
-/// As [`facts_of`], or a call outside a build script.
+/// As [`facts_of`]. Also fails if called outside a build script.
 #[expect(
     clippy::print_stdout,
     reason = "that is how a build script talks to cargo"
@@ -32,7 +32,7 @@ pub fn state_facts() -> Result<(), BuildError> {
             "cargo::warning=`cargo install` without `--locked` compiles other versions than Cargo.lock \
              names, so this program finds no results of others"
         );
-        // What is not there makes cargo run this again, for a build that goes by the lock file.
+        // Watching a missing file forces a rerun, in case the next build uses the lock file.
         println!(
             "cargo::rerun-if-changed={}",
             file.with_extension("never").display()

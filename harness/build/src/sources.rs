@@ -1,4 +1,4 @@
-//! The sources of one crate that has a folder on this machine.
+//! Hashes the sources of one local crate.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -7,28 +7,30 @@ use std::path::{Path, PathBuf};
 use crate::code::{self, Code, count};
 use crate::error::{BuildError, at};
 use crate::included::included;
-use crate::judging::{not_judging, statistics_modules, uses_own_module, uses_what_judges};
+use crate::judging::{
+    reexported_names, statistics_modules, uses_claim_evaluation, uses_own_module,
+};
 use crate::metadata::Package;
 
-/// Included, and no input of a cell: the text is read again when the command runs, or is for
-/// readers.
+/// Files that may be included but do not affect cells: they are documentation, or are read again at
+/// run time.
 const NOT_SOURCES: [&str; 3] = ["paper.toml", "README.md", "SHEET.md"];
 
-/// What the sources of a crate come to.
+/// The digest and properties of a crate's sources.
 #[derive(Clone, Debug)]
 pub(crate) struct Sources {
-    /// Over names and tokens, of other files bytes, in the order of the names.
+    /// A hash of file names with their tokens (or bytes, for other files), in name order.
     pub(crate) digest: String,
-    /// Files and folders that the digest was made of.
+    /// The files and directories that the digest covers.
     pub(crate) watched: Vec<PathBuf>,
-    /// Modules that only judge, left out.
+    /// The modules excluded because they only evaluate claims.
     pub(crate) left_out: Vec<String>,
-    /// Whether what is not left out uses what judges.
+    /// Whether the remaining code uses the claim evaluation in `harness-core`.
     pub(crate) judges: bool,
 }
 
-/// Reads a crate. `judge` is the name by which it knows the judge, if it does, and what of the judge
-/// is harmless.
+/// Reads a crate. If it depends on `harness-core`, `judge` holds the name under which it imports
+/// that crate, and the items that are mere re-exports.
 pub(crate) fn sources(
     package: &Package,
     judge: Option<(&str, &BTreeSet<String>)>,
@@ -43,7 +45,7 @@ pub(crate) fn sources(
     files.add_folder(from, true)?;
     let mut watched = vec![from.to_owned(), package.manifest_path.clone()];
     if package.start("custom-build").is_some() {
-        // Nobody can say what a build script reads.
+        // A build script may read any file in the package.
         files.add_folder(folder, false)?;
         watched.push(folder.to_owned());
     }
@@ -52,7 +54,7 @@ pub(crate) fn sources(
     watched.extend(files.follow(folder)?);
     let judges = judge.is_some_and(|(name, harmless)| {
         let mut rust = files.0.values().filter_map(File::code);
-        rust.any(|code| uses_what_judges(&code.tokens, name, harmless))
+        rust.any(|code| uses_claim_evaluation(&code.tokens, name, harmless))
     });
     Ok(Sources {
         digest: files.digest(folder),
@@ -62,14 +64,14 @@ pub(crate) fn sources(
     })
 }
 
-/// What the judge passes on to experiments.
+/// Returns the names that `harness-core` re-exports for experiments.
 pub(crate) fn harmless(judge: &Package, cell: &str) -> Result<BTreeSet<String>, BuildError> {
     let lib = judge.start("lib").map(File::read).transpose()?;
     let code = lib.as_ref().and_then(File::code);
-    Ok(code.map_or_else(BTreeSet::new, |code| not_judging(&code.tokens, cell)))
+    Ok(code.map_or_else(BTreeSet::new, |code| reexported_names(&code.tokens, cell)))
 }
 
-/// The digest of one folder's sources, by names relative to `base`.
+/// Returns the digest of a directory's sources, with paths relative to `base`.
 pub(crate) fn folder_digest(base: &Path, folder: &Path) -> Result<String, BuildError> {
     let mut files = Files::default();
     files.add_folder(folder, true)?;
@@ -109,7 +111,8 @@ impl File {
 struct Files(BTreeMap<PathBuf, File>);
 
 impl Files {
-    /// All files below a folder that are no tests, benchmarks or results.
+    /// Adds files recursively: all Rust files if `only_rust`, and otherwise all files except tests,
+    /// benchmarks, examples and build output.
     fn add_folder(&mut self, folder: &Path, only_rust: bool) -> Result<(), BuildError> {
         for entry in fs::read_dir(folder).map_err(|error| at(folder, error))? {
             let path = entry.map_err(|error| at(folder, error))?.path();
@@ -128,7 +131,7 @@ impl Files {
         Ok(())
     }
 
-    /// Leaves out the files of modules that exist in tests only.
+    /// Removes the files of test-only modules.
     fn without_tests(&mut self) {
         let mut modules = Vec::new();
         for (path, file) in &self.0 {
@@ -140,7 +143,7 @@ impl Files {
             .retain(|path, _| !modules.iter().any(|module| is_of_module(path, module)));
     }
 
-    /// Leaves out the modules with statistics that nothing else uses, and names them.
+    /// Removes the statistics modules that no other code uses, and returns their names.
     fn without_statistics(&mut self, lib: &Path) -> Vec<String> {
         let modules = match self.0.get(lib).and_then(File::code) {
             Some(code) => statistics_modules(&code.tokens),
@@ -162,7 +165,7 @@ impl Files {
         left_out
     }
 
-    /// Adds the files that files include, and those that they include, and lists them.
+    /// Adds all transitively included files and returns their paths.
     fn follow(&mut self, folder: &Path) -> Result<Vec<PathBuf>, BuildError> {
         let mut done = BTreeSet::new();
         let mut added = Vec::new();
@@ -173,7 +176,7 @@ impl Files {
             };
             let mut named = included(&code.tokens, &path, folder)?;
             if added.contains(&path) {
-                named.extend(modules_beside(code, &path));
+                named.extend(declared_module_files(code, &path));
             }
             for file in named {
                 let is_own = file.parent().and_then(|parent| parent.canonicalize().ok())
@@ -214,7 +217,7 @@ impl Files {
     }
 }
 
-/// Where the files of a file's modules stand.
+/// Returns the directory that holds a file's submodules.
 fn module_folder(file: &Path) -> PathBuf {
     let folder = file.parent().unwrap_or(Path::new(""));
     match file.file_stem().and_then(|stem| stem.to_str()) {
@@ -223,17 +226,17 @@ fn module_folder(file: &Path) -> PathBuf {
     }
 }
 
-/// Whether a file is `module.rs` or stands in the folder `module`.
+/// Returns whether `path` is `module.rs` or lies in the directory `module`.
 fn is_of_module(path: &Path, module: &Path) -> bool {
     path.starts_with(module) || path == module.with_extension("rs")
 }
 
-/// The files of the modules that an included file declares.
-fn modules_beside(code: &Code, path: &Path) -> Vec<PathBuf> {
-    let beside = path.parent().unwrap_or(Path::new(""));
+/// Returns the files of the modules that an included file declares.
+fn declared_module_files(code: &Code, path: &Path) -> Vec<PathBuf> {
+    let parent = path.parent().unwrap_or(Path::new(""));
     let names = code.tokens.windows(3).filter_map(code::declared_module);
-    let places = names.flat_map(|name| {
-        [beside.to_owned(), module_folder(path)]
+    let candidates = names.flat_map(|name| {
+        [parent.to_owned(), module_folder(path)]
             .into_iter()
             .flat_map(move |folder| {
                 [
@@ -242,5 +245,5 @@ fn modules_beside(code: &Code, path: &Path) -> Vec<PathBuf> {
                 ]
             })
     });
-    places.filter(|place| place.is_file()).collect()
+    candidates.filter(|candidate| candidate.is_file()).collect()
 }

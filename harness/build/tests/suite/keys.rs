@@ -1,4 +1,4 @@
-//! A made-up workspace: two papers, a kit, the harness and packages of a registry.
+//! Tests on a synthetic workspace: two papers, a kit, the harness and registry packages.
 
 use crate::workspace::{Workspace, moved};
 
@@ -9,16 +9,16 @@ fn package(name: &str, dependencies: &str) -> String {
     )
 }
 
-fn local(place: &str) -> String {
-    let name = place.rsplit('/').next().expect("a name");
+fn local(path: &str) -> String {
+    let name = path.rsplit('/').next().expect("a name");
     let name = match name {
         "nets" | "alpha" | "beta" => name.to_owned(),
         other => format!("harness-{other}"),
     };
-    format!("{name} = {{ path = \"{{up}}{place}\" }}\n")
+    format!("{name} = {{ path = \"{{up}}{path}\" }}\n")
 }
 
-/// Papers `alpha`, which uses the kit and `left`, and `beta`, which uses `right`.
+/// Creates the papers `alpha`, which uses the kit and `left`, and `beta`, which uses `right`.
 fn workspace() -> Workspace {
     let tree = Workspace::new();
     tree.write(
@@ -53,7 +53,7 @@ fn workspace() -> Workspace {
         let text = format!("{{\"files\":{{}},\"package\":\"{checksum}\"}}");
         tree.write(&format!("{folder}/.cargo-checksum.json"), &text);
     }
-    for (place, local_ones, registry) in [
+    for (path, local_ones, registry) in [
         ("harness/cell", &[][..], ""),
         ("harness/numerics", &[], ""),
         ("harness/core", &["harness/cell"], "words = \"=1.0.0\"\n"),
@@ -81,23 +81,19 @@ fn workspace() -> Workspace {
             "",
         ),
     ] {
-        let up = if place == "reproduce" {
-            "../"
-        } else {
-            "../../"
-        };
+        let up = if path == "reproduce" { "../" } else { "../../" };
         let paths: String = local_ones.iter().map(|other| local(other)).collect();
-        let name = match place {
+        let name = match path {
             "reproduce" => "reproduce".to_owned(),
             other => local(other).split(' ').next().expect("a name").to_owned(),
         };
         let dependencies = paths.replace("{up}", up) + registry;
         tree.write(
-            &format!("{place}/Cargo.toml"),
+            &format!("{path}/Cargo.toml"),
             &package(&name, &dependencies),
         );
         tree.write(
-            &format!("{place}/src/lib.rs"),
+            &format!("{path}/src/lib.rs"),
             "/// One.\npub fn one() -> u32 {\n    1\n}\n",
         );
     }
@@ -133,7 +129,7 @@ fn workspace() -> Workspace {
     tree
 }
 
-/// What moves with a change.
+/// Returns the digests that `change` affects.
 fn moves(change: impl Fn(&Workspace)) -> Vec<String> {
     let tree = workspace();
     let before = tree.facts();
@@ -257,7 +253,7 @@ fn what_a_cell_is_made_from_moves_the_keys_of_its_users() {
         );
     });
     assert_eq!(of_a_kit, ["alpha packages"]);
-    // Features unify over the workspace, so another crate's wish counts.
+    // Features are unified across the workspace, so another crate's request matters.
     let unified =
         moves(|tree| tree.append("harness/report/Cargo.toml", &format!("left = {wide}\n")));
     assert_eq!(unified, ["alpha packages"]);

@@ -1,6 +1,6 @@
-//! Which papers' keys move with which change; nothing is built.
+//! Tests of which edits change which papers' cache keys. Nothing is compiled.
 
-mod keys; // a made-up workspace, one change after another
-mod sources; // what of a source file counts
+mod keys; // single edits to a synthetic workspace
+mod sources; // which parts of a source file are hashed
 mod tree; // a copy of this workspace
 mod workspace;

@@ -1,4 +1,4 @@
-//! What of a source file counts, by a program of one paper.
+//! Tests of which parts of a source file are hashed, using a program with one paper.
 
 use crate::workspace::{Workspace, moved};
 
@@ -26,7 +26,8 @@ fn paper() -> Workspace {
     tree
 }
 
-/// Whether the paper's sources are others with this text in place of `a.rs`, and these files.
+/// Returns whether the source digest changes when `a.rs` and `files` go from their first to their
+/// second contents.
 fn differs(before: &str, after: &str, files: &[(&str, &str, &str)]) -> bool {
     let tree = paper();
     tree.write("p/src/a.rs", before);
@@ -85,7 +86,7 @@ fn items_for_tests_do_not_count_and_their_neighbours_do() {
     ] {
         assert!(differs(text, other, &[]), "{other}");
     }
-    // What follows an item for tests is never taken for a part of it.
+    // Code that follows a test-only item is never dropped with it.
     assert!(differs(
         "#[cfg(test)] fn f() -> A<{ 1 }> {} fn g() -> u32 { 1 }",
         "#[cfg(test)] fn f() -> A<{ 1 }> {} fn g() -> u32 { 2 }",

@@ -1,4 +1,4 @@
-//! A copy of this workspace, without building it.
+//! Tests on a copy of this workspace, which is not built.
 
 use std::fs;
 use std::path::Path;
@@ -48,7 +48,7 @@ fn keys_of_the_papers_here_move_with_what_they_are_made_from_alone() {
     let slugs: Vec<&str> = facts.papers.iter().map(|paper| &*paper.slug).collect();
     assert!(slugs.len() >= 5, "{slugs:?}");
     for paper in &facts.papers {
-        // An experiment that judges puts all of the judge into its paper's keys.
+        // An experiment that uses `harness-core` would put that entire crate into its paper's keys.
         let judge = paper.reached.iter().find(|name| *name == "harness-core");
         let slug = &paper.slug;
         assert_eq!(
@@ -57,7 +57,7 @@ fn keys_of_the_papers_here_move_with_what_they_are_made_from_alone() {
         );
     }
 
-    // A new paper, its dependencies those of an old one.
+    // Add a paper with the same dependencies as an existing one.
     copy(
         &tree.path().join("papers/mspd"),
         &tree.path().join("papers/zz-new"),
@@ -77,7 +77,7 @@ fn keys_of_the_papers_here_move_with_what_they_are_made_from_alone() {
     assert_eq!(with_new.papers.len(), facts.papers.len() + 1);
     assert_eq!(moved(&facts, &with_new), [""; 0]);
 
-    // A comment in every source, and another message of the judge.
+    // Add a comment to every source file, and a message to `harness-core`.
     for folder in ["papers", "harness"] {
         every_source(&tree.path().join(folder), &|path| {
             let text = fs::read_to_string(path).expect("a source");
@@ -90,7 +90,7 @@ fn keys_of_the_papers_here_move_with_what_they_are_made_from_alone() {
     );
     assert_eq!(moved(&facts, &tree.facts()), [""; 0]);
 
-    // A kit: those that reach it, and no other.
+    // Editing a kit affects only the papers that depend on it.
     let (users, others): (Vec<_>, Vec<_>) = facts
         .papers
         .iter()
@@ -103,14 +103,14 @@ fn keys_of_the_papers_here_move_with_what_they_are_made_from_alone() {
     assert_eq!(moved(&facts, &tree.facts()), users);
     tree.write(kit, &text);
 
-    // What reads users' files: no paper, though some call it.
+    // Editing the file readers affects no paper's digest, although some papers call them.
     let reader = "harness/kits/files/src/lib.rs";
     let text = fs::read_to_string(tree.path().join(reader)).expect("a source");
     tree.append(reader, "const MORE: u32 = 1;\n");
     assert_eq!(moved(&facts, &tree.facts()), ["files"]);
     tree.write(reader, &text);
 
-    // One paper's source, then what all share.
+    // Edit one paper's source, then a source that all papers share.
     tree.append("papers/mspd/src/lib.rs", "const MORE: u32 = 1;\n");
     assert_eq!(moved(&facts, &tree.facts()), ["mspd sources"]);
     tree.append("harness/cell/src/lib.rs", "const MORE: u32 = 1;\n");

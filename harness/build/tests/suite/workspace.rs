@@ -1,4 +1,4 @@
-//! A workspace in a temporary folder: files, edits, and the facts about its papers.
+//! A temporary workspace with helpers to edit files and compute its digests.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -9,8 +9,8 @@ use harness_build::{BuildError, Facts, facts_of};
 
 const TARGET: &str = "x86_64-unknown-linux-gnu";
 
-/// Gone at the end of the test. This crate builds other crates' build scripts, so a development
-/// dependency of it would change the features of what they are built with.
+/// A workspace that is deleted on drop. It uses no library for this, because a dev-dependency here
+/// would change the features with which other crates' build scripts are compiled.
 pub(crate) struct Workspace(PathBuf);
 
 impl Workspace {
@@ -46,7 +46,7 @@ impl Workspace {
         fs::write(path, old.replace(from, to)).expect("a writable file");
     }
 
-    /// Writes the lock file anew where that is needed.
+    /// Regenerates the lock file if necessary.
     pub(crate) fn lock(&self) {
         let mut command = Command::new(env!("CARGO"));
         command.args(["metadata", "--offline", "--format-version=1"]);
@@ -72,8 +72,8 @@ impl Drop for Workspace {
     }
 }
 
-/// The papers of `before` whose facts are others in `after`, each with what moved; and `files`, if what reads
-/// the files on axes did.
+/// Lists each paper whose digests differ between `before` and `after`, with the digest that
+/// changed. Includes `files` if the digest of the file readers changed.
 pub(crate) fn moved(before: &Facts, after: &Facts) -> Vec<String> {
     let mut moved = Vec::new();
     for old in &before.papers {

@@ -1,20 +1,20 @@
-//! Whether a benchmark became slower.
+//! Regression detection for benchmarks.
 
 use crate::estimates::Interval;
 
-/// A relative change of a time: 0.1 is ten per cent slower.
+/// A relative change in running time: 0.1 means 10 % slower.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Change {
-    /// Of the estimates.
+    /// The change between the point estimates.
     pub value: f64,
-    /// The least that both confidence intervals allow.
+    /// The smallest change consistent with both confidence intervals.
     pub low: f64,
-    /// The most that both confidence intervals allow.
+    /// The largest change consistent with both confidence intervals.
     pub high: f64,
 }
 
 impl Change {
-    /// From one time to a later one. All ends of both intervals must be positive.
+    /// Computes the change from `before` to `after`. All interval bounds must be positive.
     pub fn between(before: Interval, after: Interval) -> Self {
         Self {
             value: after.value / before.value - 1.0,
@@ -23,14 +23,16 @@ impl Change {
         }
     }
 
-    /// Slower by more than the bar, and surely slower.
-    pub fn is_regression(self, bar: f64) -> bool {
-        self.value > bar && self.low > 0.0
+    /// Returns whether the slowdown exceeds `threshold` and the confidence intervals do not
+    /// overlap.
+    pub fn is_regression(self, threshold: f64) -> bool {
+        self.value > threshold && self.low > 0.0
     }
 
-    /// Faster by more than the bar (`1/(1 + bar)` of the time or less), and surely faster.
-    pub fn is_improvement(self, bar: f64) -> bool {
-        self.value < 1.0 / (1.0 + bar) - 1.0 && self.high < 0.0
+    /// Returns whether the time fell below `1/(1 + threshold)` of its old value and the confidence
+    /// intervals do not overlap.
+    pub fn is_improvement(self, threshold: f64) -> bool {
+        self.value < 1.0 / (1.0 + threshold) - 1.0 && self.high < 0.0
     }
 }
 
@@ -49,10 +51,13 @@ mod tests {
 
     #[test]
     fn needs_the_bar_and_the_interval() {
-        let bar = 0.1;
+        let threshold = 0.1;
         let judged = |after, spread| {
             let change = Change::between(about(1.0, spread), about(after, spread));
-            (change.is_regression(bar), change.is_improvement(bar))
+            (
+                change.is_regression(threshold),
+                change.is_improvement(threshold),
+            )
         };
         assert_eq!(judged(1.2, 0.01), (true, false));
         assert_eq!(judged(1.05, 0.01), (false, false), "under the bar");
@@ -70,7 +75,7 @@ mod tests {
         ) {
             let (a, b) = (about(1.0, spread), about(after, spread));
             let (forth, back) = (Change::between(a, b), Change::between(b, a));
-            // At the bar itself rounding may decide differently.
+            // Exactly at the threshold, rounding may decide either way.
             prop_assume!((after - 1.0 - bar).abs() > 1e-9);
             prop_assert_eq!(forth.is_regression(bar), back.is_improvement(bar));
             prop_assert!(forth.low <= forth.value && forth.value <= forth.high);

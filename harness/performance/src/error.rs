@@ -1,27 +1,27 @@
-//! What can go wrong.
+//! The crate's error type.
 
 use std::io;
 use std::path::{Path, PathBuf};
 
-/// A file that cannot be read or written, or that does not say what it should.
+/// An error from reading, parsing or writing a file.
 #[derive(Debug, thiserror::Error)]
 pub enum PerformanceError {
-    /// The system refused.
+    /// An I/O operation failed.
     #[error("cannot {action} {}: {source}", path.display())]
     Io {
-        /// What was tried.
+        /// The attempted operation.
         action: &'static str,
-        /// The file or folder.
+        /// The file or directory.
         path: PathBuf,
-        /// The system's reason.
+        /// The underlying error.
         source: io::Error,
     },
-    /// Contents that make no sense.
+    /// A file has invalid contents.
     #[error("{}: {message}", path.display())]
     Wrong {
         /// The file.
         path: PathBuf,
-        /// What is wrong with it, with the line if there is one.
+        /// The problem, with its line number if known.
         message: String,
     },
     /// There are no estimates to read.
@@ -30,12 +30,12 @@ pub enum PerformanceError {
 }
 
 impl PerformanceError {
-    /// Whether the cause is what the user gave, not the system.
+    /// Returns whether the error is due to user input rather than the system.
     pub fn is_wrong_input(&self) -> bool {
         matches!(self, Self::Wrong { .. } | Self::NoEstimates(_))
     }
 
-    /// For `map_err`.
+    /// Returns a closure for `map_err` that wraps an I/O error.
     pub(crate) fn io(action: &'static str, path: &Path) -> impl FnOnce(io::Error) -> Self {
         let path = path.to_owned();
         move |source| Self::Io {
@@ -45,7 +45,7 @@ impl PerformanceError {
         }
     }
 
-    /// A file with wrong contents.
+    /// Creates an error for a file with invalid contents.
     #[expect(clippy::needless_pass_by_value, reason = "used in `map_err`")]
     pub(crate) fn wrong(path: &Path, message: impl ToString) -> Self {
         Self::Wrong {

@@ -1,4 +1,4 @@
-//! The benchmark runner's estimates, as it leaves them on disk.
+//! Reads the estimates that Criterion writes to disk.
 
 use std::fs;
 use std::path::Path;
@@ -9,28 +9,28 @@ use serde::{Deserialize, Serialize};
 use crate::PerformanceError;
 use crate::files::files_below;
 
-/// Estimates older than the newest by more than this belong to an earlier run.
+/// Estimates that are this much older than the newest belong to an earlier run.
 const ONE_RUN: Duration = Duration::from_hours(6);
 
 /// A time in seconds with its 95 % confidence interval.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize)]
 pub struct Interval {
-    /// The estimate.
+    /// The point estimate.
     pub value: f64,
-    /// Lower end.
+    /// The lower bound.
     pub low: f64,
-    /// Upper end.
+    /// The upper bound.
     pub high: f64,
 }
 
 /// One benchmark's result.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Estimate {
-    /// `crate/kernel/case`, without what stands in brackets.
+    /// The name `crate/kernel/case`, without the bracketed work annotation.
     pub bench: String,
-    /// Elements that one iteration works on; 0 if none was stated.
+    /// The number of elements processed per iteration, or 0 if unspecified.
     pub elements: u64,
-    /// What one element stands for: `16 B`, `2 flop`, `1 exp`; empty if nothing was stated.
+    /// The work per element, such as `16 B`, `2 flop` or `1 exp`. Empty if unspecified.
     pub work: String,
     /// Mean time of one iteration.
     pub mean: Interval,
@@ -38,12 +38,12 @@ pub struct Estimate {
     pub median: Interval,
 }
 
-/// What a folder of estimates holds.
+/// The estimates found in a directory.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Estimates {
-    /// Those of the last run, by name.
+    /// The estimates of the latest run, sorted by name.
     pub current: Vec<Estimate>,
-    /// The names of those that are of an earlier run.
+    /// The names of benchmarks whose estimates come from an earlier run.
     pub outdated: Vec<String>,
 }
 
@@ -79,10 +79,10 @@ struct Ends {
     upper_bound: f64,
 }
 
-/// Reads everything under `folder` (`target/criterion`).
+/// Reads all estimates under `folder` (`target/criterion`).
 ///
 /// # Errors
-/// No estimates at all, a file that cannot be read, or one that is not what the runner writes.
+/// Fails if there are no estimates, or a file is unreadable or malformed.
 pub fn read(folder: &Path) -> Result<Estimates, PerformanceError> {
     let mut found = Vec::new();
     for path in files_below(folder, &|path| path.ends_with("new/estimates.json"))? {
@@ -136,7 +136,7 @@ fn interval(statistic: &Statistic) -> Interval {
     }
 }
 
-/// `a/b [16 B]/c` is `a/b/c` with elements of 16 bytes.
+/// Splits `a/b [16 B]/c` into the name `a/b/c` and the work per element, `16 B`.
 fn name_and_work(id: &str) -> (String, String) {
     let parts = id.split_once(" [").and_then(|(before, rest)| {
         let (work, after) = rest.split_once(']')?;

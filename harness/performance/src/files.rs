@@ -1,11 +1,11 @@
-//! What the benchmark libraries leave below a folder.
+//! Directory traversal for benchmark output.
 
 use std::fs;
 use std::path::{Path, PathBuf};
 
 use crate::PerformanceError;
 
-/// All files below a folder that are wanted; none if there is no such folder.
+/// Recursively lists the files that satisfy `is_wanted`. A missing directory has no files.
 pub(crate) fn files_below(
     folder: &Path,
     is_wanted: &dyn Fn(&Path) -> bool,

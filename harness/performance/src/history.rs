@@ -1,4 +1,4 @@
-//! The history: one row per benchmark and point in time, in a CSV file.
+//! The benchmark history: a CSV file with one row per benchmark and measurement point.
 
 use std::path::Path;
 
@@ -8,27 +8,27 @@ use crate::PerformanceError;
 use crate::estimates::{Estimate, Interval};
 use crate::table;
 
-/// The file, inside the folder of the performance report.
+/// The history's file name in the performance report's directory.
 pub const HISTORY_FILE: &str = "history.csv";
 
-/// When, where and of what a point was measured.
+/// A measurement point: the date, revision and machine of a benchmark run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Point {
-    /// Unique in the history.
+    /// The point's name, unique in the history.
     pub name: String,
-    /// Whether somebody gave the name, so that later points are compared with this one.
+    /// Whether the user named the point, which makes it the baseline for later points.
     pub saved: bool,
-    /// Day of the revision, `2026-01-31`.
+    /// The date of the revision, such as `2026-01-31`.
     pub date: String,
-    /// The commit, with `+` if files differed from it.
+    /// The commit, with `+` if the working tree was modified.
     pub revision: String,
-    /// The compiler.
+    /// The compiler version.
     pub toolchain: String,
-    /// The processor's name.
+    /// The CPU model.
     pub cpu: String,
 }
 
-/// One benchmark at one point. Times in nanoseconds an iteration, as they stand in the file.
+/// One benchmark at one point, as stored in the file. Times are in nanoseconds per iteration.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Row {
@@ -50,28 +50,28 @@ pub struct Row {
     pub elements: u64,
     /// See [`Estimate::work`].
     pub work: String,
-    /// Mean.
+    /// The mean time.
     pub mean_ns: f64,
-    /// Lower end of its 95 % interval.
+    /// The lower bound of the mean's 95 % confidence interval.
     pub mean_low_ns: f64,
-    /// Upper end of its 95 % interval.
+    /// The upper bound of the mean's 95 % confidence interval.
     pub mean_high_ns: f64,
-    /// Median.
+    /// The median time.
     pub median_ns: f64,
-    /// Lower end of its 95 % interval.
+    /// The lower bound of the median's 95 % confidence interval.
     pub median_low_ns: f64,
-    /// Upper end of its 95 % interval.
+    /// The upper bound of the median's 95 % confidence interval.
     pub median_high_ns: f64,
 }
 
 impl Row {
-    /// Whether its times are positive numbers.
-    fn is_sound(&self) -> bool {
+    /// Returns whether the median and its bounds are finite and positive.
+    fn is_valid(&self) -> bool {
         let median = [self.median_ns, self.median_low_ns, self.median_high_ns];
         median.iter().all(|time| time.is_finite() && *time > 0.0)
     }
 
-    /// The median with its interval, in seconds.
+    /// Returns the median with its confidence interval, in seconds.
     pub fn median(&self) -> Interval {
         Interval {
             value: self.median_ns * 1e-9,
@@ -88,14 +88,14 @@ pub struct History {
 }
 
 impl History {
-    /// Reads the file of a folder; a missing one is an empty history.
+    /// Reads the history from `folder`. A missing file gives an empty history.
     ///
     /// # Errors
-    /// A file that cannot be read, or a row that is not one: with its line.
+    /// Fails if the file is unreadable or a row is malformed, giving its line number.
     pub fn read(folder: &Path) -> Result<Self, PerformanceError> {
         let path = folder.join(HISTORY_FILE);
         let rows: Vec<Row> = table::read(&path)?;
-        match rows.iter().position(|row| !row.is_sound()) {
+        match rows.iter().position(|row| !row.is_valid()) {
             Some(index) => Err(PerformanceError::wrong(
                 &path,
                 format!("line {}: times must be positive numbers", index + 2),
@@ -104,13 +104,14 @@ impl History {
         }
     }
 
-    /// The contents of the file.
+    /// Serialises the history as CSV.
     ///
     /// # Errors
-    /// A row that [`History::read`] would refuse: an estimate that rounds to zero, or is no number.
+    /// Fails on a row that [`History::read`] would reject: an estimate that is NaN or rounds to
+    /// zero.
     pub fn to_csv(&self, folder: &Path) -> Result<Vec<u8>, PerformanceError> {
         let path = folder.join(HISTORY_FILE);
-        if let Some(row) = self.rows.iter().find(|row| !row.is_sound()) {
+        if let Some(row) = self.rows.iter().find(|row| !row.is_valid()) {
             let message = format!(
                 "not written: the times of `{}` must be positive numbers and are {} ns [{}, {}]",
                 row.bench, row.median_ns, row.median_low_ns, row.median_high_ns
@@ -120,8 +121,8 @@ impl History {
         table::to_csv(&path, &self.rows)
     }
 
-    /// Adds a point at the end. A point of the same name on the same processor is replaced, bench
-    /// by bench, so that part of a suite can be measured again.
+    /// Appends a point. An existing point with the same name and CPU is replaced benchmark by
+    /// benchmark, so that part of a suite can be measured again.
     pub fn add(&mut self, point: &Point, estimates: &[Estimate]) {
         let measured = |bench: &str| estimates.iter().any(|estimate| estimate.bench == bench);
         let mut rows: Vec<Row> = self
@@ -134,18 +135,18 @@ impl History {
         self.rows.append(&mut rows);
     }
 
-    /// All rows.
+    /// Returns all rows.
     pub fn rows(&self) -> &[Row] {
         &self.rows
     }
 
-    /// The rows of one point on one processor.
+    /// Returns the rows of one point on one CPU.
     pub fn point<'a>(&'a self, name: &'a str, cpu: &'a str) -> impl Iterator<Item = &'a Row> {
         let mine = move |row: &&Row| row.point == name && row.cpu == cpu;
         self.rows.iter().filter(mine)
     }
 
-    /// Names of the points on a processor, oldest first.
+    /// Returns the names of the points on a CPU, oldest first.
     pub fn points(&self, cpu: &str) -> Vec<&str> {
         let mut names = Vec::new();
         for row in self.rows.iter().filter(|row| row.cpu == cpu) {
@@ -156,7 +157,8 @@ impl History {
         names
     }
 
-    /// The last saved point on a processor before `name`; the last of all if there is no such point.
+    /// Returns the last saved point on a CPU that precedes `before`, or the last saved point
+    /// overall if `before` does not exist.
     pub fn last_saved(&self, cpu: &str, before: &str) -> Option<&str> {
         self.rows
             .iter()
@@ -170,7 +172,7 @@ impl History {
 
 fn row(point: &Point, estimate: &Estimate) -> Row {
     let nanoseconds = |seconds: f64| {
-        // Hundredths: more digits would only make the file longer.
+        // Round to hundredths of a nanosecond; more digits would only lengthen the file.
         libm::round(seconds * 1e11) / 100.0
     };
     let Interval { value, low, high } = estimate.mean;

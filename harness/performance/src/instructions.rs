@@ -1,7 +1,7 @@
-//! Counted instructions against kept limits: a gate that no noise moves.
+//! Checks instruction counts against committed limits, a regression gate free of timing noise.
 //!
-//! The benchmark library leaves a profile of each benchmark. It has limits of its own, but only for
-//! all benchmarks at once or against an earlier run on the same machine; these stand in a file.
+//! The benchmark library writes a profile for each benchmark. Its own limits apply only to all
+//! benchmarks at once or to an earlier run on the same machine, so ours are stored in a file.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -13,19 +13,19 @@ use crate::PerformanceError;
 use crate::files::files_below;
 use crate::table;
 
-/// The file with the limits, inside the folder of the performance report.
+/// The name of the limits file in the performance report's directory.
 pub const LIMITS_FILE: &str = "instructions.csv";
 
-/// A benchmark may grow by this share before it fails.
+/// The fraction by which a count may exceed its limit before the check fails.
 pub const ALLOWED_GROWTH: f64 = 0.03;
 
-/// Instructions by benchmark, `crate/function.case`.
+/// Instruction counts by benchmark name, `crate/function.case`.
 pub type Counts = BTreeMap<String, u64>;
 
 #[derive(Serialize, Deserialize)]
 struct Row {
     bench: String,
-    /// Earlier versions kept rows for functions, too.
+    /// Earlier versions also stored rows for individual functions.
     #[serde(default, skip_serializing)]
     function: Option<String>,
     instructions: u64,
@@ -34,7 +34,7 @@ struct Row {
 /// Reads all profiles under `folder` (`target/gungraun`).
 ///
 /// # Errors
-/// No profiles, or one that cannot be read or in which nothing was counted.
+/// Fails if there are no profiles, or one is unreadable or counts no instructions.
 pub fn read_counts(folder: &Path) -> Result<Counts, PerformanceError> {
     let profiles = files_below(folder, &|path| {
         let name = path.file_name().unwrap_or_default().to_string_lossy();
@@ -60,7 +60,7 @@ pub fn read_counts(folder: &Path) -> Result<Counts, PerformanceError> {
     Ok(counts)
 }
 
-/// `CRATE/FILE/GROUP/FUNCTION.CASE/callgrind….out` is `CRATE/FUNCTION.CASE`.
+/// Maps `CRATE/FILE/GROUP/FUNCTION.CASE/callgrind….out` to `CRATE/FUNCTION.CASE`.
 fn bench_name(folder: &Path, path: &Path) -> String {
     let inside = path.strip_prefix(folder).unwrap_or(path);
     let mut parts = inside.iter().map(|part| part.to_string_lossy());
@@ -69,10 +69,10 @@ fn bench_name(folder: &Path, path: &Path) -> String {
     format!("{first}/{last}")
 }
 
-/// Reads the limits; no file is no limits.
+/// Reads the limits. A missing file means no limits.
 ///
 /// # Errors
-/// A file that cannot be read, or a row that is not one: with its line.
+/// Fails if the file is unreadable or a row is malformed, giving its line number.
 pub fn read_limits(folder: &Path) -> Result<Counts, PerformanceError> {
     let rows: Vec<Row> = table::read(&folder.join(LIMITS_FILE))?;
     let is_total = |row: &Row| row.function.as_ref().is_none_or(|name| name == "total");
@@ -80,10 +80,10 @@ pub fn read_limits(folder: &Path) -> Result<Counts, PerformanceError> {
     Ok(totals.map(|row| (row.bench, row.instructions)).collect())
 }
 
-/// The limits file for these counts.
+/// Serialises the counts as a limits file.
 ///
 /// # Errors
-/// None in practice: rows are plain text and numbers.
+/// Does not fail in practice, since rows hold only text and numbers.
 pub fn limits_csv(counts: &Counts) -> Result<Vec<u8>, PerformanceError> {
     let row = |(bench, instructions): (&String, &u64)| Row {
         bench: bench.clone(),
@@ -93,7 +93,7 @@ pub fn limits_csv(counts: &Counts) -> Result<Vec<u8>, PerformanceError> {
     table::to_csv(Path::new(LIMITS_FILE), counts.iter().map(row))
 }
 
-/// The limits of crates of which nothing was counted.
+/// Returns the limits of the crates that have no entry in `counts`.
 pub fn of_other_crates(limits: &Counts, counts: &Counts) -> Counts {
     let crate_of = |bench: &String| bench.split('/').next().map(str::to_owned);
     let counted: BTreeSet<_> = counts.keys().map(crate_of).collect();
@@ -104,7 +104,8 @@ pub fn of_other_crates(limits: &Counts, counts: &Counts) -> Counts {
         .collect()
 }
 
-/// Everything that is not as the limits say, in the crates that were counted: a sentence each.
+/// Returns one message per exceeded limit, missing limit or missing count, for the crates that were
+/// measured.
 pub fn breaches(limits: &Counts, counts: &Counts) -> Vec<String> {
     let judge = |(bench, after): (&String, &u64)| match limits.get(bench) {
         None => Some(format!("{bench}: no instruction limit yet")),
@@ -138,16 +139,16 @@ mod tests {
     #[test]
     fn threads_are_added_up() {
         let folder = harness_testkit::tempfile::tempdir().expect("a folder");
-        let place = folder.path().join("demo/instructions/all/cells.cold");
-        fs::create_dir_all(&place).expect("a folder");
+        let directory = folder.path().join("demo/instructions/all/cells.cold");
+        fs::create_dir_all(&directory).expect("a folder");
         for file in ["t1.p1.out", "t2.p1.out", "t1.p1.out.old"] {
-            let file = place.join(format!("callgrind.cells.cold.{file}"));
+            let file = directory.join(format!("callgrind.cells.cold.{file}"));
             fs::write(file, "events: Ir Dr\n\nfn=main\n5 40 2\n\ntotals: 40 2\n").expect("a file");
         }
         let found = read_counts(folder.path()).expect("two profiles");
         assert_eq!(found, counts(&[("demo/cells.cold", 80)]));
         fs::write(
-            place.join("callgrind.cells.cold.t3.p1.out"),
+            directory.join("callgrind.cells.cold.t3.p1.out"),
             "totals: 0 0\n",
         )
         .expect("a file");

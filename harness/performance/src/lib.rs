@@ -1,13 +1,13 @@
-//! How fast everything is: from benchmark estimates to a history and a page.
+//! Performance tracking: from benchmark estimates to a history and a report.
 //!
-//! [`estimates`] are read from the benchmark runner's folder, a [`history`] keeps one row per
-//! benchmark and point in time, [`change`] compares two points, [`limits`] says what the machine could
-//! do at most, and [`page`] writes all of it down.
-//! [`instructions`] is the gate that no noise moves: counted instructions against kept limits.
-//! [`seconds`] are those of each experiment, for the time left of a first run; [`peers`] those of the same work
-//! in other programs.
+//! [`estimates`] reads the benchmark runner's output, and [`history`] stores one row per benchmark
+//! and measurement point. [`change`] compares two points, [`limits`] gives the machine's peak
+//! performance, and [`page`] renders the report. [`instructions`] checks instruction counts against
+//! committed limits, free of timing noise. [`seconds`] holds each experiment's running time, for
+//! estimating the remaining time of a first run. [`peers`] holds timings of the same work in other
+//! programs.
 //!
-//! Nothing of this enters a paper's report.
+//! None of this affects a paper's report.
 
 pub mod change;
 mod compat;

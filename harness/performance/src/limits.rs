@@ -1,8 +1,8 @@
-//! What the machine can do at most, and what share of it a kernel reaches.
+//! The machine's peak performance, and the fraction of it that a kernel reaches.
 //!
-//! The limits are benchmarks themselves, named `machine/…`. What an element of a kernel stands for
-//! is written in brackets in its group's name: `[16 B]` moved, `[2 flop]` or `[2 flop-f32]`
-//! multiplied or added, `[1 exp]` or `[1 tanh]` evaluated.
+//! The limits are themselves benchmarks, named `machine/…`. A kernel states its work per element in
+//! brackets in its group name: `[16 B]` for bytes moved, `[2 flop]` or `[2 flop-f32]` for
+//! multiplications and additions, and `[1 exp]` or `[1 tanh]` for function evaluations.
 
 use std::collections::BTreeMap;
 
@@ -11,25 +11,26 @@ use serde::Serialize;
 use crate::history::Row;
 use crate::quantity;
 
-/// Benchmarks of this folder measure the machine, not our code.
+/// The prefix of benchmarks that measure the machine rather than our code.
 pub const MACHINE: &str = "machine/";
 
 /// The limits of one machine at one point.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Limits<'a> {
-    /// Bytes of a working set and the bytes a second that a triad over it moves, smallest first.
+    /// Pairs of working-set size in bytes and triad bandwidth in bytes per second, smallest size
+    /// first.
     pub bandwidth: Vec<(f64, f64)>,
-    /// Elements a second of every other benchmark, such as `operations/fused-f64`.
+    /// Elements per second of each other benchmark, such as `operations/fused-f64`.
     pub rates: BTreeMap<&'a str, f64>,
 }
 
-/// How close a kernel comes to the limit that applies to it; empty where none does.
+/// A kernel's throughput relative to the applicable limit. Empty if no limit applies.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
 pub struct Reached {
-    /// What it does a second, for people.
+    /// The throughput, formatted for display.
     pub rate: String,
-    /// The share of the limit in per cent; may pass 100 where the work is cheaper than what was
-    /// calibrated.
+    /// The percentage of the limit. It can exceed 100 if the work is cheaper than in the
+    /// calibration.
     pub share: String,
 }
 
@@ -53,7 +54,8 @@ impl<'a> Limits<'a> {
         limits
     }
 
-    /// What the benchmark reaches; `None` if it states no work or the machine was not measured.
+    /// Compares a benchmark with its limit. Returns `None` if it states no work or the machine was
+    /// not measured.
     pub fn reached(&self, row: &Row) -> Option<Reached> {
         let (amount, unit) = row.work.split_once(' ')?;
         let amount: f64 = amount.parse().ok()?;

@@ -1,4 +1,4 @@
-//! What papers say about their benchmarks, with measured times filled in.
+//! Papers' notes on their benchmarks, with measured times filled in.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -10,62 +10,62 @@ use crate::origin::{self, Origin};
 use crate::quantity;
 use crate::template::{environment, wrong};
 
-/// What a note says of a benchmark that the history does not hold.
+/// The placeholder for a benchmark that is missing from the history.
 pub const NOT_MEASURED: &str = "(not measured)";
 
-/// What a paper says about its benchmarks: Markdown in which `{{ time("a") }}` and
-/// `{{ ratio("a", "b") }}` stand for measured medians. Numbers that are typed stand with
+/// A paper's note on its benchmarks: a Markdown template in which `{{ time("a") }}` and
+/// `{{ ratio("a", "b") }}` expand to measured medians. Literal numbers state their origin with
 /// `{{ measured("2026-01-31", "COMMIT") }}`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Note {
-    /// Its file, for messages.
+    /// The note's path, for error messages.
     pub path: String,
     /// The template.
     pub text: String,
 }
 
 impl Note {
-    /// The paper or crate that it is about, by the folder that its `benches` stand in.
+    /// Returns the paper or crate that the note describes: the parent directory of `benches`.
     pub(crate) fn about(&self) -> &str {
         let folder = self.path.split("/benches/").next().unwrap_or_default();
         match folder.rsplit('/').next() {
-            // Its benchmarks are of the harness as a whole.
+            // The engine's benchmarks cover the entire harness.
             Some("engine") | None => "harness",
             Some(name) => name,
         }
     }
 }
 
-/// A note with its numbers.
+/// A rendered note.
 #[derive(Clone, Debug)]
 pub(crate) struct Filled {
-    /// As Markdown; ends with when its benchmarks were measured.
+    /// The Markdown text, ending with the measurement dates of its benchmarks.
     pub(crate) text: String,
-    /// When its numbers were measured, those that are typed included.
+    /// The origins of all its numbers, including literal ones.
     pub(crate) origins: BTreeSet<Origin>,
 }
 
-/// What was measured, and when what a note has asked for was.
-struct Known {
+/// The measured medians, and the origins of those that a note has used.
+struct Measurements {
     medians: BTreeMap<String, (f64, u64, Origin)>,
     asked: Mutex<BTreeSet<Origin>>,
 }
 
-impl Known {
-    /// Seconds and elements of a benchmark, as the text that `write` makes of them.
-    fn say(&self, bench: &str, write: impl Fn(f64, f64) -> String) -> String {
+impl Measurements {
+    /// Formats a benchmark with `write(seconds, elements)`, and records its origin.
+    fn format(&self, bench: &str, write: impl Fn(f64, f64) -> String) -> String {
         let Some((seconds, elements, origin)) = self.medians.get(bench) else {
             return NOT_MEASURED.to_owned();
         };
         let mut asked = self.asked.lock().unwrap_or_else(PoisonError::into_inner);
         asked.insert(origin.clone());
-        // Others may be asked for while this is written.
+        // Release the lock, because `write` may look up other benchmarks.
         drop(asked);
         write(*seconds, *elements.max(&1) as f64)
     }
 }
 
-/// The notes as Markdown; none where nothing was measured.
+/// Renders the notes. Returns none if nothing was measured.
 pub(crate) fn filled(notes: &[Note], rows: &[&Row]) -> Result<Vec<Filled>, PerformanceError> {
     if rows.is_empty() {
         return Ok(Vec::new());
@@ -81,27 +81,27 @@ fn fill(note: &Note, rows: &[&Row]) -> Result<Filled, PerformanceError> {
         let median = (row.median().value, row.elements, origin);
         (row.bench.clone(), median)
     };
-    let known = Arc::new(Known {
+    let known = Arc::new(Measurements {
         medians: rows.iter().map(median).collect(),
         asked: Mutex::default(),
     });
     let times = known.clone();
     environment.add_function("time", move |bench: String| {
-        times.say(&bench, |seconds, _| quantity::time(seconds))
+        times.format(&bench, |seconds, _| quantity::time(seconds))
     });
     let times = known.clone();
     environment.add_function("per_element", move |bench: String| {
-        times.say(&bench, |seconds, elements| {
+        times.format(&bench, |seconds, elements| {
             quantity::time(seconds / elements)
         })
     });
     let times = known.clone();
     environment.add_function("ratio", move |over: String, under: String| {
-        times.say(&over, |over, _| {
-            times.say(&under, |under, _| quantity::digits(over / under))
+        times.format(&over, |over, _| {
+            times.format(&under, |under, _| quantity::digits(over / under))
         })
     });
-    // For numbers that are typed.
+    // Collects the origins of literal numbers.
     let typed: Arc<Mutex<BTreeSet<Origin>>> = Arc::default();
     let noted = typed.clone();
     environment.add_function("measured", move |date: String, revision: String| {

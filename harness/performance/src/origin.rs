@@ -1,14 +1,14 @@
-//! When and of what a figure was measured.
+//! The provenance of a measurement.
 
 use std::collections::BTreeSet;
 use std::fmt;
 
-/// The day and the commit at which a figure was measured.
+/// The date and commit of a measurement.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Origin {
-    /// `2026-01-31`.
+    /// The date, such as `2026-01-31`.
     pub date: String,
-    /// The commit, with `+` if files differed from it.
+    /// The commit, with `+` if the working tree was modified.
     pub revision: String,
 }
 
@@ -27,7 +27,7 @@ impl fmt::Display for Origin {
     }
 }
 
-/// `on … at … and on … at …`.
+/// Formats origins as `on … at … and on … at …`.
 pub(crate) fn list(origins: &BTreeSet<Origin>) -> String {
     let texts: Vec<String> = origins.iter().map(Origin::to_string).collect();
     texts.join(" and ")

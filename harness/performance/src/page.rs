@@ -1,4 +1,4 @@
-//! The performance report: a function of the files beside it and of the papers' notes alone.
+//! The performance report, a pure function of its data files and the papers' notes.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -19,32 +19,32 @@ use crate::quantity;
 use crate::seconds::ExperimentSeconds;
 use crate::template::{environment, wrong};
 
-/// The page's file, inside the folder of the performance report.
+/// The page's file name in the performance report's directory.
 pub const PAGE_FILE: &str = "README.md";
 
-/// Everything that the page is made from.
+/// The inputs of the page.
 #[derive(Clone, Debug)]
 pub struct Input<'a> {
-    /// All points.
+    /// The benchmark history.
     pub history: &'a History,
-    /// The kept instruction counts.
+    /// The committed instruction counts.
     pub instructions: &'a Counts,
     /// The papers' notes.
     pub notes: &'a [Note],
-    /// What each experiment takes.
+    /// The running time of each experiment.
     pub seconds: &'a [ExperimentSeconds],
-    /// The same work in other programs.
+    /// Timings of the same work in other programs.
     pub peers: &'a [PeerTime],
-    /// The share from which on a change counts.
+    /// The relative change above which a difference is flagged.
     pub bar: f64,
 }
 
-/// The page, and when its figures were measured.
+/// The rendered page with the origins of its measurements.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Page {
-    /// As Markdown.
+    /// The Markdown text.
     pub text: String,
-    /// Each paper or crate that figures are about, with the commits at which these were measured.
+    /// Pairs of a paper or crate and an origin of its measurements.
     pub origins: BTreeSet<(String, Origin)>,
 }
 
@@ -52,7 +52,7 @@ pub struct Page {
 struct Values<'a> {
     point: Option<&'a Row>,
     baseline: Option<&'a str>,
-    /// In per cent, as the next.
+    /// In per cent, as is `growth`.
     bar: f64,
     growth: f64,
     machine: Vec<[String; 2]>,
@@ -81,10 +81,10 @@ struct Kernel<'a> {
     change: String,
 }
 
-/// Writes the page.
+/// Renders the page.
 ///
 /// # Errors
-/// A note that is no template.
+/// Fails if a note is not a valid template.
 pub fn render(input: &Input<'_>) -> Result<Page, PerformanceError> {
     let last = input.history.rows().last();
     let rows = last.map_or_else(Vec::new, |last| shown(input.history, last));
@@ -132,7 +132,7 @@ pub fn render(input: &Input<'_>) -> Result<Page, PerformanceError> {
     Ok(Page { text, origins })
 }
 
-/// The newest row of each benchmark that the last point or the one it is compared with has.
+/// Returns the newest row of each benchmark in the last point or its baseline.
 fn shown<'a>(history: &'a History, last: &'a Row) -> Vec<&'a Row> {
     let baseline = history.last_saved(&last.cpu, &last.point);
     let mut benches: BTreeSet<&str> = BTreeSet::new();
@@ -180,7 +180,7 @@ fn machine(limits: &Limits<'_>) -> Vec<[String; 2]> {
     triads.chain(others).collect()
 }
 
-/// The crate of a benchmark, and what it is called there.
+/// Splits a benchmark's name into its crate and the rest.
 fn group_and_name(row: &Row) -> (&str, &str) {
     row.bench.split_once('/').unwrap_or(("other", &row.bench))
 }
@@ -199,8 +199,8 @@ fn groups<'a>(
             rows.find(|before| before.bench == row.bench && before.point != row.point)
         });
         let change = before.map(|before| Change::between(before.median(), row.median()));
-        let place = (group, Origin::new(&row.date, &row.revision));
-        groups.entry(place).or_default().push(Kernel {
+        let key = (group, Origin::new(&row.date, &row.revision));
+        groups.entry(key).or_default().push(Kernel {
             name,
             median: row.median(),
             elements: row.elements,
@@ -216,11 +216,11 @@ fn groups<'a>(
     groups.collect()
 }
 
-fn change_text(change: Change, bar: f64) -> String {
+fn change_text(change: Change, threshold: f64) -> String {
     let value = quantity::percent(change.value);
-    if change.is_regression(bar) {
+    if change.is_regression(threshold) {
         format!("**{value} slower**")
-    } else if change.is_improvement(bar) {
+    } else if change.is_improvement(threshold) {
         format!("{value} faster")
     } else {
         value

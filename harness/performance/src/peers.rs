@@ -1,4 +1,4 @@
-//! Heavy work of each paper beside the same work in `NumPy` and `numba`, as `just bench-peers` measures it.
+//! Timings of each paper's heaviest work against `NumPy` and `numba`, from `just bench-peers`.
 
 use std::path::Path;
 
@@ -7,10 +7,10 @@ use serde::{Deserialize, Serialize};
 use crate::PerformanceError;
 use crate::table;
 
-/// The file, inside the folder of the performance report.
+/// The file name in the performance report's directory.
 pub const PEERS_FILE: &str = "peers.csv";
 
-/// One experiment's work, done by both programs in turns.
+/// The timings of one experiment's work, run alternately by both programs.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct PeerTime {
     /// The paper's slug.
@@ -19,22 +19,22 @@ pub struct PeerTime {
     pub experiment: String,
     /// The other program, with its version.
     pub peer: String,
-    /// Processor seconds here.
+    /// The CPU seconds of our program.
     pub seconds: f64,
-    /// Processor seconds of the other program.
+    /// The CPU seconds of the other program.
     pub peer_seconds: f64,
-    /// Day of the revision that was measured, `2026-01-31`.
+    /// The date of the measured revision, such as `2026-01-31`.
     pub date: String,
-    /// The commit, with `+` if files differed from it.
+    /// The commit, with `+` if the working tree was modified.
     pub revision: String,
-    /// The processor's name.
+    /// The CPU model.
     pub cpu: String,
 }
 
-/// Reads the file of a folder; no file is no rows.
+/// Reads the timings from `folder`. A missing file gives no rows.
 ///
 /// # Errors
-/// A file that cannot be read, or a row that is not one: with its line.
+/// Fails if the file is unreadable or a row is malformed, giving its line number.
 pub fn read(folder: &Path) -> Result<Vec<PeerTime>, PerformanceError> {
     table::read(&folder.join(PEERS_FILE))
 }

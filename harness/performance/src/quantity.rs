@@ -1,6 +1,6 @@
-//! Numbers for people: times and rates with a fitting prefix.
+//! Human-readable formatting of times, rates and sizes.
 
-/// `1.23 µs`.
+/// Formats a time, such as `1.23 µs`.
 pub(crate) fn time(seconds: f64) -> String {
     let (factor, unit) = match seconds {
         s if s < 1e-6 => (1e9, "ns"),
@@ -11,7 +11,7 @@ pub(crate) fn time(seconds: f64) -> String {
     format!("{} {unit}", digits(seconds * factor))
 }
 
-/// `4.56 G` of something a second.
+/// Formats a rate, such as `4.56 GB/s`.
 pub(crate) fn rate(per_second: f64, unit: &str) -> String {
     let (factor, prefix) = match per_second {
         r if r >= 1e9 => (1e-9, "G"),
@@ -22,7 +22,7 @@ pub(crate) fn rate(per_second: f64, unit: &str) -> String {
     format!("{} {prefix}{unit}/s", digits(per_second * factor))
 }
 
-/// `12 MiB`.
+/// Formats a size, such as `12.0 MiB`.
 pub(crate) fn bytes(count: f64) -> String {
     let (divisor, unit) = match count {
         c if c >= 1024.0 * 1024.0 * 1024.0 => (1024.0 * 1024.0 * 1024.0, "GiB"),
@@ -33,12 +33,12 @@ pub(crate) fn bytes(count: f64) -> String {
     format!("{} {unit}", digits(count / divisor))
 }
 
-/// `+12 %`.
-pub(crate) fn percent(share: f64) -> String {
-    format!("{:+.1} %", 100.0 * share)
+/// Formats a fraction as a signed percentage, such as `+12.0 %`.
+pub(crate) fn percent(fraction: f64) -> String {
+    format!("{:+.1} %", 100.0 * fraction)
 }
 
-/// Three significant digits, without an exponent.
+/// Formats three significant digits, without an exponent.
 pub(crate) fn digits(value: f64) -> String {
     match value.abs() {
         v if v >= 99.95 => format!("{value:.0}"),

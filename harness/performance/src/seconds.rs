@@ -1,5 +1,5 @@
-//! How long the cells of each experiment took at size quick: before anything was run on a machine, the time
-//! left is judged by this.
+//! Each experiment's running time at the quick size, used to estimate the remaining time on a
+//! machine that has no timings of its own yet.
 
 use std::path::Path;
 
@@ -8,10 +8,10 @@ use serde::{Deserialize, Serialize};
 use crate::PerformanceError;
 use crate::table;
 
-/// The file, inside the folder of the performance report.
+/// The file name in the performance report's directory.
 pub const SECONDS_FILE: &str = "seconds.csv";
 
-/// All cells of one experiment at size quick.
+/// The running time of one experiment at the quick size.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct ExperimentSeconds {
     /// The paper's slug.
@@ -20,26 +20,26 @@ pub struct ExperimentSeconds {
     pub experiment: String,
     /// The sum of its cells' times.
     pub seconds: f64,
-    /// Day of the revision that was measured, `2026-01-31`.
+    /// The date of the measured revision, such as `2026-01-31`.
     pub date: String,
-    /// The commit, with `+` if files differed from it.
+    /// The commit, with `+` if the working tree was modified.
     pub revision: String,
-    /// The processor's name.
+    /// The CPU model.
     pub cpu: String,
 }
 
-/// Reads the file of a folder; no file is no rows.
+/// Reads the timings from `folder`. A missing file gives no rows.
 ///
 /// # Errors
-/// A file that cannot be read, or a row that is not one: with its line.
+/// Fails if the file is unreadable or a row is malformed, giving its line number.
 pub fn read(folder: &Path) -> Result<Vec<ExperimentSeconds>, PerformanceError> {
     table::read(&folder.join(SECONDS_FILE))
 }
 
-/// The contents of the file.
+/// Serialises the rows as CSV.
 ///
 /// # Errors
-/// None in practice: rows are plain text and numbers.
+/// Does not fail in practice, since rows hold only text and numbers.
 pub fn to_csv(rows: &[ExperimentSeconds]) -> Result<Vec<u8>, PerformanceError> {
     table::to_csv(Path::new(SECONDS_FILE), rows)
 }

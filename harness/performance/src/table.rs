@@ -1,4 +1,4 @@
-//! Rows of the performance report's CSV files.
+//! Reading and writing the performance report's CSV files.
 
 use std::fs;
 use std::path::Path;
@@ -8,10 +8,10 @@ use serde::de::DeserializeOwned;
 
 use crate::PerformanceError;
 
-/// All rows of a file; none if there is no such file.
+/// Reads all rows of a file. A missing file gives no rows.
 ///
 /// # Errors
-/// A file that cannot be read, or a row that is not one: with its line.
+/// Fails if the file is unreadable or a row is malformed, giving its line number.
 pub(crate) fn read<T: DeserializeOwned>(path: &Path) -> Result<Vec<T>, PerformanceError> {
     if !path.exists() {
         return Ok(Vec::new());
@@ -22,10 +22,10 @@ pub(crate) fn read<T: DeserializeOwned>(path: &Path) -> Result<Vec<T>, Performan
         .map_err(|error| PerformanceError::wrong(path, error))
 }
 
-/// The contents of a file with these rows.
+/// Serialises the rows as CSV.
 ///
 /// # Errors
-/// None in practice: rows are plain text and numbers.
+/// Does not fail in practice, since rows hold only text and numbers.
 pub(crate) fn to_csv<T: Serialize>(
     path: &Path,
     rows: impl IntoIterator<Item = T>,

@@ -1,4 +1,4 @@
-//! Templates, and what is said of a wrong one.
+//! The template environment and its error messages.
 
 use std::path::Path;
 
@@ -8,7 +8,7 @@ use minijinja::{Environment, UndefinedBehavior};
 use crate::PerformanceError;
 use crate::quantity;
 
-/// Markdown templates with filters that write numbers for people; `path` is for messages.
+/// Creates the Markdown template environment with its number filters. `path` is used in errors.
 pub(crate) fn environment(path: &Path) -> Result<Environment<'static>, PerformanceError> {
     let mut environment = Environment::new();
     environment.set_undefined_behavior(UndefinedBehavior::Strict);
@@ -24,7 +24,7 @@ pub(crate) fn environment(path: &Path) -> Result<Environment<'static>, Performan
     Ok(environment)
 }
 
-/// The error with its line.
+/// Converts a template error, including its line number.
 pub(crate) fn wrong(path: &Path, error: &minijinja::Error) -> PerformanceError {
     let line = error
         .line()

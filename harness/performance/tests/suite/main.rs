@@ -1,4 +1,4 @@
-//! The page as a function of the files beside it.
+//! Tests that the page is a function of its data files.
 
 use harness_performance::estimates::{Estimate, Interval};
 use harness_performance::history::{History, Point};
@@ -68,7 +68,7 @@ fn shares_are_of_the_limit_that_applies() {
             "1 flop",
         ),
         estimate("machine/functions/exp", 1e-6, 1000, "1 value"),
-        // 12 kB in 1 µs beside 24 GB/s; 12 MB in 10 ms beside 2.4 GB/s.
+        // 12 kB in 1 µs against a limit of 24 GB/s; 12 MB in 10 ms against 2.4 GB/s.
         estimate("toy/copy/near", 1e-6, 1500, "8 B"),
         estimate("toy/copy/far", 1e-2, 1_500_000, "8 B"),
         estimate("toy/sums", 1e-6, 5000, "2 flop"),

@@ -1,5 +1,5 @@
-//! What the engine costs beside the cells: cells that do nothing, cold and cached, and a large
-//! store that is opened and planned. Divide by the number of cells for the cost of one.
+//! Benchmarks of the engine's overhead: no-op cells with a cold and a warm cache, and opening and
+//! planning a large store. Divide by the number of cells for the cost per cell.
 
 use std::collections::BTreeMap;
 use std::num::NonZeroUsize;
@@ -45,7 +45,7 @@ static PAPER: Paper = Paper {
     checks: &[],
 };
 
-/// Twenty points of many replicates; curves of 21 steps.
+/// Twenty grid points with many replicates, recording curves of 21 steps.
 fn manifest(cells: u32) -> Manifest {
     let step_sizes = (1..=10)
         .map(|size| (f64::from(size) * 0.1).into())
@@ -84,7 +84,7 @@ fn manifest(cells: u32) -> Manifest {
     }
 }
 
-/// For stores that are gone with the benchmark.
+/// Build facts for the benchmark's temporary stores.
 const FACTS: BuildFacts = BuildFacts {
     papers: &[PaperFacts {
         slug: "nothing",

@@ -1,8 +1,8 @@
-//! The one place where this crate looks at the clock: for durations, fsync and snapshots only.
+//! The crate's only access to the clock, used for durations, fsync and snapshot intervals.
 
 use std::time::Instant;
 
-/// The present instant. Nothing that a cell computes may depend on it.
+/// Returns the current instant. No cell's result may depend on it.
 #[expect(
     clippy::disallowed_methods,
     reason = "durations, time estimates and the pace of snapshots; none of them enters a result"

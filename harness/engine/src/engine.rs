@@ -1,4 +1,4 @@
-//! The entry point: a store, a folder of data sets and the facts about this build.
+//! The crate's entry point, [`Engine`].
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -15,11 +15,11 @@ use crate::plan::{BuildInfo, Plan, Work};
 use crate::store::{Merged, Store};
 use crate::worker::Program;
 
-/// Plans cells and runs them.
+/// The planner and executor of cells, over a run store, a dataset directory and the build facts.
 #[derive(Debug)]
 pub struct Engine {
     store: Store,
-    /// Whether results are kept elsewhere until the end of a run.
+    /// Whether results are written to a temporary store until the end of a run.
     is_apart: bool,
     datasets: Datasets,
     facts: BuildFacts,
@@ -27,14 +27,14 @@ pub struct Engine {
 }
 
 impl Engine {
-    /// Opens a run store and a folder of data sets. Nothing is created or loaded yet.
+    /// Opens a run store and a dataset directory. Nothing is created and no dataset is loaded yet.
     ///
-    /// With [`BuildFacts::UNSTATED`] the folder of the store is left alone: nobody could say whether
-    /// a result in it is made by the code at hand. Results are then kept in a temporary folder for
-    /// as long as the engine lives, and [`Store::is_temporary`] says so.
+    /// With [`BuildFacts::UNSTATED`], the store's directory is not used, because its results cannot
+    /// be matched to the current code. Results then go to a temporary store that lasts as long as
+    /// the engine (see [`Store::is_temporary`]).
     ///
     /// # Errors
-    /// A store that cannot be read, or a temporary folder that cannot be made.
+    /// Fails if the store is unreadable or the temporary directory cannot be created.
     pub fn open(
         store: impl Into<PathBuf>,
         datasets: impl Into<PathBuf>,
@@ -53,7 +53,7 @@ impl Engine {
         })
     }
 
-    /// The same for papers whose cells are run by programs of their own, too.
+    /// Adds papers whose cells are run by external worker programs.
     #[must_use]
     pub fn with_programs(mut self, programs: &[Arc<Program>]) -> Self {
         let stated: Vec<PaperFacts> = programs
@@ -62,43 +62,43 @@ impl Engine {
             .copied()
             .collect();
         if !stated.is_empty() {
-            // As long-lived as what the build states.
-            // They come first: a paper of this program's own may have the same name.
+            // Leaked to match the `'static` build facts. Workers come first, because a compiled-in
+            // paper may have the same name.
             self.facts.papers = [stated.as_slice(), self.facts.papers].concat().leak();
         }
         self.programs = programs.to_vec();
         self
     }
 
-    /// Says in words where the results come from that are stored from now on: for people who merge
-    /// stores, since no key holds it.
+    /// Sets a human-readable origin for the results stored from now on. It is shown when stores are
+    /// merged and is not part of any cache key.
     #[must_use]
     pub fn signed(mut self, origin: String) -> Self {
         self.store.origin = origin;
         self
     }
 
-    /// Keeps results and snapshots in a temporary folder from now on, such as a disk of the machine's
-    /// own, and takes them over into the store at the end of each run, even if it is interrupted.
+    /// Writes results and snapshots to a temporary directory, such as a node's local disk, and
+    /// merges them into the store at the end of each run, even an interrupted one.
     pub const fn keep_apart(&mut self) {
         self.is_apart = true;
     }
 
-    /// The run store.
+    /// Returns the run store.
     pub const fn store(&self) -> &Store {
         &self.store
     }
 
-    /// The data sets.
+    /// Returns the datasets.
     pub const fn datasets(&self) -> &Datasets {
         &self.datasets
     }
 
-    /// Finds out which cells are stored. The cells of several papers make one plan, so that all
-    /// threads are busy to the end.
+    /// Looks up which cells are cached. Several papers share one plan, so that all threads stay
+    /// busy until the end.
     ///
     /// # Errors
-    /// Cells that do not fit the paper's code or manifest.
+    /// Fails if a cell does not match the paper's code or manifest.
     pub fn plan<'a>(
         &self,
         work: impl IntoIterator<Item = Work<'a>>,
@@ -112,11 +112,11 @@ impl Engine {
         Ok(Plan::make(work, build, &self.datasets, &index)?)
     }
 
-    /// Reads what is stored, runs the rest and keeps it.
+    /// Reads the cached results, then runs and caches the remaining cells.
     ///
     /// # Errors
-    /// A store that cannot be written; every cell finished before is kept. What goes wrong inside a
-    /// cell is an outcome of that cell.
+    /// Fails if the store cannot be written; cells that already finished remain cached. An error
+    /// inside a cell becomes that cell's outcome.
     pub fn execute(
         &self,
         plan: &Plan<'_>,
@@ -138,7 +138,7 @@ impl Engine {
             execute(plan, &self.store, &self.store, &self.datasets, options)
         };
         for program in programs {
-            // No process outlives the cells that it was started for.
+            // Worker processes must not outlive the cells that they were started for.
             program.end_idle_processes();
             for text in program.noticed_files(&self.store) {
                 options.progress.warning(&text);
@@ -147,7 +147,7 @@ impl Engine {
         Ok(execution?)
     }
 
-    /// Runs what is missing into a folder of its own and takes it over at the end.
+    /// Runs the uncached cells into a temporary store and merges it at the end.
     fn execute_apart(
         &self,
         plan: &Plan<'_>,
@@ -156,7 +156,7 @@ impl Engine {
         let Self {
             store, datasets, ..
         } = self;
-        // Whatever ends this process, what it has finished can be merged by hand.
+        // Keep the directory, so that its results can be merged manually if this process is killed.
         let folder = tempfile::tempdir()
             .map(TempDir::keep)
             .map_err(|error| StoreError::write(&std::env::temp_dir(), &error))?;
@@ -168,27 +168,27 @@ impl Engine {
         let execution = execute(plan, store, &apart, datasets, options);
         drop(apart);
         store.merge(&folder, None)?;
-        // What is left is only a folder too many.
+        // A failure only leaves a stray directory.
         drop(std::fs::remove_dir_all(&folder));
         execution
     }
 
-    /// Takes over the results of another store: those that this program would give, or, mixed, those
-    /// of other toolchains and revisions too.
+    /// Merges the results of another store that this build would reproduce. If `mixed` is true,
+    /// also merges results from other toolchains and revisions.
     ///
     /// # Errors
-    /// A store that cannot be read or written.
+    /// Fails if a store cannot be read or written.
     pub fn merge(&self, other: &Path, mixed: bool) -> Result<Merged, StoreError> {
         self.store.merge(other, (!mixed).then_some(&self.facts))
     }
 
-    /// Lets the cells of a plan that are not stored have the results that other toolchains or revisions
-    /// have stored for them. Gives back how many come from where, in words.
+    /// Fills the plan's cache misses with results stored by other toolchains or revisions. Returns
+    /// the number of adopted results per origin.
     pub fn adopt(&self, plan: &mut Plan<'_>) -> BTreeMap<String, usize> {
         self.store.adopt(&mut plan.jobs)
     }
 
-    /// Says for every miss of a plan what differs from the nearest stored cell.
+    /// Explains, for each cache miss, how it differs from the nearest cached cell.
     pub fn explain(&self, plan: &Plan<'_>) -> Vec<Explanation> {
         explain(plan, &self.store)
     }

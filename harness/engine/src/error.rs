@@ -1,4 +1,4 @@
-//! What can go wrong outside a cell.
+//! Errors that occur outside a cell.
 
 use std::io;
 use std::path::Path;
@@ -6,46 +6,46 @@ use std::path::Path;
 use harness_core::dataset::DatasetError;
 use harness_core::{AxisError, Cell};
 
-/// The most recordings of one curve.
+/// The maximum number of checkpoints per curve.
 pub(crate) const MOST_CHECKPOINTS: u64 = 1_000_000;
 
-/// Why a plan could not be made or carried out.
+/// An error from planning or executing cells.
 #[derive(Debug, thiserror::Error)]
 pub enum EngineError {
     /// The run store cannot be read or written.
     #[error(transparent)]
     Store(#[from] StoreError),
-    /// The cells asked for do not fit the paper's code or manifest.
+    /// The requested cells do not match the paper's code or manifest.
     #[error(transparent)]
     Plan(#[from] PlanError),
 }
 
-/// Why cells cannot be planned: wrong input, found before anything runs.
+/// An input error, detected during planning before any cell runs.
 #[derive(Debug, thiserror::Error)]
 pub enum PlanError {
-    /// A data set that cannot be what it says of itself.
+    /// A dataset is inconsistent with its metadata.
     #[error(transparent)]
     Dataset(#[from] DatasetError),
-    /// A grid point that the code refuses.
+    /// The experiment rejects a grid point.
     #[error("{}/{} {}: {problem}", cell.paper, cell.experiment, cell.axes)]
     Axes {
         /// The first cell of that point.
         cell: Box<Cell>,
-        /// What the code refuses.
+        /// The reason for the rejection.
         problem: AxisError,
     },
-    /// Cells, code, manifest and program do not fit together.
+    /// The cells, code, manifest and program are inconsistent.
     #[error("{0}")]
     Mismatch(String),
 }
 
-/// Why the run store cannot be used. Whatever was stored before is still there.
+/// An error from the run store. Previously stored results remain intact.
 #[derive(Debug, thiserror::Error)]
 pub enum StoreError {
-    /// No space is left.
+    /// The disk is full or the quota is exceeded.
     #[error("{0}")]
     Full(String),
-    /// The folder or the file system does not allow writing.
+    /// The directory or file system is read-only.
     #[error("{0}")]
     ReadOnly(String),
     /// Any other failure.
@@ -54,7 +54,7 @@ pub enum StoreError {
 }
 
 impl StoreError {
-    /// Sorts a failure to write by what the user can do about it.
+    /// Classifies a write error by the remedy available to the user.
     pub(crate) fn write(path: &Path, error: &io::Error) -> Self {
         let name = path.display();
         match error.kind() {
@@ -80,7 +80,7 @@ impl StoreError {
         ))
     }
 
-    /// A failure to bring to the disk what was written; a full disk may show then only.
+    /// Classifies an fsync error. A full disk may be reported only at this point.
     pub(crate) fn sync(path: &Path, error: &io::Error) -> Self {
         match Self::write(path, error) {
             Self::Failed(_) => Self::Failed(format!(

@@ -1,4 +1,5 @@
-//! Carries out a plan: reads what is stored, runs the rest in parallel, keeps what finishes.
+//! Executes a plan: reads cached results, runs the other cells in parallel and caches their
+//! results.
 
 use std::collections::BTreeMap;
 use std::num::NonZeroUsize;
@@ -20,36 +21,37 @@ use crate::snapshots::{CellSnapshots, SnapshotPlace};
 use crate::spare::Spare;
 use crate::store::{Identity, Reader, Store, Stored};
 
-/// The order in which cells are run. It never changes a result.
+/// The order in which cells run. It never affects results.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Order {
-    /// The longest first, so that no thread is left alone with a long cell at the end.
+    /// Longest first, so that the run does not end with one thread on a long cell.
     #[default]
     LongestFirst,
-    /// The opposite: for tests that the order does not matter.
+    /// Shortest first, for testing that the order does not matter.
     ShortestFirst,
 }
 
-/// How a plan is carried out.
+/// Options for executing a plan.
 #[derive(Clone, Copy)]
 pub struct Options<'a> {
-    /// Threads; each cell runs on one.
+    /// The number of threads. Each cell runs on a single thread.
     pub threads: NonZeroUsize,
-    /// In which order cells run.
+    /// The order in which cells run.
     pub order: Order,
-    /// How often a long cell may keep a snapshot.
+    /// The minimum time between a cell's snapshots.
     pub snapshot_interval: Duration,
-    /// When it becomes true, running cells end at their next recording and no other begins. Set by
-    /// the engine too if no result can be kept any more.
+    /// The stop flag. Once it is true, running cells stop at their next recording and no new cell
+    /// starts. The engine sets it too if results can no longer be stored.
     pub stop: &'a AtomicBool,
-    /// Whether cells share their set-ups. Nothing but the time depends on it.
+    /// Whether cells share their set-ups. This affects only the running time.
     pub share: bool,
-    /// Who listens.
+    /// The receiver of progress events.
     pub progress: &'a dyn Progress,
 }
 
 impl<'a> Options<'a> {
-    /// All cores, longest first, a snapshot every five seconds, nobody listening.
+    /// Creates the defaults: all cores, longest first, a snapshot every five seconds, and no
+    /// progress output.
     pub fn new(stop: &'a AtomicBool) -> Self {
         Self {
             threads: std::thread::available_parallelism().unwrap_or(NonZeroUsize::MIN),
@@ -62,10 +64,10 @@ impl<'a> Options<'a> {
     }
 }
 
-/// What carrying out a plan gave.
+/// The result of executing a plan.
 #[derive(Debug)]
 pub struct Execution {
-    /// The runs of each paper, by slug. An interrupted run lacks some.
+    /// The runs of each paper, by slug. Incomplete if the execution was interrupted.
     pub tables: BTreeMap<String, RunTable>,
     /// Counts and times.
     pub summary: Summary,
@@ -76,26 +78,25 @@ pub struct Execution {
 pub struct Summary {
     /// Cells read from the store.
     pub cached: usize,
-    /// Cells run, failed and skipped ones included.
+    /// Cells run, including failed and skipped ones.
     pub ran: usize,
     /// Cells that failed.
     pub failed: usize,
     /// Cells skipped.
     pub skipped: usize,
-    /// Cells that were planned and have no outcome because the run was stopped.
+    /// Planned cells that have no outcome because the run was stopped.
     pub interrupted: usize,
-    /// Records found damaged while reading; their cells were run again.
+    /// Corrupt records found while reading. Their cells were run again.
     pub damaged: usize,
-    /// Sum of the durations of the cells run.
-    /// That of a set-up which several cells share is in the duration of the cell that made it.
+    /// The total duration of the cells run. A shared set-up counts towards the cell that built it.
     pub cpu: Duration,
 }
 
-/// Reads what is in the store, and keeps the rest in `kept`, which may be the same one.
+/// Reads cached results from `store` and writes new ones to `output`, which may be the same store.
 pub(crate) fn execute(
     plan: &Plan<'_>,
     store: &Store,
-    kept: &Store,
+    output: &Store,
     datasets: &Datasets,
     options: &Options<'_>,
 ) -> Result<Execution, StoreError> {
@@ -103,7 +104,7 @@ pub(crate) fn execute(
     hits.sort_unstable_by_key(|job| job.place);
     let misses = in_order(plan, options.order);
     if !misses.is_empty() {
-        kept.prepare_to_write()?;
+        output.prepare_to_write()?;
     }
     let setups = Setups::default();
     if options.share {
@@ -115,14 +116,14 @@ pub(crate) fn execute(
         plan,
         setups: &setups,
         store,
-        kept,
+        output,
         datasets,
         options,
         hits,
         misses,
         next_hit: AtomicUsize::new(0),
         next_miss: AtomicUsize::new(0),
-        lost: Mutex::default(),
+        corrupt: Mutex::default(),
         failure: Mutex::default(),
         has_failed: AtomicBool::new(false),
         spare: Spare::default(),
@@ -136,11 +137,11 @@ pub(crate) fn execute(
     if let Some(error) = failure.unwrap_or_else(PoisonError::into_inner) {
         return Err(error);
     }
-    kept.sync()?;
+    output.sync()?;
     Ok(gather(plan, parts))
 }
 
-fn gather(plan: &Plan<'_>, parts: Vec<Part>) -> Execution {
+fn gather(plan: &Plan<'_>, parts: Vec<ThreadResults>) -> Execution {
     let mut summary = Summary::default();
     let mut runs: BTreeMap<String, Vec<Run>> = BTreeMap::new();
     let mut rest = plan.jobs.as_slice();
@@ -170,7 +171,7 @@ fn gather(plan: &Plan<'_>, parts: Vec<Part>) -> Execution {
     }
 }
 
-/// The misses in the order in which they are run; cells of unknown length count as long.
+/// Returns the cache misses in execution order. Cells of unknown duration count as long.
 fn in_order<'p>(plan: &'p Plan<'_>, order: Order) -> Vec<&'p Job> {
     let mut misses: Vec<&Job> = plan.misses().collect();
     let length = |job: &&Job| {
@@ -188,35 +189,35 @@ struct Shared<'a> {
     plan: &'a Plan<'a>,
     setups: &'a Setups,
     store: &'a Store,
-    kept: &'a Store,
+    output: &'a Store,
     datasets: &'a Datasets,
     options: &'a Options<'a>,
     hits: Vec<&'a Job>,
     misses: Vec<&'a Job>,
     next_hit: AtomicUsize,
     next_miss: AtomicUsize,
-    /// Hits whose records turned out to be damaged.
-    lost: Mutex<Vec<&'a Job>>,
-    /// Why the store could not be written, if so; the cells that are running then are finished all the
-    /// same, and kept elsewhere.
+    /// Cache hits whose records turned out to be corrupt.
+    corrupt: Mutex<Vec<&'a Job>>,
+    /// The first error from writing to the store. Cells already running still finish, and their
+    /// results go to the fallback store.
     failure: Mutex<Option<StoreError>>,
     has_failed: AtomicBool,
     spare: Spare,
 }
 
-/// What one thread did.
+/// The results of one thread.
 #[derive(Default)]
-struct Part {
+struct ThreadResults {
     runs: Vec<Run>,
     summary: Summary,
 }
 
-/// Stored results taken at a time, so that a thread reads neighbouring records.
+/// The number of cache hits claimed at a time, so that a thread reads adjacent records.
 const BATCH: usize = 64;
 
 impl<'a> Shared<'a> {
-    fn work(&self) -> Part {
-        let mut part = Part::default();
+    fn work(&self) -> ThreadResults {
+        let mut part = ThreadResults::default();
         let mut reader = self.store.reader();
         loop {
             let begin = self.next_hit.fetch_add(BATCH, Ordering::Relaxed);
@@ -239,23 +240,23 @@ impl<'a> Shared<'a> {
         part
     }
 
-    /// Whether no further cell begins.
+    /// Returns whether new cells must not start.
     fn stopped(&self) -> bool {
         self.options.stop.load(Ordering::Relaxed) || self.has_failed.load(Ordering::Relaxed)
     }
 
-    /// The next cell to run. A thread that loses a record takes part until all lost ones are run,
-    /// so none is left over.
+    /// Returns the next cell to run. A thread that finds a corrupt record keeps working until all
+    /// such cells have been rerun, so none is missed.
     fn next(&self) -> Option<&'a Job> {
         let place = self.next_miss.fetch_add(1, Ordering::Relaxed);
         let planned = self.misses.get(place).copied();
         planned.or_else(|| {
-            let mut lost = self.lost.lock().unwrap_or_else(PoisonError::into_inner);
-            lost.pop()
+            let mut corrupt = self.corrupt.lock().unwrap_or_else(PoisonError::into_inner);
+            corrupt.pop()
         })
     }
 
-    fn read(&self, job: &'a Job, reader: &mut Reader<'_>, part: &mut Part) {
+    fn read(&self, job: &'a Job, reader: &mut Reader<'_>, part: &mut ThreadResults) {
         let Some(place) = job.place else { return };
         match reader.read(&job.key, place) {
             Ok(stored) => {
@@ -267,8 +268,12 @@ impl<'a> Shared<'a> {
                     estimate: job.estimate,
                     cached: true,
                 });
-                let run =
-                    with_asked_metrics(job, self.plan.point(job), stored.outcome, stored.records);
+                let run = with_requested_metrics(
+                    job,
+                    self.plan.point(job),
+                    stored.outcome,
+                    stored.records,
+                );
                 part.summary.failed += usize::from(matches!(run.outcome, Outcome::Failed { .. }));
                 part.runs.push(run);
             }
@@ -276,18 +281,18 @@ impl<'a> Shared<'a> {
                 part.summary.damaged += 1;
                 let message = format!("{problem}; {} is run again", job.cell);
                 self.options.progress.notice(&message);
-                let mut lost = self.lost.lock().unwrap_or_else(PoisonError::into_inner);
-                lost.push(job);
+                let mut corrupt = self.corrupt.lock().unwrap_or_else(PoisonError::into_inner);
+                corrupt.push(job);
             }
         }
     }
 
-    fn run(&self, job: &Job, part: &mut Part) {
+    fn run(&self, job: &Job, part: &mut ThreadResults) {
         let Options { stop, progress, .. } = *self.options;
         progress.started(&job.cell);
         let point = self.plan.point(job);
         let place = SnapshotPlace {
-            folders: [self.kept, self.store].map(Store::directory),
+            folders: [self.output, self.store].map(Store::directory),
             interval: self.options.snapshot_interval,
         };
         let setups = self.setups.of_cell(job, point);
@@ -313,13 +318,13 @@ impl<'a> Shared<'a> {
             outcome,
             records,
         };
-        if is_result(&stored.outcome)
-            && let Err(error) = self.kept.append(&job.key, point.work, duration, &stored)
+        if is_cacheable(&stored.outcome)
+            && let Err(error) = self.output.append(&job.key, point.work, duration, &stored)
         {
             self.has_failed.store(true, Ordering::Relaxed);
             let spare = &self.spare;
-            if !spare.keep(self.kept, &job.key, point.work, duration, &stored) {
-                // Nor could the cells be kept that are running now.
+            if !spare.keep(self.output, &job.key, point.work, duration, &stored) {
+                // The cells still running could not be stored either.
                 stop.store(true, Ordering::Relaxed);
             }
             let mut failure = self.failure.lock().unwrap_or_else(PoisonError::into_inner);
@@ -331,7 +336,7 @@ impl<'a> Shared<'a> {
         }
         part.summary.ran += 1;
         part.summary.cpu += duration;
-        let run = with_asked_metrics(job, point, stored.outcome, stored.records);
+        let run = with_requested_metrics(job, point, stored.outcome, stored.records);
         match run.outcome {
             Outcome::Failed { .. } => part.summary.failed += 1,
             Outcome::Skipped { .. } => part.summary.skipped += 1,
@@ -348,15 +353,20 @@ impl<'a> Shared<'a> {
     }
 }
 
-/// A run with the metrics that the manifest asks for; code may offer more, and the store keeps all.
-fn with_asked_metrics(job: &Job, point: &Point<'_>, outcome: Outcome, mut records: Records) -> Run {
+/// Builds a run with only the metrics that the manifest requests. The store keeps all metrics.
+fn with_requested_metrics(
+    job: &Job,
+    point: &Point<'_>,
+    outcome: Outcome,
+    mut records: Records,
+) -> Run {
     let missing = point.experiment.metrics.pick(&mut records);
     let problem = match outcome {
         Outcome::Done | Outcome::Converged { .. } if !missing.is_empty() => Some(format!(
             "asked for and never recorded: {}",
             missing.join(", ")
         )),
-        // What a program says of itself is not believed.
+        // Do not trust an external worker's report that it finished.
         Outcome::Done if point.program.is_some() => missing_step(point, &records),
         _ => None,
     };
@@ -367,7 +377,7 @@ fn with_asked_metrics(job: &Job, point: &Point<'_>, outcome: Outcome, mut record
     }
 }
 
-/// Says which step a curve lacks that was asked for.
+/// Describes the first requested checkpoint that a curve lacks.
 fn missing_step(point: &Point<'_>, records: &Records) -> Option<String> {
     let lacks = |(metric, curve): (&String, &Curve)| {
         let mut asked = point.checkpoints.iter();
@@ -380,8 +390,9 @@ fn missing_step(point: &Point<'_>, records: &Records) -> Option<String> {
     records.curves.iter().find_map(lacks)
 }
 
-/// Whether an outcome is kept. Failures may be mended and absent data may come.
-const fn is_result(outcome: &Outcome) -> bool {
+/// Returns whether an outcome is cached. Failures may be fixed and missing data may be fetched, so
+/// neither is.
+const fn is_cacheable(outcome: &Outcome) -> bool {
     match outcome {
         Outcome::Done
         | Outcome::Diverged { .. }

@@ -1,4 +1,4 @@
-//! Why a cell is not in the store: what differs from the nearest cell that is.
+//! Explains cache misses by comparison with the nearest cached cell.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -9,37 +9,37 @@ use crate::key::{Component, KeyParts};
 use crate::plan::{Job, Plan};
 use crate::store::{Identity, Store};
 
-/// Why one planned cell has to run.
+/// The reason why a planned cell must run.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Explanation {
     /// The cell.
     pub cell: Cell,
-    /// Why its result is not there.
+    /// The cause of the cache miss.
     pub reason: Reason,
 }
 
-/// What is stored instead of a cell's result.
+/// The cause of a cache miss, in terms of what the store holds instead.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Reason {
-    /// No cell of the experiment.
+    /// The store has no cell of this experiment.
     NothingStored,
-    /// This very cell, made from something else.
+    /// The same cell is stored under a different cache key.
     Changed {
-        /// What differs from the stored cell that differs least.
+        /// The key components that differ from the closest stored version.
         components: Vec<Component>,
     },
-    /// Other cells of the experiment.
+    /// Only other cells of the experiment are stored.
     New {
         /// The stored cell whose axes differ least.
         nearest: Identity,
         /// The axes that differ.
         axes: Vec<AxisDifference>,
-        /// What differs besides the axes and the replicate.
+        /// The key components that differ, apart from the axes and the replicate.
         components: Vec<Component>,
     },
 }
 
-/// An axis in which two cells differ.
+/// An axis on which two cells differ.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AxisDifference {
     /// The axis.
@@ -103,10 +103,11 @@ fn list<T: fmt::Display>(f: &mut fmt::Formatter<'_>, items: &[T]) -> fmt::Result
 
 type AxisTexts = Vec<(String, String)>;
 
-/// The stored cells of one experiment: by axes, then (replicate, parts) in the order of storing.
+/// The stored cells of one experiment: for each grid point, its (replicate, key parts) pairs in
+/// storage order.
 type StoredPoints = BTreeMap<AxisTexts, Vec<(u32, KeyParts)>>;
 
-/// Explains every miss of a plan. Reads all stored records.
+/// Explains every cache miss of a plan. Reads all stored records.
 pub(crate) fn explain(plan: &Plan<'_>, store: &Store) -> Vec<Explanation> {
     let stored = stored_cells(store);
     let nothing = StoredPoints::new();
@@ -117,7 +118,7 @@ pub(crate) fn explain(plan: &Plan<'_>, store: &Store) -> Vec<Explanation> {
         let experiment = (identity.paper.clone(), identity.experiment.clone());
         let points = stored.get(&experiment).unwrap_or(&nothing);
         let reason = changed(job, &identity, points).unwrap_or_else(|| {
-            // The replicates of a point follow one another and share the nearest point.
+            // The replicates of a point are consecutive and share the same nearest point.
             let nearest = match &nearest_point {
                 Some((axes, nearest)) if *axes == identity.axes => *nearest,
                 _ => points
@@ -146,7 +147,7 @@ fn stored_cells(store: &Store) -> BTreeMap<(String, String), StoredPoints> {
     stored
 }
 
-/// The same cell under another key, if there is one.
+/// Compares the job with stored versions of the same cell, if there are any.
 fn changed(job: &Job, identity: &Identity, points: &StoredPoints) -> Option<Reason> {
     let components = points
         .get(&identity.axes)?
@@ -175,7 +176,7 @@ fn new(
         return Reason::NothingStored;
     };
     let mut components = job.parts.differences(parts);
-    // Every seed path names the replicate.
+    // Seed paths contain the replicate, so they always differ between replicates.
     let other_replicate = *replicate != identity.replicate;
     components.retain(|component| match component {
         Component::Parameters => false,

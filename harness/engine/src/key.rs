@@ -1,17 +1,17 @@
-//! The key under which a finished cell is kept: everything that its result depends on.
+//! Cache keys, which cover everything that a cell's result depends on.
 
 use std::fmt;
 
 use harness_core::{Axes, user_file};
 use serde::{Deserialize, Serialize};
 
-/// What the running program was built from, as digests or plain words. Computed when the command
-/// is built, never read at run time.
+/// Digests and descriptions of what the running program was built from. They are computed at build
+/// time.
 #[derive(Clone, Copy, Debug)]
 pub struct BuildFacts {
-    /// What each paper's cells are made from.
+    /// The digests of each paper's code.
     pub papers: &'static [PaperFacts],
-    /// A digest of what reads the files that axes name.
+    /// A digest of the readers for files named by axes.
     pub files: &'static str,
     /// The compiler's version.
     pub toolchain: &'static str,
@@ -21,30 +21,31 @@ pub struct BuildFacts {
     pub target: &'static str,
 }
 
-/// What one paper's cells are made from.
+/// The digests of the code on which one paper's cells depend.
 #[derive(Clone, Copy, Debug)]
 pub struct PaperFacts {
-    /// The paper.
+    /// The paper's slug.
     pub slug: &'static str,
     /// A digest of its own sources.
     pub sources: &'static str,
     /// A digest of the sources that it shares with other papers.
     pub shared: &'static str,
-    /// A digest of the packages of registries that it reaches.
+    /// A digest of its registry dependencies.
     pub packages: &'static str,
 }
 
-/// What papers share whose cells are run by programs of their own: how these are asked.
+/// The worker protocol, which takes the place of shared sources for papers run by external
+/// programs.
 pub(crate) const PROTOCOL: &str = "worker protocol 1";
 
 impl PaperFacts {
-    /// Whether a program of the paper's own runs its cells, so that it does not matter how this one was
-    /// built.
-    fn is_of_program(&self) -> bool {
+    /// Returns whether an external worker runs the cells, in which case this program's build is
+    /// irrelevant.
+    fn is_external(&self) -> bool {
         self.shared == PROTOCOL
     }
 
-    /// What keys hold of a paper of which nothing is said.
+    /// The placeholder for a paper without build facts.
     pub(crate) const UNSTATED: Self = Self {
         slug: "",
         sources: "unstated",
@@ -54,8 +55,8 @@ impl PaperFacts {
 }
 
 impl BuildFacts {
-    /// Says nothing about the program: for tests. Nobody can tell whether a result of yesterday is
-    /// still right, so an engine with these facts keeps results for as long as it lives.
+    /// Placeholder facts for tests. Earlier results cannot be validated against them, so an engine
+    /// with these facts caches results only for its own lifetime.
     pub const UNSTATED: Self = Self {
         papers: &[],
         files: "unstated",
@@ -64,22 +65,22 @@ impl BuildFacts {
         target: "unstated",
     };
 
-    /// What is said of a paper.
+    /// Returns the facts of a paper.
     pub fn of_paper(&self, slug: &str) -> Option<&PaperFacts> {
         self.papers.iter().find(|paper| paper.slug == slug)
     }
 
-    /// Whether nothing is said of any paper that is compiled into the program.
+    /// Returns whether there are no facts for any compiled-in paper.
     pub fn is_unstated(&self) -> bool {
-        self.papers.iter().all(PaperFacts::is_of_program)
+        self.papers.iter().all(PaperFacts::is_external)
     }
 }
 
-/// One of the things that a result depends on.
+/// A component of the cache key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Component {
-    /// Paper, experiment, axis values and replicate; where a program of the paper's own is told to run
-    /// code of another name than the experiment's, that name.
+    /// The paper, experiment, axis values and replicate. Also the name of the code that the
+    /// experiment `runs`, if it differs from the experiment's own.
     Parameters,
     /// The steps at which curves are recorded.
     Schedule,
@@ -89,9 +90,9 @@ pub enum Component {
     Datasets,
     /// The paper's own sources.
     PaperSources,
-    /// The sources that it shares with other papers.
+    /// The sources shared with other papers.
     SharedSources,
-    /// Versions and features of the packages that it reaches.
+    /// The versions and features of registry dependencies.
     Packages,
     /// The compiler.
     Toolchain,
@@ -113,12 +114,12 @@ impl Component {
         Self::Profile,
     ];
 
-    /// Whether it is a matter of the program, not of the cell.
+    /// Returns whether the component describes the build rather than the cell.
     pub(crate) const fn is_of_build(self) -> bool {
         self as usize >= Self::PaperSources as usize
     }
 
-    /// What it is called in messages.
+    /// Returns the name used in messages.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Parameters => "parameters",
@@ -143,7 +144,7 @@ impl fmt::Display for Component {
 /// The digest of one component's content.
 pub(crate) type Digest = [u8; 32];
 
-/// Hashes texts so that no two lists of them run together to the same bytes.
+/// Hashes strings with length prefixes, so that different lists never yield the same bytes.
 pub(crate) fn digest<'a>(texts: impl IntoIterator<Item = &'a str>) -> Digest {
     let mut hasher = blake3::Hasher::new();
     for text in texts {
@@ -153,8 +154,8 @@ pub(crate) fn digest<'a>(texts: impl IntoIterator<Item = &'a str>) -> Digest {
     *hasher.finalize().as_bytes()
 }
 
-/// A digest of the files that axes name as `file:PATH`, the user's own data, and of what reads them; `None`
-/// if there are none.
+/// Returns a digest of the user files that axes name as `file:PATH` and of their readers, or `None`
+/// if there are no such files.
 pub(crate) fn named_files(axes: &Axes, readers: Option<&str>) -> Option<Digest> {
     let mut contents = Vec::new();
     for (name, value) in axes.iter() {
@@ -163,7 +164,7 @@ pub(crate) fn named_files(axes: &Axes, readers: Option<&str>) -> Option<Digest> 
             let content = user_file::bytes(kit_files::axis::path_of(path));
             let content = content.map(|bytes| blake3::hash(&bytes).to_string());
             contents.push(name.to_owned());
-            // The cell will say what is wrong; a failed cell is never stored.
+            // The cell itself reports the error, and failed cells are never cached.
             contents.push(content.unwrap_or_else(|_| "unreadable".to_owned()));
         }
     }
@@ -173,7 +174,7 @@ pub(crate) fn named_files(axes: &Axes, readers: Option<&str>) -> Option<Digest> 
     })
 }
 
-/// A digest of texts that is short enough to stand in every record.
+/// Returns a 64-bit digest, short enough to store in every record.
 pub(crate) fn short_digest<'a>(texts: impl IntoIterator<Item = &'a str>) -> u64 {
     u64::from_le_bytes(first_eight(&digest(texts)))
 }
@@ -189,10 +190,10 @@ fn first_eight(digest: &Digest) -> [u8; 8] {
 pub(crate) struct Ingredients([Digest; Component::ALL.len()]);
 
 impl Ingredients {
-    /// What all cells of a paper share: how the program was built. The rest is still to be set.
+    /// Sets the build components, which all cells of a paper share. The caller sets the rest.
     pub(crate) fn of_build(build: &BuildFacts, paper: &PaperFacts) -> Self {
         let mut shared = Self::default();
-        let (toolchain, profile) = if paper.is_of_program() {
+        let (toolchain, profile) = if paper.is_external() {
             ("", "")
         } else {
             (build.toolchain, build.profile)
@@ -213,7 +214,7 @@ impl Ingredients {
         self.0[component as usize] = digest;
     }
 
-    /// The key: a hash over all components with their names.
+    /// Returns the cache key: a hash of all components with their names.
     pub(crate) fn key(&self) -> Key {
         let mut hasher = blake3::Hasher::new_derive_key("optimisation-claims store key v1");
         for (component, digest) in Component::ALL.iter().zip(&self.0) {
@@ -224,13 +225,13 @@ impl Ingredients {
         Key(*hasher.finalize().as_bytes())
     }
 
-    /// What is kept beside a result so that a later difference can be named.
+    /// Returns the truncated digests, which are stored with a result to explain later cache misses.
     pub(crate) fn parts(&self) -> KeyParts {
         KeyParts(self.0.map(|digest| first_eight(&digest)))
     }
 }
 
-/// The key of a finished cell.
+/// The cache key of a cell.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Key(pub(crate) [u8; 32]);
 
@@ -251,13 +252,14 @@ impl fmt::Debug for Key {
 pub struct KeyParts([[u8; 8]; Component::ALL.len()]);
 
 impl KeyParts {
-    /// What is of the cell, not of the program: in the order of [`Component::ALL`].
+    /// Returns the components that describe the cell rather than the build, in the order of
+    /// [`Component::ALL`].
     pub(crate) const fn of_cell(&self) -> [[u8; 8]; 4] {
         let [parameters, schedule, seeds, datasets, ..] = self.0;
         [parameters, schedule, seeds, datasets]
     }
 
-    /// The components in which two cells differ.
+    /// Returns the components in which two keys differ.
     pub fn differences(&self, other: &Self) -> Vec<Component> {
         Component::ALL
             .into_iter()
@@ -300,7 +302,7 @@ mod tests {
         assert!(absent != first && first.is_some());
         assert_eq!(first, digest("second", "1,2"));
         assert_ne!(first, digest("third", "1,3"));
-        // What was read once stays what it is to key and cell alike.
+        // A file is read only once, so the key and the cell see the same contents.
         assert_eq!(first, digest("first", "1,3"));
         assert_eq!(
             named_files(&Axes::new().with("data", "iris"), Some("reader")),

@@ -1,5 +1,5 @@
-//! Whether a command has anything to do: nothing, while each file that it reads or writes is as it
-//! has left it.
+//! Up-to-date check: a command can be skipped if none of its input or output files has changed
+//! since it last finished.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
@@ -14,12 +14,12 @@ use crate::snapshots;
 /// Digests of contents by path.
 type Files = BTreeMap<PathBuf, Hash>;
 
-/// How the files of a command were left when it was run last, and how they are now.
+/// The current state of a command's files, for comparison with the state after its last run.
 #[derive(Debug)]
 pub struct LastRun {
-    /// Where that is remembered.
+    /// The file that stores the last run's state and output.
     record: PathBuf,
-    /// What else the command depends on, such as the program.
+    /// The command's other inputs, such as the program version.
     facts: String,
     reads: Vec<PathBuf>,
     writes: Vec<PathBuf>,
@@ -27,8 +27,8 @@ pub struct LastRun {
 }
 
 impl LastRun {
-    /// Reads all files that a command reads or writes; a folder stands for all files below it. `None`
-    /// if one cannot be read.
+    /// Hashes all files that a command reads or writes, descending into directories. Returns `None`
+    /// if a file is unreadable.
     pub fn look(
         record: PathBuf,
         facts: String,
@@ -44,26 +44,27 @@ impl LastRun {
         })
     }
 
-    /// What the command printed when it was run last, if nothing has changed since it ended.
+    /// Returns the output of the last run, if nothing has changed since it ended.
     pub fn printed(&self) -> Option<String> {
         let record = fs::read_to_string(&self.record).ok()?;
         let (state, printed) = record.split_once('\n')?;
         (state == self.state(&self.files)).then(|| printed.to_owned())
     }
 
-    /// Remembers how the command leaves its files, the `segment` of the store that it has written among
-    /// them. If another file has changed meanwhile, nobody knows what the command has read of it, and
-    /// nothing is remembered.
+    /// Records the final state of the command's files, including the store `segment` that it wrote.
+    ///
+    /// Records nothing if an input changed during the run, because it is unknown which version the
+    /// command read.
     pub fn remember(mut self, segment: Option<PathBuf>, printed: &str) {
         self.writes.extend(segment);
         let Some(now) = files(self.reads.iter().chain(&self.writes)) else {
             return;
         };
-        let is_own = |path: &Path| self.writes.iter().any(|place| path.starts_with(place));
+        let is_own = |path: &Path| self.writes.iter().any(|root| path.starts_with(root));
         let mut paths = self.files.keys().chain(now.keys());
         if paths.all(|path| self.files.get(path) == now.get(path) || is_own(path)) {
             let record = format!("{}\n{printed}", self.state(&now));
-            // What is not remembered is done again.
+            // If this fails, the command simply runs again next time.
             drop(snapshots::write(&self.record, record.as_bytes()));
         }
     }
@@ -72,7 +73,7 @@ impl LastRun {
         let mut hasher = Hasher::new();
         hasher.update(self.facts.as_bytes());
         for (path, digest) in files {
-            // No path has a zero in it.
+            // Paths cannot contain NUL, so it is a safe separator.
             hasher
                 .update(&[0])
                 .update(path.as_os_str().as_encoded_bytes());
@@ -82,14 +83,14 @@ impl LastRun {
     }
 }
 
-fn files<'a>(places: impl Iterator<Item = &'a PathBuf>) -> Option<Files> {
+fn files<'a>(roots: impl Iterator<Item = &'a PathBuf>) -> Option<Files> {
     let mut paths = BTreeSet::new();
-    for place in places {
-        list(place, &mut paths)?;
+    for root in roots {
+        list(root, &mut paths)?;
     }
     let digest = |path: PathBuf| {
         let digest = match fs::metadata(&path) {
-            Ok(there) if there.is_file() => {
+            Ok(metadata) if metadata.is_file() => {
                 let mut hasher = Hasher::new();
                 hasher
                     .update_reader(File::open(&path).ok()?)
@@ -97,7 +98,7 @@ fn files<'a>(places: impl Iterator<Item = &'a PathBuf>) -> Option<Files> {
                     .finalize()
             }
             Err(error) if error.kind() == ErrorKind::NotFound => Hash::from_bytes([0; 32]),
-            // A link to a folder may lead anywhere, and a pipe has no end.
+            // A symlink to a directory may point anywhere, and a pipe may never end.
             _ => return None,
         };
         Some((path, digest))
@@ -105,10 +106,10 @@ fn files<'a>(places: impl Iterator<Item = &'a PathBuf>) -> Option<Files> {
     par_map(paths, digest).into_iter().collect()
 }
 
-/// Adds a file, or all files below a folder.
-fn list(place: &Path, paths: &mut BTreeSet<PathBuf>) -> Option<()> {
-    let Ok(entries) = fs::read_dir(place) else {
-        paths.insert(place.to_owned());
+/// Adds a file, or all files under a directory, to `paths`.
+fn list(root: &Path, paths: &mut BTreeSet<PathBuf>) -> Option<()> {
+    let Ok(entries) = fs::read_dir(root) else {
+        paths.insert(root.to_owned());
         return Some(());
     };
     for entry in entries {

@@ -1,9 +1,9 @@
-//! Runs cells and remembers every finished one.
+//! Runs cells in parallel and caches their results.
 //!
-//! [`Engine::plan`] turns cells into keys and looks them up in the [`store`](Store);
-//! [`Engine::execute`] reads the hits, runs the misses in parallel and gives one
-//! [`RunTable`](harness_core::RunTable) for each paper. The clock is looked at for durations and
-//! for the pace of snapshots only; nothing of it reaches a result.
+//! [`Engine::plan`] computes the cells' cache keys and looks them up in the [`store`](Store).
+//! [`Engine::execute`] reads the hits, runs the misses in parallel, and returns one
+//! [`RunTable`](harness_core::RunTable) per paper. The clock is used only for durations and
+//! snapshot intervals, and never affects a result.
 
 mod clock;
 mod compat;

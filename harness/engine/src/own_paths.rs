@@ -1,10 +1,10 @@
-//! Messages without the folders of the machine at hand: reports hold them, which are committed and are
-//! the same everywhere.
+//! Removes machine-specific paths from messages, which appear in committed reports and must be
+//! identical everywhere.
 
 use std::path::{Path, PathBuf};
 
-/// A message in which files below a folder are named from there, as in `run.py:5`. Whatever else stands
-/// in the folders above it, or in the user's home, begins with `…/`.
+/// Makes paths under `folder` relative to it, as in `run.py:5`. In other paths, an ancestor of
+/// `folder` or the user's home directory is replaced with `…/`.
 pub(crate) fn without_own_paths(message: &str, folder: &Path) -> String {
     let real = folder.canonicalize().ok();
     let given = std::path::absolute(folder).ok();
@@ -12,7 +12,7 @@ pub(crate) fn without_own_paths(message: &str, folder: &Path) -> String {
     let above = folders.iter().flat_map(|folder| folder.ancestors().skip(1));
     let home = std::env::home_dir();
     let mut above: Vec<&Path> = above.chain(home.as_deref()).collect();
-    // The longest first.
+    // Replace the longest paths first.
     above.sort_by_key(|folder| std::cmp::Reverse(folder.as_os_str().len()));
     let mut message = message.to_owned();
     for folder in &folders {
@@ -24,23 +24,24 @@ pub(crate) fn without_own_paths(message: &str, folder: &Path) -> String {
     message
 }
 
-/// Replaces the path of a folder where it begins another path, and where it stands alone.
-fn replaced(text: &str, folder: &Path, before_more: &str, alone: &str) -> String {
+/// Replaces the path of `folder` with `prefix` where it starts a longer path, and with `alone`
+/// where it appears by itself.
+fn replaced(text: &str, folder: &Path, prefix: &str, alone: &str) -> String {
     let Some(path) = folder.to_str().filter(|path| path.len() > 1) else {
         return text.to_owned();
     };
-    let is_of_name = |c: char| c.is_alphanumeric() || "._-…/".contains(c);
+    let is_path_char = |c: char| c.is_alphanumeric() || "._-…/".contains(c);
     let mut parts = text.split(path);
     let mut result = parts.next().unwrap_or_default().to_owned();
     for rest in parts {
         // A full stop may end the sentence.
-        let goes_on = rest.trim_start_matches('.').starts_with(is_of_name);
-        if result.ends_with(is_of_name) || goes_on && !rest.starts_with('/') {
-            // It is only a part of another name.
+        let continues = rest.trim_start_matches('.').starts_with(is_path_char);
+        if result.ends_with(is_path_char) || continues && !rest.starts_with('/') {
+            // The match is only part of another name.
             result.push_str(path);
             result.push_str(rest);
         } else if let Some(below) = rest.strip_prefix('/') {
-            result.push_str(before_more);
+            result.push_str(prefix);
             result.push_str(below);
         } else {
             result.push_str(alone);

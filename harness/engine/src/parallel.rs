@@ -1,12 +1,14 @@
-//! Independent pieces of work on all cores.
+//! Helpers for running independent tasks in parallel.
 
 use std::num::NonZeroUsize;
 use std::panic::resume_unwind;
 use std::sync::{Mutex, PoisonError};
 use std::thread::{self, ScopedJoinHandle};
 
-/// Does the task for every item, on as many threads as there are cores and the system gives, begun
-/// in the order of the items; results in the same order. A panic of a task is passed on.
+/// Applies `task` to every item in parallel and returns the results in item order.
+///
+/// Uses up to one thread per core, or fewer if threads cannot be spawned. Tasks start in item
+/// order, and panics propagate.
 pub fn par_map<T: Send, R: Send>(
     items: impl IntoIterator<Item = T>,
     task: impl Fn(T) -> R + Sync,
@@ -18,38 +20,37 @@ pub fn par_map<T: Send, R: Send>(
     let next = || rest.lock().unwrap_or_else(PoisonError::into_inner).next();
     let work = || {
         let mut done = Vec::new();
-        while let Some((place, item)) = next() {
-            done.push((place, task(item)));
+        while let Some((index, item)) = next() {
+            done.push((index, task(item)));
         }
         done
     };
     let mut done: Vec<(usize, R)> = on_threads(threads, work).into_iter().flatten().collect();
-    done.sort_by_key(|(place, _)| *place);
+    done.sort_by_key(|(index, _)| *index);
     done.into_iter().map(|(_, result)| result).collect()
 }
 
-/// Does the same work on this thread and on so many in all as the system gives. A panic is passed on.
+/// Runs `work` on up to `threads` threads, including the current one. Panics propagate.
 pub(crate) fn on_threads<R: Send>(threads: usize, work: impl Fn() -> R + Sync) -> Vec<R> {
     thread::scope(|scope| {
-        let helpers: Vec<_> = (1..threads)
+        let handles: Vec<_> = (1..threads)
             .map_while(|_| thread::Builder::new().spawn_scoped(scope, &work).ok())
             .collect();
         let here = work();
-        let others = helpers.into_iter().map(ScopedJoinHandle::join);
+        let others = handles.into_iter().map(ScopedJoinHandle::join);
         let others = others.map(|other| other.unwrap_or_else(|panic| resume_unwind(panic)));
         std::iter::once(here).chain(others).collect()
     })
 }
 
-/// Does two things at once, or one after the other where the system gives no thread. A panic is
-/// passed on.
-pub fn join<A: Send, B>(beside: impl Fn() -> A + Sync, here: impl FnOnce() -> B) -> (A, B) {
+/// Runs two closures in parallel, or sequentially if no thread can be spawned. Panics propagate.
+pub fn join<A: Send, B>(first: impl Fn() -> A + Sync, here: impl FnOnce() -> B) -> (A, B) {
     thread::scope(|scope| {
-        let helper = thread::Builder::new().spawn_scoped(scope, &beside);
+        let handle = thread::Builder::new().spawn_scoped(scope, &first);
         let here = here();
-        let there = match helper {
-            Ok(helper) => helper.join().unwrap_or_else(|panic| resume_unwind(panic)),
-            Err(_) => beside(),
+        let there = match handle {
+            Ok(handle) => handle.join().unwrap_or_else(|panic| resume_unwind(panic)),
+            Err(_) => first(),
         };
         (there, here)
     })

@@ -1,4 +1,4 @@
-//! What there is to do: which cells are stored already, which have to run, and for how long.
+//! The execution plan: which cells are cached, which must run, and how long they will take.
 
 mod data_check;
 mod point;
@@ -25,7 +25,7 @@ use crate::worker::Program;
 pub struct Work<'a> {
     /// The paper's code.
     pub paper: &'a Paper,
-    /// Its manifest, after any substitution asked for by the user.
+    /// Its manifest, with the user's overrides applied.
     pub manifest: &'a Manifest,
     /// The cells, in any order.
     pub cells: Vec<Cell>,
@@ -34,7 +34,7 @@ pub struct Work<'a> {
 }
 
 impl<'a> Work<'a> {
-    /// Every cell that the manifest asks for at one size, controls included.
+    /// Selects every cell that the manifest defines at `size`, including controls.
     pub fn whole(paper: &'a Paper, manifest: &'a Manifest, size: Size, root_seed: u64) -> Self {
         Self {
             paper,
@@ -52,7 +52,8 @@ pub(crate) struct BuildInfo<'b> {
     pub(crate) programs: &'b [Arc<Program>],
 }
 
-/// All cells of one or several papers, with where their results are or how they are made.
+/// The cells of one or more papers, each with the location of its cached result or the means to
+/// compute it.
 #[derive(Debug)]
 pub struct Plan<'a> {
     pub(crate) points: Vec<Point<'a>>,
@@ -62,64 +63,64 @@ pub struct Plan<'a> {
 /// One planned cell.
 #[derive(Clone, Debug)]
 pub struct Job {
-    /// What is to be run.
+    /// The cell to run.
     pub cell: Cell,
-    /// The key of its result.
+    /// The cache key of its result.
     pub key: Key,
-    /// What the key is made of.
+    /// The components of the key.
     pub parts: KeyParts,
     pub(crate) point: usize,
     pub(crate) place: Option<Place>,
-    /// How long it takes, judging by similar cells; `None` if there are none.
+    /// The estimated duration, based on similar cells, or `None` if there are none.
     pub estimate: Option<Duration>,
-    /// Whether that was [assumed](Plan::assume).
+    /// Whether the estimate was [assumed](Plan::assume).
     is_assumed: bool,
 }
 
 impl Job {
-    /// Whether the result is stored already.
+    /// Returns whether the result is cached.
     pub const fn is_hit(&self) -> bool {
         self.place.is_some()
     }
 }
 
-/// How long the cells that are not stored will take.
+/// The estimated time to run the uncached cells.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Estimate {
-    /// Time on the clock, for the cells of which something is known.
+    /// The wall-clock time of the cells that have an estimate.
     pub wall: Duration,
-    /// The same cells one after another.
+    /// The total CPU time of those cells.
     pub cpu: Duration,
-    /// Cells about which nothing is known.
+    /// The number of cells without an estimate.
     pub unknown: usize,
-    /// Cells of which the time was [assumed](Plan::assume).
+    /// The number of cells whose estimate was [assumed](Plan::assume).
     pub assumed: usize,
 }
 
 impl<'a> Plan<'a> {
-    /// All cells, ordered by paper, experiment, axes and replicate.
+    /// Returns all jobs, sorted by paper, experiment, axes and replicate.
     pub fn jobs(&self) -> &[Job] {
         &self.jobs
     }
 
-    /// The cells whose results are stored.
+    /// Iterates over the jobs whose results are cached.
     pub fn hits(&self) -> impl Iterator<Item = &Job> {
         self.jobs.iter().filter(|job| job.is_hit())
     }
 
-    /// The cells that have to run.
+    /// Iterates over the jobs that must run.
     pub fn misses(&self) -> impl Iterator<Item = &Job> {
         self.jobs.iter().filter(|job| !job.is_hit())
     }
 
-    /// The jobs of one paper.
+    /// Returns the jobs of one paper.
     pub fn of_paper(&self, slug: &str) -> &[Job] {
         let start = self.jobs.partition_point(|job| *job.cell.paper < *slug);
         let end = self.jobs.partition_point(|job| *job.cell.paper <= *slug);
         &self.jobs[start..end]
     }
 
-    /// How long the misses take on so many threads.
+    /// Estimates the time to run the cache misses on `threads` threads.
     pub fn estimate(&self, threads: usize) -> Estimate {
         let mut estimate = Estimate::default();
         let mut longest = Duration::ZERO;
@@ -138,7 +139,7 @@ impl<'a> Plan<'a> {
         estimate
     }
 
-    /// Says how long the cells may take of which nothing is known.
+    /// Supplies fallback durations for the cells that have no estimate.
     pub fn assume(&mut self, duration: impl Fn(&Cell) -> Option<Duration>) {
         let jobs = self.jobs.iter_mut();
         for job in jobs.filter(|job| job.estimate.is_none()) {
@@ -151,7 +152,7 @@ impl<'a> Plan<'a> {
         &self.points[job.point]
     }
 
-    /// Plans all cells of several papers; a cell asked for twice is planned once.
+    /// Plans the cells of several papers. Duplicate cells are planned once.
     pub(crate) fn make(
         work: Vec<Work<'a>>,
         build: BuildInfo<'_>,
@@ -160,7 +161,7 @@ impl<'a> Plan<'a> {
     ) -> Result<Self, PlanError> {
         let mut parts =
             par_map(work, |work| Self::of_work(work, build, datasets, index)).into_iter();
-        // Nothing is copied where there is one paper.
+        // Reuse the first plan, so that a single paper needs no copying.
         let mut plan = parts.next().unwrap_or_else(|| Ok(Self::empty()))?;
         for part in parts {
             let mut part = part?;
@@ -192,7 +193,7 @@ impl<'a> Plan<'a> {
     ) -> Result<Self, PlanError> {
         let mut maker = Maker::new(&work, build, datasets)?;
         let mut cells = work.cells;
-        // As a rule they are in order, and many comparisons are saved.
+        // The cells are usually sorted already, and checking saves many comparisons.
         if !cells.is_sorted_by(|a, b| a < b) {
             cells.sort_unstable();
             cells.dedup();

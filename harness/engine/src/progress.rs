@@ -1,42 +1,42 @@
-//! What a front end may want to hear while cells run.
+//! Progress events for front ends.
 
 use std::time::Duration;
 
 use harness_core::{Cell, Outcome};
 
-/// Listens to a run. Called from several threads at once.
+/// An observer of a run. Its methods are called from several threads concurrently.
 pub trait Progress: Sync {
-    /// A cell begins; not called for stored ones.
+    /// Called when a cell starts running. Not called for cached cells.
     fn started(&self, _cell: &Cell) {}
 
-    /// A cell has its outcome.
+    /// Called when a cell has an outcome.
     fn finished(&self, _finished: &Finished<'_>) {}
 
-    /// Something that the user should know and that stops nothing, such as a damaged record.
+    /// Called with a non-fatal message, such as a report of a corrupt record.
     fn notice(&self, _message: &str) {}
 
-    /// Something that makes stored results doubtful: to be said even to those who want no notices.
+    /// Called with a message that casts doubt on cached results. Show it even in quiet mode.
     fn warning(&self, message: &str) {
         self.notice(message);
     }
 }
 
-/// How one cell ended.
+/// The event for a finished cell.
 #[derive(Clone, Copy, Debug)]
 pub struct Finished<'a> {
-    /// What was run.
+    /// The cell.
     pub cell: &'a Cell,
-    /// How it ended.
+    /// Its outcome.
     pub outcome: &'a Outcome,
-    /// How long it took, in this run or, if it was stored, back then.
+    /// Its duration, or the original duration if it was cached.
     pub duration: Duration,
-    /// How long it was thought to take; `None` if nothing was known.
+    /// Its estimated duration, if there was an estimate.
     pub estimate: Option<Duration>,
-    /// Whether the result was in the store.
+    /// Whether the result came from the cache.
     pub cached: bool,
 }
 
-/// Says nothing.
+/// A [`Progress`] that ignores all events.
 #[derive(Clone, Copy, Debug)]
 pub struct Quiet;
 

@@ -1,4 +1,4 @@
-//! Runs one cell and turns everything that can happen into an outcome.
+//! Runs one cell and converts its errors and panics into an outcome.
 
 use std::any::Any;
 use std::cell::{Cell as MutableCell, RefCell};
@@ -22,18 +22,18 @@ use crate::own_paths::without_own_paths;
 use crate::plan::{Job, Point};
 use crate::snapshots::{CellSnapshots, SnapshotPlace};
 
-/// How a cell ended and what it recorded; `None` if the whole run is being stopped.
+/// A cell's outcome and records, or `None` if the run was interrupted.
 type Ending = Option<(Outcome, Records)>;
 
-/// What one attempt at a cell gave.
+/// The result of one attempt to run a cell.
 pub(crate) struct Attempted<'a> {
     pub(crate) ending: Ending,
     pub(crate) duration: Duration,
-    /// The cell's snapshots, to be removed once its outcome is safe.
+    /// The cell's snapshots, to be removed once its outcome is stored.
     pub(crate) snapshots: Option<CellSnapshots<'a>>,
 }
 
-/// Runs a cell on this thread, without snapshots if they have no place. Panics are caught.
+/// Runs a cell on this thread, catching panics. Snapshots are disabled if `snapshots` is `None`.
 pub(crate) fn run_cell<'a>(
     job: &Job,
     point: &Point<'_>,
@@ -43,11 +43,11 @@ pub(crate) fn run_cell<'a>(
     stop: &'a AtomicBool,
 ) -> Attempted<'a> {
     let begin = clock::now();
-    let snapshots = snapshots.map(|place| CellSnapshots::new(place, job.key, stop));
+    let snapshots = snapshots.map(|location| CellSnapshots::new(location, job.key, stop));
     let mut ending = match datasets.group(&point.datasets) {
         Err(error) => Some((without_data(&error), Records::default())),
         Ok(group) => {
-            let around = CellInputs {
+            let inputs = CellInputs {
                 streams: Streams {
                     root: point.root_seed,
                     cell: &job.cell,
@@ -64,7 +64,7 @@ pub(crate) fn run_cell<'a>(
                 shares: &point.runner.shares,
             };
             let folder = datasets.directory();
-            attempt(job, point, around, folder, stop)
+            attempt(job, point, inputs, folder, stop)
         }
     };
     if let Some((outcome, _)) = &mut ending
@@ -98,20 +98,20 @@ fn without_data(error: &DatasetError) -> Outcome {
 fn attempt(
     job: &Job,
     point: &Point<'_>,
-    around: CellInputs<'_>,
+    inputs: CellInputs<'_>,
     datasets: &Path,
     stop: &AtomicBool,
 ) -> Ending {
-    let running = CellContext::new(around, Recorder::new(stop));
+    let context = CellContext::new(inputs, Recorder::new(stop));
     let run = || match &point.program {
-        Some(program) => program.run(&job.cell, point, datasets, &running),
-        None => (point.runner.run)(&job.cell.axes, &running),
+        Some(program) => program.run(&job.cell, point, datasets, &context),
+        None => (point.runner.run)(&job.cell.axes, &context),
     };
     let message = match catch(run) {
         Ok(Ok(Outcome::Failed { message }) | Err(CellError::Bug(message))) | Err(message) => {
             message
         }
-        Ok(Ok(outcome)) => return Some((outcome, running.finish())),
+        Ok(Ok(outcome)) => return Some((outcome, context.finish())),
         Ok(Err(CellError::Interrupted)) if stop.load(Ordering::Relaxed) => {
             return None;
         }
@@ -127,17 +127,17 @@ thread_local! {
     static LAST_PANIC: RefCell<Option<String>> = const { RefCell::new(None) };
 }
 
-/// Calls a cell's code; a panic becomes a message with its place and is not printed.
+/// Calls a cell's code. A panic is not printed, but returned as a message with its location.
 pub(crate) fn catch<T>(run: impl FnOnce() -> T) -> Result<T, String> {
     static HOOK: Once = Once::new();
     HOOK.call_once(|| {
         let previous = panic::take_hook();
         panic::set_hook(Box::new(move |info| {
             if INSIDE_A_CELL.get() {
-                let place = info.location().map(|place| format!(" at {place}"));
+                let location = info.location().map(|location| format!(" at {location}"));
                 let message = format!(
                     "panic{}: {}",
-                    place.unwrap_or_default(),
+                    location.unwrap_or_default(),
                     text_of(info.payload())
                 );
                 LAST_PANIC.set(Some(message));

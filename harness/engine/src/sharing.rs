@@ -1,4 +1,4 @@
-//! Keeps the set-ups that several cells of one run need, each until its last planned user is done.
+//! Caches the set-ups that cells share, each until the last cell that needs it finishes.
 
 use std::any::Any;
 use std::cell::Cell as MutableCell;
@@ -13,19 +13,19 @@ use crate::clock;
 use crate::plan::{Job, Point};
 use crate::run_cell::catch;
 
-/// Values beyond this many bytes in all are not kept: every user makes its own.
-const MOST_BYTES: usize = 2 << 30;
+/// The cache capacity in bytes. A value that does not fit is rebuilt by each cell that needs it.
+const MAX_BYTES: usize = 2 << 30;
 
 type Value = Arc<dyn Any + Send + Sync>;
 
-/// The set-ups of one run.
+/// The set-up cache of one run.
 #[derive(Debug, Default)]
 pub(crate) struct Setups {
-    kept: Mutex<Kept>,
+    cache: Mutex<Cache>,
 }
 
 #[derive(Debug, Default)]
-struct Kept {
+struct Cache {
     entries: BTreeMap<SetupKey, Entry>,
     bytes: usize,
 }
@@ -33,22 +33,22 @@ struct Kept {
 #[derive(Debug, Default)]
 struct Entry {
     users: usize,
-    /// Filled by the first user; the others wait for it.
+    /// Filled by the first cell that needs the value, while the others wait.
     slot: Arc<OnceLock<Result<Value, CellError>>>,
     bytes: usize,
     too_large: bool,
 }
 
 impl Setups {
-    /// Plans one more user of each set-up that a cell may ask for.
+    /// Registers a cell as a user of each set-up that it may request.
     pub(crate) fn expect(&self, job: &Job, point: &Point<'_>) {
-        let mut kept = self.lock();
+        let mut cache = self.lock();
         for key in point.setup_keys(job) {
-            kept.entries.entry(key).or_default().users += 1;
+            cache.entries.entry(key).or_default().users += 1;
         }
     }
 
-    /// The view of one cell; when it goes, the cell is no user any more.
+    /// Returns a cell's handle to the cache. Dropping it releases the cell's set-ups.
     pub(crate) fn of_cell<'a>(&'a self, job: &Job, point: &Point<'_>) -> CellSetups<'a> {
         CellSetups {
             setups: self,
@@ -57,26 +57,26 @@ impl Setups {
         }
     }
 
-    fn lock(&self) -> MutexGuard<'_, Kept> {
-        self.kept.lock().unwrap_or_else(PoisonError::into_inner)
+    fn lock(&self) -> MutexGuard<'_, Cache> {
+        self.cache.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Where the value of a key is or will be; `None` if it is not to be kept.
+    /// Returns the slot for a key's value, or `None` if the value is not to be cached.
     fn slot(&self, key: &SetupKey) -> Option<Arc<OnceLock<Result<Value, CellError>>>> {
-        let kept = self.lock();
-        let entry = kept.entries.get(key).filter(|entry| !entry.too_large)?;
+        let cache = self.lock();
+        let entry = cache.entries.get(key).filter(|entry| !entry.too_large)?;
         Some(Arc::clone(&entry.slot))
     }
 
     fn count(&self, key: &SetupKey, bytes: usize) {
-        let mut kept = self.lock();
-        let fits = bytes <= MOST_BYTES.saturating_sub(kept.bytes);
-        let Some(entry) = kept.entries.get_mut(key) else {
+        let mut cache = self.lock();
+        let fits = bytes <= MAX_BYTES.saturating_sub(cache.bytes);
+        let Some(entry) = cache.entries.get_mut(key) else {
             return;
         };
         if fits {
             entry.bytes = bytes;
-            kept.bytes += bytes;
+            cache.bytes += bytes;
         } else {
             entry.too_large = true;
             entry.slot = Arc::default();
@@ -84,11 +84,11 @@ impl Setups {
     }
 }
 
-/// The set-ups of a run as one cell sees them.
+/// One cell's handle to the set-up cache.
 pub(crate) struct CellSetups<'a> {
     setups: &'a Setups,
     keys: Vec<SetupKey>,
-    /// Time spent on waiting for values that other cells made.
+    /// The time spent waiting for other cells to build values.
     waited: MutableCell<Duration>,
 }
 
@@ -125,16 +125,16 @@ impl Sharing for CellSetups<'_> {
 
 impl Drop for CellSetups<'_> {
     fn drop(&mut self) {
-        let mut kept = self.setups.lock();
+        let mut cache = self.setups.lock();
         for key in &self.keys {
-            let Some(entry) = kept.entries.get_mut(key) else {
+            let Some(entry) = cache.entries.get_mut(key) else {
                 continue;
             };
             entry.users = entry.users.saturating_sub(1);
             if entry.users == 0 {
                 let bytes = entry.bytes;
-                kept.entries.remove(key);
-                kept.bytes -= bytes;
+                cache.entries.remove(key);
+                cache.bytes -= bytes;
             }
         }
     }

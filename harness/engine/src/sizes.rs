@@ -1,7 +1,8 @@
-//! Whether a data set can be as large as its `meta.toml` says: readers make room for all of it at once.
+//! Checks that a dataset's files can hold the shape in its `meta.toml`, because readers allocate
+//! the entire table up front.
 //!
-//! Not part of [`datasets`](crate::datasets), whose sources are in the key of every cell: what is
-//! refused here is read by no cell.
+//! This is separate from [`datasets`](crate::datasets), whose sources are part of every cache key.
+//! A dataset rejected here is never read by a cell, so the check cannot affect results.
 
 use std::fs;
 use std::path::Path;
@@ -10,18 +11,19 @@ use harness_core::dataset::DatasetError;
 
 use crate::datasets::{DataFile, Datasets, Format, Meta};
 
-/// So many numbers always have room. Where a small file was damaged, its digest says more.
-const ALWAYS: u64 = 1 << 24;
+/// Tables of up to this many values are always accepted. For a small corrupt file, the digest check
+/// gives a better error.
+const ALWAYS_ACCEPTED: u64 = 1 << 24;
 
 impl Datasets {
-    /// The `source` of data that a user has put in the place of others.
+    /// The `source` of a dataset that the user supplied as a replacement.
     pub const OWN: &str = "--data";
 
-    /// Refuses a data set whose files cannot hold what is said of them. What else is wrong with it,
-    /// [`Datasets::load`] says.
+    /// Rejects a dataset whose files are too small for its declared shape. [`Datasets::load`]
+    /// reports all other problems.
     ///
     /// # Errors
-    /// The `meta.toml` and the keys at fault.
+    /// Fails with the `meta.toml` and the offending keys.
     pub fn check_size(&self, name: &str) -> Result<(), DatasetError> {
         match self.meta(name) {
             Ok(meta) => check_size(&meta, &self.directory().join(name)),
@@ -29,8 +31,8 @@ impl Datasets {
         }
     }
 
-    /// How large those data sets are that a user has put in the place of others, as `--data` does; empty
-    /// if none of these is one. Durations of cells are told apart by it.
+    /// Describes the shapes of those of `names` that the user replaced with `--data`, or returns an
+    /// empty string. Duration estimates are kept separately for each description.
     pub(crate) fn own_sizes(&self, names: &[&str]) -> String {
         let metas = names.iter().filter_map(|name| self.meta(name).ok());
         let own = metas.filter(|meta| meta.source == Self::OWN);
@@ -39,13 +41,13 @@ impl Datasets {
     }
 }
 
-/// The same for files that lie in `folder`.
+/// Like [`Datasets::check_size`], for files in `folder`.
 pub(crate) fn check_size(meta: &Meta, folder: &Path) -> Result<(), DatasetError> {
     for file in &meta.files {
         let (rows, columns) = (file.rows as u64, file.columns as u64);
         let numbers = rows.checked_mul(columns);
-        let most = length(&folder.join(&file.path)).saturating_mul(in_a_byte(file));
-        if numbers.is_none_or(|numbers| numbers > most.max(ALWAYS)) {
+        let capacity = length(&folder.join(&file.path)).saturating_mul(max_values_per_byte(file));
+        if numbers.is_none_or(|numbers| numbers > capacity.max(ALWAYS_ACCEPTED)) {
             let (name, path) = (meta.name.clone(), &file.path);
             let message = format!(
                 "`{name}/meta.toml`: `rows = {rows}` and `columns = {columns}` are more numbers than \
@@ -57,25 +59,25 @@ pub(crate) fn check_size(meta: &Meta, folder: &Path) -> Result<(), DatasetError>
     Ok(())
 }
 
-/// More numbers than a byte of a file can stand for.
-const fn in_a_byte(file: &DataFile) -> u64 {
+/// Returns an upper bound on the number of values per byte of a file.
+const fn max_values_per_byte(file: &DataFile) -> u64 {
     match file.format {
-        // Each takes a digit and a comma; a label may follow it.
+        // Each value takes a digit and a comma, and a label may follow.
         Format::Csv | Format::Json => 1,
-        // Four for a word of two letters and what ends it.
+        // A two-letter word and its separator yield four values.
         Format::Documents => 2,
-        // It makes a text at most 1032 times shorter.
+        // Gzip compresses by a factor of at most 1032.
         Format::CsvGz => 516,
-        // The same, and more than a word in two bytes.
+        // The same factor, and two bytes may hold more than one word.
         Format::Table | Format::Texts => 1032,
     }
 }
 
-/// The bytes of a file, or of all files below a folder; as many as can be if there is none, since
-/// nothing is read then.
+/// Returns the size in bytes of a file or directory tree. A missing path gives `u64::MAX`, since
+/// nothing will be read from it.
 fn length(path: &Path) -> u64 {
     match fs::metadata(path) {
-        Ok(there) if there.is_dir() => {
+        Ok(metadata) if metadata.is_dir() => {
             let entries = fs::read_dir(path).into_iter().flatten().flatten();
             let lengths = entries.map(|entry| match entry.file_type() {
                 Ok(kind) if kind.is_symlink() => 0,
@@ -83,7 +85,7 @@ fn length(path: &Path) -> u64 {
             });
             lengths.fold(0, u64::saturating_add)
         }
-        Ok(there) => there.len(),
+        Ok(metadata) => metadata.len(),
         Err(_) => u64::MAX,
     }
 }

@@ -1,8 +1,8 @@
-//! Keeps the state of a long cell between processes.
+//! Persists the state of long-running cells between processes.
 //!
-//! `snapshots/<key>` in the store's folder: magic, key and BLAKE3 of the state, then the state. It
-//! is written beside its place and renamed into it, so that there is always a whole one. When the run
-//! is stopped, one more is due at once.
+//! A snapshot is the file `snapshots/<key>` in the store's directory. It holds a magic number, the
+//! key, a BLAKE3 checksum and the state. It is written to a temporary file and renamed, so it is
+//! always complete. When a run is stopped, a final snapshot is due immediately.
 
 use std::cell::Cell as MutableCell;
 use std::cell::RefCell;
@@ -23,10 +23,10 @@ use crate::store::entries;
 const MAGIC: [u8; 8] = *b"snapshot";
 const HEADER_LENGTH: usize = 8 + 32 + 32;
 
-/// Where snapshots go and how often they are due.
+/// The location and interval of snapshots.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct SnapshotPlace<'a> {
-    /// The folders of the stores where one may stand; it is written into the first.
+    /// The store directories to search for a snapshot. New snapshots go to the first.
     pub(crate) folders: [&'a Path; 2],
     pub(crate) interval: Duration,
 }
@@ -37,50 +37,52 @@ pub(crate) struct CellSnapshots<'a> {
     place: SnapshotPlace<'a>,
     key: Key,
     stop: &'a AtomicBool,
-    /// Whether one was kept since the run was stopped.
-    kept_since_stop: MutableCell<bool>,
+    /// Whether a snapshot was saved after the stop request.
+    saved_since_stop: MutableCell<bool>,
     last: MutableCell<Instant>,
-    pace: Pace,
-    /// Whether the cell has asked for a snapshot or kept one.
+    throttle: Throttle,
+    /// Whether the cell has loaded or saved a snapshot.
     used: MutableCell<bool>,
     failure: RefCell<Option<StoreError>>,
 }
 
-/// How often the clock is looked at: a cell may ask at every step, and steps may take nanoseconds.
+/// A limit on how often the clock is read: a cell may poll at every step, and steps may take only
+/// nanoseconds.
 #[derive(Debug)]
-struct Pace {
-    asked: MutableCell<u32>,
-    /// Questions between two looks, doubled while these take less than a thousandth of the interval.
+struct Throttle {
+    polls: MutableCell<u32>,
+    /// The number of polls between clock reads. It doubles while they span less than a thousandth
+    /// of the snapshot interval.
     stride: MutableCell<u32>,
-    looked: MutableCell<Instant>,
+    last_read: MutableCell<Instant>,
 }
 
-impl Default for Pace {
+impl Default for Throttle {
     fn default() -> Self {
         Self {
-            asked: MutableCell::new(0),
+            polls: MutableCell::new(0),
             stride: MutableCell::new(1),
-            looked: MutableCell::new(clock::now()),
+            last_read: MutableCell::new(clock::now()),
         }
     }
 }
 
-impl Pace {
-    fn is_time_to_look(&self, interval: Duration) -> bool {
-        let asked = self.asked.get() + 1;
-        self.asked.set(asked);
-        if asked < self.stride.get() {
+impl Throttle {
+    fn should_read_clock(&self, interval: Duration) -> bool {
+        let polls = self.polls.get() + 1;
+        self.polls.set(polls);
+        if polls < self.stride.get() {
             return false;
         }
         let now = clock::now();
         let stride = self.stride.get();
-        if now - self.looked.get() < interval / 1000 {
+        if now - self.last_read.get() < interval / 1000 {
             self.stride.set(stride.saturating_mul(2));
         } else {
             self.stride.set((stride / 2).max(1));
         }
-        self.asked.set(0);
-        self.looked.set(now);
+        self.polls.set(0);
+        self.last_read.set(now);
         true
     }
 }
@@ -91,25 +93,25 @@ impl<'a> CellSnapshots<'a> {
             place,
             key,
             stop,
-            kept_since_stop: MutableCell::new(false),
+            saved_since_stop: MutableCell::new(false),
             last: MutableCell::new(clock::now()),
-            pace: Pace::default(),
+            throttle: Throttle::default(),
             used: MutableCell::new(false),
             failure: RefCell::new(None),
         }
     }
 
-    /// Forgets the state of a cell that has ended.
+    /// Removes the snapshots of a finished cell.
     pub(crate) fn remove(&self) {
         if self.used.get() {
             for folder in self.place.folders {
-                // There may be none; one that cannot be removed is only a file too many.
+                // The file may not exist, and a failure only leaves a stray file.
                 let _ = std::fs::remove_file(path(folder, &self.key));
             }
         }
     }
 
-    /// Why the last snapshot could not be kept, if so.
+    /// Returns the error from the last save, if any.
     pub(crate) fn failure(&self) -> Option<StoreError> {
         self.failure.take()
     }
@@ -119,17 +121,17 @@ fn path(directory: &Path, key: &Key) -> PathBuf {
     directory.join("snapshots").join(key.to_string())
 }
 
-/// Puts the bytes of a file into its place, all at once.
+/// Writes a file atomically.
 pub(crate) fn write(path: &Path, bytes: &[u8]) -> Result<(), StoreError> {
     let folder = path.parent().unwrap_or(path);
     std::fs::create_dir_all(folder).map_err(|error| StoreError::write(folder, &error))?;
-    // Two processes may run the same cell: each has a file of its own until it is renamed.
-    let beside = path.with_extension(format!("{}.tmp", std::process::id()));
-    write_synced(&beside, bytes)
-        .and_then(|()| std::fs::rename(&beside, path))
+    // Two processes may run the same cell, so each uses its own temporary file.
+    let temporary = path.with_extension(format!("{}.tmp", std::process::id()));
+    write_synced(&temporary, bytes)
+        .and_then(|()| std::fs::rename(&temporary, path))
         .map_err(|error| {
-            let _ = std::fs::remove_file(&beside);
-            StoreError::write(&beside, &error)
+            let _ = std::fs::remove_file(&temporary);
+            StoreError::write(&temporary, &error)
         })
 }
 
@@ -148,7 +150,7 @@ fn encode(key: &Key, state: &[u8]) -> Vec<u8> {
     bytes
 }
 
-/// The state, if the file is whole and belongs to this key.
+/// Returns the state if the file is intact and belongs to `key`.
 fn decode(mut bytes: Vec<u8>, key: &Key) -> Option<Vec<u8>> {
     let header = bytes.get(..HEADER_LENGTH)?;
     let fits = header[..8] == MAGIC
@@ -175,15 +177,16 @@ impl Snapshots for CellSnapshots<'_> {
 
     fn due(&self) -> bool {
         let interval = self.place.interval;
-        let is_last = self.stop.load(Ordering::Relaxed) && !self.kept_since_stop.get();
-        // After a failure no further snapshot is tried: the cell itself can still finish.
-        (is_last || self.pace.is_time_to_look(interval) && self.last.get().elapsed() >= interval)
+        let is_last = self.stop.load(Ordering::Relaxed) && !self.saved_since_stop.get();
+        // After a failure, stop saving snapshots. The cell itself can still finish.
+        (is_last
+            || self.throttle.should_read_clock(interval) && self.last.get().elapsed() >= interval)
             && self.failure.borrow().is_none()
     }
 
     fn save(&self, bytes: &[u8]) {
         self.used.set(true);
-        self.kept_since_stop.set(self.stop.load(Ordering::Relaxed));
+        self.saved_since_stop.set(self.stop.load(Ordering::Relaxed));
         let path = path(self.place.folders[0], &self.key);
         if let Err(error) = write(&path, &encode(&self.key, bytes)) {
             *self.failure.borrow_mut() = Some(error);
@@ -192,8 +195,8 @@ impl Snapshots for CellSnapshots<'_> {
     }
 }
 
-/// Copies the snapshots of unfinished cells from one store's folder into another's, where none stands
-/// that is as new; gives back how many.
+/// Copies the snapshots of unfinished cells between stores, unless the destination has one at least
+/// as new. Returns the number copied.
 pub(crate) fn copy(
     from: &Path,
     to: &Path,
@@ -211,7 +214,7 @@ pub(crate) fn copy(
         let bytes = std::fs::read(&file).map_err(|error| StoreError::read(&file, &error))?;
         write(&place, &bytes)?;
         copied += 1;
-        // The copy is as old as the state in it. Where that can't be said, it only looks newer.
+        // Preserve the modification time. If that fails, the copy merely looks newer.
         if let Some(time) = time {
             drop(
                 File::options()
@@ -224,28 +227,28 @@ pub(crate) fn copy(
     Ok(copied)
 }
 
-/// When a file was written last.
+/// Returns a file's modification time.
 fn written(path: &Path) -> Option<SystemTime> {
     std::fs::metadata(path)
-        .and_then(|there| there.modified())
+        .and_then(|metadata| metadata.modified())
         .ok()
 }
 
-/// Removes the snapshots of ours whose key is not live; gives back how many.
+/// Removes our snapshots whose key is not live, and returns their number.
 pub(crate) fn clean(directory: &Path, is_live: impl Fn(&Key) -> bool) -> Result<usize, StoreError> {
     let mut removed = 0;
     for path in entries(&directory.join("snapshots"))? {
-        // `KEY`, or `KEY.PROCESS.tmp`, which is being written or was left by a killed process.
+        // The name is `KEY`, or `KEY.PID.tmp` while being written or if the writer was killed.
         let name = path.file_name().and_then(OsStr::to_str).unwrap_or_default();
         let (key, rest) = name.split_at_checked(64).unwrap_or_default();
         let is_digit = |byte| matches!(byte, b'0'..=b'9' | b'a'..=b'f');
         if key.is_empty() || !key.bytes().all(is_digit) {
             continue;
         }
-        let beside = rest
+        let temporary = rest
             .strip_prefix('.')
             .and_then(|rest| rest.strip_suffix(".tmp"));
-        let is_dead = match beside.map(str::parse) {
+        let is_dead = match temporary.map(str::parse) {
             Some(process) => process.is_ok_and(|process| !is_alive(process)),
             None => rest.is_empty() && !read_key(&path).is_some_and(|key| is_live(&key)),
         };
@@ -257,21 +260,21 @@ pub(crate) fn clean(directory: &Path, is_live: impl Fn(&Key) -> bool) -> Result<
     Ok(removed)
 }
 
-/// Whether a process of this number runs; where the system does not say, one does.
+/// Returns whether the process exists. Assumes that it does if there is no `/proc`.
 fn is_alive(process: u32) -> bool {
     let processes = Path::new("/proc");
     !processes.join("self").exists() || processes.join(process.to_string()).exists()
 }
 
-/// Whether a regular file begins as a snapshot does, as far as it goes.
+/// Returns whether a regular file starts with the snapshot magic, or is a prefix of it.
 fn begins_like_ours(path: &Path) -> bool {
-    let is_file = std::fs::symlink_metadata(path).is_ok_and(|there| there.is_file());
+    let is_file = std::fs::symlink_metadata(path).is_ok_and(|metadata| metadata.is_file());
     let mut begin = [0; MAGIC.len()];
     let count = File::open(path).and_then(|mut file| file.read(&mut begin));
     is_file && count.is_ok_and(|count| MAGIC.starts_with(&begin[..count]))
 }
 
-/// The key that a snapshot says it belongs to.
+/// Returns the key of an intact snapshot.
 fn read_key(path: &Path) -> Option<Key> {
     let bytes = std::fs::read(path).ok()?;
     let key = Key(bytes.get(8..40)?.try_into().ok()?);
@@ -289,7 +292,7 @@ mod tests {
     #[test]
     fn a_copy_never_replaces_a_newer_snapshot() {
         let stores = [(); 2].map(|()| tempdir().expect("a folder"));
-        let [here, there] = [0, 1].map(|store| stores[store].path());
+        let [here, metadata] = [0, 1].map(|store| stores[store].path());
         let key = Key([1; 32]);
         let keep = |folder: &Path, state: &[u8], seconds: u64| {
             write(&path(folder, &key), &encode(&key, state)).expect("written");
@@ -299,19 +302,19 @@ mod tests {
                 .expect("own file");
         };
         let state = || decode(fs::read(path(here, &key)).expect("kept"), &key);
-        let merge = || copy(there, here, |_| false).expect("both are readable");
-        keep(there, b"old", 1);
+        let merge = || copy(metadata, here, |_| false).expect("both are readable");
+        keep(metadata, b"old", 1);
         assert_eq!((merge(), state()), (1, Some(b"old".to_vec())));
         assert_eq!(merge(), 0, "the copy is as old as what it is of");
         keep(here, b"newer", 2);
         assert_eq!((merge(), state()), (0, Some(b"newer".to_vec())));
-        keep(there, b"newest", 3);
+        keep(metadata, b"newest", 3);
         assert_eq!((merge(), state()), (1, Some(b"newest".to_vec())));
         fs::write(path(here, &key), "torn").expect("written");
         assert_eq!((merge(), state()), (1, Some(b"newest".to_vec())));
         fs::remove_file(path(here, &key)).expect("removed");
         assert_eq!(
-            copy(there, here, |_| true).expect("readable"),
+            copy(metadata, here, |_| true).expect("readable"),
             0,
             "finished"
         );

@@ -1,4 +1,4 @@
-//! Results for which the store has no room, such as on a full disk.
+//! A fallback for results that the store cannot accept, for example on a full disk.
 
 use std::sync::OnceLock;
 use std::time::Duration;
@@ -6,13 +6,13 @@ use std::time::Duration;
 use crate::key::Key;
 use crate::store::{Store, Stored, WorkClass};
 
-/// A store in the temporary folder, made for the first result that needs it. It stays there when the
-/// process ends, to be merged by hand.
+/// A fallback store in the temporary directory, created on first use. It outlives the process, so
+/// that the user can merge it.
 #[derive(Debug, Default)]
 pub(crate) struct Spare(OnceLock<Option<Store>>);
 
 impl Spare {
-    /// Keeps a finished cell that this store has refused; says whether that was possible.
+    /// Stores a result that `refused_by` could not write. Returns whether it succeeded.
     pub(crate) fn keep(
         &self,
         refused_by: &Store,
@@ -31,7 +31,7 @@ impl Spare {
         spare.is_some_and(|spare| spare.append(key, work, duration, stored).is_ok())
     }
 
-    /// Says where the cells are, if there are any.
+    /// Returns a message with the location of the fallback store, unless it is empty.
     pub(crate) fn notice(&self) -> Option<String> {
         let spare = self.0.get()?.as_ref().filter(|spare| !spare.is_empty())?;
         let folder = spare.directory().display();

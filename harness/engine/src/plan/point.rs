@@ -1,4 +1,4 @@
-//! The points of a grid: what their cells run, and all of their keys that no replicate changes.
+//! Grid points: the code that their cells run, and the key components that all replicates share.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -20,23 +20,23 @@ use crate::key::{
 use crate::store::WorkClass;
 use crate::worker::{EXTERNAL_RUNNER, Program};
 
-/// What all replicates of one grid point share.
+/// The data shared by all replicates of a grid point.
 #[derive(Debug)]
 pub(crate) struct Point<'a> {
     pub(crate) runner: &'a Runner,
-    /// What runs its cells instead of the runner, if it is not code of this program.
+    /// The external worker that replaces the runner, if any.
     pub(crate) program: Option<Arc<Program>>,
     pub(crate) experiment: &'a ExperimentSpec,
     pub(crate) root_seed: u64,
     pub(crate) checkpoints: Arc<[u64]>,
     pub(crate) datasets: Vec<&'static str>,
     pub(crate) work: WorkClass,
-    /// All components but the parameters and the seed paths, which differ between replicates.
+    /// All key components except the parameters and seed paths, which vary by replicate.
     ingredients: Ingredients,
 }
 
 impl Point<'_> {
-    /// The keys of the set-ups that a cell of this point may share with others.
+    /// Returns the keys of the set-ups that a cell of this point may share.
     pub(crate) fn setup_keys<'b>(&'b self, job: &'b Job) -> impl Iterator<Item = SetupKey> + 'b {
         let streams = Streams {
             root: self.root_seed,
@@ -47,10 +47,11 @@ impl Point<'_> {
         shares.map(move |setup| (setup.key)(&job.cell.axes, &streams))
     }
 
-    /// What the keys of its cells are made of, by replicate. Whatever they share is written and hashed once.
+    /// Returns a function from replicate to key components. The common parts are formatted and
+    /// hashed only once.
     pub(super) fn ingredients(&self, first: &Cell) -> impl Fn(u32) -> Ingredients {
         let Self { experiment, .. } = self;
-        // The beginning of `Cell::id`.
+        // This must match the start of `Cell::id`.
         let mut identity = Hasher::new_derive_key("optimisation-claims cell v1");
         for text in [&*first.paper, &*first.experiment, &first.axes.to_string()] {
             hash_text(&mut identity, text);
@@ -60,7 +61,7 @@ impl Point<'_> {
             cell: first,
             scopes: &experiment.streams,
         };
-        // The replicate ends each line.
+        // Each path ends with the replicate index.
         let (paths, number) = (streams.paths() + "\n", format!("#{}\n", first.replicate));
         let paths: Vec<String> = paths.split(&number).map(str::to_owned).collect();
         move |replicate| {
@@ -82,7 +83,7 @@ impl Point<'_> {
     }
 }
 
-/// Makes the points of one paper; whatever an experiment's points share is made once.
+/// A builder of one paper's points that caches what the points of an experiment share.
 pub(super) struct Maker<'a, 'b> {
     paper: &'a Paper,
     manifest: &'a Manifest,
@@ -92,7 +93,7 @@ pub(super) struct Maker<'a, 'b> {
     datasets: &'b Datasets,
     data_digests: BTreeMap<Vec<&'static str>, Digest>,
     current: Option<(&'a Runner, &'a ExperimentSpec, Ingredients)>,
-    /// Checkpoints of the current experiment by last step.
+    /// The current experiment's checkpoints, by last step.
     schedules: BTreeMap<u64, (Arc<[u64]>, Digest)>,
 }
 
@@ -115,7 +116,7 @@ impl<'a, 'b> Maker<'a, 'b> {
         })
     }
 
-    /// The point that a cell is a replicate of.
+    /// Builds the point of which `cell` is a replicate.
     pub(super) fn point(&mut self, cell: &Cell) -> Result<Point<'a>, PlanError> {
         let (runner, experiment, mut ingredients) = self.experiment(cell)?;
         (runner.validate)(&cell.axes, experiment.schedule_axis()).map_err(|problem| {
@@ -130,13 +131,13 @@ impl<'a, 'b> Maker<'a, 'b> {
             return Err(PlanError::Mismatch(format!(
                 "{}: the schedule asks for {asked} recordings; at most {MOST_CHECKPOINTS} are kept of a \
                  cell",
-                place(cell)
+                describe_point(cell)
             )));
         }
         let (checkpoints, schedule) = self.schedule(experiment, last_step);
         ingredients.set(Component::Schedule, schedule);
         let datasets = match &self.program {
-            // It may read all that is declared.
+            // A worker may read any declared dataset.
             Some(program) => program.datasets(&experiment.datasets),
             None => datasets_of(runner, experiment, cell)?,
         };
@@ -150,7 +151,7 @@ impl<'a, 'b> Maker<'a, 'b> {
             self.data_digests.insert(datasets.clone(), data);
             data
         };
-        // A program of the paper's own reads them by itself.
+        // An external worker reads the files without our readers.
         let readers = self.program.is_none().then_some(self.facts.files);
         let data = match named_files(&cell.axes, readers) {
             None => data,
@@ -180,7 +181,7 @@ impl<'a, 'b> Maker<'a, 'b> {
         })
     }
 
-    /// The runner, the declaration and the components that all points of an experiment share.
+    /// Returns the runner, specification and key components shared by all points of an experiment.
     fn experiment(
         &mut self,
         cell: &Cell,
@@ -246,7 +247,7 @@ impl<'a, 'b> Maker<'a, 'b> {
     }
 }
 
-/// The data sets that a cell reads, sorted.
+/// Returns the datasets that a cell reads, sorted.
 fn datasets_of(
     runner: &Runner,
     experiment: &ExperimentSpec,
@@ -263,19 +264,19 @@ fn datasets_of(
         None => Ok(names),
         Some(name) => Err(PlanError::Mismatch(format!(
             "{}: data set `{name}` is not declared under `datasets` ({})",
-            place(cell),
+            describe_point(cell),
             declared.join(", ")
         ))),
     }
 }
 
-/// A grid point, as messages name it.
-fn place(cell: &Cell) -> String {
+/// Formats a grid point for messages.
+fn describe_point(cell: &Cell) -> String {
     format!("{}/{} {}", cell.paper, cell.experiment, cell.axes)
 }
 
-/// The last step of a cell's schedule; 0 where nothing is recorded over steps. No manifest is valid
-/// whose schedule ends at anything but a whole number of at least 1.
+/// Returns the last step of a cell's schedule, or 0 if it records no curves. Manifest validation
+/// ensures that the last step is a positive integer.
 fn last_step(experiment: &ExperimentSpec, cell: &Cell) -> u64 {
     let until = experiment.record.as_ref().map(|record| &record.until);
     match until.and_then(|axis| cell.axes.get(axis)) {
@@ -284,7 +285,7 @@ fn last_step(experiment: &ExperimentSpec, cell: &Cell) -> u64 {
     }
 }
 
-/// About how many steps a schedule has, at least where that can be many.
+/// Returns the approximate number of checkpoints, or 0 for spacings that cannot produce many.
 fn recordings(experiment: &ExperimentSpec, last_step: u64) -> u64 {
     match experiment.record.as_ref().map(|schedule| &schedule.spacing) {
         Some(Spacing::Every(stride)) => last_step / (*stride).max(1),
@@ -292,7 +293,7 @@ fn recordings(experiment: &ExperimentSpec, last_step: u64) -> u64 {
     }
 }
 
-/// `own_data` says how large the data sets are that a user has put in the place of others.
+/// Classifies a cell for duration estimates. `own_data` holds the sizes of user-supplied datasets.
 fn work_class(
     experiment: &ExperimentSpec,
     cell: &Cell,

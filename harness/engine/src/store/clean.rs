@@ -1,4 +1,4 @@
-//! Removes records from the store without risking the others.
+//! Removes records from the store without endangering the remaining ones.
 
 use std::collections::BTreeSet;
 use std::fs::{File, OpenOptions, TryLockError};
@@ -13,40 +13,40 @@ use super::{Store, segments};
 use crate::error::StoreError;
 use crate::key::Key;
 
-/// What cleaning did.
+/// Statistics of a clean-up.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Cleaned {
     /// Records kept.
     pub kept: usize,
-    /// Records removed: dead ones, second copies and those of other versions.
+    /// Records removed: stale ones, duplicates, and those of other schema versions.
     pub removed: usize,
     /// Snapshots removed.
     pub snapshots: usize,
     /// Bytes freed.
     pub bytes: u64,
-    /// Segments left alone because another process is writing to them.
+    /// Segments skipped because another process is writing to them.
     pub in_use: usize,
-    /// Segments left alone because they cannot be read or removed, or hold nothing of ours.
+    /// Segments skipped because they cannot be read or removed, or are not in our format.
     pub foreign: usize,
 }
 
 impl Store {
-    /// Removes every snapshot, and every record but those of processes that are writing now.
+    /// Removes all snapshots and all records, except segments that other processes are writing.
     ///
     /// # Errors
-    /// A file that cannot be removed.
+    /// Fails if a file cannot be removed.
     pub fn clean(directory: &Path) -> Result<Cleaned, StoreError> {
         Self::clean_stale(directory, |_| false, &BTreeSet::new())
     }
 
-    /// Keeps only the records and snapshots whose key is live, and records of the cells that are
-    /// `unfinished`: an earlier version finished them, this one has not run them again.
+    /// Keeps only the records and snapshots with a live key, and the records of `unfinished` cells,
+    /// which an earlier version completed and this one has not yet rerun.
     ///
-    /// The live records are written to a new segment and brought to the disk before the old
-    /// segments are removed; a crash in between leaves second copies, never a gap.
+    /// The live records are written to a new segment and synced before the old segments are
+    /// removed. A crash in between can leave duplicates, but loses nothing.
     ///
     /// # Errors
-    /// A file that cannot be read, written or removed; everything is then still there.
+    /// Fails if a file cannot be read, written or removed. No live record is lost.
     pub fn clean_stale(
         directory: &Path,
         is_live: impl Fn(&Key) -> bool,
@@ -117,7 +117,7 @@ impl Store {
         };
         if let Err(error) = finished {
             if let Some(writer) = &rewritten {
-                // The copy is of no use; the originals are all there.
+                // Discard the partial copy; the originals are intact.
                 let _ = std::fs::remove_file(writer.path());
             }
             return Err(error);
@@ -135,7 +135,7 @@ impl Store {
     }
 }
 
-/// Whether a segment begins as ours do, or holds a record of ours all the same.
+/// Returns whether a segment has our header or contains at least one of our records.
 fn is_ours(path: &Path, mut file: &File) -> Result<bool, StoreError> {
     let fail = |error| StoreError::read(path, &error);
     let length = file.metadata().map_err(fail)?.len();
@@ -151,13 +151,13 @@ fn is_ours(path: &Path, mut file: &File) -> Result<bool, StoreError> {
 enum Lock {
     Held(File),
     InUse,
-    /// Another user's.
+    /// The segment belongs to another user.
     Refused,
-    /// Left for the next process to take over.
+    /// The segment is empty and is left for the next process to reuse.
     NoRecords,
 }
 
-/// Locks a segment so that nobody else appends to it or cleans it.
+/// Locks a segment so that no other process appends to it or cleans it.
 fn lock(path: &PathBuf) -> Result<Lock, StoreError> {
     let file = match OpenOptions::new().read(true).append(true).open(path) {
         Ok(file) => file,
@@ -185,7 +185,7 @@ fn size(path: &Path) -> Result<u64, StoreError> {
     Ok(metadata.len())
 }
 
-/// Brings the names of new segments to the disk.
+/// Syncs the directory entries of new segments to disk.
 fn sync_folder(directory: &Path) -> Result<(), StoreError> {
     let folder = directory.join("segments");
     File::open(&folder)

@@ -1,4 +1,4 @@
-//! What is known of all stored cells without decoding their payloads.
+//! An in-memory index of the stored cells, built from record headers alone.
 
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
@@ -10,33 +10,34 @@ use indexmap::IndexMap;
 use super::record::{Header, WorkClass};
 use crate::key::Key;
 
-/// With a fast hash: each planned cell is looked up.
+/// A map with a fast hash, because every planned cell is looked up.
 type Map<K, V> = IndexMap<K, V, FixedState>;
 
-/// Where a record stands.
+/// The location of a record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Place {
-    /// Position in [`Index::stretches`].
+    /// The index into [`Index::stretches`].
     pub(crate) stretch: u32,
     pub(crate) offset: u64,
     pub(crate) length: u32,
-    /// How long the cell took, in nanoseconds.
+    /// The cell's duration in nanoseconds.
     pub(crate) duration_ns: u64,
 }
 
-/// Keys with their places, and how long cells took.
+/// The record location of each key, and the durations of stored cells.
 #[derive(Debug, Default)]
 pub(crate) struct Index {
-    /// Parts of segments whose records have one origin: the segment's path and that origin in words.
+    /// Runs of records that share an origin, as (segment path, origin) pairs.
     pub(crate) stretches: Vec<(PathBuf, String)>,
     pub(crate) places: Map<Key, Place>,
     durations: Vec<(WorkClass, u64)>,
-    /// The same by kind, once somebody asks: most commands find every cell.
+    /// The durations aggregated by class. Computed lazily, because most commands have no cache
+    /// misses.
     times: OnceLock<Times>,
 }
 
 impl Index {
-    /// The position of a stretch, which is added if it is not the last one.
+    /// Returns the index of a stretch, appending it unless it is already the last.
     pub(crate) fn stretch(&mut self, path: &Path, origin: &str) -> u32 {
         let last = self.stretches.last();
         if last.is_none_or(|last| last.0 != path || last.1 != origin) {
@@ -45,7 +46,7 @@ impl Index {
         self.stretches.len() as u32 - 1
     }
 
-    /// Adds a record. Of two records of one key the first stays: both hold the same result.
+    /// Adds a record. For a duplicate key the first record wins, since both hold the same result.
     pub(crate) fn add(&mut self, stretch: u32, offset: u64, header: &Header) {
         self.durations.push((header.work, header.duration_ns));
         self.times.take();
@@ -57,7 +58,7 @@ impl Index {
         });
     }
 
-    /// How long a cell of this kind may take; `None` if nothing like it was ever run.
+    /// Estimates the duration of a cell of this class, or `None` if no similar cell is stored.
     pub(crate) fn estimate(&self, work: WorkClass) -> Option<Duration> {
         let times = self.times.get_or_init(|| {
             let mut times = Times::default();
@@ -70,7 +71,7 @@ impl Index {
     }
 }
 
-/// Durations of cells of one kind.
+/// The accumulated durations of one class of cells.
 #[derive(Clone, Copy, Debug, Default)]
 struct Sum {
     cells: u64,
@@ -85,7 +86,8 @@ impl Sum {
         self.steps += u128::from(steps);
     }
 
-    /// Time for `steps` steps at the average pace; without steps the average time of a cell.
+    /// Returns the time for `steps` steps at the mean rate, or the mean time per cell if there are
+    /// no steps.
     fn scaled_to(&self, steps: u64) -> Duration {
         let (amount, whole) = if steps > 0 && self.steps > 0 {
             (u128::from(steps), self.steps)
@@ -97,7 +99,7 @@ impl Sum {
     }
 }
 
-/// Durations by kind of cell, from the most to the least alike.
+/// Durations by class of cell, from the most specific to the least.
 #[derive(Debug, Default)]
 struct Times {
     alike: Map<WorkClass, Sum>,
@@ -115,8 +117,8 @@ impl Times {
         }
     }
 
-    /// Other replicates of the same point; else the same point with another last step, scaled; else
-    /// the whole experiment, scaled.
+    /// Uses other replicates of the same point if possible, then the same point with a different
+    /// last step, then the entire experiment. The last two are scaled by the number of steps.
     fn estimate(&self, work: WorkClass) -> Option<Duration> {
         self.alike
             .get(&work)

@@ -1,5 +1,5 @@
-//! Takes over what another store holds, such as one that a machine kept on its own disk, and what
-//! other programs have stored here.
+//! Merges another store, such as one on a node's local disk, and adopts results that other builds
+//! have stored in this one.
 
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -12,26 +12,27 @@ use crate::error::StoreError;
 use crate::key::{BuildFacts, Component, Ingredients, Key, KeyParts};
 use crate::plan::Job;
 
-/// What merging another store did.
+/// Statistics of a merge.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Merged {
-    /// Results taken over.
+    /// Results copied.
     pub taken: usize,
-    /// Results that were stored here already.
+    /// Results that were already present.
     pub known: usize,
-    /// Results left out because this program would not give them: how many, by where they come from
-    /// and a thing that they are made from and it is not.
+    /// Results skipped because they come from a different build, counted by origin and by a key
+    /// component that differs.
     pub foreign: BTreeMap<(String, Component), usize>,
-    /// Snapshots of cells that are not finished here, taken over.
+    /// Snapshots copied for cells that are unfinished here.
     pub snapshots: usize,
-    /// Stretches of the other store that hold no result.
+    /// Corrupt byte ranges in the other store.
     pub damages: Vec<Damage>,
 }
 
 impl Store {
-    /// Copies every result of the store in `other` that is not here, and newer snapshots; the other
-    /// store stays as it is. With facts, only what the program that they are of would give. One
-    /// segment's chunk is in memory at a time.
+    /// Copies missing results and newer snapshots from the store in `other`, which is not modified.
+    ///
+    /// If `facts` is given, copies only the results of that build. Holds one chunk of a segment in
+    /// memory at a time.
     pub(crate) fn merge(
         &self,
         other: &Path,
@@ -74,8 +75,8 @@ impl Store {
         Ok(merged)
     }
 
-    /// Gives jobs without a result the one that another program has stored for the same cell, the
-    /// latest of several. Gives back how many come from where.
+    /// Assigns to each uncached job the latest result that another build stored for the same cell.
+    /// Returns the number of adopted results per origin.
     pub(crate) fn adopt(&self, jobs: &mut [Job]) -> BTreeMap<String, usize> {
         let missing = jobs.iter_mut().filter(|job| !job.is_hit());
         let mut missing: BTreeMap<_, &mut Job> =
@@ -94,7 +95,7 @@ impl Store {
     }
 }
 
-/// Where results come from, in words, even if nothing was said of it.
+/// Returns a description of an origin, with a fallback for an empty one.
 fn named(origin: &str) -> String {
     match origin {
         "" => "a program that has not named itself".to_owned(),
@@ -102,9 +103,9 @@ fn named(origin: &str) -> String {
     }
 }
 
-/// Something that a result is made from and that is another one in this program.
+/// Returns a build component in which a result differs from this build, if there is one.
 fn foreign(payload: &[u8], facts: &BuildFacts) -> Option<Component> {
-    // A payload begins with these two.
+    // A payload starts with these two fields.
     let read = postcard::take_from_bytes::<(Identity, KeyParts)>(payload);
     let ((identity, parts), _) = read.ok()?;
     let Some(paper) = facts.of_paper(&identity.paper) else {

@@ -1,7 +1,7 @@
-//! The run store: every finished cell, in append-only segments, one for each process.
+//! The run store: a cache of cell results in append-only segments, one per process.
 //!
-//! A folder with `segments/NNNNNN.log` and `snapshots/`. Readers merge all segments when the store
-//! is opened; nothing is created until something is to be written.
+//! It is a directory with `segments/NNNNNN.log` and `snapshots/`. Opening the store indexes all
+//! segments. Nothing is created until the first write.
 
 mod clean;
 mod index;
@@ -32,7 +32,7 @@ use record::Header;
 pub use writer::dead_link;
 use writer::{Writer, claimed};
 
-/// All finished cells of one folder.
+/// The cache of cell results in one directory.
 #[derive(Debug)]
 pub struct Store {
     directory: PathBuf,
@@ -40,18 +40,18 @@ pub struct Store {
     damages: Vec<Damage>,
     unread: Vec<StoreError>,
     writer: Mutex<Option<Writer>>,
-    /// Where the results come from that are stored now, in words.
+    /// The human-readable origin attached to new results.
     pub(crate) origin: String,
-    /// The folder of a temporary store, removed with it; the last field, so that nothing in it is
-    /// open any more.
+    /// The directory of a temporary store. It must be the last field, so that all files are closed
+    /// before it is removed.
     temporary: Option<TempDir>,
 }
 
 impl Store {
-    /// A store that is gone when it is dropped.
+    /// Creates a store that is deleted on drop.
     ///
     /// # Errors
-    /// A temporary folder that cannot be made.
+    /// Fails if the temporary directory cannot be created.
     pub fn temporary() -> Result<Self, StoreError> {
         let folder = tempfile::tempdir()
             .map_err(|error| StoreError::write(&std::env::temp_dir(), &error))?;
@@ -62,34 +62,34 @@ impl Store {
         })
     }
 
-    /// Whether it is gone when it is dropped.
+    /// Returns whether the store is deleted on drop.
     pub const fn is_temporary(&self) -> bool {
         self.temporary.is_some()
     }
 
-    /// Whether a folder holds a run store, even one without a finished cell.
+    /// Returns whether a directory holds a run store, even an empty one.
     pub fn is_in(directory: &Path) -> bool {
         let mut folders = ["segments", "snapshots"].iter();
         folders.any(|name| directory.join(name).is_dir())
     }
 
-    /// Whether a folder holds finished cells, which no folder of another purpose does.
+    /// Returns whether a directory holds segments, which identifies it unambiguously as a store.
     pub fn has_segments(directory: &Path) -> bool {
         segments(directory).is_ok_and(|segments| !segments.is_empty())
     }
 
-    /// Reads all segments of a folder; the folder need not exist.
+    /// Opens the store in `directory`, which need not exist, and indexes its segments.
     ///
     /// # Errors
-    /// A folder that cannot be read. Damaged content and a segment that cannot be read are no
-    /// errors: see [`Store::damages`] and [`Store::unread`].
+    /// Fails if the directory is unreadable. Corrupt or unreadable segments are not errors: see
+    /// [`Store::damages`] and [`Store::unread`].
     pub fn open(directory: impl Into<PathBuf>) -> Result<Self, StoreError> {
         let directory = directory.into();
         let mut index = Index::default();
         let (mut damages, mut unread) = (Vec::new(), Vec::new());
         for path in segments(&directory)? {
             let mut stretch = index.stretch(&path, "");
-            // Records of another schema belong to another version and are left alone.
+            // Ignore records of other schemas, which belong to other versions.
             let visit = |offset, header: &Header, bytes: &[u8]| match header.schema {
                 record::SCHEMA => index.add(stretch, offset, header),
                 record::ORIGIN => stretch = index.stretch(&path, &record::origin_text(bytes)),
@@ -111,60 +111,60 @@ impl Store {
         })
     }
 
-    /// The store's folder.
+    /// Returns the store's directory.
     pub fn directory(&self) -> &Path {
         &self.directory
     }
 
-    /// What was found damaged when the store was opened.
+    /// Returns the corrupt ranges found when the store was opened.
     pub fn damages(&self) -> &[Damage] {
         &self.damages
     }
 
-    /// The segments that could not be read when the store was opened; what they hold is run again.
+    /// Returns the errors of segments that were unreadable on opening. Their cells are run again.
     pub fn unread(&self) -> &[StoreError] {
         &self.unread
     }
 
-    /// How many different cells are stored.
+    /// Returns the number of distinct cached cells.
     pub fn len(&self) -> usize {
         self.index().places.len()
     }
 
-    /// Whether nothing is stored.
+    /// Returns whether the store is empty.
     pub fn is_empty(&self) -> bool {
         self.len() == 0
     }
 
-    /// The segment that this process writes, if it does.
+    /// Returns the segment that this process writes to, if any.
     pub fn own_segment(&self) -> Option<PathBuf> {
         let writer = self.writer.lock().unwrap_or_else(PoisonError::into_inner);
         writer.as_ref().map(|writer| writer.path().to_owned())
     }
 
-    /// Makes sure that records can be written, so that a full disk or a read-only folder is found
-    /// before anything is computed.
+    /// Opens a segment for writing, so that a full disk or read-only directory is detected before
+    /// any cell runs.
     ///
     /// # Errors
-    /// A store that cannot be written.
+    /// Fails if the store cannot be written.
     pub fn prepare_to_write(&self) -> Result<(), StoreError> {
         let mut writer = self.writer.lock().unwrap_or_else(PoisonError::into_inner);
         claimed(&mut writer, &self.directory).map(|_| ())
     }
 
-    /// The same for one of many machines that share the folder, with a number of its own: what it
-    /// writes is safe on a network file system without locks.
+    /// Like [`Store::prepare_to_write`], for one of several machines that share the directory. Each
+    /// needs its own `machine` number. This is safe on network file systems without locks.
     ///
     /// # Errors
-    /// A store that cannot be written.
+    /// Fails if the store cannot be written.
     pub fn prepare_to_write_apart(&self, machine: u32) -> Result<(), StoreError> {
         let mut writer = self.writer.lock().unwrap_or_else(PoisonError::into_inner);
         *writer = Some(Writer::create(&self.directory, machine)?);
         Ok(())
     }
 
-    /// Keeps a finished cell: it survives the end of the process from now on, and the end of the
-    /// machine within about a second.
+    /// Stores a result. It survives a process crash immediately, and a system crash after about a
+    /// second.
     pub(crate) fn append(
         &self,
         key: &Key,
@@ -183,7 +183,7 @@ impl Store {
         self.keep(&self.origin, &record)
     }
 
-    /// Appends a whole record that comes from there.
+    /// Appends an encoded record with the given origin.
     fn keep(&self, origin: &str, record: &[u8]) -> Result<(), StoreError> {
         let mut writer = self.writer.lock().unwrap_or_else(PoisonError::into_inner);
         let writer = claimed(&mut writer, &self.directory)?;
@@ -197,10 +197,10 @@ impl Store {
         Ok(())
     }
 
-    /// Waits until everything that was kept is on the disk.
+    /// Blocks until all stored records are on disk.
     ///
     /// # Errors
-    /// A failure to write, now or since the last call.
+    /// Fails if this sync, or a background sync since the last call, failed.
     pub fn sync(&self) -> Result<(), StoreError> {
         match &*self.writer.lock().unwrap_or_else(PoisonError::into_inner) {
             Some(writer) => writer.sync(),
@@ -212,8 +212,8 @@ impl Store {
         self.index.read().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Reads every result, in the order in which they stand on the disk. One that was damaged since
-    /// the store was opened is left out: running reports it.
+    /// Visits every result in on-disk order. Skips records corrupted since the store was opened,
+    /// which execution reports.
     pub(crate) fn visit(&self, mut visit: impl FnMut(Key, Place, Stored)) {
         let index = self.index();
         let mut places: Vec<_> = index.places.iter().map(|(key, at)| (*at, *key)).collect();
@@ -227,7 +227,7 @@ impl Store {
         }
     }
 
-    /// A reader for one thread.
+    /// Creates a reader for use by one thread.
     pub(crate) const fn reader(&self) -> Reader<'_> {
         Reader {
             store: self,
@@ -237,7 +237,7 @@ impl Store {
     }
 }
 
-/// Reads records; keeps one segment open.
+/// A record reader that keeps the current segment open.
 #[derive(Debug)]
 pub(crate) struct Reader<'a> {
     store: &'a Store,
@@ -246,10 +246,11 @@ pub(crate) struct Reader<'a> {
 }
 
 impl Reader<'_> {
-    /// The record of a key, checked again.
+    /// Reads the record for `key` and verifies its checksum again.
     ///
     /// # Errors
-    /// Where and why there is none any more; the cell has to be run again.
+    /// Fails with the location and cause if the record is no longer valid. The cell must then be
+    /// run again.
     pub(crate) fn read(&mut self, key: &Key, place: Place) -> Result<Stored, String> {
         if self
             .open
@@ -283,16 +284,16 @@ impl Reader<'_> {
     }
 }
 
-/// The segments of a folder, in the order of their numbers.
+/// Lists a store's segments in numerical order.
 fn segments(directory: &Path) -> Result<Vec<PathBuf>, StoreError> {
     let mut paths = entries(&directory.join("segments"))?;
-    // A link that leads nowhere is nothing.
+    // Ignore dangling symlinks.
     paths.retain(|path| is_segment_name(path) && path.is_file());
     paths.sort();
     Ok(paths)
 }
 
-/// Everything in a folder; nothing if there is none.
+/// Lists a directory. A missing directory is empty.
 pub(crate) fn entries(folder: &Path) -> Result<Vec<PathBuf>, StoreError> {
     let entries = std::fs::read_dir(folder);
     let paths = entries.and_then(|entries| entries.map(|entry| Ok(entry?.path())).collect());
@@ -302,7 +303,7 @@ pub(crate) fn entries(folder: &Path) -> Result<Vec<PathBuf>, StoreError> {
     }
 }
 
-/// Whether a file is called as segments are, `NNNNNN.log`.
+/// Returns whether a file name has the form `NNNNNN.log`.
 fn is_segment_name(path: &Path) -> bool {
     let name = path.file_name().and_then(|name| name.to_str());
     let number = name.and_then(|name| name.strip_suffix(".log"));

@@ -1,4 +1,4 @@
-//! What a record holds: who ran, what the key was made of, how it ended and what it recorded.
+//! The payload of a record: the cell's identity, key components, outcome and metrics.
 
 use std::collections::BTreeMap;
 
@@ -8,20 +8,20 @@ use serde::{Deserialize, Serialize};
 
 use crate::key::KeyParts;
 
-/// A finished cell as it is kept.
+/// A cached result.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Stored {
-    /// Which cell it was, in words.
+    /// The cell that produced it.
     pub identity: Identity,
-    /// What its key was made of.
+    /// The components of its key.
     pub parts: KeyParts,
-    /// How it ended.
+    /// The cell's outcome.
     pub outcome: Outcome,
-    /// What it recorded.
+    /// The recorded metrics.
     pub records: Records,
 }
 
-/// A cell in words: enough to show it and to compare it with others.
+/// A textual description of a cell, sufficient to display and compare it.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Identity {
     /// The paper's slug.
@@ -30,7 +30,7 @@ pub struct Identity {
     pub experiment: String,
     /// Axis names with the canonical text of their values, sorted by name.
     pub axes: Vec<(String, String)>,
-    /// Counts from 0.
+    /// The zero-based replicate index.
     pub replicate: u32,
 }
 
@@ -59,7 +59,7 @@ impl std::fmt::Display for Identity {
     }
 }
 
-/// The layout on disk, as it is read. Curves that share their steps keep them once, as increments.
+/// The on-disk layout, for reading. Step lists are delta-encoded and shared between curves.
 #[derive(Deserialize)]
 struct Layout {
     identity: Identity,
@@ -70,7 +70,7 @@ struct Layout {
     curves: Vec<(String, u32, Vec<f64>)>,
 }
 
-/// The same layout, as it is written: nothing is copied.
+/// The same layout with borrowed fields, for writing without copies.
 #[derive(Serialize)]
 struct LayoutOf<'a> {
     identity: &'a Identity,
@@ -82,19 +82,19 @@ struct LayoutOf<'a> {
 }
 
 impl Stored {
-    /// The bytes of the payload.
+    /// Serialises the payload.
     pub(crate) fn encode(&self) -> Result<Vec<u8>, postcard::Error> {
         let mut step_lists: Vec<&[u64]> = Vec::new();
         let mut curves = Vec::with_capacity(self.records.curves.len());
         for (name, curve) in &self.records.curves {
-            let place = step_lists
+            let index = step_lists
                 .iter()
                 .position(|steps| *steps == curve.steps)
                 .unwrap_or_else(|| {
                     step_lists.push(&curve.steps);
                     step_lists.len() - 1
                 });
-            curves.push((name.as_str(), place as u32, curve.values.as_slice()));
+            curves.push((name.as_str(), index as u32, curve.values.as_slice()));
         }
         postcard::to_allocvec(&LayoutOf {
             identity: &self.identity,
@@ -106,7 +106,7 @@ impl Stored {
         })
     }
 
-    /// Reads a payload; `None` if it is not one.
+    /// Deserialises a payload, or returns `None` if it is malformed.
     pub(crate) fn decode(bytes: &[u8]) -> Option<Self> {
         let layout: Layout = postcard::from_bytes(bytes).ok()?;
         let step_lists = layout
@@ -115,8 +115,8 @@ impl Stored {
             .map(sums)
             .collect::<Option<Vec<Vec<u64>>>>()?;
         let mut curves = BTreeMap::new();
-        for (name, place, values) in layout.curves {
-            let steps = step_lists.get(place as usize)?.clone();
+        for (name, index, values) in layout.curves {
+            let steps = step_lists.get(index as usize)?.clone();
             if steps.len() != values.len() {
                 return None;
             }
@@ -134,7 +134,7 @@ impl Stored {
     }
 }
 
-/// Differences of increasing steps, which are shorter to write than the steps.
+/// Delta-encodes increasing steps, which makes them more compact.
 fn increments(steps: &[u64]) -> Vec<u64> {
     let mut last = 0;
     let difference = |step: &u64| {

@@ -1,4 +1,4 @@
-//! One record of a segment: a header of fixed length, then the payload.
+//! The record format: a fixed-length header followed by the payload.
 //!
 //! | bytes | content |
 //! |---|---|
@@ -7,30 +7,31 @@
 //! | 12..16 | length of the payload |
 //! | 16..48 | key |
 //! | 48..56 | short digest of the experiment |
-//! | 56..64 | short digest of the experiment and of all axes but the last step's |
-//! | 64..72 | last step, 0 where nothing is recorded over steps |
+//! | 56..64 | short digest of the experiment and all axes except the schedule axis |
+//! | 64..72 | last step, or 0 if no curves are recorded |
 //! | 72..80 | duration in nanoseconds |
 //! | 80..112 | BLAKE3 of bytes 0..80 and of the payload |
 //!
-//! A record of schema 0 is no result: its payload says in words where those after it come from, up to
-//! the next such record or the end of the segment. Programs that know no such record leave it alone.
+//! A record of schema 0 holds no result. Its payload describes the origin of the following records,
+//! up to the next such record or the end of the segment. Versions that do not know this schema
+//! ignore it.
 //!
-//! Numbers are little-endian. The middle fields let a reader estimate durations without decoding
+//! Numbers are little-endian. Bytes 48..80 let a reader estimate durations without decoding
 //! payloads.
 
 use crate::key::Key;
 
-/// Starts every record; found again when the bytes before it are damaged.
+/// The marker at the start of every record, used to resynchronise after corrupt bytes.
 pub(crate) const MAGIC: [u8; 8] = *b"\xF5cell\r\n\x1A";
-/// The layout described above and in the payload's module.
+/// The version of the layout described above and in the payload module.
 pub(crate) const SCHEMA: u32 = 1;
-/// The schema of a record that says where the results after it come from.
+/// The schema of an origin record.
 pub(crate) const ORIGIN: u32 = 0;
-/// Bytes before the payload.
+/// The number of bytes before the payload.
 pub(crate) const HEADER_LENGTH: usize = 112;
 const CHECKED: usize = 80;
 
-/// The fields of a record that are not in its payload.
+/// The parsed header of a record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Header {
     pub(crate) schema: u32,
@@ -40,19 +41,19 @@ pub(crate) struct Header {
     pub(crate) duration_ns: u64,
 }
 
-/// What a cell's duration depends on, as far as estimates go.
+/// The properties of a cell that are used to estimate its duration.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(crate) struct WorkClass {
     /// Short digest of paper and experiment.
     pub(crate) experiment: u64,
-    /// Short digest of paper, experiment and all axes but the one that gives the last step.
+    /// Short digest of paper, experiment and all axes except the schedule axis.
     pub(crate) family: u64,
-    /// The last step; 0 where nothing is recorded over steps.
+    /// The last step, or 0 if no curves are recorded.
     pub(crate) last_step: u64,
 }
 
 impl Header {
-    /// Reads a header; `None` without the magic. The checksum is not looked at.
+    /// Parses a header without verifying the checksum. Returns `None` if the magic is missing.
     pub(crate) fn parse(bytes: &[u8]) -> Option<Self> {
         let bytes: &[u8; HEADER_LENGTH] = bytes.get(..HEADER_LENGTH)?.try_into().ok()?;
         if bytes[..8] != MAGIC {
@@ -72,20 +73,20 @@ impl Header {
         })
     }
 
-    /// Length of the whole record.
+    /// Returns the length of header and payload together.
     pub(crate) const fn record_length(&self) -> usize {
         HEADER_LENGTH + self.payload_length as usize
     }
 }
 
-/// `N` bytes of a header; the callers' positions all lie inside it.
+/// Copies `N` bytes from a header. All callers pass offsets that are in bounds.
 fn array<const N: usize>(bytes: &[u8; HEADER_LENGTH], at: usize) -> [u8; N] {
     let mut part = [0; N];
     part.copy_from_slice(&bytes[at..at + N]);
     part
 }
 
-/// The bytes of one record, or `None` if the payload is longer than a record can be.
+/// Encodes a record. Returns `None` if the payload's length does not fit in 32 bits.
 pub(crate) fn encode(
     schema: u32,
     key: &Key,
@@ -108,7 +109,7 @@ pub(crate) fn encode(
     Some(bytes)
 }
 
-/// The record that says where the results after it come from.
+/// Encodes an origin record.
 pub(crate) fn origin(text: &str) -> Vec<u8> {
     let record = encode(
         ORIGIN,
@@ -117,16 +118,16 @@ pub(crate) fn origin(text: &str) -> Vec<u8> {
         0,
         text.as_bytes(),
     );
-    // A few words are shorter than a record can be.
+    // An origin is far below the length limit.
     record.unwrap_or_default()
 }
 
-/// What such a record says.
+/// Returns the text of an origin record.
 pub(crate) fn origin_text(record: &[u8]) -> String {
     String::from_utf8_lossy(&record[HEADER_LENGTH..]).into_owned()
 }
 
-/// Whether a whole record is what was written. `record` is as long as its header says.
+/// Verifies a record's checksum. `record` must have the length stated in its header.
 pub(crate) fn is_intact(record: &[u8]) -> bool {
     record.len() >= HEADER_LENGTH
         && checksum(&record[..CHECKED], &record[HEADER_LENGTH..]) == record[CHECKED..HEADER_LENGTH]
@@ -159,10 +160,10 @@ mod tests {
         );
         assert_eq!(header.record_length(), bytes.len());
         assert!(is_intact(&bytes));
-        for place in 0..bytes.len() {
+        for index in 0..bytes.len() {
             let mut damaged = bytes.clone();
-            damaged[place] ^= 1;
-            assert!(!is_intact(&damaged), "byte {place}");
+            damaged[index] ^= 1;
+            assert!(!is_intact(&damaged), "byte {index}");
         }
     }
 }

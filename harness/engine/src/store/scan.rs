@@ -1,4 +1,4 @@
-//! Reads a segment from end to end: finds every intact record and names every damaged stretch.
+//! Scans a segment for intact records and corrupt byte ranges.
 
 use std::fmt;
 use std::fs::File;
@@ -7,10 +7,10 @@ use std::path::{Path, PathBuf};
 
 use super::record::{HEADER_LENGTH, Header, MAGIC, is_intact};
 
-/// Starts every segment.
+/// The bytes at the start of every segment.
 pub(crate) const SEGMENT_HEADER: [u8; 16] = *b"finished cells\x01\n";
 
-/// Whether a segment of this length begins as ours do, as far as it goes.
+/// Returns whether a file of `length` bytes starts with the segment header, or is a prefix of it.
 pub(crate) fn begins_like_ours(mut file: &File, length: u64) -> io::Result<bool> {
     let known = SEGMENT_HEADER
         .len()
@@ -22,20 +22,20 @@ pub(crate) fn begins_like_ours(mut file: &File, length: u64) -> io::Result<bool>
     Ok(begin == SEGMENT_HEADER[..known])
 }
 
-/// Bytes read at a time; a longer record is read whole.
+/// The number of bytes read at a time. A longer record is read in one piece.
 const CHUNK: usize = 1 << 18;
 
-/// A stretch of a segment that holds no record. Its cells are run again.
+/// A byte range of a segment that holds no intact record. The affected cells are run again.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Damage {
     /// The segment.
     pub path: PathBuf,
-    /// Where the stretch begins.
+    /// The start of the range.
     pub offset: u64,
-    /// How long it is.
+    /// The length of the range in bytes.
     pub length: u64,
-    /// Whether it looks like the last record of a process that was killed while writing it,
-    /// which is no cause for alarm.
+    /// Whether it looks like a final record cut short when its process was killed, which is
+    /// harmless.
     pub torn_tail: bool,
 }
 
@@ -53,9 +53,9 @@ impl fmt::Display for Damage {
     }
 }
 
-/// Calls `visit` with the place and header of every intact record and its bytes, in order.
+/// Calls `visit` with the offset, header and bytes of every intact record, in order.
 ///
-/// Bytes added while reading are not looked at.
+/// Bytes appended during the scan are ignored.
 pub(crate) fn scan(
     path: &Path,
     file: &File,
@@ -81,26 +81,26 @@ pub(crate) fn scan(
         }
     };
 
-    let start = window.ahead(SEGMENT_HEADER.len())?;
+    let start = window.peek(SEGMENT_HEADER.len())?;
     if start == SEGMENT_HEADER {
         window.advance(SEGMENT_HEADER.len());
     } else if !start.is_empty() {
         bad = Some((0, SEGMENT_HEADER.starts_with(start)));
     }
     loop {
-        match look(&mut window, length)? {
-            Look::End => break,
-            Look::Record(header) => {
+        match inspect(&mut window, length)? {
+            Next::End => break,
+            Next::Record(header) => {
                 end_stretch(&mut bad, window.offset, false);
                 let offset = window.offset;
-                visit(offset, &header, window.ahead(header.record_length())?);
+                visit(offset, &header, window.peek(header.record_length())?);
                 window.advance(header.record_length());
             }
-            Look::Unfinished => {
+            Next::Unfinished => {
                 bad.get_or_insert((window.offset, true));
                 window.skip_to_magic()?;
             }
-            Look::Damaged => {
+            Next::Damaged => {
                 bad.get_or_insert((window.offset, false));
                 window.skip_to_magic()?;
             }
@@ -110,39 +110,39 @@ pub(crate) fn scan(
     Ok(damages)
 }
 
-enum Look {
+enum Next {
     End,
     Record(Header),
-    /// The beginning of a record that runs past the end of the file.
+    /// A record that extends past the end of the file.
     Unfinished,
     Damaged,
 }
 
-fn look(window: &mut Window<'_>, file_length: u64) -> io::Result<Look> {
+fn inspect(window: &mut Window<'_>, file_length: u64) -> io::Result<Next> {
     let left = file_length - window.offset;
-    let ahead = window.ahead(HEADER_LENGTH)?;
-    if ahead.is_empty() {
-        return Ok(Look::End);
+    let bytes = window.peek(HEADER_LENGTH)?;
+    if bytes.is_empty() {
+        return Ok(Next::End);
     }
-    let known = ahead.len().min(MAGIC.len());
-    if ahead[..known] != MAGIC[..known] {
-        return Ok(Look::Damaged);
+    let known = bytes.len().min(MAGIC.len());
+    if bytes[..known] != MAGIC[..known] {
+        return Ok(Next::Damaged);
     }
-    let Some(header) = Header::parse(ahead) else {
-        return Ok(Look::Unfinished);
+    let Some(header) = Header::parse(bytes) else {
+        return Ok(Next::Unfinished);
     };
     if header.record_length() as u64 > left {
-        return Ok(Look::Unfinished);
+        return Ok(Next::Unfinished);
     }
-    let record = window.ahead(header.record_length())?;
+    let record = window.peek(header.record_length())?;
     Ok(if is_intact(record) {
-        Look::Record(header)
+        Next::Record(header)
     } else {
-        Look::Damaged
+        Next::Damaged
     })
 }
 
-/// A moving view of a file, so that a segment of any size is read in little memory.
+/// A sliding window over a file, so that any segment can be read in bounded memory.
 struct Window<'a> {
     source: io::Take<&'a File>,
     buffer: Vec<u8>,
@@ -160,8 +160,8 @@ impl<'a> Window<'a> {
         }
     }
 
-    /// The next `length` bytes; fewer at the end of the file only.
-    fn ahead(&mut self, length: usize) -> io::Result<&[u8]> {
+    /// Returns the next `length` bytes, or fewer at the end of the file.
+    fn peek(&mut self, length: usize) -> io::Result<&[u8]> {
         if self.buffer.len() - self.start < length {
             self.buffer.drain(..self.start);
             self.start = 0;
@@ -180,17 +180,17 @@ impl<'a> Window<'a> {
         self.offset += length as u64;
     }
 
-    /// Moves forward by at least one byte, to the next magic or to the end.
+    /// Advances by at least one byte, to the next record marker or the end of the file.
     fn skip_to_magic(&mut self) -> io::Result<()> {
         self.advance(1);
         loop {
-            let ahead = self.ahead(CHUNK)?;
-            if let Some(place) = ahead.windows(MAGIC.len()).position(|part| part == MAGIC) {
-                self.advance(place);
+            let bytes = self.peek(CHUNK)?;
+            if let Some(index) = bytes.windows(MAGIC.len()).position(|part| part == MAGIC) {
+                self.advance(index);
                 return Ok(());
             }
-            if ahead.len() < CHUNK {
-                let rest = ahead.len();
+            if bytes.len() < CHUNK {
+                let rest = bytes.len();
                 self.advance(rest);
                 return Ok(());
             }

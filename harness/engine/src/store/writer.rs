@@ -13,68 +13,70 @@ use super::record;
 use super::scan::{SEGMENT_HEADER, begins_like_ours};
 use crate::error::StoreError;
 
-/// How long a finished cell may be in the kernel's hands alone.
+/// The longest time for which a written record may remain unsynced.
 const SYNC_INTERVAL: Duration = Duration::from_secs(1);
 
-/// The path of a segment of a number.
+/// Returns the path of the segment with the given number.
 pub(crate) fn segment_path(directory: &Path, number: u32) -> PathBuf {
     directory.join("segments").join(format!("{number:06}.log"))
 }
 
-/// Numbers from here on are taken by [`Writer::create`] alone, this many apart for each machine.
-const FIRST_APART: u32 = 1_000_000;
-const APART: u32 = 1_000;
+/// Segment numbers from here on are reserved for [`Writer::create`], in blocks of
+/// `NUMBERS_PER_MACHINE`.
+const FIRST_MACHINE_NUMBER: u32 = 1_000_000;
+const NUMBERS_PER_MACHINE: u32 = 1_000;
 
-/// A segment that this process alone appends to, for as long as it holds the lock.
+/// A segment to which only this process appends while it holds the lock.
 #[derive(Debug)]
 pub(crate) struct Writer {
     path: PathBuf,
     file: Arc<File>,
     length: u64,
-    /// Where the last record comes from, in words.
+    /// The origin of the last record.
     origin: String,
-    /// After a failed write the end of the segment is unknown: nothing may follow.
+    /// Set after a failed write. The end of the segment is then unknown, so nothing may be
+    /// appended.
     broken: bool,
     syncer: Syncer,
 }
 
 impl Writer {
-    /// Takes the first segment number that nobody has used, so that every process has its own.
+    /// Claims the first unused segment number, so that every process has its own segment.
     ///
-    /// A segment without records may be taken over; one that another process has locked may not.
-    /// Cleaning removes only segments with records, so what is taken here stays in its folder.
+    /// An empty segment is reused unless another process has locked it. Cleaning removes only
+    /// segments with records, so it cannot delete the one claimed here.
     pub(crate) fn claim(directory: &Path) -> Result<Self, StoreError> {
         make_folder(directory)?;
         let mut number = 1;
         loop {
             let path = segment_path(directory, number);
             if path.is_symlink() && !path.exists() {
-                // A link that leads nowhere.
+                // Skip dangling symlinks.
                 number += 1;
                 continue;
             }
             match take(&path) {
                 Ok(Some(file)) => return Self::start(path, file),
                 Ok(None) => number += 1,
-                // Another user's.
+                // The segment belongs to another user.
                 Err(StoreError::ReadOnly(_)) if path.exists() => number += 1,
                 Err(error) => return Err(error),
             }
         }
     }
 
-    /// Makes a segment that was not there, which only one process of all machines can do. Nothing is
-    /// taken over, so it does not matter whether locks reach beyond a machine; the lock only tells
-    /// cleaning to wait.
+    /// Creates a new segment exclusively, which is atomic across machines. No segment is reused, so
+    /// locks need not work between machines; the lock only keeps cleaning away.
     pub(crate) fn create(directory: &Path, machine: u32) -> Result<Self, StoreError> {
         make_folder(directory)?;
         let mut options = OpenOptions::new();
         options.read(true).append(true).create_new(true);
-        let mut number = FIRST_APART.saturating_add(machine.saturating_mul(APART));
+        let mut number =
+            FIRST_MACHINE_NUMBER.saturating_add(machine.saturating_mul(NUMBERS_PER_MACHINE));
         loop {
             let path = segment_path(directory, number);
             match options.open(&path) {
-                // Where somebody is just cleaning, the next number is safe.
+                // If a clean-up holds the lock, move on to the next number.
                 Ok(file) if !matches!(file.try_lock(), Err(TryLockError::WouldBlock)) => {
                     return Self::start(path, file);
                 }
@@ -105,7 +107,7 @@ impl Writer {
         &self.path
     }
 
-    /// Appends a whole record that comes from there; gives back where it begins.
+    /// Appends a record with the given origin and returns its offset.
     pub(crate) fn append(&mut self, origin: &str, record: &[u8]) -> Result<u64, StoreError> {
         if self.origin != origin {
             self.write(&record::origin(origin))?;
@@ -114,7 +116,7 @@ impl Writer {
         self.write(record)
     }
 
-    /// Hands a whole record to the kernel in one call.
+    /// Writes a complete record in one call.
     fn write(&mut self, record: &[u8]) -> Result<u64, StoreError> {
         if self.broken {
             let error = io::Error::other("an earlier write failed");
@@ -122,8 +124,7 @@ impl Writer {
         }
         if let Err(error) = (&*self.file).write_all(record) {
             self.broken = true;
-            // What was written of the record is cut off where the file allows it; a reader would
-            // drop it anyway.
+            // Truncate the partial record if possible. A reader would skip it anyway.
             let _ = self.file.set_len(self.length);
             return Err(StoreError::write(&self.path, &error));
         }
@@ -133,7 +134,7 @@ impl Writer {
         Ok(offset)
     }
 
-    /// Waits until everything appended is on the disk.
+    /// Blocks until all appended records are on disk.
     pub(crate) fn sync(&self) -> Result<(), StoreError> {
         self.syncer
             .sync(&self.file)
@@ -144,12 +145,12 @@ impl Writer {
 impl Drop for Writer {
     fn drop(&mut self) {
         self.syncer.stop();
-        // Whoever wants to hear of a failure calls `sync` before; here nobody listens.
+        // Errors cannot be reported from `drop`; callers who need them call `sync` first.
         let _ = self.syncer.sync(&self.file);
     }
 }
 
-/// The writer at hand, or a new one.
+/// Returns the current writer, claiming a segment if there is none.
 pub(super) fn claimed<'w>(
     writer: &'w mut Option<Writer>,
     directory: &Path,
@@ -174,15 +175,15 @@ fn make_folder(directory: &Path) -> Result<(), StoreError> {
     })
 }
 
-/// The folder on the way to a file that is a link to nothing, if one is: the system only says that
-/// something exists.
+/// Returns the ancestor of `path` that is a dangling symlink, if any. The operating system reports
+/// this case only as "file exists".
 pub fn dead_link(path: &Path) -> Option<&Path> {
     path.ancestors()
         .find(|path| path.is_symlink() && !path.exists())
 }
 
-/// Opens and locks a segment that has no records yet; `None` if it has, if it is in use or if it is
-/// none of ours.
+/// Opens and locks an empty segment. Returns `None` if it has records, is in use, or is not in our
+/// format.
 fn take(path: &Path) -> Result<Option<File>, StoreError> {
     let fail = |error| StoreError::write(path, &error);
     let mut options = OpenOptions::new();
@@ -204,7 +205,7 @@ fn take(path: &Path) -> Result<Option<File>, StoreError> {
     Ok(Some(file))
 }
 
-/// A thread that brings appended records to the disk at a steady pace.
+/// A background thread that periodically syncs appended records to disk.
 #[derive(Debug)]
 struct Syncer {
     dirty: Arc<AtomicBool>,
@@ -227,7 +228,7 @@ impl Syncer {
                 }
             }
         };
-        // Without it records reach the disk at the latest when the run ends.
+        // If the thread cannot be spawned, records are still synced at the end of the run.
         let thread = std::thread::Builder::new().spawn(work).ok();
         Self {
             dirty,
@@ -236,7 +237,7 @@ impl Syncer {
         }
     }
 
-    /// Syncs now, and reports the first failure since the last call.
+    /// Syncs now, and reports any background failure since the last call.
     fn sync(&self, file: &File) -> io::Result<()> {
         if self.dirty.swap(false, Ordering::AcqRel) {
             file.sync_data()?;
@@ -252,7 +253,7 @@ impl Syncer {
     fn stop(&mut self) {
         if let Some((sender, thread)) = self.thread.take() {
             drop(sender);
-            // The thread does not panic; were it to, there would be nothing left to wait for.
+            // The thread does not panic, and if it did there would be nothing left to wait for.
             let _ = thread.join();
         }
     }
@@ -298,7 +299,7 @@ mod tests {
         let path = |number| segment_path(folder.path(), number);
         let first = Writer::create(folder.path(), 2).expect("it can be written");
         assert_eq!(first.path(), path(1_002_000));
-        // As where no lock is seen: it is empty and nobody holds it.
+        // Simulate a file system without locks: the segment is empty and unlocked.
         drop(first);
         let again = Writer::create(folder.path(), 2).expect("it can be written");
         assert_eq!(again.path(), path(1_002_001));

@@ -1,4 +1,4 @@
-//! Cleaning removes what it is told to and nothing else.
+//! Tests that cleaning removes exactly what was requested.
 
 use std::collections::BTreeSet;
 use std::sync::atomic::AtomicBool;
@@ -18,7 +18,7 @@ fn cleaning_everything_leaves_an_empty_store() {
     run(folder.path(), &manifest);
     std::fs::create_dir(runs.join("snapshots")).expect("it can be made");
     let key = "7".repeat(64);
-    // A torn one, one beside its place of a process that is gone, and what is none of ours.
+    // A truncated snapshot, temporary files of a dead and a live process, and unrelated files.
     for (name, content) in [
         (key.clone(), "snapshot, torn"),
         (format!("{key}.4294967294.tmp"), ""),
@@ -58,7 +58,7 @@ fn results_of_an_earlier_version_stay_until_the_cells_have_run_again() {
     let runs = folder.path().join("runs");
     let jobs = plan(&engine(folder.path()), &manifest);
     let unfinished = jobs.jobs()[1..].iter().map(|job| Identity::from(&job.cell));
-    // No key is live, as after a change of the paper.
+    // No key is live, as after a change to the paper.
     let cleaned = Store::clean_stale(&runs, |_| false, &unfinished.collect());
     let cleaned = cleaned.expect("it can be cleaned");
     assert_eq!((cleaned.kept, cleaned.removed), (3, 1));
@@ -69,7 +69,7 @@ fn stale_records_and_second_copies_go_and_live_ones_stay() {
     let folder = tempdir().expect("a folder");
     let runs = folder.path().join("runs");
     let live = manifest(vec![walk()]);
-    // Two processes ran the same cells; a third ran cells that no manifest asks for any more.
+    // Two processes ran the same cells, and a third ran cells that are no longer in the manifest.
     let (a, b) = (engine(folder.path()), engine(folder.path()));
     let (table, _) = run_with(&a, &live);
     run_with(&b, &live);
@@ -95,7 +95,7 @@ fn stale_records_and_second_copies_go_and_live_ones_stay() {
     assert_eq!((again, summary.cached), (table, 4));
     let segments = std::fs::read_dir(runs.join("segments")).expect("it is there");
     assert_eq!(segments.count(), 1);
-    // An engine opened before the cleaning runs again what it cannot find.
+    // An engine opened before the clean-up reruns the cells that it can no longer find.
     let stop = AtomicBool::new(false);
     let planned = plan(&engine, &live);
     let (_, summary) = split(

@@ -1,4 +1,4 @@
-//! Damage is noticed and its cells are run again; nothing damaged is ever believed.
+//! Tests that corruption is detected, corrupt records are never used, and their cells are rerun.
 
 use std::path::Path;
 use std::sync::atomic::AtomicBool;
@@ -18,7 +18,7 @@ struct Stored {
     manifest: Manifest,
     table: RunTable,
     bytes: Vec<u8>,
-    /// Where each record begins, and where the last one ends.
+    /// The start offset of each record, followed by the end of the last.
     bounds: Vec<usize>,
 }
 
@@ -47,7 +47,7 @@ impl Stored {
         self.folder.path()
     }
 
-    /// Runs the paper on a store of nothing but these bytes: (damages seen, table, cells run).
+    /// Runs the paper on a store that holds only `bytes`. Returns (damage found, table, cells run).
     fn run_on(&self, bytes: &[u8]) -> (Vec<harness_engine::Damage>, RunTable, usize) {
         let segments = self.path().join("runs/segments");
         std::fs::remove_dir_all(&segments).expect("it was there");
@@ -67,7 +67,7 @@ fn a_small_cell_takes_less_than_a_kilobyte() {
     assert!(length < 500, "{length} bytes");
 }
 
-/// What replicates have in common is kept once, so this is all that one more costs.
+/// Data common to all replicates is shared, so this is the entire cost of an extra replicate.
 #[test]
 fn a_planned_cell_takes_less_than_300_bytes() {
     let bytes = size_of::<harness_engine::Job>();
@@ -206,7 +206,7 @@ fn a_full_disk_is_one_clear_error_and_damages_nothing() {
     assert_eq!(run(stored.path(), &more).1.cached, 4);
 }
 
-/// Run as another user by the test below, in a folder that this user may not write.
+/// The next test runs this as another user, who cannot write to the directory.
 #[cfg(target_os = "linux")]
 #[test]
 #[ignore = "run by another test, as another user"]

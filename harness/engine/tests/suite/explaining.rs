@@ -1,4 +1,4 @@
-//! Every miss names what differs.
+//! Tests that every cache miss names the components that differ.
 
 use harness_core::Size;
 use harness_core::manifest::{Manifest, Spacing};
@@ -24,7 +24,7 @@ fn stored() -> (TempDir, Manifest) {
     (folder, manifest)
 }
 
-/// What all four cells, stored under something else, are said to differ in.
+/// Returns the components reported as changed for all four cells.
 fn components(engine: &Engine, manifest: &Manifest) -> Vec<Component> {
     let explanations = engine.explain(&plan(engine, manifest));
     assert_eq!(explanations.len(), 4);
@@ -120,7 +120,7 @@ fn changes_of_the_manifest_are_named() {
     assert_eq!(schedule, [Component::Schedule]);
     let mut fewer = stored.clone();
     fewer.experiments[0].metrics.scalars.clear();
-    // Code offers metrics, the manifest picks.
+    // The manifest only selects among the recorded metrics, so the key is unchanged.
     assert_eq!(plan(&engine, &fewer).misses().count(), 0);
     let seeds = changed(|manifest| {
         let streams = &mut manifest.experiments[0].streams;

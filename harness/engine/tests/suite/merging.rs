@@ -1,4 +1,4 @@
-//! Results of another store are taken over once, and only those that this program would give.
+//! Tests that merging copies each result once, and only if it matches this build.
 
 use std::collections::BTreeMap;
 use std::collections::BTreeSet;
@@ -43,7 +43,7 @@ fn results_of_another_compiler_are_left_out_unless_they_are_asked_for() {
     let signed = |origin: &str| engine(there.path()).signed(origin.to_owned());
     let (table, summary) = run_with(&signed("old, on v2"), &manifest);
     let other = there.path().join("runs");
-    // Cleaning writes all results anew and keeps what is said of them.
+    // Cleaning rewrites all results and preserves their origins.
     Store::clean_stale(&other, |_| true, &BTreeSet::new()).expect("it can be cleaned");
     let facts = BuildFacts {
         toolchain: "another",

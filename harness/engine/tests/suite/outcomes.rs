@@ -1,4 +1,4 @@
-//! However a cell ends, the others are not touched, and only results are remembered.
+//! Tests that a failing cell does not affect others and that only results are cached.
 
 use std::sync::atomic::AtomicBool;
 
@@ -13,7 +13,7 @@ fn bugs_and_panics_spare_the_others_and_are_tried_again() {
     let folder = tempdir().expect("a folder");
     let kinds = ["fine", "panic", "bug", "missing", "interrupted", "skipped"];
     let manifest = manifest(vec![walk(), misbehave(&kinds)]);
-    // What lacks a metric that the manifest asks for is a result all the same.
+    // A run that lacks a requested metric is still cached.
     for cached in [0, 6] {
         let engine = engine(folder.path());
         let (stop, ears) = (AtomicBool::new(false), Ears::default());

@@ -1,4 +1,4 @@
-//! Whatever was interrupted, dropped or run twice, the table is the same.
+//! Tests that interruptions, lost records and duplicate runs do not change the results.
 
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
@@ -46,7 +46,7 @@ fn dropped_results_are_run_again() {
     assert_eq!(first, second);
 }
 
-/// Stops the run after so many cells.
+/// Stops the run after a given number of cells.
 struct StopAfter<'a> {
     stop: &'a AtomicBool,
     left: AtomicUsize,
@@ -170,8 +170,8 @@ fn a_plan_estimates_from_similar_cells() {
     assert!(estimate.cpu > Duration::ZERO && estimate.wall <= estimate.cpu);
 }
 
-/// Without a pause between snapshots; with one so long that only the last one before the end is kept;
-/// and with everything kept in a folder apart until the end.
+/// Covers three cases: a snapshot at every step, only the final snapshot on stopping, and a
+/// separate temporary store.
 #[test]
 fn a_long_cell_goes_on_where_it_was_stopped() {
     let steps = 1_000;
@@ -211,7 +211,7 @@ fn a_long_cell_goes_on_where_it_was_stopped() {
         let (table, summary) = run_here();
         assert_eq!((summary.ran, snapshots()), (1, 0));
         assert_eq!(table, undisturbed);
-        // The step after the last snapshot is made twice: the run was stopped while recording it.
+        // The step after the last snapshot runs twice, because the run stopped while recording it.
         assert_eq!(STEPS_MADE.load(Ordering::Relaxed), 1_001);
         assert_eq!(run(folder.path(), &manifest).1.cached, 1);
     }

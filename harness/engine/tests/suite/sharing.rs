@@ -1,4 +1,4 @@
-//! Set-ups that cells share.
+//! Tests of set-ups shared between cells.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -8,7 +8,7 @@ use harness_testkit::tempfile::tempdir;
 
 use crate::support::{MADE, contest, engine, manifest, plan, split, threads};
 
-/// Runs four methods on instances of these sizes; also how many instances were made.
+/// Runs four methods on instances of the given sizes, and counts the instances built.
 fn run(sizes: &[i64], share: bool) -> (RunTable, Summary, u64) {
     let folder = tempdir().expect("a folder");
     let engine = engine(folder.path());
@@ -25,7 +25,7 @@ fn run(sizes: &[i64], share: bool) -> (RunTable, Summary, u64) {
     (table, summary, MADE.load(Ordering::Relaxed) - before)
 }
 
-// One test, since all count the same instances.
+// A single test, because the instance counter is global.
 #[test]
 fn a_set_up_is_made_once_for_all_that_agree_and_changes_no_bit() {
     let (shared, _, made) = run(&[3, 1000], true);

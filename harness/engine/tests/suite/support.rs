@@ -1,4 +1,4 @@
-//! A toy paper, and short ways to plan and run it.
+//! A toy paper, with helpers to plan and run it.
 
 use std::collections::BTreeMap;
 use std::num::NonZeroUsize;
@@ -21,7 +21,7 @@ use harness_engine::{
 use rand::{Rng, RngExt};
 use serde::{Deserialize, Serialize};
 
-/// A random walk: `steps` steps of the sizes drawn by the stream `noise`, times `scale`.
+/// A random walk of `steps` steps, with increments from the stream `noise` multiplied by `scale`.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Walk {
@@ -45,7 +45,7 @@ impl Experiment for Walk {
     }
 }
 
-/// Ends in the way that its axis says.
+/// An experiment that ends as its `kind` axis specifies.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Misbehave {
@@ -87,14 +87,14 @@ impl Experiment for Misbehave {
     }
 }
 
-/// A long walk that keeps snapshots and can be told to interrupt the whole run.
+/// A long random walk that saves snapshots and can interrupt the run on request.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Long {
     steps: u64,
 }
 
-/// The step at which [`Long`] raises [`STOP`], 0 for never; and the steps that it has made.
+/// The step at which [`Long`] sets [`STOP`], or 0 for never.
 pub(crate) static INTERRUPT_AT: AtomicU64 = AtomicU64::new(0);
 pub(crate) static STOP: AtomicBool = AtomicBool::new(false);
 pub(crate) static STEPS_MADE: AtomicU64 = AtomicU64::new(0);
@@ -143,7 +143,7 @@ pub(crate) struct Contest {
     _size: i64,
 }
 
-/// How many instances were made.
+/// The number of instances built.
 pub(crate) static MADE: AtomicU64 = AtomicU64::new(0);
 
 #[derive(Deserialize)]
@@ -281,7 +281,7 @@ pub(crate) fn long(steps: i64) -> ExperimentSpec {
 
 pub(crate) const SEED: u64 = 7;
 
-/// What the toy paper is said to be made from.
+/// The build facts of the toy paper.
 pub(crate) const TOY_FACTS: PaperFacts = PaperFacts {
     slug: "toy",
     sources: "toy",
@@ -289,13 +289,13 @@ pub(crate) const TOY_FACTS: PaperFacts = PaperFacts {
     packages: "none",
 };
 
-/// Facts that state the toy paper alone.
+/// Build facts that cover only the toy paper.
 pub(crate) const FACTS: BuildFacts = BuildFacts {
     papers: &[TOY_FACTS],
     ..BuildFacts::UNSTATED
 };
 
-/// An engine on a folder's `runs` and `datasets`.
+/// Opens an engine on the `runs` and `datasets` subdirectories of `folder`.
 pub(crate) fn engine(folder: &Path) -> Engine {
     engine_built_from(folder, FACTS)
 }
@@ -339,12 +339,12 @@ pub(crate) fn split(mut execution: Execution) -> (RunTable, Summary) {
     (table, execution.summary)
 }
 
-/// The only segment of a folder's store.
+/// Returns the path of the store's only segment.
 pub(crate) fn only_segment(folder: &Path) -> std::path::PathBuf {
     folder.join("runs/segments/000001.log")
 }
 
-/// Remembers what it hears.
+/// A progress observer that records all events.
 #[derive(Default)]
 pub(crate) struct Ears {
     pub(crate) finished: Mutex<Vec<(Cell, &'static str, bool)>>,

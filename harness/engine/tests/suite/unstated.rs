@@ -1,4 +1,4 @@
-//! Programs that do not say what they are built from.
+//! Tests of programs without build facts.
 
 use harness_core::experiment::Runner;
 use harness_core::{CellContext, CellResult, Experiment, Outcome, Paper, RunTable, Size};
@@ -8,7 +8,7 @@ use serde::Deserialize;
 
 use crate::support::{FACTS, SEED, engine, engine_built_from, manifest, run, walk};
 
-/// Another algorithm than the toy paper's, under the same name.
+/// A different algorithm registered under the toy paper's name.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Changed {
@@ -49,7 +49,7 @@ fn ends(table: &RunTable) -> Vec<f64> {
 #[test]
 fn a_changed_algorithm_never_gets_the_result_of_yesterday() {
     let folder = tempdir().expect("a folder");
-    // Yesterday's result stands in the store, whether its maker said what it was built from or not.
+    // Earlier results exist, from programs both with and without build facts.
     run(folder.path(), &manifest(vec![walk()]));
     let yesterday = engine_built_from(folder.path(), BuildFacts::UNSTATED);
     assert!(yesterday.store().is_temporary());

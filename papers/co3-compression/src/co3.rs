@@ -1,4 +1,4 @@
-//! CO3: clients convert their gradients to a few levels and keep what that costs for their next ones.
+//! The CO3 protocol: clients quantise their gradients to a few levels, with error feedback.
 
 use std::ops::Range;
 
@@ -9,19 +9,19 @@ use crate::quantise::{
     MAGNITUDES, SYMBOLS, code_lengths, count_symbols, levels, mean_length, nearest, scale,
 };
 
-/// What the levels of a tensor are made for, and when.
+/// How and when the quantisation levels of a tensor are chosen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Design {
-    /// 4-bit numbers, scaled for the mean of an epoch, as released.
+    /// 4-bit floats, scaled for the mean gradient of the last epoch, as in the released code.
     Shared,
-    /// 4-bit numbers, scaled by each client for what it sends.
+    /// 4-bit floats, which each client scales for each message.
     Own,
-    /// Four levels of least error for the mean of an epoch: the rival.
+    /// The baseline: four Lloyd–Max levels for the mean gradient of the last epoch.
     LloydMax,
 }
 
 impl Design {
-    /// The magnitudes of six levels for such entries; `None` unless two of them differ.
+    /// Returns six level magnitudes fitted to `entries`, or `None` if all entries are equal.
     fn levels(self, entries: &[f64]) -> Option<[f64; 6]> {
         if self == Self::LloydMax {
             let both = Family::Weibull.fit(entries)?.lloyd_max(2);
@@ -29,32 +29,32 @@ impl Design {
             levels[..2].copy_from_slice(&both);
             return Some(levels);
         }
-        let law = Family::Gennorm.fit(entries)?;
-        Some(levels(MAGNITUDES, scale(&law)))
+        let distribution = Family::Gennorm.fit(entries)?;
+        Some(levels(MAGNITUDES, scale(&distribution)))
     }
 }
 
-/// Clients that send their gradients to a server.
+/// The state of clients that send quantised gradients to a server.
 #[derive(Clone, Debug)]
 pub struct Co3 {
-    /// e of all clients, one after another.
+    /// The error-feedback residuals e of all clients, concatenated.
     pub errors: Vec<f64>,
-    /// γ: the share of its error that a client adds to its next gradient.
+    /// The fraction γ of its residual that a client adds to its next gradient.
     memory: f64,
     design: Design,
-    /// Where each tensor stands in a gradient.
+    /// The index range of each tensor in a gradient.
     tensors: Vec<Range<usize>>,
     levels: Vec<[f64; 6]>,
-    /// q of the last client.
+    /// The last client's quantised message q.
     sent: Vec<f64>,
-    /// The sum of all u since the levels were made, and how many there are.
+    /// The sum of all `count` corrected gradients u since the levels were last updated.
     corrected: Vec<f64>,
     count: f64,
     is_new: bool,
 }
 
 impl Co3 {
-    /// Clients without errors yet, whose gradients consist of tensors of these sizes.
+    /// Creates clients with zero residuals, for gradients made of tensors of the given sizes.
     pub fn new(design: Design, memory: f64, clients: usize, sizes: &[usize]) -> Self {
         let mut size = 0;
         let tensors = sizes.iter().map(|tensor| {
@@ -75,8 +75,7 @@ impl Co3 {
         }
     }
 
-    /// mean ← the mean of what the clients send in place of their gradients, which stand one after
-    /// another.
+    /// Quantises the clients' concatenated `gradients` and writes the mean message to `mean`.
     pub fn exchange(&mut self, gradients: &[f64], mean: &mut [f64]) {
         let size = mean.len();
         if self.is_new {
@@ -88,7 +87,7 @@ impl Co3 {
             self.end_epoch();
         }
         mean.fill(0.0);
-        let share = size as f64 / gradients.len() as f64;
+        let weight = size as f64 / gradients.len() as f64;
         let clients = gradients.chunks_exact(size);
         for (gradient, error) in clients.zip(self.errors.chunks_exact_mut(size)) {
             correct(self.memory, gradient, error, &mut self.corrected);
@@ -99,12 +98,12 @@ impl Co3 {
                 }
                 convert(levels, corrected, &mut self.sent[tensor.clone()]);
             }
-            axpy(share, &self.sent, mean);
+            axpy(weight, &self.sent, mean);
             self.count += 1.0;
         }
     }
 
-    /// Makes the levels anew for the mean of what was to be sent since the last time.
+    /// Refits the levels to the mean corrected gradient since the last update.
     pub fn end_epoch(&mut self) {
         for sum in &mut self.corrected {
             *sum /= self.count;
@@ -117,7 +116,7 @@ impl Co3 {
         self.count = 0.0;
     }
 
-    /// Bits an entry of the last client's message, in a Huffman code made for it.
+    /// Returns the bits per entry of the last client's message, under its optimal Huffman code.
     pub fn code_length(&self) -> f64 {
         if self.design == Design::LloydMax {
             return 2.0;
@@ -130,7 +129,7 @@ impl Co3 {
     }
 }
 
-/// u = g + γe in the place of e, and its sum.
+/// Overwrites e with u = g + γe, and adds u to `sum`.
 fn correct(memory: f64, gradient: &[f64], error: &mut [f64], sum: &mut [f64]) {
     vectorised_call(
         #[inline(always)]
@@ -143,7 +142,7 @@ fn correct(memory: f64, gradient: &[f64], error: &mut [f64], sum: &mut [f64]) {
     );
 }
 
-/// q, and e = u − q in the place of u.
+/// Quantises u to q, and overwrites u with e = u − q.
 fn convert(levels: &[f64; 6], corrected: &mut [f64], sent: &mut [f64]) {
     vectorised_call(
         #[inline(always)]

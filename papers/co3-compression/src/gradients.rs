@@ -1,4 +1,4 @@
-//! Which law do gradients of a network follow, and what is it good for?
+//! Experiments on which distribution a network's gradients follow, and what fitting it gains.
 
 use harness_cell::ranges::BoundedInt;
 use harness_cell::{
@@ -18,7 +18,7 @@ use crate::quantise::{
 };
 use crate::training::TRAINED;
 
-/// Gradients of the weight matrices of a network in training.
+/// A set-up that samples the weight gradients of a network during training.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) struct Gradients {
@@ -27,7 +27,7 @@ pub(crate) struct Gradients {
     most_width: BoundedInt<1, 1024>,
 }
 
-/// When they are read.
+/// The stage of training at which gradients are sampled.
 #[derive(Clone, Copy, Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum Phase {
@@ -49,7 +49,7 @@ impl Phase {
 impl Shared for Gradients {
     const STREAMS: &'static [&'static str] = &["network", "batches"];
 
-    /// The entries that are not 0 of each matrix at each reading, in rising order.
+    /// The non-zero entries of each weight gradient at each sampled step, in ascending order.
     type Made = Vec<Vec<f64>>;
 
     fn validate(&self) -> Result<(), AxisError> {
@@ -65,13 +65,13 @@ impl Shared for Gradients {
     fn make(&self, setup: &Setup<'_, '_>) -> Result<Self::Made, CellError> {
         const BATCH: usize = 32;
         const STEP_SIZE: f64 = 0.2;
-        const FEWEST_ENTRIES: usize = 100;
+        const MIN_ENTRIES: usize = 100;
         let mut rng = setup.stream("network")?;
         let [images, _] = digits(setup.dataset("digits")?, TRAINED, &mut rng);
-        let (least, most) = (self.least_width.get() as u32, self.most_width.get() as u32);
+        let (min, max) = (self.least_width.get() as u32, self.most_width.get() as u32);
         let hidden = 2 + below(&mut rng, 2);
         let mut widths = vec![images.width];
-        widths.extend((0..hidden).map(|_| (least + below(&mut rng, most - least + 1)) as usize));
+        widths.extend((0..hidden).map(|_| (min + below(&mut rng, max - min + 1)) as usize));
         widths.push(10);
         let network = Network::dense(&widths, Activation::Relu { slope_at_zero: 0.0 });
         let mut parameters = network.normal(2.0, &mut rng);
@@ -83,8 +83,8 @@ impl Shared for Gradients {
         for step in 0..=readings[readings.len() - 1] {
             let gradient = training.gradient(&parameters, &mut order);
             if readings.contains(&step) {
-                for places in network.places() {
-                    let entries = gradient[places.weights.clone()].iter().copied();
+                for ranges in network.places() {
+                    let entries = gradient[ranges.weights.clone()].iter().copied();
                     let mut entries: Vec<f64> = entries.filter(|x| x.abs() > 0.0).collect();
                     entries.sort_by(f64::total_cmp);
                     matrices.push(entries);
@@ -92,7 +92,7 @@ impl Shared for Gradients {
             }
             descend(STEP_SIZE, &mut parameters, gradient);
         }
-        matrices.retain(|entries| entries.len() >= FEWEST_ENTRIES);
+        matrices.retain(|entries| entries.len() >= MIN_ENTRIES);
         Ok(matrices)
     }
 
@@ -101,19 +101,19 @@ impl Shared for Gradients {
     }
 }
 
-/// The geometric mean of numbers over all matrices.
-fn typical<const N: usize>(
+/// Returns the geometric mean of each statistic over all matrices.
+fn geometric_mean<const N: usize>(
     matrices: &[Vec<f64>],
     numbers: impl FnMut(&Vec<f64>) -> Option<[f64; N]>,
 ) -> [f64; N] {
     let all: Vec<[f64; N]> = matrices.iter().filter_map(numbers).collect();
-    std::array::from_fn(|place| {
-        let logarithms = all.iter().map(|numbers| log(numbers[place]));
+    std::array::from_fn(|index| {
+        let logarithms = all.iter().map(|numbers| log(numbers[index]));
         exp(logarithms.sum::<f64>() / all.len() as f64)
     })
 }
 
-/// With mean 0 and variance 1.
+/// Returns the entries standardised to mean 0 and variance 1.
 fn standardised(entries: &[f64]) -> Vec<f64> {
     let count = entries.len() as f64;
     let mean = entries.iter().sum::<f64>() / count;
@@ -124,12 +124,12 @@ fn standardised(entries: &[f64]) -> Vec<f64> {
         .collect()
 }
 
-/// How far are the entries from a law?
+/// Measures the distance between the gradient entries and a fitted distribution.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Fit {
     law: Family,
-    /// Draws from this law take the place of the entries, as many.
+    /// If set, the entries are replaced with equally many samples from this distribution.
     drawn_from: Option<Family>,
 }
 
@@ -137,7 +137,7 @@ impl Experiment for Fit {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let matrices = cell.shared::<Gradients>()?;
         let mut rng = cell.stream("draws")?;
-        let [distance] = typical(&matrices, |entries| {
+        let [distance] = geometric_mean(&matrices, |entries| {
             let mut entries = standardised(entries);
             if let Some(family) = self.drawn_from {
                 let mut draws: Vec<f64> = entries.iter().map(|_| unit(&mut rng)).collect();
@@ -151,8 +151,8 @@ impl Experiment for Fit {
     }
 }
 
-/// How many entries are large, and how many would be by a law? A step is a tenth of a standard
-/// deviation.
+/// Compares the tail frequencies of the entries with those of fitted distributions. One step is a
+/// tenth of a standard deviation.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Tails {}
@@ -166,20 +166,22 @@ impl Experiment for Tails {
         let fitted: Vec<_> = fitted.collect();
         for &step in cell.checkpoints() {
             let size = step as f64 / 10.0;
-            let mut shares = [0.0; 4];
-            for (laws, entries) in &fitted {
+            let mut fractions = [0.0; 4];
+            for (distributions, entries) in &fitted {
                 let larger = entries.iter().filter(|x| x.abs() > size).count();
-                shares[0] += larger as f64 / entries.len() as f64;
-                for (share, law) in shares[1..].iter_mut().zip(laws) {
-                    *share += law.map_or(f64::NAN, |law| 1.0 - law.up_to(size)[0]);
+                fractions[0] += larger as f64 / entries.len() as f64;
+                for (fraction, distribution) in fractions[1..].iter_mut().zip(distributions) {
+                    *fraction += distribution
+                        .map_or(f64::NAN, |distribution| 1.0 - distribution.up_to(size)[0]);
                 }
             }
-            let [share, gennorm, laplace, normal] = shares.map(|sum| sum / fitted.len() as f64);
+            let [fraction, gennorm, laplace, normal] =
+                fractions.map(|sum| sum / fitted.len() as f64);
             cell.at(
                 step,
                 &[
                     ("size", size),
-                    ("share", share),
+                    ("share", fraction),
                     ("gennorm", gennorm),
                     ("laplace", laplace),
                     ("normal", normal),
@@ -190,7 +192,8 @@ impl Experiment for Tails {
     }
 }
 
-/// What do scale and code lose that are made for a law and not for the entries themselves?
+/// Measures the cost of designing the scale and code for a fitted distribution rather than for the
+/// actual entries.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Design {
@@ -200,16 +203,16 @@ pub(crate) struct Design {
 impl Experiment for Design {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let matrices = cell.shared::<Gradients>()?;
-        let [error, length] = typical(&matrices, |entries| {
-            let law = self.law.fit(entries)?;
-            let scale = scale(&law);
+        let [error, length] = geometric_mean(&matrices, |entries| {
+            let distribution = self.law.fit(entries)?;
+            let scale = scale(&distribution);
             let levels = levels(MAGNITUDES, scale);
             let error = relative_error(entries, |x| nearest(&levels, x));
             let seen = symbols(&levels, entries);
-            let [designed, own] = [expected_symbols(&levels, &law), seen]
+            let [designed, own] = [expected_symbols(&levels, &distribution), seen]
                 .map(|frequencies| mean_length(&seen, &code_lengths(&frequencies)));
             Some([
-                error / least_error(MAGNITUDES, scale, entries),
+                error / min_error(MAGNITUDES, scale, entries),
                 designed / own,
             ])
         });
@@ -218,7 +221,7 @@ impl Experiment for Design {
     }
 }
 
-/// How often each symbol is sent.
+/// Counts how often each symbol is sent.
 fn symbols(levels: &[f64; 6], entries: &[f64]) -> [f64; SYMBOLS] {
     let rounded: Vec<f64> = entries.iter().map(|x| nearest(levels, *x)).collect();
     let mut counts = [0.0; SYMBOLS];
@@ -226,28 +229,28 @@ fn symbols(levels: &[f64; 6], entries: &[f64]) -> [f64; SYMBOLS] {
     counts
 }
 
-/// The relative error at the best of 33 scales, from a quarter of this one to four times it.
-fn least_error(magnitudes: [f64; 6], scale: f64, entries: &[f64]) -> f64 {
-    let errors = (-16..=16).map(|place| {
-        let levels = levels(magnitudes, scale * exp2(f64::from(place) / 8.0));
+/// Returns the minimum relative error over 33 scales from `scale`/4 to 4 · `scale`.
+fn min_error(magnitudes: [f64; 6], scale: f64, entries: &[f64]) -> f64 {
+    let errors = (-16..=16).map(|index| {
+        let levels = levels(magnitudes, scale * exp2(f64::from(index) / 8.0));
         relative_error(entries, |x| nearest(&levels, x))
     });
     errors.fold(f64::INFINITY, f64::min)
 }
 
-/// Ways to round entries.
+/// A quantisation scheme.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum Quantiser {
-    /// 4-bit numbers with the scale for the fitted law, and a Huffman code.
+    /// 4-bit floats scaled for the fitted distribution, with a Huffman code.
     Co3,
-    /// Multiples of a step, as many as there are, and a Huffman code.
+    /// Uniform quantisation with unboundedly many levels, with a Huffman code.
     Multiples,
-    /// Levels of least error for the fitted double Weibull law, without a code.
+    /// Lloyd–Max levels for the fitted double Weibull distribution, without entropy coding.
     LloydMax,
 }
 
-/// Relative error and bits an entry of 4-bit numbers.
+/// Returns the relative error and bits per entry of 4-bit floats.
 fn four_bits(entries: &[f64], scale: f64) -> [f64; 2] {
     let levels = levels(MAGNITUDES, scale);
     let counts = symbols(&levels, entries);
@@ -255,56 +258,52 @@ fn four_bits(entries: &[f64], scale: f64) -> [f64; 2] {
     [error, mean_length(&counts, &code_lengths(&counts))]
 }
 
-/// How often each multiple of a step stands for entries, which rise.
+/// Counts the entries that round to each multiple of `step`. The entries must be sorted.
 fn multiples(entries: &[f64], step: f64) -> Vec<f64> {
-    let place = |x: &f64| (x / step).round() as i64;
-    let equal = entries.chunk_by(|a, b| place(a) == place(b));
+    let index = |x: &f64| (x / step).round() as i64;
+    let equal = entries.chunk_by(|a, b| index(a) == index(b));
     equal.map(|entries| entries.len() as f64).collect()
 }
 
-/// Relative error and bits an entry of multiples of a step.
+/// Returns the relative error and bits per entry of uniform quantisation.
 fn rounded(entries: &[f64], step: f64) -> [f64; 2] {
     let counts = multiples(entries, step);
     let error = relative_error(entries, |x| (x / step).round() * step);
     [error, mean_length(&counts, &code_lengths(&counts))]
 }
 
-/// Relative error and bits an entry of so many levels and their negatives.
+/// Returns the relative error and bits per entry of `count` Lloyd–Max levels and their negatives.
 fn lloyd_max(entries: &[f64], count: usize) -> Option<[f64; 2]> {
     let levels = Family::Weibull.fit(entries)?.lloyd_max(count);
     let error = relative_error(entries, |x| nearest(&levels, x));
     Some([error, log2((2 * count) as f64)])
 }
 
-/// Which quantiser has the least error?
+/// Compares the errors of the quantisers.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Quantisers {
     quantiser: Quantiser,
-    /// Bits of a Lloyd–Max quantiser; 3 if left out.
+    /// The bit width of the Lloyd–Max quantiser. Defaults to 3.
     bits: Option<BoundedInt<1, 6>>,
-    /// Whether both others have eleven levels and the best of 33 scales.
+    /// Whether the other two quantisers use eleven levels and the best of 33 scales.
     eleven_levels: Option<bool>,
 }
 
 impl Experiment for Quantisers {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        /// Eleven multiples that reach as far as the 4-bit numbers.
+        /// The magnitudes of eleven uniform levels with the same range as the 4-bit floats.
         const EVEN: [f64; 6] = [0.0, 0.6, 1.2, 1.8, 2.4, 3.0];
         let matrices = cell.shared::<Gradients>()?;
         let is_limited = self.eleven_levels == Some(true);
-        let [error, length] = typical(&matrices, |entries| {
+        let [error, length] = geometric_mean(&matrices, |entries| {
             let scale = scale(&Family::Gennorm.fit(entries)?);
             match self.quantiser {
-                Quantiser::Co3 if is_limited => {
-                    Some([least_error(MAGNITUDES, scale, entries), 4.0])
-                }
-                Quantiser::Multiples if is_limited => {
-                    Some([least_error(EVEN, scale, entries), 4.0])
-                }
+                Quantiser::Co3 if is_limited => Some([min_error(MAGNITUDES, scale, entries), 4.0]),
+                Quantiser::Multiples if is_limited => Some([min_error(EVEN, scale, entries), 4.0]),
                 Quantiser::Co3 => Some(four_bits(entries, scale)),
                 Quantiser::Multiples => {
-                    // The step at which the entropy is that of the 4-bit numbers.
+                    // Find the step size whose entropy matches that of the 4-bit floats.
                     let wanted = entropy(&symbols(&levels(MAGNITUDES, scale), entries));
                     let step = exp2(root([-10.0, 10.0], |power| {
                         entropy(&multiples(entries, exp2(power) / scale)) - wanted
@@ -321,7 +320,8 @@ impl Experiment for Quantisers {
     }
 }
 
-/// How do error and length go together? A step is one choice of scale, or one more pair of levels.
+/// Traces the trade-off between error and code length. Each step is another scale, or one more pair
+/// of levels.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct TradeOff {
@@ -334,7 +334,7 @@ impl Experiment for TradeOff {
         let matrices = cell.shared::<Gradients>()?;
         for &step in cell.checkpoints() {
             let factor = exp2(0.5 * (step as f64 - 0.5 * self.steps.get() as f64));
-            let [error, length] = typical(&matrices, |entries| {
+            let [error, length] = geometric_mean(&matrices, |entries| {
                 let scale = factor * scale(&Family::Gennorm.fit(entries)?);
                 match self.quantiser {
                     Quantiser::Co3 => Some(four_bits(entries, scale)),

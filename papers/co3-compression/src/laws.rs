@@ -1,16 +1,16 @@
-//! Symmetric laws that the entries of a gradient may follow.
+//! Symmetric distributions for modelling the entries of a gradient.
 
 use harness_numerics::kernels::squared_norm;
 use libm::{exp, lgamma, log, pow};
 use serde::Deserialize;
 
-/// A family of symmetric laws in which |X/α|^p has a gamma distribution.
+/// A family of symmetric distributions in which |X/α|^p is gamma-distributed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Family {
-    /// The generalised normal law: density ∝ exp(−|x/α|^β).
+    /// The generalised normal distribution, with density ∝ exp(−|x/α|^β).
     Gennorm,
-    /// The double Weibull law: |X/α|^k is exponential.
+    /// The double Weibull distribution, in which |X/α|^k is exponential.
     Weibull,
     /// `Gennorm` with β = 1.
     Laplace,
@@ -18,21 +18,21 @@ pub enum Family {
     Normal,
 }
 
-/// A law of such a family.
+/// A distribution from a [`Family`].
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Law {
-    /// β or k.
+    /// The exponent β or k.
     pub power: f64,
-    /// α.
+    /// The scale α.
     pub scale: f64,
-    /// The shape of the gamma distribution: 1/β, or 1 for a Weibull law.
+    /// The shape of the gamma distribution: 1/β, or 1 for the Weibull family.
     shape: f64,
     /// E|X|.
     mean: f64,
 }
 
 impl Family {
-    /// The largest and the smallest inverse of the power.
+    /// Returns the lower and upper bounds on the reciprocal of the exponent.
     const fn inverse_powers(self) -> [f64; 2] {
         match self {
             Self::Gennorm | Self::Weibull => [0.2, 5.0],
@@ -49,7 +49,7 @@ impl Family {
         }
     }
 
-    /// The law with this power and scale.
+    /// Returns the distribution with the given exponent and scale.
     pub fn law(self, power: f64, scale: f64) -> Law {
         let shape = self.shape(1.0 / power);
         Law {
@@ -60,8 +60,8 @@ impl Family {
         }
     }
 
-    /// The law whose mean square and, where the power is free, mean magnitude are those of the
-    /// entries that are not 0. `None` unless two entries differ.
+    /// Fits the non-zero entries by matching their mean square and, if the exponent is free, their
+    /// mean magnitude. Returns `None` if all entries are equal.
     pub fn fit(self, entries: &[f64]) -> Option<Law> {
         let first = *entries.first()?;
         if !entries.iter().any(|x| (x - first).abs() > 0.0) {
@@ -86,8 +86,8 @@ impl Family {
     }
 }
 
-/// Where a function passes 0 between two places, by false position with halved weights (Illinois
-/// method). The end with the smaller value if it does not.
+/// Finds a root of `function` in an interval by the Illinois variant of regula falsi. Without a
+/// sign change, returns the endpoint with the smaller absolute value.
 pub fn root([mut before, mut last]: [f64; 2], function: impl Fn(f64) -> f64) -> f64 {
     let [mut weight, mut value] = [function(before), function(last)];
     if weight * value >= 0.0 {
@@ -114,7 +114,7 @@ pub fn root([mut before, mut last]: [f64; 2], function: impl Fn(f64) -> f64) -> 
 }
 
 impl Law {
-    /// P(|X| ≤ size) and E|X|, as far as |X| ≤ size.
+    /// Returns P(|X| ≤ size) and the partial mean E(|X|; |X| ≤ size).
     pub fn up_to(&self, size: f64) -> [f64; 2] {
         let argument = pow(size / self.scale, self.power);
         let next = self.shape + 1.0 / self.power;
@@ -124,12 +124,12 @@ impl Law {
         ]
     }
 
-    /// x with P(X ≤ x) = p for each of these p, by interpolation between 512 points.
+    /// Returns the quantiles at the given probabilities, interpolated from 512 points.
     pub fn quantiles(&self, probabilities: impl IntoIterator<Item = f64>) -> Vec<f64> {
         const POINTS: usize = 512;
-        let point = |place: usize| {
-            let share = place as f64 / POINTS as f64;
-            let argument = LARGEST * share * share;
+        let point = |index: usize| {
+            let fraction = index as f64 / POINTS as f64;
+            let argument = LARGEST * fraction * fraction;
             let size = self.scale * pow(argument, 1.0 / self.power);
             (gamma_probability(self.shape, argument), size)
         };
@@ -145,31 +145,34 @@ impl Law {
         probabilities.into_iter().map(quantile).collect()
     }
 
-    /// The root mean square distance between entries in rising order and the law's quantiles at
-    /// (i + ½)/n, without the first and the last.
+    /// Returns the root-mean-square distance between the sorted entries and the quantiles at (i +
+    /// ½)/n, excluding the first and last.
     pub fn distance(&self, sorted: &[f64]) -> f64 {
         let count = sorted.len();
         let inner = 1..count - 1;
-        let places = inner.clone().map(|i| (i as f64 + 0.5) / count as f64);
-        let pairs = self.quantiles(places).into_iter().zip(&sorted[inner]);
+        let probabilities = inner.clone().map(|i| (i as f64 + 0.5) / count as f64);
+        let pairs = self
+            .quantiles(probabilities)
+            .into_iter()
+            .zip(&sorted[inner]);
         let squares: f64 = pairs.map(|(q, x)| (q - x) * (q - x)).sum();
         (squares / (count - 2) as f64).sqrt()
     }
 
-    /// The magnitudes of the levels ±l that round with the least mean square error: each is the mean
-    /// of what is nearest to it (Lloyd 1982, Max 1960).
+    /// Returns the magnitudes of the levels ±l that minimise the mean squared quantisation error.
+    /// Each level is the conditional mean of its cell (Lloyd 1982, Max 1960).
     pub fn lloyd_max(&self, count: usize) -> Vec<f64> {
-        let start = |place| self.mean * (2 * place + 1) as f64 / count as f64;
+        let start = |index| self.mean * (2 * index + 1) as f64 / count as f64;
         let mut levels: Vec<f64> = (0..count).map(start).collect();
         for _ in 0..10_000 {
             let (mut below, mut change) = ([0.0; 2], 0.0_f64);
-            for place in 0..count {
-                let next = levels.get(place + 1);
-                let border = next.map_or(f64::INFINITY, |next| 0.5 * (levels[place] + next));
-                let up_to = self.up_to(border);
+            for index in 0..count {
+                let next = levels.get(index + 1);
+                let boundary = next.map_or(f64::INFINITY, |next| 0.5 * (levels[index] + next));
+                let up_to = self.up_to(boundary);
                 let level = (up_to[1] - below[1]) / (up_to[0] - below[0]);
-                change = change.max((level / levels[place] - 1.0).abs());
-                levels[place] = level;
+                change = change.max((level / levels[index] - 1.0).abs());
+                levels[index] = level;
                 below = up_to;
             }
             if change < 1e-7 {
@@ -180,10 +183,10 @@ impl Law {
     }
 }
 
-/// Where a gamma distribution with a shape of at most 10 has no more than 10⁻¹⁵ of its mass above.
+/// A gamma distribution of shape at most 10 has at most 10⁻¹⁵ of its mass above this value.
 const LARGEST: f64 = 60.0;
 
-/// The distribution function of the gamma distribution, by its power series.
+/// Evaluates the gamma CDF by its power series.
 fn gamma_probability(shape: f64, argument: f64) -> f64 {
     if argument >= LARGEST {
         return 1.0;

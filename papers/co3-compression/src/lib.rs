@@ -1,4 +1,4 @@
-//! CO3: gradients converted to 4-bit numbers, compressed, and corrected.
+//! CO3: gradient compression by 4-bit conversion, Huffman coding and error feedback.
 #![doc = include_str!("../README.md")]
 
 pub mod co3;
@@ -15,7 +15,7 @@ use crate::gradients::{Design, Fit, Gradients, Quantisers, Tails, TradeOff};
 use crate::rate::{Quadratic, Rate};
 use crate::training::{Federated, Task};
 
-/// The paper as the harness runs it.
+/// The paper's manifest and experiments.
 pub static PAPER: Paper = Paper {
     slug: "co3-compression",
     manifest: include_str!("../paper.toml"),

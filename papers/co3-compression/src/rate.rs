@@ -1,4 +1,4 @@
-//! How fast do the gradients of a quadratic fall if its noise is skew?
+//! The convergence rate of the gradient norm on a quadratic with skewed noise.
 
 use harness_cell::ranges::{BoundedInt, Fraction};
 use harness_cell::{CellContext, CellError, CellResult, Experiment, Outcome, Setup, Shared};
@@ -10,12 +10,12 @@ use serde::Deserialize;
 
 use crate::co3::{Co3, Design};
 
-/// Entries of the iterate.
+/// The dimension of the iterate.
 const ENTRIES: usize = 100;
-/// After so many steps the scale is made anew.
+/// The number of steps between updates of the scale.
 const EPOCH: usize = 32;
 
-/// A quadratic and the noise of its gradients, for all methods.
+/// A set-up with a quadratic and its gradient noise, shared by all methods.
 #[derive(Debug, Deserialize)]
 pub(crate) struct Quadratic {
     steps: BoundedInt<64, 262_144>,
@@ -25,7 +25,7 @@ pub(crate) struct Quadratic {
 pub(crate) struct Instance {
     curvatures: Vec<f64>,
     start: Vec<f64>,
-    /// One row for each step.
+    /// The gradient noise, one row per step.
     noise: Vec<f64>,
 }
 
@@ -66,12 +66,12 @@ enum Method {
     Co3,
 }
 
-/// N steps of size N^−½.
+/// Runs N steps with step size 1/√N.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Rate {
     method: Method,
-    /// γ of CO3.
+    /// The error-feedback factor γ of CO3.
     memory: Fraction,
 }
 
@@ -84,18 +84,18 @@ impl Experiment for Rate {
             noise,
         } = &*instance;
         let mut co3 = Co3::new(Design::Shared, *self.memory, 1, &[ENTRIES]);
-        let (mut x, mut slopes) = (start.clone(), start.clone());
+        let (mut x, mut exact_gradient) = (start.clone(), start.clone());
         let (mut gradient, mut sent) = (start.clone(), start.clone());
         let steps = noise.len() / ENTRIES;
         let (step_size, mut level) = (1.0 / (steps as f64).sqrt(), 0.0);
         for (step, noise) in noise.chunks_exact(ENTRIES).enumerate() {
             cell.check_stop()?;
-            for place in 0..ENTRIES {
-                slopes[place] = curvatures[place] * x[place];
-                gradient[place] = slopes[place] + noise[place];
+            for index in 0..ENTRIES {
+                exact_gradient[index] = curvatures[index] * x[index];
+                gradient[index] = exact_gradient[index] + noise[index];
             }
             if step >= steps / 2 {
-                level += squared_norm(&slopes);
+                level += squared_norm(&exact_gradient);
             }
             if self.method == Method::Co3 {
                 co3.exchange(&gradient, &mut sent);
@@ -108,9 +108,9 @@ impl Experiment for Rate {
             axpy(-step_size, &sent, &mut x);
         }
         level /= (ENTRIES * (steps - steps / 2)) as f64;
-        // SGD's at rest: half the step size, times the mean of h/(1 − ηh/2).
-        let each = curvatures.iter().map(|h| h / (1.0 - 0.5 * step_size * h));
-        let expected = 0.5 * step_size * each.sum::<f64>() / ENTRIES as f64;
+        // SGD's stationary level is η/2 times the mean of h/(1 − ηh/2).
+        let terms = curvatures.iter().map(|h| h / (1.0 - 0.5 * step_size * h));
+        let expected = 0.5 * step_size * terms.sum::<f64>() / ENTRIES as f64;
         cell.scalars(&[("level", level), ("excess", level / expected)])?;
         Ok(Outcome::Done)
     }

@@ -1,4 +1,4 @@
-//! Count sketches: a rival that sends random sums of entries.
+//! The count sketch baseline, which sends random signed sums of entries.
 
 use std::array::from_fn;
 
@@ -7,16 +7,17 @@ use rand::Rng;
 
 const ROWS: usize = 5;
 
-/// Five rows of sums; each entry is added to a random one of each row, with a random sign.
+/// A count sketch with five rows. Each entry is added, with a random sign, to one random bucket per
+/// row.
 #[derive(Clone, Debug)]
 pub struct Sketch {
     sums: Vec<f64>,
-    /// Where each entry goes, and its signs.
+    /// The bucket and sign of each entry in each row.
     cells: Vec<[(u32, f64); ROWS]>,
 }
 
 impl Sketch {
-    /// For so many entries and as many numbers of 32 bits as make `bits` an entry.
+    /// Creates a sketch of `entries` entries whose 32-bit buckets cost `bits` bits per entry.
     pub fn new(entries: usize, bits: f64, rng: &mut impl Rng) -> Self {
         let width = (entries as f64 * bits / (32 * ROWS) as f64)
             .round()
@@ -31,7 +32,7 @@ impl Sketch {
         }
     }
 
-    /// Replaces every entry by what the sketch tells of it: the median over the rows.
+    /// Replaces every entry with its sketch estimate, the median over the rows.
     pub fn pass(&mut self, entries: &mut [f64]) {
         self.sums.fill(0.0);
         for (x, cells) in entries.iter().zip(&self.cells) {
@@ -46,9 +47,9 @@ impl Sketch {
     }
 }
 
-/// The middle one.
+/// Returns the median of five values.
 fn median([a, b, c, d, e]: [f64; ROWS]) -> f64 {
-    // Not `f64::min` and `f64::max`, which take longer since they look for what is no number.
+    // `f64::min` and `f64::max` are slower, because they handle NaN.
     let min = |x: f64, y: f64| if x < y { x } else { y };
     let max = |x: f64, y: f64| if x > y { x } else { y };
     let low = max(min(a, b), min(c, d));

@@ -1,4 +1,4 @@
-//! How well does a network learn from gradients in few bits?
+//! Federated training of a network with compressed gradients.
 
 use harness_cell::ranges::{BoundedInt, Fraction, Positive, Within};
 use harness_cell::{AxisError, CellContext, CellError, CellResult, Experiment, Setup, Shared};
@@ -12,41 +12,41 @@ use serde::Deserialize;
 use crate::co3::{Co3, Design};
 use crate::sketch::Sketch;
 
-/// Images that networks learn from; the others are for the test.
+/// The number of training images. The rest form the test set.
 pub(crate) const TRAINED: usize = 1400;
-/// Images in a client's batch.
+/// The batch size of each client.
 const BATCH: usize = 4;
-/// Messages are measured at every so many steps.
-const MEASURED: u64 = 40;
+/// The number of steps between measurements of the message length.
+const MEASURE_EVERY: u64 = 40;
 
-/// What the server gets to know of the clients' gradients.
+/// How the clients' gradients are sent to the server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum Method {
-    /// Everything.
+    /// Uncompressed.
     Sgd,
-    /// Everything; it shortens a mean that is longer than 1 to that length.
+    /// Uncompressed, with the mean gradient clipped to norm 1.
     ClippedSgd,
     /// A count sketch.
     Sketch,
-    /// 4-bit numbers whose scale is made after each epoch.
+    /// 4-bit floats whose scale is updated after each epoch.
     Co3,
-    /// 4-bit numbers whose scale each client makes at each step.
+    /// 4-bit floats whose scale each client updates at every step.
     OwnScale,
-    /// Four levels of least error.
+    /// Four Lloyd–Max levels.
     LloydMax,
 }
 
-/// A network that is to tell digits apart.
+/// A set-up with a network that classifies digits.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) struct Task {
-    /// Each is half as wide as the one before.
+    /// The number of hidden layers, each half as wide as the previous one.
     hidden_layers: BoundedInt<1, 4>,
     hidden_width: BoundedInt<8, 256>,
 }
 
-/// The network with its images and first parameters.
+/// The network with its initial parameters, training images and test images.
 pub(crate) struct Problem {
     network: Network<f64>,
     start: Vec<f64>,
@@ -65,7 +65,7 @@ impl Shared for Task {
 
     fn make(&self, setup: &Setup<'_, '_>) -> Result<Problem, CellError> {
         let mut rng = setup.stream("start")?;
-        let [images, others] = digits(setup.dataset("digits")?, TRAINED, &mut rng);
+        let [images, test] = digits(setup.dataset("digits")?, TRAINED, &mut rng);
         let mut widths = vec![images.width];
         widths.extend((0..self.hidden_layers.get()).map(|layer| self.hidden_width.size() >> layer));
         widths.push(10);
@@ -74,7 +74,7 @@ impl Shared for Task {
             start: network.normal(1.0, &mut rng),
             network,
             images,
-            others,
+            others: test,
         })
     }
 
@@ -83,21 +83,21 @@ impl Shared for Task {
     }
 }
 
-/// Training with clients that each have a part of the images.
+/// Trains the network with the images partitioned across the clients.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Federated {
     clients: BoundedInt<1, 350>,
     method: Method,
-    /// γ of the methods that round.
+    /// The error-feedback factor γ of the quantising methods.
     memory: Fraction,
-    /// Bits an entry of the sketch; 0 for other methods.
+    /// The bits per entry of the sketch. Must be 0 for other methods.
     sketch_bits: Within<0, 64>,
-    /// η at the start; it falls linearly to 0.
+    /// The initial step size η, which decays linearly to 0.
     step_size: Positive,
 }
 
-/// What becomes of the gradients on their way.
+/// The transformation applied to gradients between the clients and the update.
 enum Channel {
     Open,
     Clipped,
@@ -105,7 +105,7 @@ enum Channel {
     Rounded(Co3),
 }
 
-/// A network in training.
+/// The state of federated training.
 struct Federation<'a> {
     parameters: Vec<f64>,
     clients: Vec<Training<'a, f64>>,
@@ -114,7 +114,7 @@ struct Federation<'a> {
     gradients: Vec<f64>,
     mean: Vec<f64>,
     steps: u64,
-    /// Bits an entry of the messages that were measured.
+    /// The bits per entry of each measured message.
     lengths: Vec<f64>,
 }
 
@@ -157,7 +157,7 @@ impl<'a> Federation<'a> {
                 gradient.copy_from_slice(client.gradient(&self.parameters, &mut self.order));
             }
             co3.exchange(&self.gradients, &mut self.mean);
-            if self.steps.is_multiple_of(MEASURED) {
+            if self.steps.is_multiple_of(MEASURE_EVERY) {
                 self.lengths.push(co3.code_length());
             }
             if self.clients[0].batches.is_at_start() {
@@ -165,10 +165,10 @@ impl<'a> Federation<'a> {
             }
         } else {
             self.mean.fill(0.0);
-            let share = 1.0 / self.clients.len() as f64;
+            let weight = 1.0 / self.clients.len() as f64;
             for client in &mut self.clients {
                 let gradient = client.gradient(&self.parameters, &mut self.order);
-                axpy(share, gradient, &mut self.mean);
+                axpy(weight, gradient, &mut self.mean);
             }
         }
         let mut factor = step_size;
@@ -200,8 +200,8 @@ impl Federated {
             Method::OwnScale => Design::Own,
             Method::LloydMax => Design::LloydMax,
         };
-        let places = network.places().iter();
-        let sizes = places.flat_map(|places| [places.weights.len(), places.bias.len()]);
+        let ranges = network.places().iter();
+        let sizes = ranges.flat_map(|ranges| [ranges.weights.len(), ranges.bias.len()]);
         let sizes: Vec<usize> = sizes.collect();
         let co3 = Co3::new(design, *self.memory, self.clients.size(), &sizes);
         Ok(Channel::Rounded(co3))
@@ -220,7 +220,7 @@ impl Experiment for Federated {
         let Problem {
             network,
             images,
-            others,
+            others: test,
             ..
         } = &*problem;
         let channel = self.channel(network, cell)?;
@@ -236,8 +236,8 @@ impl Experiment for Federated {
                 [("loss", Examples::from(images).mean_loss(&mut workspace))]
             },
         )?;
-        network.forward(&federation.parameters, &others.inputs, &mut workspace);
-        let accuracy = Examples::from(others).accuracy(&workspace);
+        network.forward(&federation.parameters, &test.inputs, &mut workspace);
+        let accuracy = Examples::from(test).accuracy(&workspace);
         let length = match federation.channel {
             Channel::Open | Channel::Clipped => 32.0,
             Channel::Sketched(_) => *self.sketch_bits,

@@ -1,7 +1,7 @@
-//! Gradient descent with batch normalisation, and what it is compared with.
+//! Gradient descent with batch normalisation, and its baselines.
 //!
-//! The excess is computed from the error e = u − cw and not as a difference of losses, so it keeps
-//! its digits down to 1e-30 of the start. One pass over the vectors does a whole step.
+//! The excess loss is computed from the error e = u − cw rather than as a difference of losses, so
+//! it stays accurate down to 1e-30 of its initial value. Each step is one pass over the vectors.
 
 #![expect(
     clippy::inline_always,
@@ -15,19 +15,19 @@ use harness_numerics::kernels::vectorised_call;
 
 use crate::problem::Problem;
 
-/// Entries that are worked on together; vectors are filled up with zeros, which change nothing.
+/// A vector in blocks of eight SIMD lanes, padded with zeros that do not affect the results.
 type Lanes = Vec<[f64; 8]>;
 
 fn lanes(values: impl ExactSizeIterator<Item = f64>) -> Lanes {
     let mut filled = vec![[0.0; 8]; values.len().div_ceil(8)];
-    for (place, value) in values.enumerate() {
-        filled[place / 8][place % 8] = value;
+    for (index, value) in values.enumerate() {
+        filled[index / 8][index % 8] = value;
     }
     filled
 }
 
-/// The sum of a vector's lanes. It reads them from memory: where it can see how they are made, the
-/// compiler arranges the whole loop for this last addition and loses its wide vectors.
+/// Sums the lanes. `black_box` hides their origin, because the compiler would otherwise optimise
+/// the calling loop for this reduction and stop using wide SIMD.
 #[inline(always)]
 fn total(lanes: [f64; 8]) -> f64 {
     let l = black_box(lanes);
@@ -45,27 +45,27 @@ fn squared(values: &Lanes) -> f64 {
     total(sums)
 }
 
-/// A method that gives the excess loss of its state and then makes a step.
+/// An iterative method that reports its excess loss.
 pub trait Step {
-    /// The excess before the step.
+    /// Takes one step and returns the excess loss before it.
     fn step(&mut self) -> f64;
 }
 
-/// A method on its way.
+/// A method with its iteration count and current excess loss.
 #[derive(Clone, Debug)]
 pub struct Run<S> {
-    /// The method; one step ahead of `excess`.
+    /// The method's state, which is one step ahead of `excess`.
     pub method: S,
-    /// The excess of the start.
+    /// The initial excess loss.
     pub first: f64,
-    /// The index of the last state seen.
+    /// The index of the last iterate evaluated.
     pub index: u64,
-    /// Its excess; infinite once it is no number.
+    /// The excess loss of that iterate, with NaN mapped to infinity.
     pub excess: f64,
 }
 
 impl<S: Step> Run<S> {
-    /// At the start.
+    /// Starts a run and evaluates the initial excess loss.
     pub fn new(mut method: S) -> Self {
         let first = method.step();
         Self {
@@ -87,49 +87,46 @@ impl<S: Step> Run<S> {
         self.index += 1;
     }
 
-    /// Goes on to the first state whose excess is at most `target`, and tells its index; `None` if
-    /// none of the states up to index `most` is one, or the excess is no number any more.
-    pub fn until(&mut self, target: f64, most: u64) -> Option<u64> {
+    /// Iterates until the excess loss is at most `target`, and returns that iterate's index.
+    /// Returns `None` if the run diverges or needs more than `max_steps` steps.
+    pub fn until(&mut self, target: f64, max_steps: u64) -> Option<u64> {
         vectorised_call(
             #[inline(always)]
             || {
                 while self.excess > target {
-                    if self.index >= most || self.excess.is_infinite() {
+                    if self.index >= max_steps || self.excess.is_infinite() {
                         return None;
                     }
                     self.advance();
                 }
-                (self.index <= most).then_some(self.index)
+                (self.index <= max_steps).then_some(self.index)
             },
         )
     }
 
-    /// The same to a share of the first excess.
-    pub fn until_share(&mut self, share: f64, most: u64) -> Option<u64> {
-        self.until(share * self.first, most)
+    /// Like [`Run::until`], with the target given as a fraction of the initial excess loss.
+    pub fn until_share(&mut self, fraction: f64, max_steps: u64) -> Option<u64> {
+        self.until(fraction * self.first, max_steps)
     }
 }
 
-/// [`Run::until`] for new runs side by side: the first to arrive ends all. In few dimensions a step
-/// mostly waits for its roots and divisions, and the steps of several runs overlap.
-pub fn race<S: Step>(runs: &mut [Run<S>], target: f64, most: u64) -> Option<u64> {
+/// Like [`Run::until`], but interleaves several new runs and stops when the first reaches `target`.
+/// In low dimensions a step is dominated by the latency of square roots and divisions, which
+/// interleaving hides.
+pub fn race<S: Step>(runs: &mut [Run<S>], target: f64, max_steps: u64) -> Option<u64> {
     vectorised_call(
         #[inline(always)]
         || {
-            for index in 0..=most {
-                let mut least = f64::INFINITY;
+            for index in 0..=max_steps {
+                let mut min = f64::INFINITY;
                 for run in runs.iter_mut().filter(|run| run.excess.is_finite()) {
                     if index > 0 {
                         run.advance();
                     }
-                    least = if run.excess < least {
-                        run.excess
-                    } else {
-                        least
-                    };
+                    min = if run.excess < min { run.excess } else { min };
                 }
-                if least <= target || least.is_infinite() {
-                    return least.is_finite().then_some(index);
+                if min <= target || min.is_infinite() {
+                    return min.is_finite().then_some(index);
                 }
             }
             None
@@ -137,14 +134,14 @@ pub fn race<S: Step>(runs: &mut [Run<S>], target: f64, most: u64) -> Option<u64>
     )
 }
 
-/// Batch normalisation before a trained scale: the model a·xᵀw/σ(w), σ² = wᵀHw, without a floor in
-/// the root.
+/// Gradient descent with batch normalisation and a trained scale. The model is a·xᵀw/σ(w), where σ²
+/// = wᵀHw with no ε added.
 #[derive(Clone, Debug)]
 pub struct Normalised {
     eigenvalues: Lanes,
     target: Lanes,
     weights: Lanes,
-    /// a.
+    /// The scale a.
     pub scale: f64,
     variance: f64,
     product: f64,
@@ -154,7 +151,8 @@ pub struct Normalised {
 }
 
 impl Normalised {
-    /// From w₀ and r times the default scale, with learning rates ε of w and `ε_a` of a.
+    /// Starts from w₀ and `start_scale` times the default scale, with learning rates ε for w and
+    /// `ε_a` for a.
     pub fn new(problem: &Problem, start_scale: f64, rate: f64, scale_rate: f64) -> Self {
         Self {
             eigenvalues: lanes(problem.eigenvalues.iter().copied()),
@@ -169,14 +167,14 @@ impl Normalised {
         }
     }
 
-    /// The same with |w| put back to |w₀| after every step.
+    /// If `held` is true, rescales w to norm |w₀| after every step.
     #[must_use]
     pub fn held(mut self, held: bool) -> Self {
         self.held_at = held.then(|| squared(&self.weights));
         self
     }
 
-    /// |w|².
+    /// Returns |w|².
     pub fn squared_norm(&self) -> f64 {
         squared(&self.weights)
     }
@@ -204,11 +202,11 @@ impl Step for Normalised {
         let (mut error, mut variance, mut product) = ([0.0; 8], [0.0; 8], [0.0; 8]);
         let vectors = self.eigenvalues.iter().zip(&self.target);
         for ((lambda, target), weights) in vectors.zip(&mut self.weights) {
-            let left: [f64; 8] = from_fn(|i| target[i] - multiple * weights[i]);
-            let pull: [f64; 8] = from_fn(|i| lambda[i] * left[i]);
-            *weights = from_fn(|i| weights[i] + stride * pull[i]);
+            let remainder: [f64; 8] = from_fn(|i| target[i] - multiple * weights[i]);
+            let direction: [f64; 8] = from_fn(|i| lambda[i] * remainder[i]);
+            *weights = from_fn(|i| weights[i] + stride * direction[i]);
             let image: [f64; 8] = from_fn(|i| lambda[i] * weights[i]);
-            error = from_fn(|i| error[i] + pull[i] * left[i]);
+            error = from_fn(|i| error[i] + direction[i] * remainder[i]);
             variance = from_fn(|i| variance[i] + image[i] * weights[i]);
             product = from_fn(|i| product[i] + image[i] * target[i]);
         }
@@ -231,7 +229,7 @@ pub struct Plain {
 }
 
 impl Plain {
-    /// With a learning rate ε.
+    /// Creates the method with learning rate ε.
     pub fn new(problem: &Problem, rate: f64) -> Self {
         Self {
             eigenvalues: lanes(problem.eigenvalues.iter().copied()),
@@ -240,13 +238,13 @@ impl Plain {
         }
     }
 
-    /// |He|².
+    /// Returns the squared gradient norm |He|².
     #[inline(always)]
     fn squared_gradient(&self) -> f64 {
         let mut sum = [0.0; 8];
         for (lambda, error) in self.eigenvalues.iter().zip(&self.error) {
-            let pull: [f64; 8] = from_fn(|i| lambda[i] * error[i]);
-            sum = from_fn(|i| sum[i] + pull[i] * pull[i]);
+            let direction: [f64; 8] = from_fn(|i| lambda[i] * error[i]);
+            sum = from_fn(|i| sum[i] + direction[i] * direction[i]);
         }
         total(sum)
     }
@@ -258,16 +256,16 @@ impl Step for Plain {
         let rate = self.rate;
         let mut sum = [0.0; 8];
         for (lambda, error) in self.eigenvalues.iter().zip(&mut self.error) {
-            let pull: [f64; 8] = from_fn(|i| lambda[i] * error[i]);
-            sum = from_fn(|i| sum[i] + pull[i] * error[i]);
-            *error = from_fn(|i| error[i] - rate * pull[i]);
+            let direction: [f64; 8] = from_fn(|i| lambda[i] * error[i]);
+            sum = from_fn(|i| sum[i] + direction[i] * error[i]);
+            *error = from_fn(|i| error[i] - rate * direction[i]);
         }
         0.5 * total(sum)
     }
 }
 
-/// Gradient descent whose learning rate ε is divided by the root of the sum of all squared gradient
-/// norms so far (AdaGrad-Norm), from the same predictor as [`Plain`].
+/// AdaGrad-Norm, which divides ε by the square root of the accumulated squared gradient norms. It
+/// starts from the same predictor as [`Plain`].
 #[derive(Clone, Debug)]
 pub struct Adaptive {
     plain: Plain,
@@ -276,7 +274,8 @@ pub struct Adaptive {
 }
 
 impl Adaptive {
-    /// With η times the rate whose first step is that of gradient descent at `2/λ_d`.
+    /// Sets the learning rate so that the first step is η = `normalised` times that of gradient
+    /// descent with learning rate `2/λ_d`.
     pub fn new(problem: &Problem, normalised: f64) -> Self {
         let mut start = Self {
             plain: Plain::new(problem, 0.0),
@@ -298,8 +297,8 @@ impl Step for Adaptive {
     }
 }
 
-/// Gradient descent on (a, w) for ½|aw − `u|²_H` from (1, c₀w₀): a scale as well, but nothing
-/// normalised.
+/// Gradient descent on ½|aw − `u|²_H` over (a, w), starting from (1, c₀w₀). It has a trained scale
+/// but no normalisation.
 #[derive(Clone, Debug)]
 pub struct Product {
     eigenvalues: Lanes,
@@ -310,7 +309,7 @@ pub struct Product {
 }
 
 impl Product {
-    /// With one learning rate ε.
+    /// Creates the method with one learning rate ε for both a and w.
     pub fn new(problem: &Problem, rate: f64) -> Self {
         let multiple = problem.best_multiple();
         Self {
@@ -322,7 +321,7 @@ impl Product {
         }
     }
 
-    /// |w|².
+    /// Returns |w|².
     pub fn squared_norm(&self) -> f64 {
         squared(&self.weights)
     }
@@ -335,40 +334,41 @@ impl Step for Product {
         let (mut sum, mut slope) = ([0.0; 8], [0.0; 8]);
         let vectors = self.eigenvalues.iter().zip(&self.target);
         for ((lambda, target), weights) in vectors.zip(&mut self.weights) {
-            let left: [f64; 8] = from_fn(|i| target[i] - scale * weights[i]);
-            let pull: [f64; 8] = from_fn(|i| lambda[i] * left[i]);
-            sum = from_fn(|i| sum[i] + pull[i] * left[i]);
-            slope = from_fn(|i| slope[i] + pull[i] * weights[i]);
-            *weights = from_fn(|i| weights[i] + stride * pull[i]);
+            let remainder: [f64; 8] = from_fn(|i| target[i] - scale * weights[i]);
+            let direction: [f64; 8] = from_fn(|i| lambda[i] * remainder[i]);
+            sum = from_fn(|i| sum[i] + direction[i] * remainder[i]);
+            slope = from_fn(|i| slope[i] + direction[i] * weights[i]);
+            *weights = from_fn(|i| weights[i] + stride * direction[i]);
         }
         self.scale += self.rate * total(slope);
         0.5 * total(sum)
     }
 }
 
-/// The least steps over learning rates; each but the first is given up where the best before it
-/// was done. `run` gives the steps of a rate, if they are at most so many.
+/// Returns the minimum number of steps over `rates`, abandoning each run once it cannot beat the
+/// best so far. `run(rate, limit)` must return the number of steps if it is at most `limit`.
 pub fn fastest(
     rates: impl IntoIterator<Item = f64>,
-    most: u64,
+    max_steps: u64,
     run: impl Fn(f64, u64) -> Option<u64>,
 ) -> Option<u64> {
     rates.into_iter().fold(None, |best: Option<u64>, rate| {
-        let within = best.map_or(most, |steps| steps.saturating_sub(1));
+        let within = best.map_or(max_steps, |steps| steps.saturating_sub(1));
         run(rate, within).or(best)
     })
 }
 
-/// The least steps of plain gradient descent to an excess over the learning rates 0.70, 0.71, …,
-/// 0.99 times `2/λ_d`.
+/// Returns the minimum number of steps in which gradient descent reaches the excess loss `target`,
+/// over the learning rates 0.70, 0.71, …, 0.99 times `2/λ_d`.
 pub fn tuned(problem: &Problem, target: f64) -> Option<u64> {
     let percent = (70..=99).rev();
     let rates = percent.map(|x| f64::from(x) / 50.0 / problem.largest());
-    let most = (100.0 * problem.condition()) as u64;
+    let max_steps = (100.0 * problem.condition()) as u64;
     let mut best = None;
     for rate in rates {
-        match Run::new(Plain::new(problem, rate)).until(target, best.unwrap_or(most)) {
-            // The excess after some steps is convex in the rate, so all smaller rates are slower too.
+        match Run::new(Plain::new(problem, rate)).until(target, best.unwrap_or(max_steps)) {
+            // The excess after a fixed number of steps is convex in the rate, so all smaller rates
+            // are slower too.
             None if best.is_some() => break,
             steps => best = steps,
         }

@@ -1,6 +1,5 @@
-//! A network with one hidden layer on images of digits, with batch normalisation before the `ReLU`
-//! and before the output, or with biases in its place; squared loss, plain stochastic gradient
-//! descent.
+//! A one-hidden-layer network on digits, trained by SGD with the squared loss. It has either batch
+//! normalisation before the ReLU and the output, or biases instead.
 
 use harness_numerics::kernels::{axpy, squared_norm};
 use kit_nets::{Activation, Network, Normalisation, Targets};
@@ -8,57 +7,58 @@ use kit_tables::{Labelled, one_hot};
 use kit_training::{Batches, Examples};
 use rand::Rng;
 
-/// Digits.
+/// The number of digit classes.
 const CLASSES: usize = 10;
 
-/// How a network is trained.
+/// Training hyperparameters.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Training {
     /// The learning rate ε of the weights (and biases).
     pub rate: f64,
     /// The learning rate of the scales and shifts.
     pub scale_rate: f64,
-    /// Whether each unit's weights are put back to their first length after every step.
+    /// Whether to rescale each unit's weights to their initial norm after every step.
     pub held: bool,
-    /// Whether the learning rate is divided by the root of all squared gradients so far.
+    /// Whether to use AdaGrad-Norm step sizes.
     pub adaptive: bool,
-    /// Samples a step.
+    /// The batch size.
     pub batch: usize,
-    /// Steps.
+    /// The number of steps.
     pub steps: u64,
 }
 
-/// What a trained network is worth.
+/// Training loss and test error.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Scores {
-    /// The mean of ½|output − one-hot|² over the samples, normalised by their own moments.
+    /// The mean of ½|output − one-hot|² over the training set, normalised with its own statistics.
     pub loss: f64,
-    /// Wrong answers in per cent on the test images, normalised by the samples' moments; not a
-    /// number if there are none.
+    /// The test error in per cent, normalised with the training set's statistics. NaN if there is
+    /// no test set.
     pub error: f64,
 }
 
 impl Scores {
-    /// Of a run whose loss is no number.
+    /// The scores of a run whose loss is not finite.
     pub const DIVERGED: Self = Self {
         loss: f64::INFINITY,
         error: f64::INFINITY,
     };
 }
 
-/// A network with the parameters that it starts from and the samples that it is to fit.
+/// A network with its initial parameters and training set.
 #[derive(Clone, Debug)]
 pub struct Student {
     network: Network<f64>,
     start: Vec<f64>,
     inputs: Vec<f64>,
-    wanted: Vec<f64>,
+    targets: Vec<f64>,
     test: Option<Labelled>,
 }
 
 impl Student {
-    /// Weights N(0, 2/inputs) in the hidden layer and N(0, 1/hidden) in the last, scales 1, shifts
-    /// and biases 0; no floor in the root of the normalisation.
+    /// Draws the weights from N(0, 2/inputs) in the hidden layer and N(0, 1/hidden) in the output
+    /// layer. Scales are 1, and shifts and biases are 0. Batch normalisation adds no ε to the
+    /// variance.
     pub fn new(samples: &Labelled, hidden: usize, normalised: bool, rng: &mut impl Rng) -> Self {
         let widths = [samples.width, hidden, CLASSES];
         let mut network = Network::dense(&widths, Activation::Relu { slope_at_zero: 0.0 });
@@ -77,38 +77,38 @@ impl Student {
             network,
             start,
             inputs: samples.inputs.clone(),
-            wanted: one_hot(&samples.classes, CLASSES),
+            targets: one_hot(&samples.classes, CLASSES),
             test: None,
         }
     }
 
-    /// The same with test images.
+    /// Adds a test set.
     #[must_use]
     pub fn tested_on(self, images: Labelled) -> Self {
         let test = (images.rows() > 0).then_some(images);
         Self { test, ..self }
     }
 
-    /// About how many bytes it holds.
+    /// Returns the approximate memory use in bytes.
     pub const fn bytes(&self) -> usize {
         let test = match &self.test {
             Some(test) => test.inputs.len(),
             None => 0,
         };
-        8 * (test + self.inputs.len() + self.wanted.len() + self.start.len())
+        8 * (test + self.inputs.len() + self.targets.len() + self.start.len())
     }
 
-    /// The loss of [`Student::scores`].
+    /// Trains the network and returns only the loss of [`Student::scores`].
     pub fn train(&self, training: &Training, rng: &mut impl Rng) -> f64 {
         self.scores(training, rng).loss
     }
 
-    /// Trains from the start with batches that are reshuffled every epoch.
+    /// Trains from the initial parameters, reshuffling in each epoch, and returns the scores.
     pub fn scores(&self, training: &Training, rng: &mut impl Rng) -> Scores {
         let samples = Examples {
             width: self.network.inputs(),
             inputs: &self.inputs,
-            targets: Targets::Values(&self.wanted),
+            targets: Targets::Values(&self.targets),
         };
         let batches = Batches::of_epochs(samples.rows(), training.batch);
         let mut batches = kit_training::Training::new(&self.network, samples, batches);
@@ -121,7 +121,8 @@ impl Student {
                 training.rate = rate / squares.sqrt();
             }
             self.descend(&training, gradient, &mut parameters);
-            // The last parameter is added to an output: once it is no number, the loss stays none.
+            // The last parameter is added to an output, so the loss cannot recover once it is not
+            // finite.
             if parameters.last().is_some_and(|last| !last.is_finite()) {
                 return Scores::DIVERGED;
             }
@@ -140,11 +141,11 @@ impl Student {
         Scores { loss, error }
     }
 
-    /// One step down the gradient.
+    /// Takes one gradient step.
     fn descend(&self, training: &Training, gradient: &[f64], parameters: &mut [f64]) {
-        for (layer, places) in self.network.places().iter().enumerate() {
-            let weights = places.weights.start..places.bias.end;
-            let normalisation = places.scale.start..places.shift.end;
+        for (layer, ranges) in self.network.places().iter().enumerate() {
+            let weights = ranges.weights.start..ranges.bias.end;
+            let normalisation = ranges.scale.start..ranges.shift.end;
             for (range, rate) in [
                 (weights, training.rate),
                 (normalisation, training.scale_rate),
@@ -153,14 +154,14 @@ impl Student {
             }
             if training.held {
                 let units = self.network.shape(layer).1;
-                let first = &self.start[places.weights.clone()];
-                hold_columns(&mut parameters[places.weights.clone()], first, units);
+                let first = &self.start[ranges.weights.clone()];
+                hold_columns(&mut parameters[ranges.weights.clone()], first, units);
             }
         }
     }
 }
 
-/// Gives every column the length that it has in `first`.
+/// Rescales every column to its norm in `first`.
 fn hold_columns(weights: &mut [f64], first: &[f64], columns: usize) {
     let squares = |matrix: &[f64]| {
         let mut sums = vec![0.0; columns];

@@ -1,4 +1,4 @@
-//! One struct per question; its fields are the experiment's axes.
+//! The least-squares experiments. Each struct's fields are its axes.
 
 use std::f64::consts::LN_10;
 
@@ -13,33 +13,33 @@ use crate::learning_rates::{Digits, PlainDigits};
 use crate::problem::{Problem, contraction, dot};
 use crate::windows;
 
-/// All experiments' code.
+/// The runners of all experiments.
 pub(crate) static ALL: &[Runner] = &[
     Runner::of::<AnyRate>("any-rate"),
     Runner::of::<Linear>("linear"),
     Runner::of::<windows::Gain>("outlier"),
-    Runner::of::<windows::Windows>("windows").sharing::<windows::Rivals>(),
+    Runner::of::<windows::Windows>("windows").sharing::<windows::Baselines>(),
     Runner::of::<Effective>("effective"),
     Runner::of::<Sweep>("sweep"),
     Runner::of::<Digits>("digits").sharing::<PlainDigits>(),
     Runner::of::<Identities>("identities"),
 ];
 
-/// What is run.
+/// The optimisation method.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum Method {
-    /// Gradient descent with batch normalisation, the scale with its own learning rate.
+    /// Gradient descent with batch normalisation and a separate learning rate for the scale.
     Normalised,
-    /// The same with |w| put back to |w₀| after every step.
+    /// Like `Normalised`, with w rescaled to norm |w₀| after every step.
     Held,
-    /// The same with the weights' learning rate for the scale as well.
+    /// Like `Normalised`, with one learning rate for the weights and the scale.
     OneRate,
     /// Plain gradient descent.
     Plain,
-    /// Gradient descent with its learning rate over the root of all squared gradients so far.
+    /// AdaGrad-Norm.
     Adaptive,
-    /// A scale, but nothing normalised.
+    /// A trained scale without normalisation.
     Product,
 }
 
@@ -52,7 +52,7 @@ impl Method {
         Err(AxisError::invalid("method", message))
     }
 
-    /// Gradient descent with batch normalisation and `ε_a` = 1.
+    /// Starts gradient descent with batch normalisation and `ε_a` = 1.
     pub(crate) fn normalised(
         self,
         problem: &Problem,
@@ -66,7 +66,8 @@ impl Method {
 
 pub(crate) type Dimension = BoundedInt<3, 100_000>;
 
-/// Above 1, where tuned gradient descent needs steps at all, and so small that these can be counted.
+/// Checks that the condition number is above 1, so that tuned gradient descent needs several steps,
+/// and small enough for those steps to be run.
 pub(crate) fn above_one(condition: Positive) -> Result<(), AxisError> {
     if *condition > 1.0 && *condition <= 1e6 {
         return Ok(());
@@ -75,39 +76,39 @@ pub(crate) fn above_one(condition: Positive) -> Result<(), AxisError> {
     Err(AxisError::invalid("condition", message))
 }
 
-/// Normalised rates of so many a decade, from 10^`lowest` to 10^`highest`.
+/// Returns a log-spaced grid of normalised learning rates from 10^`lowest` to 10^`highest`.
 pub(crate) fn grid(lowest: f64, highest: f64, per_decade: u64) -> Vec<f64> {
-    let places = ((highest - lowest) * per_decade as f64).round() as u64;
-    let rate = |place: u64| pow(10.0, lowest + place as f64 / per_decade as f64);
-    (0..=places).map(rate).collect()
+    let intervals = ((highest - lowest) * per_decade as f64).round() as u64;
+    let rate = |index: u64| pow(10.0, lowest + index as f64 / per_decade as f64);
+    (0..=intervals).map(rate).collect()
 }
 
-/// Infinite where a run did not arrive.
+/// Maps a run that did not converge to infinitely many steps.
 pub(crate) fn steps_or_infinite(steps: Option<u64>) -> f64 {
     steps.map_or(f64::INFINITY, |steps| steps as f64)
 }
 
-/// What controls get in place of millions of steps: that they miss is seen by then.
+/// The step limit for controls, which is enough to show that they fail.
 const CONTROL_STEPS: u64 = 20_000;
 
-/// [`Run::until`], which ends early if the whole run is being interrupted.
+/// Like [`Run::until`], but checks for interruption periodically.
 fn until(
     cell: &CellContext<'_>,
     run: &mut Run<impl Step>,
     target: f64,
-    most: u64,
+    max_steps: u64,
 ) -> Result<Option<u64>, CellError> {
     loop {
         cell.check_stop()?;
-        let pause = most.min(run.index + 1_000_000);
+        let pause = max_steps.min(run.index + 1_000_000);
         let steps = run.until(target, pause);
-        if steps.is_some() || pause == most || run.excess.is_infinite() {
+        if steps.is_some() || pause == max_steps || run.excess.is_infinite() {
             return Ok(steps);
         }
     }
 }
 
-/// Does every learning rate reach the global minimum?
+/// Tests whether every learning rate reaches the global minimum.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 struct AnyRate {
@@ -158,15 +159,16 @@ impl Experiment for AnyRate {
     }
 }
 
-/// The excess as a share of the first, and the steps, at 1e-8 or at the end of the budget.
-fn end(cell: &CellContext<'_>, method: impl Step, most: u64) -> Result<(f64, u64), CellError> {
+/// Runs until the relative excess loss is 1e-8 or the budget ends. Returns the relative excess and
+/// the number of steps.
+fn end(cell: &CellContext<'_>, method: impl Step, max_steps: u64) -> Result<(f64, u64), CellError> {
     let mut run = Run::new(method);
     let target = 1e-8 * run.first;
-    until(cell, &mut run, target, most)?;
+    until(cell, &mut run, target, max_steps)?;
     Ok((run.excess / run.first, run.index))
 }
 
-/// Is the convergence linear, at the rate of I − ε̂H*?
+/// Tests whether convergence is linear, at the rate predicted by I − ε̂H*.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 struct Linear {
@@ -185,14 +187,18 @@ impl Experiment for Linear {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let (dimension, condition) = (self.dimension.size(), *self.condition);
         let problem = Problem::balanced(dimension, condition, &mut cell.stream("problem")?);
-        let most = 60.0 * problem.steps_scale(*self.rate, problem.omega(1.0));
-        let most = ceil(most) as u64;
+        let max_steps = 60.0 * problem.steps_scale(*self.rate, problem.omega(1.0));
+        let max_steps = ceil(max_steps) as u64;
         let mut run = Method::Normalised.normalised(&problem, 1.0, *self.rate);
-        let mut decay = decay(cell, &mut run, most)?;
+        let mut decay = decay(cell, &mut run, max_steps)?;
         let rate = problem.rate(*self.rate);
         let effective = problem.effective_rate(rate, run.method.squared_norm());
         if self.method == Method::Plain {
-            decay = self::decay(cell, &mut Run::new(Plain::new(&problem, effective)), most)?;
+            decay = self::decay(
+                cell,
+                &mut Run::new(Plain::new(&problem, effective)),
+                max_steps,
+            )?;
         }
         let expected = log(contraction(effective, problem.projected_ends()));
         let error = decay.map_or(f64::INFINITY, |decay| (decay / expected - 1.0).abs());
@@ -205,28 +211,29 @@ impl Experiment for Linear {
     }
 }
 
-/// The mean change of ln √excess a step, from 1e-16 to 1e-26 of the start.
+/// Returns the mean change in ln √excess per step, while the relative excess falls from 1e-16 to
+/// 1e-26.
 fn decay(
     cell: &CellContext<'_>,
     run: &mut Run<impl Step>,
-    most: u64,
+    max_steps: u64,
 ) -> Result<Option<f64>, CellError> {
     let first = run.first;
-    let early = until(cell, run, 1e-16 * first, most)?;
+    let early = until(cell, run, 1e-16 * first, max_steps)?;
     let before = run.excess;
-    let late = until(cell, run, 1e-26 * first, most)?;
+    let late = until(cell, run, 1e-26 * first, max_steps)?;
     let steps = early.zip(late).map(|(early, late)| (late - early) as f64);
     Ok(steps.map(|steps| 0.5 * log(run.excess / before) / steps))
 }
 
-/// Which laws does the effective learning rate obey?
+/// Measures how the effective learning rate depends on the nominal one.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 struct Effective {
     method: Method,
     dimension: Dimension,
     condition: Positive,
-    /// η of the run that keeps its effective rate.
+    /// A normalised learning rate η small enough for the effective rate to stay nearly constant.
     small_rate: Positive,
 }
 
@@ -241,41 +248,41 @@ impl Experiment for Effective {
         let problem = Problem::dense(dimension, condition, &mut cell.stream("problem")?);
         let omega = problem.omega(1.0);
         let [_, largest] = problem.projected_ends();
-        let after = |rate: f64, share: f64, most: f64| -> Result<f64, CellError> {
+        let after = |rate: f64, fraction: f64, max_steps: f64| -> Result<f64, CellError> {
             let mut run = self.method.normalised(&problem, 1.0, rate);
-            let target = share * run.first;
-            until(cell, &mut run, target, ceil(most) as u64)?;
+            let target = fraction * run.first;
+            until(cell, &mut run, target, ceil(max_steps) as u64)?;
             Ok(problem.effective_rate(problem.rate(rate), run.method.squared_norm()))
         };
-        let most = 60.0 * problem.condition();
+        let max_steps = 60.0 * problem.condition();
         let mut plateau = [3.0, 10.0, 30.0];
         for rate in &mut plateau {
-            *rate = 0.5 * largest * after(*rate, 1e-16, most)?;
+            *rate = 0.5 * largest * after(*rate, 1e-16, max_steps)?;
         }
         let far = 100.0 * omega;
         let beyond = 0.5 * problem.largest() * after(far, 0.0, 200.0)? * far / omega;
         let arrival = |rate: f64| -> Result<Option<f64>, CellError> {
-            let most = 60.0 * problem.steps_scale(rate, omega);
+            let max_steps = 60.0 * problem.steps_scale(rate, omega);
             let mut run = self.method.normalised(&problem, 1.0, rate);
             let target = 1e-8 * run.first;
-            let steps = until(cell, &mut run, target, ceil(most) as u64)?;
+            let steps = until(cell, &mut run, target, ceil(max_steps) as u64)?;
             Ok(steps.map(|steps| log(steps as f64)))
         };
-        // While |w| hardly moves, descent spends the excess on it: |w|² grows by 2ε times the first.
+        // While |w| is nearly constant, |w|² grows by 2ε times the initial excess loss.
         let small = *self.small_rate;
-        let most = 60.0 * problem.steps_scale(small, omega);
-        let kept = 0.5 * problem.largest() * after(small, 1e-8, most)? / small;
+        let max_steps = 60.0 * problem.steps_scale(small, omega);
+        let kept = 0.5 * problem.largest() * after(small, 1e-8, max_steps)? / small;
         let error = problem.first_error();
         let growth = small * problem.product(&error, &error)
             / (problem.largest() * dot(&problem.target, &problem.target));
-        let least = plateau.into_iter().fold(f64::INFINITY, f64::min);
-        // A method that does not arrive at the first rate is not asked for the second.
+        let min = plateau.into_iter().fold(f64::INFINITY, f64::min);
+        // Skip the second rate if the method does not converge at the first.
         let slope = match arrival(10.0 * omega)? {
             Some(near) => arrival(far)?.map(|far| (far - near) / LN_10),
             None => None,
         };
         cell.scalars(&[
-            ("plateau-least", least),
+            ("plateau-least", min),
             ("plateau-largest", plateau.into_iter().fold(0.0, f64::max)),
             ("beyond", beyond),
             ("kept", kept),
@@ -286,7 +293,7 @@ impl Experiment for Effective {
     }
 }
 
-/// How many steps does each learning rate need, and which effective rate does it end with?
+/// Records the number of steps and the final effective rate for each learning rate.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 struct Sweep {
@@ -311,20 +318,20 @@ impl Experiment for Sweep {
         let [_, largest] = problem.projected_ends();
         let target = 1e-10 * Run::new(Plain::new(&problem, 0.0)).first;
         let tuned = steps_or_infinite(tuned(&problem, target));
-        for &place in cell.checkpoints() {
-            let exponent = *self.lowest_exponent + place as f64 / *self.per_decade as f64;
+        for &index in cell.checkpoints() {
+            let exponent = *self.lowest_exponent + index as f64 / *self.per_decade as f64;
             let rate = pow(10.0, exponent);
-            let mut most = ceil(60.0 * problem.steps_scale(rate, omega)) as u64;
+            let mut max_steps = ceil(60.0 * problem.steps_scale(rate, omega)) as u64;
             if self.method != Method::Normalised {
-                most = most.min(CONTROL_STEPS);
+                max_steps = max_steps.min(CONTROL_STEPS);
             }
             let (steps, effective) = if self.method == Method::Plain {
                 let rate = 2.0 * rate / problem.largest();
                 let mut run = Run::new(Plain::new(&problem, rate));
-                (until(cell, &mut run, target, most)?, rate)
+                (until(cell, &mut run, target, max_steps)?, rate)
             } else {
                 let mut run = self.method.normalised(&problem, 1.0, rate);
-                let steps = until(cell, &mut run, target, most)?;
+                let steps = until(cell, &mut run, target, max_steps)?;
                 let square = run.method.squared_norm();
                 (steps, problem.effective_rate(problem.rate(rate), square))
             };
@@ -337,25 +344,25 @@ impl Experiment for Sweep {
                 ("effective-rate", 0.5 * largest * effective),
                 ("effective-law", regime),
             ];
-            cell.at(place, &values)?;
+            cell.at(index, &values)?;
         }
         Ok(Outcome::Done)
     }
 }
 
-/// What is true by construction.
+/// Checks identities that hold by construction.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 struct Identities {
     dimension: Dimension,
     condition: Positive,
-    /// p of the rates cᵖε that belong to the starts cw₀: 2.
+    /// The exponent p in the learning rate cᵖε for the start cw₀. The identity needs p = 2.
     scaling_power: Positive,
-    /// Whose |w| is followed: that of batch normalisation, or of the product.
+    /// The method whose |w| is tracked: `Normalised` or `Product`.
     method: Method,
-    /// Whether H* is projected.
+    /// Whether to use the projected matrix H* rather than H.
     projected: bool,
-    /// A factor of gradient descent's learning rates: 1.
+    /// A multiplier for gradient descent's learning rates. The identities need 1.
     rate_factor: Positive,
 }
 
@@ -401,8 +408,8 @@ fn largest(values: &[f64]) -> f64 {
     values.iter().copied().fold(0.0, f64::max)
 }
 
-/// The largest relative change of scale and excess over 100 steps when w₀ is multiplied by c and ε
-/// by a power of c.
+/// Returns the largest relative change in scale and excess loss over 100 steps, when w₀ is
+/// multiplied by c and ε by a power of c.
 fn scaling_gap(problem: &Problem, normalised: f64, factor: f64, power: f64) -> f64 {
     let rate = problem.rate(normalised);
     let mut one = Normalised::new(problem, 1.0, rate, 1.0);
@@ -417,7 +424,7 @@ fn scaling_gap(problem: &Problem, normalised: f64, factor: f64, power: f64) -> f
     gap
 }
 
-/// The largest relative fall of |w| in a step.
+/// Returns the largest relative decrease of |w| in one step.
 fn norm_fall(problem: &Problem, method: Method) -> f64 {
     fn falls<S: Step>(mut method: S, norm: fn(&S) -> f64) -> f64 {
         let mut fall = f64::NEG_INFINITY;
@@ -441,8 +448,8 @@ fn norm_fall(problem: &Problem, method: Method) -> f64 {
     falls.into_iter().fold(f64::NEG_INFINITY, f64::max)
 }
 
-/// Of H*, or of H itself: the relative gap between the sum of the eigenvalues and the trace of H*,
-/// and κ*/κ.
+/// Returns two statistics of H* (or of H, if not `projected`): the relative gap between its
+/// eigenvalue sum and the trace of H*, and κ*/κ.
 fn operator(problem: &Problem, projected: bool) -> [f64; 2] {
     let pairs = || problem.eigenvalues.iter().zip(&problem.target);
     let lost: f64 = pairs().map(|(l, u)| (l * u) * (l * u)).sum();

@@ -1,4 +1,5 @@
-//! Which learning rates train a network on digits, with batch normalisation and without?
+//! The range of learning rates that train a network on digits, with and without batch
+//! normalisation.
 
 use harness_cell::ranges::{AtLeastOne, BoundedInt};
 use harness_cell::{CellContext, CellError, CellResult, Experiment, Outcome, Setup, Shared};
@@ -10,41 +11,41 @@ use serde::Deserialize;
 
 use crate::digits::{Scores, Student, Training};
 
-/// Samples a step.
+/// The batch size.
 const BATCH: usize = 50;
-/// Points of test error by which a learning rate may be behind the tuned rival's.
-const LEEWAY: f64 = 1.0;
+/// The allowed increase in test error over the tuned baseline, in percentage points.
+const TOLERANCE: f64 = 1.0;
 
-/// How the network is trained.
+/// The training method.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum Method {
-    /// With batch normalisation; scales and shifts have a learning rate of 0.1.
+    /// Batch normalisation, with a learning rate of 0.1 for scales and shifts.
     Normalised,
-    /// The same with the lengths of the weights' columns put back after every step.
+    /// Like `Normalised`, with each weight column rescaled to its initial norm after every step.
     Held,
-    /// The same with the weights' learning rate for scales and shifts as well.
+    /// Like `Normalised`, with one learning rate for all parameters.
     OneRate,
-    /// With biases in place of batch normalisation.
+    /// Biases instead of batch normalisation.
     Plain,
-    /// That with AdaGrad-Norm.
+    /// Like `Plain`, with AdaGrad-Norm.
     Adaptive,
-    /// With biases, on inputs whose mean over the training images is 0.
+    /// Like `Plain`, with inputs centred by the training mean.
     Centred,
-    /// That with AdaGrad-Norm.
+    /// Like `Centred`, with AdaGrad-Norm.
     CentredAdaptive,
 }
 
-/// What a method reaches at each of its learning rates.
+/// The scores of a method at each learning rate.
 #[derive(Clone, Debug)]
 struct Sweep {
-    /// Decimal logarithms of the rates, with their scores.
+    /// Pairs of log₁₀(learning rate) and scores.
     runs: Vec<(f64, Scores)>,
     per_decade: u64,
 }
 
 impl Sweep {
-    /// At rates from 10^−1.5 to 10^`highest`, and at some beyond.
+    /// Trains at learning rates from 10^−1.5 to 10^`highest`, and at the extra exponents `beyond`.
     fn new(
         student: &Student,
         method: Method,
@@ -52,8 +53,8 @@ impl Sweep {
         (highest, per_decade, beyond): (f64, u64, &[f64]),
         batches: impl Fn() -> Result<ChaCha8Rng, CellError>,
     ) -> Result<Self, CellError> {
-        let places = ((highest + 1.5) * per_decade as f64).round() as u64;
-        let grid = (0..=places).map(|place| place as f64 / per_decade as f64 - 1.5);
+        let intervals = ((highest + 1.5) * per_decade as f64).round() as u64;
+        let grid = (0..=intervals).map(|index| index as f64 / per_decade as f64 - 1.5);
         let run = |exponent: f64| {
             let rate = pow(10.0, exponent);
             let training = Training {
@@ -71,7 +72,7 @@ impl Sweep {
         Ok(Self { runs, per_decade })
     }
 
-    /// The scores at the rate with the lowest training loss.
+    /// Returns the scores at the learning rate with the lowest training loss.
     fn tuned(&self) -> Scores {
         let lower = |a: Scores, b: Scores| if b.loss < a.loss { b } else { a };
         self.runs
@@ -80,7 +81,7 @@ impl Sweep {
             .fold(Scores::DIVERGED, lower)
     }
 
-    /// Decades of rates up to 1000 whose scores are good.
+    /// Returns the number of decades of learning rates, up to 1000, whose scores satisfy `is_good`.
     fn decades(&self, is_good: impl Fn(Scores) -> bool) -> f64 {
         let good = self
             .runs
@@ -90,7 +91,7 @@ impl Sweep {
     }
 }
 
-/// The images, the first weights, and what plain stochastic gradient descent makes of them.
+/// A set-up with the images, the initial weights and the results of the SGD baselines.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) struct PlainDigits {
@@ -99,8 +100,8 @@ pub(crate) struct PlainDigits {
     steps: AtLeastOne,
 }
 
-/// The network with normalisation, and those with biases together with their sweeps.
-pub(crate) struct Classroom {
+/// The batch-normalised network, and the two baseline networks with their sweeps.
+pub(crate) struct Networks {
     normalised: Student,
     plain: (Student, Sweep),
     centred: (Student, Sweep),
@@ -108,9 +109,9 @@ pub(crate) struct Classroom {
 
 impl Shared for PlainDigits {
     const STREAMS: &'static [&'static str] = &["samples", "weights", "batches"];
-    type Made = Classroom;
+    type Made = Networks;
 
-    fn make(&self, setup: &Setup<'_, '_>) -> Result<Classroom, CellError> {
+    fn make(&self, setup: &Setup<'_, '_>) -> Result<Networks, CellError> {
         let (data, count) = (setup.dataset("digits")?, self.samples.size());
         let images = digits(data, count, &mut setup.stream("samples")?);
         let mut centred = images.clone();
@@ -123,25 +124,25 @@ impl Shared for PlainDigits {
             let mut weights = setup.stream("weights")?;
             Ok(Student::new(&seen, self.hidden.size(), normalised, &mut weights).tested_on(others))
         };
-        let rival = |images| -> Result<_, CellError> {
+        let baseline = |images| -> Result<_, CellError> {
             let (student, rates) = (student(images, false)?, (0.5, 8, &[1.0][..]));
             let batches = || setup.stream("batches");
             let sweep = Sweep::new(&student, Method::Plain, *self.steps, rates, batches)?;
             Ok((student, sweep))
         };
-        Ok(Classroom {
+        Ok(Networks {
             normalised: student(images.clone(), true)?,
-            plain: rival(images)?,
-            centred: rival(centred)?,
+            plain: baseline(images)?,
+            centred: baseline(centred)?,
         })
     }
 
-    fn bytes(made: &Classroom) -> usize {
+    fn bytes(made: &Networks) -> usize {
         3 * made.normalised.bytes()
     }
 }
 
-/// Which learning rates train a network on digits?
+/// Sweeps the learning rate of a network on digits.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Digits {
@@ -197,13 +198,13 @@ impl Experiment for Digits {
             ("tuned-error", best.error),
             (
                 "accurate-decades",
-                sweep.decades(|scores| scores.error <= centred.error + LEEWAY),
+                sweep.decades(|scores| scores.error <= centred.error + TOLERANCE),
             ),
         ])?;
-        for (place, (exponent, scores)) in (1..).zip(&sweep.runs) {
+        for (index, (exponent, scores)) in (1..).zip(&sweep.runs) {
             let rate = ("rate", pow(10.0, *exponent));
             cell.at(
-                place,
+                index,
                 &[rate, ("loss", scores.loss), ("error", scores.error)],
             )?;
         }

@@ -11,7 +11,7 @@ mod windows;
 
 use harness_cell::Paper;
 
-/// The paper as the harness runs it.
+/// The paper's manifest and experiments.
 pub static PAPER: Paper = Paper {
     slug: "bn-gd-ols",
     manifest: include_str!("../paper.toml"),

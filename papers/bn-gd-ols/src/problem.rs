@@ -1,30 +1,32 @@
-//! Least squares by its moments, in the eigenbasis of H = `E[xxᵀ]`, and what theory says of it.
+//! Least-squares problems given by their moments, in the eigenbasis of H = `E[xxᵀ]`, and the
+//! theory's predictions for them.
 //!
-//! The methods are invariant under rotations, so a diagonal H loses nothing. u = H⁻¹`E[xy]`.
+//! The methods are rotation-invariant, so H is diagonal without loss of generality. The optimal
+//! weights are u = H⁻¹`E[xy]`.
 
 pub use harness_numerics::kernels::dot;
 use harness_numerics::random::{standard_normal, unit};
 use libm::{log10, pow};
 use rand::Rng;
 
-/// A problem with the weights to start from. All three have the same length.
+/// A least-squares problem with its initial weights. All three vectors have the same length.
 #[derive(Clone, Debug)]
 pub struct Problem {
-    /// λ₁ ≤ … ≤ `λ_d`, all above 0.
+    /// The eigenvalues 0 < λ₁ ≤ … ≤ `λ_d` of H.
     pub eigenvalues: Vec<f64>,
-    /// u, the weights of the best predictor.
+    /// The optimal weights u.
     pub target: Vec<f64>,
-    /// w₀.
+    /// The initial weights w₀.
     pub start: Vec<f64>,
 }
 
-/// A direction, uniform on the sphere.
+/// Draws a uniformly random unit vector.
 pub fn direction(dimension: usize, rng: &mut impl Rng) -> Vec<f64> {
     let drawn = (0..dimension).map(|_| standard_normal(rng)).collect();
     scaled(drawn, 1.0)
 }
 
-/// The same direction with a given length.
+/// Rescales `vector` to norm `length`.
 pub fn scaled(mut vector: Vec<f64>, length: f64) -> Vec<f64> {
     let factor = length / dot(&vector, &vector).sqrt();
     for x in &mut vector {
@@ -33,15 +35,15 @@ pub fn scaled(mut vector: Vec<f64>, length: f64) -> Vec<f64> {
     vector
 }
 
-/// Eigenvalues 1 to `condition`, evenly spaced in the logarithm.
+/// Returns log-spaced eigenvalues from 1 to `condition`.
 pub fn log_spaced(dimension: usize, condition: f64) -> Vec<f64> {
     let last = (dimension.max(2) - 1) as f64;
-    let place = |i: usize| pow(condition, i as f64 / last);
-    (0..dimension).map(place).collect()
+    let eigenvalue = |i: usize| pow(condition, i as f64 / last);
+    (0..dimension).map(eigenvalue).collect()
 }
 
 impl Problem {
-    /// L(d, κ): eigenvalues even in the logarithm; u and w₀ random directions.
+    /// Draws L(d, κ), which has log-spaced eigenvalues and random unit vectors u and w₀.
     pub fn dense(dimension: usize, condition: f64, rng: &mut impl Rng) -> Self {
         Self {
             eigenvalues: log_spaced(dimension, condition),
@@ -50,12 +52,13 @@ impl Problem {
         }
     }
 
-    /// O(d, κ, s): all but one eigenvalue even from 1 to 10, one at κ that bears a share s of |u|².
-    pub fn outlier(dimension: usize, condition: f64, share: f64, rng: &mut impl Rng) -> Self {
+    /// Draws O(d, κ, s), which has d − 1 log-spaced eigenvalues from 1 to 10, and an outlier at κ
+    /// that carries a fraction s of |u|².
+    pub fn outlier(dimension: usize, condition: f64, fraction: f64, rng: &mut impl Rng) -> Self {
         let mut eigenvalues = log_spaced(dimension - 1, 10.0);
         eigenvalues.push(condition);
-        let mut target = scaled(direction(dimension - 1, rng), (1.0 - share).sqrt());
-        target.push(share.sqrt());
+        let mut target = scaled(direction(dimension - 1, rng), (1.0 - fraction).sqrt());
+        target.push(fraction.sqrt());
         Self {
             eigenvalues,
             target,
@@ -63,7 +66,7 @@ impl Problem {
         }
     }
 
-    /// A dense problem where no entry of u is far smaller than another.
+    /// Draws a problem like [`Problem::dense`] in which all entries of u have similar magnitude.
     pub fn balanced(dimension: usize, condition: f64, rng: &mut impl Rng) -> Self {
         let mut entry = || (0.5 + unit(rng)).copysign(unit(rng) - 0.5);
         let target = (0..dimension).map(|_| entry()).collect();
@@ -74,8 +77,8 @@ impl Problem {
         }
     }
 
-    /// Everything at random: d from 5 to 50, κ from 3 to 100, the spectrum, and |u| and |w₀| from
-    /// 0.1 to 10.
+    /// Draws a fully random problem: d from 5 to 50, κ from 3 to 100, a random spectrum, and |u|
+    /// and |w₀| from 0.1 to 10.
     pub fn any(rng: &mut impl Rng) -> Self {
         let dimension = (5.0 * pow(10.0, unit(rng))).round() as usize;
         let condition = pow(10.0, 0.5 + 1.5 * unit(rng));
@@ -93,7 +96,7 @@ impl Problem {
         }
     }
 
-    /// The same with w₀ turned to the cosine ½ with u, its length kept.
+    /// Rotates w₀ to cosine ½ with u, preserving its norm.
     #[must_use]
     pub fn aligned(mut self) -> Self {
         let length = dot(&self.start, &self.start).sqrt();
@@ -107,7 +110,7 @@ impl Problem {
         self
     }
 
-    /// The same with w₀ times a factor.
+    /// Multiplies w₀ by `factor`.
     #[must_use]
     pub fn start_times(mut self, factor: f64) -> Self {
         for w in &mut self.start {
@@ -116,63 +119,66 @@ impl Problem {
         self
     }
 
-    /// `λ_d`.
+    /// Returns the largest eigenvalue `λ_d`.
     pub fn largest(&self) -> f64 {
         self.eigenvalues.last().copied().unwrap_or(f64::NAN)
     }
 
-    /// κ = `λ_d/λ₁`.
+    /// Returns the condition number κ = `λ_d/λ₁`.
     pub fn condition(&self) -> f64 {
         self.largest() / self.eigenvalues[0]
     }
 
-    /// xᵀHy.
+    /// Returns xᵀHy.
     pub fn product(&self, x: &[f64], y: &[f64]) -> f64 {
         let terms = self.eigenvalues.iter().zip(x.iter().zip(y));
         terms.map(|(lambda, (x, y))| lambda * x * y).sum()
     }
 
-    /// c₀ = γ₀/σ₀², with which c₀w₀ is the best predictor along w₀.
+    /// Returns c₀ = γ₀/σ₀², for which c₀w₀ is the best predictor along w₀.
     pub fn best_multiple(&self) -> f64 {
         self.product(&self.start, &self.target) / self.product(&self.start, &self.start)
     }
 
-    /// The default scale a₀ = γ₀/σ₀, the best one for w₀.
+    /// Returns the default scale a₀ = γ₀/σ₀, which is optimal for w₀.
     pub fn best_scale(&self) -> f64 {
         self.best_multiple() * self.product(&self.start, &self.start).sqrt()
     }
 
-    /// e₀ = u − c₀w₀.
+    /// Returns the initial error e₀ = u − c₀w₀.
     pub fn first_error(&self) -> Vec<f64> {
         let multiple = self.best_multiple();
         let pairs = self.target.iter().zip(&self.start);
         pairs.map(|(u, w)| u - multiple * w).collect()
     }
 
-    /// The learning rate ε of the weights whose normalised rate is η = `ελ_d|u|²/(2|w₀|²)`.
+    /// Converts a normalised rate η = `ελ_d|u|²/(2|w₀|²)` to the learning rate ε of the weights.
     pub fn rate(&self, normalised: f64) -> f64 {
         let squares = dot(&self.start, &self.start) / dot(&self.target, &self.target);
         2.0 * normalised * squares / self.largest()
     }
 
-    /// ε̂ = ε|u|²/|w|², the learning rate that plain gradient descent would need for the same step.
+    /// Returns ε̂ = ε|u|²/|w|², the learning rate at which plain gradient descent takes the same
+    /// step.
     pub fn effective_rate(&self, rate: f64, squared_norm: f64) -> f64 {
         rate * dot(&self.target, &self.target) / squared_norm
     }
 
-    /// Ω₀ = `(λ_d/2)²|u|⁴` / (|w₀|²(a₀/σ₀)²|He₀|²) for the start r times the default scale: how much
-    /// of an extreme learning rate the first step takes away.
+    /// Returns Ω₀ = `(λ_d/2)²|u|⁴` / (|w₀|²(a₀/σ₀)²|He₀|²), with a₀ equal to `start_scale` times
+    /// the default scale. It determines how much the first step reduces a very large learning rate.
     pub fn omega(&self, start_scale: f64) -> f64 {
         let half = 0.5 * self.largest() * dot(&self.target, &self.target);
         let slope = start_scale * self.best_multiple();
         let error = self.first_error();
         let terms = error.iter().zip(&self.eigenvalues);
-        let pull: f64 = terms.map(|(e, l)| (l * e) * (l * e)).sum();
-        half * half / (dot(&self.start, &self.start) * slope * slope * pull)
+        let squared_gradient: f64 = terms.map(|(e, l)| (l * e) * (l * e)).sum();
+        half * half / (dot(&self.start, &self.start) * slope * slope * squared_gradient)
     }
 
-    /// The i-th of the d − 1 non-zero eigenvalues of H* = H − Huuᵀ H/(uᵀHu), from 0: the root of
-    /// Σ pⱼ/(λⱼ − μ) between λᵢ and λᵢ₊₁, pⱼ = λⱼuⱼ², by bisection to neighbouring numbers.
+    /// Returns the i-th (zero-based) of the d − 1 non-zero eigenvalues of H* = H − Huuᵀ H/(uᵀHu).
+    ///
+    /// It is the root of Σ pⱼ/(λⱼ − μ) between λᵢ and λᵢ₊₁, where pⱼ = λⱼuⱼ², found by bisection to
+    /// machine precision.
     pub fn projected_eigenvalue(&self, index: usize) -> f64 {
         let secular = |mu: f64| -> f64 {
             let terms = self.eigenvalues.iter().zip(&self.target);
@@ -192,28 +198,28 @@ impl Problem {
         }
     }
 
-    /// `μ_min` and `μ_max`.
+    /// Returns the smallest and largest non-zero eigenvalues of H*, `μ_min` and `μ_max`.
     pub fn projected_ends(&self) -> [f64; 2] {
         let last = self.eigenvalues.len() - 2;
         [0, last].map(|index| self.projected_eigenvalue(index))
     }
 
-    /// Steps within which gradient descent with batch normalisation should be done, but for a
-    /// factor: κ(1 + 1/η + η/Ω₀), from the three regimes of its learning rate.
+    /// Returns the predicted number of steps with batch normalisation, up to a constant factor:
+    /// κ(1 + 1/η + η/Ω₀), with one term for each regime of the learning rate.
     pub fn steps_scale(&self, normalised: f64, omega: f64) -> f64 {
         self.condition() * (1.0 + 1.0 / normalised + normalised / omega)
     }
 }
 
-/// ρ(ε̂) = max |1 − ε̂μ| over the spectrum between two ends.
-pub fn contraction(effective_rate: f64, [least, largest]: [f64; 2]) -> f64 {
-    (1.0 - effective_rate * least)
+/// Returns the contraction factor ρ(ε̂) = max |1 − ε̂μ| over the given range of eigenvalues μ.
+pub fn contraction(effective_rate: f64, [smallest, largest]: [f64; 2]) -> f64 {
+    (1.0 - effective_rate * smallest)
         .abs()
         .max((1.0 - effective_rate * largest).abs())
 }
 
-/// log10(f²Ω₀): the decades of learning rates that need at most f times tuned gradient descent's
-/// steps.
+/// Returns log10(f²Ω₀), the number of decades of learning rates that need at most f times as many
+/// steps as tuned gradient descent.
 pub fn window_formula(factor: f64, omega: f64) -> f64 {
     log10(factor * factor * omega)
 }

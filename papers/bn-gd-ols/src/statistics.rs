@@ -1,4 +1,4 @@
-//! The statistic that only this paper's claims need.
+//! The paper's custom statistic.
 
 use harness_cell::{Check, CheckView};
 use harness_numerics::line::fit_line;
@@ -8,7 +8,7 @@ pub(crate) const ALL: &[Check] = &[Check {
     evaluate: gain_slope,
 }];
 
-/// The slope of ln speed-up in ln predicted speed-up over the runs; not a number where a run has no
+/// Returns the log-log slope of measured against predicted speed-up, or NaN if a run has no
 /// speed-up.
 fn gain_slope(view: &CheckView<'_>) -> f64 {
     let points = view.runs.iter().map(|(_, run)| {

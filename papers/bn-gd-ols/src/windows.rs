@@ -1,4 +1,4 @@
-//! How wide are the ranges of fast learning rates, and what does over-parameterisation add?
+//! Experiments on the range of fast learning rates and the speed-up from over-parameterisation.
 
 use std::f64::consts::LN_10;
 
@@ -14,7 +14,7 @@ use crate::descent::{Adaptive, Plain, Product, Run, race, tuned};
 use crate::experiments::{Dimension, Method, above_one, grid, steps_or_infinite};
 use crate::problem::{Problem, window_formula};
 
-/// What does over-parameterisation gain where one eigenvalue lies far out?
+/// Measures the speed-up from over-parameterisation when one eigenvalue is an outlier.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Gain {
@@ -42,16 +42,20 @@ impl Experiment for Gain {
             let run = |rate: &f64| self.method.normalised(problem, *self.start_scale, *rate);
             rates.iter().map(run).collect()
         };
-        let (rates, most) = (grid(-1.0, 5.0, 20), 100 * plain.unwrap_or(0));
+        let (rates, max_steps) = (grid(-1.0, 5.0, 20), 100 * plain.unwrap_or(0));
         let steps = if self.method == Method::Product {
             let run = |rate: &f64| Run::new(Product::new(problem, 2.0 * rate / problem.largest()));
-            race(&mut rates.iter().map(run).collect::<Vec<_>>(), target, most)
+            race(
+                &mut rates.iter().map(run).collect::<Vec<_>>(),
+                target,
+                max_steps,
+            )
         } else {
-            race(&mut normalised(&rates), target, most)
+            race(&mut normalised(&rates), target, max_steps)
         };
-        let [least, largest] = problem.projected_ends();
+        let [min, largest] = problem.projected_ends();
         let per_step = |condition: f64| log((condition - 1.0) / (condition + 1.0));
-        let predicted = per_step(largest / least) / per_step(problem.condition());
+        let predicted = per_step(largest / min) / per_step(problem.condition());
         let speed_up = steps_or_infinite(plain) / steps_or_infinite(steps);
         let rates = grid(-3.0, 5.0, 10);
         let mut runs = normalised(&rates);
@@ -61,20 +65,20 @@ impl Experiment for Gain {
         });
         let ceiling = ceiling.fold(0.0, f64::max);
         let ceiling = (0.5 * largest * ceiling).min(1.0);
-        let share = largest / problem.largest();
-        let law = 0.5 * (problem.omega(1.0) * share * share).sqrt();
+        let fraction = largest / problem.largest();
+        let predicted_ceiling = 0.5 * (problem.omega(1.0) * fraction * fraction).sqrt();
         cell.scalars(&[
             ("speed-up", speed_up),
             ("predicted", predicted),
             ("relative-speed-up", speed_up / predicted),
             ("ceiling", ceiling),
-            ("relative-ceiling", ceiling / law),
+            ("relative-ceiling", ceiling / predicted_ceiling),
         ])?;
         Ok(Outcome::Done)
     }
 }
 
-/// Where the weights start.
+/// The initialisation of the weights.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum Start {
@@ -82,20 +86,22 @@ enum Start {
     Random,
     /// At cosine ½ to the target.
     Aligned,
-    /// A tenth of the random start.
+    /// The random start, scaled by 0.1.
     Short,
 }
 
-/// How much slower than tuned gradient descent a learning rate may be.
+/// A learning rate counts as fast if it needs at most this many times the steps of tuned gradient
+/// descent.
 const FACTOR: u64 = 4;
 
-/// Decades of learning rates above 1 at which AdaGrad-Norm is tried; it has no closed form.
+/// The decades of learning rates above 1 to try for AdaGrad-Norm, whose window has no closed form.
 const ADAPTIVE_DECADES: f64 = 8.0;
 
-/// Draws, with what plain gradient descent does there; dense where nothing is on an outlier.
+/// A set-up with random problems and their gradient descent baselines. The problems are dense if
+/// `outlier_share` is 0.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) struct Rivals {
+pub(crate) struct Baselines {
     dimension: Dimension,
     condition: Positive,
     outlier_share: Fraction,
@@ -104,19 +110,19 @@ pub(crate) struct Rivals {
     per_decade: BoundedInt<1, 100>,
 }
 
-/// A problem with the tuned steps and the window of plain gradient descent.
-pub(crate) struct Rival {
+/// A problem with gradient descent's tuned step count and window of fast learning rates.
+pub(crate) struct Baseline {
     problem: Problem,
     steps: Option<u64>,
     window: f64,
 }
 
-impl Rivals {
-    fn draw(&self, rng: &mut impl Rng) -> Rival {
+impl Baselines {
+    fn draw(&self, rng: &mut impl Rng) -> Baseline {
         let (dimension, condition) = (self.dimension.size(), *self.condition);
-        let share = *self.outlier_share;
-        let problem = if share > 0.0 {
-            Problem::outlier(dimension, condition, share, rng)
+        let fraction = *self.outlier_share;
+        let problem = if fraction > 0.0 {
+            Problem::outlier(dimension, condition, fraction, rng)
         } else {
             Problem::dense(dimension, condition, rng)
         };
@@ -127,14 +133,14 @@ impl Rivals {
         };
         let target = 1e-10 * Run::new(Plain::new(&problem, 0.0)).first;
         let steps = tuned(&problem, target);
-        let most = FACTOR * steps.unwrap_or(0);
-        let arrives = |rate: &f64| {
+        let max_steps = FACTOR * steps.unwrap_or(0);
+        let converges = |rate: &f64| {
             let method = Plain::new(&problem, 2.0 * rate / problem.largest());
-            Run::new(method).until(target, most).is_some()
+            Run::new(method).until(target, max_steps).is_some()
         };
         let rates = grid(-1.0, 1.0, *self.per_decade);
-        let fast = rates.iter().filter(|rate| arrives(rate)).count();
-        Rival {
+        let fast = rates.iter().filter(|rate| converges(rate)).count();
+        Baseline {
             window: fast as f64 / *self.per_decade as f64,
             problem,
             steps,
@@ -142,9 +148,9 @@ impl Rivals {
     }
 }
 
-impl Shared for Rivals {
+impl Shared for Baselines {
     const STREAMS: &'static [&'static str] = &["problem"];
-    type Made = Vec<Rival>;
+    type Made = Vec<Baseline>;
 
     fn make(&self, setup: &Setup<'_, '_>) -> Result<Self::Made, CellError> {
         let stream = |index| setup.substream("problem", &format!("draw={index}"));
@@ -153,12 +159,12 @@ impl Shared for Rivals {
     }
 
     fn bytes(made: &Self::Made) -> usize {
-        let bytes = |rival: &Rival| 24 * rival.problem.target.len();
+        let bytes = |baseline: &Baseline| 24 * baseline.problem.target.len();
         made.iter().map(bytes).sum()
     }
 }
 
-/// How wide is the window of learning rates that are nearly as fast as tuned gradient descent?
+/// Measures the window of learning rates that are nearly as fast as tuned gradient descent.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 #[expect(dead_code, reason = "some axes are read by the set-up only")]
@@ -173,7 +179,7 @@ pub(crate) struct Windows {
     per_decade: BoundedInt<1, 100>,
 }
 
-/// What one draw gives.
+/// The measurements on one random problem.
 struct Window {
     width: f64,
     formula: f64,
@@ -182,32 +188,32 @@ struct Window {
 }
 
 impl Windows {
-    fn window(&self, rival: &Rival) -> Window {
-        let problem = &rival.problem;
+    fn window(&self, baseline: &Baseline) -> Window {
+        let problem = &baseline.problem;
         let omega = problem.omega(*self.start_scale);
         let highest = match self.method {
             Method::Adaptive => ADAPTIVE_DECADES,
             _ => ceil(log10(omega)).max(0.0) + 2.0,
         };
-        let most = FACTOR * rival.steps.unwrap_or(0);
-        let (mut fast, mut least) = (0, f64::INFINITY);
+        let max_steps = FACTOR * baseline.steps.unwrap_or(0);
+        let (mut fast, mut min) = (0, f64::INFINITY);
         for rate in grid(-1.0, highest, *self.per_decade) {
             let steps = if self.method == Method::Adaptive {
-                Run::new(Adaptive::new(problem, rate)).until_share(1e-10, most)
+                Run::new(Adaptive::new(problem, rate)).until_share(1e-10, max_steps)
             } else {
                 let mut run = self.method.normalised(problem, *self.start_scale, rate);
-                run.until_share(1e-10, most)
+                run.until_share(1e-10, max_steps)
             };
             if let Some(steps) = steps {
                 fast += 1;
-                least = least.min(steps as f64);
+                min = min.min(steps as f64);
             }
         }
         let [low, high] = problem.projected_ends();
         Window {
             width: f64::from(fast) / *self.per_decade as f64,
             formula: window_formula(FACTOR as f64, omega),
-            relative_steps: least / steps_or_infinite(rival.steps),
+            relative_steps: min / steps_or_infinite(baseline.steps),
             projected_condition: high / low / problem.condition(),
         }
     }
@@ -221,18 +227,18 @@ impl Experiment for Windows {
     }
 
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let draws = cell.shared::<Rivals>()?;
+        let draws = cell.shared::<Baselines>()?;
         let mut windows = Vec::new();
-        for rival in draws.iter() {
+        for baseline in draws.iter() {
             cell.check_stop()?;
-            windows.push(self.window(rival));
+            windows.push(self.window(baseline));
         }
         let mean = |number: fn(&Window) -> f64| {
             windows.iter().map(number).sum::<f64>() / windows.len() as f64
         };
         let projected = mean(|window| window.projected_condition);
         let width = mean(|window| window.width);
-        let plain = draws.iter().map(|rival| rival.window).sum::<f64>() / draws.len() as f64;
+        let plain = draws.iter().map(|baseline| baseline.window).sum::<f64>() / draws.len() as f64;
         cell.scalars(&[
             ("window", width),
             ("window-in-e-folds", LN_10 * width),
@@ -243,10 +249,10 @@ impl Experiment for Windows {
             ("relative-steps", mean(|window| window.relative_steps)),
             ("projected-condition", projected),
         ])?;
-        // In the order of what the formula says, as a curve for the figure.
+        // Record the draws as a curve for the figure, sorted by predicted width.
         windows.sort_by(|a, b| a.formula.total_cmp(&b.formula));
-        for (place, window) in windows.iter().enumerate() {
-            let step = place as u64 + 1;
+        for (index, window) in windows.iter().enumerate() {
+            let step = index as u64 + 1;
             cell.at(step, &[("draw-window", window.width)])?;
             cell.at(step, &[("draw-formula", window.formula)])?;
         }

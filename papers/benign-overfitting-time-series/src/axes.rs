@@ -1,4 +1,4 @@
-//! What the axes say, and what a replicate draws for them.
+//! Axis types, and the random instance that each replicate draws.
 
 use std::str::FromStr;
 
@@ -12,18 +12,18 @@ use serde::Deserialize;
 use crate::interpolation::direction;
 use crate::processes::{Process, alternate};
 
-/// Coordinates outside of the flat tail.
+/// The number of spikes: the coordinates outside the flat tail.
 pub(crate) const SPIKES: usize = 5;
 
-/// Samples of the shortest series.
+/// The length of the shortest series.
 pub(crate) type Shortest = BoundedInt<8, 1024>;
 
-/// How many lengths there are, each twice the one before.
+/// The number of series lengths, each twice the previous one.
 pub(crate) type Lengths = BoundedInt<1, 8>;
 
-/// The lengths of the series; an error if the longest would need too much memory.
+/// Returns the series lengths, or an error if the longest would need too much memory.
 pub(crate) fn lengths(shortest: Shortest, lengths: Lengths) -> Result<Vec<usize>, AxisError> {
-    let all = (0..*lengths).map(|place| shortest.size() << place);
+    let all = (0..*lengths).map(|index| shortest.size() << index);
     let all: Vec<usize> = all.collect();
     match all.last() {
         Some(longest) if *longest > 2048 => {
@@ -34,12 +34,12 @@ pub(crate) fn lengths(shortest: Shortest, lengths: Lengths) -> Result<Vec<usize>
     }
 }
 
-/// What tells apart the draws of a stream.
+/// Returns the substream name for one draw at one length.
 pub(crate) fn stream_name(samples: usize, draw: usize) -> String {
     format!("samples={samples} draw={draw}")
 }
 
-/// The tail's dimension p for n samples.
+/// The tail's dimension p as a function of the number of samples n.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 pub(crate) enum Dimension {
     #[serde(rename = "square")]
@@ -60,14 +60,14 @@ impl Dimension {
     }
 }
 
-/// τ, the sum of the tail's variances for n samples.
+/// The sum τ of the tail's variances, as a function of the number of samples n.
 #[derive(Clone, Copy, Debug, Default, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum TailVariance {
-    /// 1: the bias falls as 1/n², and soon counts for nothing.
+    /// τ = 1. The bias decays as 1/n² and soon becomes negligible.
     #[default]
     One,
-    /// 4√n: the bias is about 16/n, beside a variance of 6/n.
+    /// τ = 4√n. The bias is about 16/n, compared with a variance of 6/n.
     Root,
 }
 
@@ -80,17 +80,17 @@ impl TailVariance {
     }
 }
 
-/// A draw of coefficients, variances and families of processes, held over all lengths.
+/// Random coefficients, variances and processes, which are the same for all lengths.
 #[derive(Clone, Debug)]
 pub(crate) struct Instance {
     /// θ* on the spikes.
     pub(crate) target: Vec<f64>,
     /// The spikes' variances, from ½ to 2.
     pub(crate) variances: Vec<f64>,
-    /// AR or MA with parameters up to 0.7: those of the spikes, of the noise, and of two halves of
-    /// the tail.
+    /// AR or MA processes with parameters up to 0.7 in magnitude, for the spikes, the noise and the
+    /// two halves of the tail.
     short: Vec<Process>,
-    /// The same places with FI(d), d from 0.35 to 0.45.
+    /// FI(d) processes with d from 0.35 to 0.45, in the same order.
     long: Vec<Process>,
 }
 
@@ -116,9 +116,9 @@ impl Instance {
         }
     }
 
-    /// Beside a tail whose variances add up to τ, in units in which they add up to 1: covariates are
-    /// divided by √τ and θ* is multiplied by it, which changes neither responses nor risks.
-    pub(crate) fn beside(&self, tail_variance: f64) -> Self {
+    /// Rescales the instance for a tail of total variance τ, so that the tail's variances sum to 1.
+    /// Dividing the covariates by √τ and multiplying θ* by it changes neither responses nor risks.
+    pub(crate) fn rescaled(&self, tail_variance: f64) -> Self {
         let target = self.target.iter().map(|x| x * tail_variance.sqrt());
         Self {
             target: target.collect(),
@@ -128,7 +128,7 @@ impl Instance {
     }
 }
 
-/// The axis `processes`: those of spikes/tail/noise, such as `FI:0.4/white/alt:long`.
+/// The `processes` axis in the form spikes/tail/noise, such as `FI:0.4/white/alt:long`.
 #[derive(Clone, Copy, Debug, Deserialize)]
 #[serde(try_from = "String")]
 pub(crate) struct Processes([Choice; 3]);
@@ -147,13 +147,13 @@ impl TryFrom<String> for Processes {
 }
 
 impl Processes {
-    /// The different processes of the spikes, the tail and the noise: one each, or one for every
-    /// spike and for either half of the tail.
+    /// Returns the processes of the spikes, tail and noise. Each part has a single process, or one
+    /// per spike or per half of the tail.
     fn of(&self, all: &Instance, samples: usize) -> [(bool, Vec<Process>); 3] {
-        let places = [0..SPIKES, SPIKES + 1..SPIKES + 3, SPIKES..SPIKES + 1];
-        let mut places = places.into_iter();
+        let ranges = [0..SPIKES, SPIKES + 1..SPIKES + 3, SPIKES..SPIKES + 1];
+        let mut ranges = ranges.into_iter();
         self.0.map(|choice| {
-            let own = places.next().unwrap_or_default();
+            let own = ranges.next().unwrap_or_default();
             let processes = match choice.family {
                 Family::One(process) => vec![process],
                 Family::Short => all.short[own].to_vec(),
@@ -164,7 +164,7 @@ impl Processes {
         })
     }
 
-    /// Their autocorrelations.
+    /// Returns the autocorrelations of those processes.
     pub(crate) fn at(&self, all: &Instance, samples: usize) -> [Vec<Vec<f64>>; 3] {
         self.of(all, samples).map(|(alternating, processes)| {
             let values = processes.into_iter().map(|process| {
@@ -178,8 +178,8 @@ impl Processes {
         })
     }
 
-    /// `d_s + d_ε − 2d_t`, means over the spikes and over the tail: above ½ the variance falls more
-    /// slowly than for independent data.
+    /// Returns `d_s + d_ε − 2d_t`, averaged over the spikes and over the tail. Above ½, the
+    /// variance decays more slowly than for independent data.
     pub(crate) fn memory(&self, all: &Instance) -> f64 {
         let [spikes, tail, noise] = self.of(all, 1).map(|(_, processes)| {
             let sum: f64 = processes.iter().map(|process| process.memory()).sum();
@@ -189,10 +189,10 @@ impl Processes {
     }
 }
 
-/// What stands at one place of [`Processes`].
+/// One of the three parts of [`Processes`].
 #[derive(Clone, Copy, Debug)]
 struct Choice {
-    /// `alt:`: times (−1)^t.
+    /// The prefix `alt:`, which multiplies the series by (−1)^t.
     alternating: bool,
     family: Family,
 }
@@ -200,11 +200,11 @@ struct Choice {
 #[derive(Clone, Copy, Debug)]
 enum Family {
     One(Process),
-    /// `short`: drawn, each coordinate's own.
+    /// `short`: a random short-memory process per coordinate.
     Short,
-    /// `long`: drawn likewise.
+    /// `long`: a random long-memory process per coordinate.
     Long,
-    /// `growing`: AR(1 − 1/n), whose memory grows with the series.
+    /// `growing`: AR(1 − 1/n), whose memory grows with the length of the series.
     Growing,
 }
 

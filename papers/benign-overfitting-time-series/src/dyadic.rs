@@ -1,6 +1,7 @@
-//! Infinitely many dimensions: block j ≥ 0 holds 2^j coordinates of the same variance and process.
+//! Infinite-dimensional covariates: block j ≥ 0 has 2^j coordinates with the same variance and
+//! process.
 //!
-//! Blocks that are much larger than the sample are replaced by their mean.
+//! Blocks much larger than the sample size are replaced with their expectation.
 
 use harness_cell::ranges::BoundedInt;
 use harness_cell::{AxisError, CellContext, CellResult, Experiment, Outcome};
@@ -15,7 +16,7 @@ use crate::interpolation::{direction, wishart_factor};
 use crate::matrices::{Lower, gram, trace_of_product};
 use crate::processes::{Process, colour_columns, toeplitz};
 
-/// How fast the variances fall.
+/// The decay rate of the variances.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Spectrum {
@@ -26,54 +27,54 @@ pub enum Spectrum {
 }
 
 impl Spectrum {
-    /// The sum of the variances of block j.
+    /// Returns the total variance of block j.
     fn mass(self, block: u32) -> f64 {
-        let place = f64::from(block);
+        let index = f64::from(block);
         match self {
-            Self::Slow => 1.0 / ((place + 1.0) * (place + 1.0)),
-            Self::Fast => exp2(-place),
+            Self::Slow => 1.0 / ((index + 1.0) * (index + 1.0)),
+            Self::Fast => exp2(-index),
         }
     }
 
-    /// The variance of each coordinate of block j.
+    /// Returns the variance of each coordinate in block j.
     pub fn variance(self, block: u32) -> f64 {
         self.mass(block) * exp2(-f64::from(block))
     }
 
-    /// The sums of variances, and of their squares, in block `first` and every `stride`-th after
-    /// it.
+    /// Returns the sums of variances and of squared variances over the blocks `first`,
+    /// `first + stride`, ….
     pub fn rest(self, first: u32, stride: u32) -> [f64; 2] {
         const TERMS: u32 = 10_000;
-        let blocks = |count| (0..count).map(move |place| first + place * stride);
-        // What follows is an integral, by the midpoint rule.
+        let blocks = |count| (0..count).map(move |index| first + index * stride);
+        // Approximate the remaining terms by an integral (midpoint rule).
         let end = f64::from(first + TERMS * stride) + 1.0 - 0.5 * f64::from(stride);
         let beyond = match self {
             Self::Slow => 1.0 / (end * f64::from(stride)),
             Self::Fast => 0.0,
         };
-        // Each is less than half of the one before.
+        // Each term is less than half the previous one, so 60 suffice.
         let squares = blocks(60).map(|block| self.mass(block) * self.variance(block));
         let masses = blocks(TERMS).map(|block| self.mass(block));
         [masses.sum::<f64>() + beyond, squares.sum()]
     }
 }
 
-/// The covariates of one draw, as the samples see them.
+/// The sample statistics of one draw of the covariates.
 #[derive(Clone, Debug)]
 pub struct Covariates {
-    /// X Xᵀ.
+    /// The Gram matrix X Xᵀ.
     pub gram: Vec<f64>,
-    /// X Σ Xᵀ.
+    /// The weighted Gram matrix X Σ Xᵀ.
     pub weighted: Vec<f64>,
-    /// Xθ* and X Σ θ*.
+    /// The vectors Xθ* and X Σ θ*.
     pub signals: [Vec<f64>; 2],
-    /// θ*ᵀΣθ*.
+    /// The signal power θ*ᵀΣθ*.
     pub power: f64,
 }
 
 impl Covariates {
-    /// Draws them; the processes, given by autocorrelations, take turns over the blocks, and θ*
-    /// lies on the three coordinates of the first two blocks.
+    /// Draws the covariates. The blocks cycle through `processes`, which are given by their
+    /// autocorrelations. θ* is supported on the three coordinates of the first two blocks.
     pub fn new(
         spectrum: Spectrum,
         processes: &[Vec<f64>],
@@ -123,8 +124,8 @@ impl Covariates {
         axpy(twice, own, &mut self.weighted);
     }
 
-    /// Bias and variance of the interpolator under noise with these autocorrelations; `None` if
-    /// the samples depend on each other to working precision.
+    /// Returns the interpolator's bias and variance for noise with the given autocorrelations, or
+    /// `None` if the Gram matrix is singular to working precision.
     pub fn risks(&self, noise: &[f64]) -> Option<[f64; 2]> {
         let samples = noise.len();
         let inverse = Lower::cholesky(&self.gram, samples)?.inverse();
@@ -140,7 +141,7 @@ impl Covariates {
     }
 }
 
-/// Does the variance fall in infinitely many dimensions?
+/// Tests whether the variance vanishes in infinite dimensions.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Dyadic {
@@ -151,7 +152,7 @@ pub(crate) struct Dyadic {
     spectrum: Spectrum,
 }
 
-/// The processes that blocks of coordinates have in turn, and that of the noise.
+/// The processes through which the blocks cycle, and the process of the noise.
 #[derive(Clone, Copy, Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum Memory {
@@ -181,7 +182,7 @@ impl Experiment for Dyadic {
         let target = direction(3, &mut cell.stream("instance")?);
         let (blocks, noise) = self.memory.processes();
         let lengths = lengths(self.shortest, self.lengths).unwrap_or_default();
-        for (place, samples) in lengths.into_iter().enumerate() {
+        for (index, samples) in lengths.into_iter().enumerate() {
             let at = |process: &Process| process.autocorrelations(samples);
             let blocks: Vec<Vec<f64>> = blocks.iter().map(at).collect();
             let mut means = [0.0; 2];
@@ -196,7 +197,7 @@ impl Experiment for Dyadic {
             let [bias, variance] = means;
             let samples = samples as f64;
             let values = [("samples", samples), ("bias", bias), ("variance", variance)];
-            cell.at(place as u64 + 1, &values)?;
+            cell.at(index as u64 + 1, &values)?;
         }
         Ok(Outcome::Done)
     }

@@ -1,4 +1,4 @@
-//! One struct for each question; its fields are the experiment's axes.
+//! The experiments. Each struct's fields are its axes.
 
 use std::collections::BTreeMap;
 use std::slice::from_ref;
@@ -26,7 +26,7 @@ pub(crate) const ALL: &[Runner] = &[
     Runner::of::<Dyadic>("dyadic"),
 ];
 
-/// Draws that all processes share, with what independent data make of them.
+/// A set-up with the random draws that all processes share, and their risks for independent data.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) struct Design {
@@ -38,7 +38,7 @@ pub(crate) struct Design {
     spike_draws: BoundedInt<1, 100>,
 }
 
-/// The draws of series of one length.
+/// The draws for one series length.
 pub(crate) struct Length {
     pub(crate) instance: Instance,
     pub(crate) samples: usize,
@@ -48,10 +48,10 @@ pub(crate) struct Length {
 }
 
 pub(crate) struct Draw {
-    /// Of a white tail's Gram matrix.
+    /// The Cholesky factor of a white tail's Gram matrix.
     pub(crate) factor: Lower,
     tail: Tail,
-    /// The spikes before they are coloured: spike after spike, each with all its draws.
+    /// The white noise from which the spikes are generated, ordered by spike and then by draw.
     pub(crate) normals: Vec<f64>,
 }
 
@@ -67,7 +67,7 @@ impl Shared for Design {
         let instance = Instance::new(&mut setup.stream("instance")?);
         let lengths = lengths(self.shortest, self.lengths).unwrap_or_default();
         let length = |samples| -> Result<Length, CellError> {
-            let instance = instance.beside(self.tail_variance.unwrap_or_default().at(samples));
+            let instance = instance.rescaled(self.tail_variance.unwrap_or_default().at(samples));
             let dimension = self.dimension.at(samples);
             let white = Process::White.autocorrelations(samples);
             let draw = |draw| -> Result<Draw, CellError> {
@@ -109,23 +109,23 @@ impl Shared for Design {
     }
 }
 
-/// Sums over draws.
+/// Risk statistics, summed over draws.
 #[derive(Clone, Copy, Debug, Default)]
 struct Risks {
     draws: f64,
     bias: f64,
     log_bias: f64,
     variance: f64,
-    /// The part of the variance that falls on the spikes.
+    /// The spikes' contribution to the variance.
     on_spikes: f64,
-    /// The variance under noise times (−1)^t.
+    /// The variance when the noise is multiplied by (−1)^t.
     alternated: f64,
-    /// ‖XᵀX/n − I‖ of the spikes, each divided by its deviation.
+    /// ‖XᵀX/n − I‖ for the spikes, standardised to unit variance.
     deviation: f64,
 }
 
 impl Risks {
-    /// Adds every draw of the spikes on one of the tail.
+    /// Accumulates all draws of the spikes for one draw of the tail.
     fn add(
         &mut self,
         instance: &Instance,
@@ -172,7 +172,7 @@ impl Risks {
     }
 }
 
-/// The spikes' series: one process for all, or one for each.
+/// Turns white noise into the spikes' series, with one common process or one per spike.
 pub(crate) fn coloured(normals: &[f64], spikes: &[Vec<f64>]) -> Vec<f64> {
     let mut rows = normals.to_vec();
     let share = rows.len() / spikes.len();
@@ -182,20 +182,20 @@ pub(crate) fn coloured(normals: &[f64], spikes: &[Vec<f64>]) -> Vec<f64> {
     rows
 }
 
-/// One draw's series of every spike.
+/// Returns each spike's series for one draw.
 fn pick(rows: &[f64], samples: usize, draw: usize, draws: usize) -> Vec<&[f64]> {
     let rows = rows.chunks_exact(samples);
     rows.skip(draw).step_by(draws).collect()
 }
 
-/// How large is the excess risk of interpolation, and how does it fall with the length?
+/// Measures the interpolator's excess risk and its decay with the series length.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Spiked {
     processes: Processes,
 }
 
-/// The risks under autocorrelations of the spikes, the tail and the noise.
+/// Computes the risks for the given autocorrelations of the spikes, tail and noise.
 fn risks(
     cell: &CellContext<'_>,
     length: &Length,
@@ -235,10 +235,10 @@ impl Experiment for Spiked {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let drawn = cell.shared::<Design>()?;
         let mut series: BTreeMap<&str, Vec<f64>> = BTreeMap::new();
-        for (place, length) in drawn.iter().enumerate() {
+        for (index, length) in drawn.iter().enumerate() {
             let processes = self.processes.at(&length.instance, length.samples);
             let own = risks(cell, length, &processes)?;
-            let rival = &length.independent;
+            let baseline = &length.independent;
             let [spikes, _, noise] = &processes;
             let share = SPIKES as f64 / spikes.len() as f64;
             let coherence = |noise: &[f64]| -> f64 {
@@ -249,23 +249,23 @@ impl Experiment for Spiked {
             let samples = length.samples as f64;
             let alternated = (own.bias + own.alternated) / own.draws;
             let law = coherence(&noise[0]) + samples / length.dimension as f64;
-            let relative_bias = exp((own.log_bias - rival.log_bias) / own.draws);
+            let relative_bias = exp((own.log_bias - baseline.log_bias) / own.draws);
             let curves = [
                 ("samples", samples),
                 ("risk", own.risk()),
                 ("variance", own.variance / own.draws),
                 ("law", law),
-                ("relative-variance", own.variance / rival.variance),
+                ("relative-variance", own.variance / baseline.variance),
                 ("relative-bias", relative_bias),
             ];
-            cell.at(place as u64 + 1, &curves)?;
-            let whole = rival.bias + rival.variance;
+            cell.at(index as u64 + 1, &curves)?;
+            let total = baseline.bias + baseline.variance;
             let others = [
                 ("bias-share", own.bias / (own.bias + own.variance)),
-                ("bias-rise", (own.bias - rival.bias) / whole),
-                ("variance-rise", (own.variance - rival.variance) / whole),
-                ("relative-risk", own.risk() / rival.risk()),
-                ("deviation", own.deviation / rival.deviation),
+                ("bias-rise", (own.bias - baseline.bias) / total),
+                ("variance-rise", (own.variance - baseline.variance) / total),
+                ("relative-risk", own.risk() / baseline.risk()),
+                ("deviation", own.deviation / baseline.deviation),
                 ("spikes", own.on_spikes / own.draws / coherence(&sizes)),
                 ("alternated", own.risk() / alternated),
             ];
@@ -300,7 +300,7 @@ impl Experiment for Spiked {
             ("bias-rise", last("bias-rise")),
             ("variance-rise", last("variance-rise")),
         ])?;
-        // A point for the figure of rates.
+        // Record one point for the figure of convergence rates.
         let beyond = self.processes.memory(&drawn[0].instance) - 0.5;
         let point = [("memory", beyond), ("rate-change", excess)];
         cell.at(drawn.len() as u64, &point)?;

@@ -1,7 +1,8 @@
 //! The minimum-norm interpolator θ̂ = Xᵀ(XXᵀ)⁻¹y for a few spikes and a flat tail.
 //!
-//! The tail enters by its Gram matrix alone, which is drawn exactly, at a cost free of its
-//! dimension. Bias and variance are exact expectations over the noise, given the covariates.
+//! Only the tail's Gram matrix matters, and it is sampled exactly at a cost independent of the
+//! tail's dimension. Bias and variance are exact expectations over the noise, conditional on the
+//! covariates.
 
 use harness_numerics::dense::solve_positive_definite;
 use harness_numerics::kernels::{axpy, dot, matrix_vector};
@@ -14,11 +15,11 @@ use rand::Rng;
 use crate::matrices::{Lower, gram, lag_sums};
 use crate::processes::{colour_columns, is_white, whitening};
 
-/// Rows of G⁻¹ that are applied together.
+/// The number of rows of G⁻¹ processed together.
 const BAND: usize = 16;
 
-/// A χ² number for any ν > 0, by the method of Marsaglia and Tsang (2000) for ν + 2 and a power of
-/// a uniform number.
+/// Draws a χ² sample for any ν > 0, by the method of Marsaglia and Tsang (2000) for ν + 2,
+/// multiplied by a power of a uniform sample.
 pub fn chi_squared(degrees: f64, rng: &mut impl Rng) -> f64 {
     let shape = 0.5 * degrees;
     let scale = shape + 2.0 / 3.0;
@@ -34,40 +35,40 @@ pub fn chi_squared(degrees: f64, rng: &mut impl Rng) -> f64 {
     2.0 * scale * cube * pow(1.0 - unit(rng), 1.0 / shape)
 }
 
-/// A lower triangular A of this order for which A Aᵀ has the law of s Z Zᵀ, Z of shape
-/// (order, columns) with standard normal entries (Bartlett's decomposition). Needs columns ≥ order.
+/// Draws a lower triangular A such that A Aᵀ is distributed as s Z Zᵀ, where Z is standard normal
+/// of shape (order, columns). This is the Bartlett decomposition, and requires columns ≥ order.
 pub fn wishart_factor(order: usize, columns: usize, s: f64, rng: &mut impl Rng) -> Vec<f64> {
     let mut factor = vec![0.0; order * order];
-    for (place, row) in factor.chunks_exact_mut(order).enumerate() {
-        wishart_row(&mut row[..=place], columns, s, rng);
+    for (index, row) in factor.chunks_exact_mut(order).enumerate() {
+        wishart_row(&mut row[..=index], columns, s, rng);
     }
     factor
 }
 
-/// A row of [`wishart_factor`] up to the diagonal.
+/// Draws one row of [`wishart_factor`], up to the diagonal.
 pub(crate) fn wishart_row(row: &mut [f64], columns: usize, s: f64, rng: &mut impl Rng) {
-    let place = row.len() - 1;
-    fill_inverted(rng, &mut row[..place]);
-    row[place] = chi_squared((columns - place) as f64, rng).sqrt();
+    let index = row.len() - 1;
+    fill_inverted(rng, &mut row[..index]);
+    row[index] = chi_squared((columns - index) as f64, rng).sqrt();
     for entry in row {
         *entry *= s.sqrt();
     }
 }
 
-/// The tail's coordinates as the samples see them. Their variances add up to 1.
+/// The sample statistics of the tail, whose variances sum to 1.
 #[derive(Clone, Debug)]
 pub struct Tail {
     /// G⁻¹ for the Gram matrix G of the tail.
     inverse: Vec<f64>,
-    /// Its sums over each distance from the diagonal.
+    /// The sums of G⁻¹ at each distance from the diagonal.
     lag_sums: Vec<f64>,
     /// 1/p, the variance of each coordinate.
     variance: f64,
 }
 
 impl Tail {
-    /// From a factor A of the Gram matrix A Aᵀ that p white coordinates would have, and the
-    /// autocorrelations that they all have.
+    /// Creates the tail from a factor A of the Gram matrix A Aᵀ of p white coordinates, and their
+    /// common autocorrelations.
     pub fn new(factor: &Lower, autocorrelations: &[f64], dimension: usize) -> Self {
         let inverse = if is_white(autocorrelations) {
             factor.inverse()
@@ -77,7 +78,7 @@ impl Tail {
         Self::of_inverse(inverse, dimension)
     }
 
-    /// From G⁻¹.
+    /// Creates the tail from G⁻¹.
     pub(crate) fn of_inverse(inverse: Vec<f64>, dimension: usize) -> Self {
         Self {
             lag_sums: lag_sums(&inverse, inverse.len().isqrt()),
@@ -86,11 +87,11 @@ impl Tail {
         }
     }
 
-    /// Rows x to rows G⁻¹x.
+    /// Returns G⁻¹x for each row x.
     pub fn apply(&self, rows: &[f64]) -> Vec<f64> {
         let samples = self.lag_sums.len();
         let mut out = vec![0.0; rows.len()];
-        // In bands of the inverse that the fastest caches hold; the order of the sums stays.
+        // Process the inverse in bands that fit in cache. The summation order is unchanged.
         for (first, band) in (0..).step_by(BAND).zip(self.inverse.chunks(BAND * samples)) {
             let left = View::rows(rows.get(first..).unwrap_or_default(), samples);
             add_product(left, band, band.len() / samples, samples, &mut out);
@@ -99,35 +100,36 @@ impl Tail {
     }
 }
 
-/// Draws the Gram matrix of p coordinates whose variances add up to 1, in as many groups of the
-/// same size as there are processes.
+/// Draws the Gram matrix of p coordinates with total variance 1, split into equal groups, one per
+/// process.
 pub fn mixed_gram(processes: &[Vec<f64>], dimension: usize, rng: &mut impl Rng) -> Vec<f64> {
     let columns = dimension / processes.len();
     let grams = processes.iter().map(|process| {
         let white = wishart_factor(process.len(), columns, 1.0 / dimension as f64, rng);
         gram(&colour_columns(process, white), process.len())
     });
-    let sum = |mut whole: Vec<f64>, own: Vec<f64>| {
-        axpy(1.0, &own, &mut whole);
-        whole
+    let sum = |mut total: Vec<f64>, own: Vec<f64>| {
+        axpy(1.0, &own, &mut total);
+        total
     };
     grams.reduce(sum).unwrap_or_default()
 }
 
-/// The interpolator on one draw of the spikes.
+/// The interpolator for one draw of the spikes.
 #[derive(Clone, Debug)]
 pub struct Interpolator<'a> {
     tail: &'a Tail,
     eigenvalues: &'a [f64],
     /// G⁻¹x for every spike x.
     images: Vec<&'a [f64]>,
-    /// J = (I + XᵀG⁻¹X)⁻¹ by rows: what is missed of each spike's coefficient.
+    /// The rows of J = (I + XᵀG⁻¹X)⁻¹, which maps the spikes' coefficients to their estimation
+    /// error.
     missed: Vec<Vec<f64>>,
 }
 
 impl<'a> Interpolator<'a> {
-    /// From the spikes' samples, whose variances are the eigenvalues, and their images under
-    /// [`Tail::apply`].
+    /// Creates the interpolator from the spikes' series, their variances (`eigenvalues`) and their
+    /// images under [`Tail::apply`].
     pub fn new(
         tail: &'a Tail,
         eigenvalues: &'a [f64],
@@ -135,16 +137,16 @@ impl<'a> Interpolator<'a> {
         images: Vec<&'a [f64]>,
     ) -> Self {
         let order = spikes.len();
-        let unit = |place: usize| (0..order).map(move |i| f64::from(u8::from(i == place)));
+        let unit = |index: usize| (0..order).map(move |i| f64::from(u8::from(i == index)));
         let rows = spikes.iter().enumerate();
-        let matrix = rows.flat_map(|(place, spike)| {
+        let matrix = rows.flat_map(|(index, spike)| {
             let products = images.iter().map(|image| dot(spike, image));
-            let both = products.zip(unit(place));
+            let both = products.zip(unit(index));
             both.map(|(product, one)| product + one)
         });
         let matrix: Vec<f64> = matrix.collect();
-        let column = |place| {
-            let mut column: Vec<f64> = unit(place).collect();
+        let column = |index| {
+            let mut column: Vec<f64> = unit(index).collect();
             if !solve_positive_definite(&matrix, &mut column) {
                 column.fill(f64::NAN);
             }
@@ -158,7 +160,7 @@ impl<'a> Interpolator<'a> {
         }
     }
 
-    /// The excess risk without noise, for coefficients θ* on the spikes.
+    /// Returns the noise-free excess risk for coefficients θ* on the spikes.
     pub fn bias(&self, target: &[f64]) -> f64 {
         let errors = self.missed.iter().map(|row| dot(row, target));
         let terms = errors.zip(target.iter().zip(self.eigenvalues));
@@ -168,26 +170,26 @@ impl<'a> Interpolator<'a> {
         terms.map(term).sum()
     }
 
-    /// The excess risk by noise with these autocorrelations: that on the spikes, and that on the
-    /// tail.
+    /// Returns the excess risk due to noise with the given autocorrelations, split into the
+    /// contributions of the spikes and the tail.
     pub fn variances(&self, noise: &[f64]) -> [f64; 2] {
         let filtered: Vec<Vec<f64>> = filter(noise, &self.images);
         // S = HᵀΥH for the images H.
         let product = |image: &&[f64]| filtered.iter().map(|x| dot(image, x)).collect();
         let products: Vec<Vec<f64>> = self.images.iter().map(product).collect();
         let [mut spikes, mut seen] = [0.0; 2];
-        for ((place, row), eigenvalue) in self.missed.iter().enumerate().zip(self.eigenvalues) {
+        for ((index, row), eigenvalue) in self.missed.iter().enumerate().zip(self.eigenvalues) {
             let image: Vec<f64> = products.iter().map(|product| dot(product, row)).collect();
             let square = dot(row, &image);
             spikes += eigenvalue * square;
-            seen += image[place] + square;
+            seen += image[index] + square;
         }
-        let whole = dot(noise, &self.tail.lag_sums);
-        [spikes, self.tail.variance * (whole - seen)]
+        let total = dot(noise, &self.tail.lag_sums);
+        [spikes, self.tail.variance * (total - seen)]
     }
 }
 
-/// Υx for the autocorrelation matrix Υ and every x.
+/// Returns Υx for each series x, where Υ is the autocorrelation matrix.
 pub(crate) fn filter(autocorrelations: &[f64], series: &[&[f64]]) -> Vec<Vec<f64>> {
     let mut filtered: Vec<Vec<f64>> = series.iter().map(|x| x.to_vec()).collect();
     if is_white(autocorrelations) {
@@ -206,7 +208,7 @@ pub(crate) fn filter(autocorrelations: &[f64], series: &[&[f64]]) -> Vec<Vec<f64
     filtered
 }
 
-/// A direction, uniform on the sphere.
+/// Draws a uniformly random unit vector.
 pub fn direction(dimension: usize, rng: &mut impl Rng) -> Vec<f64> {
     let mut vector = paired(rng, 1.0, dimension);
     let length = dot(&vector, &vector).sqrt();
@@ -216,24 +218,24 @@ pub fn direction(dimension: usize, rng: &mut impl Rng) -> Vec<f64> {
     vector
 }
 
-/// ‖XᵀX/n − I‖ for the columns X.
+/// Returns the spectral norm ‖XᵀX/n − I‖ for the given columns of X.
 pub fn deviation(columns: &[&[f64]]) -> f64 {
     let order = columns.len();
-    let entry = |place: usize| {
-        let (row, column) = (place / order, place % order);
+    let entry = |index: usize| {
+        let (row, column) = (index / order, index % order);
         let product = dot(columns[row], columns[column]) / columns[row].len() as f64;
         product - f64::from(u8::from(row == column))
     };
-    // ‖A‖ is the limit of |Aᵐ|^(1/m), here for m = 2²³ by repeated squares.
+    // ‖A‖ is the limit of |Aᵐ|^(1/m). Evaluate it at m = 2²³ by repeated squaring.
     let mut power: Vec<f64> = (0..order * order).map(entry).collect();
     let (mut logarithm, mut share) = (0.0, 1.0);
     for _ in 0..24 {
         let length = power.iter().map(|x| x * x).sum::<f64>().sqrt();
         logarithm += share * log(length);
         share *= 0.5;
-        let entry = |place: usize| {
+        let entry = |index: usize| {
             let terms = (0..order)
-                .map(|k| power[place / order * order + k] * power[k * order + place % order]);
+                .map(|k| power[index / order * order + k] * power[k * order + index % order]);
             terms.sum::<f64>() / (length * length)
         };
         power = (0..order * order).map(entry).collect();

@@ -1,4 +1,4 @@
-//! Interpolation of dependent data.
+//! Benign overfitting of the minimum-norm interpolator on dependent data.
 #![doc = include_str!("../README.md")]
 
 mod axes;
@@ -13,7 +13,7 @@ mod rivals;
 
 use harness_cell::Paper;
 
-/// The paper as the harness runs it.
+/// The paper's manifest and experiments.
 pub static PAPER: Paper = Paper {
     slug: "benign-overfitting-time-series",
     manifest: include_str!("../paper.toml"),

@@ -1,7 +1,7 @@
-//! Dense products with triangular factors, in panels whose sums stay in registers. Matrices are
-//! row-major.
+//! Register-blocked products with triangular factors, for row-major matrices.
 //!
-//! Zeros above and below a panel's entries are left out: a triangular factor costs a third.
+//! Panels skip their leading and trailing zero rows, so a triangular factor costs a third as much
+//! as a dense one.
 
 #![expect(
     clippy::inline_always,
@@ -15,21 +15,21 @@ use harness_numerics::kernels::{axpy, dot, vectorised_call};
 #[expect(deprecated, reason = "released name")]
 pub use crate::compat::solve;
 
-/// Columns of a panel.
+/// The number of columns in a panel.
 const WIDTH: usize = 8;
-/// Rows of a result that are summed together.
+/// The number of result rows accumulated together.
 const HEIGHT: usize = 4;
-/// Rows of two panels that the fastest cache holds.
+/// The number of rows of two panels that fit in the L1 cache.
 const CACHED: usize = 128;
 
-/// Some neighbouring columns of a matrix, row after row, without zeros above or below them.
+/// `WIDTH` adjacent columns of a matrix, row-major, without leading and trailing zero rows.
 struct Panel {
-    /// The first row.
+    /// The index of the first stored row.
     top: usize,
     rows: Vec<[f64; WIDTH]>,
 }
 
-/// Copies a row of a panel, or as much of it as both have: a whole one without a call.
+/// Copies up to one panel row. A full row is copied inline, without calling `memcpy`.
 #[inline(always)]
 fn copy_row(from: &[f64], to: &mut [f64]) {
     if let (Some(from), Some(to)) = (from.first_chunk::<WIDTH>(), to.first_chunk_mut()) {
@@ -40,7 +40,7 @@ fn copy_row(from: &[f64], to: &mut [f64]) {
     }
 }
 
-/// The columns of a matrix with so many; the last panel is filled up with zeros.
+/// Splits a matrix with `columns` columns into panels, padding the last with zeros.
 fn panels(matrix: &[f64], columns: usize) -> Vec<Panel> {
     let panel = |first: usize| {
         let rows = matrix.chunks_exact(columns).map(|row| {
@@ -54,7 +54,7 @@ fn panels(matrix: &[f64], columns: usize) -> Vec<Panel> {
     (0..columns).step_by(WIDTH).map(panel).collect()
 }
 
-/// The rows of a matrix, of so many entries, as columns of panels.
+/// Splits the transpose of a matrix with `inner` columns into panels.
 fn transposed_panels(matrix: &[f64], inner: usize) -> Vec<Panel> {
     let panel = |rows: &[f64]| {
         let lengths = rows.chunks_exact(inner).map(|row| {
@@ -62,9 +62,9 @@ fn transposed_panels(matrix: &[f64], inner: usize) -> Vec<Panel> {
             last.map_or(0, |last| last + 1)
         });
         let mut panel = vec![[0.0; WIDTH]; lengths.max().unwrap_or(0)];
-        for (place, row) in rows.chunks_exact(inner).enumerate() {
+        for (index, row) in rows.chunks_exact(inner).enumerate() {
             for (entries, entry) in panel.iter_mut().zip(row) {
-                entries[place] = *entry;
+                entries[index] = *entry;
             }
         }
         Panel {
@@ -75,7 +75,7 @@ fn transposed_panels(matrix: &[f64], inner: usize) -> Vec<Panel> {
     matrix.chunks(WIDTH * inner).map(panel).collect()
 }
 
-/// sums ← sums + leftᵀ · right, for a few columns of `left` from this one on.
+/// Computes sums ← sums + leftᵀ · right for the `HEIGHT` columns of `left` from `first` on.
 #[inline(always)]
 fn add_products<const COLUMNS: usize>(
     left: &[[f64; COLUMNS]],
@@ -94,7 +94,7 @@ fn add_products<const COLUMNS: usize>(
     *sums = own;
 }
 
-/// leftᵀ · right for the columns of two panels.
+/// Returns leftᵀ · right for two panels.
 fn block(left: &Panel, right: &Panel) -> [[f64; WIDTH]; WIDTH] {
     let from = left.top.max(right.top);
     let [left, right] = [left, right].map(|panel| panel.rows.get(from - panel.top..));
@@ -114,14 +114,14 @@ fn block(left: &Panel, right: &Panel) -> [[f64; WIDTH]; WIDTH] {
     block
 }
 
-/// Writes a block into a matrix of this order, as far as it lies within.
+/// Writes a block into a square matrix, clipping it at the edges.
 fn write(block: &[[f64; WIDTH]; WIDTH], [row, column]: [usize; 2], out: &mut [f64], order: usize) {
     for (entries, out) in block.iter().zip(out[row * order..].chunks_exact_mut(order)) {
         copy_row(entries, &mut out[column..]);
     }
 }
 
-/// Fᵀ F for the columns F in panels: a matrix of this order.
+/// Returns the `order` × `order` matrix Fᵀ F, given the panels of F.
 fn products(panels: &[Panel], order: usize) -> Vec<f64> {
     let mut out = vec![0.0; order * order];
     for (above, left) in panels.iter().enumerate() {
@@ -136,10 +136,10 @@ fn products(panels: &[Panel], order: usize) -> Vec<f64> {
     out
 }
 
-/// The trace of A B C D for symmetric matrices of this order.
+/// Returns the trace of A B C D for symmetric `order` × `order` matrices.
 pub fn trace_of_product(matrices: [&[f64]; 4], order: usize) -> f64 {
     let [a, b, c, d] = matrices.map(|matrix| panels(matrix, order));
-    // The entries of A B with those of D C, which is the transpose of C D.
+    // Take the inner product of A B with D C, which is the transpose of C D.
     let mut sum = 0.0;
     for (a, d) in a.iter().zip(&d) {
         for (b, c) in b.iter().zip(&c) {
@@ -149,7 +149,8 @@ pub fn trace_of_product(matrices: [&[f64]; 4], order: usize) -> f64 {
     sum
 }
 
-/// A lower triangular matrix, a few rows at a time, each group as columns up to the diagonal.
+/// A lower triangular matrix, stored in groups of `HEIGHT` rows. Each group is column-major and
+/// ends at the diagonal.
 #[derive(Clone, Debug, Default)]
 pub struct Lower {
     order: usize,
@@ -157,24 +158,24 @@ pub struct Lower {
 }
 
 impl Lower {
-    /// Of a matrix of this order.
+    /// Copies the lower triangle of an `order` × `order` matrix.
     pub fn new(matrix: &[f64], order: usize) -> Self {
         Self::by_rows(order, |row| {
             row.copy_from_slice(&matrix[(row.len() - 1) * order..][..row.len()]);
         })
     }
 
-    /// From what fills one row after another up to the diagonal. Rows are added to a whole group as
-    /// in the unit matrix.
+    /// Builds the matrix row by row, with `fill` writing each row up to the diagonal. The last
+    /// group is padded with rows of the identity.
     pub fn by_rows(order: usize, mut fill: impl FnMut(&mut [f64])) -> Self {
         let mut rows: [Vec<f64>; HEIGHT] = Default::default();
         let group = |first: usize| {
-            for (place, row) in (first..).zip(&mut rows) {
+            for (index, row) in (first..).zip(&mut rows) {
                 row.clear();
                 row.resize(first + HEIGHT, 0.0);
-                row[place] = 1.0;
-                if place < order {
-                    fill(&mut row[..=place]);
+                row[index] = 1.0;
+                if index < order {
+                    fill(&mut row[..=index]);
                 }
             }
             let [a, b, c, d] = &rows;
@@ -187,19 +188,19 @@ impl Lower {
         }
     }
 
-    /// With its zeros, row after row.
+    /// Returns the dense row-major matrix, including its zeros.
     pub fn dense(&self) -> Vec<f64> {
         let mut matrix = vec![0.0; self.order * self.order];
-        for (place, row) in matrix.chunks_exact_mut(self.order).enumerate() {
-            for (entry, column) in row[..=place].iter_mut().zip(&self.groups[place / HEIGHT]) {
-                *entry = column[place % HEIGHT];
+        for (index, row) in matrix.chunks_exact_mut(self.order).enumerate() {
+            for (entry, column) in row[..=index].iter_mut().zip(&self.groups[index / HEIGHT]) {
+                *entry = column[index % HEIGHT];
             }
         }
         matrix
     }
 
-    /// L with L Lᵀ = A for the symmetric A of this order; `None` if it is not positive definite to
-    /// working precision.
+    /// Returns the Cholesky factor of a symmetric matrix, or `None` if it is not positive definite
+    /// to working precision.
     pub fn cholesky(matrix: &[f64], order: usize) -> Option<Self> {
         let mut lower = Self {
             order,
@@ -208,7 +209,7 @@ impl Lower {
         for (first, panel) in (0..order).step_by(WIDTH).zip(panels(matrix, order)) {
             let mut panel = panel.rows;
             panel.resize(first + WIDTH, [0.0; WIDTH]);
-            // Above the diagonal: these rows of L as columns.
+            // Solve for the part above the diagonal, which gives these rows of L as columns.
             lower.solve_panel(0, &mut panel[..first]);
             let (above, own) = panel.split_at_mut(first);
             for half in [0, HEIGHT] {
@@ -221,7 +222,7 @@ impl Lower {
                 own.zip(known.as_flattened())
                     .for_each(|(entry, known)| *entry -= known);
             }
-            // The block on the diagonal, column by column.
+            // Factorise the diagonal block, column by column.
             for column in 0..WIDTH {
                 if first + column >= order {
                     own[column][column] = 1.0;
@@ -240,9 +241,9 @@ impl Lower {
                 }
             }
             for half in [0, HEIGHT] {
-                let row = |place: usize| -> [f64; HEIGHT] {
-                    array::from_fn(|row| match place.checked_sub(first) {
-                        None => above[place][half + row],
+                let row = |index: usize| -> [f64; HEIGHT] {
+                    array::from_fn(|row| match index.checked_sub(first) {
+                        None => above[index][half + row],
                         Some(column) => own[half + row][column],
                     })
                 };
@@ -255,15 +256,16 @@ impl Lower {
         Some(lower)
     }
 
-    /// Turns the columns B into X with L X = B. Both are 0 above this row, the first of a group.
+    /// Overwrites the panel B with the solution X of L X = B. Both are zero above row `top`, which
+    /// must start a group.
     fn solve_panel(&self, top: usize, panel: &mut [[f64; WIDTH]]) {
         vectorised_call(
             #[inline(always)]
             || {
-                // Rows of −X as far as they are known, then rows of B.
-                for (place, factors) in self.groups.iter().enumerate().skip(top / HEIGHT) {
+                // The panel holds −X in the rows solved so far, and B in the rest.
+                for (index, factors) in self.groups.iter().enumerate().skip(top / HEIGHT) {
                     let factors = &factors[top..];
-                    let start = place * HEIGHT - top;
+                    let start = index * HEIGHT - top;
                     let (known, rest) = panel.split_at_mut(start);
                     let mut own: [_; HEIGHT] =
                         array::from_fn(|row| rest.get(row).copied().unwrap_or_default());
@@ -292,7 +294,7 @@ impl Lower {
         );
     }
 
-    /// X with L X = B, for B with as many rows and so many columns.
+    /// Solves L X = B for a matrix B with `columns` columns.
     pub fn solve(&self, right: &[f64], columns: usize) -> Vec<f64> {
         let mut solution = vec![0.0; right.len()];
         for (first, mut panel) in (0..columns).step_by(WIDTH).zip(panels(right, columns)) {
@@ -307,7 +309,8 @@ impl Lower {
         solution
     }
 
-    /// (L⁻¹B)ᵀ L⁻¹B for a lower triangular B, by the rows of the columns from this one on.
+    /// Returns (L⁻¹B)ᵀ L⁻¹B for a lower triangular B. `fill(first, rows)` writes the panel of B
+    /// that starts at row and column `first`.
     fn gram_of_solved(&self, fill: impl Fn(usize, &mut [[f64; WIDTH]])) -> Vec<f64> {
         let panel = |top: usize| {
             let mut rows = vec![[0.0; WIDTH]; self.order - top];
@@ -319,16 +322,16 @@ impl Lower {
         products(&panels, self.order)
     }
 
-    /// The inverse of L Lᵀ.
+    /// Returns the inverse of L Lᵀ.
     pub fn inverse(&self) -> Vec<f64> {
         self.gram_of_solved(|_, rows| {
-            for (place, row) in rows.iter_mut().take(WIDTH).enumerate() {
-                row[place] = 1.0;
+            for (index, row) in rows.iter_mut().take(WIDTH).enumerate() {
+                row[index] = 1.0;
             }
         })
     }
 
-    /// (L⁻¹B)ᵀ L⁻¹B for a lower triangular B.
+    /// Returns (L⁻¹B)ᵀ L⁻¹B for a lower triangular B.
     pub fn inverse_gram(&self, right: &[f64]) -> Vec<f64> {
         self.gram_of_solved(|first, rows| {
             let entries = right.chunks_exact(self.order).skip(first);
@@ -339,17 +342,18 @@ impl Lower {
     }
 }
 
-/// F Fᵀ for F with rows of so many entries.
+/// Returns F Fᵀ for a matrix F with `inner` columns.
 pub fn gram(matrix: &[f64], inner: usize) -> Vec<f64> {
     products(&transposed_panels(matrix, inner), matrix.len() / inner)
 }
 
-/// The sums of a symmetric matrix's entries at each distance from the diagonal, both sides taken.
+/// Returns the sum of a symmetric matrix's entries at each distance from the diagonal, counting
+/// both sides.
 pub fn lag_sums(matrix: &[f64], order: usize) -> Vec<f64> {
     let mut sums = vec![0.0; order];
-    for (place, row) in matrix.chunks_exact(order).enumerate() {
-        sums[0] += row[place];
-        axpy(2.0, &row[place + 1..], &mut sums[1..]);
+    for (index, row) in matrix.chunks_exact(order).enumerate() {
+        sums[0] += row[index];
+        axpy(2.0, &row[index + 1..], &mut sums[1..]);
     }
     sums
 }

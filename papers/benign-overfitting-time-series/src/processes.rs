@@ -1,4 +1,4 @@
-//! Stationary Gaussian processes of unit variance, by their autocorrelations.
+//! Stationary Gaussian processes with unit variance, described by their autocorrelations.
 
 use std::str::FromStr;
 
@@ -7,7 +7,7 @@ use serde::Deserialize;
 
 use crate::matrices::Lower;
 
-/// A process, by its autocorrelation at lag h.
+/// A stationary process. Each variant states its autocorrelation at lag h.
 #[derive(Clone, Copy, Debug, PartialEq, Deserialize)]
 #[serde(try_from = "String")]
 pub enum Process {
@@ -17,7 +17,7 @@ pub enum Process {
     Autoregressive(f64),
     /// MA(b): b/(1 + b²) at lag 1 and 0 beyond; degenerate at b = ±1.
     MovingAverage(f64),
-    /// FI(d), or ARFIMA(0, d, 0): of the order h^(2d − 1), which is long memory for 0 < d < ½.
+    /// FI(d), or ARFIMA(0, d, 0): of order h^(2d − 1), which is long memory for 0 < d < ½.
     Fractional(f64),
 }
 
@@ -49,7 +49,7 @@ impl TryFrom<String> for Process {
 }
 
 impl Process {
-    /// The autocorrelations at the lags 0, …, samples − 1.
+    /// Returns the autocorrelations at lags 0, …, samples − 1.
     pub fn autocorrelations(self, samples: usize) -> Vec<f64> {
         let mut value = 1.0;
         let next = |lag: usize| {
@@ -66,7 +66,7 @@ impl Process {
         (0..samples).map(next).collect()
     }
 
-    /// d of a fractional process; 0 for short memory.
+    /// Returns the memory parameter d of a fractional process, or 0 for short memory.
     pub const fn memory(self) -> f64 {
         match self {
             Self::Fractional(order) => order,
@@ -75,20 +75,20 @@ impl Process {
     }
 }
 
-/// Autocorrelations of the process times (−1)^t: the same eigenvalues at the other end of the
-/// frequencies.
+/// Converts autocorrelations to those of the process times (−1)^t. This swaps low and high
+/// frequencies and preserves the eigenvalues.
 pub fn alternate(autocorrelations: &mut [f64]) {
     for value in autocorrelations.iter_mut().skip(1).step_by(2) {
         *value = -*value;
     }
 }
 
-/// Whether there is no correlation in time.
+/// Returns whether the process is uncorrelated in time.
 pub fn is_white(autocorrelations: &[f64]) -> bool {
     autocorrelations[1..].iter().all(|value| *value == 0.0)
 }
 
-/// The matrix of autocorrelations at the distances from the diagonal.
+/// Returns the symmetric Toeplitz matrix of the autocorrelations.
 pub fn toeplitz(autocorrelations: &[f64]) -> Vec<f64> {
     let samples = autocorrelations.len();
     let past = autocorrelations[1..].iter().rev();
@@ -99,7 +99,7 @@ pub fn toeplitz(autocorrelations: &[f64]) -> Vec<f64> {
         .collect()
 }
 
-/// tr(ΞΥ)/n² for the autocorrelation matrices of two processes.
+/// Returns tr(ΞΥ)/n² for the autocorrelation matrices of two processes.
 pub fn coherence(one: &[f64], other: &[f64]) -> f64 {
     let samples = one.len() as f64;
     let products = one.iter().zip(other).enumerate();
@@ -107,16 +107,16 @@ pub fn coherence(one: &[f64], other: &[f64]) -> f64 {
     (2.0 * terms.sum::<f64>() - samples) / (samples * samples)
 }
 
-/// Linear prediction by the recursion of Levinson and Durbin: for t = 0, 1, …, hands over the
-/// weights of `x_0`, …, `x_{t−1}` in the best prediction of `x_t`, and its standard error.
-fn predict(autocorrelations: &[f64], mut each: impl FnMut(&[f64], f64)) {
+/// Runs the Levinson–Durbin recursion. For t = 0, 1, …, calls `visit` with the weights of `x_0`, …,
+/// `x_{t−1}` in the best linear prediction of `x_t`, and its standard error.
+fn predict(autocorrelations: &[f64], mut visit: impl FnMut(&[f64], f64)) {
     let samples = autocorrelations.len();
-    // The weights fill the end of the first vector, and backwards the start of the second.
+    // The weights fill the end of the first vector and, reversed, the start of the second.
     let (mut weights, mut reversed) = (vec![0.0; samples], vec![0.0; samples]);
     let mut variance: f64 = 1.0;
     for time in 0..samples {
         let (next, weights) = weights.split_at_mut(samples - time);
-        each(weights, variance.sqrt());
+        visit(weights, variance.sqrt());
         if time + 1 < samples {
             let explained = dot(weights, &autocorrelations[1..=time]);
             let partial = (autocorrelations[time + 1] - explained) / variance;
@@ -137,7 +137,7 @@ fn predict(autocorrelations: &[f64], mut each: impl FnMut(&[f64], f64)) {
     }
 }
 
-/// The lower triangular W with W Ξ Wᵀ = I for the autocorrelation matrix Ξ.
+/// Returns the lower triangular W with W Ξ Wᵀ = I for the autocorrelation matrix Ξ.
 pub fn whitening(autocorrelations: &[f64]) -> Vec<f64> {
     let samples = autocorrelations.len();
     let mut matrix = vec![0.0; samples * samples];
@@ -153,7 +153,7 @@ pub fn whitening(autocorrelations: &[f64]) -> Vec<f64> {
     matrix
 }
 
-/// Turns white noise into the process, in place, for any number of series one after another.
+/// Turns white noise into the process in place, for any number of concatenated series.
 pub fn colour(autocorrelations: &[f64], series: &mut [f64]) {
     if is_white(autocorrelations) {
         return;
@@ -171,7 +171,7 @@ pub fn colour(autocorrelations: &[f64], series: &mut [f64]) {
     });
 }
 
-/// The same for a matrix whose columns are the series.
+/// Like [`colour`], for a matrix whose columns are the series.
 pub fn colour_columns(autocorrelations: &[f64], white: Vec<f64>) -> Vec<f64> {
     if is_white(autocorrelations) {
         return white;

@@ -1,4 +1,4 @@
-//! Ridge regression, with its penalty given or chosen from the data.
+//! Ridge regression, with the penalty fixed or chosen from the data.
 
 use harness_numerics::kernels::{axpy, dot, matrix_vector};
 
@@ -6,10 +6,10 @@ use crate::interpolation::filter;
 use crate::matrices::{Lower, gram, lag_sums};
 use crate::processes::is_white;
 
-/// What is added to the Gram matrix; 0 fits exactly. The weak coordinates alone add about 1.
+/// The ridge penalties; 0 interpolates. The tail itself acts as a penalty of about 1.
 pub(crate) const PENALTIES: [f64; 7] = [0.0, 1.0, 4.0, 16.0, 64.0, 256.0, 1024.0];
 
-/// Covariates of one draw.
+/// One draw of the covariates.
 #[derive(Clone, Copy, Debug)]
 pub struct Covariates<'a> {
     /// The Gram matrix of the tail.
@@ -18,7 +18,7 @@ pub struct Covariates<'a> {
     pub tail_variance: f64,
     /// The spikes' series.
     pub spikes: &'a [&'a [f64]],
-    /// Their variances.
+    /// The spikes' variances.
     pub variances: &'a [f64],
 }
 
@@ -26,18 +26,19 @@ pub struct Covariates<'a> {
 #[derive(Clone, Debug)]
 pub struct Fit<'a> {
     covariates: Covariates<'a>,
-    /// κ.
+    /// The penalty κ.
     penalty: f64,
     /// M, the inverse of `XXᵀ` + κI.
     inverse: Vec<f64>,
 }
 
 impl<'a> Covariates<'a> {
-    /// With this penalty. `None` if the samples depend on each other to working precision.
+    /// Fits ridge regression with `penalty`. Returns `None` if the regularised Gram matrix is
+    /// singular to working precision.
     pub fn fit(self, penalty: f64) -> Option<Fit<'a>> {
         let samples = self.tail.len().isqrt();
-        let mut whole = self.tail.to_vec();
-        for (time, row) in whole.chunks_exact_mut(samples).enumerate() {
+        let mut total = self.tail.to_vec();
+        for (time, row) in total.chunks_exact_mut(samples).enumerate() {
             row[time] += penalty;
             for spike in self.spikes {
                 axpy(spike[time], spike, row);
@@ -46,37 +47,37 @@ impl<'a> Covariates<'a> {
         Some(Fit {
             covariates: self,
             penalty,
-            inverse: Lower::cholesky(&whole, samples)?.inverse(),
+            inverse: Lower::cholesky(&total, samples)?.inverse(),
         })
     }
 
-    /// The mean excess risk over series of responses, each with the penalty that leave-one-out
-    /// chooses for it. `each` sees the fit with every penalty, and its place.
+    /// Returns the mean excess risk over several response series, with each penalty chosen by
+    /// leave-one-out cross-validation. Calls `visit` with the index and fit of every penalty.
     pub(crate) fn chosen_risk(
         self,
         target: &[f64],
         responses: &[f64],
-        mut each: impl FnMut(usize, Option<&Fit<'_>>),
+        mut visit: impl FnMut(usize, Option<&Fit<'_>>),
     ) -> f64 {
         let samples = self.tail.len().isqrt();
         let all = responses.chunks_exact(samples);
-        let mut least = vec![(f64::INFINITY, vec![f64::NAN; samples]); all.len()];
-        for (place, penalty) in PENALTIES.into_iter().enumerate() {
+        let mut best = vec![(f64::INFINITY, vec![f64::NAN; samples]); all.len()];
+        for (index, penalty) in PENALTIES.into_iter().enumerate() {
             let fit = self.fit(penalty);
-            each(place, fit.as_ref());
+            visit(index, fit.as_ref());
             let Some(fit) = fit else { continue };
-            for (least, responses) in least.iter_mut().zip(all.clone()) {
+            for (best, responses) in best.iter_mut().zip(all.clone()) {
                 let own = fit.left_out(responses);
-                if own.0 < least.0 {
-                    *least = own;
+                if own.0 < best.0 {
+                    *best = own;
                 }
             }
         }
-        let risks = least.iter().map(|(_, weights)| self.risk(target, weights));
+        let risks = best.iter().map(|(_, weights)| self.risk(target, weights));
         risks.sum::<f64>() / all.len() as f64
     }
 
-    /// The excess risk of θ̂ = Xᵀ · weights.
+    /// Returns the excess risk of θ̂ = Xᵀ · weights.
     fn risk(self, target: &[f64], weights: &[f64]) -> f64 {
         let mut image = vec![0.0; weights.len()];
         matrix_vector(self.tail, weights, &mut image);
@@ -90,8 +91,8 @@ impl<'a> Covariates<'a> {
 }
 
 impl Fit<'_> {
-    /// The excess risk for coefficients θ* on the spikes and noise with these autocorrelations: an
-    /// exact expectation over the noise.
+    /// Returns the exact expected excess risk for coefficients θ* on the spikes and noise with the
+    /// given autocorrelations.
     pub fn risk(&self, target: &[f64], noise: &[f64]) -> f64 {
         let samples = noise.len();
         let all = &self.covariates;
@@ -106,7 +107,7 @@ impl Fit<'_> {
             seen += square;
             axpy(*target, &image, &mut signal);
         }
-        // What the estimate makes of θ* without noise, on the spikes.
+        // Add the error of the noise-free estimate of θ* on the spikes.
         for ((spike, variance), target) in all.spikes.iter().zip(all.variances).zip(target) {
             let found = dot(spike, &signal);
             on_spikes += variance * (target - found) * (target - found);
@@ -121,7 +122,7 @@ impl Fit<'_> {
         on_spikes + all.tail_variance * on_tail
     }
 
-    /// tr(ΥM²) for the autocorrelation matrix Υ.
+    /// Returns tr(ΥM²) for the autocorrelation matrix Υ.
     fn noise_in_square(&self, noise: &[f64]) -> f64 {
         let samples = noise.len();
         if !is_white(noise) {
@@ -136,18 +137,17 @@ impl Fit<'_> {
         diagonal.iter().sum()
     }
 
-    /// For these responses: the sum of squared errors on samples that are left out one by one, and
-    /// the excess risk.
+    /// Returns the sum of squared leave-one-out errors and the excess risk for these responses.
     pub fn errors(&self, target: &[f64], responses: &[f64]) -> [f64; 2] {
         let (left_out, weights) = self.left_out(responses);
         [left_out, self.covariates.risk(target, &weights)]
     }
 
-    /// The first of these, and My.
+    /// Returns the sum of squared leave-one-out errors and the weights My.
     fn left_out(&self, responses: &[f64]) -> (f64, Vec<f64>) {
         let mut weights = vec![0.0; responses.len()];
         matrix_vector(&self.inverse, responses, &mut weights);
-        // Without sample t its error is (My)_t / M_tt.
+        // The leave-one-out error of sample t is (My)_t / M_tt.
         let diagonal = self.inverse.iter().step_by(responses.len() + 1);
         let errors = weights.iter().zip(diagonal).map(|(x, own)| x / own);
         (errors.map(|error| error * error).sum(), weights)

@@ -1,5 +1,5 @@
-//! Exact fits beside the strongest simple rivals: ridge regression, plain and weighted by the
-//! correlations of the noise (generalised least squares).
+//! Compares interpolation with the strongest simple baselines: ridge regression, both plain and
+//! weighted by the noise correlations (generalised least squares).
 
 use harness_cell::{CellContext, CellError, CellResult, Experiment, Outcome};
 use harness_numerics::kernels::axpy;
@@ -13,22 +13,22 @@ use crate::matrices::{Lower, gram};
 use crate::processes::{Process, colour, colour_columns, is_white, toeplitz};
 use crate::ridge::{Covariates, Fit, PENALTIES};
 
-/// Responses that are drawn for the same covariates, each with noise of its own.
+/// The number of response series per draw of the covariates, each with independent noise.
 const RESPONSES: usize = 16;
 
-/// What an estimator is given.
+/// The data available to an estimator.
 struct Observed {
     /// The Gram matrix of the tail.
     tail: Vec<f64>,
-    /// The spikes' series, one after another.
+    /// The spikes' series, concatenated.
     spikes: Vec<f64>,
-    /// Series of responses, one after another.
+    /// The response series, concatenated.
     responses: Vec<f64>,
 }
 
 impl Observed {
-    /// Every series multiplied by L⁻¹, for the autocorrelation matrix Υ = L Lᵀ of this process.
-    /// Ridge regression on these is θ̂ = Xᵀ(XXᵀ + κΥ)⁻¹y on the first ones.
+    /// Multiplies every series by L⁻¹, where Υ = L Lᵀ is the autocorrelation matrix of `process`.
+    /// Ridge regression on the result equals θ̂ = Xᵀ(XXᵀ + κΥ)⁻¹y on the original data.
     fn whitened(&self, process: &[f64]) -> Option<Self> {
         let samples = process.len();
         let root = Lower::cholesky(&toeplitz(process), samples)?;
@@ -43,12 +43,12 @@ impl Observed {
         })
     }
 
-    /// [`Covariates::chosen_risk`] for a tail of this dimension.
+    /// Calls [`Covariates::chosen_risk`] for a tail of the given dimension.
     fn chosen_risk(
         &self,
         instance: &Instance,
         dimension: usize,
-        each: impl FnMut(usize, Option<&Fit<'_>>),
+        visit: impl FnMut(usize, Option<&Fit<'_>>),
     ) -> f64 {
         let spikes: Vec<&[f64]> = self.spikes.chunks_exact(self.tail.len().isqrt()).collect();
         let covariates = Covariates {
@@ -57,35 +57,35 @@ impl Observed {
             spikes: &spikes,
             variances: &instance.variances,
         };
-        covariates.chosen_risk(&instance.target, &self.responses, each)
+        covariates.chosen_risk(&instance.target, &self.responses, visit)
     }
 }
 
-/// Of a matrix with so many columns.
+/// Transposes a matrix with `columns` columns.
 fn transposed(matrix: &[f64], columns: usize) -> Vec<f64> {
     let column = |first: usize| matrix[first..].iter().step_by(columns);
     (0..columns).flat_map(column).copied().collect()
 }
 
-/// Would a penalty, or weights as well, do better than an exact fit?
+/// Tests whether plain or weighted ridge regression outperforms interpolation.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Ridge {
     processes: Processes,
-    /// The process that weighted ridge regression takes the noise for; the true one if left out.
+    /// The noise process that weighted ridge regression assumes. Defaults to the true one.
     assumed: Option<Process>,
 }
 
-/// Sums over the draws of one length.
+/// Risks summed over the draws for one length.
 #[derive(Default)]
 struct Risks {
     /// The expected risk for each penalty.
     expected: [f64; PENALTIES.len()],
-    /// The risk of exact fits on the responses that were drawn,
+    /// The interpolator's risk on the sampled responses.
     exact: f64,
-    /// that with the penalty that leave-one-out chooses for each of them,
+    /// The risk with the penalty chosen by leave-one-out cross-validation for each response.
     chosen: f64,
-    /// and the same for weighted ridge regression.
+    /// The same for weighted ridge regression.
     weighted: f64,
 }
 
@@ -107,7 +107,7 @@ impl Ridge {
                 let mut rng = cell.substream("tail", &(name.clone() + " mixed"))?;
                 mixed_gram(&tail, length.dimension, &mut rng)
             };
-            // The first draw of every spike.
+            // Use the first draw of every spike.
             let rows = coloured(&drawn.normals, &spikes);
             let rows = rows
                 .chunks_exact(rows.len() / SPIKES)
@@ -131,13 +131,13 @@ impl Ridge {
                 spikes,
                 responses,
             };
-            let chosen = observed.chosen_risk(instance, length.dimension, |place, fit| {
+            let chosen = observed.chosen_risk(instance, length.dimension, |index, fit| {
                 let Some(fit) = fit else {
-                    [risks.expected[place], risks.exact] = [f64::NAN; 2];
+                    [risks.expected[index], risks.exact] = [f64::NAN; 2];
                     return;
                 };
-                risks.expected[place] += fit.risk(&instance.target, noise);
-                if place == 0 {
+                risks.expected[index] += fit.risk(&instance.target, noise);
+                if index == 0 {
                     for responses in observed.responses.chunks_exact(samples) {
                         risks.exact +=
                             fit.errors(&instance.target, responses)[1] / RESPONSES as f64;
@@ -159,7 +159,7 @@ impl Ridge {
 impl Experiment for Ridge {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let mut last = Vec::new();
-        for (place, length) in cell.shared::<Design>()?.iter().enumerate() {
+        for (index, length) in cell.shared::<Design>()?.iter().enumerate() {
             let risks = self.risks(cell, length)?;
             let draws = length.draws.len() as f64;
             let pairs = risks.expected.iter().map(|sum| sum / draws).zip(PENALTIES);
@@ -172,7 +172,7 @@ impl Experiment for Ridge {
                 ("ridge-risk", ridge),
                 ("weighted-risk", risks.weighted / draws),
             ];
-            cell.at(place as u64 + 1, &values)?;
+            cell.at(index as u64 + 1, &values)?;
             last = vec![
                 ("over-ridge", exact / ridge),
                 ("penalty", penalty),
@@ -204,12 +204,12 @@ mod tests {
             spikes: paired(&mut rng, 1.0, samples),
             responses: paired(&mut rng, 1.0, samples),
         };
-        // The risk, from the weights (XXᵀ + κΥ)⁻¹y.
-        let mut whole = gram(&plain.spikes, 1);
-        axpy(1.0, &plain.tail, &mut whole);
-        axpy(penalty, &toeplitz(&noise), &mut whole);
+        // Compute the risk from the weights (XXᵀ + κΥ)⁻¹y.
+        let mut total = gram(&plain.spikes, 1);
+        axpy(1.0, &plain.tail, &mut total);
+        axpy(penalty, &toeplitz(&noise), &mut total);
         let mut weights = plain.responses.clone();
-        assert!(solve_positive_definite(&whole, &mut weights));
+        assert!(solve_positive_definite(&total, &mut weights));
         let missed = dot(&plain.spikes, &weights) - 0.4;
         let expected = 2.0 * missed * missed + 0.04 * dot(&plain.tail, &gram(&weights, 1));
         let whitened = plain.whitened(&noise).expect("regular");

@@ -1,4 +1,5 @@
-//! Exact ADMM, as Douglas–Rachford splitting: it solves with `AAᵀ` + I where LADMM takes a step.
+//! Exact ADMM as Douglas–Rachford splitting. It solves a linear system in `AAᵀ` + I where LADMM
+//! takes a gradient step.
 
 use harness_numerics::dense::solve_positive_definite;
 use harness_numerics::kernels::dot;
@@ -7,13 +8,13 @@ use harness_numerics::real::Real;
 
 use crate::layer::{Problem, State, best, grid, shrink};
 
-/// M = (`AAᵀ` + I)⁻¹.
+/// Returns M = (`AAᵀ` + I)⁻¹.
 fn inverse<T: Real>(problem: &Problem<T>) -> Vec<T> {
     let (m, d) = (problem.rows, problem.columns);
     let matrix: Vec<f64> = problem.matrix.iter().map(|a| a.to_f64()).collect();
     let row = |i: usize| &matrix[i * d..(i + 1) * d];
-    let unit = |place: usize| f64::from(u8::from(place / m == place % m));
-    let sum = (0..m * m).map(|place| dot(row(place / m), row(place % m)) + unit(place));
+    let unit = |index: usize| f64::from(u8::from(index / m == index % m));
+    let sum = (0..m * m).map(|index| dot(row(index / m), row(index % m)) + unit(index));
     let sum: Vec<f64> = sum.collect();
     let mut inverse: Vec<f64> = (0..m * m).map(unit).collect();
     for column in inverse.chunks_exact_mut(m) {
@@ -23,7 +24,8 @@ fn inverse<T: Real>(problem: &Problem<T>) -> Vec<T> {
     inverse.into_iter().map(T::from_f64).collect()
 }
 
-/// The start and the state after each iteration with step γ and relaxation ρ. Its L stays 0.
+/// Returns the initial state and the state after each iteration, for step size γ and relaxation ρ.
+/// The multiplier L stays 0.
 pub fn states<T: Real>(
     problem: &Problem<T>,
     x: &[T],
@@ -47,7 +49,7 @@ pub fn states<T: Real>(
             state.e[i] = shrink(e[i], gamma);
             state.t[i] = state.e[i] + state.e[i] - e[i] - x[i];
         }
-        // ν = M(A(2Z − z) + 2E − e − X), here −ρν
+        // ν = M(A(2Z − z) + 2E − e − X), stored as −ρν
         let minus = View::rows(&minus_reflected, d);
         add_product(minus, &problem.minus_transposed, d, m, &mut state.t);
         state.t.iter_mut().for_each(|t| *t = -(rho * *t));
@@ -69,7 +71,7 @@ pub fn states<T: Real>(
     states
 }
 
-/// The [γ, ρ] whose state after `depth` iterations has the smallest score.
+/// Returns the [γ, ρ] that minimises `score` after `depth` iterations.
 pub fn tuned<T: Real>(
     problem: &Problem<T>,
     x: &[T],

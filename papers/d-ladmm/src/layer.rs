@@ -1,5 +1,7 @@
-//! Linearised ADMM for min α‖Z‖₁ + ‖E‖₁ subject to AZ + E = X: an iteration is a layer of D-LADMM.
-//! Many X are worked on at once. Each is a row of a row-major matrix, and so are its Z, E and L.
+//! Linearised ADMM for min α‖Z‖₁ + ‖E‖₁ subject to AZ + E = X. One iteration is one layer of
+//! D-LADMM.
+//!
+//! Problems are solved in batches: each X is a row of a row-major matrix, as are its Z, E and L.
 
 #![expect(
     clippy::inline_always,
@@ -11,25 +13,25 @@ use harness_numerics::products::{View, add_product};
 use harness_numerics::real::Real;
 use harness_numerics::spectrum::largest_singular_value;
 
-/// What all problems share.
+/// The data shared by all problems.
 #[derive(Clone, Debug)]
 pub struct Problem<T> {
-    /// m.
+    /// The number of rows m of A.
     pub rows: usize,
-    /// d.
+    /// The number of columns d of A.
     pub columns: usize,
-    /// A, m × d.
+    /// The m × d matrix A.
     pub matrix: Vec<T>,
-    /// −Aᵀ, because products can only be added.
+    /// −Aᵀ, stored negated because the matrix product only accumulates.
     pub(crate) minus_transposed: Vec<T>,
-    /// α.
+    /// The regularisation weight α.
     pub weight: T,
     /// ‖A‖², the largest eigenvalue of `AAᵀ`.
     pub squared_norm: f64,
 }
 
 impl<T: Real> Problem<T> {
-    /// With the columns of A, of so many entries each.
+    /// Creates the problem from the concatenated columns of A, each of length `rows`.
     pub fn new(rows: usize, transposed: &[f64], weight: f64) -> Self {
         let columns = transposed.len() / rows;
         let transposed: Vec<T> = transposed.iter().copied().map(T::from_f64).collect();
@@ -46,7 +48,7 @@ impl<T: Real> Problem<T> {
         problem
     }
 
-    /// The largest eigenvalue of diag(β)^½ A diag(s) Aᵀ diag(β)^½.
+    /// Returns the largest eigenvalue of diag(β)^½ A diag(s) Aᵀ diag(β)^½.
     pub fn curvature(&self, s: &[T], beta: &[T]) -> f64 {
         let rows = self.matrix.chunks_exact(self.columns).zip(beta);
         let scaled = rows.flat_map(|(row, beta)| {
@@ -54,12 +56,12 @@ impl<T: Real> Problem<T> {
             entries.map(|(a, s)| a.to_f64() * (s.to_f64() * beta.to_f64()).sqrt())
         });
         let scaled: Vec<f64> = scaled.collect();
-        // A matrix that is not finite has no largest value.
+        // The SVD fails on non-finite entries.
         let largest = largest_singular_value(&scaled, self.rows, self.columns);
         largest.map_or(f64::NAN, |value| value * value)
     }
 
-    /// out ← X − AZ.
+    /// Computes out ← X − AZ.
     pub fn residual(&self, x: &[T], z: &[T], out: &mut [T]) {
         out.copy_from_slice(x);
         let z = View::rows(z, self.columns);
@@ -67,7 +69,7 @@ impl<T: Real> Problem<T> {
     }
 }
 
-/// out ← the transpose of a matrix with so many columns.
+/// Writes the transpose of a matrix with `columns` columns to `out`.
 pub(crate) fn transpose<T: Copy>(matrix: &[T], columns: usize, out: &mut [T]) {
     let rows = matrix.len() / columns;
     for (column, out) in out.chunks_exact_mut(rows).enumerate() {
@@ -77,42 +79,42 @@ pub(crate) fn transpose<T: Copy>(matrix: &[T], columns: usize, out: &mut [T]) {
     }
 }
 
-/// ‖x‖₁, summed in double precision.
+/// Returns ‖x‖₁, summed in double precision.
 pub fn size<T: Real>(values: &[T]) -> f64 {
-    // Eight sums side by side, so that none waits for its last addition.
+    // Eight independent sums hide the latency of addition.
     let mut sums = [0.0; 8];
-    for (place, value) in values.iter().enumerate() {
-        sums[place % 8] += value.abs().to_f64();
+    for (index, value) in values.iter().enumerate() {
+        sums[index % 8] += value.abs().to_f64();
     }
     sums.into_iter().sum()
 }
 
-/// `S_t(x)` = sign(x)·max(|x| − t, 0).
+/// Soft thresholding: `S_t(x)` = sign(x)·max(|x| − t, 0).
 #[inline(always)]
 pub(crate) fn shrink<T: Real>(x: T, t: T) -> T {
     let upper = if x < t { x } else { t };
     x - if upper > -t { upper } else { -t }
 }
 
-/// Problems between two layers, with what training needs of them.
+/// The iterates of a batch between two layers, including the values that backpropagation needs.
 #[derive(Clone, Debug)]
 pub struct State<T> {
-    /// Z, the solution so far.
+    /// The current solution Z.
     pub z: Vec<T>,
-    /// E.
+    /// The current error term E.
     pub e: Vec<T>,
-    /// R = X − AZ, the E with which Z would be feasible.
+    /// R = X − AZ, the value of E that would make Z feasible.
     pub r: Vec<T>,
-    /// T = AZ + E − X, by which the constraint is missed.
+    /// The constraint violation T = AZ + E − X.
     pub t: Vec<T>,
-    /// L, the multiplier.
+    /// The Lagrange multiplier L.
     pub l: Vec<T>,
-    /// −V, the multiplier with which Z was found.
+    /// −V, where V is the multiplier used in the update of Z.
     pub(crate) minus_v: Vec<T>,
 }
 
 impl<T: Real> State<T> {
-    /// Z = 0, E = 0 and L = 0.
+    /// Creates the initial state Z = 0, E = 0 and L = 0.
     pub fn new(problem: &Problem<T>, x: &[T]) -> Self {
         let zeros = vec![T::ZERO; x.len()];
         Self {
@@ -125,7 +127,7 @@ impl<T: Real> State<T> {
         }
     }
 
-    /// Goes through a layer.
+    /// Applies one layer.
     pub fn step(&mut self, problem: &Problem<T>, x: &[T], layer: &Layer<T>) {
         vectorised_call(
             #[inline(always)]
@@ -133,7 +135,7 @@ impl<T: Real> State<T> {
         );
     }
 
-    /// F(Z) = α‖Z‖₁ + ‖X − AZ‖₁, summed over all problems.
+    /// Returns F(Z) = α‖Z‖₁ + ‖X − AZ‖₁, summed over the batch.
     pub fn objective(&self, problem: &Problem<T>) -> f64 {
         problem.weight.to_f64() * size(&self.z) + size(&self.r)
     }
@@ -142,27 +144,27 @@ impl<T: Real> State<T> {
 /// The parameters of a layer.
 #[derive(Clone, Debug)]
 pub struct Layer<T> {
-    /// Wᵀ, m × d like A.
+    /// Wᵀ, of shape m × d like A.
     pub matrix: Vec<T>,
-    /// θ₁, the threshold of Z.
+    /// The threshold θ₁ for Z.
     pub theta1: Vec<T>,
-    /// θ₂, the threshold of E.
+    /// The threshold θ₂ for E.
     pub theta2: Vec<T>,
-    /// b₁, the penalty with which L moves.
+    /// The penalty b₁, which is the step size of L.
     pub b1: Vec<T>,
-    /// b₂, the weight of L in E.
+    /// The weight b₂ of L in the update of E.
     pub b2: Vec<T>,
 }
 
 impl<T: Real> Layer<T> {
-    /// In the order of the fields.
+    /// Returns the parameter vectors in field order.
     pub fn parts(&mut self) -> [&mut Vec<T>; 5] {
         let [matrix, theta1] = [&mut self.matrix, &mut self.theta1];
         [matrix, theta1, &mut self.theta2, &mut self.b1, &mut self.b2]
     }
 
-    /// W = diag(s)Aᵀ, θ₁ = αs, b₁ = β and b₂ = θ₂ = 1/β: every solution of every problem then stays
-    /// where it is.
+    /// Creates a matched layer: W = diag(s)Aᵀ, θ₁ = αs, b₁ = β and b₂ = θ₂ = 1/β. Every solution of
+    /// every problem is a fixed point of it.
     pub fn matched(problem: &Problem<T>, s: &[T], beta: &[T]) -> Self {
         let entries = problem.matrix.iter().zip(s.iter().cycle());
         let inverse: Vec<T> = beta.iter().map(|beta| T::ONE / *beta).collect();
@@ -175,20 +177,20 @@ impl<T: Real> Layer<T> {
         }
     }
 
-    /// s and β of a matched layer.
+    /// Returns s and β of a matched layer.
     pub fn matched_parameters(&self, problem: &Problem<T>) -> [Vec<T>; 2] {
         let s = self.theta1.iter().map(|theta| *theta / problem.weight);
         [s.collect(), self.b1.clone()]
     }
 
-    /// An iteration of linearised ADMM with penalty β and η = e‖A‖².
+    /// Creates one iteration of linearised ADMM with penalty β and η = e‖A‖².
     pub fn ladmm(problem: &Problem<T>, [beta, e]: [f64; 2]) -> Self {
         let s = T::from_f64(1.0 / (beta * e * problem.squared_norm));
         let beta = vec![T::from_f64(beta); problem.rows];
         Self::matched(problem, &vec![s; problem.columns], &beta)
     }
 
-    /// Takes problems through the layer.
+    /// Applies the layer to a batch.
     #[inline(always)]
     pub(crate) fn apply(&self, problem: &Problem<T>, x: &[T], state: &mut State<T>) {
         let (m, d) = (problem.rows, problem.columns);
@@ -222,7 +224,7 @@ impl<T: Real> Layer<T> {
     }
 }
 
-/// The start and the state after each layer.
+/// Returns the initial state and the state after each layer.
 pub fn states<T: Real>(problem: &Problem<T>, x: &[T], layers: &[Layer<T>]) -> Vec<State<T>> {
     let mut states = vec![State::new(problem, x)];
     for layer in layers {
@@ -233,8 +235,8 @@ pub fn states<T: Real>(problem: &Problem<T>, x: &[T], layers: &[Layer<T>]) -> Ve
     states
 }
 
-/// The iteration of linearised ADMM whose state after `depth` iterations has the smallest score, of
-/// all [β, e] in a grid.
+/// Returns the LADMM iteration, among all [β, e] in `grid`, that minimises `score` after `depth`
+/// iterations.
 pub fn tuned_ladmm<T: Real>(
     problem: &Problem<T>,
     x: &[T],
@@ -250,14 +252,14 @@ pub fn tuned_ladmm<T: Real>(
     Layer::ladmm(problem, best)
 }
 
-/// The first parameters with the smallest score.
+/// Returns the first grid point with the minimum score.
 pub(crate) fn best(grid: Vec<[f64; 2]>, score: impl Fn([f64; 2]) -> f64) -> [f64; 2] {
     let scores = grid.into_iter().map(|pair| (score(pair), pair));
     let best = scores.min_by(|a, b| a.0.total_cmp(&b.0));
     best.map_or([1.0; 2], |(_, pair)| pair)
 }
 
-/// All pairs of a power of two, at half steps from `first` to `last`, with one of `others`.
+/// Returns all pairs of 2ᵏ, for k from `first` to `last` in steps of ½, with a value from `others`.
 pub(crate) fn grid(first: f64, last: f64, others: &[f64]) -> Vec<[f64; 2]> {
     let powers = (0..=(2.0 * (last - first)) as usize).map(|k| libm::exp2(first + 0.5 * k as f64));
     let pairs = powers.flat_map(|power| others.iter().map(move |other| [power, *other]));

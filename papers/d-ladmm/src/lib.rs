@@ -1,4 +1,4 @@
-//! Linearised ADMM as a network.
+//! D-LADMM: linearised ADMM unrolled into a trainable network.
 #![doc = include_str!("../README.md")]
 
 pub mod exact_admm;
@@ -13,7 +13,7 @@ use harness_cell::{Paper, Runner};
 use crate::photographs::Photographs;
 use crate::sparse::{Layers, Onward, Restart, Setting};
 
-/// The paper as the harness runs it.
+/// The paper's manifest and experiments.
 pub static PAPER: Paper = Paper {
     slug: "d-ladmm",
     manifest: include_str!("../paper.toml"),

@@ -1,4 +1,4 @@
-//! Patches of two photographs, some of whose pixels are black or white by mistake.
+//! Denoising patches of two photographs corrupted by salt-and-pepper noise.
 
 use std::f64::consts::PI;
 
@@ -13,48 +13,48 @@ use crate::exact_admm;
 use crate::layer::{Problem, State, grid, states, tuned_ladmm};
 use crate::training::{Family, Loss, train};
 
-/// Of a photograph, in pixels.
+/// The width of a photograph in pixels.
 const WIDTH: usize = 640;
 const HEIGHT: usize = 427;
 
-/// α.
+/// The regularisation weight α.
 const WEIGHT: f64 = 1.0;
 
-/// How well is noise removed from patches?
+/// Measures the denoising quality (PSNR) after each layer.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Photographs {
-    /// p, the side of a patch in pixels.
+    /// The side length p of a patch in pixels.
     side: BoundedInt<2, 100>,
-    /// q, the frequencies in each direction.
+    /// The number q of dictionary frequencies in each direction.
     frequencies: BoundedInt<1, 100>,
     training_steps: BoundedInt<1, 1_000_000>,
-    /// Patches in each of them.
+    /// The number of patches per training step.
     batch: BoundedInt<1, 1000>,
-    /// Patches for tuning, and as many for tests.
+    /// The number of patches in each of the tuning and test sets.
     patches: BoundedInt<1, 100_000>,
     method: Method,
 }
 
-/// A centred method works on patches without their medians, which are put back in the end.
+/// The denoising method. Centred methods subtract each patch's median and add it back afterwards.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum Method {
-    /// LADMM, tuned.
+    /// Tuned LADMM.
     Ladmm,
     CentredLadmm,
-    /// Exact ADMM, tuned.
+    /// Tuned exact ADMM.
     ExactAdmm,
-    /// What the network starts from.
+    /// The network at initialisation.
     Untrained,
-    /// A network with all parameters free.
+    /// A network with all parameters trainable.
     Free,
     CentredFree,
-    /// Each pixel becomes the median of the nine around it.
+    /// A 3 × 3 median filter.
     MedianFilter,
 }
 
-/// Patches, a row each: as they are, and with noise, as a method sees them.
+/// Clean patches and the noisy versions that a method sees, one per row.
 #[derive(Default)]
 struct Patches {
     clean: Vec<f32>,
@@ -62,7 +62,7 @@ struct Patches {
 }
 
 impl Photographs {
-    /// Patches at random places of the half of both photographs that begins at `first_column`.
+    /// Samples patches from the half of each photograph that starts at `first_column`.
     fn draw(
         &self,
         photographs: [&Dataset; 2],
@@ -73,20 +73,20 @@ impl Photographs {
         let (mut patches, side) = (Patches::default(), self.side.size());
         let wide = side + 2;
         for photograph in photographs.into_iter().cycle().take(count) {
-            let mut start = |places: usize| below(rng, (places - wide + 1) as u32) as usize;
+            let mut start = |length: usize| below(rng, (length - wide + 1) as u32) as usize;
             let (top, left) = (start(photograph.rows / WIDTH), start(WIDTH / 2));
-            // With one more pixel on each side, for the median filter.
-            let window = (0..wide * wide).map(|place| {
-                let (row, column) = (top + place / wide, first_column + left + place % wide);
+            // Include a one-pixel border for the median filter.
+            let window = (0..wide * wide).map(|index| {
+                let (row, column) = (top + index / wide, first_column + left + index % wide);
                 let colours = photograph.row(row * WIDTH + column);
                 let grey = 0.299 * colours[0] + 0.587 * colours[1] + 0.114 * colours[2];
-                let (clean, fate) = ((grey / 255.0) as f32, unit(rng));
-                let wrong = if fate < 0.05 { 0.0 } else { 1.0 };
-                [clean, if fate < 0.1 { wrong } else { clean }]
+                let (clean, draw) = ((grey / 255.0) as f32, unit(rng));
+                let corrupted = if draw < 0.05 { 0.0 } else { 1.0 };
+                [clean, if draw < 0.1 { corrupted } else { clean }]
             });
             let window: Vec<[f32; 2]> = window.collect();
             let start = patches.x.len();
-            for corner in (0..side * side).map(|place| place / side * wide + place % side) {
+            for corner in (0..side * side).map(|index| index / side * wide + index % side) {
                 let around = |k: usize| window[corner + k / 3 * wide + k % 3];
                 let [clean, noisy] = around(4);
                 patches.clean.push(clean);
@@ -114,7 +114,7 @@ fn median(mut values: Vec<f32>) -> f32 {
 }
 
 impl Patches {
-    /// −10 log₁₀ of the mean squared error of AZ = X − R.
+    /// Returns the PSNR: −10 log₁₀ of the mean squared error of AZ = X − R.
     fn psnr(&self, r: &[f32]) -> f64 {
         let pixels = self.x.iter().zip(r).zip(&self.clean);
         let errors = pixels.map(|((x, r), clean)| [x, r, clean].map(|value| f64::from(*value)));
@@ -123,7 +123,8 @@ impl Patches {
     }
 }
 
-/// The columns of D ⊗ D for p × q cosines D, of which all but the first have mean 0; all have length 1.
+/// Returns the columns of the 2-D cosine dictionary D ⊗ D, where D is p × q. The columns of D have
+/// unit norm, and all but the first have mean 0.
 pub fn dictionary(side: usize, frequencies: usize) -> Vec<f64> {
     let mut cosines = vec![0.0; frequencies * side];
     for (j, column) in cosines.chunks_exact_mut(side).enumerate() {
@@ -137,8 +138,8 @@ pub fn dictionary(side: usize, frequencies: usize) -> Vec<f64> {
     }
     unit_rows(&mut cosines, side);
     let (area, columns) = (side * side, frequencies * frequencies);
-    let entry = |place: usize| {
-        let (column, pixel) = (place / area, place % area);
+    let entry = |index: usize| {
+        let (column, pixel) = (index / area, index % area);
         cosines[column / frequencies * side + pixel / side]
             * cosines[column % frequencies * side + pixel % side]
     };

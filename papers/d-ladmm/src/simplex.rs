@@ -1,18 +1,19 @@
-//! The exact optimum of one problem, by the simplex method.
+//! The exact optimum of a single problem, computed by the simplex method.
 
 use harness_numerics::kernels::axpy;
 
-/// What is smaller counts as 0.
+/// Smaller values are treated as 0.
 const TOLERANCE: f64 = 1e-9;
 
-/// No problem of these sizes comes near it.
-const MOST_PIVOTS: usize = 100_000;
+/// The pivot limit, far above what problems of these sizes need.
+const MAX_PIVOTS: usize = 100_000;
 
-/// The least α‖z‖₁ + ‖x − Az‖₁ for a row-major A; not a number if the method does not end.
+/// Returns the minimum of α‖z‖₁ + ‖x − Az‖₁ for a row-major A, or NaN if the method does not
+/// terminate.
 ///
-/// A column of the table (A, I, x) stands for a variable and its negative, told apart by its sign in
-/// the basis. After a pivot that gained nothing, as happens where x has zeros, the next one follows
-/// Bland's rule, so that no basis comes twice.
+/// Each column of the tableau (A, I, x) represents a variable and its negative, distinguished by
+/// its sign in the basis. A degenerate pivot, which occurs where x has zeros, is followed by one
+/// with Bland's rule to prevent cycling.
 pub fn optimum(matrix: &[f64], weight: f64, x: &[f64]) -> f64 {
     let (rows, columns) = (x.len(), matrix.len() / x.len());
     let width = columns + rows + 1;
@@ -27,8 +28,8 @@ pub fn optimum(matrix: &[f64], weight: f64, x: &[f64]) -> f64 {
     let mut basis: Vec<usize> = (columns..columns + rows).collect();
     let mut values = vec![0.0; width];
     let mut gained = true;
-    for _ in 0..MOST_PIVOTS {
-        // What each column would save: at most its cost, if nothing is to be gained.
+    for _ in 0..MAX_PIVOTS {
+        // Compute each column's saving. At the optimum, none exceeds its cost.
         values.fill(0.0);
         for (row, column) in table.chunks_exact(width).zip(&basis) {
             axpy(cost(*column), row, &mut values);

@@ -1,4 +1,4 @@
-//! Random sparse problems, whose optima are known.
+//! Experiments on random sparse problems with known optima.
 
 use harness_cell::ranges::BoundedInt;
 use harness_cell::{
@@ -16,27 +16,27 @@ use crate::layer::{Layer, Problem, State, best, grid, size, states, tuned_ladmm}
 use crate::simplex::optimum;
 use crate::training::{Family, Loss, train};
 
-/// α.
+/// The regularisation weight α.
 const WEIGHT: f64 = 0.5;
 
-/// Problems in a step of training.
+/// The number of problems per training step.
 const BATCH: usize = 16;
 
-/// The most λ of a matched layer that is repeated: convergence is known below 4/3.
+/// The maximum curvature λ of a repeated matched layer. Convergence is known for λ < 4/3.
 const SAFE: f64 = 1.3;
 
-/// The most iterations that are counted until an accuracy is reached.
-const MOST_ITERATIONS: usize = 10_000;
+/// The iteration limit when counting iterations to a given accuracy.
+const MAX_ITERATIONS: usize = 10_000;
 
-/// How layers are found.
+/// How the layers are obtained.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum Method {
-    /// LADMM, tuned.
+    /// Tuned LADMM.
     Ladmm,
-    /// Exact ADMM, tuned: it has no layers.
+    /// Tuned exact ADMM, which has no layers.
     ExactAdmm,
-    /// What all networks start from: LADMM with η = ‖A‖² and the best β.
+    /// The initialisation of all networks: LADMM with η = ‖A‖² and the best β.
     Untrained,
     Free,
     Matched,
@@ -44,27 +44,27 @@ enum Method {
     FixedThresholds,
     /// Fixed thresholds, and the loss of the authors' script.
     ReleasedLoss,
-    /// Free, with half of the layers.
+    /// Like `Free`, with half as many layers.
     HalfDepth,
-    /// The same with twice as many steps of training.
+    /// Like `HalfDepth`, with twice as many training steps.
     HalfDepthLonger,
 }
 
 impl Method {
-    /// Refuses what cannot be repeated.
+    /// Rejects methods that have no layers to repeat.
     fn check_layers(self) -> Result<(), AxisError> {
         let error = || AxisError::invalid("method", "exact ADMM has no layers");
         (self != Self::ExactAdmm).then_some(()).ok_or_else(error)
     }
 }
 
-/// Where problems come from: X = AZ + E.
+/// The distribution of the problems X = AZ + E.
 #[derive(Clone, Copy, Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum Data {
-    /// A tenth of the entries of Z and E are N(0, 1), the others 0.
+    /// Each entry of Z and E is N(0, 1) with probability 0.1, and otherwise 0.
     LikeTraining,
-    /// Three tenths are N(0, 9).
+    /// Each entry is N(0, 9) with probability 0.3, and otherwise 0.
     Foreign,
 }
 
@@ -81,7 +81,7 @@ impl Data {
             (deviation * value) as f32
         };
         let (m, d) = (problem.rows, problem.columns);
-        // What is drawn is −Z, which is distributed like Z.
+        // Draw −Z, which has the same distribution as Z.
         let minus_z: Vec<f32> = (0..count * d).map(|_| entry()).collect();
         let mut x: Vec<f32> = (0..count * m).map(|_| entry()).collect();
         let minus_z = View::rows(&minus_z, d);
@@ -90,7 +90,7 @@ impl Data {
     }
 }
 
-/// A matrix, and layers for it.
+/// A set-up with a random matrix and the layers tuned or trained for it.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) struct Setting {
@@ -98,7 +98,7 @@ pub(crate) struct Setting {
     columns: BoundedInt<1, 1000>,
     layers: BoundedInt<2, 1000>,
     training_steps: BoundedInt<1, 1_000_000>,
-    /// For tuning, and as many for tests.
+    /// The number of problems in each of the tuning and test sets.
     problems: BoundedInt<1, 100_000>,
     method: Method,
 }
@@ -106,7 +106,7 @@ pub(crate) struct Setting {
 pub(crate) struct Network {
     problem: Problem<f32>,
     layers: Vec<Layer<f32>>,
-    /// An iteration of LADMM, tuned for as many layers.
+    /// One iteration of LADMM, tuned for the same depth.
     ladmm: Layer<f32>,
 }
 
@@ -159,7 +159,7 @@ impl Shared for Setting {
     }
 }
 
-/// Problems with the sum of their least values F*.
+/// A batch of problems with the sum of their optimal values F*.
 struct Sample<'a> {
     problem: &'a Problem<f32>,
     x: Vec<f32>,
@@ -177,12 +177,12 @@ impl<'a> Sample<'a> {
         }
     }
 
-    /// Σ(F(Z) − F*)/ΣF*.
+    /// Returns the relative excess Σ(F(Z) − F*)/ΣF*.
     fn excess(&self, state: &State<f32>) -> f64 {
         state.objective(self.problem) / self.optimum - 1.0
     }
 
-    /// The state after some layers.
+    /// Returns the state after applying `layers`.
     fn after<'l>(&self, layers: impl IntoIterator<Item = &'l Layer<f32>>) -> State<f32> {
         let mut state = State::new(self.problem, &self.x);
         let layers = layers.into_iter();
@@ -190,19 +190,19 @@ impl<'a> Sample<'a> {
         state
     }
 
-    /// How often a layer must be repeated until the excess is as small.
+    /// Returns how often `layer` must be repeated to reach the given excess.
     fn iterations(&self, mut state: State<f32>, layer: &Layer<f32>, excess: f64) -> f64 {
-        let is_there = |_: &usize| {
-            let is_there = self.excess(&state) <= excess;
+        let is_reached = |_: &usize| {
+            let is_reached = self.excess(&state) <= excess;
             state.step(self.problem, &self.x, layer);
-            is_there
+            is_reached
         };
-        let count = (0..MOST_ITERATIONS).find(is_there);
+        let count = (0..MAX_ITERATIONS).find(is_reached);
         count.map_or(f64::INFINITY, |count| count as f64)
     }
 }
 
-/// How good is the solution after each layer?
+/// Measures the quality of the solution after each layer.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Layers {
@@ -236,18 +236,18 @@ impl Experiment for Layers {
     }
 }
 
-/// Does it go on to the optimum after the last layer?
+/// Tests whether iterating beyond the last layer converges to the optimum.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Onward {
     method: Method,
     then: Then,
     data: Data,
-    /// That are followed so far.
+    /// The number of problems in these long runs.
     few_problems: BoundedInt<1, 100_000>,
 }
 
-/// What is repeated.
+/// The layers that are repeated after the last one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum Then {
@@ -291,22 +291,22 @@ impl Experiment for Onward {
                 cell.at(step, &[("excess", sample.excess(&state))])?;
             }
         }
-        // What LADMM would end with if its excess fell like 1/k from here.
+        // The final excess of LADMM, if it decayed like 1/k from here.
         let ladmm = sample.after(layers.iter().map(|_| &network.ladmm));
-        let law = sample.excess(&ladmm) * layers.len() as f64 / more as f64;
-        let over_law = sample.excess(&state) / law;
+        let predicted = sample.excess(&ladmm) * layers.len() as f64 / more as f64;
+        let over_law = sample.excess(&state) / predicted;
         cell.scalars(&[("over-law", over_law), ("curvature", curvature)])?;
         Ok(Outcome::Done)
     }
 }
 
-/// How many iterations of LADMM does a network save?
+/// Measures how many LADMM iterations a network saves.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Restart {
     method: Method,
     few_problems: BoundedInt<1, 100_000>,
-    /// Whether iterations end at the network's own excess, not at 1 %.
+    /// Whether the target is the network's own excess rather than 1 %.
     #[serde(default)]
     to_own_excess: bool,
 }
@@ -341,7 +341,7 @@ impl Experiment for Restart {
             ("alone", alone),
             ("after", after),
             ("share", after / alone),
-            // A layer has two matrix products, and three more on the way back in training.
+            // A layer costs two matrix products, and its backward pass three more.
             ("break-even", 2.5 * layers / (as_good - layers)),
         ])?;
         Ok(Outcome::Done)

@@ -1,4 +1,4 @@
-//! Training: gradients through all layers, and ADAM's steps for the parameters that are free.
+//! Training: backpropagation through the layers, and Adam updates of the trainable parameters.
 
 #![expect(
     clippy::inline_always,
@@ -13,13 +13,13 @@ use kit_optimisers::{Adam, Memories};
 
 use crate::layer::{Layer, Problem, State, transpose};
 
-/// No parameter but the matrices gets smaller.
-const LEAST: f64 = 1e-3;
+/// The lower bound on all parameters except the matrices.
+const MIN_PARAMETER: f64 = 1e-3;
 
-/// Which parameters a layer learns.
+/// The trainable parameters of a layer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Family {
-    /// All.
+    /// All parameters.
     Free,
     /// All but the matrix.
     FixedMatrices,
@@ -29,17 +29,18 @@ pub enum Family {
     Matched,
 }
 
-/// What training makes small, as a sum over the layers and a mean over the problems.
+/// The training loss, summed over the layers and averaged over the problems.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Loss {
     /// F(Z) = α‖Z‖₁ + ‖X − AZ‖₁.
     Objective,
-    /// That of the authors' script: α‖Z‖₁ + ‖E‖₁ + ⟨L, X⟩ + Σ ln(1 + exp(±AᵀL − α)) +
-    /// Σ ln(1 + exp(±L − 1)). It never sees whether AZ + E = X.
+    /// The loss of the authors' script: α‖Z‖₁ + ‖E‖₁ + ⟨L, X⟩ + Σ ln(1 + exp(±AᵀL − α)) + Σ ln(1 +
+    /// exp(±L − 1)). It does not penalise violations of AZ + E = X.
     Released,
 }
 
-/// So many layers that begin as `start`, trained on one batch after another, with steps down to 0.
+/// Trains `depth` layers initialised to `start`, with one step per batch and a step size that
+/// decays linearly to 0.
 pub fn train<T: Real>(
     problem: &Problem<T>,
     start: &Layer<T>,
@@ -50,7 +51,7 @@ pub fn train<T: Real>(
 ) -> Vec<Layer<T>> {
     let mut layers = vec![start.clone(); depth];
     let mut gradients = None;
-    // One for each kind of parameters.
+    // Use one optimiser per parameter group.
     let adam = |part: &mut Vec<T>| Adam::new(depth * part.len(), step_size, Memories::USUAL, 1e-8);
     let mut adams = start.clone().parts().map(adam);
     let mut change = start.matrix.clone();
@@ -59,29 +60,37 @@ pub fn train<T: Real>(
         let gradients = gradients.get_or_insert_with(|| Gradients::new(problem, &layers, &x));
         gradients.find(problem, &x, &layers, loss);
         adams.iter_mut().for_each(Adam::begin);
-        let share = T::from_f64(1.0 - step as f64 / steps);
-        let mut descend = |kind: usize, place: usize, parameters: &mut [T], gradient: &[T]| {
-            let least = T::from_f64(if kind == 0 { f64::NEG_INFINITY } else { LEAST });
+        let factor = T::from_f64(1.0 - step as f64 / steps);
+        let mut descend = |kind: usize, index: usize, parameters: &mut [T], gradient: &[T]| {
+            let lower_bound = T::from_f64(if kind == 0 {
+                f64::NEG_INFINITY
+            } else {
+                MIN_PARAMETER
+            });
             let change = &mut change[..parameters.len()];
             vectorised_call(
                 #[inline(always)]
                 || {
                     change.fill(T::ZERO);
-                    adams[kind].update(place * change.len(), change, gradient);
+                    adams[kind].update(index * change.len(), change, gradient);
                     for (parameter, change) in parameters.iter_mut().zip(&*change) {
-                        let moved = *parameter + share * *change;
-                        *parameter = if moved < least { least } else { moved };
+                        let moved = *parameter + factor * *change;
+                        *parameter = if moved < lower_bound {
+                            lower_bound
+                        } else {
+                            moved
+                        };
                     }
                 },
             );
         };
-        for (place, layer) in layers.iter_mut().enumerate() {
-            let gradient = &mut gradients.layers[place];
+        for (index, layer) in layers.iter_mut().enumerate() {
+            let gradient = &mut gradients.layers[index];
             if family == Family::Matched {
                 let [mut s, mut beta] = layer.matched_parameters(problem);
                 let [g_s, g_beta] = matched_gradient(problem, gradient, &beta);
-                descend(1, place, &mut s, &g_s);
-                descend(3, place, &mut beta, &g_beta);
+                descend(1, index, &mut s, &g_s);
+                descend(3, index, &mut beta, &g_beta);
                 *layer = Layer::matched(problem, &s, &beta);
                 continue;
             }
@@ -92,25 +101,28 @@ pub fn train<T: Real>(
             };
             let parts = layer.parts().into_iter().zip(gradient.parts()).enumerate();
             for (kind, (parameters, gradient)) in parts.filter(|(kind, _)| !fixed.contains(kind)) {
-                descend(kind, place, parameters, gradient);
+                descend(kind, index, parameters, gradient);
             }
         }
     }
     layers
 }
 
-/// The gradient in s and β of a matched layer, from that in its parameters.
+/// Returns the gradient with respect to s and β of a matched layer, given the gradient with respect
+/// to its parameters.
 pub fn matched_gradient<T: Real>(
     problem: &Problem<T>,
     gradient: &Layer<T>,
     beta: &[T],
 ) -> [Vec<T>; 2] {
     let thresholds = gradient.theta1.iter();
-    let mut g_s: Vec<T> = thresholds.map(|slope| problem.weight * *slope).collect();
+    let mut g_s: Vec<T> = thresholds
+        .map(|derivative| problem.weight * *derivative)
+        .collect();
     let rows = gradient.matrix.chunks_exact(problem.columns);
     for (row, of_a) in rows.zip(problem.matrix.chunks_exact(problem.columns)) {
-        for ((g_s, slope), a) in g_s.iter_mut().zip(row).zip(of_a) {
-            *g_s += *slope * *a;
+        for ((g_s, derivative), a) in g_s.iter_mut().zip(row).zip(of_a) {
+            *g_s += *derivative * *a;
         }
     }
     // b₂ = θ₂ = 1/β
@@ -119,14 +131,14 @@ pub fn matched_gradient<T: Real>(
     [g_s, g_beta.map(|(i, b1)| *b1 - inverse(i)).collect()]
 }
 
-/// The gradient of a loss in all parameters, with room for the way there and back.
+/// The gradient of a loss with respect to all parameters, with buffers for both passes.
 #[derive(Clone, Debug)]
 pub struct Gradients<T> {
-    /// A gradient has the shape of its layer.
+    /// The gradients, each with the shape of its layer.
     pub layers: Vec<Layer<T>>,
-    /// The input of the first layer and the outputs of all.
+    /// The input of the first layer and the outputs of all layers.
     states: Vec<State<T>>,
-    /// Slopes of the loss in the state of a layer; that in R with the other sign.
+    /// The gradient with respect to a layer's state. The component for R is negated.
     g: State<T>,
     /// W, d × m.
     transposed: Vec<T>,
@@ -134,7 +146,7 @@ pub struct Gradients<T> {
     products: Vec<T>,
 }
 
-/// −1, 0 or 1.
+/// Returns −1, 0 or 1.
 #[inline(always)]
 fn sign<T: Real>(x: T) -> T {
     let negative = if x < T::ZERO { -T::ONE } else { T::ZERO };
@@ -142,7 +154,7 @@ fn sign<T: Real>(x: T) -> T {
 }
 
 impl<T: Real> Gradients<T> {
-    /// For such layers and as many problems.
+    /// Allocates buffers for the given layers and batch size.
     pub fn new(problem: &Problem<T>, layers: &[Layer<T>], x: &[T]) -> Self {
         let state = State::new(problem, x);
         Self {
@@ -154,45 +166,45 @@ impl<T: Real> Gradients<T> {
         }
     }
 
-    /// Through all layers and back.
+    /// Computes the gradients with a forward and a backward pass.
     pub fn find(&mut self, problem: &Problem<T>, x: &[T], layers: &[Layer<T>], loss: Loss) {
         self.states[0] = State::new(problem, x);
-        for slopes in [&mut self.g.z, &mut self.g.l, &mut self.g.t] {
-            slopes.fill(T::ZERO);
+        for gradient in [&mut self.g.z, &mut self.g.l, &mut self.g.t] {
+            gradient.fill(T::ZERO);
         }
         vectorised_call(
             #[inline(always)]
             || {
-                for (place, layer) in layers.iter().enumerate() {
-                    let (before, after) = self.states.split_at_mut(place + 1);
-                    let (old, new) = (&before[place], &mut after[0]);
+                for (index, layer) in layers.iter().enumerate() {
+                    let (before, after) = self.states.split_at_mut(index + 1);
+                    let (old, new) = (&before[index], &mut after[0]);
                     new.z.copy_from_slice(&old.z);
                     new.l.copy_from_slice(&old.l);
                     new.t.copy_from_slice(&old.t);
                     layer.apply(problem, x, new);
                 }
-                for (place, layer) in layers.iter().enumerate().rev() {
+                for (index, layer) in layers.iter().enumerate().rev() {
                     if loss == Loss::Released {
-                        self.add_released_slope(problem, x, place + 1);
+                        self.add_released_gradient(problem, x, index + 1);
                     }
-                    self.back(problem, layer, place, loss);
+                    self.back(problem, layer, index, loss);
                 }
             },
         );
     }
 
-    /// From the slopes in a layer's output to those in its parameters and its input.
+    /// Backpropagates from a layer's output to its parameters and its input.
     #[inline(always)]
-    fn back(&mut self, problem: &Problem<T>, layer: &Layer<T>, place: usize, loss: Loss) {
+    fn back(&mut self, problem: &Problem<T>, layer: &Layer<T>, index: usize, loss: Loss) {
         let (m, d) = (problem.rows, problem.columns);
-        let (old, new) = (&self.states[place], &self.states[place + 1]);
+        let (old, new) = (&self.states[index], &self.states[index + 1]);
         let (g, count) = (&mut self.g, new.r.len() / m);
-        let share = T::from_f64(1.0 / count as f64);
+        let factor = T::from_f64(1.0 / count as f64);
         let (on_r, on_e) = match loss {
-            Loss::Objective => (share, T::ZERO),
-            Loss::Released => (T::ZERO, share),
+            Loss::Objective => (factor, T::ZERO),
+            Loss::Released => (T::ZERO, factor),
         };
-        let parts = self.layers[place].parts();
+        let parts = self.layers[index].parts();
         let [g_matrix, g_theta1, g_theta2, g_b1, g_b2] = parts.map(|part| {
             part.fill(T::ZERO);
             part.as_mut_slice()
@@ -222,7 +234,7 @@ impl<T: Real> Gradients<T> {
 
         // R = X − AZ, Z = S(P)
         add_product(View::rows(&g.r, m), &problem.matrix, m, d, &mut g.z);
-        let on_z = share * problem.weight;
+        let on_z = factor * problem.weight;
         for (g_z, z) in g.z.chunks_exact_mut(d).zip(new.z.chunks_exact(d)) {
             for ((g_z, z), g_theta1) in g_z.iter_mut().zip(z).zip(&mut *g_theta1) {
                 let sign = sign(*z);
@@ -248,26 +260,32 @@ impl<T: Real> Gradients<T> {
         }
     }
 
-    /// What the released loss adds to the slope in the L of a state.
+    /// Adds the released loss's contribution to the gradient with respect to a state's L.
     #[inline(always)]
-    fn add_released_slope(&mut self, problem: &Problem<T>, x: &[T], place: usize) {
+    fn add_released_gradient(&mut self, problem: &Problem<T>, x: &[T], index: usize) {
         let (m, d) = (problem.rows, problem.columns);
-        let l = &self.states[place].l;
-        let share = T::from_f64(m as f64 / x.len() as f64);
-        // That of ln(1 + exp(y − a)) + ln(1 + exp(−y − a)).
-        let slope = |y: T, a: f64| {
+        let l = &self.states[index].l;
+        let factor = T::from_f64(m as f64 / x.len() as f64);
+        // The derivative of ln(1 + exp(y − a)) + ln(1 + exp(−y − a)).
+        let derivative = |y: T, a: f64| {
             let y = y.to_f64();
-            share * T::from_f64(sigmoid(y - a) - sigmoid(-y - a))
+            factor * T::from_f64(sigmoid(y - a) - sigmoid(-y - a))
         };
         self.products.fill(T::ZERO);
         add_product(View::rows(l, m), &problem.matrix, m, d, &mut self.products);
         for product in &mut self.products {
-            *product = -slope(*product, problem.weight.to_f64());
+            *product = -derivative(*product, problem.weight.to_f64());
         }
-        let minus_slopes = View::rows(&self.products, d);
-        add_product(minus_slopes, &problem.minus_transposed, d, m, &mut self.g.l);
+        let minus_gradient = View::rows(&self.products, d);
+        add_product(
+            minus_gradient,
+            &problem.minus_transposed,
+            d,
+            m,
+            &mut self.g.l,
+        );
         for ((g_l, l), x) in self.g.l.iter_mut().zip(l).zip(x) {
-            *g_l += slope(*l, 1.0) + share * *x;
+            *g_l += derivative(*l, 1.0) + factor * *x;
         }
     }
 }

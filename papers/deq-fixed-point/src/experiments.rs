@@ -1,5 +1,5 @@
-//! What is asked of trained nets: one struct for each question. What they are trained on is a
-//! [`Setting`]. The fields of both are the axes.
+//! Experiments on networks trained in a shared [`Setting`]. The fields of the experiment and of the
+//! setting are the axes.
 
 use harness_cell::ranges::{AtLeastOne, BoundedInt, Fraction, Positive};
 use harness_cell::{
@@ -15,33 +15,33 @@ use crate::network::Network;
 use crate::solvers::{Rule, Solver};
 use crate::training::{Method, Training};
 
-/// A net and how it is trained.
+/// A set-up that trains a network.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) struct Setting {
     method: Method,
     pixels: BoundedInt<2, 1000>,
-    /// p.
+    /// The probability p that a pixel is textured.
     texture: Fraction,
-    /// ℓ.
+    /// The correlation length ℓ of the flow, in pixels.
     length: Positive,
-    /// c.
+    /// The number of channels c.
     channels: BoundedInt<1, 64>,
-    /// N.
+    /// The number of iterations N in training.
     iterations: BoundedInt<6, 600>,
-    /// U.
+    /// The number of parameter updates U.
     updates: AtLeastOne,
     batch: BoundedInt<1, 8>,
     step_size: Positive,
 }
 
-/// A trained net.
+/// A trained network.
 pub(crate) struct Trained {
     network: Network<f32>,
     scenes: Scenes,
-    /// Evaluations for which it was trained.
+    /// The number of evaluations for which it was trained.
     evaluations: usize,
-    /// T: evaluations that solve for a fixed point in use.
+    /// The number of evaluations T used to solve for a fixed point at test time.
     solved: usize,
     stored_states: usize,
     passes: usize,
@@ -84,11 +84,11 @@ impl Shared for Setting {
     }
 }
 
-/// Up to eight frames, and a solver for them.
+/// Up to eight frames and their solver.
 type Group = (Frames<f32>, Solver<f32>);
 
 impl Trained {
-    /// So many frames in groups of eight.
+    /// Draws `count` frames in groups of eight.
     fn groups(&self, rule: Rule, count: usize, rng: &mut impl Rng) -> Vec<Group> {
         let length = self.network.state(self.scenes.pixels).len();
         let firsts = (0..count).step_by(LANES);
@@ -104,14 +104,14 @@ impl Trained {
         }
     }
 
-    /// The flow of a state.
+    /// Returns the flow that a state predicts.
     fn flow(&self, state: &[Lanes<f32>]) -> Vec<Lanes<f32>> {
         let mut flow = vec![Lanes::default(); self.scenes.pixels];
         self.network.flow(state, &mut flow);
         flow
     }
 
-    /// The squared error of the best possible estimate, over all frames.
+    /// Returns the squared error of the optimal estimate, summed over all frames.
     fn floor(&self, groups: &[Group]) -> f64 {
         let frames = groups.iter().map(|(frames, _)| frames);
         let errors = frames.flat_map(|f| f.squared_errors(&f.posterior_mean(&self.scenes)));
@@ -119,7 +119,7 @@ impl Trained {
     }
 }
 
-/// How large is the error after some evaluations?
+/// Measures the test error against the number of evaluations.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Test {
@@ -133,14 +133,14 @@ impl Experiment for Test {
         let rng = &mut cell.stream("test")?;
         let mut groups = trained.groups(self.solver, self.test_frames.size(), rng);
         let floor = trained.floor(&groups);
-        let (places, trained_for) = (cell.checkpoints(), trained.evaluations as u64);
+        let (checkpoints, trained_for) = (cell.checkpoints(), trained.evaluations as u64);
         let (mut first, mut last) = (f64::NAN, f64::NAN);
         for evaluation in 0..=cell.last_step() {
             cell.check_stop()?;
             for (frames, solver) in &mut groups {
                 trained.evaluate(usize::from(evaluation > 0), (frames, solver));
             }
-            if evaluation != trained_for && !places.contains(&evaluation) {
+            if evaluation != trained_for && !checkpoints.contains(&evaluation) {
                 continue;
             }
             let errors = groups.iter().flat_map(|(frames, solver)| {
@@ -150,7 +150,7 @@ impl Experiment for Test {
             if evaluation <= trained_for {
                 first = last;
             }
-            if places.contains(&evaluation) {
+            if checkpoints.contains(&evaluation) {
                 cell.at(
                     evaluation,
                     &[("error", last), ("avoidable-error", last - 1.0)],
@@ -164,17 +164,17 @@ impl Experiment for Test {
     }
 }
 
-/// How soon does a solver find the fixed point?
+/// Measures how fast a solver finds the fixed point.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Solve {
     solver: Rule,
     solved_frames: BoundedInt<1, 100_000>,
-    /// The relative residual at which a frame is solved.
+    /// The relative residual at which a frame counts as solved.
     tolerance: Positive,
 }
 
-/// When errors are compared before frames are solved.
+/// The evaluation at which errors are compared before convergence.
 const EARLY: u64 = 12;
 
 impl Experiment for Solve {
@@ -183,7 +183,7 @@ impl Experiment for Solve {
         let rng = &mut cell.stream("test")?;
         let mut groups = trained.groups(self.solver, self.solved_frames.size(), rng);
         let floor = trained.floor(&groups);
-        // Evaluations and error of each frame until it is solved.
+        // Each frame's evaluation count and error, updated until it is solved.
         let mut needed = vec![[0.0; 2]; self.solved_frames.size()];
         let mut residuals = vec![f64::INFINITY; needed.len()];
         for evaluation in 1..=cell.last_step() {
@@ -212,7 +212,7 @@ impl Experiment for Solve {
     }
 }
 
-/// What is a solution worth in the next frame of a video?
+/// Measures the benefit of warm-starting from the previous frame of a video.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Video {
@@ -221,23 +221,23 @@ pub(crate) struct Video {
     start: Start,
 }
 
-/// What comes after a frame.
+/// How a video changes from frame to frame.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum Change {
-    /// The same scene a little later.
+    /// The same scene, slightly later.
     Smooth,
-    /// Another scene.
+    /// A new scene in every frame.
     Cuts,
-    /// The same scene, but for one cut in the middle.
+    /// The same scene, except for one cut in the middle.
     OneCut,
 }
 
-/// What a frame after the first is solved from.
+/// The initialisation and budget for each frame after the first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum Start {
-    /// The last frame's state, with one evaluation.
+    /// The previous frame's state, with one evaluation.
     Kept,
     /// Zero, with one evaluation.
     Zero,
@@ -245,7 +245,7 @@ enum Start {
     Solved,
 }
 
-/// The share of a video's flow that is new in each frame.
+/// The weight of the new flow that is mixed into each frame.
 const DRIFT: f64 = 0.1;
 
 impl Experiment for Video {
@@ -255,13 +255,13 @@ impl Experiment for Video {
         let mut groups = trained.groups(Rule::Plain, self.videos.size(), rng);
         let cut = cell.last_step().div_ceil(2);
         let mut totals = [0.0; 2];
-        for &place in cell.checkpoints() {
+        for &step in cell.checkpoints() {
             let mut errors = [0.0; 2];
             for (frames, solver) in &mut groups {
                 match self.scenes {
-                    _ if place == 0 => {}
+                    _ if step == 0 => {}
                     Change::Cuts => frames.cut(&trained.scenes, rng),
-                    Change::OneCut if place == cut => frames.cut(&trained.scenes, rng),
+                    Change::OneCut if step == cut => frames.cut(&trained.scenes, rng),
                     _ => frames.drift(&trained.scenes, DRIFT, rng),
                 }
                 let mut solved = solver.clone();
@@ -270,7 +270,7 @@ impl Experiment for Video {
                 if self.start == Start::Zero {
                     solver.restart();
                 }
-                if place == 0 || self.start == Start::Solved {
+                if step == 0 || self.start == Start::Solved {
                     solver.clone_from(&solved);
                 } else {
                     trained.evaluate(1, (frames, solver));
@@ -280,8 +280,8 @@ impl Experiment for Video {
                     *error += frames.squared_errors(&flow).iter().sum::<f64>();
                 }
             }
-            cell.at(place, &[("error", errors[0] / trained.floor(&groups))])?;
-            if place > 0 {
+            cell.at(step, &[("error", errors[0] / trained.floor(&groups))])?;
+            if step > 0 {
                 totals = [totals[0] + errors[0], totals[1] + errors[1]];
             }
         }
@@ -290,7 +290,7 @@ impl Experiment for Video {
     }
 }
 
-/// What does an estimate look like?
+/// Records an example flow for plotting.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Picture {
@@ -301,10 +301,10 @@ pub(crate) struct Picture {
 #[serde(rename_all = "kebab-case")]
 enum Shown {
     TrueFlow,
-    /// What is seen of it; not a number where a pixel is not textured.
+    /// The observations, or NaN at untextured pixels.
     Seen,
     PosteriorMean,
-    /// The net after 1, 4 and T evaluations.
+    /// The network's estimate after 1, 4 and T evaluations.
     One,
     Four,
     Solved,
@@ -330,7 +330,7 @@ impl Experiment for Picture {
                 pixels.map(|(y, m)| lanes(|f| y[f] / m[f])).collect()
             }
         };
-        // The first frame of which something is seen at two pixels or more.
+        // Use the first frame with at least two textured pixels.
         let textured = |frame: &usize| frames.texture.iter().map(|m| m[*frame]).sum::<f32>();
         let frame = (0..LANES).find(|frame| textured(frame) > 1.0);
         for &pixel in cell.checkpoints() {

@@ -1,4 +1,4 @@
-//! The task: a smooth flow of which only textured pixels tell something.
+//! The task: estimate a smooth flow that is observed only at textured pixels.
 
 use harness_numerics::normal::fill_inverted;
 use harness_numerics::random::unit;
@@ -11,13 +11,13 @@ use crate::lanes::{LANES, Lanes, lanes};
 /// Standard deviation of the flow.
 const FLOW: f64 = 0.5;
 
-/// Standard deviation of what is added to the flow where it is seen.
+/// Standard deviation of the observation noise.
 const NOISE: f64 = 0.1;
 
-/// What frames are drawn from.
+/// The distribution of frames.
 #[derive(Clone, Debug)]
 pub struct Scenes {
-    /// n.
+    /// The number of pixels n.
     pub pixels: usize,
     /// The probability that a pixel is textured.
     pub texture: f64,
@@ -26,7 +26,7 @@ pub struct Scenes {
 }
 
 impl Scenes {
-    /// Scenes whose flow is correlated over so many pixels.
+    /// Creates scenes whose flow has a correlation length of `length` pixels.
     pub fn new(pixels: usize, texture: f64, length: f64) -> Self {
         Self {
             pixels,
@@ -36,22 +36,22 @@ impl Scenes {
     }
 }
 
-/// Up to eight frames side by side; a vector has an entry for each pixel.
+/// Up to eight frames, one per SIMD lane. Each vector has one entry per pixel.
 #[derive(Clone, Debug)]
 pub struct Frames<T> {
-    /// How many of the lanes are frames; the others are 0.
+    /// The number of lanes in use. The others are 0.
     pub count: usize,
-    /// m: 1 where a pixel is textured, else 0.
+    /// The mask m: 1 at textured pixels and 0 elsewhere.
     pub texture: Vec<Lanes<T>>,
-    /// y: the flow with noise where a pixel is textured, else 0.
+    /// The observations y: the noisy flow at textured pixels and 0 elsewhere.
     pub seen: Vec<Lanes<T>>,
-    /// u*: the true flow.
+    /// The true flow u*.
     pub flow: Vec<Lanes<T>>,
     normal: Vec<f64>,
 }
 
 impl<T: Real> Frames<T> {
-    /// Frames of different scenes.
+    /// Draws frames of independent scenes.
     pub fn draw(scenes: &Scenes, count: usize, rng: &mut impl Rng) -> Self {
         let empty = vec![Lanes::default(); scenes.pixels];
         let mut frames = Self {
@@ -65,7 +65,7 @@ impl<T: Real> Frames<T> {
         frames
     }
 
-    /// Puts frames of other scenes in their place.
+    /// Replaces the frames with those of new scenes.
     pub fn cut(&mut self, scenes: &Scenes, rng: &mut impl Rng) {
         for pixel in &mut self.texture {
             for textured in &mut pixel[..self.count] {
@@ -75,16 +75,17 @@ impl<T: Real> Frames<T> {
         self.drift(scenes, 1.0, rng);
     }
 
-    /// Goes on to the next frames of the same videos: a share of the flow is new, the texture stays.
-    pub fn drift(&mut self, scenes: &Scenes, share: f64, rng: &mut impl Rng) {
-        let (r, kept) = (scenes.correlation, (1.0 - share * share).sqrt());
+    /// Advances to the next frames of the same videos. New flow is mixed in with weight `fraction`,
+    /// and the texture is unchanged.
+    pub fn drift(&mut self, scenes: &Scenes, fraction: f64, rng: &mut impl Rng) {
+        let (r, kept) = (scenes.correlation, (1.0 - fraction * fraction).sqrt());
         for frame in 0..self.count {
             fill_inverted(rng, &mut self.normal);
             let (mut new, mut deviation) = (0.0, FLOW);
             for (flow, normal) in self.flow.iter_mut().zip(&self.normal) {
                 new = r * new + deviation * normal;
                 deviation = FLOW * (1.0 - r * r).sqrt();
-                flow[frame] = T::from_f64(kept * flow[frame].to_f64() + share * new);
+                flow[frame] = T::from_f64(kept * flow[frame].to_f64() + fraction * new);
             }
             fill_inverted(rng, &mut self.normal);
             let truth = self.flow.iter().zip(&self.texture).zip(&self.normal);
@@ -94,7 +95,7 @@ impl<T: Real> Frames<T> {
         }
     }
 
-    /// The squared error of a flow, frame by frame.
+    /// Returns the squared error of `flow` for each frame.
     pub fn squared_errors(&self, flow: &[Lanes<T>]) -> Vec<f64> {
         let square = |frame: usize| {
             let errors = flow
@@ -106,13 +107,13 @@ impl<T: Real> Frames<T> {
         (0..self.count).map(square).collect()
     }
 
-    /// The best possible estimate, the mean of the flow given what is seen: it solves
-    /// (C⁻¹ + m/σ²) u = y/σ², where the inverse of the flow's covariance C has three diagonals.
+    /// Returns the optimal estimate, the posterior mean of the flow. It solves (C⁻¹ + m/σ²) u =
+    /// y/σ², where the inverse of the flow's covariance C is tridiagonal.
     pub fn posterior_mean(&self, scenes: &Scenes) -> Vec<Lanes<T>> {
         let r = scenes.correlation;
         let scale = 1.0 / (FLOW * FLOW * (1.0 - r * r));
         let precision = 1.0 / (NOISE * NOISE);
-        // Elimination leaves a uᵢ = b + scale r uᵢ₊₁ for each pixel.
+        // Forward elimination leaves a uᵢ = b + scale r uᵢ₊₁ for each pixel.
         let (mut a, mut b) = ([f64::INFINITY; LANES], [0.0; LANES]);
         let rows = self.texture.iter().zip(&self.seen).enumerate();
         let rows = rows.map(|(pixel, (texture, seen))| {

@@ -1,4 +1,4 @@
-//! Eight frames side by side, so that one vector instruction works on all of them.
+//! SIMD operations on eight frames at once.
 
 #![expect(
     clippy::inline_always,
@@ -7,20 +7,20 @@
 
 use harness_numerics::real::Real;
 
-/// Frames that are worked on together.
+/// The number of frames processed together.
 pub const LANES: usize = 8;
 
-/// A number for each frame.
+/// One number per frame.
 pub type Lanes<T> = [T; LANES];
 
-/// A number for each frame, made from its place.
+/// Builds a value for each lane from its index.
 #[inline(always)]
 pub fn lanes<T>(number: impl FnMut(usize) -> T) -> Lanes<T> {
     std::array::from_fn(number)
 }
 
-/// sum + Σ wᵢ xᵢ over the shorter length, with the same weights for all frames. Three sums go on
-/// side by side, so that none waits for its last addition.
+/// Returns sum + Σ wᵢ xᵢ over the shorter length, with the same weights for all frames. Three
+/// independent sums hide the latency of addition.
 #[inline(always)]
 pub fn weighted<T: Real>(sum: Lanes<T>, weights: &[T], x: &[Lanes<T>]) -> Lanes<T> {
     let length = weights.len().min(x.len());
@@ -39,7 +39,7 @@ pub fn weighted<T: Real>(sum: Lanes<T>, weights: &[T], x: &[Lanes<T>]) -> Lanes<
     lanes(|f| first[f] + (second[f] + third[f]))
 }
 
-/// sumₖ ← sumₖ + Σ xᵢ yᵢₖ for each k.
+/// Computes sumₖ ← sumₖ + Σ xᵢ yᵢₖ for each k.
 #[inline(always)]
 pub fn add_products<'a, T: Real, const K: usize>(
     sums: &mut [Lanes<T>; K],
@@ -55,7 +55,7 @@ pub fn add_products<'a, T: Real, const K: usize>(
     *sums = new;
 }
 
-/// Σ xᵢ yᵢ over the shorter length.
+/// Returns Σ xᵢ yᵢ over the shorter length.
 #[inline(always)]
 pub fn dot<'a, T: Real>(
     x: impl IntoIterator<Item = &'a Lanes<T>>,
@@ -68,7 +68,7 @@ pub fn dot<'a, T: Real>(
     sum
 }
 
-/// y ← y + a x.
+/// Computes y ← y + a x.
 #[inline(always)]
 pub fn add<T: Real>(a: Lanes<T>, x: &[Lanes<T>], y: &mut [Lanes<T>]) {
     for (y, x) in y.iter_mut().zip(x) {

@@ -12,7 +12,7 @@ use harness_cell::{Paper, Runner};
 
 use crate::experiments::{Picture, Setting, Solve, Test, Video};
 
-/// The paper as the harness runs it.
+/// The paper's manifest and experiments.
 pub static PAPER: Paper = Paper {
     slug: "deq-fixed-point",
     manifest: include_str!("../paper.toml"),

@@ -1,10 +1,10 @@
-//! The cell z ← f(z) that is solved for its fixed point, and products with its derivatives.
+//! The update cell z ← f(z) whose fixed point is sought, and its vector–Jacobian products.
 //!
-//! With u = z·v, the flow at a pixel, and φ(p) = p/√(1 + p²):
+//! Let u = z·v be the flow at a pixel, and φ(p) = p/√(1 + p²). Then
 //!
 //! `f(z)_i = φ(z_{i−1} K₋ + z_i K₀ + z_{i+1} K₊ + (m_i u_i − y_i) a + m_i U₀ + y_i U₁ + U₂)`
 //!
-//! A state has a vector of c channels for each pixel, and one of zeros at either end.
+//! A state has c channels per pixel, and is padded with a zero pixel at each end.
 
 use harness_numerics::kernels::vectorised_call;
 use harness_numerics::random::standard_normal;
@@ -14,18 +14,19 @@ use rand::Rng;
 use crate::frames::Frames;
 use crate::lanes::{LANES, Lanes, add_products, lanes, weighted};
 
-/// The cell's parameters.
+/// The update cell and its parameters.
 #[derive(Clone, Debug)]
 pub struct Network<T> {
     channels: usize,
-    /// For each channel of f(z) its entries of K₋, K₀, K₊, a, U₀, U₁ and U₂; then v.
+    /// For each output channel, its entries of K₋, K₀, K₊, a, U₀, U₁ and U₂. The read-out v
+    /// follows.
     pub parameters: Vec<T>,
-    /// For each channel of z its entries of K₊, K₀ and K₋; then a.
+    /// For each input channel, its entries of K₊, K₀ and K₋. The vector a follows.
     transposed: Vec<T>,
 }
 
 impl<T: Real> Network<T> {
-    /// A cell with these parameters.
+    /// Creates a cell with the given parameters.
     pub fn new(channels: usize, parameters: Vec<T>) -> Self {
         let mut network = Self {
             channels,
@@ -36,7 +37,7 @@ impl<T: Real> Network<T> {
         network
     }
 
-    /// A cell before training.
+    /// Creates a randomly initialised cell.
     pub fn random(channels: usize, rng: &mut impl Rng) -> Self {
         let mut parameters = Vec::new();
         let mut draw = |count: usize, variance: f64| {
@@ -53,21 +54,21 @@ impl<T: Real> Network<T> {
         Self::new(channels, parameters)
     }
 
-    /// Changes the parameters.
+    /// Modifies the parameters with `change` and refreshes their transposed copy.
     pub fn change(&mut self, change: impl FnOnce(&mut [T])) {
         change(&mut self.parameters);
         let c = self.channels;
         let (kernels, lookup) = self.transposed.split_at_mut(3 * c * c);
         for (to, row) in self.parameters.chunks_exact(3 * c + 4).take(c).enumerate() {
-            for (place, weight) in row[..3 * c].iter().enumerate() {
-                let (side, from) = (place / c, place % c);
+            for (index, weight) in row[..3 * c].iter().enumerate() {
+                let (side, from) = (index / c, index % c);
                 kernels[from * 3 * c + (2 - side) * c + to] = *weight;
             }
             lookup[to] = row[3 * c];
         }
     }
 
-    /// A state of zeros.
+    /// Returns a zero state.
     pub fn state(&self, pixels: usize) -> Vec<Lanes<T>> {
         vec![Lanes::default(); (pixels + 2) * self.channels]
     }
@@ -76,7 +77,7 @@ impl<T: Real> Network<T> {
         &self.parameters[self.parameters.len() - self.channels..]
     }
 
-    /// The flow u of a state.
+    /// Writes the flow u that a state predicts.
     pub fn flow(&self, state: &[Lanes<T>], flow: &mut [Lanes<T>]) {
         let pixels = state.chunks_exact(self.channels).skip(1);
         for (flow, pixel) in flow.iter_mut().zip(pixels) {
@@ -84,7 +85,7 @@ impl<T: Real> Network<T> {
         }
     }
 
-    /// next ← f(state).
+    /// Computes next ← f(state).
     pub fn step(&self, frames: &Frames<T>, state: &[Lanes<T>], next: &mut [Lanes<T>]) {
         let c = self.channels;
         vectorised_call(
@@ -95,15 +96,15 @@ impl<T: Real> Network<T> {
                 let around = state.windows(3 * c).step_by(c).zip(seen);
                 for (pixel, (near, (texture, seen))) in pixels.zip(around) {
                     let flow = weighted(Lanes::default(), self.read_out(), &near[c..]);
-                    let miss = lanes(|f| texture[f] * flow[f] - seen[f]);
+                    let mismatch = lanes(|f| texture[f] * flow[f] - seen[f]);
                     let rows = self.parameters.chunks_exact(3 * c + 4);
                     for (channel, row) in pixel.iter_mut().zip(rows) {
                         let (kernels, rest) = row.split_at(3 * c);
                         let inner = weighted([rest[3]; LANES], kernels, near);
-                        *channel = weighted(inner, rest, &[miss, *texture, *seen]);
+                        *channel = weighted(inner, rest, &[mismatch, *texture, *seen]);
                     }
                 }
-                // In a loop of its own, so that no root waits for a sum.
+                // A separate loop, so that the square roots do not wait for the sums.
                 for p in next[c..].iter_mut().take(frames.texture.len() * c) {
                     *p = lanes(|f| p[f] / (T::ONE + p[f] * p[f]).sqrt());
                 }
@@ -111,30 +112,30 @@ impl<T: Real> Network<T> {
         );
     }
 
-    /// From derivatives with respect to f(z) to those with respect to p: times φ′ = (1 − φ²)^(3/2).
-    pub fn back_through_unit(after: &[Lanes<T>], slopes: &mut [Lanes<T>]) {
+    /// Backpropagates from f(z) to the pre-activation p, multiplying by φ′ = (1 − φ²)^(3/2).
+    pub fn back_through_unit(after: &[Lanes<T>], upstream: &mut [Lanes<T>]) {
         vectorised_call(
             #[inline(always)]
             || {
-                for (slope, after) in slopes.iter_mut().zip(after) {
+                for (derivative, after) in upstream.iter_mut().zip(after) {
                     let rest = lanes(|f| T::ONE - after[f] * after[f]);
-                    *slope = lanes(|f| slope[f] * rest[f] * rest[f].sqrt());
+                    *derivative = lanes(|f| derivative[f] * rest[f] * rest[f].sqrt());
                 }
             },
         );
     }
 
-    /// From derivatives with respect to p to those with respect to z.
-    pub fn back(&self, frames: &Frames<T>, slopes: &[Lanes<T>], before: &mut [Lanes<T>]) {
+    /// Backpropagates from the pre-activation p to the input state z.
+    pub fn back(&self, frames: &Frames<T>, upstream: &[Lanes<T>], before: &mut [Lanes<T>]) {
         let c = self.channels;
         let (kernels, lookup) = self.transposed.split_at(3 * c * c);
         vectorised_call(
             #[inline(always)]
             || {
-                let around = slopes.windows(3 * c).step_by(c).zip(&frames.texture);
+                let around = upstream.windows(3 * c).step_by(c).zip(&frames.texture);
                 for (pixel, (near, texture)) in before[c..].chunks_exact_mut(c).zip(around) {
-                    let miss = weighted(Lanes::default(), lookup, &near[c..]);
-                    let flow = lanes(|f| texture[f] * miss[f]);
+                    let mismatch = weighted(Lanes::default(), lookup, &near[c..]);
+                    let flow = lanes(|f| texture[f] * mismatch[f]);
                     let rows = kernels.chunks_exact(3 * c).zip(self.read_out());
                     for (channel, (row, v)) in pixel.iter_mut().zip(rows) {
                         *channel = weighted(weighted(Lanes::default(), row, near), &[*v], &[flow]);
@@ -144,13 +145,13 @@ impl<T: Real> Network<T> {
         );
     }
 
-    /// Adds to each frame's gradient what the parameters did in a step from `before`, given
-    /// derivatives with respect to p. `scratch` has an entry for each pixel.
+    /// Adds the parameter gradient of one step from the state `before` to each frame's gradient,
+    /// given the gradient with respect to p. `scratch` has one entry per pixel.
     pub fn add_gradient(
         &self,
         frames: &Frames<T>,
         before: &[Lanes<T>],
-        slopes: &[Lanes<T>],
+        upstream: &[Lanes<T>],
         scratch: &mut [Lanes<T>],
         gradient: &mut [Lanes<T>],
     ) {
@@ -160,60 +161,60 @@ impl<T: Real> Network<T> {
             #[inline(always)]
             || {
                 let seen = frames.texture.iter().zip(&frames.seen);
-                for (miss, (texture, seen)) in scratch.iter_mut().zip(seen) {
-                    *miss = lanes(|f| texture[f] * miss[f] - seen[f]);
+                for (mismatch, (texture, seen)) in scratch.iter_mut().zip(seen) {
+                    *mismatch = lanes(|f| texture[f] * mismatch[f] - seen[f]);
                 }
                 let rows = gradient.chunks_exact_mut(3 * c + 4).take(c);
                 for (to, row) in rows.enumerate() {
-                    let slopes = || slopes[c..].chunks_exact(c).map(|pixel| &pixel[to]);
+                    let upstream = || upstream[c..].chunks_exact(c).map(|pixel| &pixel[to]);
                     let (triples, rest) = row.as_chunks_mut::<3>();
-                    for (place, triple) in triples[..c].iter_mut().enumerate() {
+                    for (index, triple) in triples[..c].iter_mut().enumerate() {
                         let near = before.windows(3 * c).step_by(c);
                         let near = near
-                            .map(|near| &near[3 * place..][..3])
+                            .map(|near| &near[3 * index..][..3])
                             .map(|z| [&z[0], &z[1], &z[2]]);
-                        add_products(triple, slopes(), near);
+                        add_products(triple, upstream(), near);
                     }
                     let seen = scratch.iter().zip(frames.texture.iter().zip(&frames.seen));
                     add_products(
                         &mut triples[c],
-                        slopes(),
-                        seen.map(|(miss, (m, y))| [miss, m, y]),
+                        upstream(),
+                        seen.map(|(mismatch, (m, y))| [mismatch, m, y]),
                     );
                     for constant in rest {
-                        *constant = slopes().fold(*constant, |sum, x| lanes(|f| sum[f] + x[f]));
+                        *constant = upstream().fold(*constant, |sum, x| lanes(|f| sum[f] + x[f]));
                     }
                 }
-                // The cell looks at its own flow, so v counts here, too.
+                // The cell reads its own flow, so v contributes here too.
                 let lookup = &self.transposed[3 * c * c..];
-                let pixels = slopes[c..].chunks_exact(c).zip(&frames.texture);
+                let pixels = upstream[c..].chunks_exact(c).zip(&frames.texture);
                 for (flow, (pixel, texture)) in scratch.iter_mut().zip(pixels) {
-                    let miss = weighted(Lanes::default(), lookup, pixel);
-                    *flow = lanes(|f| texture[f] * miss[f]);
+                    let mismatch = weighted(Lanes::default(), lookup, pixel);
+                    *flow = lanes(|f| texture[f] * mismatch[f]);
                 }
             },
         );
         self.add_read_out_gradient(before, scratch, gradient);
     }
 
-    /// Adds the derivatives of `weight` times the loss, ½ mean (u − u*)²: to `slopes` those with
-    /// respect to the state, to each frame's gradient those with respect to v.
+    /// Adds the gradient of `weight` times the loss ½ mean (u − u*)². The part for the state goes
+    /// to `upstream`, and the part for v goes to each frame's `gradient`.
     pub fn add_loss(
         &self,
         (frames, weight): (&Frames<T>, T),
         state: &[Lanes<T>],
         scratch: &mut [Lanes<T>],
-        slopes: &mut [Lanes<T>],
+        upstream: &mut [Lanes<T>],
         gradient: &mut [Lanes<T>],
     ) {
-        let share = weight / T::from_f64((frames.count * frames.flow.len()) as f64);
-        let shares = lanes(|f| if f < frames.count { share } else { T::ZERO });
+        let scale = weight / T::from_f64((frames.count * frames.flow.len()) as f64);
+        let scales = lanes(|f| if f < frames.count { scale } else { T::ZERO });
         self.flow(state, scratch);
-        let pixels = slopes[self.channels..].chunks_exact_mut(self.channels);
+        let pixels = upstream[self.channels..].chunks_exact_mut(self.channels);
         for ((error, truth), pixel) in scratch.iter_mut().zip(&frames.flow).zip(pixels) {
-            *error = lanes(|f| shares[f] * (error[f] - truth[f]));
-            for (slope, v) in pixel.iter_mut().zip(self.read_out()) {
-                *slope = weighted(*slope, &[*v], &[*error]);
+            *error = lanes(|f| scales[f] * (error[f] - truth[f]));
+            for (derivative, v) in pixel.iter_mut().zip(self.read_out()) {
+                *derivative = weighted(*derivative, &[*v], &[*error]);
             }
         }
         self.add_read_out_gradient(state, scratch, gradient);
@@ -222,16 +223,18 @@ impl<T: Real> Network<T> {
     fn add_read_out_gradient(
         &self,
         state: &[Lanes<T>],
-        flow_slopes: &[Lanes<T>],
+        flow_gradient: &[Lanes<T>],
         gradient: &mut [Lanes<T>],
     ) {
         let c = self.channels;
         let first = gradient.len() - c;
         for (channel, entry) in gradient[first..].iter_mut().enumerate() {
             let pixels = state[c..].chunks_exact(c).map(|pixel| &pixel[channel]);
-            *entry = pixels.zip(flow_slopes).fold(*entry, |sum, (z, slope)| {
-                lanes(|f| sum[f] + z[f] * slope[f])
-            });
+            *entry = pixels
+                .zip(flow_gradient)
+                .fold(*entry, |sum, (z, derivative)| {
+                    lanes(|f| sum[f] + z[f] * derivative[f])
+                });
         }
     }
 }

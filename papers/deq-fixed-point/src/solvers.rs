@@ -1,4 +1,4 @@
-//! Solvers of x = f(x), for eight frames side by side: each frame has its own solution.
+//! Solvers for x = f(x) that handle eight independent frames at once.
 
 #![expect(
     clippy::inline_always,
@@ -11,32 +11,32 @@ use serde::Deserialize;
 
 use crate::lanes::{Lanes, add, dot, lanes};
 
-/// Rows that Anderson's method combines.
+/// The number of past evaluations that Anderson acceleration combines.
 const ROWS: usize = 6;
 
-/// How the next x follows from f(x).
+/// The rule that computes the next x from f(x).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Rule {
-    /// x ← f(x).
+    /// Fixed-point iteration, x ← f(x).
     Plain,
-    /// Anderson's method with a ridge of 1e-8 times the mean squared residual.
+    /// Anderson acceleration with a ridge of 1e-8 times the mean squared residual.
     Anderson,
-    /// The same with a ridge of 1e-4, as in the authors' code.
+    /// Anderson acceleration with a fixed ridge of 1e-4, as in the authors' code.
     AndersonFixedRidge,
     /// Broyden's method.
     Broyden,
 }
 
-/// A solver on its way.
+/// Solver state.
 #[derive(Clone, Debug)]
 pub struct Solver<T> {
     rule: Rule,
-    /// Where f is evaluated next.
+    /// The point at which f is evaluated next.
     pub state: Vec<Lanes<T>>,
-    /// f(x) of the least residual so far, for each frame.
+    /// For each frame, the value f(x) with the smallest residual so far.
     pub best: Vec<Lanes<T>>,
-    /// That residual: ‖f(x) − x‖/‖f(x)‖.
+    /// The relative residual ‖f(x) − x‖/‖f(x)‖ of `best`.
     pub residual: Lanes<f64>,
     /// f(x).
     value: Vec<Lanes<T>>,
@@ -47,7 +47,7 @@ pub struct Solver<T> {
 }
 
 impl<T: Real> Solver<T> {
-    /// At x = 0, of this length.
+    /// Creates a solver at x = 0, for states of the given length.
     pub fn new(rule: Rule, length: usize) -> Self {
         let zeros = vec![Lanes::default(); length];
         Self {
@@ -62,7 +62,7 @@ impl<T: Real> Solver<T> {
         }
     }
 
-    /// Goes back to x = 0.
+    /// Resets the solver to x = 0.
     pub fn restart(&mut self) {
         self.state.fill(Lanes::default());
         self.best.fill(Lanes::default());
@@ -71,7 +71,8 @@ impl<T: Real> Solver<T> {
         self.broyden = Broyden::default();
     }
 
-    /// The solution so far: the last f(x) of plain iteration, else the one of least residual.
+    /// Returns the current solution: the last f(x) for plain iteration, and otherwise the one with
+    /// the smallest residual.
     pub fn solution(&self) -> &[Lanes<T>] {
         match self.rule {
             Rule::Plain => &self.state,
@@ -79,24 +80,24 @@ impl<T: Real> Solver<T> {
         }
     }
 
-    /// Evaluates f once and moves on.
+    /// Evaluates f once and updates the iterate.
     pub fn evaluate(&mut self, f: impl FnOnce(&[Lanes<T>], &mut [Lanes<T>])) {
         f(&self.state, &mut self.value);
         vectorised_call(
             #[inline(always)]
-            || self.move_on(),
+            || self.advance(),
         );
     }
 
     #[inline(always)]
-    fn move_on(&mut self) {
+    fn advance(&mut self) {
         self.change.copy_from_slice(&self.value);
         add([-T::ONE; _], &self.state, &mut self.change);
         let squares = [&self.change, &self.value].map(|x| dot(x, x));
         let residual = lanes(|f| (squares[0][f] / squares[1][f]).sqrt().to_f64());
         let is_better = lanes(|f| residual[f] < self.residual[f]);
         if is_better.contains(&true) {
-            // Products with 0 and 1, since a choice would not be vectorised.
+            // Select by multiplying with 0 and 1, because a branch would not be vectorised.
             let new = lanes(|f| T::from_f64(f64::from(is_better[f])));
             for (best, value) in self.best.iter_mut().zip(&self.value) {
                 *best = lanes(|f| new[f] * value[f] + (T::ONE - new[f]) * best[f]);
@@ -116,20 +117,20 @@ impl<T: Real> Solver<T> {
     }
 }
 
-/// The last few evaluations.
+/// The recent evaluations that Anderson acceleration stores.
 #[derive(Clone, Debug, Default)]
 struct Anderson<T> {
     evaluations: usize,
     values: [Vec<Lanes<T>>; ROWS],
-    /// f(x) − x, in double precision because of what is solved with it.
+    /// The residuals f(x) − x, in double precision for the linear solve.
     changes: [Vec<Lanes<f64>>; ROWS],
-    /// G: products of the changes.
+    /// The Gram matrix G of the residuals.
     products: [[Lanes<f64>; ROWS]; ROWS],
 }
 
 impl<T: Real> Anderson<T> {
-    /// x ← Σ αᵢ f(xᵢ), where α minimises ‖Σ αᵢ (f(xᵢ) − xᵢ)‖² + ridge ‖α‖² with Σ αᵢ = 1: it is
-    /// (G + ridge)⁻¹ 1 over its own sum.
+    /// Computes x ← Σ αᵢ f(xᵢ), where α minimises ‖Σ αᵢ (f(xᵢ) − xᵢ)‖² + ridge ‖α‖² subject to Σ αᵢ
+    /// = 1. The solution is (G + ridge)⁻¹ 1, normalised to sum to 1.
     #[inline(always)]
     fn step(
         &mut self,
@@ -154,7 +155,7 @@ impl<T: Real> Anderson<T> {
         let mut matrix = self.products;
         let trace = (0..held).fold([0.0; _], |sum, i| lanes(|f| sum[f] + matrix[i][i][f]));
         for (i, row) in matrix.iter_mut().enumerate() {
-            // The least number keeps the system solvable where all residuals vanish.
+            // The tiny constant keeps the system solvable when all residuals vanish.
             let relative = |f: usize| 1e-8 * trace[f] / held as f64 + 1e-300;
             row[i] = lanes(|f| row[i][f] + ridge.unwrap_or_else(|| relative(f)));
         }
@@ -167,7 +168,8 @@ impl<T: Real> Anderson<T> {
     }
 }
 
-/// Solves A x = 1 for the first rows and columns of a positive definite A, by elimination.
+/// Solves A x = 1 by Gaussian elimination, for the leading `order` × `order` block of a positive
+/// definite A.
 #[inline(always)]
 fn solve_for_ones(matrix: &mut [[Lanes<f64>; ROWS]; ROWS], order: usize) -> [Lanes<f64>; ROWS] {
     let mut x = [Lanes::default(); ROWS];
@@ -187,24 +189,24 @@ fn solve_for_ones(matrix: &mut [[Lanes<f64>; ROWS]; ROWS], order: usize) -> [Lan
     x
 }
 
-/// B = −I + Σ uⱼ vⱼᵀ, which stands for the inverse of the derivative of g(x) = f(x) − x.
+/// Broyden's approximation B = −I + Σ uⱼ vⱼᵀ to the inverse Jacobian of g(x) = f(x) − x.
 #[derive(Clone, Debug, Default)]
 struct Broyden<T> {
     pairs: Vec<[Vec<Lanes<T>>; 2]>,
-    /// The last step of x and g(x) before it.
+    /// The last step in x, and g(x) before that step.
     last: Option<[Vec<Lanes<T>>; 2]>,
 }
 
 impl<T: Real> Broyden<T> {
-    /// x ← x − B g.
+    /// Computes x ← x − B g.
     #[inline(always)]
     fn step(&mut self, g: &[Lanes<T>], x: &mut [Lanes<T>]) {
         if let Some([dx, mut dg]) = self.last.take() {
-            // The change of g with the opposite sign.
+            // `dg` becomes the negated change in g.
             add([-T::ONE; _], g, &mut dg);
             let v = self.product(&dx, [0, 1]);
             let size = dot(&v, &dg);
-            // Where nothing changed any more, nothing is learnt.
+            // Skip the update in lanes where nothing changed.
             let is_new = size.map(|size| size != T::ZERO);
             let factor = lanes(|f| {
                 if is_new[f] {
@@ -224,7 +226,7 @@ impl<T: Real> Broyden<T> {
         self.last = Some([dx, g.to_vec()]);
     }
 
-    /// B x for the order [1, 0], Bᵀ x for [0, 1].
+    /// Returns B x for the order [1, 0], and Bᵀ x for [0, 1].
     #[inline(always)]
     fn product(&self, x: &[Lanes<T>], [with, along]: [usize; 2]) -> Vec<Lanes<T>> {
         let mut product: Vec<Lanes<T>> = x.iter().map(|x| lanes(|f| -x[f])).collect();

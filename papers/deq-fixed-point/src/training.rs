@@ -1,4 +1,4 @@
-//! Gradients of the ways to train the cell, and the training itself.
+//! The gradient estimators and the training loop.
 
 use std::sync::Arc;
 
@@ -12,63 +12,65 @@ use crate::lanes::{Lanes, add};
 use crate::network::Network;
 use crate::solvers::{Rule, Solver};
 
-/// How a net is trained. N is the number of iterations in training.
+/// The training method. N is the number of iterations in training.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Method {
-    /// N steps, the last three with gradients.
+    /// N steps, backpropagating through the last three.
     Deq,
-    /// N + 4 steps, the last one with a gradient.
+    /// N + 4 steps, backpropagating through the last one.
     OneStep,
-    /// N + 6 steps, every sixth part of which ends with a loss and a gradient of one step.
+    /// N + 6 steps in six blocks, each ending with a loss and a one-step gradient.
     Corrections,
-    /// The gradient at the fixed point, both solved by Anderson's method.
+    /// The implicit gradient at the fixed point. Anderson acceleration solves for both.
     Exact,
-    /// 12 steps from 0 with gradients and losses throughout.
+    /// 12 unrolled steps from 0, with a loss at every step.
     #[serde(rename = "rnn-12")]
     Rnn12,
-    /// 3 such steps.
+    /// 3 unrolled steps from 0, with a loss at every step.
     #[serde(rename = "rnn-3")]
     Rnn3,
 }
 
-/// Where a gradient comes from.
+/// How a gradient is computed.
 #[derive(Clone, Debug)]
 pub enum Gradient {
-    /// From steps that are taken back.
+    /// By backpropagation through blocks of steps.
     Steps(Vec<Block>),
-    /// From the fixed point, with so many evaluations for it and as many for the gradient.
+    /// By implicit differentiation, with this many evaluations each for the fixed point and the
+    /// gradient.
     FixedPoint(usize),
 }
 
-/// Steps without gradients, then one with a gradient for each of these weights of its loss.
+/// Steps without gradients, followed by one differentiated step per loss weight.
 #[derive(Clone, Debug)]
 pub struct Block {
-    /// How many steps have no gradient.
+    /// The number of steps without gradients.
     pub free: usize,
     /// The weights of the losses.
     pub losses: Vec<f64>,
 }
 
 impl Method {
-    /// Its gradient for N iterations.
+    /// Returns the gradient computation for N = `iterations`.
     pub fn gradient(self, iterations: usize) -> Gradient {
         let block = |free, losses| Block { free, losses };
         Gradient::Steps(match self {
             Self::Deq => vec![block(iterations - 3, vec![0.0, 0.0, 1.0])],
             Self::OneStep => vec![block(iterations + 3, vec![1.0])],
             Self::Corrections => {
-                let losses = rising(6).into_iter();
+                let losses = loss_weights(6).into_iter();
                 let blocks = losses.map(|loss| block(iterations / 6, vec![loss]));
                 blocks.collect()
             }
             Self::Exact => return Gradient::FixedPoint(iterations),
-            Self::Rnn12 => vec![block(0, rising(12))],
-            Self::Rnn3 => vec![block(0, rising(3))],
+            Self::Rnn12 => vec![block(0, loss_weights(12))],
+            Self::Rnn3 => vec![block(0, loss_weights(3))],
         })
     }
 
-    /// Passes of an update: evaluations of f, products with its derivative, and gradients.
+    /// Returns the cost of an update in passes: evaluations of f, vector–Jacobian products and
+    /// parameter gradients.
     pub const fn passes(self, iterations: usize) -> usize {
         match self {
             Self::Deq | Self::OneStep => iterations + 6,
@@ -79,7 +81,8 @@ impl Method {
         }
     }
 
-    /// How many updates it makes when DEQ makes so many: the 12-step net has DEQ's passes.
+    /// Returns the number of updates when DEQ makes `updates`. The 12-step network gets the same
+    /// number of passes as DEQ.
     pub const fn updates(self, iterations: usize, updates: usize) -> usize {
         match self {
             Self::Rnn12 => updates * Self::Deq.passes(iterations) / self.passes(iterations),
@@ -87,7 +90,8 @@ impl Method {
         }
     }
 
-    /// Evaluations for which it was trained; a fixed point is given half as many again as N.
+    /// Returns the number of evaluations for which the network is trained. Fixed-point methods get
+    /// 1.5 N.
     pub const fn evaluations(self, iterations: usize) -> usize {
         match self {
             Self::Rnn12 => 12,
@@ -97,37 +101,37 @@ impl Method {
     }
 }
 
-/// …, 0.8², 0.8, 1.
-fn rising(count: usize) -> Vec<f64> {
+/// Returns the loss weights …, 0.8², 0.8, 1.
+fn loss_weights(count: usize) -> Vec<f64> {
     let mut weights = vec![1.0; count];
-    for place in (1..count).rev() {
-        weights[place - 1] = 0.8 * weights[place];
+    for index in (1..count).rev() {
+        weights[index - 1] = 0.8 * weights[index];
     }
     weights
 }
 
-/// A net in training.
+/// Training state.
 #[derive(Clone, Debug)]
 pub struct Training<T> {
-    /// What is trained.
+    /// The network being trained.
     pub network: Network<T>,
     method: Arc<Gradient>,
     /// The gradient of the last loss.
     pub gradient: Vec<T>,
-    /// The part of each frame.
+    /// Each frame's contribution to the gradient.
     parts: Vec<Lanes<T>>,
-    /// The present state, then those that are stored for the way back.
+    /// The current state, followed by the states stored for the backward pass.
     states: Vec<Vec<Lanes<T>>>,
     solver: Solver<T>,
-    /// Derivatives with respect to a state, and room for the next ones.
-    slopes: Vec<Lanes<T>>,
-    next_slopes: Vec<Lanes<T>>,
-    /// A number for each pixel.
+    /// The gradient with respect to a state, and a buffer for the next one.
+    upstream: Vec<Lanes<T>>,
+    next_upstream: Vec<Lanes<T>>,
+    /// A buffer with one entry per pixel.
     scratch: Vec<Lanes<T>>,
 }
 
 impl<T: Real> Training<T> {
-    /// Before the first update.
+    /// Creates the training state.
     pub fn new(network: Network<T>, pixels: usize, method: Gradient) -> Self {
         let state = network.state(pixels);
         let stored = match &method {
@@ -139,29 +143,31 @@ impl<T: Real> Training<T> {
             parts: vec![Lanes::default(); network.parameters.len()],
             states: vec![state.clone(); 1 + stored.unwrap_or(1)],
             solver: Solver::new(Rule::Anderson, state.len()),
-            slopes: state.clone(),
-            next_slopes: state,
+            upstream: state.clone(),
+            next_upstream: state,
             scratch: vec![Lanes::default(); pixels],
             network,
             method: Arc::new(method),
         }
     }
 
-    /// How many states are stored for the way back.
+    /// Returns the number of states stored for the backward pass.
     pub const fn stored_states(&self) -> usize {
         self.states.len() - 1
     }
 
-    /// Finds the gradient of the loss on some frames.
+    /// Computes the gradient of the loss on `frames`.
     pub fn differentiate(&mut self, frames: &Frames<T>) {
         self.parts.fill(Lanes::default());
         self.states[0].fill(Lanes::default());
         match &*Arc::clone(&self.method) {
             Gradient::Steps(blocks) => blocks.iter().for_each(|block| self.unroll(frames, block)),
-            Gradient::FixedPoint(evaluations) => self.differentiate_there(frames, *evaluations),
+            Gradient::FixedPoint(evaluations) => {
+                self.differentiate_implicitly(frames, *evaluations)
+            }
         }
-        for (slope, part) in self.gradient.iter_mut().zip(&self.parts) {
-            *slope = part.iter().fold(T::ZERO, |sum, part| sum + *part);
+        for (derivative, part) in self.gradient.iter_mut().zip(&self.parts) {
+            *derivative = part.iter().fold(T::ZERO, |sum, part| sum + *part);
         }
     }
 
@@ -173,30 +179,30 @@ impl<T: Real> Training<T> {
             std::mem::swap(&mut state[0], &mut stored[0]);
         }
         let last = block.losses.len();
-        for place in 0..last {
-            let (before, after) = self.states.split_at_mut(place + 1);
-            network.step(frames, &before[place], &mut after[0]);
+        for index in 0..last {
+            let (before, after) = self.states.split_at_mut(index + 1);
+            network.step(frames, &before[index], &mut after[0]);
         }
-        self.slopes.fill(Lanes::default());
-        for (place, loss) in block.losses.iter().enumerate().rev() {
-            let [before, after] = [&self.states[place], &self.states[place + 1]];
-            let (slopes, scratch) = (&mut self.slopes, &mut self.scratch);
+        self.upstream.fill(Lanes::default());
+        for (index, loss) in block.losses.iter().enumerate().rev() {
+            let [before, after] = [&self.states[index], &self.states[index + 1]];
+            let (upstream, scratch) = (&mut self.upstream, &mut self.scratch);
             if *loss > 0.0 {
                 let loss = (frames, T::from_f64(*loss));
-                network.add_loss(loss, after, scratch, slopes, &mut self.parts);
+                network.add_loss(loss, after, scratch, upstream, &mut self.parts);
             }
-            Network::back_through_unit(after, slopes);
-            network.add_gradient(frames, before, slopes, scratch, &mut self.parts);
-            if place > 0 {
-                network.back(frames, slopes, &mut self.next_slopes);
-                std::mem::swap(slopes, &mut self.next_slopes);
+            Network::back_through_unit(after, upstream);
+            network.add_gradient(frames, before, upstream, scratch, &mut self.parts);
+            if index > 0 {
+                network.back(frames, upstream, &mut self.next_upstream);
+                std::mem::swap(upstream, &mut self.next_upstream);
             }
         }
         self.states.swap(0, last);
     }
 
-    /// With z = f(z) and J = ∂f/∂z the gradient is gᵀ ∂f/∂θ, where g = ∇L + Jᵀ g.
-    fn differentiate_there(&mut self, frames: &Frames<T>, evaluations: usize) {
+    /// Computes the implicit gradient gᵀ ∂f/∂θ at z = f(z), where g = ∇L + Jᵀ g and J = ∂f/∂z.
+    fn differentiate_implicitly(&mut self, frames: &Frames<T>, evaluations: usize) {
         let (network, solver) = (&self.network, &mut self.solver);
         solver.restart();
         for _ in 0..evaluations {
@@ -207,25 +213,25 @@ impl<T: Real> Training<T> {
         };
         z.copy_from_slice(&solver.best);
         network.step(frames, z, after);
-        let (slopes, scratch) = (&mut self.slopes, &mut self.scratch);
-        slopes.fill(Lanes::default());
-        network.add_loss((frames, T::ONE), after, scratch, slopes, &mut self.parts);
+        let (upstream, scratch) = (&mut self.upstream, &mut self.scratch);
+        upstream.fill(Lanes::default());
+        network.add_loss((frames, T::ONE), after, scratch, upstream, &mut self.parts);
         solver.restart();
         for _ in 0..evaluations {
             solver.evaluate(|g, next| {
-                self.next_slopes.copy_from_slice(g);
-                Network::back_through_unit(after, &mut self.next_slopes);
-                network.back(frames, &self.next_slopes, next);
-                add([T::ONE; _], slopes, next);
+                self.next_upstream.copy_from_slice(g);
+                Network::back_through_unit(after, &mut self.next_upstream);
+                network.back(frames, &self.next_upstream, next);
+                add([T::ONE; _], upstream, next);
             });
         }
-        slopes.copy_from_slice(&solver.best);
-        Network::back_through_unit(after, slopes);
-        network.add_gradient(frames, z, slopes, scratch, &mut self.parts);
+        upstream.copy_from_slice(&solver.best);
+        Network::back_through_unit(after, upstream);
+        network.add_gradient(frames, z, upstream, scratch, &mut self.parts);
     }
 
-    /// So many updates by Adam, each on fresh frames, with gradients of norm 1 at most and a step
-    /// size that falls in the second half.
+    /// Runs `updates` Adam steps, each on fresh frames. Gradients are clipped to norm 1, and the
+    /// step size decays during the second half.
     pub fn train(
         &mut self,
         scenes: &Scenes,
@@ -241,10 +247,15 @@ impl<T: Real> Training<T> {
         for update in 0..updates {
             self.differentiate(&frames);
             frames.cut(scenes, rng);
-            let slopes = self.gradient.iter().map(|slope| slope.to_f64());
-            let norm = slopes.map(|slope| slope * slope).sum::<f64>().sqrt();
+            let upstream = self.gradient.iter().map(|derivative| derivative.to_f64());
+            let norm = upstream
+                .map(|derivative| derivative * derivative)
+                .sum::<f64>()
+                .sqrt();
             let shrink = T::from_f64(1.0 / norm.max(1.0));
-            self.gradient.iter_mut().for_each(|slope| *slope *= shrink);
+            self.gradient
+                .iter_mut()
+                .for_each(|derivative| *derivative *= shrink);
             change.fill(T::ZERO);
             adam.begin();
             adam.update(0, &mut change, &self.gradient);

@@ -1,4 +1,4 @@
-//! Clients that learn to tell odd digits from even ones.
+//! Private federated logistic regression that classifies digits as odd or even.
 
 #![expect(clippy::inline_always, reason = "must be inlined into vectorised code")]
 
@@ -17,27 +17,27 @@ use crate::experiments::{Method, Threshold, doublings, noise, power_above_one};
 use crate::privacy::Epsilon;
 use crate::server::{Bound, Clients, Round, TOGETHER, Training};
 
-/// A number for each of the trainings that run side by side.
+/// One number per training run in a SIMD group.
 type Lanes = [f64; TOGETHER];
 
-/// Clients with losses `f_i(w)` = mean of ln(1 + exp(−y x·w)) over their examples.
+/// Clients whose loss `f_i(w)` is the mean of ln(1 + exp(−y x·w)) over their examples.
 #[derive(Clone, Debug)]
 pub struct Logistic {
-    /// d.
+    /// The dimension d.
     pub dimension: usize,
-    /// y x of every example, client by client.
+    /// The signed examples y x, grouped by client.
     pub examples: Vec<f64>,
-    /// Products of a client's examples with each other, client by client.
+    /// The Gram matrix of each client's examples, concatenated.
     products: Vec<f64>,
-    /// Examples of a client.
+    /// The number of examples per client.
     rows: usize,
-    /// η.
+    /// The local step size η.
     step_size: f64,
-    /// E.
+    /// The number of local steps E.
     local_steps: usize,
     weights: Vec<Lanes>,
     margins: Vec<Lanes>,
-    slopes: Vec<Lanes>,
+    derivatives: Vec<Lanes>,
     sums: Vec<Lanes>,
     moves: Vec<Lanes>,
     messages: Vec<Lanes>,
@@ -46,7 +46,7 @@ pub struct Logistic {
 }
 
 impl Logistic {
-    /// Clients with equally many examples, which take E local steps of size η.
+    /// Creates clients with `rows` examples each, which take E local steps of size η.
     pub fn new(
         examples: Vec<f64>,
         (rows, dimension): (usize, usize),
@@ -68,7 +68,7 @@ impl Logistic {
             local_steps,
             weights: zeros(dimension),
             margins: zeros(rows),
-            slopes: zeros(rows),
+            derivatives: zeros(rows),
             sums: zeros(rows),
             moves: zeros(rows),
             messages: zeros(dimension),
@@ -77,21 +77,21 @@ impl Logistic {
         }
     }
 
-    /// The mean loss over all examples, and the share of them that w classifies correctly.
+    /// Returns the mean loss and the accuracy over all examples.
     pub fn loss_and_accuracy(&self, weights: &[f64]) -> [f64; 2] {
         let mut margins = vec![0.0; self.examples.len() / self.dimension];
         matrix_vector(&self.examples, weights, &mut margins);
         let mut losses: Vec<f64> = margins.iter().map(|margin| -margin).collect();
         softplus_in_place(&mut losses);
-        let share = 1.0 / margins.len() as f64;
+        let scale = 1.0 / margins.len() as f64;
         let examples = losses.iter().zip(margins);
-        examples.fold([0.0; 2], |[loss, right], (own, margin)| {
-            let is_right = f64::from(u8::from(margin > 0.0));
-            [loss + share * own, right + share * is_right]
+        examples.fold([0.0; 2], |[loss, accuracy], (own, margin)| {
+            let is_correct = f64::from(u8::from(margin > 0.0));
+            [loss + scale * own, accuracy + scale * is_correct]
         })
     }
 
-    /// ‖`u_i(w)`‖ of every client.
+    /// Returns each client's update norm ‖`u_i(w)`‖.
     pub fn lengths(&mut self, weights: &[f64]) -> Vec<f64> {
         self.send(0, weights);
         let mut lengths = vec![0.0; self.clients()];
@@ -110,19 +110,21 @@ impl Logistic {
         self.examples.len() / (self.rows * self.dimension)
     }
 
-    /// Gives the clients w of one training.
+    /// Sets the clients' weights w for the run in `lane`.
     fn send(&mut self, lane: usize, weights: &[f64]) {
         for (own, weight) in self.weights.iter_mut().zip(weights) {
             own[lane] = *weight;
         }
     }
 
-    /// The gradients of a client's local steps from w, added up, and the squared length of that. Every
-    /// gradient is a sum of the client's examples. So a step changes their margins by their products
-    /// with each other, and weights are not needed in between.
+    /// Sums a client's gradients over its local steps from w, and returns the squared norm of the
+    /// sum.
+    ///
+    /// Each gradient is a linear combination of the client's examples, so the steps update the
+    /// margins through the Gram matrix without forming intermediate weights.
     #[inline(always)]
     fn accumulate(&mut self, client: usize) -> Lanes {
-        let (rows, width, share) = (self.rows, self.dimension, 1.0 / self.rows as f64);
+        let (rows, width, scale) = (self.rows, self.dimension, 1.0 / self.rows as f64);
         let examples = &self.examples[client * rows * width..][..rows * width];
         let products = &self.products[client * rows * rows..][..rows * rows];
         for (margin, example) in self.margins.iter_mut().zip(examples.chunks_exact(width)) {
@@ -134,13 +136,17 @@ impl Logistic {
             self.sums.as_flattened_mut(),
         );
         for step in 1..=self.local_steps {
-            let places = self.slopes.as_flattened_mut().iter_mut().zip(&mut *sums);
-            for ((slope, sum), margin) in places.zip(&*margins) {
-                *slope = -share * sigmoid(-margin);
-                *sum += *slope;
+            let entries = self
+                .derivatives
+                .as_flattened_mut()
+                .iter_mut()
+                .zip(&mut *sums);
+            for ((derivative, sum), margin) in entries.zip(&*margins) {
+                *derivative = -scale * sigmoid(-margin);
+                *sum += *derivative;
             }
             if step < self.local_steps {
-                combine(products, &self.slopes, &mut self.moves);
+                combine(products, &self.derivatives, &mut self.moves);
                 axpy(-self.step_size, self.moves.as_flattened(), margins);
             }
         }
@@ -148,16 +154,16 @@ impl Logistic {
         dots(&self.messages, &self.messages, |x| x)
     }
 
-    /// The mean of the bounded messages in each training.
+    /// Computes the mean of the bounded updates in each run.
     fn average(&mut self, bound: Bound) {
-        let share = 1.0 / self.clients() as f64;
+        let scale = 1.0 / self.clients() as f64;
         self.means.fill(Lanes::default());
         vectorised_call(
             #[inline(always)]
             || {
                 for client in 0..self.clients() {
                     let squares = self.accumulate(client);
-                    let factors = from_fn(|lane| share * bound.factor(squares[lane]));
+                    let factors = from_fn(|lane| scale * bound.factor(squares[lane]));
                     for (mean, message) in self.means.iter_mut().zip(&self.messages) {
                         *mean = plus_product(*mean, factors, *message);
                     }
@@ -166,7 +172,7 @@ impl Logistic {
         );
     }
 
-    /// That of one training.
+    /// Returns the mean update of the run in `lane`.
     fn mean(&mut self, lane: usize) -> &[f64] {
         for (mean, means) in self.mean.iter_mut().zip(&self.means) {
             *mean = means[lane];
@@ -175,17 +181,17 @@ impl Logistic {
     }
 }
 
-/// sum + x y in each training.
+/// Returns sum + x y in each lane.
 #[inline(always)]
 fn plus_product(sum: Lanes, x: Lanes, y: Lanes) -> Lanes {
     from_fn(|lane| sum[lane] + x[lane] * y[lane])
 }
 
-/// Σ xᵢ yᵢ in each training, in the order of [`dot`].
+/// Returns Σ xᵢ yᵢ in each lane, with the summation order of [`dot`].
 #[inline(always)]
 fn dots<X: Copy>(x: &[X], y: &[Lanes], spread: impl Fn(X) -> Lanes) -> Lanes {
     let ((x_blocks, x_rest), (y_blocks, y_rest)) = (x.as_chunks::<8>(), y.as_chunks::<8>());
-    // Four of the eight partial sums fill the registers.
+    // Compute four of the eight partial sums at a time, which fills the registers.
     let mut halves = [Lanes::default(); 2];
     for (first, half) in [0, 4].into_iter().zip(&mut halves) {
         let mut sums = [Lanes::default(); 4];
@@ -204,20 +210,20 @@ fn dots<X: Copy>(x: &[X], y: &[Lanes], spread: impl Fn(X) -> Lanes) -> Lanes {
     from_fn(|k| halves[0][k] + halves[1][k])
 }
 
-/// out ← the sum of the rows times their factors, in each training.
+/// Writes the linear combination of `rows` with `factors` to `out`, in each lane.
 #[inline(always)]
 fn combine(rows: &[f64], factors: &[Lanes], out: &mut [Lanes]) {
     let width = out.len();
     let (blocks, rest) = out.as_chunks_mut::<4>();
-    for (place, block) in blocks.iter_mut().enumerate() {
-        *block = columns(&rows[4 * place..], width, factors);
+    for (index, block) in blocks.iter_mut().enumerate() {
+        *block = columns(&rows[4 * index..], width, factors);
     }
-    for (place, entry) in rest.iter_mut().enumerate() {
-        [*entry] = columns(&rows[4 * blocks.len() + place..], width, factors);
+    for (index, entry) in rest.iter_mut().enumerate() {
+        [*entry] = columns(&rows[4 * blocks.len() + index..], width, factors);
     }
 }
 
-/// The first N entries of such a sum, which stay in registers meanwhile.
+/// Returns the first N entries of that combination, accumulated in registers.
 #[inline(always)]
 fn columns<const N: usize>(rows: &[f64], width: usize, factors: &[Lanes]) -> [Lanes; N] {
     let mut sums = [Lanes::default(); N];
@@ -247,7 +253,7 @@ impl Clients for Logistic {
     }
 }
 
-/// Which method learns digits best if each has its best step size?
+/// Compares the methods on digits, each with a tuned step size.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Digits {
@@ -260,23 +266,24 @@ pub(crate) struct Digits {
     local_steps: BoundedInt<1, 1000>,
     rounds: BoundedInt<1, 10_000>,
     draws: BoundedInt<1, 10>,
-    /// γ is chosen from the powers of 2 from this one
+    /// The base-2 logarithm of the smallest candidate γ.
     least_reach: Within<-40, 40>,
-    /// to this one; without noise all are as much larger as C is than the median message.
+    /// The base-2 logarithm of the largest candidate γ. Without noise, all candidates are scaled up
+    /// by the ratio of C to the median update norm.
     most_reach: Within<-40, 40>,
 }
 
-/// How images are spread over clients.
+/// How the images are partitioned across the clients.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum Images {
     /// At random.
     Mixed,
-    /// Nearly one digit on each client.
+    /// By class, so that each client has nearly a single digit.
     Sorted,
 }
 
-/// Of losses whose curvature is at most ¼.
+/// The local step size, for losses whose curvature is at most ¼.
 const STEP_SIZE: f64 = 4.0;
 
 impl Experiment for Digits {
@@ -301,7 +308,7 @@ impl Experiment for Digits {
         if self.images == Images::Sorted {
             order.sort_by_key(|row| all.classes[*row as usize]);
         }
-        // Zeros at the end fill whole vectors, and change nothing.
+        // Pad with zeros to full SIMD vectors, which does not affect the results.
         let dimension = (all.width + 1).next_multiple_of(8);
         let mut examples = Vec::with_capacity(order.len() * dimension);
         for row in &order {
@@ -321,11 +328,11 @@ impl Experiment for Digits {
         let mut learners = Logistic::new(examples, shape, STEP_SIZE, self.local_steps.size());
         let start = vec![0.0; dimension];
         let median = median(&learners.lengths(&start));
-        // No gradient is longer than an example, which is 1 long.
+        // The examples have unit norm, so each gradient has norm at most 1.
         let longest = *self.local_steps as f64 / median;
         let level = self.epsilon.level(clients, all.width + 1);
         let threshold = self.threshold.medians(self.method, level, longest);
-        // `validate` refuses what has none.
+        // `validate` has rejected the cases without a threshold.
         let threshold = threshold.unwrap_or(f64::NAN);
         let sigma = self.epsilon.noise(clients, self.rounds.size());
         let noise = noise(cell, self.draws.size(), self.rounds.size() * dimension)?;

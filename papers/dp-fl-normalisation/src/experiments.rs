@@ -1,5 +1,5 @@
-//! What is asked of clients with quadratic losses: one struct for each question. What they start
-//! from is a [`Problem`]. The fields of both are the axes.
+//! Experiments on clients with quadratic losses, drawn by a shared [`Problem`]. The fields of the
+//! experiment and of the problem are the axes.
 
 use std::f64::consts::LN_2;
 
@@ -14,7 +14,7 @@ use crate::problems::{Problem, median_length, moved};
 use crate::quadratics::{Mean, Packed};
 use crate::server::{Bound, Round, Training};
 
-/// How clients bound their messages.
+/// How clients bound their updates.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum Method {
@@ -31,7 +31,7 @@ impl Method {
     }
 }
 
-/// C, in units of the median message.
+/// The threshold C, in units of the median update norm.
 #[derive(Clone, Copy, Debug, PartialEq, Deserialize)]
 #[serde(
     untagged,
@@ -45,17 +45,17 @@ pub(crate) enum Threshold {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum Named {
-    /// For normalising, to which C is of no matter.
+    /// For normalisation, where C does not matter.
     Any,
-    /// ν.
+    /// The noise level ν.
     NoiseLevel,
-    /// As long as a message can be, where losses are Lipschitz.
+    /// The largest possible update norm, for Lipschitz losses.
     Longest,
 }
 
 impl Threshold {
-    /// C over the median message, for a noise level ν and the length that no message exceeds, which
-    /// is 0 if there is none.
+    /// Returns C in units of the median update norm. `level` is the noise level ν, and `longest` is
+    /// the bound on update norms, or 0 if there is none.
     pub(crate) fn medians(
         self,
         method: Method,
@@ -74,7 +74,8 @@ impl Threshold {
     }
 }
 
-/// Standard normal numbers for K rounds in d dimensions, once for each draw. Methods share them.
+/// Draws standard normal noise for K rounds in d dimensions, once per draw. All methods use the
+/// same noise.
 pub(crate) fn noise(
     cell: &CellContext<'_>,
     draws: usize,
@@ -85,42 +86,39 @@ pub(crate) fn noise(
     Ok((0..draws).map(draw).collect())
 }
 
-/// The power of two nearest to a ratio, if that is above 1.
+/// Returns log₂ of `ratio`, rounded to the nearest integer and at least 0.
 pub(crate) fn power_above_one(ratio: f64) -> f64 {
     round(log(ratio) / LN_2).max(0.0)
 }
 
-/// 2^least, 2^(least + 1), … up to 2^most, unless the run is stopped.
-pub(crate) fn doublings(
-    cell: &CellContext<'_>,
-    least: f64,
-    most: f64,
-) -> impl Iterator<Item = f64> {
-    (0..=(most - least) as u32)
-        .map(move |place| exp2(least + f64::from(place)))
+/// Yields 2^min, 2^(min + 1), …, 2^max, ending early if the run is interrupted.
+pub(crate) fn doublings(cell: &CellContext<'_>, min: f64, max: f64) -> impl Iterator<Item = f64> {
+    (0..=(max - min) as u32)
+        .map(move |index| exp2(min + f64::from(index)))
         .take_while(|_| cell.check_stop().is_ok())
 }
 
-/// Which method ends lower if each has its best step size?
+/// Compares the methods' final optimality gaps, each with a tuned step size.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Tuned {
     method: Method,
     threshold: Threshold,
     epsilon: Epsilon,
-    /// K.
+    /// The number of rounds K.
     rounds: BoundedInt<1, 10_000>,
-    /// Draws of the noise, over which losses are averaged.
+    /// The number of noise draws over which losses are averaged.
     draws: BoundedInt<1, 10>,
-    /// γ is chosen from the powers of 2 from this one, in units of ‖w₀ − w*‖,
+    /// The base-2 logarithm of the smallest candidate γ, in units of ‖w₀ − w*‖.
     least_reach: Within<-40, 0>,
-    /// to this one; for a threshold above the median message, at least to that threshold.
+    /// The base-2 logarithm of the largest candidate γ. The range is extended to cover a threshold
+    /// above the median update norm.
     most_reach: Within<0, 40>,
 }
 
 impl Experiment for Tuned {
     fn validate(&self) -> Result<(), AxisError> {
-        // The messages of quadratics may have any length.
+        // Quadratic losses have unbounded updates.
         let level = self.epsilon.level(1, 1);
         self.threshold.medians(self.method, level, 0.0).map(|_| ())
     }
@@ -129,10 +127,10 @@ impl Experiment for Tuned {
         let drawn = cell.shared::<Problem>()?;
         let (clients, dimension) = (drawn.losses.clients(), drawn.losses.dimension);
         let (mean, messages) = (drawn.losses.mean(), drawn.messages());
-        let start = moved(&mean.minimiser, &drawn.way);
+        let start = moved(&mean.minimiser, &drawn.offset);
         let level = self.epsilon.level(clients, dimension);
         let threshold = self.threshold.medians(self.method, level, 0.0);
-        // `validate` refuses what has none.
+        // `validate` has rejected the cases without a threshold.
         let threshold = threshold.unwrap_or(f64::NAN);
         let bound = self.method.bound(threshold * drawn.median);
         let noise = noise(cell, self.draws.size(), self.rounds.size() * dimension)?;
@@ -144,8 +142,8 @@ impl Experiment for Tuned {
             // Without noise all draws are the same.
             draws: if level > 0.0 { &noise } else { &noise[..1] },
         };
-        let most = self.most_reach.max(power_above_one(threshold));
-        let reaches = doublings(cell, *self.least_reach, most).map(|reach| reach * drawn.distance);
+        let max = self.most_reach.max(power_above_one(threshold));
+        let reaches = doublings(cell, *self.least_reach, max).map(|reach| reach * drawn.distance);
         let first = mean.gap(&start);
         let best = training.tune(reaches, |weights| mean.gap(weights) / first);
         cell.check_stop()?;
@@ -164,14 +162,14 @@ impl Experiment for Tuned {
     }
 }
 
-/// Where does clipping end without noise?
+/// Measures the bias of clipping without noise.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Bias {
     method: Method,
-    /// C,
+    /// The threshold C, in units of the median update norm at the limit of federated averaging.
     threshold: Positive,
-    /// in units of the median message where federated averaging ends, with
+    /// The number of local steps with which that median is measured.
     unit: Unit,
     rounds: BoundedInt<1, 100_000>,
 }
@@ -179,9 +177,9 @@ pub(crate) struct Bias {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum Unit {
-    /// one local step.
+    /// One local step.
     OneStep,
-    /// as many local steps as are taken.
+    /// As many local steps as in training.
     AllSteps,
 }
 
@@ -197,9 +195,9 @@ impl Experiment for Bias {
         };
         let length = *self.threshold * median;
         let bound = self.method.bound(length);
-        // A small threshold needs a larger step to arrive.
+        // A small threshold needs a larger step size to converge.
         let round = Round::exact(bound, 0.5 * (0.3 * own_median / length).max(1.0));
-        let start = moved(&losses.minimiser, &drawn.way);
+        let start = moved(&losses.minimiser, &drawn.offset);
         let weights = round.repeat(&mut Packed::new(&messages), &start, *self.rounds);
         cell.scalars(&[
             ("distance", distance(&weights, &averaging)),
@@ -214,8 +212,8 @@ fn distance(one: &[f64], other: &[f64]) -> f64 {
     sqrt(squares.sum())
 }
 
-/// How does the gap fall with the number of rounds, without noise? The k-th record is of a training
-/// with 2^(k−1) times the fewest rounds.
+/// Measures the optimality gap against the number of rounds, without noise. The k-th record is a
+/// run of 2^(k−1) times `fewest_rounds` rounds.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Order {
@@ -228,9 +226,9 @@ pub(crate) struct Order {
 enum Steps {
     /// Normalised, with γ = ‖w₀ − w*‖/√K.
     Shrinking,
-    /// Normalised, with the γ of the fewest rounds.
+    /// Normalised, with the γ of the shortest run.
     Constant,
-    /// Neither normalised nor clipped.
+    /// Federated averaging, neither normalised nor clipped.
     Averaging,
 }
 
@@ -238,10 +236,10 @@ impl Experiment for Order {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let drawn = cell.shared::<Problem>()?;
         let (losses, mut clients) = (drawn.losses.mean(), Packed::new(&drawn.messages()));
-        let start = moved(&losses.minimiser, &drawn.way);
+        let start = moved(&losses.minimiser, &drawn.offset);
         let fewest = *self.fewest_rounds as f64;
-        for &place in cell.checkpoints() {
-            let rounds = fewest * exp2(place as f64 - 1.0);
+        for &index in cell.checkpoints() {
+            let rounds = fewest * exp2(index as f64 - 1.0);
             let bound = match self.steps {
                 Steps::Shrinking => Bound::normalise(drawn.distance / sqrt(rounds)),
                 Steps::Constant => Bound::normalise(drawn.distance / sqrt(fewest)),
@@ -249,29 +247,29 @@ impl Experiment for Order {
             };
             let weights = Round::exact(bound, 1.0).repeat(&mut clients, &start, rounds as u64);
             let gap = losses.gap(&weights) / losses.gap(&start);
-            cell.at(place, &[("rounds", rounds), ("gap", gap)])?;
+            cell.at(index, &[("rounds", rounds), ("gap", gap)])?;
         }
         Ok(Outcome::Done)
     }
 }
 
-/// How many rounds does a threshold cost, without noise and with the step size of federated
-/// averaging?
+/// Measures the extra rounds that a threshold costs, without noise and at the step size of
+/// federated averaging.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Rounds {
     method: Method,
-    /// C, in units of the median message.
+    /// The threshold C, in units of the median update norm.
     threshold: Positive,
-    /// Multiplies all thresholds.
+    /// A multiplier for all thresholds.
     #[serde(default)]
     factor: Option<Positive>,
 }
 
-/// The share of the first gap that is to be reached.
+/// The target, as a fraction of the initial gap.
 const TARGET: f64 = 1e-3;
 
-/// What the rounds of a training that does not arrive count, as a multiple of those it was given.
+/// A run that misses the target counts as this multiple of its round budget.
 const MISS: f64 = 10.0;
 
 impl Experiment for Rounds {
@@ -279,19 +277,19 @@ impl Experiment for Rounds {
         let drawn = cell.shared::<Problem>()?;
         let messages = drawn.messages();
         let mut clients = Packed::new(&messages);
-        // Gaps are about the point where federated averaging ends: w* if all clients share it.
+        // Measure gaps from the limit of federated averaging, which is w* if all clients share it.
         let losses = Mean {
             minimiser: messages.mean().minimiser,
             ..drawn.losses.mean()
         };
-        let start = moved(&losses.minimiser, &drawn.way);
+        let start = moved(&losses.minimiser, &drawn.offset);
         let target = TARGET * losses.gap(&start);
-        let mut count = |bound, most: f64| {
+        let mut count = |bound, max: f64| {
             let (round, mut weights) = (Round::exact(bound, 1.0), start.clone());
             let mut rounds = 0.0;
             while losses.gap(&weights) > target {
-                if rounds >= most {
-                    return MISS * most;
+                if rounds >= max {
+                    return MISS * max;
                 }
                 round.run(&mut clients, &mut weights, &[]);
                 rounds += 1.0;
@@ -308,7 +306,7 @@ impl Experiment for Rounds {
     }
 }
 
-/// Do the derived bounds hold, at the step sizes for which they are least?
+/// Tests the derived bounds at the step sizes that minimise them.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Bounds {
@@ -327,14 +325,14 @@ impl Experiment for Bounds {
             *self.rounds as f64,
             self.epsilon.noise(clients, self.rounds.size()),
         );
-        // Over β², a round adds the noise to the squared distance, and the length of the message.
-        // Clipping pays for the latter with its progress if β ≤ 1/L = 1.
-        let (bound, own, most) = match self.method {
+        // Each round adds β² times the squared norms of the noise and the update to the squared
+        // distance. For clipping, progress absorbs the update term if β ≤ 1/L = 1.
+        let (bound, own, max) = match self.method {
             Method::Normalise => (Bound::normalise(1.0), 1.0, f64::INFINITY),
             Method::Clip => (Bound::clip(drawn.median), 0.0, 1.0),
         };
         let added = bound.length * bound.length * (own + dimension as f64 * sigma * sigma);
-        let step_size = (drawn.distance / sqrt(rounds * added)).min(most);
+        let step_size = (drawn.distance / sqrt(rounds * added)).min(max);
         let distance = drawn.distance * drawn.distance;
         let allowed = distance / (2.0 * step_size * rounds) + 0.5 * step_size * added;
         let round = Round {
@@ -346,7 +344,8 @@ impl Experiment for Bounds {
             Method::Normalise => sqrt(2.0 * gap),
             Method::Clip => gap * (bound.length / length).min(1.0),
         };
-        let (mut packed, mut weights, mut sum) = (Packed::new(&messages), drawn.way.clone(), 0.0);
+        let (mut packed, mut weights, mut sum) =
+            (Packed::new(&messages), drawn.offset.clone(), 0.0);
         for z in noise.chunks_exact(dimension) {
             sum += messages.each(&weights).map(progress).sum::<f64>();
             round.run(&mut packed, &mut weights, z);

@@ -1,4 +1,4 @@
-//! Private federated learning with clipped or normalised messages.
+//! Differentially private federated learning with clipped or normalised updates.
 #![doc = include_str!("../README.md")]
 
 pub mod digits;
@@ -15,7 +15,7 @@ use crate::digits::Digits;
 use crate::experiments::{Bias, Bounds, Order, Rounds, Tuned};
 use crate::problems::Problem;
 
-/// The paper as the harness runs it.
+/// The paper's manifest and experiments.
 pub static PAPER: Paper = Paper {
     slug: "dp-fl-normalisation",
     manifest: include_str!("../paper.toml"),

@@ -1,10 +1,10 @@
-//! How much noise hides each client: zero-concentrated differential privacy (Bun and Steinke 2016).
+//! Noise calibration by zero-concentrated differential privacy (zCDP; Bun and Steinke 2016).
 
 use harness_cell::ranges::Positive;
 use libm::{log, sqrt};
 use serde::Deserialize;
 
-/// δ in all experiments.
+/// The privacy parameter δ of all experiments.
 pub const DELTA: f64 = 1e-5;
 
 /// The privacy parameter ε.
@@ -14,13 +14,13 @@ pub const DELTA: f64 = 1e-5;
     expecting = "expected a finite number above 0, or `infinite`"
 )]
 pub enum Epsilon {
-    /// The smaller, the more private.
+    /// A finite ε. Smaller values are more private.
     Finite(Positive),
     /// No privacy, hence no noise.
     Infinite(Infinite),
 }
 
-/// The word for ε = ∞.
+/// The axis value `infinite`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Infinite {
@@ -29,7 +29,7 @@ pub enum Infinite {
 }
 
 impl Epsilon {
-    /// ρ, such that ρ-concentrated privacy implies (ε, δ)-privacy: ε = ρ + 2√(ρ ln 1/δ).
+    /// Returns the ρ for which ρ-zCDP implies (ε, δ)-differential privacy: ε = ρ + 2√(ρ ln 1/δ).
     pub fn concentrated(self) -> f64 {
         match self {
             Self::Finite(epsilon) => {
@@ -41,13 +41,13 @@ impl Epsilon {
         }
     }
 
-    /// σ, the noise in each coordinate of the mean message over its bound C. Replacing one of n
-    /// clients moves the mean by up to 2C/n, in each of K rounds.
+    /// Returns σ, the standard deviation of the noise per coordinate of the mean update, in units
+    /// of C. Replacing one of n clients changes the mean by up to 2C/n in each of K rounds.
     pub fn noise(self, clients: usize, rounds: usize) -> f64 {
         2.0 / clients as f64 * sqrt(rounds as f64 / (2.0 * self.concentrated()))
     }
 
-    /// ν = √(d/ρ)/n, the noise level that the theory sees.
+    /// Returns the noise level ν = √(d/ρ)/n that appears in the theory.
     pub fn level(self, clients: usize, dimension: usize) -> f64 {
         sqrt(dimension as f64 / self.concentrated()) / clients as f64
     }

@@ -1,4 +1,4 @@
-//! Random quadratics, drawn anew for each replicate.
+//! Random quadratic problems, drawn afresh for each replicate.
 
 use harness_cell::ranges::{BoundedInt, Positive};
 use harness_cell::{CellError, Setup, Shared};
@@ -12,56 +12,56 @@ use serde::Deserialize;
 
 use crate::quadratics::Quadratics;
 
-/// What an experiment on quadratics starts from. The fields are axes.
+/// A set-up that draws a quadratic problem. The fields are axes.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) struct Problem {
     family: Family,
     minimisers: Minimisers,
-    /// κ, the ratio of the largest to the smallest curvature, but for the clients' differences.
+    /// The condition number κ, ignoring the differences between clients.
     condition: BoundedInt<1, 1_000_000>,
-    /// n.
+    /// The number of clients n.
     clients: BoundedInt<1, 10_000>,
-    /// If larger, n is doubled at random up to this.
+    /// If set, n is doubled a random number of times, up to this limit.
     most_clients: Option<BoundedInt<1, 10_000>>,
-    /// d.
+    /// The dimension d.
     dimension: BoundedInt<1, 1000>,
-    /// If larger, d is doubled at random up to this.
+    /// If set, d is doubled a random number of times, up to this limit.
     most_dimension: Option<BoundedInt<1, 1000>>,
-    /// E; drawn from 1, 5 and 20 if left out.
+    /// The number of local steps E. By default it is drawn from 1, 5 and 20.
     local_steps: Option<BoundedInt<1, 1000>>,
-    /// ‖w₀ − w*‖; 1 if left out.
+    /// The initial distance ‖w₀ − w*‖. Defaults to 1.
     distance: Option<Positive>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum Family {
-    /// Clients whose curvatures differ much.
+    /// Clients whose curvatures differ widely.
     Uneven,
     /// Clients whose curvatures are similar.
     Even,
 }
 
-/// Where the clients' losses are least.
+/// The locations of the clients' minimisers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum Minimisers {
-    /// All in one place.
+    /// All clients have the same minimiser.
     Common,
-    /// `Even`: around 0, but a fifth of the clients far away. `Uneven`: all at 0, but a fifth.
+    /// A fifth of the clients are outliers. The others are near 0 (`Even`) or at 0 (`Uneven`).
     Different,
 }
 
-/// A problem that was drawn.
+/// A problem instance.
 pub(crate) struct Drawn {
     pub(crate) losses: Quadratics,
-    /// η.
+    /// The local step size η.
     pub(crate) step_size: f64,
-    /// E.
+    /// The number of local steps E.
     pub(crate) local_steps: usize,
-    /// From w* to w₀.
-    pub(crate) way: Vec<f64>,
+    /// The initial offset w₀ − w*.
+    pub(crate) offset: Vec<f64>,
     /// ‖w₀ − w*‖.
     pub(crate) distance: f64,
     /// The unit of C: the median ‖`u_i`‖ at w₀ or, for clients with different minimisers, at w*.
@@ -69,47 +69,50 @@ pub(crate) struct Drawn {
 }
 
 impl Drawn {
-    /// The losses whose gradients are the clients' messages.
+    /// Returns the quadratics whose gradients are the clients' updates.
     pub(crate) fn messages(&self) -> Quadratics {
         self.losses.after(self.step_size, self.local_steps)
     }
 }
 
-/// The median ‖`u_i(w)`‖.
+/// Returns the median update norm ‖`u_i(w)`‖.
 pub(crate) fn median_length(messages: &Quadratics, weights: &[f64]) -> f64 {
     let lengths = messages.each(weights).map(|(_, length)| length);
     median(&lengths.collect::<Vec<f64>>())
 }
 
-/// `from` + `way`.
-pub(crate) fn moved(from: &[f64], way: &[f64]) -> Vec<f64> {
-    from.iter().zip(way).map(|(from, way)| from + way).collect()
+/// Returns `from` + `offset`.
+pub(crate) fn moved(from: &[f64], offset: &[f64]) -> Vec<f64> {
+    from.iter()
+        .zip(offset)
+        .map(|(from, offset)| from + offset)
+        .collect()
 }
 
-/// A random vector of this length.
+/// Draws a vector of norm `length` in a uniformly random direction.
 fn direction(length: f64, dimension: usize, rng: &mut impl Rng) -> Vec<f64> {
     let mut vector = paired(rng, 1.0, dimension);
     unit_rows(&mut vector, dimension);
     vector.iter().map(|x| length * x).collect()
 }
 
-/// `least`, doubled at random while that is at most `most`.
-fn doubled(least: u64, most: Option<u64>, rng: &mut impl Rng) -> usize {
-    let doublings = (most.unwrap_or(least) / least).max(1).ilog2();
-    (least << below(rng, doublings + 1)) as usize
+/// Doubles `min` a random number of times without exceeding `max`.
+fn doubled(min: u64, max: Option<u64>, rng: &mut impl Rng) -> usize {
+    let doublings = (max.unwrap_or(min) / min).max(1).ilog2();
+    (min << below(rng, doublings + 1)) as usize
 }
 
 impl Problem {
-    /// `h_ij`, the largest of which is 1.
+    /// Draws the curvatures `h_ij`, scaled so that the largest is 1.
     fn curvatures(&self, clients: usize, dimension: usize, rng: &mut impl Rng) -> Vec<f64> {
         let (spread, scales) = match self.family {
             Family::Uneven => (1.0, 0.5),
             Family::Even => (0.5, 0.0),
         };
         let condition = *self.condition as f64;
-        let spectrum = (0..dimension).map(|place| {
-            let place = place as f64 + uniform(rng, 0.0, 1.0);
-            pow(condition, -place / dimension as f64)
+        let spectrum = (0..dimension).map(|index| {
+            let index = index as f64 + uniform(rng, 0.0, 1.0);
+            pow(condition, -index / dimension as f64)
         });
         let spectrum: Vec<f64> = spectrum.collect();
         let mut curvatures = Vec::with_capacity(clients * dimension);
@@ -122,7 +125,7 @@ impl Problem {
         curvatures.iter().map(|h| h / largest).collect()
     }
 
-    /// `m_ij`.
+    /// Draws the minimisers `m_ij`.
     fn minimisers(&self, clients: usize, dimension: usize, rng: &mut impl Rng) -> Vec<f64> {
         let (deviation, outlying) = match self.family {
             Family::Uneven => (0.0, 1.0),
@@ -148,11 +151,12 @@ impl Shared for Problem {
         let dimension = doubled(*self.dimension, self.most_dimension.map(|d| *d), rng);
         let drawn_steps = [1, 5, 20][below(rng, 3) as usize];
         let distance = self.distance.map_or(1.0, |distance| *distance);
-        let way = direction(distance, dimension, rng);
+        let offset = direction(distance, dimension, rng);
         let curvatures = self.curvatures(clients, dimension, rng);
         let different = self.minimisers(clients, dimension, rng);
         let common = vec![0.0; clients * dimension];
-        // The threshold's unit is that of the family, also where a control moves the minimisers.
+        // The threshold's unit depends only on the family, even if a control changes the
+        // minimisers.
         let (step_size, own) = match self.family {
             Family::Uneven => (1.0, &common),
             Family::Even => (0.5, &different),
@@ -165,13 +169,13 @@ impl Shared for Problem {
             },
             step_size,
             local_steps: self.local_steps.map_or(drawn_steps, BoundedInt::size),
-            way,
+            offset,
             distance,
             median: 0.0,
         };
         let minimiser = drawn.losses.mean().minimiser;
         drawn.median = match self.family {
-            Family::Uneven => median_length(&drawn.messages(), &drawn.way),
+            Family::Uneven => median_length(&drawn.messages(), &drawn.offset),
             Family::Even => median_length(&drawn.messages(), &minimiser),
         };
         drawn.losses.minimisers = match self.minimisers {

@@ -8,11 +8,11 @@ use crate::server::{Bound, Clients};
 /// Losses `f_i(w) = ½ Σ_j h_ij (w_j − m_ij)²`.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Quadratics {
-    /// d.
+    /// The dimension d.
     pub dimension: usize,
-    /// `h_ij`, client by client.
+    /// The curvatures `h_ij`, grouped by client.
     pub curvatures: Vec<f64>,
-    /// `m_ij`, client by client.
+    /// The minimisers `m_ij`, grouped by client.
     pub minimisers: Vec<f64>,
 }
 
@@ -21,27 +21,27 @@ pub struct Quadratics {
 pub struct Mean {
     /// The mean of `h_ij` over clients.
     pub curvatures: Vec<f64>,
-    /// Where it is least.
+    /// The minimiser of the mean.
     pub minimiser: Vec<f64>,
 }
 
 impl Mean {
-    /// f(w) − f*, as a sum of squares, so that no digits are lost near the minimiser.
+    /// Returns f(w) − f*, computed as a sum of squares to avoid cancellation near the minimiser.
     pub fn gap(&self, weights: &[f64]) -> f64 {
-        let places = self.curvatures.iter().zip(&self.minimiser).zip(weights);
-        let terms = places.map(|((h, m), w)| 0.5 * h * (w - m) * (w - m));
+        let entries = self.curvatures.iter().zip(&self.minimiser).zip(weights);
+        let terms = entries.map(|((h, m), w)| 0.5 * h * (w - m) * (w - m));
         terms.sum()
     }
 }
 
 impl Quadratics {
-    /// n.
+    /// Returns the number of clients n.
     pub fn clients(&self) -> usize {
         self.curvatures.len() / self.dimension
     }
 
-    /// The quadratics whose gradients are what E local steps of size η accumulate: h becomes
-    /// (1 − (1 − ηh)^E)/η.
+    /// Returns the quadratics whose gradients equal the sum of the gradients over E local steps of
+    /// size η. Each h becomes (1 − (1 − ηh)^E)/η.
     #[must_use]
     pub fn after(&self, step_size: f64, steps: usize) -> Self {
         let accumulated = |h: &f64| {
@@ -54,14 +54,14 @@ impl Quadratics {
         }
     }
 
-    /// The mean over clients.
+    /// Returns the mean loss over the clients.
     pub fn mean(&self) -> Mean {
         let (mut curvatures, mut minimiser) =
             (vec![0.0; self.dimension], vec![0.0; self.dimension]);
-        let share = 1.0 / self.clients() as f64;
-        for (place, (h, m)) in self.curvatures.iter().zip(&self.minimisers).enumerate() {
-            curvatures[place % self.dimension] += share * h;
-            minimiser[place % self.dimension] += share * h * m;
+        let scale = 1.0 / self.clients() as f64;
+        for (index, (h, m)) in self.curvatures.iter().zip(&self.minimisers).enumerate() {
+            curvatures[index % self.dimension] += scale * h;
+            minimiser[index % self.dimension] += scale * h * m;
         }
         for (m, h) in minimiser.iter_mut().zip(&curvatures) {
             *m /= h;
@@ -72,61 +72,61 @@ impl Quadratics {
         }
     }
 
-    /// `f_i(w)` − `f_i`* and ‖∇`f_i(w)`‖ of every client.
+    /// Yields `f_i(w)` − `f_i`* and ‖∇`f_i(w)`‖ for each client.
     pub fn each(&self, weights: &[f64]) -> impl Iterator<Item = (f64, f64)> {
         let curvatures = self.curvatures.chunks_exact(self.dimension);
         let clients = curvatures.zip(self.minimisers.chunks_exact(self.dimension));
         clients.map(move |(curvatures, minimisers)| {
             let (mut gap, mut square) = (0.0, 0.0);
             for ((h, m), w) in curvatures.iter().zip(minimisers).zip(weights) {
-                let slope = h * (w - m);
-                gap += 0.5 * slope * (w - m);
-                square += slope * slope;
+                let derivative = h * (w - m);
+                gap += 0.5 * derivative * (w - m);
+                square += derivative * derivative;
             }
             (gap, sqrt(square))
         })
     }
 }
 
-/// Clients that are worked on side by side.
+/// The number of clients processed together.
 const LANES: usize = 16;
 
-/// Quadratics laid out for vector instructions.
+/// Quadratics in a SIMD-friendly layout.
 #[derive(Clone, Debug)]
 pub struct Packed {
     clients: usize,
-    /// `h_ij` of 16 clients for every j, group after group. Clients that there are not have 0.
+    /// The curvatures `h_ij` by group of 16 clients and then by j. Unused lanes are 0.
     curvatures: Vec<[f64; LANES]>,
-    /// `h_ij` `m_ij`; empty if all are 0.
+    /// The products `h_ij` `m_ij`, or empty if all are 0.
     pulls: Vec<[f64; LANES]>,
     sums: Vec<[f64; LANES]>,
     mean: Vec<f64>,
 }
 
-/// One coordinate of 16 clients' gradients.
+/// Returns one coordinate of the gradients of 16 clients.
 #[inline(always)]
 #[expect(
     clippy::inline_always,
     reason = "must be inlined into code that is compiled for wider vectors"
 )]
-fn slopes<const HAS_PULLS: bool>(h: &[f64; LANES], pull: &[f64; LANES], w: f64) -> [f64; LANES] {
-    let mut slopes = [0.0; LANES];
+fn gradients<const HAS_PULLS: bool>(h: &[f64; LANES], pull: &[f64; LANES], w: f64) -> [f64; LANES] {
+    let mut gradients = [0.0; LANES];
     for lane in 0..LANES {
-        slopes[lane] = h[lane] * w - if HAS_PULLS { pull[lane] } else { 0.0 };
+        gradients[lane] = h[lane] * w - if HAS_PULLS { pull[lane] } else { 0.0 };
     }
-    slopes
+    gradients
 }
 
 impl Packed {
-    /// Takes the layout of these.
+    /// Packs the given quadratics.
     pub fn new(quadratics: &Quadratics) -> Self {
         let dimension = quadratics.dimension;
         let groups = quadratics.clients().div_ceil(LANES);
         let pack = |value: &dyn Fn(usize) -> f64| {
             let mut packed = vec![[0.0; LANES]; groups * dimension];
-            for place in 0..quadratics.curvatures.len() {
-                let (client, coordinate) = (place / dimension, place % dimension);
-                packed[client / LANES * dimension + coordinate][client % LANES] = value(place);
+            for index in 0..quadratics.curvatures.len() {
+                let (client, coordinate) = (index / dimension, index % dimension);
+                packed[client / LANES * dimension + coordinate][client % LANES] = value(index);
             }
             packed
         };
@@ -134,9 +134,9 @@ impl Packed {
         let has_pulls = minimisers.iter().any(|m| m.abs() > 0.0);
         Self {
             clients: quadratics.clients(),
-            curvatures: pack(&|place| curvatures[place]),
+            curvatures: pack(&|index| curvatures[index]),
             pulls: if has_pulls {
-                pack(&|place| curvatures[place] * minimisers[place])
+                pack(&|index| curvatures[index] * minimisers[index])
             } else {
                 Vec::new()
             },
@@ -163,19 +163,19 @@ impl Packed {
         for (curvatures, pulls) in groups.zip(pulls.chunks_exact(dimension)) {
             let mut factors = [0.0; LANES];
             for ((h, pull), w) in curvatures.iter().zip(pulls).zip(weights) {
-                let slopes = slopes::<HAS_PULLS>(h, pull, *w);
+                let gradients = gradients::<HAS_PULLS>(h, pull, *w);
                 for lane in 0..LANES {
-                    factors[lane] += slopes[lane] * slopes[lane];
+                    factors[lane] += gradients[lane] * gradients[lane];
                 }
             }
             for factor in &mut factors {
                 *factor = bound.factor(*factor);
             }
-            let places = curvatures.iter().zip(pulls).zip(weights);
-            for (sum, ((h, pull), w)) in self.sums.iter_mut().zip(places) {
-                let slopes = slopes::<HAS_PULLS>(h, pull, *w);
+            let entries = curvatures.iter().zip(pulls).zip(weights);
+            for (sum, ((h, pull), w)) in self.sums.iter_mut().zip(entries) {
+                let gradients = gradients::<HAS_PULLS>(h, pull, *w);
                 for lane in 0..LANES {
-                    sum[lane] += factors[lane] * slopes[lane];
+                    sum[lane] += factors[lane] * gradients[lane];
                 }
             }
         }

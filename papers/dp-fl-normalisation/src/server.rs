@@ -1,34 +1,37 @@
-//! Private federated averaging: clients take local steps, bound their messages, and the server adds
-//! noise to the mean.
+//! Private federated averaging: clients take local steps and bound their updates, and the server
+//! adds noise to the mean.
 
 use std::iter::once;
 
 use harness_numerics::kernels::axpy;
 
-/// How a client bounds its message u before it is sent.
+/// The rule by which a client bounds its update u before sending it.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Bound {
-    /// C.
+    /// The norm bound C.
     pub length: f64,
-    /// By how much a message may be stretched.
-    most: f64,
+    /// The largest factor by which an update may be scaled.
+    max_factor: f64,
 }
 
 impl Bound {
     /// Clipping: u · min(1, C/‖u‖). With C = ∞ this is federated averaging.
     pub const fn clip(length: f64) -> Self {
-        Self { length, most: 1.0 }
-    }
-
-    /// Normalising: C · u/‖u‖.
-    pub const fn normalise(length: f64) -> Self {
         Self {
             length,
-            most: f64::INFINITY,
+            max_factor: 1.0,
         }
     }
 
-    /// What a message with this ‖u‖² is multiplied by. A message of length 0 stays 0.
+    /// Normalisation: C · u/‖u‖.
+    pub const fn normalise(length: f64) -> Self {
+        Self {
+            length,
+            max_factor: f64::INFINITY,
+        }
+    }
+
+    /// Returns the scale factor for an update with the given ‖u‖². A zero update stays zero.
     #[inline(always)]
     #[expect(
         clippy::inline_always,
@@ -37,19 +40,24 @@ impl Bound {
     pub fn factor(self, squared_length: f64) -> f64 {
         let ratio = self.length / squared_length.sqrt();
         let ratio = if squared_length > 0.0 { ratio } else { 0.0 };
-        if ratio > self.most { self.most } else { ratio }
+        if ratio > self.max_factor {
+            self.max_factor
+        } else {
+            ratio
+        }
     }
 }
 
-/// Trainings that run side by side, so that the data are read once for all of them.
+/// The number of training runs processed together, so that the data is read once for all of them.
 pub const TOGETHER: usize = 8;
 
-/// Clients with data of their own.
+/// A set of clients, each with its own data.
 pub trait Clients {
-    /// Each client takes its local steps from w and bounds what it has accumulated: the mean.
+    /// Returns the mean of the clients' bounded updates after their local steps from w.
     fn mean_message(&mut self, weights: &[f64], bound: Bound) -> &[f64];
 
-    /// A round in each of one to [`TOGETHER`] trainings, which have their own w and the same bound.
+    /// Performs one round in each of 1 to [`TOGETHER`] runs, which have separate weights and the
+    /// same bound.
     fn rounds(&mut self, trainings: &mut [(Round, Vec<f64>)], z: &[f64]) {
         for (round, weights) in trainings {
             round.apply(self.mean_message(weights, round.bound), weights, z);
@@ -57,19 +65,19 @@ pub trait Clients {
     }
 }
 
-/// A round of training.
+/// The parameters of a training round.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Round {
-    /// How messages are bounded.
+    /// How updates are bounded.
     pub bound: Bound,
-    /// β.
+    /// The server's step size β.
     pub step_size: f64,
-    /// σ, in units of C.
+    /// The noise scale σ, in units of C.
     pub noise: f64,
 }
 
 impl Round {
-    /// Without noise.
+    /// Creates a round without noise.
     pub const fn exact(bound: Bound, step_size: f64) -> Self {
         Self {
             bound,
@@ -78,19 +86,20 @@ impl Round {
         }
     }
 
-    /// w ← w − β (mean message + σCz) for standard normal z, which is empty if there is no noise.
+    /// Computes w ← w − β (mean update + σCz) for a standard normal z, which is empty if there is
+    /// no noise.
     pub fn run(&self, clients: &mut impl Clients, weights: &mut [f64], z: &[f64]) {
         self.apply(clients.mean_message(weights, self.bound), weights, z);
     }
 
-    /// The same, given the mean message.
+    /// Like [`Round::run`], given the mean update.
     pub fn apply(&self, mean: &[f64], weights: &mut [f64], z: &[f64]) {
         axpy(-self.step_size, mean, weights);
         let noise = self.noise * self.bound.length;
         axpy(-self.step_size * noise, z, weights);
     }
 
-    /// Where so many rounds without noise end.
+    /// Returns the weights after `rounds` rounds without noise.
     pub fn repeat(&self, clients: &mut impl Clients, start: &[f64], rounds: u64) -> Vec<f64> {
         let mut weights = start.to_vec();
         (0..rounds).for_each(|_| self.run(clients, &mut weights, &[]));
@@ -98,39 +107,39 @@ impl Round {
     }
 }
 
-/// A training whose step size is still to be chosen.
+/// A training configuration without its step size.
 #[derive(Clone, Debug)]
 pub struct Training<'a, C> {
-    /// Who trains.
+    /// The clients.
     pub clients: C,
-    /// `w_0`.
+    /// The initial weights `w_0`.
     pub start: &'a [f64],
-    /// How messages are bounded.
+    /// How updates are bounded.
     pub bound: Bound,
-    /// σ.
+    /// The noise scale σ.
     pub noise: f64,
-    /// The draws over which losses are averaged: for each, z of all rounds.
+    /// The noise draws over which losses are averaged. Each holds z for all rounds.
     pub draws: &'a [Vec<f64>],
 }
 
-/// What a training came to with its best step size.
+/// The result of training with the best step size.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Tuned {
-    /// γ = βC, the longest way of a round without noise.
+    /// γ = βC, the maximum length of a noise-free server step.
     pub reach: f64,
-    /// The mean loss.
+    /// The final loss, averaged over the draws.
     pub loss: f64,
-    /// The last weights of every draw.
+    /// The final weights for each draw.
     pub ends: Vec<Vec<f64>>,
 }
 
 impl<C: Clients> Training<'_, C> {
-    /// The last weights of every draw.
+    /// Trains and returns the final weights for each draw.
     pub fn run(&mut self, step_size: f64) -> Vec<Vec<f64>> {
         self.run_together(&[step_size]).remove(0)
     }
 
-    /// The same for each of one to [`TOGETHER`] step sizes.
+    /// Like [`Training::run`], for 1 to [`TOGETHER`] step sizes at once.
     fn run_together(&mut self, step_sizes: &[f64]) -> Vec<Vec<Vec<f64>>> {
         let (bound, noise) = (self.bound, self.noise);
         let mut ends = vec![Vec::new(); step_sizes.len()];
@@ -156,7 +165,7 @@ impl<C: Clients> Training<'_, C> {
         ends
     }
 
-    /// Chooses γ from a list by the mean loss at the end. A step size that diverges is not chosen.
+    /// Returns the γ in `reaches` with the lowest mean final loss, ignoring runs that diverge.
     pub fn tune(
         &mut self,
         mut reaches: impl Iterator<Item = f64>,

@@ -1,4 +1,4 @@
-//! The statistic that only this paper's claims need.
+//! The paper's custom statistic.
 
 use harness_cell::{Check, CheckView};
 use harness_numerics::line::fit_line;
@@ -9,7 +9,7 @@ pub(crate) const ALL: &[Check] = &[Check {
     evaluate: power_of_noise,
 }];
 
-/// The slope of ln gap in ln ν over the runs.
+/// Returns the log-log slope of the optimality gap against the noise level ν.
 fn power_of_noise(view: &CheckView<'_>) -> f64 {
     let points = view.runs.iter().map(|(_, run)| {
         let scalars = &run.records.scalars;

@@ -1,4 +1,5 @@
-//! The auto-encoder form: nodes see their neighbours' latent variables, never their values.
+//! The auto-encoder variant, in which nodes receive their neighbours' latent variables instead of
+//! their values.
 
 use harness_numerics::elementary::tanh_in_place;
 use harness_numerics::kernels::inlined::axpy;
@@ -9,71 +10,73 @@ use crate::graph::Query;
 use crate::law::{Law, States, Truth, bit, sign};
 use crate::layer::{Layer, Parameters, Schedule};
 
-/// The first layer of a node: `tanh(Σ a[z])` over the latent variables z that it hears.
+/// A node's first layer: `tanh(Σ a[z])` over the latent variables z that it receives.
 #[derive(Clone, Debug)]
 pub struct First {
-    /// The numbers a for each level of each variable, one for each unit.
+    /// The embeddings a, with one entry per variable, level and unit.
     pub tables: Parameters,
-    /// Where they stand for each row.
-    heard: Vec<Vec<usize>>,
-    /// One number for each unit in each row.
+    /// For each row, the offsets of the embeddings that it uses.
+    received: Vec<Vec<usize>>,
+    /// The activations, one per row and unit.
     values: Vec<f64>,
     slopes: Vec<f64>,
 }
 
 impl First {
     fn forward(&mut self) {
-        let units = self.values.len() / self.heard.len();
+        let units = self.values.len() / self.received.len();
         self.values.fill(0.0);
         self.slopes.fill(0.0);
-        for (values, heard) in self.values.chunks_exact_mut(units).zip(&self.heard) {
-            for &place in heard {
-                axpy(1.0, &self.tables.values[place..], values);
+        for (values, received) in self.values.chunks_exact_mut(units).zip(&self.received) {
+            for &index in received {
+                axpy(1.0, &self.tables.values[index..], values);
             }
         }
         tanh_in_place(&mut self.values);
     }
 
     fn backward(&mut self) {
-        let units = self.values.len() / self.heard.len();
-        for (slope, value) in self.slopes.iter_mut().zip(&self.values) {
-            *slope *= 1.0 - value * value;
+        let units = self.values.len() / self.received.len();
+        for (derivative, value) in self.slopes.iter_mut().zip(&self.values) {
+            *derivative *= 1.0 - value * value;
         }
-        for (slopes, heard) in self.slopes.chunks_exact(units).zip(&self.heard) {
-            for &place in heard {
-                axpy(1.0, slopes, &mut self.tables.gradient[place..]);
+        for (gradient, received) in self.slopes.chunks_exact(units).zip(&self.received) {
+            for &index in received {
+                axpy(1.0, gradient, &mut self.tables.gradient[index..]);
             }
         }
     }
 }
 
-/// A decoder of two GNN layers in training. Each node has a latent variable, uniform on K levels.
+/// A trainable decoder with two GNN layers. Each node has a latent variable that is uniform on K
+/// levels.
 ///
-/// Rows are all states of the latent variables, twice: as seen, and with the messages into X
-/// deleted in both layers.
+/// The rows enumerate all latent states twice: once observationally, and once with the messages
+/// into X deleted in both layers.
 #[derive(Clone, Debug)]
 pub struct Decoder {
     /// The first layer of each node.
     pub first: Vec<First>,
-    /// The second layer, which hears the first ones of a node and of its parents.
+    /// The second layer of each node, which reads the first layers of the node and its parents.
     pub second: Vec<Layer>,
-    /// For each node and row the nodes that are heard; one that is not has no place.
+    /// For each node and row, the nodes whose messages arrive.
     senders: Vec<Vec<Vec<usize>>>,
     /// Given the latent variables, the nodes are independent.
     states: States,
     units: usize,
     query: Query,
-    /// Up for 1, down for −1.
+    /// 1 to maximise the effect, −1 to minimise it.
     push: f64,
     schedule: Schedule,
-    /// The joint law of nodes and rows, then weights of its entries.
+    /// The joint distribution of nodes and rows. The backward pass overwrites it with weights.
     joint: Vec<f64>,
-    /// The law as seen, and with the messages into X deleted.
+    /// The observational distribution, and the one with the messages into X deleted.
     pub laws: [Law; 2],
 }
 
 impl Decoder {
-    /// With K levels, so many tanh units in each layer, and so many steps.
+    /// Creates a decoder with K = `levels` and `units` tanh units per layer, to be trained for
+    /// `steps` steps.
     pub fn new(
         query: &Query,
         (levels, units): (usize, usize),
@@ -85,26 +88,28 @@ impl Decoder {
         let half = levels.pow(parents.len() as u32);
         let (mut first, mut second, mut senders) = (Vec::new(), Vec::new(), Vec::new());
         for (node, parents) in parents.iter().enumerate() {
-            // Itself, then its parents, whose messages into X are deleted in the second half.
-            let heard = |row| {
+            // A node receives from itself and its parents. In the second half, X receives only from
+            // itself.
+            let received = |row| {
                 let arrives = row < half || node != query.cause;
                 let count = if arrives { parents.len() } else { 0 };
                 [&[node], &parents[..count]].concat()
             };
             let level = |row: usize, sender: usize| row % half / levels.pow(sender as u32) % levels;
-            let places = |row: usize| {
-                let senders = heard(row).into_iter().enumerate();
-                let place = |(place, sender)| (place * levels + level(row, sender)) * units;
-                senders.map(place).collect()
+            let indices = |row: usize| {
+                let senders = received(row).into_iter().enumerate();
+                let index = |(index, sender)| (index * levels + level(row, sender)) * units;
+                senders.map(index).collect()
             };
             let width = (parents.len() + 1) * units;
             first.push(First {
                 tables: Parameters::new(paired(rng, 1.0, levels * width)),
-                heard: (0..2 * half).map(places).collect(),
+                received: (0..2 * half).map(indices).collect(),
                 values: vec![0.0; 2 * half * units],
                 slopes: vec![0.0; 2 * half * units],
             });
-            // The first number is replaced; what a root hears depends on its own variable only.
+            // The placeholder only identifies distinct rows. A root's input depends only on its own
+            // variable.
             let messages = (0..2 * half).map(|row| {
                 let mut message = vec![0.0; width];
                 message[0] = [row, level(row, node)][usize::from(parents.is_empty())] as f64;
@@ -113,9 +118,9 @@ impl Decoder {
             let messages: Vec<_> = messages.collect();
             let deviations = [1.0 / (units as f64).sqrt(), 0.3];
             second.push(Layer::new(&messages, units, deviations, rng));
-            senders.push((0..2 * half).map(heard).collect());
+            senders.push((0..2 * half).map(received).collect());
         }
-        let law = Law::new(parents.len(), vec![0.0; 1 << parents.len()]);
+        let distribution = Law::new(parents.len(), vec![0.0; 1 << parents.len()]);
         Self {
             first,
             second,
@@ -126,11 +131,11 @@ impl Decoder {
             push,
             schedule: Schedule::new(steps),
             joint: vec![0.0; (2 * half) << parents.len()],
-            laws: [law.clone(), law],
+            laws: [distribution.clone(), distribution],
         }
     }
 
-    /// Computes the laws.
+    /// Computes both distributions.
     pub fn forward(&mut self) {
         let (rows, units) = (self.states.hidden, self.units);
         self.first.iter_mut().for_each(First::forward);
@@ -147,14 +152,14 @@ impl Decoder {
             self.states.multiply(node, &layer.table, &mut self.joint);
         }
         for (state, joint) in self.joint.chunks_exact(rows).enumerate() {
-            for (law, joint) in self.laws.iter_mut().zip(joint.chunks_exact(rows / 2)) {
-                law.shares[state] = joint.iter().sum();
+            for (distribution, joint) in self.laws.iter_mut().zip(joint.chunks_exact(rows / 2)) {
+                distribution.shares[state] = joint.iter().sum();
             }
         }
     }
 
-    /// One step down KL(law ‖ model) − λ · effect. With a randomised trial of X its law is fitted,
-    /// too.
+    /// Takes one descent step on KL(truth ‖ model) − λ · effect. If `with_trial` is true, also fits
+    /// the distribution of a randomised trial of X.
     pub fn step(&mut self, truth: &Truth, with_trial: bool) {
         let [step_size, push] = self.schedule.advance();
         self.differentiate(truth, with_trial, push);
@@ -164,32 +169,36 @@ impl Decoder {
         }
     }
 
-    /// Adds the gradient.
+    /// Accumulates the gradient.
     pub fn differentiate(&mut self, truth: &Truth, with_trial: bool, push: f64) {
         self.forward();
         let [seen, deleted] = &self.laws;
         let (nodes, x, y) = (self.second.len(), self.query.cause, self.query.outcome);
-        let share = [0, 1].map(|value| deleted.given(&[(x, value)], &[]));
+        let probability = [0, 1].map(|value| deleted.given(&[(x, value)], &[]));
         let chance = [0, 1].map(|value| deleted.given(&[(y, 1)], &[(x, value)]));
         let (rows, units) = (self.states.hidden, self.units);
         for (state, weights) in self.joint.chunks_exact_mut(rows).enumerate() {
             let (cause, outcome) = (bit(nodes, state, x), bit(nodes, state, y) as f64);
-            let effect = sign(nodes, state, x) * (outcome - chance[cause]) / share[cause];
+            let effect = sign(nodes, state, x) * (outcome - chance[cause]) / probability[cause];
             let trial = f64::from(with_trial) * truth.trial.shares[state];
-            let slopes = [
+            let gradient = [
                 -truth.law.shares[state] / seen.shares[state],
                 -trial / deleted.shares[state] - push * self.push * effect,
             ];
-            for (weights, slope) in weights.chunks_exact_mut(rows / 2).zip(slopes) {
+            for (weights, derivative) in weights.chunks_exact_mut(rows / 2).zip(gradient) {
                 for weight in weights {
-                    *weight *= slope;
+                    *weight *= derivative;
                 }
             }
         }
         for (node, (layer, senders)) in self.second.iter_mut().zip(&self.senders).enumerate() {
-            let Layer { table, slopes, .. } = &mut *layer;
-            slopes.fill(0.0);
-            self.states.add_slopes(node, table, &self.joint, slopes);
+            let Layer {
+                table,
+                slopes: gradient,
+                ..
+            } = &mut *layer;
+            gradient.fill(0.0);
+            self.states.add_slopes(node, table, &self.joint, gradient);
             layer.backward();
             let width = layer.messages.len() / layer.rows.len();
             let (messages, distinct) = layer.message_slopes();

@@ -1,8 +1,8 @@
-//! Causal graphs, and those on which effects are asked for.
+//! Causal graphs, and the benchmark graphs on which effects are queried.
 
 use serde::Deserialize;
 
-/// Nodes in causal order: parents stand before their children.
+/// A causal graph in topological order: parents precede their children.
 #[derive(Clone, Debug)]
 pub struct Graph {
     /// The parents of each node.
@@ -12,20 +12,21 @@ pub struct Graph {
 }
 
 impl Graph {
-    /// `("ZXY", "ZX ZY XY", "XY")` means Z→X, Z→Y, X→Y and a hidden cause of X and Y.
+    /// Parses a graph. `("ZXY", "ZX ZY XY", "XY")` means Z→X, Z→Y, X→Y and a hidden cause of X and
+    /// Y.
     pub fn new(nodes: &str, edges: &str, hidden: &str) -> Self {
-        let place = |letter| nodes.chars().position(|node| node == letter);
-        let places = |word: &str| word.chars().filter_map(place).collect::<Vec<_>>();
+        let index = |letter| nodes.chars().position(|node| node == letter);
+        let indices = |word: &str| word.chars().filter_map(index).collect::<Vec<_>>();
         let mut parents = vec![Vec::new(); nodes.len()];
-        for edge in edges.split_whitespace().map(places) {
+        for edge in edges.split_whitespace().map(indices) {
             parents[edge[1]].push(edge[0]);
         }
-        let hidden = hidden.split_whitespace().map(places).collect();
+        let hidden = hidden.split_whitespace().map(indices).collect();
         Self { parents, hidden }
     }
 }
 
-/// Graphs with a cause X and an outcome Y. The first four identify the effect of X on Y.
+/// Graphs with a cause X and an outcome Y. In the first four, the effect of X on Y is identifiable.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Shape {
@@ -47,13 +48,13 @@ pub enum Shape {
     ConfoundedBackdoor,
     /// X→Y alone.
     Alone,
-    /// The same with a hidden cause of Y only: its private noise.
+    /// X→Y with a hidden cause of Y only, which acts as its private noise.
     Noisy,
 }
 
 impl Shape {
-    /// Nodes, edges, hidden causes, and the hidden causes that turn the answer round: with them
-    /// the first four graphs no longer identify the effect, and the others do.
+    /// Returns the nodes, edges, hidden causes, and alternative hidden causes that reverse
+    /// identifiability: the first four graphs lose it, and the unidentifiable ones gain it.
     const fn text(self) -> [&'static str; 4] {
         match self {
             Self::Backdoor => ["ZXY", "ZX ZY XY", "", "XY"],
@@ -70,20 +71,20 @@ impl Shape {
     }
 }
 
-/// What is the effect of one node on another?
+/// A query for the effect of one node on another.
 #[derive(Clone, Debug)]
 pub struct Query {
     /// The graph.
     pub graph: Graph,
-    /// The place of X.
+    /// The index of X.
     pub cause: usize,
-    /// The place of Y.
+    /// The index of Y.
     pub outcome: usize,
 }
 
 impl Query {
-    /// X and Y of a shape with its own hidden causes, or with those that turn the answer round. A
-    /// covariate is a first node that acts on all others.
+    /// Creates the query for a shape. If `turned` is true, uses the hidden causes that reverse
+    /// identifiability. If `covariate` is true, prepends a node that acts on all others.
     pub fn new(shape: Shape, turned: bool, covariate: bool) -> Self {
         let [nodes, edges, own, other] = shape.text();
         let hidden = if turned { other } else { own };
@@ -92,10 +93,10 @@ impl Query {
             all.insert(0, 'C');
             edges.extend(nodes.chars().map(|node| format!(" C{node}")));
         }
-        let place = |letter| all.find(letter).unwrap_or_default();
+        let index = |letter| all.find(letter).unwrap_or_default();
         Self {
-            cause: place('X'),
-            outcome: place('Y'),
+            cause: index('X'),
+            outcome: index('Y'),
             graph: Graph::new(&all, &edges, hidden),
         }
     }

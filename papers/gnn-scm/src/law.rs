@@ -1,4 +1,5 @@
-//! Laws of binary nodes by enumeration: what is seen, what an intervention does, and exact bounds.
+//! Distributions of binary nodes by enumeration: observational, interventional, and exact bounds on
+//! effects.
 
 use harness_numerics::elementary::sigmoid;
 use harness_numerics::kernels::vectorised_call;
@@ -7,21 +8,21 @@ use rand::Rng;
 
 use crate::graph::{Query, Shape};
 
-/// All states of the nodes. The first node is the most significant bit.
+/// An enumeration of the nodes' joint states. The first node is the most significant bit.
 ///
-/// The *table* of a node has P(node = 1) for each state of its parents (the first parent is the
-/// most significant bit), and in it for each state of the hidden causes.
+/// A node's *table* holds P(node = 1), indexed by the state of its parents (the first parent is the
+/// most significant bit) and then by the state of the hidden causes.
 #[derive(Clone, Debug)]
 pub struct States {
     nodes: usize,
-    /// The number of states of all hidden causes together.
+    /// The number of joint states of the hidden causes.
     pub hidden: usize,
-    /// The state of each node's parents in each state of the nodes.
+    /// For each node and joint state, the state of the node's parents.
     pub of_parents: Vec<Vec<usize>>,
 }
 
 impl States {
-    /// For nodes with these parents.
+    /// Creates the enumeration for nodes with the given parents.
     pub fn new(parents: &[Vec<usize>], hidden: usize) -> Self {
         let nodes = parents.len();
         let of_each = |own: &Vec<usize>| {
@@ -39,7 +40,7 @@ impl States {
         }
     }
 
-    /// Multiplies a node's factor into a joint law of nodes and hidden causes.
+    /// Multiplies a node's factor into a joint distribution of nodes and hidden causes.
     pub fn multiply(&self, node: usize, table: &[f64], joint: &mut [f64]) {
         vectorised_call(
             #[inline(always)]
@@ -56,7 +57,8 @@ impl States {
         );
     }
 
-    /// The joint law of nodes and hidden causes, without the factor of one node if one is given.
+    /// Returns the joint distribution of nodes and hidden causes, omitting the factor of node
+    /// `without` if given.
     pub fn joint(&self, tables: &[Vec<f64>], without: Option<usize>) -> Vec<f64> {
         let mut joint = vec![1.0 / self.hidden as f64; self.hidden << self.nodes];
         for (node, table) in tables.iter().enumerate() {
@@ -67,93 +69,102 @@ impl States {
         joint
     }
 
-    /// Adds up the slopes of a node's logits, Σ weight · (value − p): the weights say how the loss
-    /// depends on the logarithm of each entry of the joint law.
-    pub fn add_slopes(&self, node: usize, table: &[f64], weights: &[f64], slopes: &mut [f64]) {
+    /// Accumulates the gradient with respect to a node's logits, Σ weight · (value − p). Each
+    /// weight is the derivative of the loss with respect to the logarithm of a joint probability.
+    pub fn add_slopes(&self, node: usize, table: &[f64], weights: &[f64], gradient: &mut [f64]) {
         vectorised_call(
             #[inline(always)]
             || {
                 for (state, weights) in weights.chunks_exact(self.hidden).enumerate() {
                     let start = self.of_parents[node][state] * self.hidden;
                     let value = bit(self.nodes, state, node) as f64;
-                    let rows = slopes[start..].iter_mut().zip(&table[start..]);
-                    for ((slope, p), weight) in rows.zip(weights) {
-                        *slope += weight * (value - p);
+                    let rows = gradient[start..].iter_mut().zip(&table[start..]);
+                    for ((derivative, p), weight) in rows.zip(weights) {
+                        *derivative += weight * (value - p);
                     }
                 }
             },
         );
     }
 
-    /// The law of the nodes, of a joint law.
+    /// Marginalises the hidden causes out of a joint distribution.
     pub fn law(&self, joint: &[f64]) -> Law {
         let sums = joint
             .chunks_exact(self.hidden)
-            .map(|shares| shares.iter().sum());
+            .map(|probabilities| probabilities.iter().sum());
         Law::new(self.nodes, sums.collect())
     }
 }
 
-/// The value of a node in a state.
+/// Returns a node's value in a state.
 pub(crate) const fn bit(nodes: usize, state: usize, node: usize) -> usize {
     (state >> (nodes - 1 - node)) & 1
 }
 
-/// The value of a node in a state, as −1 or 1.
+/// Returns a node's value in a state as −1 or 1.
 pub(crate) const fn sign(nodes: usize, state: usize, node: usize) -> f64 {
     2.0 * bit(nodes, state, node) as f64 - 1.0
 }
 
-/// P(node = 1) = σ(b + Σ a s) for each state of its causes.
+/// Returns P(node = 1) = σ(b + Σ a s) for each state of the node's causes.
 pub(crate) fn additive(bias: f64, sizes: &[f64]) -> Vec<f64> {
     let entry = |state| {
         let terms = sizes.iter().enumerate();
-        let terms = terms.map(|(place, size)| size * sign(sizes.len(), state, place));
+        let terms = terms.map(|(index, size)| size * sign(sizes.len(), state, index));
         sigmoid(bias + terms.sum::<f64>())
     };
     (0..1 << sizes.len()).map(entry).collect()
 }
 
-/// The probability of each state of the nodes.
+/// A probability distribution over the nodes' joint states.
 #[derive(Clone, Debug)]
 pub struct Law {
     nodes: usize,
-    /// They sum to 1.
+    /// The probabilities, which sum to 1.
     pub shares: Vec<f64>,
 }
 
-/// Nodes and their values.
+/// Assignments of values to nodes.
 type Values = [(usize, usize)];
 
 impl Law {
-    /// Of so many nodes.
-    pub const fn new(nodes: usize, shares: Vec<f64>) -> Self {
-        Self { nodes, shares }
+    /// Creates a distribution over `nodes` nodes.
+    pub const fn new(nodes: usize, probabilities: Vec<f64>) -> Self {
+        Self {
+            nodes,
+            shares: probabilities,
+        }
     }
 
-    /// The probability that nodes have these values, where others have those.
+    /// Returns the conditional probability of `values` given `others`.
     pub fn given(&self, values: &Values, others: &Values) -> f64 {
         let agrees = |state: usize, values: &Values| {
             let mut values = values.iter();
             values.all(|(node, value)| bit(self.nodes, state, *node) == *value)
         };
         let (mut both, mut all) = (0.0, 0.0);
-        for (state, share) in self.shares.iter().enumerate() {
+        for (state, probability) in self.shares.iter().enumerate() {
             if agrees(state, others) {
-                all += share;
-                both += if agrees(state, values) { *share } else { 0.0 };
+                all += probability;
+                both += if agrees(state, values) {
+                    *probability
+                } else {
+                    0.0
+                };
             }
         }
         both / all
     }
 
-    /// P(Y=1|X=1) − P(Y=1|X=0): what is seen. In a randomised trial of X this is the effect.
+    /// Returns the observed association P(Y=1|X=1) − P(Y=1|X=0). In a randomised trial of X, this
+    /// is the causal effect.
     pub fn seeing(&self, cause: usize, outcome: usize) -> f64 {
         let [without, with] = [0, 1].map(|x| self.given(&[(outcome, 1)], &[(cause, x)]));
         with - without
     }
 
-    /// The same within each state of all other nodes, on average over these.
+    /// Returns the association adjusted for all other nodes: computed within each of their states,
+    /// then averaged.
     pub fn adjusting(&self, cause: usize, outcome: usize) -> f64 {
         let [x, y] = [cause, outcome].map(|node| 1 << (self.nodes - 1 - node));
         let others = (0..self.shares.len()).filter(|state| state & (x | y) == 0);
@@ -164,22 +175,22 @@ impl Law {
         differences.sum()
     }
 
-    /// KL(this ‖ other).
+    /// Returns KL(self ‖ other).
     pub fn divergence(&self, other: &Self) -> f64 {
-        let shares = self.shares.iter().zip(&other.shares);
-        shares.map(|(p, q)| p * libm::log(p / q)).sum()
+        let probabilities = self.shares.iter().zip(&other.shares);
+        probabilities.map(|(p, q)| p * libm::log(p / q)).sum()
     }
 
-    /// The least variance of an estimator of the effect, times the number of samples, where X→Y is
-    /// the whole graph.
+    /// Returns the minimum variance of an effect estimator times the sample size, for the graph
+    /// X→Y.
     pub fn variance(&self) -> f64 {
         let chance = |x| self.given(&[(1, 1)], &[(0, x)]);
         let side = |x| chance(x) * (1.0 - chance(x)) / self.given(&[(0, x)], &[]);
         side(0) + side(1)
     }
 
-    /// The length of the interval of effects that agree with the law, for graphs that do not
-    /// identify the effect.
+    /// Returns the width of the interval of effects consistent with this distribution, for graphs
+    /// in which the effect is not identifiable.
     pub fn width(&self, shape: Shape, query: &Query, covariate: bool) -> f64 {
         let (x, y) = (query.cause, query.outcome);
         let within = |stratum: &Values| match shape {
@@ -202,7 +213,7 @@ impl Law {
     }
 }
 
-/// The length of Balke and Pearl's bounds for p(y, x, z) = P(Y=y, X=x | I=z).
+/// Returns the width of the Balke–Pearl bounds for p(y, x, z) = P(Y=y, X=x | I=z).
 pub fn instrument_width(p: impl Fn(usize, usize, usize) -> f64) -> f64 {
     let (mut low, mut high) = (f64::NEG_INFINITY, f64::INFINITY);
     for (z, w) in [(0, 1), (1, 0)] {
@@ -218,29 +229,34 @@ pub fn instrument_width(p: impl Fn(usize, usize, usize) -> f64) -> f64 {
     high - low
 }
 
-/// What is seen, and what a randomised trial of X would show.
+/// The true observational distribution, and that of a randomised trial of X.
 #[derive(Clone, Debug)]
 pub struct Truth {
-    /// The law of the nodes.
+    /// The observational distribution.
     pub law: Law,
-    /// The same where a fair coin decides about X.
+    /// The distribution when X is set by a fair coin.
     pub trial: Law,
 }
 
 impl Truth {
-    /// With these tables, where each state of the hidden causes has the same probability.
+    /// Computes both distributions from the nodes' tables, with uniformly distributed hidden
+    /// causes.
     pub fn new(query: &Query, tables: &[Vec<f64>]) -> Self {
         let states = States::new(&query.graph.parents, 1 << query.graph.hidden.len());
         let deleted = states.joint(tables, Some(query.cause));
-        let trial: Vec<f64> = deleted.iter().map(|share| 0.5 * share).collect();
+        let trial: Vec<f64> = deleted
+            .iter()
+            .map(|probability| 0.5 * probability)
+            .collect();
         Self {
             law: states.law(&states.joint(tables, None)),
             trial: states.law(&trial),
         }
     }
 
-    /// P(node = 1) = σ(b + Σ a s) over parents and hidden causes, which are −1 or 1 with equal
-    /// probability; |a| is uniform on (1, 2), and b on (−½, ½).
+    /// Draws a model with P(node = 1) = σ(b + Σ a s), summing over parents and hidden causes.
+    /// Hidden causes are ±1 with equal probability, |a| is uniform on (1, 2), and b is uniform on
+    /// (−½, ½).
     pub fn draw(query: &Query, rng: &mut impl Rng) -> Self {
         let graph = &query.graph;
         let tables = graph.parents.iter().enumerate().map(|(node, parents)| {

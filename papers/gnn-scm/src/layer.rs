@@ -1,4 +1,4 @@
-//! One layer of a graph neural network at one node, evaluated for all messages that can arrive.
+//! A GNN layer at one node, evaluated on all possible incoming messages.
 
 use harness_numerics::elementary::sigmoid_in_place;
 use harness_numerics::kernels::axpy;
@@ -7,19 +7,19 @@ use kit_nets::{Activation, Network, Workspace};
 use kit_optimisers::{Adam, Memories};
 use rand::Rng;
 
-/// Parameters that Adam trains.
+/// A parameter vector trained by Adam.
 #[derive(Clone, Debug)]
 pub struct Parameters {
-    /// Their values.
+    /// The current values.
     pub values: Vec<f64>,
-    /// The gradient of the loss, added up since the last step.
+    /// The gradient of the loss, accumulated since the last step.
     pub gradient: Vec<f64>,
     change: Vec<f64>,
     adam: Adam<f64>,
 }
 
 impl Parameters {
-    /// With these values at first.
+    /// Creates parameters with the given initial values.
     pub fn new(values: Vec<f64>) -> Self {
         let (keep, take) = ([0.9, 0.99], [0.1, 0.01]);
         Self {
@@ -30,7 +30,7 @@ impl Parameters {
         }
     }
 
-    /// One step against the gradient.
+    /// Takes one Adam step and clears the gradient.
     pub fn step(&mut self, step_size: f64) {
         self.change.fill(0.0);
         self.adam.begin();
@@ -40,7 +40,7 @@ impl Parameters {
     }
 }
 
-/// How a fit goes on over a number of steps.
+/// The schedule of step sizes and objective weights during a fit.
 #[derive(Clone, Copy, Debug)]
 pub struct Schedule {
     done: f64,
@@ -48,14 +48,14 @@ pub struct Schedule {
 }
 
 impl Schedule {
-    /// So many steps.
+    /// Creates a schedule of `steps` steps.
     pub const fn new(steps: u64) -> Self {
         let (done, steps) = (0.0, steps as f64);
         Self { done, steps }
     }
 
-    /// The step size, which falls from 0.05 to 0 like a cosine, and how hard a causal quantity is
-    /// pushed, which falls from 0.1 to 0.001.
+    /// Returns the next step size and weight λ of the causal quantity. The step size follows a
+    /// cosine from 0.05 to 0, and λ decays from 0.1 to 0.001.
     pub fn advance(&mut self) -> [f64; 2] {
         let progress = self.done / self.steps;
         self.done += 1.0;
@@ -64,30 +64,33 @@ impl Schedule {
     }
 }
 
-/// P(node = 1) = σ(w · tanh(W x + b) + d) for all messages x that its neighbours can send.
+/// The model P(node = 1) = σ(w · tanh(W x + b) + d), for all messages x that the node's neighbours
+/// can send.
 #[derive(Clone, Debug)]
 pub struct Layer {
     network: Network<f64>,
-    /// W with a row for each input, b, w and d.
+    /// The parameters W (one row per input), b, w and d.
     pub parameters: Parameters,
-    /// The distinct x, one after another.
+    /// The distinct messages x, concatenated.
     pub messages: Vec<f64>,
-    /// Where each of them first stands among all x.
+    /// The index of each distinct message's first occurrence among all messages.
     pub rows: Vec<usize>,
-    /// The place of each x among the distinct ones.
+    /// The index of each message among the distinct ones.
     places: Vec<usize>,
-    /// One number for each distinct x.
+    /// A buffer with one entry per distinct message.
     values: Vec<f64>,
     /// P(node = 1) for each x.
     pub table: Vec<f64>,
-    /// How the loss depends on each logit.
+    /// The gradient of the loss with respect to each logit.
     pub slopes: Vec<f64>,
     workspace: Workspace<f64>,
 }
 
 impl Layer {
-    /// With so many tanh units, or none for σ(w · x + d). W and b start with these deviations, w
-    /// with variance 1 over its length, and d at 0.
+    /// Creates a layer with `units` tanh units, or the linear model σ(w · x + d) if `units` is 0.
+    ///
+    /// W and b are drawn with the standard deviations `deviations`, w has variance 1/length, and d
+    /// is 0.
     pub fn new(
         messages: &[Vec<f64>],
         units: usize,
@@ -95,10 +98,10 @@ impl Layer {
         rng: &mut impl Rng,
     ) -> Self {
         let bits = |row: usize| messages[row].iter().map(|value| value.to_bits());
-        let (mut rows, mut places) = (Vec::new(), Vec::new());
+        let (mut rows, mut indices) = (Vec::new(), Vec::new());
         for row in 0..messages.len() {
             let known = rows.iter().position(|other| bits(*other).eq(bits(row)));
-            places.push(known.unwrap_or(rows.len()));
+            indices.push(known.unwrap_or(rows.len()));
             rows.extend(known.is_none().then_some(row));
         }
         let widths = [messages[0].len(), units, 1];
@@ -106,8 +109,11 @@ impl Layer {
         let network = Network::dense(&widths.collect::<Vec<_>>(), Activation::Tanh);
         let mut values = network.normal(1.0, rng);
         if units > 0 {
-            let places = &network.places()[0];
-            for (range, deviation) in [&places.weights, &places.bias].into_iter().zip(deviations) {
+            let indices = &network.places()[0];
+            for (range, deviation) in [&indices.weights, &indices.bias]
+                .into_iter()
+                .zip(deviations)
+            {
                 for value in &mut values[range.clone()] {
                     *value = deviation * standard_normal(rng);
                 }
@@ -119,7 +125,7 @@ impl Layer {
             messages: rows.iter().flat_map(|row| messages[*row].clone()).collect(),
             values: vec![0.0; rows.len()],
             rows,
-            places,
+            places: indices,
             table: vec![0.0; messages.len()],
             slopes: vec![0.0; messages.len()],
             workspace: Workspace::default(),
@@ -132,27 +138,28 @@ impl Layer {
         self.network.forward(parameters, &self.messages, workspace);
         self.values.copy_from_slice(workspace.outputs());
         sigmoid_in_place(&mut self.values);
-        for (entry, place) in self.table.iter_mut().zip(&self.places) {
-            *entry = self.values[*place];
+        for (entry, index) in self.table.iter_mut().zip(&self.places) {
+            *entry = self.values[*index];
         }
     }
 
-    /// Adds the gradient, given the slopes.
+    /// Accumulates the parameter gradient, given the gradient with respect to the logits.
     pub fn backward(&mut self) {
         let (own, workspace) = (&mut self.parameters, &mut self.workspace);
         self.values.fill(0.0);
-        for (slope, place) in self.slopes.iter().zip(&self.places) {
-            self.values[*place] += slope;
+        for (derivative, index) in self.slopes.iter().zip(&self.places) {
+            self.values[*index] += derivative;
         }
         workspace.set_output_slopes(&self.values);
         let (network, messages) = (&self.network, &self.messages);
         network.backward(&own.values, messages, workspace, &mut own.gradient);
     }
 
-    /// After that: how the loss depends on the distinct messages, and their rows.
+    /// Returns the gradient with respect to the distinct messages, and their rows. Call it after
+    /// [`Layer::backward`].
     pub fn message_slopes(&mut self) -> (&[f64], &[usize]) {
         let parameters = &self.parameters.values;
-        let slopes = self.network.input_slopes(parameters, &mut self.workspace);
-        (slopes, &self.rows)
+        let gradient = self.network.input_slopes(parameters, &mut self.workspace);
+        (gradient, &self.rows)
     }
 }

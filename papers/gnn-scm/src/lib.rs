@@ -19,7 +19,7 @@ use crate::law::Truth;
 use crate::maxmin::{Model, Quantity};
 use crate::samples::{Method, Network};
 
-/// The paper as the harness runs it.
+/// The paper's manifest and experiments.
 pub static PAPER: Paper = Paper {
     slug: "gnn-scm",
     manifest: include_str!("../paper.toml"),
@@ -35,7 +35,7 @@ pub static PAPER: Paper = Paper {
     }],
 };
 
-/// The geometric mean, over numbers of samples, of the error over that of smoothed frequencies.
+/// Returns the geometric mean, over sample sizes, of the error relative to smoothed frequencies.
 fn over_frequencies(view: &CheckView<'_>) -> f64 {
     let ratios = view.runs.iter().map(|(_, run)| {
         let ratio = run.records.scalars.get("over-frequencies");
@@ -44,48 +44,48 @@ fn over_frequencies(view: &CheckView<'_>) -> f64 {
     libm::exp(ratios.sum::<f64>() / view.runs.len() as f64)
 }
 
-/// Do models with the same law agree on the effect of X on Y?
+/// Tests whether models with the same distribution agree on the effect of X on Y.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 struct Fits {
     graph: Shape,
     #[serde(default)]
     hidden_causes: HiddenCauses,
-    /// Whether a seen node acts on all others.
+    /// Whether an observed covariate acts on all other nodes.
     covariate: bool,
     levels: BoundedInt<1, 8>,
     units: BoundedInt<1, 64>,
     estimate: Estimate,
 }
 
-/// Which hidden causes there are.
+/// The hidden causes of the true model.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum HiddenCauses {
-    /// Those of the graph.
+    /// Those of the named graph.
     #[default]
     Own,
-    /// Those that turn round whether the effect is identifiable.
+    /// Those that reverse whether the effect is identifiable.
     Turned,
-    /// The same, but the models know only the graph's own.
+    /// Like `Turned`, but the fitted models assume the named graph's hidden causes.
     LeftOut,
 }
 
-/// Where effects come from.
+/// The estimator of the effect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum Estimate {
-    /// Two fits, whose effects are pushed apart.
+    /// Two fits, one maximising and one minimising the effect.
     Pushed,
-    /// The first of them alone.
+    /// Only the maximising fit.
     PushedUp,
-    /// One that is pushed down.
+    /// Only the minimising fit.
     PushedDown,
-    /// Three fits that are not pushed.
+    /// Three fits to the distribution alone.
     Plain,
-    /// P(Y=1|X=1) − P(Y=1|X=0).
+    /// The observed association P(Y=1|X=1) − P(Y=1|X=0).
     Seeing,
-    /// The same within each state of all other nodes.
+    /// The association adjusted for all other nodes.
     Adjusting,
 }
 
@@ -94,15 +94,18 @@ impl Experiment for Fits {
         let turned = self.hidden_causes != HiddenCauses::Own;
         let query = Query::new(self.graph, turned, self.covariate);
         let truth = Truth::draw(&query, &mut cell.stream("truth")?);
-        let (law, effect) = (&truth.law, truth.trial.seeing(query.cause, query.outcome));
-        let width = law.width(self.graph, &query, self.covariate);
+        let (distribution, effect) = (&truth.law, truth.trial.seeing(query.cause, query.outcome));
+        let width = distribution.width(self.graph, &query, self.covariate);
         let (pushes, fixed): (&[f64], _) = match self.estimate {
             Estimate::Pushed => (&[1.0, -1.0], None),
             Estimate::PushedUp => (&[1.0], None),
             Estimate::PushedDown => (&[-1.0], None),
             Estimate::Plain => (&[0.0; 3], None),
-            Estimate::Seeing => (&[], Some(law.seeing(query.cause, query.outcome))),
-            Estimate::Adjusting => (&[], Some(law.adjusting(query.cause, query.outcome))),
+            Estimate::Seeing => (&[], Some(distribution.seeing(query.cause, query.outcome))),
+            Estimate::Adjusting => (
+                &[],
+                Some(distribution.adjusting(query.cause, query.outcome)),
+            ),
         };
         let known = self.hidden_causes == HiddenCauses::Turned;
         let known = Query::new(self.graph, known, self.covariate);
@@ -111,21 +114,24 @@ impl Experiment for Fits {
         let model = |push: &f64| Model::new(&known, size, (Quantity::Effect, *push), steps, rng);
         cell.run_steps(
             &mut pushes.iter().map(model).collect::<Vec<_>>(),
-            |models| models.iter_mut().for_each(|model| model.step(law)),
+            |models| models.iter_mut().for_each(|model| model.step(distribution)),
             |models, _| {
                 let ends = models
                     .iter_mut()
-                    .map(|model| model.measure(Quantity::Effect, law));
-                let (mut largest, mut least, mut misfit) = (-1.0_f64, 1.0_f64, 0.0_f64);
+                    .map(|model| model.measure(Quantity::Effect, distribution));
+                let (mut largest, mut smallest, mut misfit) = (-1.0_f64, 1.0_f64, 0.0_f64);
                 for [effect, own] in ends.chain(fixed.map(|effect| [effect, 0.0])) {
-                    (largest, least) = (largest.max(effect), least.min(effect));
+                    (largest, smallest) = (largest.max(effect), smallest.min(effect));
                     misfit = misfit.max(own);
                 }
-                let offset = 0.5 * (largest + least) - effect;
+                let offset = 0.5 * (largest + smallest) - effect;
                 [
-                    ("gap", largest - least),
-                    ("share-of-range", (largest - least) / width),
-                    ("over-theory", (largest - least) / (0.002 * law.variance())),
+                    ("gap", largest - smallest),
+                    ("share-of-range", (largest - smallest) / width),
+                    (
+                        "over-theory",
+                        (largest - smallest) / (0.002 * distribution.variance()),
+                    ),
                     ("offset", offset),
                     ("error", offset.abs()),
                     ("misfit", misfit),
@@ -135,13 +141,15 @@ impl Experiment for Fits {
     }
 }
 
-/// Do models with the same law and the same effect agree on who is helped?
+/// Tests whether models with the same distribution and effect agree on the fraction of units
+/// helped.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 struct Counterfactuals {
     levels: BoundedInt<1, 8>,
     units: BoundedInt<1, 64>,
-    /// What the two fits are compared in; they are pushed apart in the share that is helped.
+    /// The quantity in which the two fits are compared. They always maximise and minimise the
+    /// fraction helped.
     compared: Quantity,
 }
 
@@ -171,13 +179,13 @@ impl Experiment for Counterfactuals {
     }
 }
 
-/// Does the auto-encoder form identify the effect on the graph `backdoor`?
+/// Tests whether the auto-encoder variant identifies the effect on the `backdoor` graph.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 struct Latent {
     levels: BoundedInt<1, 8>,
     units: BoundedInt<1, 64>,
-    /// Whether the data of a randomised trial of X are fitted, too.
+    /// Whether data from a randomised trial of X is also fitted.
     trial: bool,
 }
 
@@ -204,14 +212,14 @@ impl Experiment for Latent {
     }
 }
 
-/// How large is the error of all effects that are learnt from samples?
+/// Measures the error of all pairwise effects learnt from samples.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 struct Learning {
     network: Network,
-    /// Of a random network; 8 if it is not given.
+    /// The number of nodes of a random network. Defaults to 8.
     nodes: Option<BoundedInt<2, 12>>,
-    /// Of a random network; 5 if it is not given.
+    /// The maximum number of parents in a random network. Defaults to 5.
     most_parents: Option<BoundedInt<1, 11>>,
     samples: AtLeastOne,
     method: Method,
@@ -222,8 +230,10 @@ struct Learning {
 impl Experiment for Learning {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let nodes = self.nodes.map_or(8, BoundedInt::size);
-        let most = self.most_parents.map_or(5, BoundedInt::size);
-        let scm = self.network.scm(nodes, most, &mut cell.stream("truth")?);
+        let max_parents = self.most_parents.map_or(5, BoundedInt::size);
+        let scm = self
+            .network
+            .scm(nodes, max_parents, &mut cell.stream("truth")?);
         let counts = scm.sample(*self.samples, &mut cell.stream("samples")?);
         let truth = Method::Gnn.effects(&scm);
         let rng = &mut cell.stream("starts")?;
@@ -231,7 +241,7 @@ impl Experiment for Learning {
             let size = (self.units.size(), *self.steps);
             let effects = method.effects(&method.fit(&scm.parents, &counts, size, rng));
             let squares = effects.iter().zip(&truth).map(|(a, b)| (a - b) * (a - b));
-            // Over all ordered pairs of nodes.
+            // Average over all ordered pairs of nodes.
             let pairs = scm.parents.len() * (scm.parents.len() - 1);
             (squares.sum::<f64>() / pairs as f64).sqrt()
         });

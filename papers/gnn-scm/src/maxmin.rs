@@ -1,5 +1,6 @@
-//! Structural causal models whose equations are GNN layers, fitted to a law while a causal quantity
-//! is pushed up or down: where models with the same law disagree, it is not identifiable.
+//! Structural causal models whose equations are GNN layers. They are fitted to a distribution while
+//! maximising or minimising a causal quantity. If two such fits disagree, the quantity is not
+//! identifiable.
 
 use harness_numerics::elementary::exp;
 use harness_numerics::kernels::inlined::axpy;
@@ -10,44 +11,47 @@ use crate::graph::Query;
 use crate::law::{Law, States, bit, sign};
 use crate::layer::{Layer, Parameters, Schedule};
 
-/// What a model says about X and Y.
+/// A causal quantity of X and Y.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Quantity {
-    /// P(Y=1|do(X=1)) − P(Y=1|do(X=0)).
+    /// The average treatment effect P(Y=1|do(X=1)) − P(Y=1|do(X=0)).
     #[default]
     Effect,
-    /// The share of units with Y=1 if X=1 and Y=0 if X=0. Only for a graph of X and Y alone.
+    /// The fraction of units that have Y=1 if X=1 and Y=0 if X=0. Defined only for a graph with
+    /// just X and Y.
     Helped,
 }
 
-/// A model in training.
+/// A trainable causal model.
 #[derive(Clone, Debug)]
 pub struct Model {
-    /// The equation of each node.
+    /// The structural equation of each node.
     pub layers: Vec<Layer>,
-    /// For each level of each hidden cause; the softmax of their sums is the law of the levels.
+    /// One logit per level of each hidden cause. The softmax of their sums is the distribution of
+    /// the hidden causes.
     pub logits: Parameters,
-    /// Where the logits of each state of the hidden causes stand.
+    /// For each state of the hidden causes, the indices of its logits.
     levels: Vec<Vec<usize>>,
     states: States,
     query: Query,
-    /// What is pushed, and how hard: up for 1, down for −1, not at all for 0.
+    /// The quantity and its direction: 1 to maximise, −1 to minimise, 0 for neither.
     push: (Quantity, f64),
     schedule: Schedule,
     /// The probability of each state of the hidden causes.
     prior: Vec<f64>,
-    /// How the loss depends on its logarithm.
-    prior_slopes: Vec<f64>,
-    /// The joint law of nodes and hidden causes, then weights of its entries.
+    /// The gradient of the loss with respect to the log-prior.
+    prior_gradient: Vec<f64>,
+    /// The joint distribution of nodes and hidden causes. The backward pass overwrites it with
+    /// weights.
     joint: Vec<f64>,
-    /// The same without the factor of X: messages into X are deleted.
+    /// The same product without the factor of X, as if the messages into X were deleted.
     deleted: Vec<f64>,
 }
 
 impl Model {
-    /// For a graph, with K levels of each hidden cause, so many tanh units in each layer, and so
-    /// many steps.
+    /// Creates a model with K = `levels` per hidden cause and `units` tanh units per layer, to be
+    /// trained for `steps` steps.
     pub fn new(
         query: &Query,
         (levels, units): (usize, usize),
@@ -58,16 +62,16 @@ impl Model {
         let graph = &query.graph;
         let causes = graph.hidden.len();
         let count = levels.pow(causes as u32);
-        let place = |state, cause| cause * levels + state / levels.pow(cause as u32) % levels;
-        let places = |state| (0..causes).map(|cause| place(state, cause)).collect();
+        let index = |state, cause| cause * levels + state / levels.pow(cause as u32) % levels;
+        let indices = |state| (0..causes).map(|cause| index(state, cause)).collect();
         let layers = graph.parents.iter().enumerate().map(|(node, parents)| {
-            // Each parent's value and one-hot levels of the hidden causes.
+            // A message holds the parents' values and the one-hot levels of the hidden causes.
             let message = |row: usize| {
                 let values =
                     (0..parents.len()).map(|parent| sign(parents.len(), row / count, parent));
                 let mut message: Vec<f64> = values.collect();
                 for (cause, on) in graph.hidden.iter().enumerate() {
-                    let own = place(row % count, cause);
+                    let own = index(row % count, cause);
                     let one_hot = (0..levels).map(|level| f64::from(cause * levels + level == own));
                     message.extend(one_hot.filter(|_| on.contains(&node)));
                 }
@@ -81,19 +85,19 @@ impl Model {
         Self {
             layers: layers.collect(),
             logits: Parameters::new(vec![0.0; causes * levels]),
-            levels: (0..count).map(places).collect(),
+            levels: (0..count).map(indices).collect(),
             states: States::new(&graph.parents, count),
             query: query.clone(),
             push,
             schedule: Schedule::new(steps),
             prior: vec![0.0; count],
-            prior_slopes: vec![0.0; count],
+            prior_gradient: vec![0.0; count],
             joint: joint.clone(),
             deleted: joint,
         }
     }
 
-    /// One step down KL(target ‖ law) − λ · quantity.
+    /// Takes one descent step on KL(target ‖ model) − λ · quantity.
     pub fn step(&mut self, target: &Law) {
         let [step_size, push] = self.schedule.advance();
         self.differentiate(target, push);
@@ -103,15 +107,15 @@ impl Model {
         self.logits.step(step_size);
     }
 
-    /// Adds the gradient of KL(target ‖ law) − λ · quantity.
+    /// Accumulates the gradient of KL(target ‖ model) − λ · quantity.
     pub fn differentiate(&mut self, target: &Law, push: f64) {
         self.forward();
         self.backward(target, self.push.1 * push);
     }
 
     fn forward(&mut self) {
-        for (prior, places) in self.prior.iter_mut().zip(&self.levels) {
-            *prior = exp(places.iter().map(|place| self.logits.values[*place]).sum());
+        for (prior, indices) in self.prior.iter_mut().zip(&self.levels) {
+            *prior = exp(indices.iter().map(|index| self.logits.values[*index]).sum());
         }
         let total: f64 = self.prior.iter().sum();
         for prior in &mut self.prior {
@@ -132,25 +136,26 @@ impl Model {
             .multiply(self.query.cause, table, &mut self.joint);
     }
 
-    /// Adds the gradient. The weight of an entry q of a joint law is q times the slope in q.
+    /// Accumulates the gradient. The weight of a joint probability q is q · ∂loss/∂q.
     fn backward(&mut self, target: &Law, push: f64) {
         let count = self.prior.len();
         for (joint, target) in self.joint.chunks_exact_mut(count).zip(&target.shares) {
-            let law: f64 = joint.iter().sum();
+            let distribution: f64 = joint.iter().sum();
             for weight in joint {
-                *weight *= -target / law;
+                *weight *= -target / distribution;
             }
         }
-        // A unit is helped by two entries of Y's table, which share one factor of the prior.
-        let prior_share = match self.push.0 {
+        // The fraction helped multiplies two entries of Y's table that share one factor of the
+        // prior.
+        let prior_weight = match self.push.0 {
             Quantity::Effect => {
                 let (nodes, cause, outcome) =
                     (self.layers.len(), self.query.cause, self.query.outcome);
                 for (state, weights) in self.deleted.chunks_exact_mut(count).enumerate() {
-                    let slope =
+                    let derivative =
                         -push * sign(nodes, state, cause) * bit(nodes, state, outcome) as f64;
                     for weight in weights {
-                        *weight *= slope;
+                        *weight *= derivative;
                     }
                 }
                 1.0
@@ -166,46 +171,50 @@ impl Model {
                 0.5
             }
         };
-        self.prior_slopes.fill(0.0);
-        for (weights, share) in [(&self.joint, 1.0), (&self.deleted, prior_share)] {
+        self.prior_gradient.fill(0.0);
+        for (weights, factor) in [(&self.joint, 1.0), (&self.deleted, prior_weight)] {
             for weights in weights.chunks_exact(count) {
-                axpy(share, weights, &mut self.prior_slopes);
+                axpy(factor, weights, &mut self.prior_gradient);
             }
         }
-        let total: f64 = self.prior_slopes.iter().sum();
-        axpy(-total, &self.prior, &mut self.prior_slopes);
-        for (slope, places) in self.prior_slopes.iter().zip(&self.levels) {
-            for place in places {
-                self.logits.gradient[*place] += slope;
+        let total: f64 = self.prior_gradient.iter().sum();
+        axpy(-total, &self.prior, &mut self.prior_gradient);
+        for (derivative, indices) in self.prior_gradient.iter().zip(&self.levels) {
+            for index in indices {
+                self.logits.gradient[*index] += derivative;
             }
         }
         for (node, layer) in self.layers.iter_mut().enumerate() {
             layer.slopes.fill(0.0);
-            let Layer { table, slopes, .. } = layer;
-            self.states.add_slopes(node, table, &self.joint, slopes);
+            let Layer {
+                table,
+                slopes: gradient,
+                ..
+            } = layer;
+            self.states.add_slopes(node, table, &self.joint, gradient);
             if node != self.query.cause {
-                self.states.add_slopes(node, table, &self.deleted, slopes);
+                self.states.add_slopes(node, table, &self.deleted, gradient);
             }
             layer.backward();
         }
     }
 
-    /// Its law as seen, and where a fair coin decides about X.
+    /// Returns the observational distribution, and the distribution when X is set by a fair coin.
     pub fn laws(&mut self) -> [Law; 2] {
         self.forward();
-        let trial: Vec<f64> = self.deleted.iter().map(|share| 0.5 * share).collect();
+        let trial: Vec<f64> = self.deleted.iter().map(|factor| 0.5 * factor).collect();
         [&self.joint, &trial].map(|joint| self.states.law(joint))
     }
 
-    /// What it says, and KL(target ‖ law).
+    /// Returns the model's value of `quantity`, and KL(target ‖ model).
     pub fn measure(&mut self, quantity: Quantity, target: &Law) -> [f64; 2] {
-        let [law, trial] = self.laws();
+        let [distribution, trial] = self.laws();
         let one = &self.deleted[self.deleted.len() - self.prior.len()..];
         let helped = self.deleted.iter().zip(one).zip(&self.prior);
         let value = match quantity {
             Quantity::Effect => trial.seeing(self.query.cause, self.query.outcome),
             Quantity::Helped => helped.map(|((zero, one), prior)| zero * one / prior).sum(),
         };
-        [value, target.divergence(&law)]
+        [value, target.divergence(&distribution)]
     }
 }

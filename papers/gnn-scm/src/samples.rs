@@ -1,5 +1,5 @@
-//! Mechanisms learnt from samples of a known graph: by one GNN layer for each node, by one that all
-//! nodes share, and by rivals.
+//! Mechanisms learnt from samples of a known graph, using one GNN layer per node, one layer shared
+//! by all nodes, or a baseline.
 
 use harness_numerics::normal::Paired;
 use harness_numerics::random::{below, select_front, uniform, unit};
@@ -10,37 +10,37 @@ use crate::graph::Graph;
 use crate::law::{States, additive, sign};
 use crate::layer::{Layer, Schedule};
 
-/// Networks without hidden causes.
+/// Bayesian networks without hidden causes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Network {
-    /// Random, with logits that are sums over parents.
+    /// A random network whose logits are additive in the parents.
     Additive,
-    /// Random, with probabilities that are uniform on (0.1, 0.9).
+    /// A random network whose conditional probabilities are uniform on (0.1, 0.9).
     Table,
-    /// Lauritzen and Spiegelhalter's lung diseases.
+    /// Lauritzen and Spiegelhalter's lung disease network.
     Asia,
-    /// Pearl's burglar alarm.
+    /// Pearl's burglar alarm network.
     Earthquake,
 }
 
 /// A structural causal model without hidden causes.
 #[derive(Clone, Debug)]
 pub struct Scm {
-    /// The parents of each node, which stand before it.
+    /// The parents of each node, which precede it.
     pub parents: Vec<Vec<usize>>,
     /// P(node = 1) for each state of its parents.
     pub tables: Vec<Vec<f64>>,
 }
 
-/// How often each node is 0 and 1 for each state of its parents.
+/// The counts of the values 0 and 1, for each node and each state of its parents.
 pub type Counts = Vec<Vec<[f64; 2]>>;
 
 impl Network {
-    /// The network; a random one has so many nodes, each with so many parents at most.
-    pub fn scm(self, nodes: usize, most: usize, rng: &mut impl Rng) -> Scm {
+    /// Builds the model. A random one has `nodes` nodes with at most `max_parents` parents each.
+    pub fn scm(self, nodes: usize, max_parents: usize, rng: &mut impl Rng) -> Scm {
         let (nodes, edges, tables) = match self {
-            Self::Additive | Self::Table => return self.draw(nodes, most, rng),
+            Self::Additive | Self::Table => return self.draw(nodes, max_parents, rng),
             Self::Asia => (
                 "ASTLBEXD",
                 "AT SL SB TE LE EX ED BD",
@@ -59,8 +59,9 @@ impl Network {
         }
     }
 
-    /// Each earlier node is a parent with probability 0.6, and there is one at least.
-    fn draw(self, nodes: usize, most: usize, rng: &mut impl Rng) -> Scm {
+    /// Draws a random model. Each earlier node is a parent with probability 0.6, and every node but
+    /// the first has at least one parent.
+    fn draw(self, nodes: usize, max_parents: usize, rng: &mut impl Rng) -> Scm {
         let (mut parents, mut tables) = (Vec::new(), Vec::new());
         let mut normal = Paired::default();
         for node in 0..nodes {
@@ -68,8 +69,8 @@ impl Network {
             if own.is_empty() && node > 0 {
                 own.push(below(rng, node as u32) as usize);
             }
-            select_front(rng, &mut own, most);
-            own.truncate(most);
+            select_front(rng, &mut own, max_parents);
+            own.truncate(max_parents);
             own.sort_unstable();
             tables.push(if self == Self::Additive && node > 0 {
                 let deviation = 1.5 / (own.len() as f64).sqrt();
@@ -87,7 +88,7 @@ impl Network {
 }
 
 impl Scm {
-    /// Counts so many samples.
+    /// Draws `samples` samples and returns their counts.
     pub fn sample(&self, samples: u64, rng: &mut impl Rng) -> Counts {
         let states = States::new(&self.parents, 1);
         let zeros = self.tables.iter().map(|table| vec![[0.0; 2]; table.len()]);
@@ -105,30 +106,30 @@ impl Scm {
     }
 }
 
-/// Where estimated effects come from.
+/// The method for estimating effects.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Method {
     /// A GNN layer for each node.
     Gnn,
-    /// The same law, but read as seen: no message is deleted.
+    /// The same fit, but conditioning instead of intervening: no message is deleted.
     Seeing,
     /// A logistic regression for each node.
     Logistic,
     /// Smoothed frequencies for each state of the parents.
     Frequencies,
-    /// No node acts on another.
+    /// All effects are estimated as 0.
     NoEffect,
-    /// One layer for all nodes, whose messages name sender and receiver.
+    /// One layer for all nodes, whose messages identify sender and receiver.
     SharedNamed,
-    /// One layer that knows its receiver, and how many parents are 0 and 1.
+    /// One layer that sees the receiver and the numbers of parents that are 0 and 1.
     SharedReceiver,
-    /// One layer that knows only how many parents are 0 and 1.
+    /// One layer that sees only the numbers of parents that are 0 and 1.
     SharedAnonymous,
 }
 
 impl Method {
-    /// An estimated model, by layers of so many units after so many steps.
+    /// Fits a model to the counts. `size` is the number of units per layer and the number of steps.
     pub fn fit(
         self,
         parents: &[Vec<usize>],
@@ -158,11 +159,11 @@ impl Method {
         Scm { parents, tables }
     }
 
-    /// What a node's layer is told in each state of its parents.
+    /// Returns the input of a node's layer for each state of its parents.
     fn messages(self, parents: &[Vec<usize>], node: usize) -> Vec<Vec<f64>> {
         let (own, nodes) = (&parents[node], parents.len());
         let message = |state: usize| {
-            let values = (0..own.len()).map(|place| sign(own.len(), state, place));
+            let values = (0..own.len()).map(|index| sign(own.len(), state, index));
             let values: Vec<f64> = values.collect();
             let ones = f64::from(state.count_ones());
             let numbers = [own.len() as f64 - ones, ones];
@@ -182,19 +183,19 @@ impl Method {
         (0..1 << own.len()).map(message).collect()
     }
 
-    /// The effect of each node on each other: P(j=1|do(i=1)) − P(j=1|do(i=0)), row by row.
+    /// Returns the row-major matrix of effects P(j=1|do(i=1)) − P(j=1|do(i=0)).
     pub fn effects(self, scm: &Scm) -> Vec<f64> {
         let nodes = scm.parents.len();
         let states = States::new(&scm.parents, 1);
         let mut effects = Vec::new();
         for cause in 0..nodes {
-            // Without the factor of the cause both its values have weight 1, which drops out.
+            // Without the cause's factor, both of its values have weight 1, which cancels.
             let deleted = (self != Self::Seeing).then_some(cause);
-            let law = states.law(&states.joint(&scm.tables, deleted));
+            let distribution = states.law(&states.joint(&scm.tables, deleted));
             effects.extend((0..nodes).map(|outcome| {
                 let acts = outcome != cause && self != Self::NoEffect;
                 if acts {
-                    law.seeing(cause, outcome)
+                    distribution.seeing(cause, outcome)
                 } else {
                     0.0
                 }
@@ -204,7 +205,7 @@ impl Method {
     }
 }
 
-/// Maximum likelihood for a layer that is told one of these rows.
+/// Fits a layer with inputs `rows` by maximum likelihood, and returns its table.
 fn fit(
     rows: &[Vec<f64>],
     counts: &[[f64; 2]],
@@ -228,7 +229,8 @@ fn fit(
     layer.table
 }
 
-/// (n₁ + α)/(n₀ + n₁ + 2α) with the α of the largest leave-one-out likelihood.
+/// Returns the smoothed frequencies (n₁ + α)/(n₀ + n₁ + 2α), with α chosen by leave-one-out
+/// likelihood.
 fn frequencies(counts: &Counts) -> Vec<Vec<f64>> {
     let smoothed = |[zeros, ones]: [f64; 2], alpha| (ones + alpha) / (zeros + ones + 2.0 * alpha);
     let likelihood = |alpha| {

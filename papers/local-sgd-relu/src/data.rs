@@ -1,4 +1,4 @@
-//! Points on the unit sphere with labels ±1, in the order in which clients are given them.
+//! Points on the unit sphere with labels ±1, in the order in which they are assigned to clients.
 
 use harness_numerics::kernels::{axpy, dot};
 use harness_numerics::normal::paired;
@@ -8,28 +8,28 @@ use kit_tables::unit_rows;
 use kit_training::Examples;
 use rand::Rng;
 
-/// Points with their labels.
+/// Labelled points.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Points<T> {
-    /// d.
+    /// The dimension d.
     pub dimension: usize,
-    /// One after another.
+    /// The points in row-major order.
     pub inputs: Vec<T>,
-    /// 1 or −1 for each.
+    /// The label of each point: 1 or −1.
     pub labels: Vec<T>,
 }
 
 impl<T: Real> Points<T> {
-    /// Uniform points, of which the first half is labelled 1 and the other −1.
+    /// Draws uniform points. The first half is labelled 1 and the second half −1.
     pub fn shards(count: usize, dimension: usize, rng: &mut impl Rng) -> Self {
         let mut inputs = paired(rng, 1.0, count * dimension);
         unit_rows(&mut inputs, dimension);
-        let label = |place| if 2 * place < count { 1.0 } else { -1.0 };
+        let label = |index| if 2 * index < count { 1.0 } else { -1.0 };
         Self::new(dimension, &inputs, (0..count).map(label))
     }
 
-    /// Pairs of points at this angle with opposite labels, around uniform centres. Either one pair
-    /// after another, or all points labelled 1 before all others.
+    /// Draws pairs of points with opposite labels, `angle` apart around uniform centres. If
+    /// `together` is true, each pair is adjacent; otherwise all points labelled 1 come first.
     pub fn pairs(
         count: usize,
         dimension: usize,
@@ -66,7 +66,7 @@ impl<T: Real> Points<T> {
         }
     }
 
-    /// As networks are trained on them.
+    /// Returns the points as training examples.
     pub fn examples(&self) -> Examples<'_, T> {
         Examples {
             width: self.dimension,
@@ -76,7 +76,7 @@ impl<T: Real> Points<T> {
     }
 }
 
-/// Examples in equal blocks, in their order: one for each client.
+/// Partitions the examples into equal consecutive blocks, one per client.
 pub fn deal<T: Real>(all: Examples<'_, T>, clients: usize) -> Vec<Examples<'_, T>> {
     let rows = all.rows() / clients;
     let block = |client| {

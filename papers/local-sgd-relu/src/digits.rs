@@ -1,4 +1,4 @@
-//! A small network on images of digits that are spread over clients.
+//! A small network trained on digits that are partitioned across the clients.
 
 use harness_cell::ranges::{BoundedInt, Fraction, Positive};
 use harness_cell::{AxisError, CellContext, CellResult, Experiment};
@@ -10,20 +10,20 @@ use serde::Deserialize;
 use crate::data::deal;
 use crate::local::{Averages, LocalSgd, Method};
 
-/// Digits.
+/// The number of digit classes.
 const CLASSES: usize = 10;
 
-/// The largest value of a pixel.
+/// The maximum pixel value.
 const WHITE: f64 = 16.0;
 
-/// Do local steps help if clients see few classes?
+/// Tests whether local steps help when each client sees few classes.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Digits {
     clients: Clients,
     images: BoundedInt<10, 1797>,
     hidden: BoundedInt<1, 4096>,
-    /// Of each client and round, in as many batches as there are local steps.
+    /// The number of images per client and round, split into one batch per local step.
     images_per_round: BoundedInt<1, 10_000>,
     local_steps: BoundedInt<1, 1000>,
     step_size: Positive,
@@ -32,7 +32,7 @@ pub(crate) struct Digits {
     averages: Averages,
 }
 
-/// What a client holds.
+/// The partition of the images across the clients.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum Clients {

@@ -1,5 +1,5 @@
-//! What is asked of wide networks: one struct for each question. What they start from is a
-//! [`Setting`]. The fields of both are the axes.
+//! Experiments on wide networks, initialised by a shared [`Setting`]. The fields of the experiment
+//! and of the setting are the axes.
 
 use harness_cell::ranges::{AtLeastOne, BoundedInt, Positive};
 use harness_cell::{
@@ -13,58 +13,59 @@ use crate::data::Points;
 use crate::local::{Averages, LocalSgd, Method};
 use crate::network::{Unit, Wide};
 
-/// Clients in all experiments but the one on digits.
+/// The number of clients in all experiments except the one on digits.
 const CLIENTS: usize = 4;
 
-/// Points and first weights.
+/// A set-up that draws the points and initial weights.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) struct Setting {
     points_per_client: BoundedInt<1, 1000>,
-    /// d.
+    /// The input dimension d.
     dimension: BoundedInt<2, 1000>,
-    /// The angle between points with opposite labels; if left out, all points are independent.
+    /// The angle between paired points with opposite labels. By default, all points are
+    /// independent.
     angle: Option<Positive>,
-    /// Where such points are.
+    /// The placement of paired points.
     pairs: Option<Pairs>,
-    /// φ; relu if left out.
+    /// The activation φ. Defaults to ReLU.
     unit: Option<Unit>,
-    /// L; 1 if left out.
+    /// The number of hidden layers L. Defaults to 1.
     depth: Option<BoundedInt<1, 20>>,
-    /// m.
+    /// The width m.
     width: BoundedInt<1, 65_536>,
-    /// The width from which the step size follows; that of the network if left out.
+    /// The width used to compute the step size. Defaults to the network's width.
     widest: Option<BoundedInt<1, 65_536>>,
-    /// Standard if left out.
+    /// The output scaling. Defaults to `Standard`.
     output: Option<Output>,
-    /// Draws of points and weights; 1 if left out.
+    /// The number of draws of points and weights. Defaults to 1.
     draws: Option<BoundedInt<1, 100>>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum Pairs {
-    /// On one client.
+    /// Both on the same client.
     Together,
     /// On different clients.
     Apart,
 }
 
-/// How f is scaled.
+/// The scaling of the output f.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum Output {
-    /// Like 1/√m.
+    /// f ∝ 1/√m.
     Standard,
-    /// Like 1/m, with a step size that grows as m; the same at m = 64.
+    /// f ∝ 1/m, with a step size proportional to m. Equal to `Standard` at m = 64.
     MeanField,
 }
 
-/// A network before training, with its points in the order in which clients get them.
+/// An initialised network and its points, in the order in which they are assigned to clients.
 pub(crate) struct Start {
     points: Points<f32>,
     wide: Wide<f32>,
-    /// 1/λ, one over the largest curvature of a client's loss.
+    /// 1/λ, where λ is the largest curvature of any client's loss.
     step_size: f64,
 }
 
@@ -137,20 +138,20 @@ impl Start {
         self.wide.train(method, self.points.examples(), CLIENTS)
     }
 
-    /// Rounds until the loss is this share of the first one, with the best of some methods;
-    /// infinite if that takes more than `most`.
+    /// Returns the fewest rounds in which any of `methods` reduces the loss to `fraction` of its
+    /// initial value, or infinity if that takes more than `max_rounds`.
     fn rounds(
         &self,
         cell: &CellContext<'_>,
         methods: &[Method],
-        share: f64,
-        most: f64,
+        fraction: f64,
+        max_rounds: f64,
     ) -> Result<f64, CellError> {
         let mut fewest = f64::INFINITY;
         for method in methods {
             let mut training = self.train(*method);
-            let (target, mut rounds) = (share * training.loss(), 0.0);
-            while rounds + 1.0 <= most.min(fewest) {
+            let (target, mut rounds) = (fraction * training.loss(), 0.0);
+            while rounds + 1.0 <= max_rounds.min(fewest) {
                 cell.check_stop()?;
                 training.round();
                 rounds += 1.0;
@@ -163,7 +164,7 @@ impl Start {
     }
 }
 
-/// Do clients that hold one label each fit all points?
+/// Tests whether clients that each hold a single label can fit all points.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Fit {
@@ -172,13 +173,13 @@ pub(crate) struct Fit {
     averages: Averages,
 }
 
-/// What a step is taken with.
+/// The examples used in a step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum Gradients {
-    /// All points of the client.
+    /// All of the client's points.
     Full,
-    /// One of them, drawn at random.
+    /// One of the client's points, drawn at random.
     Stochastic,
 }
 
@@ -209,7 +210,7 @@ impl Experiment for Fit {
     }
 }
 
-/// How many rounds do clients need whose points lie close to points with the other label?
+/// Measures the rounds needed when points lie close to points with the opposite label.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Separation {
@@ -227,23 +228,24 @@ impl Experiment for Separation {
     }
 }
 
-/// Do local steps save rounds?
+/// Tests whether local steps save communication rounds.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Race {
     local_steps: BoundedInt<1, 1000>,
     /// Whether both methods may use momentum.
     momentum: bool,
-    /// For synchronous gradient descent.
+    /// The round limit for synchronous gradient descent.
     most_rounds: AtLeastOne,
-    /// For local steps, as a multiple of what synchronous gradient descent needs.
+    /// The round limit for local SGD, as a multiple of the rounds that synchronous gradient descent
+    /// needs.
     most_ratio: Positive,
 }
 
 impl Experiment for Race {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let start = &cell.shared::<Setting>()?[0];
-        // Step sizes, as multiples of one over the largest curvature, and momenta.
+        // Pairs of step size, in units of the inverse largest curvature, and momentum.
         let (synchronous, local): (&[[f64; 2]], &[[f64; 2]]) = if self.momentum {
             (
                 &[[1.0, 0.5], [1.0, 0.7], [2.0, 0.5], [2.0, 0.7]],
@@ -265,10 +267,10 @@ impl Experiment for Race {
         let of_all = 1.0 / start.wide.curvature(start.points.examples(), 1);
         let synchronous = methods(synchronous, of_all, 1);
         let local = methods(local, start.step_size, self.local_steps.size());
-        let most = *self.most_rounds as f64;
-        let synchronous = start.rounds(cell, &synchronous, 0.01, most)?;
-        let most = *self.most_ratio * synchronous.min(most);
-        let local = start.rounds(cell, &local, 0.01, most)?;
+        let max_rounds = *self.most_rounds as f64;
+        let synchronous = start.rounds(cell, &synchronous, 0.01, max_rounds)?;
+        let max_rounds = *self.most_ratio * synchronous.min(max_rounds);
+        let local = start.rounds(cell, &local, 0.01, max_rounds)?;
         cell.scalars(&[
             ("synchronous-rounds", synchronous),
             ("local-rounds", local),
@@ -278,13 +280,14 @@ impl Experiment for Race {
     }
 }
 
-/// What shrinks as the network gets wider?
+/// Measures how drift and activation flips change with the width.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Widths {
     local_steps: BoundedInt<1, 1000>,
     rounds: AtLeastOne,
-    /// Whether the flips counted are the most that a move of the same length could cause.
+    /// Whether to count the worst-case flips for a perturbation of the same norm instead of the
+    /// actual ones.
     #[serde(default)]
     adversarial: bool,
 }
@@ -329,7 +332,7 @@ fn mean(values: impl ExactSizeIterator<Item = f64>) -> f64 {
     values.sum::<f64>() / count
 }
 
-/// How do gradients change with the drift? The k-th record has the step size 4ᵏ/(256λ).
+/// Measures the gradient gap against the drift. The k-th record uses the step size 4ᵏ/(256λ).
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Drift {
@@ -340,8 +343,8 @@ pub(crate) struct Drift {
 impl Experiment for Drift {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let start = &cell.shared::<Setting>()?[0];
-        for &place in cell.checkpoints() {
-            let step_size = start.step_size * pow(4.0, place as f64) / 256.0;
+        for &step in cell.checkpoints() {
+            let step_size = start.step_size * pow(4.0, step as f64) / 256.0;
             let mut training = start.train(Method::plain(step_size, self.local_steps.size()));
             let measure = |_| {
                 training.round();
@@ -350,18 +353,18 @@ impl Experiment for Drift {
             let rounds: Vec<Closeness> = (0..*self.rounds).map(measure).collect();
             let drift = mean(rounds.iter().map(|round| round.drift));
             let gap = mean(rounds.iter().map(|round| round.kink_gap));
-            cell.at(place, &[("drift", drift), ("kink-gap", gap)])?;
+            cell.at(step, &[("drift", drift), ("kink-gap", gap)])?;
         }
         Ok(Outcome::Done)
     }
 }
 
-/// How far apart are gradients while the loss is halved?
+/// Measures the mean gradient gap while the loss is being halved.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Halving {
     local_steps: BoundedInt<1, 1000>,
-    /// η λ.
+    /// The product η λ.
     relative_step: Positive,
     most_rounds: AtLeastOne,
 }
@@ -378,9 +381,9 @@ impl Experiment for Halving {
             training.round();
             gaps.push(Closeness::measure(&training).total_gap);
         }
-        // Who does not arrive has no mean over the way, which meets no criterion.
-        let arrived = training.loss() <= target;
-        let gap = if arrived {
+        // A run that misses the target gets NaN, which satisfies no criterion.
+        let converged = training.loss() <= target;
+        let gap = if converged {
             mean(gaps.iter().copied())
         } else {
             f64::NAN

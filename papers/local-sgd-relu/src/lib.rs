@@ -1,4 +1,4 @@
-//! Local SGD on wide `ReLU` networks.
+//! Local SGD on wide ReLU networks.
 #![doc = include_str!("../README.md")]
 
 pub mod closeness;
@@ -13,7 +13,7 @@ use harness_cell::{Paper, Runner};
 use crate::digits::Digits;
 use crate::experiments::{Drift, Fit, Halving, Race, Separation, Setting, Widths};
 
-/// The paper as the harness runs it.
+/// The paper's manifest and experiments.
 pub static PAPER: Paper = Paper {
     slug: "local-sgd-relu",
     manifest: include_str!("../paper.toml"),

@@ -1,4 +1,5 @@
-//! Local SGD: every client takes some steps on its own examples, then their weights are averaged.
+//! Local SGD: each client takes several steps on its own examples, and the weights are then
+//! averaged.
 
 use harness_numerics::kernels::vectorised_call;
 use harness_numerics::real::Real;
@@ -8,14 +9,14 @@ use kit_training::{Batch, Batches, Examples};
 use rand_chacha::ChaCha8Rng;
 use serde::Deserialize;
 
-/// How the clients train.
+/// The hyperparameters of local SGD.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Method {
-    /// η.
+    /// The local step size η.
     pub step_size: f64,
-    /// τ, the steps between two averages. With 1 this is synchronous gradient descent.
+    /// The number of local steps τ per round. With 1, this is synchronous gradient descent.
     pub local_steps: usize,
-    /// β, the share of its last change that the average makes again.
+    /// The server momentum β.
     pub momentum: f64,
     /// When the weights are averaged.
     pub averages: Averages,
@@ -25,15 +26,15 @@ pub struct Method {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Averages {
-    /// In every round, and each client goes on from the average.
+    /// In every round, with each client continuing from the average.
     #[default]
     EveryRound,
-    /// At the end only: each client goes on from its own weights.
+    /// Only at the end, with each client continuing from its own weights.
     Once,
 }
 
 impl Method {
-    /// Without momentum, with an average in every round.
+    /// Creates the standard method: no momentum, and averaging in every round.
     pub const fn plain(step_size: f64, local_steps: usize) -> Self {
         Self {
             step_size,
@@ -47,22 +48,22 @@ impl Method {
 /// A client with its own examples and weights.
 #[derive(Clone, Debug)]
 pub struct Client<'a, T> {
-    /// What only this client sees.
+    /// The client's private examples.
     pub examples: Examples<'a, T>,
-    /// `W_k`, after its last step.
+    /// The weights `W_k` after the client's last step.
     pub weights: Vec<T>,
 }
 
-/// Clients that train one network together.
+/// The state of clients that train one network together.
 #[derive(Clone, Debug)]
 pub struct LocalSgd<'a, T> {
-    /// The shape of the network.
+    /// The network architecture.
     pub network: &'a Network<T>,
-    /// The clients, which hold equally many examples.
+    /// The clients, which all hold the same number of examples.
     pub clients: Vec<Client<'a, T>>,
-    /// W, from which the next round starts.
+    /// The server's weights W, from which the next round starts.
     pub weights: Vec<T>,
-    /// How many weights are trained: the first ones. The others stay.
+    /// The number of leading weights that are trained. The rest are fixed.
     pub trained: usize,
     method: Method,
     batches: Option<(Batches, ChaCha8Rng)>,
@@ -74,7 +75,7 @@ pub struct LocalSgd<'a, T> {
 }
 
 impl<'a, T: Real> LocalSgd<'a, T> {
-    /// All clients start from the same weights and take full gradients.
+    /// Creates clients that start from the same weights and use full gradients.
     pub fn new(
         method: Method,
         network: &'a Network<T>,
@@ -100,26 +101,26 @@ impl<'a, T: Real> LocalSgd<'a, T> {
         }
     }
 
-    /// From now on each step takes a few of the client's examples, drawn with replacement.
+    /// Switches to mini-batches of `size` examples, drawn with replacement.
     pub fn draw_batches(&mut self, size: usize, rng: ChaCha8Rng) {
         let rows = self.clients[0].examples.rows();
         self.batches = Some((Batches::with_replacement(rows, size), rng));
     }
 
-    /// τ steps of every client, then one average.
+    /// Runs τ steps on every client, then averages the weights.
     pub fn round(&mut self) {
         self.average.fill(T::ZERO);
-        let share = T::from_f64(1.0 / self.clients.len() as f64);
-        for place in 0..self.clients.len() {
+        let scale = T::from_f64(1.0 / self.clients.len() as f64);
+        for index in 0..self.clients.len() {
             if self.method.averages == Averages::EveryRound {
-                self.clients[place].weights.copy_from_slice(&self.weights);
+                self.clients[index].weights.copy_from_slice(&self.weights);
             }
             for _ in 0..self.method.local_steps {
-                self.step(place);
+                self.step(index);
             }
-            let own = &self.clients[place].weights;
+            let own = &self.clients[index].weights;
             for (average, weight) in self.average.iter_mut().zip(own) {
-                *average += share * *weight;
+                *average += scale * *weight;
             }
         }
         let momentum = T::from_f64(self.method.momentum);
@@ -131,9 +132,9 @@ impl<'a, T: Real> LocalSgd<'a, T> {
         }
     }
 
-    /// `W_k` ← `W_k` − η ∇`F_k(W_k)`.
-    fn step(&mut self, place: usize) {
-        let client = &mut self.clients[place];
+    /// Takes one local step, `W_k` ← `W_k` − η ∇`F_k(W_k)`.
+    fn step(&mut self, index: usize) {
+        let client = &mut self.clients[index];
         let examples = match &mut self.batches {
             None => client.examples,
             Some((batches, rng)) => {
@@ -158,21 +159,21 @@ impl<'a, T: Real> LocalSgd<'a, T> {
         );
     }
 
-    /// The mean loss of W over all examples, and the share of them that W classifies correctly.
+    /// Returns the mean loss and the accuracy of W over all examples.
     pub fn loss_and_accuracy(&mut self) -> [f64; 2] {
-        let share = 1.0 / self.clients.len() as f64;
+        let scale = 1.0 / self.clients.len() as f64;
         let mut means = [0.0; 2];
         for Client { examples, .. } in &self.clients {
             let workspace = &mut self.workspace;
             self.network
                 .forward(&self.weights, examples.inputs, workspace);
-            means[0] += share * examples.mean_loss(workspace);
-            means[1] += share * examples.accuracy(workspace);
+            means[0] += scale * examples.mean_loss(workspace);
+            means[1] += scale * examples.accuracy(workspace);
         }
         means
     }
 
-    /// The mean loss of W over all examples.
+    /// Returns the mean loss of W over all examples.
     pub fn loss(&mut self) -> f64 {
         self.loss_and_accuracy()[0]
     }

@@ -1,4 +1,4 @@
-//! Wide networks with a fixed last layer, and how curved their loss is at the start.
+//! Wide networks with a fixed last layer, and the curvature of their loss at initialisation.
 
 use harness_numerics::kernels::dot;
 use harness_numerics::normal::paired;
@@ -13,7 +13,7 @@ use serde::Deserialize;
 use crate::data::deal;
 use crate::local::{LocalSgd, Method};
 
-/// φ.
+/// The activation function φ.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Unit {
@@ -23,22 +23,23 @@ pub enum Unit {
     Tanh,
 }
 
-/// f(x) = aᴸ v·φ(`W_L` ⋯ φ(`W_1` x)) with L hidden layers of width m, a = √(2/m) and signs v.
+/// The network f(x) = aᴸ v·φ(`W_L` ⋯ φ(`W_1` x)), with L hidden layers of width m, a = √(2/m) and
+/// signs v.
 ///
-/// `W_1`, …, `W_L` are trained, from independent standard normal entries. For `tanh`, a is such
-/// that a hidden layer has the same second moment.
+/// `W_1`, …, `W_L` are trained, and start with independent standard normal entries. For `tanh`, a
+/// is chosen so that a hidden layer has the same second moment.
 #[derive(Clone, Debug)]
 pub struct Wide<T> {
-    /// The shape.
+    /// The network architecture.
     pub network: Network<T>,
-    /// `W_1`, …, `W_L` and aᴸ v.
+    /// The weights `W_1`, …, `W_L`, followed by aᴸ v.
     pub weights: Vec<T>,
-    /// How many of them are trained: the first ones.
+    /// The number of leading weights that are trained.
     pub trained: usize,
 }
 
 impl<T: Real> Wide<T> {
-    /// With random weights and signs.
+    /// Creates a network with random weights and signs.
     pub fn random(unit: Unit, [inputs, depth, width]: [usize; 3], rng: &mut impl Rng) -> Self {
         let signs = (0..width).map(|_| f64::from(below(rng, 2)) * 2.0 - 1.0);
         let mut wide = Self::new(unit, inputs, depth, &signs.collect::<Vec<_>>());
@@ -48,7 +49,7 @@ impl<T: Real> Wide<T> {
         wide
     }
 
-    /// With these signs v, and `W_1`, …, `W_L` still 0.
+    /// Creates a network with the given signs v and zero weights `W_1`, …, `W_L`.
     pub fn new(unit: Unit, inputs: usize, depth: usize, signs: &[f64]) -> Self {
         let (activation, square) = match unit {
             Unit::Relu => (
@@ -80,13 +81,14 @@ impl<T: Real> Wide<T> {
         }
     }
 
-    /// Multiplies f.
+    /// Multiplies the output f by `factor`.
     pub fn scale_output(&mut self, factor: f64) {
         let output = self.weights[self.trained..].iter_mut();
         output.for_each(|weight| *weight *= T::from_f64(factor));
     }
 
-    /// `H_ij` = ⟨∇f(`x_i`), ∇f(`x_j`)⟩ over the trained weights, row after row.
+    /// Returns the row-major neural tangent kernel `H_ij` = ⟨∇f(`x_i`), ∇f(`x_j`)⟩ over the trained
+    /// weights.
     pub fn kernel(&self, inputs: &[T]) -> Vec<f64> {
         let mut workspace = Workspace::default();
         let gradient = |x: &[T]| {
@@ -96,7 +98,7 @@ impl<T: Real> Wide<T> {
             self.network
                 .backward(&self.weights, x, &mut workspace, &mut gradient);
             let trained = gradient[..self.trained].iter();
-            trained.map(|slope| slope.to_f64()).collect()
+            trained.map(|derivative| derivative.to_f64()).collect()
         };
         let points = inputs.chunks_exact(self.network.inputs());
         let gradients: Vec<Vec<f64>> = points.map(gradient).collect();
@@ -105,12 +107,13 @@ impl<T: Real> Wide<T> {
             .collect()
     }
 
-    /// The largest curvature of the loss over so many equal blocks of the examples: the largest
-    /// eigenvalue of a block's kernel over its size, and at least 0.1, since narrow deep networks
-    /// can be dead.
+    /// Returns the largest loss curvature over `blocks` equal blocks of the examples.
+    ///
+    /// A block's curvature is the largest eigenvalue of its kernel divided by its size. The result
+    /// is at least 0.1, because narrow deep networks can be dead.
     ///
     /// # Panics
-    /// If weights or inputs are not finite.
+    /// Panics if the weights or inputs are not finite.
     pub fn curvature(&self, examples: Examples<'_, T>, blocks: usize) -> f64 {
         let largest = |block: Examples<'_, T>| {
             let values = symmetric_eigenvalues(&self.kernel(block.inputs), block.rows());
@@ -122,7 +125,7 @@ impl<T: Real> Wide<T> {
             .fold(0.1, f64::max)
     }
 
-    /// Clients that hold equal blocks of the examples, before the first round.
+    /// Sets up local SGD with the examples partitioned equally across `clients` clients.
     pub fn train<'a>(
         &'a self,
         method: Method,

@@ -1,8 +1,7 @@
-//! Diagonal linear networks β = w₊v₊ − w₋v₋, coordinate by coordinate, and their training by
-//! gradient descent.
+//! Diagonal linear networks, β = w₊v₊ − w₋v₋ in each coordinate, trained by gradient descent.
 //!
-//! A second task has readouts u of its own on the same w: α = w₊u₊ − w₋u₋. With u = 0 and the
-//! target α = 0 it stays out of the way, so one training rule serves all methods.
+//! A second task has its own readouts u on the same w: α = w₊u₊ − w₋u₋. With u = 0 and the target α
+//! = 0 it has no effect, so one update rule serves all methods.
 
 #![expect(clippy::inline_always, reason = "must be inlined into vectorised code")]
 
@@ -12,17 +11,17 @@ use harness_numerics::kernels::vectorised_call;
 use harness_numerics::real::Real;
 use libm::sqrt;
 
-/// A number for each of eight coordinates, so that one vector instruction works on all of them.
+/// Eight coordinates in one SIMD vector.
 type Lanes<T> = [T; 8];
 
-/// Groups of eight coordinates that are worked on together.
+/// The number of SIMD vectors processed together.
 const GROUPS: usize = 4;
 
 /// w₊, w₋, v₊, v₋, u₊ and u₋ of one coordinate.
 pub type Weights = [f64; 6];
 
-/// What a coordinate learns for the auxiliary task β = a with the loss |β − a|², by gradient flow
-/// from w = v = g to the end: w₊ and w₋.
+/// Returns the weights w₊ and w₋ that a coordinate learns for the auxiliary target a. They are the
+/// limit of gradient flow on |β − a|² from w = v = g.
 pub fn pretrained(a: f64, g: f64) -> [f64; 2] {
     let large = 0.5 * (a.abs() + sqrt(a * a + 4.0 * g * g * g * g));
     let [large, small] = [large, g * g * g * g / large].map(sqrt);
@@ -33,7 +32,8 @@ pub fn pretrained(a: f64, g: f64) -> [f64; 2] {
     }
 }
 
-/// The start of finetuning: pretrained weights times s, and readouts reset to s g.
+/// Returns the initial weights for finetuning: the pretrained weights times s, with the readouts
+/// reset to s g.
 pub fn finetuned(auxiliary: &[f64], g: f64, s: f64) -> Vec<Weights> {
     let start = auxiliary.iter().map(|a| {
         let [plus, minus] = pretrained(*a, g);
@@ -45,16 +45,16 @@ pub fn finetuned(auxiliary: &[f64], g: f64, s: f64) -> Vec<Weights> {
 /// Samples of the main task, y = Xβ.
 #[derive(Clone, Debug)]
 pub struct Samples {
-    /// X, a row for each sample.
+    /// The design matrix X, with one row per sample.
     pub inputs: Vec<f64>,
-    /// y.
+    /// The targets y.
     pub targets: Vec<f64>,
     /// λ = 2 |X|²/n, the largest curvature of the loss |Xβ − y|²/n in β.
     pub curvature: f64,
 }
 
 impl Samples {
-    /// D, the number of coordinates.
+    /// Returns the number of coordinates D.
     pub fn dimension(&self) -> usize {
         self.inputs.len() / self.targets.len()
     }
@@ -65,29 +65,30 @@ impl Samples {
 pub struct Descent {
     /// The step size.
     pub step_size: f64,
-    /// Of the heavy ball.
+    /// The heavy-ball momentum.
     pub momentum: f64,
-    /// The factor of half the sum of all squared weights.
+    /// The weight decay: the coefficient of half the sum of all squared weights.
     pub decay: f64,
-    /// It ends when the main loss is below this, and the auxiliary loss below this times |a|².
+    /// Training stops when the main loss is below this, and the auxiliary loss is below this times
+    /// |a|².
     pub tolerance: f64,
-    /// Or after so many steps.
+    /// The maximum number of steps.
     pub most_steps: usize,
 }
 
-/// What training arrived at.
+/// The result of training.
 #[derive(Clone, Debug, Default)]
 pub struct Trained {
-    /// β.
+    /// The learnt coefficients β.
     pub solution: Vec<f64>,
-    /// Steps taken.
+    /// The number of steps taken.
     pub steps: usize,
-    /// The main loss.
+    /// The final loss of the main task.
     pub loss: f64,
 }
 
 impl Descent {
-    /// Without momentum and decay.
+    /// Creates gradient descent without momentum or weight decay.
     pub const fn new(step_size: f64, tolerance: f64, most_steps: usize) -> Self {
         Self {
             step_size,
@@ -122,25 +123,25 @@ impl Descent {
     }
 }
 
-/// Coordinates side by side in vectors; those beyond the last have no weights.
+/// Training state in SIMD layout. Padding coordinates have zero weights.
 struct Training<T> {
     step_size: T,
     momentum: T,
     decay: T,
     /// 2/n.
     factor: T,
-    /// Whether there is a second task: u or a is not 0.
+    /// Whether there is a second task, that is, u or a is non-zero.
     is_joint: bool,
-    /// For each block of coordinates the rows of X.
+    /// The rows of X, grouped by block of coordinates.
     inputs: Vec<[Lanes<T>; GROUPS]>,
     targets: Vec<T>,
     /// Xβ − y.
     residuals: Vec<T>,
     /// β.
     solution: Vec<[Lanes<T>; GROUPS]>,
-    /// Xβ in eight parts.
+    /// Xβ as eight partial sums.
     outputs: Vec<Lanes<T>>,
-    /// In eight parts.
+    /// The auxiliary loss as eight partial sums.
     auxiliary_loss: Lanes<T>,
     coordinates: Vec<[Coordinates<T>; GROUPS]>,
 }
@@ -150,7 +151,7 @@ struct Training<T> {
 struct Coordinates<T> {
     weights: [Lanes<T>; 6],
     velocities: [Lanes<T>; 6],
-    /// a.
+    /// The auxiliary target a.
     target: Lanes<T>,
 }
 
@@ -165,22 +166,22 @@ impl<T: Real> Training<T> {
         let blocks = d.div_ceil(8 * GROUPS);
         let group_of = |block: usize, group: usize, value: &dyn Fn(usize) -> f64| {
             lanes(|lane| {
-                let place = (block * GROUPS + group) * 8 + lane;
-                T::from_f64(if place < d { value(place) } else { 0.0 })
+                let index = (block * GROUPS + group) * 8 + lane;
+                T::from_f64(if index < d { value(index) } else { 0.0 })
             })
         };
         let rows = |block| {
             let rows = samples.inputs.chunks_exact(d);
             rows.map(move |x| {
-                std::array::from_fn(|group| group_of(block, group, &|place| x[place]))
+                std::array::from_fn(|group| group_of(block, group, &|index| x[index]))
             })
         };
         let coordinates = |block: usize, group: usize| Coordinates {
             weights: std::array::from_fn(|part| {
-                group_of(block, group, &|place| start[place][part])
+                group_of(block, group, &|index| start[index][part])
             }),
             velocities: Default::default(),
-            target: group_of(block, group, &|place| a[place]),
+            target: group_of(block, group, &|index| a[index]),
         };
         let mut training = Self {
             step_size: T::ZERO,
@@ -209,7 +210,7 @@ impl<T: Real> Training<T> {
         training
     }
 
-    /// One step for all weights at once; returns the auxiliary loss before it.
+    /// Updates all weights and returns the auxiliary loss before the step.
     fn step(&mut self) -> f64 {
         vectorised_call(
             #[inline(always)]
@@ -228,31 +229,34 @@ impl<T: Real> Training<T> {
         sum(self.auxiliary_loss).to_f64()
     }
 
-    /// Block by block: the slopes, the step of the first so many kinds of weights, and the share in Xβ.
+    /// For each block, computes the gradient, updates the first `KINDS` kinds of weights, and adds
+    /// the block's contribution to Xβ.
     #[inline(always)]
     fn update<const KINDS: usize>(&mut self) {
         let (step_size, momentum) = (self.step_size, self.momentum);
         let (decay, factor, two) = (self.decay, self.factor, T::ONE + T::ONE);
         let count = self.targets.len();
-        // The second task's part counts only if its readouts are trained.
+        // The second task contributes only if its readouts are trained.
         let both = |first: T, second: T| if KINDS == 6 { first + second } else { first };
         let mut auxiliary_loss: Lanes<T> = Lanes::default();
         let outputs = &mut self.outputs[..];
         outputs.fill(Lanes::default());
         let blocks = self.coordinates.iter_mut().zip(&mut self.solution);
         for (rows, (block, solution)) in self.inputs.chunks_exact(count).zip(blocks) {
-            let mut slopes: [Lanes<T>; GROUPS] = [Lanes::default(); GROUPS];
+            let mut gradient: [Lanes<T>; GROUPS] = [Lanes::default(); GROUPS];
             for (row, residual) in rows.iter().zip(&self.residuals) {
                 for k in 0..GROUPS {
-                    slopes[k] = lanes(|l| slopes[k][l] + row[k][l] * *residual);
+                    gradient[k] = lanes(|l| gradient[k][l] + row[k][l] * *residual);
                 }
             }
-            for ((group, slope), solution) in block.iter_mut().zip(slopes).zip(&mut *solution) {
+            for ((group, derivative), solution) in
+                block.iter_mut().zip(gradient).zip(&mut *solution)
+            {
                 let [wp, wm, vp, vm, up, um] = group.weights;
                 let error = lanes(|l| wp[l] * up[l] - wm[l] * um[l] - group.target[l]);
                 auxiliary_loss = lanes(|l| both(auxiliary_loss[l], error[l] * error[l]));
-                // The losses' gradients in β and α, and from them those in the weights.
-                let beta = lanes(|l| factor * slope[l]);
+                // Compute the gradients with respect to β and α, then with respect to the weights.
+                let beta = lanes(|l| factor * derivative[l]);
                 let alpha = lanes(|l| two * error[l]);
                 let mut changes = [
                     lanes(|l| both(beta[l] * vp[l], alpha[l] * up[l])),
@@ -278,7 +282,8 @@ impl<T: Real> Training<T> {
             }
             let [a, b, c, d] = *solution;
             for (sums, row) in outputs.iter_mut().zip(rows) {
-                // Else the compiler works on several rows at a time, and gathers their entries one by one.
+                // Without `black_box`, the compiler vectorises across rows and gathers entries one
+                // by one.
                 let [p, q, r, s] = black_box(row);
                 *sums = lanes(|l| {
                     sums[l] + ((p[l] * a[l] + q[l] * b[l]) + (r[l] * c[l] + s[l] * d[l]))

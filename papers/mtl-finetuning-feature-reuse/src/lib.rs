@@ -1,4 +1,5 @@
-//! Multi-task learning and finetuning: which features of an auxiliary task does the main task use?
+//! Multi-task learning and finetuning: which features of an auxiliary task does the main task
+//! reuse?
 #![doc = include_str!("../README.md")]
 
 pub mod diagonal;
@@ -13,7 +14,7 @@ use harness_cell::{Paper, Runner};
 use crate::linear::{Decay, Learn, Minimise, Order, Pair, RANGE};
 use crate::networks::{Learner, Pretraining};
 
-/// The paper as the harness runs it.
+/// The paper's manifest and experiments.
 pub static PAPER: Paper = Paper {
     slug: "mtl-finetuning-feature-reuse",
     manifest: include_str!("../paper.toml"),

@@ -1,4 +1,4 @@
-//! What is asked of diagonal linear networks: one struct for each question. The fields are the axes.
+//! Experiments on diagonal linear networks. Each struct's fields are its axes.
 
 use std::collections::BTreeMap;
 use std::sync::OnceLock;
@@ -21,8 +21,8 @@ use crate::penalty::{
 };
 use crate::tasks::{Counts, Tasks};
 
-/// g: the size of all weights before any training.
-pub(crate) const SMALL: f64 = 1e-3;
+/// The initialisation scale g of all weights.
+pub(crate) const INITIAL_SCALE: f64 = 1e-3;
 
 /// How many features the main task uses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
@@ -33,20 +33,20 @@ enum Features {
     All,
 }
 
-/// A pair of tasks.
+/// A set-up that draws a pair of tasks.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) struct Pair {
-    /// D.
+    /// The input dimension D.
     inputs: BoundedInt<2, 100_000>,
-    /// n.
+    /// The number of samples n of the main task.
     samples: BoundedInt<2, 10_000>,
-    /// Of the auxiliary task.
+    /// The number of features of the auxiliary task.
     pretrained_features: BoundedInt<1, 100_000>,
-    /// What `few` is.
+    /// The number of features that `few` means.
     few_features: BoundedInt<1, 100_000>,
     features: Features,
-    /// The share of these that the auxiliary task uses, too.
+    /// The fraction of the main task's features that the auxiliary task also uses.
     common: Fraction,
 }
 
@@ -66,12 +66,12 @@ impl Pair {
     }
 }
 
-/// A pair of tasks, and what is learnt from the main task alone.
+/// A pair of tasks, and the result of training on the main task alone.
 pub(crate) struct Made {
     tasks: Tasks,
     single_task: Trained,
-    /// The same at every strength; found when it is first asked for.
-    least_norm: OnceLock<Vec<f64>>,
+    /// The minimum ℓ1 norm solution, computed lazily. It does not depend on the strength.
+    min_norm: OnceLock<Vec<f64>>,
 }
 
 impl Shared for Pair {
@@ -94,13 +94,23 @@ impl Shared for Pair {
         let tasks = Tasks::draw(self.counts(), self.samples.size(), rng)
             .map_err(|error| CellError::Bug(error.to_string()))?;
         let zero = vec![0.0; self.inputs.size()];
-        let start = vec![[SMALL, SMALL, SMALL, SMALL, 0.0, 0.0]; zero.len()];
+        let start = vec![
+            [
+                INITIAL_SCALE,
+                INITIAL_SCALE,
+                INITIAL_SCALE,
+                INITIAL_SCALE,
+                0.0,
+                0.0
+            ];
+            zero.len()
+        ];
         let descent = Descent::new(1.0 / tasks.samples.curvature, TOLERANCE, 200_000);
         let single_task = descent.train::<f32>(&tasks.samples, &start, &zero);
         Ok(Made {
             tasks,
             single_task,
-            least_norm: OnceLock::new(),
+            min_norm: OnceLock::new(),
         })
     }
 
@@ -109,16 +119,16 @@ impl Shared for Pair {
     }
 }
 
-/// The loss at which training ends.
+/// The loss at which training stops.
 const TOLERANCE: f64 = 1e-6;
 
 fn scaled(vector: &[f64], factor: f64) -> Vec<f64> {
     vector.iter().map(|x| factor * x).collect()
 }
 
-/// The largest step size for which descent on both tasks is stable.
+/// Returns the largest step size at which descent on both tasks is stable.
 fn joint_step_size(tasks: &Tasks, auxiliary: &[f64]) -> f64 {
-    let largest = auxiliary.iter().fold(0.0_f64, |most, a| most.max(a.abs()));
+    let largest = auxiliary.iter().fold(0.0_f64, |max, a| max.max(a.abs()));
     1.0 / (tasks.samples.curvature.max(2.0) * (2.0 * largest).max(1.0))
 }
 
@@ -129,22 +139,23 @@ enum Method {
     MultiTask,
     Finetuned,
     ReadoutOnly,
-    /// Not trained: the least Σ |β|.
+    /// The solution with minimum Σ |β|, computed without training.
     LeastNorm,
-    /// Not trained: the least Σ √(β² + a²).
+    /// The solution with minimum Σ √(β² + a²), computed without training.
     LeastJointNorm,
 }
 
-/// How well is the main task learnt?
+/// Measures the error on the main task.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Learn {
     method: Method,
-    /// ρ: what the auxiliary vector is multiplied by, after pretraining or from the start.
+    /// The strength ρ by which the auxiliary vector is multiplied, after pretraining or from the
+    /// start.
     strength: Positive,
 }
 
-/// Up to this strength, learning both tasks at once gives the same as learning the main one alone.
+/// Up to this strength, multi-task learning gives the same result as single-task learning.
 const NEGLIGIBLE: f64 = 0.1;
 
 impl Experiment for Learn {
@@ -162,22 +173,22 @@ impl Experiment for Learn {
         };
         let trained = match self.method {
             Method::MultiTask if strength > NEGLIGIBLE => {
-                let start = vec![[SMALL; 6]; zero.len()];
+                let start = vec![[INITIAL_SCALE; 6]; zero.len()];
                 let step_size = joint_step_size(tasks, &auxiliary);
                 let descent = Descent::new(step_size, TOLERANCE, 60_000);
                 descent.train::<f32>(samples, &start, &auxiliary)
             }
             Method::SingleTask | Method::MultiTask => made.single_task.clone(),
             Method::Finetuned => {
-                let start = finetuned(&tasks.auxiliary, SMALL, sqrt(strength));
+                let start = finetuned(&tasks.auxiliary, INITIAL_SCALE, sqrt(strength));
                 let step_size = 1.0 / (samples.curvature * strength.max(1.0));
                 let descent = Descent::new(step_size, TOLERANCE, 200_000);
                 descent.train::<f32>(samples, &start, &zero)
             }
-            Method::ReadoutOnly => direct(readout_only(samples, &tasks.auxiliary, SMALL))?,
+            Method::ReadoutOnly => direct(readout_only(samples, &tasks.auxiliary, INITIAL_SCALE))?,
             Method::LeastNorm => {
                 let find = || least_joint_norm(samples, &zero);
-                direct(made.least_norm.get_or_init(find).clone())?
+                direct(made.min_norm.get_or_init(find).clone())?
             }
             Method::LeastJointNorm => direct(least_joint_norm(samples, &auxiliary))?,
         };
@@ -197,7 +208,7 @@ impl Experiment for Learn {
     }
 }
 
-/// The tasks with features of the auxiliary task that differ in size.
+/// Returns the tasks with the auxiliary coefficients randomly rescaled.
 fn with_uneven_auxiliary(cell: &CellContext<'_>, tasks: &Tasks) -> Result<Tasks, CellError> {
     let rng = &mut cell.substream("tasks", "sizes")?;
     let mut tasks = tasks.clone();
@@ -207,22 +218,22 @@ fn with_uneven_auxiliary(cell: &CellContext<'_>, tasks: &Tasks) -> Result<Tasks,
     Ok(tasks)
 }
 
-/// How far from the least penalty does finetuning end?
+/// Measures the distance between the finetuned solution and the minimiser of the penalty.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Minimise {
-    /// s: what pretrained weights are multiplied by.
+    /// The factor s by which the pretrained weights are multiplied.
     scaling: Positive,
-    /// c: the step size times the loss's largest curvature.
+    /// The product c of the step size and the loss's largest curvature.
     step: Positive,
-    /// What k is multiplied by.
+    /// A multiplier for the penalty's scale k.
     factor: Positive,
 }
 
 impl Experiment for Minimise {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let tasks = with_uneven_auxiliary(cell, &cell.shared::<Pair>()?.tasks)?;
-        let start = finetuned(&tasks.auxiliary, SMALL, *self.scaling);
+        let start = finetuned(&tasks.auxiliary, INITIAL_SCALE, *self.scaling);
         let mut penalty = Finetuning::new(&start);
         penalty.k = scaled(&penalty.k, *self.factor);
         let minimiser = checked(&tasks.samples, penalty.minimiser(&tasks.samples))?;
@@ -237,7 +248,7 @@ impl Experiment for Minimise {
     }
 }
 
-/// How far from the least joint norm do both tasks at once end?
+/// Measures the distance between the multi-task solution and the minimiser of the joint norm.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Decay {
@@ -250,7 +261,7 @@ impl Experiment for Decay {
         let minimiser = least_joint_norm(&tasks.samples, &tasks.auxiliary);
         let minimiser = checked(&tasks.samples, minimiser)?;
         let decay = *self.weight_decay;
-        // The less it decays, the longer it takes.
+        // Weaker weight decay needs more steps.
         let steps = if decay > 0.0 { 120.0 / decay } else { 4e4 };
         let step_size = 0.5 * joint_step_size(&tasks, &tasks.auxiliary);
         let descent = Descent {
@@ -258,32 +269,32 @@ impl Experiment for Decay {
             decay,
             ..Descent::new(step_size, 0.0, steps as usize)
         };
-        let start = vec![[SMALL; 6]; minimiser.len()];
+        let start = vec![[INITIAL_SCALE; 6]; minimiser.len()];
         let trained = descent.train::<f64>(&tasks.samples, &start, &tasks.auxiliary);
         cell.scalar("distance", distance(&trained.solution, &minimiser))?;
         Ok(Outcome::Done)
     }
 }
 
-/// What are the orders of a penalty that is measured on networks of one weight?
+/// Measures the order of the penalty on networks with a single coordinate.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Order {
-    /// a/β.
+    /// The ratio a/β.
     ratio: Positive,
-    /// What v is reset to after pretraining.
+    /// The value to which v is reset after pretraining.
     readout: Positive,
 }
 
 impl Experiment for Order {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        /// Half the difference of ln a in a difference quotient.
+        /// The step in ln a of the central difference.
         const CHANGE: f64 = 0.02;
         let exponent = uniform(&mut cell.stream("targets")?, -1.0, 0.5);
         let beta = exp(exponent * std::f64::consts::LN_10);
         let penalty = |change: f64| measured(*self.ratio * beta * exp(change), beta, *self.readout);
-        let [value, slope] = penalty(0.0);
-        let order = beta * slope / value;
+        let [value, derivative] = penalty(0.0);
+        let order = beta * derivative / value;
         let dependence = log(penalty(CHANGE)[0] / penalty(-CHANGE)[0]) / (2.0 * CHANGE);
         cell.scalars(&[
             ("order", order),
@@ -298,20 +309,20 @@ impl Experiment for Order {
     }
 }
 
-/// In how many more decades of the auxiliary task's strength finetuning beats all methods that look
-/// for sparse features or for pretrained ones only, than learning both tasks at once does.
+/// Counts the decades of auxiliary strength in which finetuning beats every method that favours
+/// only sparse or only pretrained features, minus the same count for multi-task learning.
 pub(crate) const RANGE: Check = Check {
     name: "range",
     evaluate: range,
 };
 
 fn range(view: &CheckView<'_>) -> f64 {
-    /// Of the least error of the others.
+    /// A method wins if its error is at most this fraction of the others' minimum error.
     const BETTER: f64 = 0.75;
-    /// Strengths in a decade.
+    /// The number of strengths per decade.
     const DENSITY: f64 = 2.0;
-    // The least errors by strength: finetuning, both tasks at once, the others.
-    let mut least: BTreeMap<Option<String>, [f64; 3]> = BTreeMap::new();
+    // The minimum errors at each strength: finetuning, multi-task learning, and the others.
+    let mut min: BTreeMap<Option<String>, [f64; 3]> = BTreeMap::new();
     for (axes, run) in &view.runs {
         let method = match axes.get("method").and_then(Value::as_text) {
             Some("finetuned") => 0,
@@ -319,10 +330,10 @@ fn range(view: &CheckView<'_>) -> f64 {
             _ => 2,
         };
         let strength = axes.get("strength").map(ToString::to_string);
-        let least = &mut least.entry(strength).or_insert([f64::INFINITY; 3])[method];
-        *least = least.min(run.records.scalars["error"]);
+        let min = &mut min.entry(strength).or_insert([f64::INFINITY; 3])[method];
+        *min = min.min(run.records.scalars["error"]);
     }
     let is_better = |method: usize| move |e: &&[f64; 3]| e[method] <= BETTER * e[2];
-    let wins = |method: usize| least.values().filter(is_better(method)).count() as f64;
+    let wins = |method: usize| min.values().filter(is_better(method)).count() as f64;
     (wins(0) - wins(1)) / DENSITY
 }

@@ -1,4 +1,4 @@
-//! What is asked of small `ReLU` networks.
+//! Experiments on small ReLU networks.
 
 use harness_cell::ranges::{BoundedInt, Fraction, Positive};
 use harness_cell::{
@@ -8,38 +8,38 @@ use kit_spectra::{Matrix, orthonormal};
 use libm::{ceil, sqrt};
 use serde::Deserialize;
 
-use crate::linear::SMALL;
+use crate::linear::INITIAL_SCALE;
 use crate::relu::{Examples, fitted_readout, random_weights, relative_error, train};
 use crate::tasks::on_sphere;
 
-/// The mean squared error at which training ends.
+/// The mean squared error at which training stops.
 const TOLERANCE: f32 = 1e-4;
 
 const TEST_SAMPLES: usize = 2000;
 
-/// An auxiliary task, and a network that has learnt it.
+/// A set-up with an auxiliary task and a network pretrained on it.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) struct Pretraining {
-    /// d.
+    /// The input dimension d.
     inputs: BoundedInt<2, 1000>,
-    /// U: of the network that labels the samples.
+    /// The number of units U of the teacher network that labels the samples.
     teacher_units: BoundedInt<1, 500>,
     hidden_units: BoundedInt<1, 10_000>,
     auxiliary_samples: BoundedInt<1, 100_000>,
 }
 
 pub(crate) struct Pretrained {
-    /// The auxiliary task's units, and as many that are orthogonal to them.
+    /// The auxiliary teacher's units, followed by equally many that are orthogonal to them.
     directions: Matrix,
     auxiliary: Examples,
-    /// The layer before any training, and a readout for each task.
+    /// The initial hidden layer, and an initial readout for each task.
     start: (Vec<f32>, [Vec<f32>; 2]),
-    /// The layer after pretraining.
+    /// The hidden layer after pretraining.
     hidden: Vec<f32>,
 }
 
-/// ±√(2/units), in turns.
+/// Returns a readout of alternating weights ±√(2/units).
 fn readout(units: usize) -> Vec<f64> {
     let size = sqrt(2.0 / units as f64);
     let signs = [size, -size].into_iter().cycle();
@@ -67,7 +67,7 @@ impl Shared for Pretraining {
         let teacher = (0..units).map(|unit| directions.row(unit).to_vec());
         let teacher: Vec<Vec<f64>> = teacher.collect();
         let auxiliary = Examples::new(&samples, &teacher, &readout(units));
-        let start = random_weights(inputs, self.hidden_units.size(), SMALL, rng);
+        let start = random_weights(inputs, self.hidden_units.size(), INITIAL_SCALE, rng);
         let (mut hidden, [mut first, _]) = start.clone();
         train(&mut hidden, [&mut first], [&auxiliary], TOLERANCE);
         Ok(Pretrained {
@@ -92,19 +92,20 @@ enum Method {
     ReadoutOnly,
 }
 
-/// How well is the main task learnt?
+/// Measures the test error on the main task.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Learner {
     method: Method,
     inputs: BoundedInt<2, 1000>,
     teacher_units: BoundedInt<1, 500>,
-    /// Of each unit of the main task's teacher with one of the auxiliary task's.
+    /// The correlation of each unit of the main teacher with its counterpart in the auxiliary
+    /// teacher.
     correlation: Fraction,
-    /// The share of the auxiliary task's units whose likes the main task has.
+    /// The fraction of the auxiliary teacher's units that have a counterpart in the main teacher.
     used: Fraction,
     samples: BoundedInt<1, 10_000>,
-    /// s: what pretrained weights, and the readout after them, are multiplied by.
+    /// The factor s by which the pretrained weights and the new readout are multiplied.
     scaling: Positive,
 }
 
@@ -114,8 +115,8 @@ impl Experiment for Learner {
         let (d, c) = (self.inputs.size(), *self.correlation);
         let units = self.teacher_units.size();
         let used = ceil(*self.used * units as f64).max(1.0) as usize;
-        let unit = |place: usize| {
-            let [near, far] = [place, units + place].map(|row| made.directions.row(row));
+        let unit = |index: usize| {
+            let [near, far] = [index, units + index].map(|row| made.directions.row(row));
             let mix = |(a, b): (&f64, &f64)| c * a + sqrt(1.0 - c * c) * b;
             near.iter().zip(far).map(mix).collect()
         };

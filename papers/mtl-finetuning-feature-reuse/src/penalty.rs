@@ -1,8 +1,8 @@
-//! What training prefers among the vectors that fit the samples, written as a penalty.
+//! The implicit bias of training among the solutions that fit the samples, expressed as a penalty.
 //!
-//! Finetuning by small steps ends at the least Σ k q(β/k) − hβ with q(u) = 2 − √(4 + u²) +
-//! u asinh(u/2); k and h come from the weights that it starts with. Two tasks at once with a little
-//! weight decay end at the least Σ √(β² + a²).
+//! Finetuning with small steps minimises Σ k q(β/k) − hβ, where q(u) = 2 − √(4 + u²) + u
+//! asinh(u/2), and k and h depend on the initial weights. Multi-task learning with small weight
+//! decay minimises Σ √(β² + a²).
 
 use harness_cell::CellError;
 use harness_cell::user_file::remark;
@@ -41,17 +41,17 @@ pub fn checked(samples: &Samples, solution: Vec<f64>) -> Result<Vec<f64>, CellEr
     )))
 }
 
-/// k and h of each coordinate.
+/// The finetuning penalty, given by k and h for each coordinate.
 #[derive(Clone, Debug)]
 pub struct Finetuning {
-    /// The scale, at which the penalty changes from a square to an absolute value.
+    /// The scale at which the penalty changes from quadratic to linear.
     pub k: Vec<f64>,
-    /// The tilt: 0 but for the size of the readouts.
+    /// The linear tilt, which vanishes with the size of the readouts.
     pub h: Vec<f64>,
 }
 
 impl Finetuning {
-    /// From the weights at the start.
+    /// Computes the penalty from the initial weights.
     pub fn new(start: &[Weights]) -> Self {
         let ends = start.iter().map(|[wp, wm, vp, vm, _, _]| {
             let square = |x: f64| x * x;
@@ -63,29 +63,33 @@ impl Finetuning {
         Self { k, h }
     }
 
-    /// The β of least penalty with Xβ = y: the dual function is Σ 2k cosh(Xᵀν + h) − ν·y.
+    /// Returns the β of minimum penalty subject to Xβ = y. The dual function is Σ 2k cosh(Xᵀν + h)
+    /// − ν·y.
     pub fn minimiser(&self, samples: &Samples) -> Vec<f64> {
         let mut nu = vec![0.0; samples.targets.len()];
-        minimise_dual(samples, &mut nu, |place, z| {
+        minimise_dual(samples, &mut nu, |index, z| {
             let [rising, falling] =
-                [1.0, -1.0].map(|sign| self.k[place] * exp(sign * (z + self.h[place])));
+                [1.0, -1.0].map(|sign| self.k[index] * exp(sign * (z + self.h[index])));
             [rising + falling, rising - falling, rising + falling]
         })
     }
 }
 
-/// The β of least Σ √(β² + a²) with Xβ = y, which for a = 0 is the least ℓ1 norm. The dual function
-/// is −Σ a √(1 − (Xᵀν)²) − ν·y; a is raised at first, so that it is smooth.
+/// Returns the β that minimises Σ √(β² + a²) subject to Xβ = y. For a = 0, this is the minimum ℓ1
+/// norm solution.
+///
+/// The dual function is −Σ a √(1 − (Xᵀν)²) − ν·y. It is smoothed by increasing a, with the
+/// smoothing reduced in stages.
 pub fn least_joint_norm(samples: &Samples, a: &[f64]) -> Vec<f64> {
     let mut nu = vec![0.0; samples.targets.len()];
     let mut solution = Vec::new();
     for smoothing in [1.0, 0.1, 0.03, 1e-2, 3e-3, 1e-3, 3e-4, 1e-4, 3e-5, 1e-5] {
         let raised = a.iter().map(|a| sqrt(a * a + smoothing * smoothing));
         let a: Vec<f64> = raised.collect();
-        solution = minimise_dual(samples, &mut nu, |place, z| {
+        solution = minimise_dual(samples, &mut nu, |index, z| {
             let rest = (1.0 - z) * (1.0 + z);
             if rest > 0.0 {
-                let [a, root] = [a[place], sqrt(rest)];
+                let [a, root] = [a[index], sqrt(rest)];
                 [-a * root, a * z / root, a / (rest * root)]
             } else {
                 [f64::INFINITY; 3]
@@ -95,8 +99,11 @@ pub fn least_joint_norm(samples: &Samples, a: &[f64]) -> Vec<f64> {
     solution
 }
 
-/// Minimises Σ f(Xᵀν) − ν·y by Newton's method from ν, given f with its first two derivatives by
-/// coordinate. Returns the first derivatives, which are the β of least penalty with Xβ = y.
+/// Minimises Σ f(Xᵀν) − ν·y by Newton's method, starting from `nu`. `function` returns f and its
+/// first two derivatives for a coordinate.
+///
+/// Returns the first derivatives at the optimum, which are the β of minimum penalty subject to Xβ =
+/// y.
 fn minimise_dual(
     samples: &Samples,
     nu: &mut Vec<f64>,
@@ -107,7 +114,7 @@ fn minimise_dual(
     let evaluate = |nu: &[f64]| {
         let mut z = vec![0.0; d];
         transposed_vector(&samples.inputs, nu, &mut z);
-        let terms = z.iter().enumerate().map(|(place, z)| function(place, *z));
+        let terms = z.iter().enumerate().map(|(index, z)| function(index, *z));
         let terms: Vec<[f64; 3]> = terms.collect();
         let value = terms.iter().map(|term| term[0]).sum::<f64>() - dot(nu, &samples.targets);
         let part = |part: usize| terms.iter().map(|term| term[part]).collect::<Vec<_>>();
@@ -131,13 +138,14 @@ fn minimise_dual(
                 break;
             }
         }
-        // Far from the minimum the second derivatives hold for small changes of Xᵀν only.
+        // Far from the minimum, the quadratic model is valid only for small changes in Xᵀν.
         let mut change = vec![0.0; d];
         transposed_vector(&samples.inputs, &step, &mut change);
-        let largest = change.iter().fold(2.0_f64, |most, z| most.max(z.abs()));
+        let largest = change.iter().fold(2.0_f64, |max, z| max.max(z.abs()));
         let mut damping = 2.0 / largest;
         let decrease = dot(&gradient, &step);
-        // A value cannot show the last step's gain, but the solution does.
+        // The last step's gain is below the rounding of the value, but it still improves the
+        // solution.
         let is_last = decrease <= 1e-14 * value.abs();
         let (point, next) = loop {
             let mut trial = nu.clone();
@@ -157,21 +165,22 @@ fn minimise_dual(
     solution
 }
 
-/// `XWXᵀ` for a diagonal W: its lower triangle, which is all that Cholesky's method reads.
+/// Returns the lower triangle of `XWXᵀ` for a diagonal W, which is all that the Cholesky
+/// factorisation reads.
 fn gram(samples: &Samples, weights: &[f64]) -> Vec<f64> {
     let (n, d) = (samples.targets.len(), weights.len());
     let (mut gram, mut weighted) = (vec![0.0; n * n], vec![0.0; d]);
-    for (place, row) in samples.inputs.chunks_exact(d).enumerate() {
+    for (index, row) in samples.inputs.chunks_exact(d).enumerate() {
         for (weighted, (x, w)) in weighted.iter_mut().zip(row.iter().zip(weights)) {
             *weighted = x * w;
         }
-        matrix_vector(&samples.inputs, &weighted, &mut gram[place * n..][..=place]);
+        matrix_vector(&samples.inputs, &weighted, &mut gram[index * n..][..=index]);
     }
     gram
 }
 
-/// What training only the readouts v of β = w₊v₊ − w₋v₋ ends at: W Xᵀ (X W Xᵀ)⁻¹ y, where W has the
-/// squares of the pretrained w.
+/// Returns the limit of training only the readouts v of β = w₊v₊ − w₋v₋. It is W Xᵀ (X W Xᵀ)⁻¹ y,
+/// where W holds the squares of the pretrained w.
 pub fn readout_only(samples: &Samples, auxiliary: &[f64], g: f64) -> Vec<f64> {
     let squares = auxiliary.iter().map(|a| {
         let [plus, minus] = pretrained(*a, g);
@@ -185,25 +194,27 @@ pub fn readout_only(samples: &Samples, auxiliary: &[f64], g: f64) -> Vec<f64> {
     solution.iter().zip(&squares).map(|(x, w)| x * w).collect()
 }
 
-/// |x − y|/|y|.
+/// Returns the relative distance |x − y|/|y|.
 pub fn distance(x: &[f64], y: &[f64]) -> f64 {
     let difference: Vec<f64> = x.iter().zip(y).map(|(x, y)| x - y).collect();
     norm(&difference) / norm(y)
 }
 
-/// L = dlnP/dlnβ of the penalty of finetuning for one coordinate, by a/β.
+/// Returns the order L = dlnP/dlnβ of the finetuning penalty P for one coordinate, at a/β =
+/// `ratio`.
 pub fn finetuning_order(ratio: f64) -> f64 {
     let u = 4.0 / ratio;
-    let slope = asinh(u / 2.0);
-    u * slope / (2.0 - sqrt(4.0 + u * u) + u * slope)
+    let derivative = asinh(u / 2.0);
+    u * derivative / (2.0 - sqrt(4.0 + u * u) + u * derivative)
 }
 
-/// The same for both tasks at once, P = √(β² + a²) − a.
+/// Returns the order of the multi-task penalty P = √(β² + a²) − a.
 pub fn multi_task_order(ratio: f64) -> f64 {
     1.0 + ratio / sqrt(1.0 + ratio * ratio)
 }
 
-/// The decades of a/β in which an order lies between 1.1 and 1.4; orders rise with a/β.
+/// Returns the number of decades of a/β in which `order` lies between 1.1 and 1.4. The order must
+/// increase with a/β.
 pub fn mixed_decades(order: impl Fn(f64) -> f64) -> f64 {
     let decade = |level: f64| {
         let (mut low, mut high) = (-12.0, 3.0);
@@ -220,18 +231,18 @@ pub fn mixed_decades(order: impl Fn(f64) -> f64) -> f64 {
     decade(1.4) - decade(1.1)
 }
 
-/// The penalty P and its slope at β, measured: a network of one weight learns β from pretrained
-/// weights, and on the way P′ is twice the sum of its steps times its errors.
+/// Measures the penalty P and its derivative at β by finetuning a single-coordinate network. Along
+/// the trajectory, P′ is twice the sum of step size times error.
 pub fn measured(a: f64, beta: f64, readout: f64) -> [f64; 2] {
     const G: f64 = 1e-4;
-    const MOST_STEPS: usize = 10_000_000;
+    const MAX_STEPS: usize = 10_000_000;
     let [mut wp, mut wm] = pretrained(a, G);
     let [mut vp, mut vm] = [readout; 2];
     let step_size = 2e-3 / 1.0_f64.max(a).max(2.0 * beta);
-    let (mut output, mut slope, mut penalty) = (wp * vp - wm * vm, 0.0, 0.0);
-    for _ in 0..MOST_STEPS {
+    let (mut output, mut derivative, mut penalty) = (wp * vp - wm * vm, 0.0, 0.0);
+    for _ in 0..MAX_STEPS {
         if (beta - output).abs() < 1e-9 * beta {
-            return [penalty, slope];
+            return [penalty, derivative];
         }
         let step = step_size * (beta - output);
         [wp, wm, vp, vm] = [
@@ -241,11 +252,11 @@ pub fn measured(a: f64, beta: f64, readout: f64) -> [f64; 2] {
             vm - step * wm,
         ];
         let next = wp * vp - wm * vm;
-        penalty += (slope + step) * (next - output);
-        slope += 2.0 * step;
+        penalty += (derivative + step) * (next - output);
+        derivative += 2.0 * step;
         output = next;
     }
-    let message = format!("a measured penalty did not converge in {MOST_STEPS} steps");
+    let message = format!("a measured penalty did not converge in {MAX_STEPS} steps");
     remark("mtl-finetuning-feature-reuse", &message);
-    [penalty, slope]
+    [penalty, derivative]
 }

@@ -1,4 +1,4 @@
-//! Networks f(x) = Σ mₕ max(0, wₕ·x) with one hidden layer, of which tasks may share the w.
+//! One-hidden-layer networks f(x) = Σ mₕ max(0, wₕ·x), whose weights w may be shared between tasks.
 
 #![expect(clippy::inline_always, reason = "must be inlined into vectorised code")]
 
@@ -9,21 +9,21 @@ use kit_nets::affine::{add_weights_gradient, affine};
 use libm::sqrt;
 use rand::Rng;
 
-/// Hidden units that one vector instruction works on: their number is rounded up to a multiple,
-/// with units whose weights stay 0.
+/// The number of hidden units per SIMD vector. The width is padded to a multiple of this with units
+/// whose weights stay 0.
 const LANES: usize = 8;
 
-/// Inputs, a row for each sample, and what a teacher says to them.
+/// Inputs and their teacher's outputs.
 #[derive(Clone, Debug)]
 pub struct Examples {
-    /// n × d numbers.
+    /// The row-major n × d inputs.
     pub inputs: Vec<f32>,
-    /// n numbers.
+    /// The n targets.
     pub targets: Vec<f32>,
 }
 
 impl Examples {
-    /// The answers of a teacher, whose units are rows.
+    /// Labels `inputs` with the teacher network given by `units` and `readout`.
     pub fn new(inputs: &[f64], units: &[Vec<f64>], readout: &[f64]) -> Self {
         let answer = |x: &[f64]| {
             let units = units.iter().map(|unit| dot(unit, x).max(0.0));
@@ -36,19 +36,20 @@ impl Examples {
         }
     }
 
-    /// d.
+    /// Returns the input dimension d.
     fn width(&self) -> usize {
         self.inputs.len() / self.targets.len()
     }
 
-    /// w·x for each sample and unit.
+    /// Computes the pre-activations w·x for each sample and unit.
     fn arguments(&self, hidden: &[f32], out: &mut Vec<f32>) {
         let shape = (self.width(), hidden.len() / self.width());
         affine(&self.inputs, hidden, &[], shape, out);
     }
 }
 
-/// Small random weights: N(0, 2g²/d) in a layer of d × units and N(0, 2g²/units) in two readouts.
+/// Draws small initial weights: a d × units hidden layer from N(0, 2g²/d), and two readouts from
+/// N(0, 2g²/units).
 pub fn random_weights(
     inputs: usize,
     units: usize,
@@ -68,8 +69,8 @@ pub fn random_weights(
     (hidden, [layer(1, units), layer(1, units)])
 }
 
-/// Gradient descent on the sum of the tasks' mean squared errors, until it is below `tolerance` for
-/// each of them. Every task has a readout m of its own; `hidden` is w, d × units.
+/// Runs gradient descent on the sum of the tasks' mean squared errors, until their average is below
+/// `tolerance`. Each task has its own readout m. `hidden` is w, of shape d × units.
 pub fn train<const TASKS: usize>(
     hidden: &mut [f32],
     mut readouts: [&mut Vec<f32>; TASKS],
@@ -77,11 +78,11 @@ pub fn train<const TASKS: usize>(
     tolerance: f32,
 ) {
     const STEP_SIZE: f32 = 0.2;
-    const MOST_STEPS: usize = 2000;
+    const MAX_STEPS: usize = 2000;
     let mut arguments = Vec::new();
     let mut hidden_gradient = vec![0.0; hidden.len()];
     let mut gradients = readouts.each_ref().map(|readout| vec![0.0; readout.len()]);
-    for _ in 0..MOST_STEPS {
+    for _ in 0..MAX_STEPS {
         hidden_gradient.fill(0.0);
         let mut loss = 0.0;
         for ((task, readout), gradient) in tasks.iter().zip(&readouts).zip(&mut gradients) {
@@ -102,8 +103,8 @@ pub fn train<const TASKS: usize>(
             break;
         }
         let step = |weights: &mut [f32], gradient: &[f32]| {
-            for (weight, slope) in weights.iter_mut().zip(gradient) {
-                *weight -= STEP_SIZE * slope;
+            for (weight, derivative) in weights.iter_mut().zip(gradient) {
+                *weight -= STEP_SIZE * derivative;
             }
         };
         step(hidden, &hidden_gradient);
@@ -113,11 +114,11 @@ pub fn train<const TASKS: usize>(
     }
 }
 
-/// f(x) of each sample, from the arguments of its units.
+/// Returns f(x) for each sample, given its pre-activations.
 fn outputs(arguments: &[f32], readout: &[f32]) -> Vec<f32> {
     let (readout, _) = readout.as_chunks::<LANES>();
     let (arguments, _) = arguments.as_chunks::<LANES>();
-    // In parts, which are added up outside of the vectorised loop.
+    // Keep partial sums, and add them outside the vectorised loop.
     let mut outputs = vec![[0.0; LANES]; arguments.len() / readout.len()];
     vectorised_call(
         #[inline(always)]
@@ -134,8 +135,8 @@ fn outputs(arguments: &[f32], readout: &[f32]) -> Vec<f32> {
     outputs.iter().map(|sums| sums.iter().sum()).collect()
 }
 
-/// From the slopes of the loss in the outputs to those in the readout, which are added up, and to
-/// those in the units' arguments, which take these arguments' place.
+/// Backpropagates the output gradient `errors`. Adds the readout's gradient to `gradient`, and
+/// overwrites the pre-activations with their gradient.
 fn pull_back(arguments: &mut [f32], errors: &[f32], readout: &[f32], gradient: &mut [f32]) {
     vectorised_call(
         #[inline(always)]
@@ -151,13 +152,13 @@ fn pull_back(arguments: &mut [f32], errors: &[f32], readout: &[f32], gradient: &
     );
 }
 
-/// max(0, z) in one instruction.
+/// Returns max(0, z) in one instruction.
 #[inline(always)]
 fn positive(z: f32) -> f32 {
     if z > 0.0 { z } else { 0.0 }
 }
 
-/// The readout of least squares on units that stay as they are, with a ridge of 10⁻⁶.
+/// Fits the readout on a fixed hidden layer by least squares, with a ridge of 10⁻⁶.
 pub fn fitted_readout(hidden: &[f32], examples: &Examples) -> Vec<f32> {
     let mut arguments = Vec::new();
     examples.arguments(hidden, &mut arguments);
@@ -178,7 +179,7 @@ pub fn fitted_readout(hidden: &[f32], examples: &Examples) -> Vec<f32> {
     (0..units).map(weight).collect()
 }
 
-/// The mean squared error over the variance of the targets.
+/// Returns the mean squared error divided by the variance of the targets.
 pub fn relative_error(hidden: &[f32], readout: &[f32], examples: &Examples) -> f64 {
     let mut arguments = Vec::new();
     examples.arguments(hidden, &mut arguments);

@@ -9,46 +9,47 @@ use rand::Rng;
 
 use crate::diagonal::Samples;
 
-/// How many features each task uses.
+/// The numbers of features that the tasks use.
 #[derive(Clone, Copy, Debug)]
 pub struct Counts {
-    /// D, in all.
+    /// The total number of features D.
     pub dimension: usize,
-    /// By the auxiliary task.
+    /// The number used by the auxiliary task.
     pub auxiliary: usize,
-    /// By the main task.
+    /// The number used by the main task.
     pub main: usize,
-    /// By both.
+    /// The number used by both.
     pub common: usize,
 }
 
 /// A pair of tasks.
 #[derive(Clone, Debug)]
 pub struct Tasks {
-    /// a.
+    /// The auxiliary coefficients a.
     pub auxiliary: Vec<f64>,
-    /// b.
+    /// The main coefficients b.
     pub main: Vec<f64>,
-    /// y = Xb.
+    /// The samples y = Xb.
     pub samples: Samples,
 }
 
 impl Tasks {
-    /// Active entries are ±1/√(their number), and rows of X uniform on the sphere of radius √D.
+    /// Draws a pair of tasks. A vector with k non-zero entries has entries ±1/√k, and the rows of X
+    /// are uniform on the sphere of radius √D.
     ///
     /// # Errors
-    /// None for finite inputs.
+    /// Does not fail for finite inputs.
     pub fn draw(counts: Counts, samples: usize, rng: &mut impl Rng) -> Result<Self, SpectrumError> {
         let d = counts.dimension;
-        // Drawn first, so that tasks with other counts have the same.
+        // Draw the inputs first, so that they do not depend on the feature counts.
         let inputs = on_sphere(samples, d, rng);
-        let mut places: Vec<usize> = (0..d).collect();
-        shuffle(rng, &mut places);
+        let mut indices: Vec<usize> = (0..d).collect();
+        shuffle(rng, &mut indices);
         let mut vector = |first: usize, count: usize| {
             let mut vector = vec![0.0; d];
             let size = 1.0 / sqrt(count as f64);
-            for place in &places[first..first + count] {
-                vector[*place] = if unit(rng) < 0.5 { -size } else { size };
+            for index in &indices[first..first + count] {
+                vector[*index] = if unit(rng) < 0.5 { -size } else { size };
             }
             vector
         };
@@ -70,14 +71,14 @@ impl Tasks {
         })
     }
 
-    /// |β − b|²: 1 is as bad as β = 0.
+    /// Returns the error |β − b|², which is 1 for β = 0.
     pub fn error(&self, solution: &[f64]) -> f64 {
         let errors = solution.iter().zip(&self.main).map(|(x, b)| x - b);
         squared_norm(&errors.collect::<Vec<_>>())
     }
 }
 
-/// Rows that are uniform on the sphere of radius √columns.
+/// Draws rows uniformly from the sphere of radius √columns.
 pub fn on_sphere(rows: usize, columns: usize, rng: &mut impl Rng) -> Vec<f64> {
     let mut entries = paired(rng, 1.0, rows * columns);
     for row in entries.chunks_exact_mut(columns) {

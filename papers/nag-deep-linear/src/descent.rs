@@ -1,5 +1,5 @@
-//! Gradient descent with and without momentum: on a network, and on the quadratic that a very wide
-//! network is to it.
+//! Gradient descent with and without momentum, on a network and on the quadratic that approximates
+//! a very wide network.
 
 #![expect(
     clippy::inline_always,
@@ -11,31 +11,31 @@ use harness_numerics::kernels::{matrix_vector, norm, transposed_vector};
 use crate::network::Network;
 use crate::passes::{Layer, backward};
 
-/// What a method does with its last step.
+/// The type of momentum.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Memory {
-    /// W⁺ = W − ηg.
+    /// Gradient descent: W⁺ = W − ηg.
     None,
-    /// W⁺ = W − ηg + β(W − W⁻) (Polyak 1964).
+    /// Heavy ball: W⁺ = W − ηg + β(W − W⁻) (Polyak 1964).
     HeavyBall,
-    /// V⁺ = W − ηg, W⁺ = V⁺ + β(V⁺ − V), from V = W (Nesterov 1983).
+    /// Nesterov: V⁺ = W − ηg, then W⁺ = V⁺ + β(V⁺ − V), starting from V = W (Nesterov 1983).
     Nesterov,
 }
 
-/// A method with its constant parameters.
+/// A method with constant hyperparameters.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Method {
-    /// Its form.
+    /// The type of momentum.
     pub memory: Memory,
-    /// η.
+    /// The step size η.
     pub step_size: f64,
-    /// β.
+    /// The momentum coefficient β.
     pub momentum: f64,
 }
 
 impl Method {
-    /// One step of `weights`, where the gradient g was taken. `memory` is W⁻ or V, at the start the
-    /// weights themselves.
+    /// Updates `weights`, given the gradient g at them. `memory` holds W⁻ or V, and initially
+    /// equals the weights.
     #[inline(always)]
     pub fn step(&self, weights: &mut [f64], memory: &mut [f64], gradient: &[f64]) {
         let (step_size, momentum) = (self.step_size, self.momentum);
@@ -64,23 +64,23 @@ impl Method {
     }
 }
 
-/// A network in training on ½‖f − Y‖².
+/// The state of training a network on ½‖f − Y‖².
 #[derive(Clone, Debug)]
 pub struct Training {
-    /// With the weights where the next gradient is taken.
+    /// The network, with the weights at which the next gradient is evaluated.
     pub network: Network,
-    /// f − Y* there, column after column.
+    /// The residual f − Y* at those weights, column-major.
     pub residual: Vec<f64>,
     first: f64,
     method: Method,
     memory: Vec<Vec<f64>>,
     values: Vec<Vec<f64>>,
-    slopes: Vec<f64>,
+    upstream: Vec<f64>,
     next: Vec<f64>,
 }
 
 impl Training {
-    /// At the start.
+    /// Starts training from a copy of `network`.
     pub fn new(network: &Network, method: Method) -> Self {
         let values = network.values();
         let mut residual = network.target.clone();
@@ -91,80 +91,82 @@ impl Training {
             method,
             memory: network.weights.clone(),
             values,
-            slopes: Vec::new(),
+            upstream: Vec::new(),
             next: Vec::new(),
             network: network.clone(),
         }
     }
 
-    /// The length of the residual over that of the first one: `e_t`.
+    /// Returns the relative error `e_t`: the residual's norm divided by its initial norm.
     pub fn error(&self) -> f64 {
         norm(&self.residual) / self.first
     }
 
-    /// One step. A layer changes as soon as the slopes have passed it.
+    /// Takes one step. Each layer is updated as soon as the gradient has been propagated through
+    /// it.
     pub fn step(&mut self) {
-        let (network, slopes, next) = (&mut self.network, &mut self.slopes, &mut self.next);
+        let (network, upstream, next) = (&mut self.network, &mut self.upstream, &mut self.next);
         let (examples, outputs) = (network.examples(), network.outputs());
         let depth = network.weights.len();
-        slopes.resize(self.values[depth].len(), 0.0);
+        upstream.resize(self.values[depth].len(), 0.0);
         let width = network.widths[depth];
         let residuals = self.residual.chunks_exact(outputs);
-        for (residual, slopes) in residuals.zip(slopes.chunks_exact_mut(width)) {
-            transposed_vector(&network.readout, residual, slopes);
+        for (residual, upstream) in residuals.zip(upstream.chunks_exact_mut(width)) {
+            transposed_vector(&network.readout, residual, upstream);
         }
-        for (place, weights) in network.weights.iter_mut().enumerate().rev() {
+        for (index, weights) in network.weights.iter_mut().enumerate().rev() {
             let mut layer = Layer {
                 weights,
-                memory: &mut self.memory[place],
-                inputs: &self.values[place],
+                memory: &mut self.memory[index],
+                inputs: &self.values[index],
             };
             next.resize(layer.inputs.len(), 0.0);
-            backward(examples, self.method, &mut layer, slopes, next);
-            std::mem::swap(slopes, next);
+            backward(examples, self.method, &mut layer, upstream, next);
+            std::mem::swap(upstream, next);
         }
         network.forward(&mut self.values);
         network.residual(&self.values[depth], &mut self.residual);
     }
 }
 
-/// The residual as it would be if the Gram matrix H stayed what it is: the method on `½EᵀHE`.
+/// The residual's dynamics under a constant Gram matrix H, which are those of the method on
+/// `½EᵀHE`.
 #[derive(Clone, Debug)]
 pub struct Recursion<'a> {
     gram: &'a [f64],
     method: Method,
-    /// E.
+    /// The residual E.
     pub residual: Vec<f64>,
     memory: Vec<f64>,
-    slopes: Vec<f64>,
+    gradient: Vec<f64>,
 }
 
 impl<'a> Recursion<'a> {
-    /// From the first residual.
+    /// Starts from the initial residual.
     pub fn new(gram: &'a [f64], first: &[f64], method: Method) -> Self {
         Self {
             gram,
             method,
             residual: first.to_vec(),
             memory: first.to_vec(),
-            slopes: first.to_vec(),
+            gradient: first.to_vec(),
         }
     }
 
-    /// One step.
+    /// Takes one step.
     pub fn step(&mut self) {
-        matrix_vector(self.gram, &self.residual, &mut self.slopes);
+        matrix_vector(self.gram, &self.residual, &mut self.gradient);
         self.method
-            .step(&mut self.residual, &mut self.memory, &self.slopes);
+            .step(&mut self.residual, &mut self.memory, &self.gradient);
     }
 }
 
-/// Whether a relative error means that the method diverges.
+/// Returns whether a relative error indicates divergence.
 pub(crate) fn diverges(error: f64) -> bool {
     error.is_nan() || error > 1e4
 }
 
-/// ‖one − other‖.
+/// Returns ‖one − other‖.
 pub(crate) fn distance(one: &[f64], other: &[f64]) -> f64 {
     let differences: Vec<f64> = one.iter().zip(other).map(|(a, b)| a - b).collect();
     norm(&differences)

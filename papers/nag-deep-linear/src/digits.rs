@@ -1,4 +1,5 @@
-//! Real data: least squares from the pixels of handwritten digits to "is it this digit?".
+//! Real data: least-squares regression from the pixels of handwritten digits to the indicator of
+//! one digit.
 
 use harness_cell::ranges::BoundedInt;
 use harness_cell::{
@@ -15,18 +16,18 @@ use crate::rates::Race;
 use crate::setting::{Start, check_size, ends};
 use crate::start::{Architecture, Data};
 
-/// A regression on d features, as d examples that have the same gradients as all n.
+/// A regression problem with d features, condensed to d examples with the same gradient as all n.
 struct Condensed {
-    /// The examples, one after another: the columns of R with R Rᵀ = X Xᵀ/σ₁².
+    /// The concatenated examples: the columns of R, where R Rᵀ = X Xᵀ/σ₁².
     examples: Vec<f64>,
     /// Their responses, R⁻¹Xy/σ₁².
     target: Vec<f64>,
-    /// κ.
+    /// The condition number κ.
     condition: f64,
 }
 
 impl Condensed {
-    /// From the rows of X, each as long as y.
+    /// Condenses the problem. `features` holds the rows of X, each as long as y.
     fn new(features: &[f64], responses: &[f64]) -> Result<Self, CellError> {
         let order = features.len() / responses.len();
         let mut products = inner_products(features, responses.len());
@@ -46,7 +47,7 @@ impl Condensed {
     }
 }
 
-/// With mean 0 and length 1; empty if the values are all the same.
+/// Returns the values centred and scaled to unit norm, or an empty vector if they are constant.
 fn standardised(values: impl Iterator<Item = f64>) -> Vec<f64> {
     let mut values: Vec<f64> = values.collect();
     let mean = values.iter().sum::<f64>() / values.len() as f64;
@@ -85,13 +86,13 @@ impl Experiment for DataCheck {
     }
 }
 
-/// A race on the digits. A replicate draws the digit that is asked for, and the weights.
+/// A set-up for comparing methods on digits. Each replicate draws the target digit and the weights.
 #[derive(Debug, Deserialize)]
 pub(crate) struct Digits {
     architecture: Architecture,
-    /// L.
+    /// The depth L.
     depth: BoundedInt<1, 64>,
-    /// m.
+    /// The width m.
     width: BoundedInt<1, 4096>,
 }
 
@@ -114,9 +115,9 @@ impl Shared for Digits {
             .map(|row| images.label(row) as u32 + 1)
             .max();
         let digit = below(&mut setup.stream("data")?, classes.unwrap_or(1));
-        let is_it = |row| f64::from(images.label(row) as u32 == digit);
-        let problem = Condensed::new(&pixels(images), &standardised((0..images.rows).map(is_it)))?;
-        // The network for X = I; its first matrix is then multiplied by R.
+        let is_target = |row| f64::from(images.label(row) as u32 == digit);
+        let problem = Condensed::new(&pixels(images), &standardised((0..images.rows).map(is_target)))?;
+        // Build the network for X = I, then multiply its first matrix by R.
         let inputs = problem.target.len();
         let unit = Data {
             inputs,
@@ -141,7 +142,7 @@ impl Shared for Digits {
     }
 }
 
-/// How many steps does a method need on real data?
+/// Measures the number of steps that a method needs on real data.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Regression {

@@ -1,4 +1,4 @@
-//! A run beside the bound and beside the linear recursion: one struct for each question.
+//! Experiments that compare a run with the convergence bound and with the linear recursion.
 
 use harness_cell::follow::End;
 use harness_cell::{AxisError, CellContext, CellError, CellResult, Experiment, Outcome};
@@ -11,16 +11,16 @@ use crate::parameters::Choice;
 use crate::setting::{Setting, Start};
 use crate::start::Architecture;
 
-/// 0.8/√5: with this c, the linear recursion keeps to 2.25(1 − c/√κ)^t.
+/// The rate constant c = 0.8/√5, for which the linear recursion stays below 2.25(1 − c/√κ)^t.
 const SPEED: f64 = 0.357_770_876_399_966_3;
 
-/// A run beside the bound C(1 − c/√κ)^t, down to an error of 1e-11.
+/// The tightest bounds C(1 − c/√κ)^t that a run satisfies, down to an error of 1e-11.
 struct Bounded {
-    /// The least C for c = 0.8/√5.
+    /// The smallest C for c = 0.8/√5.
     constant: f64,
     /// The largest c for C = 2.5.
     speed: f64,
-    /// Whether and when it diverged.
+    /// The step at which the run diverged, if it did.
     diverged: Option<u64>,
 }
 
@@ -30,10 +30,11 @@ impl Bounded {
         const HOPELESS: f64 = 1e3;
         let root = start.known.condition.sqrt();
         let decay = log(1.0 - SPEED / root);
-        // At the last step the bound is a third of the target: who is not there by then misses it.
+        // At the last step the bound is a third of the target, so a run that is still above the
+        // target violates it.
         let last = (log(0.333_333 * TARGET) / decay) as u64 + 2;
         let mut training = Training::new(&start.network, method.methods(&start.known)[0]);
-        // Logarithms of the constant, and of the factor by which the error falls in a step.
+        // The logarithms of the constant and of the per-step contraction factor.
         let (mut constant, mut factor) = (0.0_f64, f64::NEG_INFINITY);
         let mut diverged = None;
         for step in 0..=last {
@@ -60,7 +61,7 @@ impl Bounded {
     }
 }
 
-/// Does the error stay below a bound all the way to the global minimum?
+/// Tests whether the error stays below the bound all the way to the global minimum.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Bound {
@@ -81,7 +82,7 @@ impl Experiment for Bound {
     }
 }
 
-/// How many networks of one width keep the bound?
+/// Measures the fraction of networks of a given width that satisfy the bound.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Narrow {
@@ -104,7 +105,7 @@ impl Experiment for Narrow {
     }
 }
 
-/// Does the residual follow the linear recursion of Nesterov's method with the first Gram matrix?
+/// Tests whether the residual follows Nesterov's linear recursion with the initial Gram matrix.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Dynamics {
@@ -118,7 +119,7 @@ impl Experiment for Dynamics {
 
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let starts = cell.shared::<Setting>()?;
-        // Sums of logarithms: geometric means over draws of weights.
+        // Sum logarithms to obtain geometric means over the draws of weights.
         let (mut deviations, mut movements) = (0.0, 0.0);
         for start in &*starts {
             let steps = (12.0 * (5.0 * start.known.condition).sqrt()).round() as u64;
@@ -154,7 +155,8 @@ impl Experiment for Dynamics {
 }
 
 impl Start {
-    /// A method on the network, and Nesterov's method on the residual with the first Gram matrix.
+    /// Starts `method` on the network, and Nesterov's recursion on the residual with the initial
+    /// Gram matrix.
     fn both(&self, method: Choice) -> (Training, Recursion<'_>) {
         let training = Training::new(&self.network, method.methods(&self.known)[0]);
         let nesterov = Choice::Nesterov.methods(&self.known)[0];
@@ -163,7 +165,7 @@ impl Start {
     }
 }
 
-/// What does the error look like, step by step?
+/// Records the error, the recursion and the bound at each step.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Course {

@@ -15,17 +15,17 @@ use harness_cell::{Paper, Runner};
 
 use crate::digits::{Digits, Regression};
 use crate::experiments::{Bound, Course, Dynamics, Narrow};
-use crate::rates::{Rates, Rivals};
+use crate::rates::{Baselines, Rates};
 use crate::setting::Setting;
 
-/// The paper as the harness runs it.
+/// The paper's manifest and experiments.
 pub static PAPER: Paper = Paper {
     slug: "nag-deep-linear",
     manifest: include_str!("../paper.toml"),
     experiments: &[
         Runner::on::<Setting, Bound>("bound"),
         Runner::on::<Setting, Narrow>("narrow"),
-        Runner::on::<Rivals, Rates>("rates"),
+        Runner::on::<Baselines, Rates>("rates"),
         Runner::on::<Digits, Regression>("digits"),
         Runner::on::<Setting, Dynamics>("dynamics"),
         Runner::on::<Setting, Course>("course"),

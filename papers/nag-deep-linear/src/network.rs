@@ -4,37 +4,38 @@ use harness_numerics::kernels::{axpy, dot, matrix_vector};
 
 use crate::passes::forward;
 
-/// f = `B W_L ⋯ W_1 A`, of which `W_1`, …, `W_L` are trained.
+/// The network f = `B W_L ⋯ W_1 A`, in which `W_1`, …, `W_L` are trained.
 ///
-/// A has a column for each example. A fully connected network has the data as A and a multiple of
-/// the identity as B; in a linear `ResNet` every W is the identity at the start.
+/// A has one column per example. In a fully connected network, A is the data and B is a multiple of
+/// the identity. In a linear ResNet, every W is initially the identity.
 #[derive(Clone, Debug)]
 pub struct Network {
-    /// The length of A's columns, then of what each layer gives: L + 1 numbers.
+    /// The L + 1 widths: the number of rows of A, then each layer's output width.
     pub widths: Vec<usize>,
-    /// The columns of A, one after another.
+    /// The matrix A, column-major.
     pub inputs: Vec<f64>,
-    /// `W_1`, …, `W_L`, column after column.
+    /// The matrices `W_1`, …, `W_L`, column-major.
     pub weights: Vec<Vec<f64>>,
-    /// B, row after row.
+    /// The matrix B, row-major.
     pub readout: Vec<f64>,
-    /// Y*, what every global minimiser gives, column after column.
+    /// The output Y* of every global minimiser, column-major.
     pub target: Vec<f64>,
 }
 
 impl Network {
-    /// Number of examples.
+    /// Returns the number of examples.
     pub fn examples(&self) -> usize {
         self.inputs.len() / self.widths[0]
     }
 
-    /// Number of outputs.
+    /// Returns the number of outputs.
     pub fn outputs(&self) -> usize {
         self.target.len() / self.examples()
     }
 
-    /// The network whose outputs are the transpose: Bᵀ has a column for each output. Every method
-    /// does the same on both, and a step costs as much as there are columns.
+    /// Returns the network that computes the transposed output, in which Bᵀ has one column per
+    /// output. All methods behave identically on both, and the cost of a step is proportional to
+    /// the number of columns.
     #[must_use]
     pub fn transposed(&self) -> Self {
         let layers = self.weights.iter().zip(&self.widths[1..]).rev();
@@ -48,16 +49,16 @@ impl Network {
         }
     }
 
-    /// `A`, `W_1 A`, …, `W_L ⋯ W_1 A`, column after column.
+    /// Returns the activations `A`, `W_1 A`, …, `W_L ⋯ W_1 A`, column-major.
     pub fn values(&self) -> Vec<Vec<f64>> {
-        let room = self.widths.iter().map(|width| self.examples() * width);
-        let mut values: Vec<Vec<f64>> = room.map(|room| vec![0.0; room]).collect();
+        let lengths = self.widths.iter().map(|width| self.examples() * width);
+        let mut values: Vec<Vec<f64>> = lengths.map(|length| vec![0.0; length]).collect();
         values[0].copy_from_slice(&self.inputs);
         self.forward(&mut values);
         values
     }
 
-    /// Brings [`Network::values`] up to date.
+    /// Recomputes the activations returned by [`Network::values`].
     pub(crate) fn forward(&self, values: &mut [Vec<f64>]) {
         for (layer, weights) in self.weights.iter().enumerate() {
             let (before, after) = values.split_at_mut(layer + 1);
@@ -65,7 +66,7 @@ impl Network {
         }
     }
 
-    /// f − Y*, given what the last layer gives; column after column.
+    /// Computes the column-major residual f − Y* from the last layer's activations.
     pub(crate) fn residual(&self, last: &[f64], residual: &mut [f64]) {
         let width = self.widths[self.weights.len()];
         let outputs = self.readout.len() / width;
@@ -77,8 +78,9 @@ impl Network {
         }
     }
 
-    /// The Gram matrix of the residual's gradients, `Σ_l (P_{l-1}ᵀP_{l-1}) ⊗ (B_l B_lᵀ)` with
-    /// `B_l = B W_L ⋯ W_{l+1}` and `P_l = W_l ⋯ W_1 A`: symmetric, of order examples × outputs.
+    /// Returns the Gram matrix of the residual's gradients, `Σ_l (P_{l-1}ᵀP_{l-1}) ⊗ (B_l B_lᵀ)`,
+    /// where `B_l = B W_L ⋯ W_{l+1}` and `P_l = W_l ⋯ W_1 A`. It is symmetric, of order examples ×
+    /// outputs.
     pub fn gram(&self) -> Vec<f64> {
         let (examples, outputs) = (self.examples(), self.outputs());
         let order = examples * outputs;
@@ -89,8 +91,8 @@ impl Network {
             let (width, columns) = (self.widths[layer], self.widths[layer + 1]);
             let upper = inner_products(&after, columns);
             let lower = inner_products(&values[layer], width);
-            for (place, entry) in gram.iter_mut().enumerate() {
-                let (row, column) = (place / order, place % order);
+            for (index, entry) in gram.iter_mut().enumerate() {
+                let (row, column) = (index / order, index % order);
                 *entry += lower[row / outputs * examples + column / outputs]
                     * upper[row % outputs * outputs + column % outputs];
             }
@@ -105,13 +107,13 @@ impl Network {
     }
 }
 
-/// A matrix with so many rows, from column after column to row after row.
+/// Converts a matrix with `rows` rows from column-major to row-major order.
 fn transposed(matrix: &[f64], rows: usize) -> Vec<f64> {
     let entries = (0..rows).flat_map(|row| matrix.iter().skip(row).step_by(rows));
     entries.copied().collect()
 }
 
-/// The inner products of vectors of this length that stand one after another.
+/// Returns the Gram matrix of concatenated vectors of the given length.
 pub fn inner_products(vectors: &[f64], length: usize) -> Vec<f64> {
     let rows = vectors.chunks_exact(length);
     rows.clone()

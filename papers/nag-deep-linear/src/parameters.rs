@@ -1,43 +1,43 @@
-//! Constant step sizes and momenta: from the data and the shape of the network, or tuned to the first
-//! Gram matrix.
+//! Constant step sizes and momenta, either derived from the data and network shape or tuned to the
+//! initial Gram matrix.
 
 use harness_cell::AxisError;
 use serde::Deserialize;
 
 use crate::descent::{Memory, Method};
 
-/// What a step size may be chosen by.
+/// The quantities from which step sizes are chosen.
 #[derive(Clone, Copy, Debug)]
 pub struct Known {
-    /// κ = `σ₁²/σ_r²` of the data.
+    /// The condition number κ = `σ₁²/σ_r²` of the data.
     pub condition: f64,
-    /// λ̄, about the largest eigenvalue of the first Gram matrix H.
+    /// The estimate λ̄ of the largest eigenvalue of the initial Gram matrix H.
     pub nominal: f64,
     /// The smallest and the largest eigenvalue of H.
     pub ends: [f64; 2],
 }
 
-/// A method with a rule for its parameters.
+/// A method together with a rule for its hyperparameters.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Choice {
-    /// η = 1/(2λ̄) and the momentum for a condition number of 5κ. H has its spectrum within
-    /// [0.8⁴, 1.2⁴]λ̄σ² (Du & Hu 2019, recalled), hence the 5.
+    /// Nesterov's method with η = 1/(2λ̄) and the momentum for condition number 5κ. The factor 5
+    /// arises because the spectrum of H lies within [0.8⁴, 1.2⁴]λ̄σ² (Du & Hu 2019, recalled).
     Nesterov,
-    /// The same with β = (3√κ − 2)/(3√κ + 2) (recalled).
+    /// Like `Nesterov`, with β = (3√κ − 2)/(3√κ + 2) (recalled).
     RecalledMomentum,
-    /// The same with the momentum for κ = 10, whatever κ is.
+    /// Like `Nesterov`, with the momentum for κ = 10 regardless of κ.
     FixedMomentum,
-    /// The heavy ball with the parameters of `Nesterov`.
+    /// The heavy-ball method with the hyperparameters of `Nesterov`.
     HeavyBall,
     /// Gradient descent with η = 1.8/`λ_max`.
     Descent,
-    /// The same, or η = 2/(`λ_min` + `λ_max`), the best on a quadratic.
+    /// The better of `Descent` and η = 2/(`λ_min` + `λ_max`), which is optimal on a quadratic.
     TunedDescent,
-    /// The best parameters on a quadratic whose condition number is that of H, or 1.5 or 2.5 times
-    /// that.
+    /// Nesterov's method with the optimal hyperparameters for a quadratic whose condition number is
+    /// 1, 1.5 or 2.5 times that of H.
     TunedNesterov,
-    /// The same for the heavy ball.
+    /// The heavy-ball method, tuned in the same way.
     TunedHeavyBall,
 }
 
@@ -54,7 +54,7 @@ impl Choice {
         Ok(())
     }
 
-    /// The method; several where the best of them counts.
+    /// Returns the candidate methods. If there are several, the best one counts.
     pub fn methods(self, known: &Known) -> Vec<Method> {
         let [smallest, largest] = known.ends;
         let root = known.condition.sqrt();
@@ -92,12 +92,14 @@ impl Choice {
     }
 }
 
-/// (√k − 1)/(√k + 1): with it Nesterov's method damps a mode with ηλ = 1/k critically.
+/// Returns (√k − 1)/(√k + 1), the momentum at which Nesterov's method critically damps a mode with
+/// ηλ = 1/k.
 pub fn critical_momentum(k: f64) -> f64 {
     (k.sqrt() - 1.0) / (k.sqrt() + 1.0)
 }
 
-/// Nesterov's method at its best on quadratics with this spectrum (Lessard, Recht & Packard 2016).
+/// Returns Nesterov's method with the optimal hyperparameters for a quadratic with this eigenvalue
+/// range (Lessard, Recht & Packard 2016).
 fn best_nesterov(smallest: f64, largest: f64) -> Method {
     let root = (3.0 * largest / smallest + 1.0).sqrt();
     Method {
@@ -107,7 +109,8 @@ fn best_nesterov(smallest: f64, largest: f64) -> Method {
     }
 }
 
-/// The heavy ball at its best on quadratics with this spectrum (Polyak 1964).
+/// Returns the heavy-ball method with the optimal hyperparameters for a quadratic with this
+/// eigenvalue range (Polyak 1964).
 fn best_heavy_ball(smallest: f64, largest: f64) -> Method {
     let root = largest.sqrt() + smallest.sqrt();
     let momentum = critical_momentum(largest / smallest);

@@ -1,5 +1,5 @@
-//! Passes through one layer, for all examples at once and with sums in registers. Weights are the
-//! large part: each pass reads them once.
+//! Forward and backward passes through one layer, for all examples at once, with sums kept in
+//! registers. The weights dominate memory traffic, so each pass reads them only once.
 
 #![expect(
     clippy::inline_always,
@@ -13,16 +13,16 @@ use harness_numerics::kernels::{inlined, vectorised_call};
 
 use crate::descent::{Memory, Method};
 
-/// The most examples that there can be: data count with their rank.
-const MOST_EXAMPLES: usize = 6;
+/// The maximum number of examples, which equals the rank of the data.
+const MAX_EXAMPLES: usize = 6;
 
-/// Rows of weights that go forward together.
+/// The number of weight rows processed together in the forward pass.
 const ROWS: usize = 4;
 
-/// Weights that go backward together.
+/// The number of weights processed together in the backward pass.
 const LANES: usize = 8;
 
-/// outputs ← W · inputs, vector after vector; W stands column after column.
+/// Computes outputs ← W · inputs for concatenated vectors and a column-major W.
 pub(crate) fn forward(examples: usize, weights: &[f64], inputs: &[f64], outputs: &mut [f64]) {
     let (width, columns) = (inputs.len() / examples, outputs.len() / examples);
     outputs.fill(0.0);
@@ -39,7 +39,7 @@ pub(crate) fn forward(examples: usize, weights: &[f64], inputs: &[f64], outputs:
     );
 }
 
-/// out ← out + up to [`ROWS`] rows times these factors, summed in the order of the rows.
+/// Adds up to [`ROWS`] rows, multiplied by `factors`, to `out` in row order.
 #[inline(always)]
 fn add_rows(factors: &[f64], rows: &[f64], out: &mut [f64]) {
     let columns = out.len();
@@ -57,35 +57,36 @@ fn add_rows(factors: &[f64], rows: &[f64], out: &mut [f64]) {
     }
 }
 
-/// A layer with what its method remembers, on the way back.
+/// A layer and its optimiser state during the backward pass.
 pub(crate) struct Layer<'a> {
     /// Wᵀ, row-major.
     pub(crate) weights: &'a mut [f64],
-    /// As [`Method::step`] has it.
+    /// The momentum state, as in [`Method::step`].
     pub(crate) memory: &'a mut [f64],
-    /// What the layer was given, vector after vector.
+    /// The layer's input vectors, concatenated.
     pub(crate) inputs: &'a [f64],
 }
 
-/// next ← Wᵀ · slopes, vector after vector, and a step of W with the gradient Σ slopes · inputsᵀ.
+/// Computes next ← Wᵀ · upstream for concatenated vectors, and updates W with the gradient Σ
+/// upstream · inputsᵀ.
 pub(crate) fn backward(
     examples: usize,
     method: Method,
     layer: &mut Layer<'_>,
-    slopes: &[f64],
+    upstream: &[f64],
     next: &mut [f64],
 ) {
-    // The number of examples is known when each loop is compiled.
+    // Specialise the loops for each number of examples at compile time.
     vectorised_call(
         #[inline(always)]
         || match examples {
-            1 => backward_all::<1>(method, layer, slopes, next),
-            2 => backward_all::<2>(method, layer, slopes, next),
-            3 => backward_all::<3>(method, layer, slopes, next),
-            4 => backward_all::<4>(method, layer, slopes, next),
-            5 => backward_all::<5>(method, layer, slopes, next),
-            MOST_EXAMPLES => backward_all::<MOST_EXAMPLES>(method, layer, slopes, next),
-            more => panic!("{more} examples, not 1 to {MOST_EXAMPLES}"),
+            1 => backward_all::<1>(method, layer, upstream, next),
+            2 => backward_all::<2>(method, layer, upstream, next),
+            3 => backward_all::<3>(method, layer, upstream, next),
+            4 => backward_all::<4>(method, layer, upstream, next),
+            5 => backward_all::<5>(method, layer, upstream, next),
+            MAX_EXAMPLES => backward_all::<MAX_EXAMPLES>(method, layer, upstream, next),
+            more => panic!("{more} examples, not 1 to {MAX_EXAMPLES}"),
         },
     );
 }
@@ -94,15 +95,15 @@ pub(crate) fn backward(
 fn backward_all<const N: usize>(
     method: Method,
     layer: &mut Layer<'_>,
-    slopes: &[f64],
+    upstream: &[f64],
     next: &mut [f64],
 ) {
-    // Written out, so that each loop is compiled for one form.
+    // Match explicitly, so that each loop is compiled for a single momentum type.
     let form = |memory| Method { memory, ..method };
     match method.memory {
-        Memory::None => backward_rows::<N>(form(Memory::None), layer, slopes, next),
-        Memory::HeavyBall => backward_rows::<N>(form(Memory::HeavyBall), layer, slopes, next),
-        Memory::Nesterov => backward_rows::<N>(form(Memory::Nesterov), layer, slopes, next),
+        Memory::None => backward_rows::<N>(form(Memory::None), layer, upstream, next),
+        Memory::HeavyBall => backward_rows::<N>(form(Memory::HeavyBall), layer, upstream, next),
+        Memory::Nesterov => backward_rows::<N>(form(Memory::Nesterov), layer, upstream, next),
     }
 }
 
@@ -110,12 +111,12 @@ fn backward_all<const N: usize>(
 fn backward_rows<const N: usize>(
     method: Method,
     layer: &mut Layer<'_>,
-    slopes: &[f64],
+    upstream: &[f64],
     next: &mut [f64],
 ) {
-    let (width, columns) = (next.len() / N, slopes.len() / N);
-    let slopes: [_; N] =
-        from_fn(|example| slopes[example * columns..][..columns].as_chunks::<LANES>());
+    let (width, columns) = (next.len() / N, upstream.len() / N);
+    let upstream: [_; N] =
+        from_fn(|example| upstream[example * columns..][..columns].as_chunks::<LANES>());
     let weights = layer.weights.chunks_exact_mut(columns);
     let rows = weights.zip(layer.memory.chunks_exact_mut(columns));
     for (row, (weights, memory)) in rows.enumerate() {
@@ -123,14 +124,14 @@ fn backward_rows<const N: usize>(
         let (mut sums, mut rest) = ([[0.0; LANES]; N], [[0.0; 1]; N]);
         let (weights, last_weights) = weights.as_chunks_mut();
         let (memory, last_memory) = memory.as_chunks_mut();
-        for (place, (weights, memory)) in weights.iter_mut().zip(memory).enumerate() {
-            let slopes = from_fn(|example| slopes[example].0[place]);
-            backward_tile(method, weights, memory, &slopes, &inputs, &mut sums);
+        for (index, (weights, memory)) in weights.iter_mut().zip(memory).enumerate() {
+            let upstream = from_fn(|example| upstream[example].0[index]);
+            backward_tile(method, weights, memory, &upstream, &inputs, &mut sums);
         }
-        for (place, (weight, memory)) in last_weights.iter_mut().zip(last_memory).enumerate() {
-            let slopes = from_fn(|example| [slopes[example].1[place]]);
+        for (index, (weight, memory)) in last_weights.iter_mut().zip(last_memory).enumerate() {
+            let upstream = from_fn(|example| [upstream[example].1[index]]);
             let (weight, memory) = (from_mut(weight), from_mut(memory));
-            backward_tile(method, weight, memory, &slopes, &inputs, &mut rest);
+            backward_tile(method, weight, memory, &upstream, &inputs, &mut rest);
         }
         if columns < LANES {
             for example in 0..N {
@@ -138,7 +139,8 @@ fn backward_rows<const N: usize>(
             }
             continue;
         }
-        // The sums below would else be entangled with the loop above, at several times its cost.
+        // Without `black_box`, the compiler entangles the sums below with the loop above, making it
+        // several times slower.
         let sums = black_box(sums);
         for example in 0..N {
             let [a, b, c, d, e, f, g, h] = sums[example];
@@ -153,19 +155,19 @@ fn backward_tile<const N: usize, const C: usize>(
     method: Method,
     weights: &mut [f64; C],
     memory: &mut [f64; C],
-    slopes: &[[f64; C]; N],
+    upstream: &[[f64; C]; N],
     inputs: &[f64; N],
     sums: &mut [[f64; C]; N],
 ) {
-    // Copies, since weights and memory would else have to be taken as overlapping.
+    // Work on copies, so that the compiler need not assume that weights and memory alias.
     let (mut own, mut remembered) = (*weights, *memory);
     let mut gradient = [0.0; C];
     for example in 0..N {
         for lane in 0..C {
-            sums[example][lane] += own[lane] * slopes[example][lane];
+            sums[example][lane] += own[lane] * upstream[example][lane];
         }
         for lane in 0..C {
-            gradient[lane] += inputs[example] * slopes[example][lane];
+            gradient[lane] += inputs[example] * upstream[example][lane];
         }
     }
     method.step(&mut own, &mut remembered, &gradient);

@@ -1,4 +1,4 @@
-//! Rates of convergence, and steps beside those of tuned gradient descent.
+//! Convergence rates, and step counts relative to tuned gradient descent.
 
 use harness_cell::follow::End;
 use harness_cell::{
@@ -12,32 +12,32 @@ use crate::descent::{Method, Training, distance, diverges};
 use crate::parameters::Choice;
 use crate::setting::{Setting, Start, ends};
 
-/// How a method did.
+/// The convergence statistics of one run.
 #[derive(Clone, Copy, Debug)]
 struct Track {
-    /// Steps after which the error stays at or below 0.1/√κ, 1e-5 and 1e-6/√κ.
+    /// The numbers of steps after which the error stays at or below 0.1/√κ, 1e-5 and 1e-6/√κ.
     steps: [f64; 3],
-    /// √Σ‖W − W(0)‖² at the end.
+    /// The final distance from initialisation, √Σ‖W − W(0)‖².
     movement: f64,
-    /// The Gram matrix's smallest eigenvalue at the end over that at the start.
+    /// The ratio of the Gram matrix's final to its initial smallest eigenvalue.
     kept: f64,
-    /// Why it did not arrive, and when.
+    /// The reason and step at which the run failed, if it did.
     failure: Option<(End, u64)>,
 }
 
 impl Track {
-    /// Of several methods. One that needs more steps than the best before it is given up.
+    /// Runs several methods, abandoning each once it needs more steps than the best so far.
     fn all(start: &Start, methods: Vec<Method>) -> Vec<Self> {
-        let mut most = 60.0 * start.known.condition + 200.0;
+        let mut max_steps = 60.0 * start.known.condition + 200.0;
         let tracks = methods.into_iter().map(|method| {
-            let track = Self::of(start, method, most);
-            most = most.min(track.steps[2]);
+            let track = Self::of(start, method, max_steps);
+            max_steps = max_steps.min(track.steps[2]);
             track
         });
         tracks.collect()
     }
 
-    fn of(start: &Start, method: Method, most_steps: f64) -> Self {
+    fn of(start: &Start, method: Method, max_steps: f64) -> Self {
         let root = start.known.condition.sqrt();
         let levels = [0.1 / root, 1e-5, 1e-6 / root];
         let mut training = Training::new(&start.network, method);
@@ -51,7 +51,7 @@ impl Track {
             if diverges(error) {
                 break Some((End::Diverged, done));
             }
-            if done as f64 > most_steps {
+            if done as f64 > max_steps {
                 break Some((End::OutOfBudget, done));
             }
             training.step();
@@ -73,43 +73,43 @@ impl Track {
         }
     }
 
-    /// 1 − ρ, over the same stretch of the slowest mode at every κ: it starts as about 1/√κ of the
-    /// residual.
+    /// Returns the rate 1 − ρ. It is measured over the same decay of the slowest mode for every κ,
+    /// because that mode starts at about 1/√κ of the residual.
     fn rate(&self) -> f64 {
         1.0 - pow(1e-5, 1.0 / (self.steps[2] - self.steps[0]))
     }
 }
 
-/// A start with what tuned gradient descent does from it.
+/// An initialised network with the results of tuned gradient descent on it.
 pub(crate) struct Race {
     pub(crate) start: Start,
-    rivals: Vec<Track>,
+    baselines: Vec<Track>,
 }
 
 impl Race {
     pub(crate) fn new(start: Start) -> Self {
-        let rivals = Track::all(&start, Choice::TunedDescent.methods(&start.known));
-        Self { start, rivals }
+        let baselines = Track::all(&start, Choice::TunedDescent.methods(&start.known));
+        Self { start, baselines }
     }
 
-    /// Runs a method, and records how it did.
+    /// Runs a method and records its statistics.
     pub(crate) fn run(&self, cell: &CellContext<'_>, method: Choice) -> CellResult {
-        let Self { start, rivals } = self;
+        let Self { start, baselines } = self;
         let tracks = match method {
-            Choice::Descent => rivals[..1].to_vec(),
-            Choice::TunedDescent => rivals.clone(),
+            Choice::Descent => baselines[..1].to_vec(),
+            Choice::TunedDescent => baselines.clone(),
             method => Track::all(start, method.methods(&start.known)),
         };
         let fewer = |a: Track, b: Track| if b.steps[2] < a.steps[2] { b } else { a };
         let track = tracks[1..].iter().copied().fold(tracks[0], fewer);
-        let steps = rivals.iter().map(|rival| rival.steps[1]);
-        let rival = steps.fold(f64::INFINITY, f64::min);
+        let steps = baselines.iter().map(|baseline| baseline.steps[1]);
+        let baseline = steps.fold(f64::INFINITY, f64::min);
         cell.scalars(&[
             ("rate", track.rate()),
             ("scaled-rate", track.rate() * start.known.condition.sqrt()),
             ("steps", track.steps[1]),
             ("long-steps", track.steps[2]),
-            ("gain", rival / track.steps[1]),
+            ("gain", baseline / track.steps[1]),
             ("movement", track.movement),
             ("eigenvalue-kept", track.kept),
         ])?;
@@ -119,12 +119,12 @@ impl Race {
     }
 }
 
-/// A race on random data.
+/// A set-up for comparing methods on random data.
 #[derive(Debug, Deserialize)]
 #[serde(transparent)]
-pub(crate) struct Rivals(Setting);
+pub(crate) struct Baselines(Setting);
 
-impl Shared for Rivals {
+impl Shared for Baselines {
     const STREAMS: &'static [&'static str] = Setting::STREAMS;
 
     type Made = Race;
@@ -142,7 +142,7 @@ impl Shared for Rivals {
     }
 }
 
-/// At which rate does a method converge, and how many steps does it save?
+/// Measures a method's convergence rate and its speed-up over gradient descent.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Rates {
@@ -151,7 +151,7 @@ pub(crate) struct Rates {
 
 impl Experiment for Rates {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        cell.shared::<Rivals>()?.run(cell, self.method)
+        cell.shared::<Baselines>()?.run(cell, self.method)
     }
 }
 
@@ -162,7 +162,8 @@ mod tests {
     use crate::parameters::Known;
     use crate::start::Architecture;
 
-    /// One layer whose two modes have eigenvalues 1 and 1/κ and start as 1 and κ^−½.
+    /// Builds one layer with two modes, whose eigenvalues are 1 and 1/κ and whose initial values
+    /// are 1 and κ^−½.
     fn two_modes(condition: f64) -> Start {
         let small = condition.sqrt().recip();
         let network = Network {

@@ -1,4 +1,4 @@
-//! What the experiments have in common: a network before training, on random data.
+//! The set-up that the experiments share: an initialised network on random data.
 
 use harness_cell::ranges::{BoundedInt, Positive, Within};
 use harness_cell::{AxisError, CellError, Setup, Shared};
@@ -9,31 +9,31 @@ use crate::network::Network;
 use crate::parameters::Known;
 use crate::start::{Architecture, Data};
 
-/// Entries of weights that one network may have.
-const MOST_WEIGHTS: usize = 100_000_000;
+/// The maximum number of weights in a network.
+const MAX_WEIGHTS: usize = 100_000_000;
 
-/// Data and first weights.
+/// A set-up that draws the data and initial weights.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) struct Setting {
     architecture: Architecture,
-    /// κ.
+    /// The condition number κ.
     condition: Within<1, 10_000>,
-    /// L.
+    /// The depth L.
     depth: BoundedInt<1, 64>,
-    /// m, if there is no `widening`.
+    /// The width m, before `widening` is applied.
     width: BoundedInt<1, 4096>,
-    /// A factor of the width.
+    /// A multiplier for the width.
     widening: Option<BoundedInt<1, 64>>,
-    /// A factor of all Gaussian entries.
+    /// A multiplier for all Gaussian entries.
     scale: Option<Positive>,
     /// Whether Y is multiplied by ½√m.
     grown_target: Option<bool>,
-    /// Draws of weights; 1 if left out.
+    /// The number of draws of weights. Defaults to 1.
     draws: Option<BoundedInt<1, 100>>,
 }
 
-/// A network before training, and what is known of it.
+/// An initialised network with its Gram matrix and spectral information.
 pub(crate) struct Start {
     pub(crate) network: Network,
     pub(crate) architecture: Architecture,
@@ -42,7 +42,8 @@ pub(crate) struct Start {
 }
 
 impl Start {
-    /// From a network of this width on data with this condition number.
+    /// Creates the start from a network of the given width, on data with the given condition
+    /// number.
     pub(crate) fn new(
         network: Network,
         architecture: Architecture,
@@ -68,15 +69,15 @@ impl Start {
         })
     }
 
-    /// About what it holds.
+    /// Returns the approximate memory use in bytes.
     pub(crate) fn bytes(&self) -> usize {
         8 * self.network.weights.iter().map(Vec::len).sum::<usize>()
     }
 }
 
-/// Refuses a network that would need too much memory.
+/// Rejects a network that would need too much memory.
 pub(crate) fn check_size(depth: usize, width: usize) -> Result<(), AxisError> {
-    if depth * width * width <= MOST_WEIGHTS {
+    if depth * width * width <= MAX_WEIGHTS {
         return Ok(());
     }
     let message = format!("{depth} layers of width {width} are too large");
@@ -122,7 +123,7 @@ impl Shared for Setting {
     }
 }
 
-/// The smallest and the largest eigenvalue of a symmetric matrix.
+/// Returns the smallest and largest eigenvalues of a symmetric matrix.
 pub(crate) fn ends(gram: &[f64]) -> Result<[f64; 2], CellError> {
     let order = gram.len().isqrt();
     let values =

@@ -1,4 +1,4 @@
-//! Random data, and the networks that training starts from.
+//! Random data and network initialisation.
 
 use harness_numerics::dense::cholesky;
 use harness_numerics::normal::paired;
@@ -9,23 +9,23 @@ use serde::Deserialize;
 
 use crate::network::{Network, inner_products};
 
-/// A data set of rank r in the coordinates of its singular vectors, in which X is diagonal. No
-/// method feels a rotation of the inputs, since the weights are Gaussian, nor what no network can
-/// fit.
+/// A rank-r dataset in the basis of its singular vectors, in which X is diagonal. The weights are
+/// Gaussian, so rotating the inputs affects no method, and neither does the part of Y that no
+/// network can fit.
 #[derive(Clone, Debug)]
 pub struct Data {
-    /// d.
+    /// The input dimension d.
     pub inputs: usize,
-    /// `d_y`.
+    /// The output dimension `d_y`.
     pub outputs: usize,
-    /// σ₁ = 1, …, `σ_r` = κ^−½.
+    /// The singular values, from σ₁ = 1 to `σ_r` = κ^−½.
     pub singular_values: Vec<f64>,
-    /// Y* = `YVVᵀ` as its `d_y` × r coordinates YV, column after column.
+    /// The target Y* = `YVVᵀ`, stored as its column-major `d_y` × r coordinates YV.
     pub target: Vec<f64>,
 }
 
 impl Data {
-    /// Shapes, spectrum, a linear teacher and noise, all at random; the same draws for every κ.
+    /// Draws the shapes, spectrum, linear teacher and noise. The random numbers do not depend on κ.
     pub fn draw(condition: f64, rng: &mut impl Rng) -> Self {
         let inputs = 3 + below(rng, 4);
         let outputs = 1 + below(rng, 3);
@@ -39,8 +39,8 @@ impl Data {
         let count = (rank * outputs) as usize;
         let mut target = paired(rng, 1.0 / f64::from(outputs).sqrt(), count);
         let noise = paired(rng, 0.1 / f64::from(samples).sqrt(), count);
-        for (place, (entry, noise)) in target.iter_mut().zip(noise).enumerate() {
-            *entry = singular_values[place / outputs as usize] * *entry + noise;
+        for (index, (entry, noise)) in target.iter_mut().zip(noise).enumerate() {
+            *entry = singular_values[index / outputs as usize] * *entry + noise;
         }
         Self {
             inputs: inputs as usize,
@@ -51,19 +51,19 @@ impl Data {
     }
 }
 
-/// The two kinds of networks.
+/// The network architecture.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Architecture {
     /// f = `a W_L ⋯ W_1 X` with a = `(m^(L−1) d_y)^−½` and weights N(0, 1).
     FullyConnected,
-    /// f = `B (I + W_L) ⋯ (I + W_1) A X` with W = 0 at the start. A has entries N(0, 1/m) and B
-    /// N(0, `1/d_y`); they are not trained.
+    /// f = `B (I + W_L) ⋯ (I + W_1) A X` with W = 0 initially. A and B are fixed, with entries from
+    /// N(0, 1/m) and N(0, `1/d_y`) respectively.
     Residual,
 }
 
 impl Architecture {
-    /// The first network: L layers of width m, with all Gaussian entries multiplied by `scale`.
+    /// Initialises a network with L layers of width m, multiplying all Gaussian entries by `scale`.
     pub fn network(
         self,
         data: &Data,
@@ -83,8 +83,8 @@ impl Architecture {
         let mut widths = vec![width; depth + 1];
         (widths[0], widths[depth]) = (data.inputs, outputs);
         let mut inputs = vec![0.0; rank * data.inputs];
-        for (place, value) in data.singular_values.iter().enumerate() {
-            inputs[place * (data.inputs + 1)] = *value;
+        for (index, value) in data.singular_values.iter().enumerate() {
+            inputs[index * (data.inputs + 1)] = *value;
         }
         let factor = 1.0 / (pow(width as f64, (depth - 1) as f64) * outputs as f64).sqrt();
         let mut readout = vec![0.0; outputs * outputs];
@@ -101,8 +101,8 @@ impl Architecture {
         }
     }
 
-    /// About the largest eigenvalue of the first Gram matrix at scale 1, which needs no weights:
-    /// λ̄.
+    /// Returns λ̄, which approximates the largest eigenvalue of the initial Gram matrix at scale 1
+    /// without using the weights.
     pub fn nominal_eigenvalue(self, outputs: usize, depth: usize, width: usize) -> f64 {
         let each = match self {
             Self::FullyConnected => 1,
@@ -112,7 +112,8 @@ impl Architecture {
     }
 }
 
-/// A linear `ResNet` at the start, given the columns of A and then the rows of B, of this width.
+/// Initialises a linear ResNet. `vectors` holds the columns of A followed by the rows of B, each of
+/// length `width`.
 pub fn residual(data: &Data, depth: usize, vectors: &[f64], width: usize) -> Network {
     let (inputs, readout) = vectors.split_at(data.singular_values.len() * width);
     let mut inputs = inputs.to_vec();
@@ -134,11 +135,10 @@ pub fn residual(data: &Data, depth: usize, vectors: &[f64], width: usize) -> Net
     }
 }
 
-/// Vectors of this length in an orthonormal basis of their span, and their length there. As they
-/// are where that is no shorter.
+/// Returns the vectors' coordinates in an orthonormal basis of their span, and the new length.
+/// Returns them unchanged if that would not shorten them.
 ///
-/// All that a `ResNet` learns stands in the span of A's columns and B's rows, so any width costs
-/// the same.
+/// A ResNet learns only within the span of A's columns and B's rows, so all widths cost the same.
 pub fn coordinates(vectors: Vec<f64>, length: usize) -> (Vec<f64>, usize) {
     let count = vectors.len() / length;
     let shorter = (count < length).then(|| cholesky(&inner_products(&vectors, length), count));

@@ -1,6 +1,6 @@
-//! Online alternating minimisation: codes first, then every layer's weights on their own.
+//! Online alternating minimisation: update the codes, then each layer's weights separately.
 //!
-//! Codes z are free copies of what goes into the hidden units. They make small
+//! The codes z are auxiliary variables for the hidden pre-activations. They minimise
 //!
 //! `J = cross-entropy(y, φ(z_L) W_o + b_o) + ½ Σ_l ‖z_l − φ(z_{l−1}) W_l‖²`.
 
@@ -10,36 +10,37 @@ use kit_training::Examples;
 
 use crate::network::{Network, Pass, inputs_of};
 
-/// How codes are changed.
+/// The hyperparameters of the code updates.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct CodeSteps {
-    /// Step size in the last hidden layer,
+    /// The step size in the last hidden layer.
     pub top: f64,
-    /// and in the others.
+    /// The step size in the other hidden layers.
     pub low: f64,
-    /// μ: how much codes are pulled back to those of the forward pass. 1 for gradients of J.
+    /// The strength μ with which codes are pulled towards their forward-pass values. 1 gives the
+    /// gradient of J.
     pub pull: f64,
-    /// Steps in each layer.
+    /// The number of steps per layer.
     pub count: usize,
 }
 
 impl CodeSteps {
-    /// What the scales of the released code come to for a single example.
+    /// The effective per-example step sizes of the released code.
     pub const RELEASED: Self = Self {
         top: 0.5,
         low: 3e-5,
         pull: 0.0,
         count: 5,
     };
-    /// Full steps on J.
+    /// Full gradient steps on J.
     pub const FULL: Self = Self::on_objective(0.1);
-    /// Codes stay as they are, and so do the weights of hidden layers.
+    /// No code updates, which also freezes the hidden layers' weights.
     pub const NONE: Self = Self {
         count: 0,
         ..Self::RELEASED
     };
 
-    /// Steps of this size on J in all layers.
+    /// Returns gradient steps on J with the same step size in all layers.
     pub const fn on_objective(step_size: f64) -> Self {
         Self {
             top: step_size,
@@ -50,12 +51,12 @@ impl CodeSteps {
     }
 }
 
-/// Of the steps on codes.
+/// The momentum of the code updates.
 const MOMENTUM: f64 = 0.9;
 
 impl<T: Real> Pass<T> {
-    /// Finds codes for a batch, and the slope of every layer's own error in its own weights. No
-    /// slope goes through more than one layer.
+    /// Computes the codes for a batch, and the gradient of each layer's local loss with respect to
+    /// its own weights. No gradient passes through more than one layer.
     pub fn alternate(&mut self, network: &Network<T>, batch: Examples<'_, T>, steps: CodeSteps) {
         self.forward(network, batch.inputs);
         for layer in (0..network.hidden()).rev() {
@@ -66,7 +67,7 @@ impl<T: Real> Pass<T> {
         }
     }
 
-    /// Changes the codes of a hidden layer to suit the layer above.
+    /// Adapts a hidden layer's codes to the layer above.
     pub fn improve(
         &mut self,
         network: &Network<T>,
@@ -87,13 +88,13 @@ impl<T: Real> Pass<T> {
             let own = &mut self.layers[layer];
             let count = own.codes.len();
             let (z, c) = (&mut own.codes[..], &own.first[..count]);
-            let (g, slopes) = (&self.below[..count], &own.slopes[..count]);
+            let (g, derivatives) = (&self.below[..count], &own.slopes[..count]);
             let v = &mut self.velocity[..count];
             vectorised_call(
                 #[inline(always)]
                 || {
                     for i in 0..count {
-                        let g = g[i] * slopes[i] + pull * (z[i] - c[i]);
+                        let g = g[i] * derivatives[i] + pull * (z[i] - c[i]);
                         v[i] = momentum * v[i] + g;
                         z[i] -= step_size * (g + momentum * v[i]);
                     }
@@ -103,8 +104,9 @@ impl<T: Real> Pass<T> {
         }
     }
 
-    /// The gradient of the mean error of a layer in its weights, codes held fixed. In a hidden
-    /// layer the error is the squared distance from the codes, averaged over units.
+    /// Computes the gradient of a layer's mean local loss with respect to its weights, with the
+    /// codes fixed. A hidden layer's loss is the squared distance to its codes, averaged over
+    /// units.
     pub fn fit(&mut self, network: &Network<T>, batch: Examples<'_, T>, layer: usize) {
         let is_hidden = layer < network.hidden();
         let units = if is_hidden {
@@ -112,22 +114,22 @@ impl<T: Real> Pass<T> {
         } else {
             1.0
         };
-        let share = T::from_f64(1.0 / (units * batch.rows() as f64));
-        self.misfit(network, batch, layer, share);
+        let scale = T::from_f64(1.0 / (units * batch.rows() as f64));
+        self.misfit(network, batch, layer, scale);
         self.collect(network, batch.inputs, layer);
     }
 
-    /// `share` times the slope of an example's own error in the outputs of a layer: its outputs
-    /// less the codes above, or softmax less the class.
-    fn misfit(&mut self, network: &Network<T>, batch: Examples<'_, T>, layer: usize, share: T) {
+    /// Computes `scale` times the gradient of each example's local loss with respect to a layer's
+    /// outputs: outputs minus codes, or softmax minus the one-hot label.
+    fn misfit(&mut self, network: &Network<T>, batch: Examples<'_, T>, layer: usize, scale: T) {
         let inputs = inputs_of(&self.layers, batch.inputs, layer);
         network.apply(layer, inputs, &mut self.above);
         if layer == network.hidden() {
             let classes = network.shape(layer).1;
-            return batch.targets.slopes(&mut self.above, classes, share);
+            return batch.targets.slopes(&mut self.above, classes, scale);
         }
         for (output, code) in self.above.iter_mut().zip(&self.layers[layer].codes) {
-            *output = share * (*output - *code);
+            *output = scale * (*output - *code);
         }
     }
 }

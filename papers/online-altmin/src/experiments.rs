@@ -1,4 +1,4 @@
-//! What is asked: one struct for each question, whose fields are the axes.
+//! The experiments. Each struct's fields are its axes.
 
 use harness_cell::ranges::{BoundedInt, Positive};
 use harness_cell::{CellContext, CellError, CellResult, Experiment, Outcome, Setup, Shared};
@@ -16,24 +16,24 @@ use crate::network::{Network, Pass, Start, Units};
 use crate::rank_one::{self, Paths, Problem};
 use crate::training::{Method, Training};
 
-/// Images to learn from; the other 389 are for the test.
+/// The number of training images. The other 389 form the test set.
 const LEARNT: usize = 1408;
-/// Digits.
+/// The number of digit classes.
 const CLASSES: usize = 10;
 
-/// A network that is to tell digits apart.
+/// A set-up with a network that classifies digits.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) struct Task {
-    /// Hidden layers.
+    /// The number of hidden layers.
     layers: BoundedInt<1, 100>,
-    /// Units in each.
+    /// The number of units per hidden layer.
     width: BoundedInt<1, 1024>,
     units: Units,
     first_weights: Start,
 }
 
-/// The network before training, and its images.
+/// The initial network with its training and test images.
 pub(crate) struct Digits {
     network: Network<f64>,
     learnt: Labelled,
@@ -71,7 +71,7 @@ fn rounded<T: Real>(values: &[f64]) -> Vec<T> {
     values.iter().map(|value| T::from_f64(*value)).collect()
 }
 
-/// A network that learns, and what it learns from.
+/// Training state together with the training set.
 struct Learner<'a, T> {
     training: Training<T>,
     images: Vec<T>,
@@ -94,7 +94,7 @@ impl<'a, T: Real> Learner<'a, T> {
         }
     }
 
-    /// The first so many images.
+    /// Returns the first `count` images.
     fn examples(&self, count: usize) -> Examples<'_, T> {
         let width = self.images.len() / self.classes.len();
         Examples {
@@ -104,7 +104,7 @@ impl<'a, T: Real> Learner<'a, T> {
         }
     }
 
-    /// Learns once from all images, in random order.
+    /// Trains for one epoch, in random order.
     fn pass(&mut self) {
         let mut batches = Batches::of_epochs(LEARNT, self.training.method.batch(LEARNT));
         let mut batch = Batch::default();
@@ -119,7 +119,7 @@ impl<'a, T: Real> Learner<'a, T> {
     }
 }
 
-/// How well does a method learn with each pass over the images?
+/// Measures a method's test accuracy after each epoch.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Learning {
@@ -142,8 +142,8 @@ impl Learning {
 impl Experiment for Learning {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let digits = cell.shared::<Task>()?;
-        // Released steps change codes by some 5e-4 of the change in the layer above. Two layers
-        // down single precision would lose it.
+        // The released steps change the codes by about 5e-4 of the change in the layer above, which
+        // single precision would lose two layers down.
         if self.method == Method::Altmin && digits.network.hidden() > 2 {
             return self.learn::<f64>(cell, &digits);
         }
@@ -151,21 +151,22 @@ impl Experiment for Learning {
     }
 }
 
-/// After one pass of alternating minimisation, does it move weights along the gradient?
+/// Measures the cosine between the weight update and the true gradient, after one epoch of
+/// alternating minimisation.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Direction {
     code_step: CodeStep,
 }
 
-/// With what code steps the direction is measured.
+/// The code updates with which the direction is measured.
 #[derive(Clone, Copy, Debug, Deserialize)]
 #[serde(
     untagged,
     expecting = "expected a finite number above 0, or `released`"
 )]
 enum CodeStep {
-    /// Steps of this size on the objective.
+    /// Gradient steps on the objective with this step size.
     Size(Positive),
     Named(Released),
 }
@@ -176,7 +177,7 @@ enum Released {
     Released,
 }
 
-/// Images on which directions are compared.
+/// The number of images on which the directions are compared.
 const COMPARED: usize = 256;
 
 impl Experiment for Direction {
@@ -199,28 +200,28 @@ impl Experiment for Direction {
             dot(own, back) / (norm(own) * norm(back))
         });
         let cosines: Vec<f64> = cosines.collect();
-        // Not `f64::min`, which would skip what is not a number.
-        let least = cosines
+        // `f64::min` would ignore NaN.
+        let min = cosines
             .into_iter()
-            .reduce(|least, x| if x >= least { least } else { x });
-        cell.scalar("cosine", least.unwrap_or(f64::NAN))?;
+            .reduce(|min, x| if x >= min { min } else { x });
+        cell.scalar("cosine", min.unwrap_or(f64::NAN))?;
         Ok(Outcome::Done)
     }
 }
 
-/// How fast does stochastic alternating minimisation come to a stationary point?
+/// Measures how fast stochastic alternating minimisation approaches a stationary point.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Rates {
     near: Near,
     step_sizes: StepSizes,
-    /// Largest size of u and v.
+    /// The maximum dimension of u and v.
     most: BoundedInt<3, 1000>,
-    /// Independent runs whose squared distances are averaged.
+    /// The number of independent runs whose squared distances are averaged.
     paths: BoundedInt<1, 10_000>,
 }
 
-/// The stationary point from which paths start, and distances are taken.
+/// The stationary point near which paths start, and from which distances are measured.
 #[derive(Clone, Copy, Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum Near {
@@ -228,7 +229,7 @@ enum Near {
     Saddle,
 }
 
-/// `η_t` for c = 1.5/ξ and `t_0` = 20c.
+/// The step-size schedule `η_t`, with c = 1.5/ξ and `t_0` = 20c.
 #[derive(Clone, Copy, Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum StepSizes {
@@ -236,23 +237,23 @@ enum StepSizes {
     Inverse,
     /// c/(`t_0` √(1 + t/`t_0`)).
     InverseRoot,
-    /// c/(T/16 + `t_0`) for T steps in all.
+    /// c/(T/16 + `t_0`), where T is the total number of steps.
     Constant,
 }
 
-/// The distance of the first points from a stationary point, over √(`s_i` − λ).
+/// The initial distance from the stationary point, in units of √(`s_i` − λ).
 const DISTANCE: f64 = 0.3;
 
 impl Experiment for Rates {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let (mut rng, count) = (cell.stream("problems")?, self.paths.size());
         let problem = Problem::random(*self.most as u32, &mut rng);
-        let place = match self.near {
+        let index = match self.near {
             Near::Minimiser => 0,
             Near::Saddle => 1,
         };
-        let centre = problem.stationary(place);
-        let distance = DISTANCE * sqrt(problem.strengths[place] - rank_one::WEIGHT);
+        let centre = problem.stationary(index);
+        let distance = DISTANCE * sqrt(problem.strengths[index] - rank_one::WEIGHT);
         let u_size = problem.left[0].len();
         let mut paths = Paths::around(&centre, u_size, distance, count, &mut rng);
         let mut examples = rank_one::Examples::new(&problem, count);

@@ -1,7 +1,6 @@
 //! Networks whose hidden layers have no biases, and backpropagation.
 //!
-//! Layers are counted from 0; the last one, number L, gives the outputs. A batch has a row for each
-//! example.
+//! Layers are numbered from 0, and layer L is the output layer. A batch has one row per example.
 
 use std::ops::Range;
 
@@ -14,7 +13,7 @@ use kit_training::Examples;
 use rand::Rng;
 use serde::Deserialize;
 
-/// φ of all hidden units, and the slope φ′ that gradients use.
+/// The activation φ of the hidden units, and the derivative φ′ that gradients use.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Units {
@@ -22,69 +21,69 @@ pub enum Units {
     Relu,
     /// tanh z.
     Tanh,
-    /// 1 for z > 0, else −1; with the slope of tanh.
+    /// 1 for z > 0 and −1 otherwise, with the derivative of tanh as a surrogate.
     Step,
-    /// The same with its true slope, 0.
+    /// The same step function with its true derivative, 0.
     FlatStep,
 }
 
 impl Units {
-    /// Finds φ(z) and φ′(z).
-    fn apply<T: Real>(self, z: &[T], values: &mut [T], slopes: &mut [T]) {
+    /// Computes φ(z) and φ′(z).
+    fn apply<T: Real>(self, z: &[T], values: &mut [T], derivatives: &mut [T]) {
         let sign = |z: T| if z > T::ZERO { T::ONE } else { -T::ONE };
         match self {
-            Self::Relu => each(z, values, slopes, |z| {
-                // Not-a-number is passed on, so that divergence is seen.
+            Self::Relu => each(z, values, derivatives, |z| {
+                // NaN propagates, so that divergence remains visible.
                 let value = if z <= T::ZERO { T::ZERO } else { z };
                 (value, if z > T::ZERO { T::ONE } else { T::ZERO })
             }),
-            Self::Tanh => each(z, values, slopes, |z| {
+            Self::Tanh => each(z, values, derivatives, |z| {
                 let value = z.tanh();
                 (value, T::ONE - value * value)
             }),
-            Self::Step => each(z, values, slopes, |z| {
+            Self::Step => each(z, values, derivatives, |z| {
                 let smooth = z.tanh();
                 (sign(z), T::ONE - smooth * smooth)
             }),
-            Self::FlatStep => each(z, values, slopes, |z| (sign(z), T::ZERO)),
+            Self::FlatStep => each(z, values, derivatives, |z| (sign(z), T::ZERO)),
         }
     }
 }
 
-fn each<T: Real>(z: &[T], values: &mut [T], slopes: &mut [T], unit: impl Fn(T) -> (T, T)) {
+fn each<T: Real>(z: &[T], values: &mut [T], derivatives: &mut [T], unit: impl Fn(T) -> (T, T)) {
     vectorised_call(
         #[inline(always)]
         || {
-            for ((z, value), slope) in z.iter().zip(&mut *values).zip(&mut *slopes) {
-                (*value, *slope) = unit(*z);
+            for ((z, value), derivative) in z.iter().zip(&mut *values).zip(&mut *derivatives) {
+                (*value, *derivative) = unit(*z);
             }
         },
     );
 }
 
-/// Parameters before training.
+/// The parameter initialisation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Start {
-    /// Uniform on ±1/√n in a layer with n inputs, biases too.
+    /// Weights and biases uniform on ±1/√n, for a layer with n inputs.
     Uniform,
-    /// Normal with variance 1/n, so that signals keep their size. No biases.
+    /// Normal weights with variance 1/n, which preserves the signal's scale, and zero biases.
     Unit,
 }
 
-/// A network's shape and parameters.
+/// A network's architecture and parameters.
 #[derive(Clone, Debug)]
 pub struct Network<T> {
-    /// Inputs, units of each hidden layer, classes.
+    /// The widths of the input, each hidden layer and the output.
     pub widths: Vec<usize>,
-    /// φ.
+    /// The activation φ.
     pub units: Units,
-    /// The weights of each layer, with a row for each of its inputs; then the biases of the outputs.
+    /// Each layer's weights, with one row per input, followed by the output biases.
     pub parameters: Vec<T>,
 }
 
 impl<T: Real> Network<T> {
-    /// Before training.
+    /// Creates a randomly initialised network.
     pub fn random(widths: Vec<usize>, units: Units, start: Start, rng: &mut impl Rng) -> Self {
         let mut parameters = Vec::new();
         let mut draw = |count: usize, inputs: usize, is_bias: bool| {
@@ -110,29 +109,29 @@ impl<T: Real> Network<T> {
         }
     }
 
-    /// L, the number of hidden layers.
+    /// Returns the number of hidden layers L.
     pub const fn hidden(&self) -> usize {
         self.widths.len() - 2
     }
 
-    /// Inputs and outputs of a layer.
+    /// Returns the (input, output) widths of a layer.
     pub fn shape(&self, layer: usize) -> (usize, usize) {
         (self.widths[layer], self.widths[layer + 1])
     }
 
-    /// Where the weights of a layer stand among the parameters.
+    /// Returns the index range of a layer's weights among the parameters.
     pub fn place(&self, layer: usize) -> Range<usize> {
         let size = |layer| self.widths[layer] * self.widths[layer + 1];
         let start = (0..layer).map(size).sum();
         start..start + size(layer)
     }
 
-    /// The weights of a layer.
+    /// Returns the weights of a layer.
     pub fn weights(&self, layer: usize) -> &[T] {
         &self.parameters[self.place(layer)]
     }
 
-    /// out ← what a layer makes of its inputs, before φ.
+    /// Writes a layer's pre-activations to `out`.
     pub fn apply(&self, layer: usize, inputs: &[T], out: &mut Vec<T>) {
         let after = self.place(layer).end;
         let is_last = layer == self.hidden();
@@ -145,21 +144,21 @@ impl<T: Real> Network<T> {
     }
 }
 
-/// A batch in a hidden layer.
+/// The values of a hidden layer on one batch.
 #[derive(Clone, Debug, Default)]
 pub struct Layer<T> {
-    /// c: what the layer below gives in a forward pass.
+    /// The pre-activations c from the forward pass.
     pub first: Vec<T>,
-    /// z: what goes into the units.
+    /// The codes z, which are the units' inputs.
     pub codes: Vec<T>,
-    /// φ(z).
+    /// The activations φ(z).
     pub values: Vec<T>,
-    /// φ′(z).
+    /// The derivatives φ′(z).
     pub slopes: Vec<T>,
 }
 
 impl<T: Real> Layer<T> {
-    /// Finds φ(z) and φ′(z).
+    /// Computes φ(z) and φ′(z).
     pub fn activate(&mut self, units: Units) {
         self.values.resize(self.codes.len(), T::ZERO);
         self.slopes.resize(self.codes.len(), T::ZERO);
@@ -167,45 +166,45 @@ impl<T: Real> Layer<T> {
     }
 }
 
-/// The inputs of a layer: those of the batch, or the values of the layer below.
+/// Returns a layer's inputs: the batch, or the activations of the layer below.
 pub(crate) fn inputs_of<'a, T>(layers: &'a [Layer<T>], batch: &'a [T], layer: usize) -> &'a [T] {
     layer
         .checked_sub(1)
         .map_or(batch, |below| &layers[below].values)
 }
 
-/// One batch after another on its way through a network. Room is kept from batch to batch.
+/// The activations and gradients of a batch. The buffers are reused between batches.
 #[derive(Clone, Debug, Default)]
 pub struct Pass<T> {
     /// The hidden layers.
     pub layers: Vec<Layer<T>>,
-    /// A slope for each parameter of the network.
+    /// The gradient with respect to the network's parameters.
     pub gradient: Vec<T>,
-    /// Outputs of a layer, or slopes in them.
+    /// A layer's outputs, or the gradient with respect to them.
     pub(crate) above: Vec<T>,
-    /// Slopes in its inputs.
+    /// The gradient with respect to that layer's inputs.
     pub(crate) below: Vec<T>,
-    /// Its weights with a row for each output.
+    /// That layer's weights, with one row per output.
     transposed: Vec<T>,
-    /// Of the codes, for momentum.
+    /// The momentum buffer of the codes.
     pub(crate) velocity: Vec<T>,
 }
 
 impl<T: Real> Pass<T> {
-    /// Finds the codes of all hidden layers.
+    /// Initialises the codes of all hidden layers with a forward pass.
     pub fn forward(&mut self, network: &Network<T>, inputs: &[T]) {
         self.layers.resize_with(network.hidden(), Layer::default);
         self.gradient.resize(network.parameters.len(), T::ZERO);
-        for place in 0..network.hidden() {
-            let (before, after) = self.layers.split_at_mut(place);
+        for index in 0..network.hidden() {
+            let (before, after) = self.layers.split_at_mut(index);
             let layer = &mut after[0];
-            network.apply(place, inputs_of(before, inputs, place), &mut layer.first);
+            network.apply(index, inputs_of(before, inputs, index), &mut layer.first);
             layer.codes.clone_from(&layer.first);
             layer.activate(network.units);
         }
     }
 
-    /// The outputs for the present codes of the last hidden layer.
+    /// Returns the outputs for the current codes of the last hidden layer.
     pub fn outputs(&mut self, network: &Network<T>, inputs: &[T]) -> &[T] {
         let hidden = network.hidden();
         network.apply(
@@ -216,28 +215,28 @@ impl<T: Real> Pass<T> {
         &self.above
     }
 
-    /// The gradient of the mean cross-entropy of a batch.
+    /// Computes the gradient of the batch's mean cross-entropy.
     pub fn backpropagate(&mut self, network: &Network<T>, batch: Examples<'_, T>) {
         self.forward(network, batch.inputs);
         self.outputs(network, batch.inputs);
-        let share = T::from_f64(1.0 / batch.rows() as f64);
+        let scale = T::from_f64(1.0 / batch.rows() as f64);
         let classes = network.shape(network.hidden()).1;
-        batch.targets.slopes(&mut self.above, classes, share);
+        batch.targets.slopes(&mut self.above, classes, scale);
         for layer in (0..=network.hidden()).rev() {
             self.collect(network, batch.inputs, layer);
             if layer > 0 {
                 self.transpose(network, layer);
                 self.back(network, layer);
-                let slopes = &self.layers[layer - 1].slopes;
-                for (below, slope) in self.below.iter_mut().zip(slopes) {
-                    *below *= *slope;
+                let derivatives = &self.layers[layer - 1].slopes;
+                for (below, derivative) in self.below.iter_mut().zip(derivatives) {
+                    *below *= *derivative;
                 }
                 std::mem::swap(&mut self.above, &mut self.below);
             }
         }
     }
 
-    /// From the slopes in a layer's outputs to those in its weights.
+    /// Backpropagates from a layer's outputs to its weights.
     pub(crate) fn collect(&mut self, network: &Network<T>, inputs: &[T], layer: usize) {
         let (own, after) = self.gradient.split_at_mut(network.place(layer).end);
         let own = &mut own[network.place(layer)];
@@ -260,7 +259,7 @@ impl<T: Real> Pass<T> {
         }
     }
 
-    /// From the slopes in a layer's outputs to those in its inputs.
+    /// Backpropagates from a layer's outputs to its inputs.
     pub(crate) fn back(&mut self, network: &Network<T>, layer: usize) {
         let (width, columns) = network.shape(layer);
         self.below.clear();

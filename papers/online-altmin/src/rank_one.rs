@@ -1,37 +1,38 @@
-//! Stochastic alternating minimisation where the minimiser is known.
+//! Stochastic alternating minimisation on a problem with a known minimiser.
 //!
-//! `f(u, v) = ½ E‖y − u (v·x)‖² + ½ λ(‖u‖² + ‖v‖²)` for x ~ N(0, I) and y = Mx + noise. It is convex
-//! in u and in v, not in both. With singular values `s_1 > s_2 > λ` of M, `θ_1` is a minimiser and
-//! `θ_2` a saddle, where `θ_i = √(s_i − λ) (U_i, V_i)`.
+//! The objective is `f(u, v) = ½ E‖y − u (v·x)‖² + ½ λ(‖u‖² + ‖v‖²)`, for x ~ N(0, I) and y = Mx +
+//! noise. It is convex in u and in v, but not jointly. If M has singular values `s_1 > s_2 > λ`,
+//! then `θ_1` is a minimiser and `θ_2` is a saddle point, where `θ_i = √(s_i − λ) (U_i, V_i)`.
 
 use harness_numerics::kernels::{dot, norm, vectorised_call};
 use harness_numerics::normal::{fill_inverted, paired};
 use harness_numerics::random::{below, uniform};
 use rand::Rng;
 
-/// λ.
+/// The regularisation weight λ.
 pub const WEIGHT: f64 = 0.25;
 /// The standard deviation of the noise in y.
 const NOISE: f64 = 0.5;
 
-/// M = `s_1 U_1 V_1ᵀ + s_2 U_2 V_2ᵀ`.
+/// The rank-two matrix M = `s_1 U_1 V_1ᵀ + s_2 U_2 V_2ᵀ`.
 #[derive(Clone, Debug)]
 pub struct Problem {
-    /// `s_1` = 1 and `s_2`.
+    /// The singular values `s_1` = 1 and `s_2`.
     pub strengths: [f64; 2],
-    /// `U_1` and `U_2`.
+    /// The left singular vectors `U_1` and `U_2`.
     pub left: [Vec<f64>; 2],
-    /// `V_1` and `V_2`.
+    /// The right singular vectors `V_1` and `V_2`.
     pub right: [Vec<f64>; 2],
 }
 
 impl Problem {
-    /// `s_2` from 0.3 to 0.6, random directions, and sizes of u and v from half of `most` to `most`.
-    pub fn random(most: u32, rng: &mut impl Rng) -> Self {
+    /// Draws `s_2` from 0.3 to 0.6, random singular vectors, and dimensions of u and v from half of
+    /// `max_size` to `max_size`.
+    pub fn random(max_size: u32, rng: &mut impl Rng) -> Self {
         let second = uniform(rng, 0.3, 0.6);
         let mut pair = || {
-            let least = most.div_ceil(2);
-            let size = (least + below(rng, most - least + 1)) as usize;
+            let min = max_size.div_ceil(2);
+            let size = (min + below(rng, max_size - min + 1)) as usize;
             let [mut first, mut second] = [(); 2].map(|()| paired(rng, 1.0, size));
             normalise(&mut first);
             let common = dot(&first, &second);
@@ -47,14 +48,14 @@ impl Problem {
         }
     }
 
-    /// `θ_1` or `θ_2`: u, then v.
-    pub fn stationary(&self, place: usize) -> Vec<f64> {
-        let length = (self.strengths[place] - WEIGHT).sqrt();
-        let entries = self.left[place].iter().chain(&self.right[place]);
+    /// Returns `θ_1` (index 0) or `θ_2` (index 1), as u followed by v.
+    pub fn stationary(&self, index: usize) -> Vec<f64> {
+        let length = (self.strengths[index] - WEIGHT).sqrt();
+        let entries = self.left[index].iter().chain(&self.right[index]);
         entries.map(|entry| length * entry).collect()
     }
 
-    /// ξ: no curvature near `θ_1` is smaller.
+    /// Returns ξ, a lower bound on the curvature near `θ_1`.
     pub fn least_curvature(&self) -> f64 {
         (2.0 * WEIGHT).min(1.0 - self.strengths[1])
     }
@@ -67,20 +68,21 @@ fn normalise(vector: &mut [f64]) {
     }
 }
 
-/// Independent paths side by side: a row for each entry of u and of v, with a number for each path.
+/// Independent runs in SIMD layout: one row per entry of u and v, and one column per path.
 #[derive(Clone, Debug)]
 pub struct Paths {
     count: usize,
-    /// u.
+    /// The iterates u.
     pub u: Vec<f64>,
-    /// v.
+    /// The iterates v.
     pub v: Vec<f64>,
     products: Vec<f64>,
-    slopes: Vec<f64>,
+    derivatives: Vec<f64>,
 }
 
 impl Paths {
-    /// So many paths, each `distance` away from `centre` (u, then v) in a random direction.
+    /// Starts `count` paths, each at `distance` from `centre` (u followed by v) in a random
+    /// direction.
     pub fn around(
         centre: &[f64],
         u_size: usize,
@@ -88,64 +90,65 @@ impl Paths {
         count: usize,
         rng: &mut impl Rng,
     ) -> Self {
-        let mut places = vec![0.0; centre.len() * count];
+        let mut coordinates = vec![0.0; centre.len() * count];
         for path in 0..count {
             let mut direction = paired(rng, 1.0, centre.len());
             normalise(&mut direction);
             for (entry, (centre, along)) in centre.iter().zip(&direction).enumerate() {
-                places[entry * count + path] = centre + distance * along;
+                coordinates[entry * count + path] = centre + distance * along;
             }
         }
-        let v = places.split_off(u_size * count);
+        let v = coordinates.split_off(u_size * count);
         Self {
             count,
-            u: places,
+            u: coordinates,
             v,
             products: vec![0.0; count],
-            slopes: vec![0.0; count],
+            derivatives: vec![0.0; count],
         }
     }
 
-    /// A step of u on one example for each path, then one of v with the new u.
+    /// Updates u on one example per path, then updates v using the new u.
     pub fn step(&mut self, step_size: f64, x: &[f64], y: &[f64]) {
-        let (count, products, slopes) = (self.count, &mut self.products, &mut self.slopes);
+        let (count, products, derivatives) =
+            (self.count, &mut self.products, &mut self.derivatives);
         vectorised_call(
             #[inline(always)]
             || {
                 products.fill(0.0);
                 add_products(&self.v, x, products);
-                slopes.fill(0.0);
+                derivatives.fill(0.0);
                 for (u, y) in self.u.chunks_exact_mut(count).zip(y.chunks_exact(count)) {
-                    let paths = u.iter_mut().zip(y).zip(&*products).zip(&mut *slopes);
-                    for (((u, y), product), slope) in paths {
+                    let paths = u.iter_mut().zip(y).zip(&*products).zip(&mut *derivatives);
+                    for (((u, y), product), derivative) in paths {
                         *u -= step_size * ((*u * product - y) * product + WEIGHT * *u);
-                        *slope += *u * (*u * product - y);
+                        *derivative += *u * (*u * product - y);
                     }
                 }
                 for (v, x) in self.v.chunks_exact_mut(count).zip(x.chunks_exact(count)) {
-                    for ((v, x), slope) in v.iter_mut().zip(x).zip(&*slopes) {
-                        *v -= step_size * (slope * x + WEIGHT * *v);
+                    for ((v, x), derivative) in v.iter_mut().zip(x).zip(&*derivatives) {
+                        *v -= step_size * (derivative * x + WEIGHT * *v);
                     }
                 }
             },
         );
     }
 
-    /// The squared distance from a point, averaged over paths.
+    /// Returns the squared distance from `point`, averaged over the paths.
     pub fn squared_distance(&self, point: &[f64]) -> f64 {
         let rows = self
             .u
             .chunks_exact(self.count)
             .chain(self.v.chunks_exact(self.count));
         let squares = rows.zip(point).flat_map(|(row, entry)| {
-            let square = move |place: &f64| (place - entry) * (place - entry);
+            let square = move |index: &f64| (index - entry) * (index - entry);
             row.iter().map(square)
         });
         squares.sum::<f64>() / self.count as f64
     }
 }
 
-/// sums ← sums + Σ aᵢ bᵢ over rows.
+/// Computes sums ← sums + Σ aᵢ bᵢ over rows.
 #[inline(always)]
 #[expect(
     clippy::inline_always,
@@ -160,19 +163,19 @@ fn add_products(a: &[f64], b: &[f64], sums: &mut [f64]) {
     }
 }
 
-/// A fresh example for each path at every step.
+/// Buffers for one fresh example per path and step.
 #[derive(Clone, Debug)]
 pub struct Examples<'a> {
     problem: &'a Problem,
-    /// x and y, with a row for each entry and a number for each path.
+    /// The inputs x, with one row per entry and one column per path.
     pub x: Vec<f64>,
-    /// y.
+    /// The responses y, in the same layout.
     pub y: Vec<f64>,
     products: Vec<f64>,
 }
 
 impl<'a> Examples<'a> {
-    /// Room for so many paths.
+    /// Allocates buffers for `paths` paths.
     pub fn new(problem: &'a Problem, paths: usize) -> Self {
         Self {
             problem,
@@ -182,7 +185,7 @@ impl<'a> Examples<'a> {
         }
     }
 
-    /// Draws new ones.
+    /// Draws new examples.
     pub fn draw(&mut self, rng: &mut impl Rng) {
         fill_inverted(rng, &mut self.x);
         fill_inverted(rng, &mut self.y);
@@ -194,14 +197,14 @@ impl<'a> Examples<'a> {
                 for y in &mut *y {
                     *y *= NOISE;
                 }
-                for (place, strength) in self.problem.strengths.iter().enumerate() {
+                for (index, strength) in self.problem.strengths.iter().enumerate() {
                     products.fill(0.0);
-                    for (x, entry) in x.chunks_exact(count).zip(&self.problem.right[place]) {
+                    for (x, entry) in x.chunks_exact(count).zip(&self.problem.right[index]) {
                         for (product, x) in products.iter_mut().zip(x) {
                             *product += entry * x;
                         }
                     }
-                    for (y, entry) in y.chunks_exact_mut(count).zip(&self.problem.left[place]) {
+                    for (y, entry) in y.chunks_exact_mut(count).zip(&self.problem.left[index]) {
                         for (y, product) in y.iter_mut().zip(&*products) {
                             *y += strength * entry * product;
                         }

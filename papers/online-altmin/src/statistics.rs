@@ -1,4 +1,4 @@
-//! The statistic that only this paper's claims need.
+//! The paper's custom statistic.
 
 use harness_cell::{Axes, Check, CheckView, Run};
 
@@ -7,12 +7,12 @@ pub(crate) const ALL: &[Check] = &[Check {
     evaluate: lead_left,
 }];
 
-/// The share of alternating minimisation's lead over backpropagation that is left when the latter
-/// starts from unit weights.
+/// Returns the fraction of alternating minimisation's advantage that remains when backpropagation
+/// uses the `unit` initialisation.
 fn lead_left(view: &CheckView<'_>) -> f64 {
     let best = |fits: &dyn Fn(&Axes) -> bool| {
         let runs = view.runs.iter().filter(|(label, _)| fits(label));
-        // `f64::max` would skip what is not a number, but accuracies always are numbers.
+        // `f64::max` would ignore NaN, but accuracies are never NaN.
         runs.map(|(_, run)| accuracy(run))
             .reduce(f64::max)
             .unwrap_or(f64::NAN)
@@ -24,12 +24,12 @@ fn lead_left(view: &CheckView<'_>) -> f64 {
     };
     let own = best(&|label| is(label, "method", "altmin-full"));
     let from_unit = best(&|label| is(label, "first-weights", "unit"));
-    let rivals =
+    let baselines =
         best(&|label| is(label, "first-weights", "uniform") && !is(label, "method", "altmin-full"));
-    (own - from_unit) / (own - rivals)
+    (own - from_unit) / (own - baselines)
 }
 
-/// That after the last pass.
+/// Returns the accuracy after the last epoch.
 fn accuracy(run: &Run) -> f64 {
     let curve = run.records.curves.get("accuracy");
     let last = curve.and_then(|curve| curve.values.last());

@@ -1,4 +1,4 @@
-//! The methods that are compared, and an update of each.
+//! The methods that are compared, and their updates.
 
 use harness_numerics::dense::LeastSquares;
 use harness_numerics::kernels::vectorised_call;
@@ -11,38 +11,38 @@ use serde::Deserialize;
 use crate::altmin::CodeSteps;
 use crate::network::{Network, Pass, inputs_of};
 
-/// How a network is trained.
+/// The training method.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Method {
-    /// Online alternating minimisation with the released scales. Weights move by Adam.
+    /// Online alternating minimisation with the released step sizes, and Adam on the weights.
     Altmin,
-    /// The same with full steps on the codes.
+    /// Like `Altmin`, with full gradient steps on the codes.
     AltminFull,
-    /// The same with plain steps on the weights.
+    /// Like `AltminFull`, with SGD on the weights.
     AltminPlain,
-    /// Codes and hidden weights stay as they are; the output layer learns by Adam.
+    /// Frozen codes and hidden weights. Adam trains only the output layer.
     Frozen,
-    /// Offline: after each pass over all examples the hidden layers are solved by least squares.
+    /// Offline: after each full-batch code update, the hidden layers are solved by least squares.
     OfflineExact,
-    /// Offline: one step of `AltminFull` with all examples.
+    /// Offline: one full-batch step of `AltminFull` per epoch.
     OfflineSteps,
     /// Backpropagation with Adam.
     Adam,
     /// Backpropagation with momentum.
     Momentum,
-    /// Backpropagation with plain steps.
+    /// Backpropagation with plain SGD.
     Sgd,
-    /// The same with 3 times the step size in hidden layers.
+    /// Like `Sgd`, with 3 times the step size in the hidden layers.
     #[serde(rename = "sgd-3")]
     Sgd3,
-    /// The same with 10 times.
+    /// Like `Sgd`, with 10 times the step size in the hidden layers.
     #[serde(rename = "sgd-10")]
     Sgd10,
 }
 
 impl Method {
-    /// Examples of which an update is made.
+    /// Returns the batch size for a training set of `examples` examples.
     pub const fn batch(self, examples: usize) -> usize {
         match self {
             Self::OfflineExact | Self::OfflineSteps => examples,
@@ -50,7 +50,7 @@ impl Method {
         }
     }
 
-    /// How codes are changed; `None` for backpropagation.
+    /// Returns the code updates, or `None` for backpropagation.
     const fn code_steps(self) -> Option<CodeSteps> {
         match self {
             Self::Altmin => Some(CodeSteps::RELEASED),
@@ -62,10 +62,10 @@ impl Method {
         }
     }
 
-    /// What plain steps multiply the gradient of a hidden layer by.
+    /// Returns the factor by which the SGD variants scale a hidden layer's gradient.
     fn hidden_factor(self, units: usize) -> f64 {
         match self {
-            // Squared errors are averaged over units. This takes it back.
+            // Undo the averaging of squared errors over units.
             Self::AltminPlain => units as f64 / 2.0,
             Self::Sgd3 => 3.0,
             Self::Sgd10 => 10.0,
@@ -74,18 +74,18 @@ impl Method {
     }
 }
 
-/// What least squares add to the squared weights of a change, for each example.
+/// The per-example ridge penalty on the weight change in the least-squares solve.
 const RIDGE: f64 = 0.01;
-/// Steps of the output layer after each least-squares solution.
+/// The number of output-layer steps after each least-squares solve.
 const OUTPUT_STEPS: usize = 10;
 
-/// A network in training.
+/// Training state.
 #[derive(Clone, Debug)]
 pub struct Training<T> {
     /// The network.
     pub network: Network<T>,
     pass: Pass<T>,
-    /// How it is trained.
+    /// The training method.
     pub method: Method,
     step_size: T,
     adam: Adam<T>,
@@ -93,7 +93,7 @@ pub struct Training<T> {
 }
 
 impl<T: Real> Training<T> {
-    /// Before the first update.
+    /// Creates the training state.
     pub fn new(network: Network<T>, method: Method, step_size: f64) -> Self {
         let count = network.parameters.len();
         Self {
@@ -106,7 +106,7 @@ impl<T: Real> Training<T> {
         }
     }
 
-    /// Learns from a batch.
+    /// Updates the network on one batch.
     pub fn update(&mut self, batch: Examples<'_, T>) {
         match self.method.code_steps() {
             Some(steps) => self.pass.alternate(&self.network, batch, steps),
@@ -122,8 +122,8 @@ impl<T: Real> Training<T> {
                 for layer in 0..self.network.hidden() {
                     let units = self.network.shape(layer).1;
                     let factor = T::from_f64(self.method.hidden_factor(units));
-                    for slope in &mut self.pass.gradient[self.network.place(layer)] {
-                        *slope *= factor;
+                    for derivative in &mut self.pass.gradient[self.network.place(layer)] {
+                        *derivative *= factor;
                     }
                 }
                 let parameters = &mut self.network.parameters;
@@ -133,7 +133,7 @@ impl<T: Real> Training<T> {
         }
     }
 
-    /// A step of all parameters from this place on.
+    /// Takes an Adam step on the parameters from index `start` on.
     fn step_by_adam(&mut self, start: usize) {
         let parameters = &mut self.network.parameters[start..];
         let gradient = &self.pass.gradient[start..];
@@ -144,8 +144,8 @@ impl<T: Real> Training<T> {
         );
     }
 
-    /// Each hidden layer's best fit of its codes, near its present weights; then some steps of the
-    /// output layer.
+    /// Fits each hidden layer to its codes by least squares, regularised towards its current
+    /// weights. Then takes several steps on the output layer.
     fn solve_layers(&mut self, batch: Examples<'_, T>) {
         let (hidden, rows) = (self.network.hidden(), batch.rows());
         for layer in 0..hidden {
@@ -160,17 +160,19 @@ impl<T: Real> Training<T> {
                 &mut products,
             );
             let mut solver = LeastSquares::new(width, 0.0);
-            for (place, row) in products.chunks_exact(width).enumerate() {
+            for (index, row) in products.chunks_exact(width).enumerate() {
                 let mut column: Vec<f64> = row.iter().map(|x| x.to_f64() / rows as f64).collect();
-                column[place] += RIDGE;
+                column[index] += RIDGE;
                 solver.push(&column);
             }
-            let place = self.network.place(layer);
-            let gradient = &self.pass.gradient[place.clone()];
-            let weights = &mut self.network.parameters[place];
+            let index = self.network.place(layer);
+            let gradient = &self.pass.gradient[index.clone()];
+            let weights = &mut self.network.parameters[index];
             for unit in 0..units {
-                let slopes = gradient.iter().skip(unit).step_by(units);
-                let errors: Vec<f64> = slopes.map(|g| g.to_f64() * units as f64 / 2.0).collect();
+                let derivatives = gradient.iter().skip(unit).step_by(units);
+                let errors: Vec<f64> = derivatives
+                    .map(|g| g.to_f64() * units as f64 / 2.0)
+                    .collect();
                 let weights = weights.iter_mut().skip(unit).step_by(units);
                 for (weight, change) in weights.zip(solver.solve(&errors)) {
                     *weight -= T::from_f64(change);
@@ -183,7 +185,7 @@ impl<T: Real> Training<T> {
         }
     }
 
-    /// The share of examples whose class has the largest output.
+    /// Returns the fraction of correctly classified examples.
     pub fn accuracy(&mut self, inputs: &[T], classes: &[u32]) -> f64 {
         self.pass.forward(&self.network, inputs);
         let outputs = self.pass.outputs(&self.network, inputs);

@@ -1,12 +1,14 @@
-//! The criterion that `PathCond` minimises, and how it does so.
+//! The criterion that `PathCond` minimises, and its solvers.
 //!
-//! The path-lifting Φ of a network has an entry for each path from an input or a bias to an output:
-//! the product of the weights on it. Of the kernel ∂Φᵀ∂Φ only the diagonal g is used. With p
-//! parameters and (Bz)ᵢ = z of the neuron that parameter i leaves − z of the neuron that it enters,
+//! A network's path-lifting Φ has one entry per path from an input or a bias to an output: the
+//! product of the weights on that path. Only the diagonal g of the kernel ∂Φᵀ∂Φ is used. Let p be
+//! the number of parameters, and let (Bz)ᵢ be z of parameter i's source neuron minus z of its
+//! target neuron. The criterion is
 //!
 //! J(z) = p ln(Σ gᵢ e^((Bz)ᵢ) / p) − Σ (Bz)ᵢ,
 //!
-//! which is convex, and least where the rescaled diagonal is closest to a multiple of the identity.
+//! which is convex, and minimal where the rescaled diagonal is closest to a multiple of the
+//! identity.
 
 use harness_cell::user_file::remark;
 use harness_numerics::elementary::{exp, ln};
@@ -14,23 +16,28 @@ use harness_numerics::kernels::{matrix_vector, transposed_vector};
 
 use crate::network::{ReluNetwork, Rescaling};
 
-/// The diagonal of a network's kernel. The entry of a weight is the energy that flows into the neuron
-/// that it leaves times the energy that flows from the neuron that it enters, so two numbers for each
-/// neuron are enough, and a sweep over all neurons costs much less than a gradient.
+/// The diagonal of a network's path kernel, in factored form.
+///
+/// A weight's entry is the energy into its source neuron times the energy out of its target neuron.
+/// Two numbers per neuron therefore suffice, and a sweep over all neurons is much cheaper than a
+/// gradient.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Criterion {
-    /// p: the number of parameters.
+    /// The number of parameters p.
     pub parameters: f64,
-    /// For each layer and neuron, the sum of squared products of weights over paths that end there.
+    /// The energy into each neuron, by layer: the sum of squared weight products over the paths
+    /// that end there.
     pub into: Vec<Vec<f64>>,
-    /// The same over paths that start there.
+    /// The energy out of each neuron: the same sum over the paths that start there.
     pub from: Vec<Vec<f64>>,
-    /// For each layer, how many more parameters enter a neuron than leave it; 0 for inputs and outputs.
+    /// For each layer, a neuron's number of incoming minus outgoing parameters. It is 0 for inputs
+    /// and outputs.
     pub surplus: Vec<f64>,
 }
 
 impl Criterion {
-    /// One forward and one backward pass of a single example through the squared network.
+    /// Computes the energies with one forward and one backward pass through the network with
+    /// squared parameters.
     pub fn of(network: &ReluNetwork) -> Self {
         let (widths, last) = (&network.widths, network.layers());
         let mut into = vec![vec![1.0; widths[0]]];
@@ -70,21 +77,22 @@ impl Criterion {
         self.into.len() - 1
     }
 
-    /// The energy that enters each neuron of a layer: from all neurons before it, and 1 through the bias.
-    /// Times the energy from a neuron on, it is the sum of the diagonal over the parameters into it.
+    /// Returns the energy that enters each neuron of a layer: that of the previous layer, plus 1
+    /// for the bias. Multiplied by the energy out of a neuron, it gives the sum of the diagonal
+    /// over the neuron's incoming parameters.
     fn energy_before(&self, z: &Rescaling, layer: usize) -> f64 {
         let neurons = self.into[layer - 1].iter().zip(&z[layer - 1]);
         let bias = if layer < self.last() { 1.0 } else { 0.0 };
         neurons.fold(bias, |sum, (energy, z)| sum + energy * exp(*z))
     }
 
-    /// The energy that flows from all neurons of a layer on.
+    /// Returns the total energy out of a layer's neurons.
     fn energy_after(&self, z: &Rescaling, layer: usize) -> f64 {
         let neurons = self.from[layer].iter().zip(&z[layer]);
         neurons.fold(0.0, |sum, (energy, z)| sum + energy * exp(-z))
     }
 
-    /// S: the sum of the rescaled diagonal.
+    /// Returns the sum S of the rescaled diagonal.
     pub fn trace(&self, z: &Rescaling) -> f64 {
         let layers = 1..=self.last();
         layers
@@ -92,7 +100,7 @@ impl Criterion {
             .sum()
     }
 
-    /// J.
+    /// Returns the criterion J(z).
     pub fn value(&self, z: &Rescaling) -> f64 {
         let layers = self.surplus.iter().zip(z);
         let linear: f64 = layers
@@ -101,7 +109,7 @@ impl Criterion {
         self.parameters * ln(self.trace(z) / self.parameters) + linear
     }
 
-    /// ∇J.
+    /// Returns the gradient ∇J(z).
     pub fn gradient(&self, z: &Rescaling) -> Rescaling {
         let factor = self.parameters / self.trace(z);
         let mut gradient: Rescaling = z.iter().map(|z| vec![0.0; z.len()]).collect();
@@ -110,22 +118,22 @@ impl Criterion {
                 self.energy_before(z, layer),
                 self.energy_after(z, layer + 1),
             ];
-            for (neuron, slope) in gradient[layer].iter_mut().enumerate() {
+            for (neuron, derivative) in gradient[layer].iter_mut().enumerate() {
                 let z = z[layer][neuron];
                 let outgoing = self.into[layer][neuron] * after * exp(z);
                 let incoming = self.from[layer][neuron] * before * exp(-z);
-                *slope = factor * (outgoing - incoming) + self.surplus[layer];
+                *derivative = factor * (outgoing - incoming) + self.surplus[layer];
             }
         }
         gradient
     }
 
-    /// Minimises J over one neuron after another, each in closed form. Gives Σ |change of z|.
+    /// Performs one sweep of exact coordinate descent on J, and returns Σ |change in z|.
     pub fn sweep(&self, z: &mut Rescaling) -> f64 {
         let p = self.parameters;
         let (mut trace, mut moved) = (self.trace(z), 0.0);
         for layer in 1..self.last() {
-            // Neurons of one layer share no parameter, so these hold for all of them.
+            // Neurons in one layer share no parameter, so these values apply to all of them.
             let [before, after] = [
                 self.energy_before(z, layer),
                 self.energy_after(z, layer + 1),
@@ -134,7 +142,7 @@ impl Criterion {
             let energies = self.into[layer].iter().zip(&self.from[layer]);
             for (z, (into, from)) in z[layer].iter_mut().zip(energies) {
                 let (outgoing, incoming) = (into * after, from * before);
-                // A dead neuron has no best factor.
+                // A dead neuron has no optimal factor.
                 if outgoing <= 0.0 || incoming <= 0.0 {
                     continue;
                 }
@@ -151,7 +159,8 @@ impl Criterion {
         moved
     }
 
-    /// At most so many sweeps from z = 0, until one moves z by less than the tolerance.
+    /// Runs at most `sweeps` sweeps from z = 0, stopping when one changes z by less than
+    /// `tolerance`.
     pub fn minimise(&self, sweeps: usize, tolerance: f64) -> Rescaling {
         self.iterate(sweeps, tolerance).0
     }
@@ -180,25 +189,25 @@ impl Criterion {
         (z, false)
     }
 
-    /// `PathCond` as released: ten sweeps.
+    /// Runs `PathCond` as released, with ten sweeps.
     pub fn path_cond(&self) -> Rescaling {
         self.minimise(10, 0.01)
     }
 
-    /// The minimiser.
+    /// Returns the minimiser of J.
     pub fn converged(&self) -> Rescaling {
         self.solve(500, 1e-3)
     }
 
-    /// Steps of gradient descent from z = 0, in units of (hidden neurons)/p.
+    /// Runs gradient descent from z = 0, with `step_size` in units of (hidden neurons)/p.
     pub fn descend(&self, steps: usize, step_size: f64) -> Rescaling {
         let mut z = self.minimise(0, 0.0);
         let hidden: usize = z[1..self.last()].iter().map(Vec::len).sum();
         let factor = step_size * hidden as f64 / self.parameters;
         for _ in 0..steps {
             let gradient = self.gradient(&z);
-            for (z, slope) in z.iter_mut().flatten().zip(gradient.iter().flatten()) {
-                *z -= factor * slope;
+            for (z, derivative) in z.iter_mut().flatten().zip(gradient.iter().flatten()) {
+                *z -= factor * derivative;
             }
         }
         z

@@ -1,4 +1,4 @@
-//! What is asked of rescaled networks: one struct for each question. The fields are the axes.
+//! Experiments on rescaled networks. Each struct's fields are its axes.
 
 use harness_cell::ranges::{BoundedInt, OpenFraction, Positive};
 use harness_cell::{AxisError, CellContext, CellResult, Experiment, Outcome};
@@ -23,7 +23,7 @@ fn geometric_mean(values: &[f64]) -> f64 {
     exp(values.iter().map(|value| ln(*value)).sum::<f64>() / values.len() as f64)
 }
 
-/// ‖after − before‖/‖before‖.
+/// Returns ‖after − before‖/‖before‖.
 fn relative_change(before: &[f64], after: &[f64]) -> f64 {
     let changes = before.iter().zip(after).map(|(x, y)| (x - y) * (x - y));
     let squares = before.iter().map(|x| x * x);
@@ -32,26 +32,27 @@ fn relative_change(before: &[f64], after: &[f64]) -> f64 {
 
 // ── Training ─────────────────────────────────────────────────────────────────────────────────────
 
-/// Four hidden layers of one width, from two inputs to two classes.
+/// Returns the widths for two inputs, four hidden layers and two classes.
 fn moons_widths(width: usize) -> [usize; 6] {
     [2, width, width, width, width, 2]
 }
 
-/// How many steps does gradient descent need to tell two moons apart?
+/// Measures the number of gradient descent steps needed on the two-moons dataset.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Moons {
     width: BoundedInt<1, 1000>,
     examples: BoundedInt<2, 100_000>,
-    /// Data and networks, over which steps are averaged.
+    /// The number of datasets and networks over which step counts are averaged.
     instances: BoundedInt<1, 100>,
     method: Method,
-    /// Tells apart several random changes of one network.
+    /// An index that distinguishes several random transformations of one network.
     copy: BoundedInt<0, 1000>,
     largest_factor: Positive,
     step_size: Positive,
     most_steps: BoundedInt<1, 1_000_000>,
-    /// Training ends at this loss. Steps are counted to it and to the higher ones of [`LEVELS`].
+    /// The loss at which training stops. Steps are counted to each of the [`LEVELS`] down to this
+    /// loss.
     last_loss: OpenFraction,
 }
 
@@ -106,7 +107,7 @@ impl Experiment for Moons {
     }
 }
 
-/// How many steps does it need on images of digits?
+/// Measures the number of SGD steps needed on digits.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Digits {
@@ -120,7 +121,7 @@ pub(crate) struct Digits {
 /// The range of random factors on the digits, as on the moons.
 const LARGEST_FACTOR: f64 = 8.0;
 
-/// Three hidden layers of one width, from 8 × 8 pixels to ten classes.
+/// Returns the widths for 8 × 8 pixels, three hidden layers and ten classes.
 fn digits_widths(width: usize) -> [usize; 5] {
     [64, width, width, width, 10]
 }
@@ -156,7 +157,8 @@ impl Experiment for Digits {
     }
 }
 
-/// By how much does `PathCond` change what a network gives for 256 digits, if it has batch normalisation?
+/// Measures how much `PathCond` changes the outputs on 256 digits, with and without batch
+/// normalisation.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct BatchNorm {
@@ -174,8 +176,8 @@ impl Experiment for BatchNorm {
         let widths = digits_widths(self.width.size());
         let mut rng = cell.stream("networks")?;
         let mut network = ReluNetwork::random(&widths, Initial::Uniform, 1.0, &mut rng);
-        for places in network.shape.places() {
-            network.parameters[places.bias.clone()].fill(0.0);
+        for ranges in network.shape.places() {
+            network.parameters[ranges.bias.clone()].fill(0.0);
         }
         let rescaled = network.rescaled(&Criterion::of(&network).path_cond());
         let normalisation = Normalisation {
@@ -192,7 +194,7 @@ impl Experiment for BatchNorm {
 
 // ── Small random networks ────────────────────────────────────────────────────────────────────────
 
-/// Least and largest values from which a network's shape is drawn.
+/// The inclusive ranges from which a network's shape is drawn.
 struct Sizes {
     inputs: [usize; 2],
     hidden_layers: [usize; 2],
@@ -202,26 +204,26 @@ struct Sizes {
 
 impl Sizes {
     fn draw(&self, rng: &mut impl Rng) -> Vec<usize> {
-        let mut whole =
-            |[least, most]: [usize; 2]| least + below(rng, (most - least + 1) as u32) as usize;
-        let mut widths = vec![whole(self.inputs)];
-        let hidden_layers = whole(self.hidden_layers);
-        widths.extend((0..hidden_layers).map(|_| whole(self.hidden)));
-        widths.push(whole(self.outputs));
+        let mut integer =
+            |[min, max]: [usize; 2]| min + below(rng, (max - min + 1) as u32) as usize;
+        let mut widths = vec![integer(self.inputs)];
+        let hidden_layers = integer(self.hidden_layers);
+        widths.extend((0..hidden_layers).map(|_| integer(self.hidden)));
+        widths.push(integer(self.outputs));
         widths
     }
 }
 
-/// Every second network is initialised in the other way.
-const fn initial(place: u64) -> Initial {
-    if place.is_multiple_of(2) {
+/// Alternates between the two initialisations.
+const fn initial(index: u64) -> Initial {
+    if index.is_multiple_of(2) {
         Initial::Uniform
     } else {
         Initial::He
     }
 }
 
-/// How uneven is the whole path kernel?
+/// Measures the unevenness of the full path kernel's spectrum.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Kernels {
@@ -249,10 +251,10 @@ impl Experiment for Kernels {
         };
         let (mut rng, mut factors) = (cell.stream("networks")?, cell.stream("factors")?);
         let (mut values, mut largest_change) = (Vec::new(), 0.0_f64);
-        for place in 0..self.networks.get() {
+        for index in 0..self.networks.get() {
             cell.check_stop()?;
             let widths = sizes.draw(&mut rng);
-            let network = ReluNetwork::random(&widths, initial(place), 1.0, &mut rng);
+            let network = ReluNetwork::random(&widths, initial(index), 1.0, &mut rng);
             let start = self
                 .method
                 .start(&network, *self.largest_factor, &mut factors);
@@ -274,20 +276,20 @@ impl Experiment for Kernels {
 enum Solver {
     TenSweeps,
     OneSweep,
-    /// Ten steps of the best size for all networks together.
+    /// Ten steps, with one step size tuned over all networks.
     GradientDescent,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum Family {
-    /// With 8 inputs or more.
+    /// Random networks with at least 8 inputs.
     Random,
-    /// The network of the moons.
+    /// The two-moons network.
     Moons,
 }
 
-/// How close does a solver come to the minimum of the criterion?
+/// Measures how close a solver gets to the minimum of the criterion.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Solvers {
@@ -295,7 +297,7 @@ pub(crate) struct Solvers {
     networks: BoundedInt<1, 1000>,
     least_hidden_layers: BoundedInt<1, 20>,
     most_hidden_layers: BoundedInt<1, 20>,
-    /// Of the network of the moons.
+    /// The width of the two-moons network.
     width: BoundedInt<1, 1000>,
     solver: Solver,
 }
@@ -322,7 +324,7 @@ impl Experiment for Solvers {
         let problems: Vec<(Criterion, Rescaling)> = match self.family {
             Family::Moons => vec![(moons_widths(self.width.size()).to_vec(), Initial::Uniform)],
             Family::Random => (0..self.networks.get())
-                .map(|place| (sizes.draw(&mut rng), initial(place)))
+                .map(|index| (sizes.draw(&mut rng), initial(index)))
                 .collect(),
         }
         .into_iter()
@@ -337,7 +339,7 @@ impl Experiment for Solvers {
             Solver::GradientDescent => (-3..=5).map(|power| exp2(f64::from(power))).collect(),
             _ => vec![1.0],
         };
-        let mut least = (f64::INFINITY, f64::NAN);
+        let mut min = (f64::INFINITY, f64::NAN);
         for step_size in step_sizes {
             cell.check_stop()?;
             let (mut gaps, mut distances) = (0.0, Vec::new());
@@ -353,12 +355,12 @@ impl Experiment for Solvers {
                 distances.push(relative_change(&best.concat(), &z.concat()));
             }
             let gap = gaps / problems.len() as f64;
-            // What is not a number has overflowed, and is not the best.
-            if gap < least.0 {
-                least = (gap, median(&distances));
+            // A NaN gap indicates overflow, and is never selected.
+            if gap < min.0 {
+                min = (gap, median(&distances));
             }
         }
-        cell.scalars(&[("gap-left", least.0), ("distance", least.1)])?;
+        cell.scalars(&[("gap-left", min.0), ("distance", min.1)])?;
         Ok(Outcome::Done)
     }
 }
@@ -370,13 +372,13 @@ impl Experiment for Solvers {
 enum Shape {
     /// All layers have the same width.
     Constant,
-    /// The same, half as wide again.
+    /// Like `Constant`, but 1.5 times as wide.
     Wider,
     /// Every second hidden layer has a quarter of the width.
     Varying,
 }
 
-/// How much does the minimiser rescale a network?
+/// Measures how much the minimiser rescales a network.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Shapes {
@@ -409,7 +411,7 @@ enum Prediction {
     EqualNorms,
 }
 
-/// Can the rescaling of a layer be predicted before weights are drawn?
+/// Tests whether each layer's rescaling can be predicted before the weights are drawn.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct RandomNetworks {
@@ -429,9 +431,9 @@ impl Experiment for RandomNetworks {
         };
         let mut rng = cell.stream("networks")?;
         let (mut measured, mut predicted) = (Vec::new(), Vec::new());
-        for place in 0..self.networks.get() {
+        for index in 0..self.networks.get() {
             cell.check_stop()?;
-            let (widths, initial) = (sizes.draw(&mut rng), initial(place));
+            let (widths, initial) = (sizes.draw(&mut rng), initial(index));
             let scale = exp(uniform(&mut rng, ln(0.3), 0.0));
             let network = ReluNetwork::random(&widths, initial, scale, &mut rng);
             measured.extend(layer_means(&Criterion::of(&network).converged()));
@@ -445,7 +447,7 @@ impl Experiment for RandomNetworks {
     }
 }
 
-/// The same, layer by layer, for a network like that of the moons.
+/// Records the predicted and measured rescaling by layer, for a network like the two-moons one.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Layers {
@@ -464,13 +466,13 @@ impl Experiment for Layers {
         let expected = from_expected_energies(&widths, initial, 1.0);
         let equal = from_equal_norms(&widths, initial);
         for layer in cell.checkpoints() {
-            let place = *layer as usize;
+            let index = *layer as usize;
             cell.at(
                 *layer,
                 &[
-                    ("measured", measured[place]),
-                    ("expected-energies", expected[place]),
-                    ("equal-norms", equal[place]),
+                    ("measured", measured[index]),
+                    ("expected-energies", expected[index]),
+                    ("equal-norms", equal[index]),
                 ],
             )?;
         }

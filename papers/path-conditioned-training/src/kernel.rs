@@ -1,4 +1,4 @@
-//! The whole path kernel G = ∂Φᵀ∂Φ of a small network, and how uneven its eigenvalues are.
+//! The full path kernel G = ∂Φᵀ∂Φ of a small network, and the unevenness of its eigenvalues.
 
 use harness_numerics::dense::cholesky;
 use harness_numerics::elementary::ln;
@@ -8,8 +8,9 @@ use harness_numerics::products::{View, add_product};
 use crate::criterion::Criterion;
 use crate::network::ReluNetwork;
 
-/// For every parameter behind neuron `start` of a layer, the sum over paths from there through it of
-/// the squared product of weights, divided by the parameter itself; 0 for all others.
+/// For each parameter downstream of neuron `start` in `layer`, returns the sum of squared weight
+/// products over the paths from that neuron through the parameter, divided by the parameter. All
+/// other entries are 0.
 fn effects(network: &ReluNetwork, criterion: &Criterion, layer: usize, start: usize) -> Vec<f64> {
     let mut effects = vec![0.0; network.parameters.len()];
     let mut energies = vec![0.0; network.widths[layer]];
@@ -20,9 +21,9 @@ fn effects(network: &ReluNetwork, criterion: &Criterion, layer: usize, start: us
         let first = network.shape.places()[next - 1].weights.start;
         for (row, energy) in energies.iter().enumerate() {
             for (column, next_energy) in next_energies.iter_mut().enumerate() {
-                let place = first + row * width + column;
-                let weight = network.parameters[place];
-                effects[place] = energy * weight * criterion.from[next][column];
+                let index = first + row * width + column;
+                let weight = network.parameters[index];
+                effects[index] = energy * weight * criterion.from[next][column];
                 *next_energy += energy * weight * weight;
             }
         }
@@ -31,23 +32,23 @@ fn effects(network: &ReluNetwork, criterion: &Criterion, layer: usize, start: us
     effects
 }
 
-/// The lower triangle of G, row by row, with zeros above.
+/// Returns the lower triangle of G, row-major with zeros above the diagonal.
 pub fn path_kernel(network: &ReluNetwork) -> Vec<f64> {
     let count = network.parameters.len();
     let criterion = Criterion::of(network);
     let mut kernel = vec![0.0; count * count];
     for layer in 1..=network.layers() {
-        let places = &network.shape.places()[layer - 1];
+        let ranges = &network.shape.places()[layer - 1];
         let width = network.widths[layer];
         for neuron in 0..width {
             let effects = effects(network, &criterion, layer, neuron);
-            let weights = places.weights.clone().skip(neuron).step_by(width);
+            let weights = ranges.weights.clone().skip(neuron).step_by(width);
             let weights = weights.zip(criterion.into[layer - 1].iter().copied());
-            let bias = places.bias.clone().nth(neuron).map(|place| (place, 1.0));
+            let bias = ranges.bias.clone().nth(neuron).map(|index| (index, 1.0));
             for (column, energy) in weights.chain(bias) {
                 kernel[column * count + column] = energy * criterion.from[layer][neuron];
                 let factor = energy * network.parameters[column];
-                for row in places.bias.end..count {
+                for row in ranges.bias.end..count {
                     kernel[row * count + column] = factor * effects[row];
                 }
             }
@@ -56,21 +57,21 @@ pub fn path_kernel(network: &ReluNetwork) -> Vec<f64> {
     kernel
 }
 
-/// The directions in which rescaling moves the parameters, one row for each hidden neuron. They span
-/// the null space of G.
+/// Returns the directions in which rescaling moves the parameters, one row per hidden neuron. They
+/// span the null space of G.
 pub fn symmetries(network: &ReluNetwork) -> Vec<f64> {
     let mut directions = Vec::new();
     for layer in 1..network.layers() {
-        let [into, out_of] = [layer - 1, layer].map(|place| &network.shape.places()[place]);
+        let [into, out_of] = [layer - 1, layer].map(|index| &network.shape.places()[index]);
         let (width, next) = (network.widths[layer], network.widths[layer + 1]);
         for neuron in 0..width {
             let mut direction = vec![0.0; network.parameters.len()];
-            for place in into.weights.clone().skip(neuron).step_by(width) {
-                direction[place] = network.parameters[place];
+            for index in into.weights.clone().skip(neuron).step_by(width) {
+                direction[index] = network.parameters[index];
             }
             direction[into.bias.start + neuron] = network.parameters[into.bias.start + neuron];
-            for place in out_of.weights.clone().skip(neuron * next).take(next) {
-                direction[place] = -network.parameters[place];
+            for index in out_of.weights.clone().skip(neuron * next).take(next) {
+                direction[index] = -network.parameters[index];
             }
             directions.extend(direction);
         }
@@ -78,7 +79,7 @@ pub fn symmetries(network: &ReluNetwork) -> Vec<f64> {
     directions
 }
 
-/// ln det of a positive definite matrix of which the lower triangle is read; else not-a-number.
+/// Returns ln det of a matrix from its lower triangle, or NaN if it is not positive definite.
 fn log_determinant(matrix: &[f64], order: usize) -> f64 {
     cholesky(matrix, order).map_or(f64::NAN, |factor| {
         let diagonal = factor.iter().step_by(order + 1);
@@ -86,10 +87,11 @@ fn log_determinant(matrix: &[f64], order: usize) -> f64 {
     })
 }
 
-/// ln of the arithmetic over the geometric mean of the nonzero eigenvalues of G: 0 if all are equal.
+/// Returns the log-ratio of the arithmetic to the geometric mean of the non-zero eigenvalues of G.
+/// It is 0 if they are all equal.
 ///
-/// Their product is det(G + NNᵀ)/det(NᵀN) for any columns N that span the null space, so no eigenvalue
-/// is needed.
+/// Their product is det(G + NNᵀ)/det(NᵀN) for any columns N that span the null space, so no
+/// eigendecomposition is needed.
 pub fn unevenness(network: &ReluNetwork) -> f64 {
     let (count, hidden) = (network.parameters.len(), network.hidden());
     let symmetries = symmetries(network);

@@ -1,4 +1,4 @@
-//! Path-conditioned training: rescaling the neurons of a `ReLU` network before training.
+//! Path-conditioned training: rescaling the neurons of a ReLU network before training.
 #![doc = include_str!("../README.md")]
 
 pub mod criterion;
@@ -15,7 +15,7 @@ use crate::experiments::{
     BatchNorm, Digits, Kernels, Layers, Moons, RandomNetworks, Shapes, Solvers,
 };
 
-/// The paper as the harness runs it.
+/// The paper's manifest and experiments.
 pub static PAPER: Paper = Paper {
     slug: "path-conditioned-training",
     manifest: include_str!("../paper.toml"),

@@ -1,4 +1,4 @@
-//! `PathCond` and its rivals: networks with the same function from which training starts.
+//! `PathCond` and its baselines: function-preserving transformations applied before training.
 
 use harness_cell::user_file::remark;
 use harness_numerics::elementary::{exp, ln};
@@ -10,30 +10,31 @@ use serde::Deserialize;
 use crate::criterion::Criterion;
 use crate::network::{ReluNetwork, Rescaling};
 
-/// How a network is changed before it is trained.
+/// The transformation applied to a network before training.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Method {
-    /// Not at all.
+    /// No transformation.
     Original,
-    /// As the paper says.
+    /// The paper's method.
     PathCond,
-    /// The weights into each neuron get the norm of those out of it (Stock et al. 2019).
+    /// Equalises the norms of each neuron's incoming and outgoing weights (Stock et al. 2019).
     EqualNorms,
-    /// Each hidden neuron is rescaled by a random factor.
+    /// Rescales each hidden neuron by a random factor.
     RandomFactors,
-    /// The same, and then `PathCond`.
+    /// `RandomFactors` followed by `PathCond`.
     PathCondOfRandom,
-    /// The neurons of each hidden layer change places.
+    /// Permutes the neurons within each hidden layer.
     Renamed,
-    /// The factors of `PathCond`, each given to a random neuron of the same layer.
+    /// The factors of `PathCond`, randomly permuted within each layer.
     ShuffledPathCond,
-    /// The mean factor of `PathCond` for all neurons of a layer.
+    /// The factors of `PathCond`, averaged within each layer.
     PathCondOfLayers,
 }
 
 impl Method {
-    /// The network to train. Random factors are between 1/`largest_factor` and `largest_factor`.
+    /// Returns the transformed network. Random factors lie between 1/`largest_factor` and
+    /// `largest_factor`.
     pub fn start(
         self,
         network: &ReluNetwork,
@@ -67,7 +68,7 @@ impl Method {
     }
 }
 
-/// The mean of z in each layer.
+/// Returns the mean of z in each layer.
 pub fn layer_means(z: &Rescaling) -> Vec<f64> {
     let layers = z.iter();
     layers
@@ -75,18 +76,18 @@ pub fn layer_means(z: &Rescaling) -> Vec<f64> {
         .collect()
 }
 
-/// λ log-uniform between 1/q and q for each hidden neuron.
+/// Draws λ log-uniformly between 1/q and q for each hidden neuron.
 pub fn random_factors(network: &ReluNetwork, q: f64, rng: &mut impl Rng) -> Rescaling {
     let mut z = network.no_rescaling();
-    let most = 2.0 * ln(q);
+    let max = 2.0 * ln(q);
     for z in z[1..network.layers()].iter_mut().flatten() {
-        *z = uniform(rng, -most, most);
+        *z = uniform(rng, -max, max);
     }
     z
 }
 
-/// The rescaling after which the weights and the bias into each hidden neuron have the norm of the
-/// weights out of it.
+/// Returns the rescaling that gives each hidden neuron's incoming weights and bias the same norm as
+/// its outgoing weights.
 pub fn equal_norms(network: &ReluNetwork) -> Rescaling {
     const SWEEPS: usize = 10_000;
     let squares: Vec<[Vec<f64>; 2]> = (1..=network.layers()).map(|l| network.squares(l)).collect();
@@ -104,7 +105,7 @@ pub fn equal_norms(network: &ReluNetwork) -> Rescaling {
             let norms = into.iter().zip(&squares[layer - 1][1]).zip(out_of);
             for (z, ((into, bias), out_of)) in z[layer].iter_mut().zip(norms) {
                 let balanced = 0.5 * ln(out_of / (into + bias));
-                // A dead neuron has no best factor.
+                // A dead neuron has no optimal factor.
                 if balanced.is_finite() {
                     largest_change = largest_change.max((balanced - *z).abs());
                     *z = balanced;

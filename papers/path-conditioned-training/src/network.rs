@@ -1,4 +1,4 @@
-//! `ReLU` networks, and what may be done to their parameters without changing their function.
+//! ReLU networks and their function-preserving transformations.
 
 use harness_numerics::elementary::exp;
 use harness_numerics::random::shuffle;
@@ -7,22 +7,23 @@ use kit_nets::{Activation, Layer, Network, Normalisation, Workspace};
 use rand::Rng;
 use serde::Deserialize;
 
-/// z = 2 ln λ for every neuron, layer by layer, where λ multiplies the weights into the neuron and
-/// its bias, and divides the weights out of it. 0 for inputs and outputs, which come first and last.
+/// The value z = 2 ln λ for every neuron, by layer. λ multiplies the neuron's incoming weights and
+/// bias, and divides its outgoing weights. The first and last layers are the inputs and outputs,
+/// where z = 0.
 pub type Rescaling = Vec<Vec<f64>>;
 
-/// How parameters are drawn. Biases are those of hidden neurons; n is the number of inputs.
+/// The parameter initialisation. Only hidden neurons have biases, and n is the fan-in.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Initial {
     /// Weights and biases uniform on ±1/√n.
     Uniform,
-    /// Normal weights of variance 2/n, biases 0.
+    /// Normal weights with variance 2/n, and zero biases.
     He,
 }
 
 impl Initial {
-    /// The expected squares of a weight and of a bias.
+    /// Returns the expected squares of a weight and a bias.
     pub fn squares(self, inputs: usize) -> [f64; 2] {
         match self {
             Self::Uniform => [1.0 / (3 * inputs) as f64; 2],
@@ -31,15 +32,15 @@ impl Initial {
     }
 }
 
-/// Affine layers between these widths, with a `ReLU` and biases in all but the last. The normalisation,
-/// if there is one, stands before every `ReLU`.
+/// Builds affine layers with the given widths, with ReLU activations and biases in all but the
+/// last. The optional normalisation precedes each ReLU.
 pub fn shape<T: Real>(widths: &[usize], normalisation: Option<Normalisation<T>>) -> Network<T> {
     let last = widths.len() - 1;
-    let layers = (1..=last).map(|place| Layer {
-        outputs: widths[place],
-        bias: place < last,
-        normalisation: normalisation.filter(|_| place < last),
-        activation: if place < last {
+    let layers = (1..=last).map(|index| Layer {
+        outputs: widths[index],
+        bias: index < last,
+        normalisation: normalisation.filter(|_| index < last),
+        activation: if index < last {
             Activation::Relu {
                 slope_at_zero: T::ZERO,
             }
@@ -50,26 +51,26 @@ pub fn shape<T: Real>(widths: &[usize], normalisation: Option<Normalisation<T>>)
     Network::new(widths[0], layers.collect())
 }
 
-/// What a network gives for a batch of inputs.
+/// Returns a network's outputs on a batch.
 pub fn outputs(shape: &Network<f64>, parameters: &[f64], inputs: &[f64]) -> Vec<f64> {
     let mut workspace = Workspace::default();
     shape.forward(parameters, inputs, &mut workspace);
     workspace.outputs().to_vec()
 }
 
-/// A `ReLU` network with its parameters. Layers are counted from 1; layer 0 is the inputs.
+/// A ReLU network with its parameters. Layers are numbered from 1, and layer 0 is the input.
 #[derive(Clone, Debug)]
 pub struct ReluNetwork {
-    /// Of the inputs, the hidden layers and the outputs.
+    /// The widths of the input, the hidden layers and the output.
     pub widths: Vec<usize>,
-    /// Where the parameters stand.
+    /// The architecture and parameter layout.
     pub shape: Network<f64>,
     /// All weights and biases.
     pub parameters: Vec<f64>,
 }
 
 impl ReluNetwork {
-    /// With parameters drawn and multiplied by `scale`.
+    /// Draws the parameters and multiplies them by `scale`.
     pub fn random(widths: &[usize], initial: Initial, scale: f64, rng: &mut impl Rng) -> Self {
         let shape = shape(widths, None);
         let mut parameters = match initial {
@@ -86,37 +87,37 @@ impl ReluNetwork {
         }
     }
 
-    /// L: the number of layers with weights.
+    /// Returns the number of weight layers L.
     pub const fn layers(&self) -> usize {
         self.widths.len() - 1
     }
 
-    /// The number of hidden neurons.
+    /// Returns the number of hidden neurons.
     pub fn hidden(&self) -> usize {
         self.widths[1..self.layers()].iter().sum()
     }
 
-    /// The squared weights into a layer (inputs × outputs, row-major) and its squared biases.
+    /// Returns a layer's squared weights (row-major, inputs × outputs) and squared biases.
     pub fn squares(&self, layer: usize) -> [Vec<f64>; 2] {
-        let places = &self.shape.places()[layer - 1];
-        [&places.weights, &places.bias].map(|places| {
-            let parameters = self.parameters[places.clone()].iter();
+        let ranges = &self.shape.places()[layer - 1];
+        [&ranges.weights, &ranges.bias].map(|ranges| {
+            let parameters = self.parameters[ranges.clone()].iter();
             parameters.map(|parameter| parameter * parameter).collect()
         })
     }
 
-    /// z = 0 everywhere.
+    /// Returns the identity rescaling, z = 0.
     pub fn no_rescaling(&self) -> Rescaling {
         self.widths.iter().map(|width| vec![0.0; *width]).collect()
     }
 
-    /// The same function with other parameters.
+    /// Returns the network rescaled by `z`, which computes the same function.
     #[must_use]
     pub fn rescaled(&self, z: &Rescaling) -> Self {
         let mut rescaled = self.clone();
-        for (places, ends) in self.shape.places().iter().zip(z.windows(2)) {
-            let (weights, biases) = rescaled.parameters[places.weights.start..places.bias.end]
-                .split_at_mut(places.weights.len());
+        for (ranges, ends) in self.shape.places().iter().zip(z.windows(2)) {
+            let (weights, biases) = rescaled.parameters[ranges.weights.start..ranges.bias.end]
+                .split_at_mut(ranges.weights.len());
             for (row, out_of) in weights.chunks_exact_mut(ends[1].len()).zip(&ends[0]) {
                 for (weight, into) in row.iter_mut().zip(&ends[1]) {
                     *weight *= exp(0.5 * (into - out_of));
@@ -129,7 +130,8 @@ impl ReluNetwork {
         rescaled
     }
 
-    /// The same function with the neurons of each hidden layer in random order.
+    /// Returns the network with each hidden layer's neurons randomly permuted, which computes the
+    /// same function.
     #[must_use]
     pub fn renamed(&self, rng: &mut impl Rng) -> Self {
         let mut orders: Vec<Vec<usize>> = self.widths.iter().map(|n| (0..*n).collect()).collect();
@@ -137,22 +139,22 @@ impl ReluNetwork {
             shuffle(rng, order);
         }
         let mut renamed = self.clone();
-        for (places, orders) in self.shape.places().iter().zip(orders.windows(2)) {
+        for (ranges, orders) in self.shape.places().iter().zip(orders.windows(2)) {
             let width = orders[1].len();
             for (row, from_row) in orders[0].iter().enumerate() {
                 for (column, from_column) in orders[1].iter().enumerate() {
-                    renamed.parameters[places.weights.start + row * width + column] =
-                        self.parameters[places.weights.start + from_row * width + from_column];
+                    renamed.parameters[ranges.weights.start + row * width + column] =
+                        self.parameters[ranges.weights.start + from_row * width + from_column];
                 }
             }
-            for (bias, from) in places.bias.clone().zip(&orders[1]) {
-                renamed.parameters[bias] = self.parameters[places.bias.start + from];
+            for (bias, from) in ranges.bias.clone().zip(&orders[1]) {
+                renamed.parameters[bias] = self.parameters[ranges.bias.start + from];
             }
         }
         renamed
     }
 
-    /// What the network gives for a batch of inputs.
+    /// Returns the outputs on a batch.
     pub fn outputs(&self, inputs: &[f64]) -> Vec<f64> {
         outputs(&self.shape, &self.parameters, inputs)
     }

@@ -1,13 +1,13 @@
-//! What widths and initialisation say about the rescaling before any weight is drawn: one z for each
-//! layer, with 0 for inputs and outputs.
+//! Predictions of the rescaling from the widths and the initialisation alone. Each has one z per
+//! layer, with 0 for the inputs and outputs.
 
 use harness_numerics::elementary::ln;
 
 use crate::criterion::Criterion;
 use crate::network::Initial;
 
-/// Minimises the criterion with expected squares in the place of squared weights and biases. All
-/// neurons of a layer are then alike, and count as one.
+/// Minimises the criterion with the squared weights and biases replaced by their expectations. All
+/// neurons in a layer are then identical and are treated as one.
 pub fn from_expected_energies(widths: &[usize], initial: Initial, scale: f64) -> Vec<f64> {
     let last = widths.len() - 1;
     let width = |layer: usize| widths[layer] as f64;
@@ -15,7 +15,7 @@ pub fn from_expected_energies(widths: &[usize], initial: Initial, scale: f64) ->
         let squares = initial.squares(widths[layer - 1]);
         squares.map(|square| scale * scale * square)
     };
-    // Sums over a layer's neurons.
+    // The energies are summed over each layer's neurons.
     let mut into = vec![width(0)];
     let mut from = vec![width(last)];
     for layer in 1..=last {
@@ -45,7 +45,8 @@ pub fn from_expected_energies(widths: &[usize], initial: Initial, scale: f64) ->
     chain.minimise(100_000, 1e-10).concat()
 }
 
-/// What would make the Frobenius norms of all weight matrices equal, if there were no biases.
+/// Returns the rescaling that would equalise the Frobenius norms of all weight matrices, ignoring
+/// biases.
 pub fn from_equal_norms(widths: &[usize], initial: Initial) -> Vec<f64> {
     let layers = widths.windows(2);
     let logarithms: Vec<f64> = layers

@@ -1,4 +1,4 @@
-//! How many steps gradient descent needs, in single precision.
+//! Counts the steps that gradient descent needs, in single precision.
 
 use std::f64::consts::PI;
 
@@ -11,9 +11,10 @@ use rand::Rng;
 
 use crate::network::{ReluNetwork, shape};
 
-/// Points on two interleaved half circles with noise of deviation 0.1, and their classes in turn.
+/// Draws points on two interleaved half circles, with alternating classes and noise of standard
+/// deviation 0.1.
 pub fn moons(count: usize, rng: &mut impl Rng) -> (Vec<f32>, Vec<u32>) {
-    let classes: Vec<u32> = (0..count as u32).map(|place| place % 2).collect();
+    let classes: Vec<u32> = (0..count as u32).map(|index| index % 2).collect();
     let mut points = Vec::with_capacity(2 * count);
     for class in &classes {
         let angle = uniform(rng, 0.0, PI);
@@ -33,21 +34,21 @@ fn single(parameters: &[f64]) -> Vec<f32> {
         .collect()
 }
 
-/// Gradient descent on all examples. For each level, the highest first: the first step at which the mean
-/// loss is at most so high, or `most_steps` if that does not come.
+/// Runs full-batch gradient descent. For each of the descending `levels`, returns the first step at
+/// which the mean loss is at most that level, or `max_steps` if it never is.
 pub fn steps_to_levels(
     start: &ReluNetwork,
     examples: Examples<'_, f32>,
     step_size: f32,
     levels: &[f64],
-    most_steps: u64,
+    max_steps: u64,
 ) -> Vec<u64> {
     let network = shape(&start.widths, None);
     let mut parameters = single(&start.parameters);
     let mut gradient = vec![0.0; parameters.len()];
     let mut workspace = Workspace::default();
     let mut steps = Vec::new();
-    for step in 0..most_steps {
+    for step in 0..max_steps {
         network.forward(&parameters, examples.inputs, &mut workspace);
         let loss = examples.mean_loss(&mut workspace);
         let reached = levels[steps.len()..]
@@ -57,24 +58,25 @@ pub fn steps_to_levels(
         if steps.len() == levels.len() || loss.is_nan() {
             break;
         }
-        let share = 1.0 / examples.rows() as f32;
-        workspace.set_slopes_of(examples.targets, network.outputs(), share);
+        let scale = 1.0 / examples.rows() as f32;
+        workspace.set_slopes_of(examples.targets, network.outputs(), scale);
         gradient.fill(0.0);
         network.backward(&parameters, examples.inputs, &mut workspace, &mut gradient);
         descend(step_size, &mut parameters, &gradient);
     }
-    steps.resize(levels.len(), most_steps);
+    steps.resize(levels.len(), max_steps);
     steps
 }
 
-/// Stochastic gradient descent on batches of 32, drawn with replacement. The first of every fifth step at
-/// which the mean loss on the judged examples is at most `level`, or `most_steps`.
+/// Runs SGD on batches of 32, drawn with replacement. Checks the mean loss on the `evaluation`
+/// examples every five steps, and returns the first step at which it is at most `level`, or
+/// `max_steps`.
 pub fn steps_on_batches(
     start: &ReluNetwork,
-    [examples, judged]: [Examples<'_, f32>; 2],
+    [examples, evaluation]: [Examples<'_, f32>; 2],
     step_size: f32,
     level: f64,
-    most_steps: u64,
+    max_steps: u64,
     rng: &mut impl Rng,
 ) -> u64 {
     let network = shape(&start.widths, None);
@@ -82,15 +84,15 @@ pub fn steps_on_batches(
     let batches = Batches::with_replacement(examples.rows(), 32);
     let mut training = Training::new(&network, examples, batches);
     let mut workspace = Workspace::default();
-    for step in 0..most_steps {
+    for step in 0..max_steps {
         if step.is_multiple_of(5) {
-            network.forward(&parameters, judged.inputs, &mut workspace);
-            if judged.mean_loss(&mut workspace) <= level {
+            network.forward(&parameters, evaluation.inputs, &mut workspace);
+            if evaluation.mean_loss(&mut workspace) <= level {
                 return step;
             }
         }
         let gradient = training.gradient(&parameters, rng);
         descend(step_size, &mut parameters, gradient);
     }
-    most_steps
+    max_steps
 }

@@ -1,4 +1,4 @@
-//! Worst cases for smooth functions: chains whose next link shows only after another sweep.
+//! Smooth worst-case functions: chains in which each sweep reveals only one more coordinate.
 
 use std::f64::consts::{E, PI, SQRT_2};
 
@@ -12,25 +12,25 @@ use serde::Deserialize;
 
 use crate::pprs::{Momentum, Objective, Pprs, sweep_ticks};
 
-/// Springs in a row, held at 1 before the first node and free behind the last:
+/// A chain of springs, fixed at 1 before the first node and free after the last:
 /// `f(x) = ½ Σ w_i (x_i − x_{i−1})² + ½μ‖x‖²` with `x_0 = 1`.
 #[derive(Clone, Debug)]
 pub struct Chain {
-    /// `w_i`.
+    /// The stiffnesses `w_i`.
     links: Vec<f64>,
-    /// μ.
+    /// The strong convexity parameter μ.
     convexity: f64,
     minimum: f64,
     /// `x_i − x_{i−1}`.
     stretches: Vec<f64>,
-    /// `w_i (x_i − x_{i−1})`, and 0 behind the last node.
+    /// `w_i (x_i − x_{i−1})`, followed by 0 after the last node.
     forces: Vec<f64>,
 }
 
 impl Chain {
-    /// With these `w_i` and μ.
+    /// Creates a chain with the given `w_i` and μ.
     pub fn new(links: Vec<f64>, convexity: f64) -> Self {
-        // Stiffness of springs in series, and beside each node's own.
+        // The effective stiffness of the springs in series, each in parallel with its node's own μ.
         let behind = links[1..].iter().rev().fold(convexity, |behind, link| {
             convexity + link * behind / (link + behind)
         });
@@ -43,7 +43,7 @@ impl Chain {
         }
     }
 
-    /// A strongly convex one, whose condition number is about `nominal`.
+    /// Draws a strongly convex chain whose condition number is about `nominal`.
     fn draw(nominal: f64, rng: &mut impl Rng) -> Self {
         let condition = nominal * exp(uniform(rng, -0.3, 0.3));
         let length = ((6.0 * condition.sqrt()) as usize).max(40);
@@ -52,17 +52,17 @@ impl Chain {
         Self::new(links, convexity)
     }
 
-    /// f(0) − f*.
+    /// Returns the initial optimality gap f(0) − f*.
     pub fn first_gap(&self) -> f64 {
         0.5 * self.links[0] - self.minimum
     }
 
-    /// β: gradients are β-Lipschitz.
+    /// Returns the Lipschitz constant β of the gradient.
     pub fn smoothness(&self) -> f64 {
         4.0 * largest(&self.links) + self.convexity
     }
 
-    /// f − f*.
+    /// Returns the optimality gap f − f*.
     pub fn gap(&mut self, point: &[f64]) -> f64 {
         self.stretch(point);
         let energy = dot(&self.forces, &self.stretches) + self.convexity * squared_norm(point);
@@ -86,7 +86,8 @@ impl Chain {
         );
     }
 
-    /// The gap after one more sweep at each call: gradient descent with step size 1/β, or NAG.
+    /// Returns a closure that runs one sweep of gradient descent or NAG with step size 1/β, and
+    /// returns the new gap.
     pub fn descent(&mut self, momentum: Momentum) -> impl FnMut() -> f64 {
         let start = vec![0.0; self.links.len()];
         let mut run = Pprs::new(&start, 1.0 / self.smoothness(), 0.0, momentum);
@@ -96,7 +97,8 @@ impl Chain {
         }
     }
 
-    /// NAG's momentum: (√κ − 1)/(√κ + 1), or growing without strong convexity.
+    /// Returns NAG's momentum: (√κ − 1)/(√κ + 1), or the increasing schedule without strong
+    /// convexity.
     pub fn momentum(&self) -> Momentum {
         if self.convexity <= 0.0 {
             return Momentum::GROWING;
@@ -105,8 +107,10 @@ impl Chain {
         Momentum::Constant((root - 1.0) / (root + 1.0))
     }
 
-    /// The same for conjugate gradients. After t sweeps a method that combines the gradients it has
-    /// seen knows t links, and no point that it can then be at has a smaller gap than this one.
+    /// Like [`Chain::descent`], for conjugate gradients.
+    ///
+    /// After t sweeps, a method that stays in the span of its gradients has reached only t links,
+    /// and no such method has a smaller gap than this one.
     pub fn conjugate_gradients(&mut self) -> impl FnMut() -> f64 {
         let zeros = vec![0.0; self.links.len()];
         let (mut point, mut product, mut residual) = (zeros.clone(), zeros.clone(), zeros);
@@ -129,14 +133,15 @@ impl Chain {
         }
     }
 
-    /// Gradient descent in a pipeline that never waits: every tick brings one gradient, taken at
-    /// the point of 2Δ − 1 ticks ago. Ticks until the gap is 1e-4 of the first one, or `most`.
-    pub fn delayed_descent(&mut self, stages: usize, step_size: f64, most: u64) -> u64 {
+    /// Runs asynchronous gradient descent, in which every tick delivers one gradient evaluated 2Δ −
+    /// 1 ticks earlier. Returns the ticks needed to reduce the gap by a factor of 1e-4, capped at
+    /// `limit`.
+    pub fn delayed_descent(&mut self, stages: usize, step_size: f64, limit: u64) -> u64 {
         let goal = 1e-4 * self.first_gap();
         let mut point = vec![0.0; self.links.len()];
         let mut gradient = point.clone();
         let mut past = vec![point.clone(); 2 * stages];
-        for tick in 0..most {
+        for tick in 0..limit {
             if self.gap(&point) <= goal {
                 return tick;
             }
@@ -146,7 +151,7 @@ impl Chain {
             axpy(-step_size, &gradient, &mut point);
             oldest.copy_from_slice(&point);
         }
-        most
+        limit
     }
 }
 
@@ -173,11 +178,11 @@ fn largest(links: &[f64]) -> f64 {
     links.iter().copied().fold(0.0, f64::max)
 }
 
-/// Sweeps until the gap is at most 1e-2, 1e-4 and 1e-6 of the first one.
+/// Returns the sweeps needed to reduce the gap to 1e-2, 1e-4 and 1e-6 of its initial value.
 pub fn sweeps(first_gap: f64, mut next_gap: impl FnMut() -> f64) -> [f64; 3] {
     let (mut gap, mut sweeps) = (first_gap, 0.0);
-    [1e-2, 1e-4, 1e-6].map(|share| {
-        while gap > share * first_gap {
+    [1e-2, 1e-4, 1e-6].map(|fraction| {
+        while gap > fraction * first_gap {
             gap = next_gap();
             sweeps += 1.0;
         }
@@ -187,14 +192,14 @@ pub fn sweeps(first_gap: f64, mut next_gap: impl FnMut() -> f64) -> [f64; 3] {
 
 /// The function of Carmon, Duchi, Hinder and Sidford (2020) with random weights:
 /// `f(x) = Σ w_i [Ψ(−x_{i−1})Φ(−x_i) − Ψ(x_{i−1})Φ(x_i)]` with `x_0 = 1`. Until every `x_i` has
-/// left 0, one of the partial derivatives is at least `min w_i`.
+/// moved away from 0, some partial derivative has magnitude at least `min w_i`.
 #[derive(Clone, Debug)]
 pub struct NonConvexChain {
-    /// `w_i`.
+    /// The weights `w_i`.
     pub links: Vec<f64>,
 }
 
-/// Ψ(u) = exp(1 − 1/(2u − 1)²) and its derivative; both 0 up to u = ½.
+/// Returns Ψ(u) = exp(1 − 1/(2u − 1)²) and its derivative. Both are 0 for u ≤ ½.
 pub fn gate(u: f64) -> (f64, f64) {
     if u <= 0.5 {
         return (0.0, 0.0);
@@ -204,7 +209,7 @@ pub fn gate(u: f64) -> (f64, f64) {
     (value, 4.0 * value / (excess * excess * excess))
 }
 
-/// Φ(u) = √(2πe) · P(X ≤ u) for a standard normal X, and its derivative.
+/// Returns Φ(u) = √(2πe) · P(X ≤ u) for a standard normal X, and its derivative.
 pub fn rise(u: f64) -> (f64, f64) {
     let value = 0.5 * (2.0 * PI * E).sqrt() * erfc(-u / SQRT_2);
     (value, exp(0.5 - 0.5 * u * u))
@@ -213,13 +218,13 @@ pub fn rise(u: f64) -> (f64, f64) {
 impl Objective for NonConvexChain {
     fn add_subgradient(&mut self, point: &[f64], weight: f64, sum: &mut [f64]) {
         let mut before = 1.0_f64;
-        for (place, (x, link)) in point.iter().zip(&self.links).enumerate() {
+        for (index, (x, link)) in point.iter().zip(&self.links).enumerate() {
             let (open, opening) = gate(before.abs());
             if open > 0.0 {
                 let (risen, rising) = rise(x * before.signum());
-                sum[place] -= weight * link * open * rising;
-                if place > 0 {
-                    sum[place - 1] -= weight * link * opening * risen;
+                sum[index] -= weight * link * open * rising;
+                if index > 0 {
+                    sum[index - 1] -= weight * link * opening * risen;
                 }
             }
             before = *x;
@@ -228,14 +233,14 @@ impl Objective for NonConvexChain {
 }
 
 impl NonConvexChain {
-    /// Sweeps until no more than `min w_i` is left of the gradient's length; infinite after `most`.
-    /// The step size of sweep t is `t^(−decay)/β`.
-    pub fn sweeps(&mut self, momentum: Momentum, decay: f64, most: u64) -> f64 {
+    /// Returns the sweeps needed to reduce the gradient norm to `min w_i`, or infinity if `limit`
+    /// is exceeded. The step size in sweep t is `t^(−decay)/β`.
+    pub fn sweeps(&mut self, momentum: Momentum, decay: f64, limit: u64) -> f64 {
         let smoothness = 152.0 * largest(&self.links);
         let goal = self.links.iter().copied().fold(f64::INFINITY, f64::min);
         let mut gradient = vec![0.0; self.links.len()];
         let mut run = Pprs::new(&gradient, 1.0 / smoothness, 0.0, momentum);
-        for sweep in 1..=most {
+        for sweep in 1..=limit {
             run.step_size = pow(sweep as f64, -decay) / smoothness;
             run.step(self, &[]);
             gradient.fill(0.0);
@@ -257,7 +262,7 @@ enum Method {
 }
 
 impl Method {
-    /// The gap after one more sweep at each call.
+    /// Returns a closure that runs one sweep and returns the new gap.
     fn gaps(self, chain: &mut Chain) -> Box<dyn FnMut() -> f64 + '_> {
         match self {
             Self::ConjugateGradients => Box::new(chain.conjugate_gradients()),
@@ -267,7 +272,7 @@ impl Method {
     }
 }
 
-/// How many sweeps does a strongly convex chain take?
+/// Measures the sweeps needed on a strongly convex chain.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct StronglyConvex {
@@ -290,7 +295,7 @@ impl Experiment for StronglyConvex {
     }
 }
 
-/// How small is the gap of a convex chain after so many sweeps?
+/// Measures the gap on a convex chain after a given number of sweeps.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Convex {
@@ -311,7 +316,7 @@ impl Experiment for Convex {
     }
 }
 
-/// Does it help not to wait for a sweep to end?
+/// Tests whether delayed gradients, which do not wait for a sweep to end, save time.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Delayed {
@@ -326,17 +331,17 @@ impl Experiment for Delayed {
         let [_, sweeps, _] = sweeps(first, chain.descent(momentum));
         let ticks = sweeps as u64 * sweep_ticks(1, *self.stages);
         let longest_step = 1.0 / (2.0 * *self.stages as f64 * chain.smoothness());
-        // The usual winner first: no other one need go on for longer.
-        let mut least = 1000 * ticks;
-        for share in [1.5, 1.0, 0.5, 2.0, 2.5] {
-            least = chain.delayed_descent(self.stages.size(), share * longest_step, least);
+        // Try the usual winner first, so that its tick count caps the other runs.
+        let mut best = 1000 * ticks;
+        for fraction in [1.5, 1.0, 0.5, 2.0, 2.5] {
+            best = chain.delayed_descent(self.stages.size(), fraction * longest_step, best);
         }
-        cell.scalar("time-over-nag", least as f64 / ticks as f64)?;
+        cell.scalar("time-over-nag", best as f64 / ticks as f64)?;
         Ok(Outcome::Done)
     }
 }
 
-/// How many sweeps does each link of a non-convex chain take?
+/// Measures the sweeps needed per link of a non-convex chain.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct NonConvex {
@@ -349,7 +354,7 @@ pub(crate) struct NonConvex {
 enum Climber {
     Nag,
     GradientDescent,
-    /// Gradient descent with step sizes that fall like t^(−¼).
+    /// Gradient descent with step sizes proportional to t^(−¼).
     ShrinkingSteps,
 }
 

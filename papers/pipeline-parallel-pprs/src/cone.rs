@@ -1,5 +1,5 @@
-//! A worst case for non-smooth functions: a cone whose faces show one after another, unless several
-//! points are asked at once.
+//! A non-smooth worst-case function: a cone whose faces are revealed one at a time, unless several
+//! points are queried at once.
 
 use harness_cell::ranges::BoundedInt;
 use harness_cell::{CellContext, CellResult, Experiment, Outcome};
@@ -10,24 +10,24 @@ use rand::Rng;
 use serde::Deserialize;
 
 use crate::noise::fill_normal;
-use crate::pprs::{Momentum, Objective, Plan, Pprs, first_largest, sweep_ticks};
+use crate::pprs::{Momentum, Objective, Plan, Pprs, argmax, sweep_ticks};
 
-/// `f(θ) = max(max_j w_jθ_j, ‖θ‖ − 1 − a)` with w ≤ 1 and `a = (Σ w_j^−2)^−½`. It is 1-Lipschitz;
-/// its minimum is −a, at distance 1 from 0.
+/// The function `f(θ) = max(max_j w_jθ_j, ‖θ‖ − 1 − a)`, where w ≤ 1 and `a = (Σ w_j^−2)^−½`. It is
+/// 1-Lipschitz, and attains its minimum −a at distance 1 from 0.
 #[derive(Clone, Debug)]
 pub struct Cone {
-    /// `w_j`.
+    /// The slopes `w_j` of the faces.
     slopes: Vec<f64>,
-    /// `w_jθ_j`.
+    /// The face values `w_jθ_j`.
     heights: Vec<f64>,
-    /// a.
+    /// The depth a of the minimum.
     pub depth: f64,
-    /// How often the norm was the larger part where a gradient was taken.
+    /// The number of subgradients evaluated where the norm term was the maximum.
     pub gradients_of_norm: u64,
 }
 
 impl Cone {
-    /// With these `w_j`.
+    /// Creates a cone with the given `w_j`.
     pub fn new(slopes: Vec<f64>) -> Self {
         let squares = slopes.iter().map(|slope| 1.0 / (slope * slope));
         Self {
@@ -44,7 +44,7 @@ impl Cone {
         Self::new(slopes.iter().map(|slope| slope / largest).collect())
     }
 
-    /// The place and height of the highest face, `max_j w_jθ_j`.
+    /// Returns the index and value of the highest face, `max_j w_jθ_j`.
     fn highest_face(&mut self, point: &[f64]) -> (usize, f64) {
         vectorised_call(
             #[inline(always)]
@@ -55,29 +55,30 @@ impl Cone {
                 }
             },
         );
-        let place = first_largest(&self.heights);
-        (place, self.heights[place])
+        let index = argmax(&self.heights);
+        (index, self.heights[index])
     }
 
     fn norm_part(&self, point: &[f64]) -> f64 {
         norm(point) - 1.0 - self.depth
     }
 
-    /// f − f*.
+    /// Returns the optimality gap f − f*.
     fn gap(&mut self, point: &[f64]) -> f64 {
         self.highest_face(point).1.max(self.norm_part(point)) + self.depth
     }
 
-    /// Sweeps of PPRS until the gap is at most `goal`; infinite after `most`.
+    /// Returns the sweeps that PPRS needs to reach a gap of `goal`, or infinity if `limit` is
+    /// exceeded.
     pub fn sweeps(
         &mut self,
         mut run: Pprs,
         copies: u64,
-        (goal, most): (f64, u64),
+        (goal, limit): (f64, u64),
         rng: &mut impl Rng,
     ) -> f64 {
         let mut noise = vec![0.0; copies as usize * self.slopes.len()];
-        let reached = (1..=most).find(|_| {
+        let reached = (1..=limit).find(|_| {
             fill_normal(rng, &mut noise);
             run.step(self, &noise);
             self.gap(run.point()) <= goal
@@ -85,12 +86,13 @@ impl Cone {
         reached.map_or(f64::INFINITY, |sweeps| sweeps as f64)
     }
 
-    /// The same for the subgradient method, of which the mean of all points counts as well.
-    pub fn subgradient_sweeps(&mut self, step_size: f64, (goal, most): (f64, u64)) -> f64 {
+    /// Like [`Cone::sweeps`], for the subgradient method. Either the last or the averaged iterate
+    /// may reach the goal.
+    pub fn subgradient_sweeps(&mut self, step_size: f64, (goal, limit): (f64, u64)) -> f64 {
         let start = vec![0.0; self.slopes.len()];
         let mut run = Pprs::new(&start, step_size, 0.0, Momentum::Constant(0.0));
         let mut mean = Average::new(start.len());
-        let reached = (1..=most).find(|_| {
+        let reached = (1..=limit).find(|_| {
             mean.add(run.point(), 1.0);
             run.step(self, &[]);
             self.gap(run.point()) <= goal || self.gap(&mean.mean) <= goal
@@ -101,34 +103,34 @@ impl Cone {
 
 impl Objective for Cone {
     fn add_subgradient(&mut self, point: &[f64], weight: f64, sum: &mut [f64]) {
-        let (place, height) = self.highest_face(point);
+        let (index, height) = self.highest_face(point);
         if self.norm_part(point) > height {
             self.gradients_of_norm += 1;
             axpy(weight / norm(point), point, sum);
         } else {
-            sum[place] += weight * self.slopes[place];
+            sum[index] += weight * self.slopes[index];
         }
     }
 }
 
-/// How long does it take to get within ε?
+/// Measures the time needed to reach accuracy ε.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Reach {
     dimension: BoundedInt<4, 100_000>,
     variables: Variables,
-    /// The deepest pipeline.
+    /// The number of stages in the deepest pipeline.
     stages: BoundedInt<1, 1_000_000>,
     method: Method,
 }
 
-/// Two functions for the same ε, so that ε and d can be told apart.
+/// Two functions with the same ε, to separate the dependence on ε from that on d.
 #[derive(Clone, Copy, Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum Variables {
-    /// As many as `dimension` says, and ε = a/2.
+    /// `dimension` variables, and ε = a/2.
     All,
-    /// A quarter of them, and ε = a/4.
+    /// A quarter as many variables, and ε = a/4.
     Quarter,
 }
 
@@ -140,19 +142,19 @@ enum Method {
     OneCopy,
     /// PPRS with K = 1 and γ = 0.
     Unsmoothed,
-    /// With the best of three step sizes.
+    /// The subgradient method with the best of three step sizes.
     Subgradient,
 }
 
 impl Experiment for Reach {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let (variables, share) = match self.variables {
+        let (variables, fraction) = match self.variables {
             Variables::All => (self.dimension.size(), 0.5),
             Variables::Quarter => (self.dimension.size() / 4, 0.25),
         };
         let mut cone = Cone::draw(variables, &mut cell.stream("instance")?);
         let dimension = variables as f64;
-        let (root, accuracy) = (dimension.sqrt(), share * cone.depth);
+        let (root, accuracy) = (dimension.sqrt(), fraction * cone.depth);
         let plan = Plan::new((root.sqrt() / accuracy).ceil() as u64, variables, 1.0);
         let start = vec![0.0; variables];
         let run = Pprs::new(&start, plan.step_size, plan.radius, Momentum::GROWING);
@@ -172,10 +174,10 @@ impl Experiment for Reach {
         let time = |stages: u64| sweeps * sweep_ticks(copies, stages) as f64;
         let floor = |stages: u64| 2.0 * stages as f64 * dimension;
         for &stages in cell.checkpoints() {
-            let law = 2.7 * stages as f64 * depth_term + 2.6 * work_term;
+            let predicted = 2.7 * stages as f64 * depth_term + 2.6 * work_term;
             let values = [
                 ("time", time(stages)),
-                ("law", law),
+                ("law", predicted),
                 ("floor", floor(stages)),
             ];
             cell.at(stages, &values)?;

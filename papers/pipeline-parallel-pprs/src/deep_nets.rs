@@ -1,4 +1,4 @@
-//! Deep `ReLU` networks on a few samples, each layer a stage of the pipeline.
+//! Deep ReLU networks on a few samples, with one layer per pipeline stage.
 #![expect(
     clippy::inline_always,
     reason = "compiled for wider vectors by `DeepNet`"
@@ -14,31 +14,33 @@ use serde::Deserialize;
 use crate::noise::fill_normal;
 use crate::pprs::{Momentum, Objective, Pprs, sign, sweep_ticks};
 
-/// Layers, and so stages.
+/// The number of layers, and hence of stages.
 const DEPTH: usize = 20;
 const INPUTS: usize = 8;
 const WIDTH: usize = 16;
 
-/// Weights, inputs × outputs. Of the first layer only eight rows matter, of the last one a column.
+/// A layer's weights, of shape inputs × outputs. The first layer uses only eight rows, and the last
+/// only one column.
 type Layer = [[f32; WIDTH]; WIDTH];
 
-/// What a layer gives for five samples: as many sums as fit into vector registers.
+/// A layer's activations on five samples, which is as many as fit in the vector registers.
 type Batch = [[f32; WIDTH]; 5];
 
-/// The mean absolute error of a network, given its weights, on random samples with labels ±1.
+/// The mean absolute error of a network on random samples with labels ±1, as a function of its
+/// weights.
 #[derive(Clone, Debug)]
 pub struct DeepNet {
-    /// Inputs and labels. Zeros fill the last batch, and change nothing.
+    /// The inputs and labels. The last batch is padded with zeros, which have no effect.
     batches: Vec<(Batch, [f32; 5])>,
     samples: f32,
-    /// What every layer received for the last batch.
-    received: Box<[Batch; DEPTH]>,
-    /// Room for a layer's transpose.
+    /// Each layer's inputs for the last batch.
+    layer_inputs: Box<[Batch; DEPTH]>,
+    /// A buffer for a layer's transpose.
     transposed: Box<Layer>,
 }
 
 impl DeepNet {
-    /// With random samples, and its first weights.
+    /// Draws the samples, and returns the objective with initial weights.
     pub fn draw(samples: usize, rng: &mut impl Rng) -> (Self, Vec<f32>) {
         let batches = samples.div_ceil(5);
         let (mut inputs, mut labels) = (vec![Batch::default(); batches], vec![[0.0; 5]; batches]);
@@ -49,8 +51,8 @@ impl DeepNet {
         }
         let mut weights = vec![0.0; DEPTH * WIDTH * WIDTH];
         fill_normal(rng, &mut weights);
-        for (place, weight) in weights.iter_mut().enumerate() {
-            *weight *= match place / (WIDTH * WIDTH) {
+        for (index, weight) in weights.iter_mut().enumerate() {
+            *weight *= match index / (WIDTH * WIDTH) {
                 0 => 0.5,
                 19 => 0.25,
                 _ => 0.125_f32.sqrt(),
@@ -60,20 +62,20 @@ impl DeepNet {
         let net = Self {
             batches,
             samples,
-            received: Box::default(),
+            layer_inputs: Box::default(),
             transposed: Box::default(),
         };
         (net, weights)
     }
 
-    /// The loss with these weights.
+    /// Returns the loss at the given weights.
     pub fn loss(&self, point: &[f32]) -> f64 {
-        let (mut sum, mut received) = (0.0, [Batch::default(); DEPTH]);
+        let (mut sum, mut layer_inputs) = (0.0, [Batch::default(); DEPTH]);
         vectorised_call(
             #[inline(always)]
             || {
                 for (inputs, labels) in &self.batches {
-                    let errors = forward(layers(point), inputs, labels, &mut received);
+                    let errors = forward(layers(point), inputs, labels, &mut layer_inputs);
                     sum += errors.iter().map(|error| error.abs()).sum::<f32>();
                 }
             },
@@ -89,21 +91,22 @@ impl Objective<f32> for DeepNet {
             #[inline(always)]
             || {
                 for (inputs, labels) in &self.batches {
-                    let errors = forward(layers(point), inputs, labels, &mut self.received);
-                    let mut slopes = Batch::default();
-                    for (slopes, error) in slopes.iter_mut().zip(errors) {
-                        slopes[0] = weight / self.samples * sign(error);
+                    let errors = forward(layers(point), inputs, labels, &mut self.layer_inputs);
+                    let mut upstream = Batch::default();
+                    for (upstream, error) in upstream.iter_mut().zip(errors) {
+                        upstream[0] = weight / self.samples * sign(error);
                     }
-                    for place in (0..DEPTH).rev() {
-                        let received = &self.received[place];
-                        add_gradient(received, &slopes, &mut gradients[place]);
-                        if place > 0 {
-                            transpose(&layers(point)[place], &mut self.transposed);
-                            let sums = product(&slopes, &self.transposed);
-                            let units = sums.as_flattened().iter().zip(received.as_flattened());
-                            for (slope, (sum, x)) in slopes.as_flattened_mut().iter_mut().zip(units)
+                    for index in (0..DEPTH).rev() {
+                        let layer_inputs = &self.layer_inputs[index];
+                        add_gradient(layer_inputs, &upstream, &mut gradients[index]);
+                        if index > 0 {
+                            transpose(&layers(point)[index], &mut self.transposed);
+                            let sums = product(&upstream, &self.transposed);
+                            let units = sums.as_flattened().iter().zip(layer_inputs.as_flattened());
+                            for (derivative, (sum, x)) in
+                                upstream.as_flattened_mut().iter_mut().zip(units)
                             {
-                                *slope = if *x > 0.0 { *sum } else { 0.0 };
+                                *derivative = if *x > 0.0 { *sum } else { 0.0 };
                             }
                         }
                     }
@@ -117,18 +120,18 @@ fn layers(point: &[f32]) -> &[Layer] {
     point.as_chunks().0.as_chunks().0
 }
 
-/// The outputs less the labels; what every layer receives is left in `received`.
+/// Returns the outputs minus the labels, and stores each layer's inputs in `layer_inputs`.
 #[inline(always)]
 fn forward(
     layers: &[Layer],
     inputs: &Batch,
     labels: &[f32; 5],
-    received: &mut [Batch; DEPTH],
+    layer_inputs: &mut [Batch; DEPTH],
 ) -> [f32; 5] {
-    received[0] = *inputs;
-    for place in 1..DEPTH {
-        let sums = product(&received[place - 1], &layers[place - 1]);
-        for (x, sum) in received[place]
+    layer_inputs[0] = *inputs;
+    for index in 1..DEPTH {
+        let sums = product(&layer_inputs[index - 1], &layers[index - 1]);
+        for (x, sum) in layer_inputs[index]
             .as_flattened_mut()
             .iter_mut()
             .zip(sums.as_flattened())
@@ -136,18 +139,18 @@ fn forward(
             *x = if *sum < 0.0 { 0.0 } else { *sum };
         }
     }
-    let outputs = product(&received[DEPTH - 1], &layers[DEPTH - 1]);
+    let outputs = product(&layer_inputs[DEPTH - 1], &layers[DEPTH - 1]);
     std::array::from_fn(|sample| outputs[sample][0] - labels[sample])
 }
 
-/// Adds a layer's gradient, given the slopes of what it gives.
+/// Accumulates a layer's weight gradient, given the gradient with respect to its outputs.
 #[inline(always)]
-fn add_gradient(received: &Batch, slopes: &Batch, gradient: &mut Layer) {
-    for (place, row) in gradient.iter_mut().enumerate() {
+fn add_gradient(layer_inputs: &Batch, upstream: &Batch, gradient: &mut Layer) {
+    for (index, row) in gradient.iter_mut().enumerate() {
         let mut sums = *row;
-        for (received, slopes) in received.iter().zip(slopes) {
-            for (sum, slope) in sums.iter_mut().zip(slopes) {
-                *sum += received[place] * slope;
+        for (layer_inputs, upstream) in layer_inputs.iter().zip(upstream) {
+            for (sum, derivative) in sums.iter_mut().zip(upstream) {
+                *sum += layer_inputs[index] * derivative;
             }
         }
         *row = sums;
@@ -166,17 +169,17 @@ fn transpose(layer: &Layer, transposed: &mut Layer) {
 #[inline(always)]
 fn product(rows: &Batch, layer: &Layer) -> Batch {
     let mut sums = Batch::default();
-    for (place, weights) in layer.iter().enumerate() {
+    for (index, weights) in layer.iter().enumerate() {
         for (sums, row) in sums.iter_mut().zip(rows) {
             for (sum, weight) in sums.iter_mut().zip(weights) {
-                *sum += row[place] * weight;
+                *sum += row[index] * weight;
             }
         }
     }
     sums
 }
 
-/// How small is the loss after a budget of ticks, with the best step size of a grid?
+/// Measures the loss after a budget of ticks, with the best step size from a grid.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Training {
@@ -194,7 +197,7 @@ enum Method {
 }
 
 impl Training {
-    /// K (0 without noise), and μ.
+    /// Returns K (0 without noise) and the momentum μ.
     const fn copies_and_momentum(&self) -> (u64, f64) {
         match self.method {
             Method::GradientDescent => (0, 0.0),

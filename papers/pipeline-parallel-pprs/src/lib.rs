@@ -1,4 +1,4 @@
-//! Pipeline parallel optimisation, and random smoothing that fills the pipeline.
+//! Pipeline-parallel optimisation, with randomised smoothing to keep the pipeline full.
 #![doc = include_str!("../README.md")]
 
 pub mod chains;
@@ -11,7 +11,7 @@ mod statistics;
 
 use harness_cell::{Paper, Runner};
 
-/// The paper as the harness runs it.
+/// The paper's manifest and experiments.
 pub static PAPER: Paper = Paper {
     slug: "pipeline-parallel-pprs",
     manifest: include_str!("../paper.toml"),

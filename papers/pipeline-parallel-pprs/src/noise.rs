@@ -1,4 +1,4 @@
-//! Many normal numbers at once: they are most of the work of random smoothing.
+//! Fast bulk Gaussian sampling, which dominates the cost of randomised smoothing.
 #![expect(
     clippy::inline_always,
     reason = "compiled for wider vectors by `fill_normal`"
@@ -12,8 +12,9 @@ use rand::Rng;
 
 const BLOCK: usize = 128;
 
-/// Fills with independent standard normal numbers (Box and Muller 1958), computed in single
-/// precision. Eight random bytes give an angle and a length of at most 6.7, hence two of them.
+/// Fills `out` with independent standard normal samples by the Box–Muller transform (1958), in
+/// single precision. Eight random bytes give an angle and a radius of at most 6.7, and hence two
+/// samples.
 pub fn fill_normal<T: Real>(rng: &mut impl Rng, out: &mut [T]) {
     let mut bytes = [[0; 4]; BLOCK];
     let mut values = [0.0; BLOCK];
@@ -38,7 +39,7 @@ pub fn fill_normal<T: Real>(rng: &mut impl Rng, out: &mut [T]) {
     }
 }
 
-/// √(−2 ln u) for u = (|part| + ½)/2³¹.
+/// Returns √(−2 ln u) for u = (|part| + ½)/2³¹.
 #[inline(always)]
 fn length_of(part: f32) -> f32 {
     // |part| + ½ = 2^exponent · m with m from √½ to √2.
@@ -54,10 +55,10 @@ fn length_of(part: f32) -> f32 {
     (2.0 * minus_logarithm.abs()).sqrt()
 }
 
-/// Cosine and sine of `turn`/2³² full turns.
+/// Returns the cosine and sine of `turn`/2³² full turns.
 #[inline(always)]
 fn direction(turn: f32) -> (f32, f32) {
-    // Taylor's series for a quarter of the angle, which is then doubled twice.
+    // Evaluate the Taylor series at a quarter of the angle, then double the angle twice.
     let x = turn * (FRAC_PI_2 / 4_294_967_296.0);
     let z = x * x;
     let sine = x * (1.0 - z * (1.0 / 6.0 - z * (1.0 / 120.0 - z * (1.0 / 5040.0))));

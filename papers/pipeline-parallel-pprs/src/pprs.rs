@@ -1,9 +1,9 @@
-//! Pipeline parallel random smoothing (PPRS), and the simulated time that it takes. Without noise
-//! it is Nesterov's accelerated gradient method (NAG), without momentum as well it is (sub)gradient
+//! Pipeline parallel random smoothing (PPRS) and its simulated running time. Without noise, PPRS is
+//! Nesterov's accelerated gradient method (NAG). Without momentum as well, it is (sub)gradient
 //! descent.
 //!
-//! A function is split by layer over Δ stages. A stage handles one example, forward or backward, in
-//! one tick, and a new example can enter at every tick.
+//! A function is split by layer across Δ stages. A stage processes one example, forward or
+//! backward, per tick, and a new example can enter at every tick.
 
 use std::array::from_fn;
 
@@ -14,15 +14,15 @@ use harness_numerics::real::Real;
 use kit_optimisers::Nesterov;
 use serde::Deserialize;
 
-/// What the methods ask of a function.
+/// A subgradient oracle.
 pub trait Objective<T = f64> {
-    /// sum ← sum + weight · g, where g is a subgradient at this point.
+    /// Computes sum ← sum + weight · g, where g is a subgradient at `point`.
     fn add_subgradient(&mut self, point: &[T], weight: T, sum: &mut [T]);
 }
 
-/// The place of the largest value, the first of equal ones.
-pub(crate) fn first_largest(values: &[f64]) -> usize {
-    // Not `max`, which takes longer since it looks for what is no number.
+/// Returns the index of the largest value, or the first such index in a tie.
+pub(crate) fn argmax(values: &[f64]) -> usize {
+    // `max` is slower, because it handles NaN.
     let larger = |largest: f64, value: &f64| if *value > largest { *value } else { largest };
     let (blocks, rest) = values.as_chunks::<16>();
     vectorised_call(
@@ -43,36 +43,36 @@ pub(crate) fn first_largest(values: &[f64]) -> usize {
             let largest = rest
                 .iter()
                 .fold(largest.iter().fold(f64::NEG_INFINITY, larger), larger);
-            // Whole blocks are passed over without a branch for each value.
+            // Skip entire blocks without branching on each value.
             let is_smaller =
                 |block: &&[f64; 16]| block.iter().filter(|value| **value >= largest).count() == 0;
             let start = 16 * blocks.iter().take_while(is_smaller).count();
-            let place = values[start..].iter().position(|value| *value >= largest);
-            place.map_or(0, |place| start + place)
+            let index = values[start..].iter().position(|value| *value >= largest);
+            index.map_or(0, |index| start + index)
         },
     )
 }
 
-/// The subgradient of |x| that the problems here use: −1, 0 or 1.
+/// Returns the subgradient of |x| used by these problems: −1, 0 or 1.
 #[inline]
 pub(crate) fn sign<T: Real>(x: T) -> T {
     T::from_f64(f64::from(i8::from(x > T::ZERO) - i8::from(x < T::ZERO)))
 }
 
-/// μ of each step.
+/// The schedule of the momentum μ.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Momentum {
-    /// Always the same; 0 is gradient descent.
+    /// A constant momentum. 0 gives gradient descent.
     Constant(f64),
-    /// `(λ_t − 1)/λ_{t+1}` with `λ_{t+1} = (1 + √(1 + 4λ_t²))/2`. Holds `λ_t`.
+    /// `(λ_t − 1)/λ_{t+1}` with `λ_{t+1} = (1 + √(1 + 4λ_t²))/2`. The field holds `λ_t`.
     Growing(f64),
 }
 
 impl Momentum {
-    /// From `λ_1 = 1`.
+    /// The increasing schedule, starting from `λ_1 = 1`.
     pub const GROWING: Self = Self::Growing(1.0);
 
-    /// μ of this step; moves on to the next one.
+    /// Returns μ for this step and advances the schedule.
     pub fn advance(&mut self) -> f64 {
         match self {
             Self::Constant(momentum) => *momentum,
@@ -84,24 +84,24 @@ impl Momentum {
     }
 }
 
-/// A run of PPRS.
+/// The state of PPRS.
 #[derive(Clone, Debug)]
 pub struct Pprs<T = f64> {
-    /// η.
+    /// The step size η.
     pub step_size: T,
-    /// γ, the length of a perturbation in each coordinate.
+    /// The smoothing radius γ: the standard deviation of the perturbation in each coordinate.
     radius: T,
     momentum: Momentum,
-    /// `y_t`, around which gradients are taken.
+    /// The point `y_t` around which subgradients are sampled.
     query: Vec<T>,
-    /// Holds `x_t`.
+    /// The Nesterov state, which holds `x_t`.
     iterates: Nesterov<T>,
     perturbed: Vec<T>,
     gradient: Vec<T>,
 }
 
 impl<T: Real> Pprs<T> {
-    /// At `x_0 = y_0`.
+    /// Starts at `x_0 = y_0`.
     pub fn new(start: &[T], step_size: T, radius: T, momentum: Momentum) -> Self {
         Self {
             step_size,
@@ -114,13 +114,13 @@ impl<T: Real> Pprs<T> {
         }
     }
 
-    /// `x_t`.
+    /// Returns the current iterate `x_t`.
     pub fn point(&self) -> &[T] {
         &self.iterates.point
     }
 
-    /// One sweep. `noise` holds K vectors of standard normal numbers, one for each point that
-    /// enters the pipeline; if it is empty, y itself is the only one.
+    /// Performs one sweep. `noise` holds K standard normal vectors, one per point in the pipeline.
+    /// If it is empty, only y itself is evaluated.
     pub fn step(&mut self, objective: &mut impl Objective<T>, noise: &[T]) {
         self.gradient.fill(T::ZERO);
         if noise.is_empty() {
@@ -155,18 +155,19 @@ impl<T: Real> Pprs<T> {
 /// The parameters of PPRS for T sweeps.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Plan {
-    /// T.
+    /// The number of sweeps T.
     pub sweeps: u64,
-    /// K = ⌈(T + 1)/√d⌉, the points of a sweep.
+    /// The number of points per sweep, K = ⌈(T + 1)/√d⌉.
     pub copies: u64,
-    /// η = d^(−¼)/(L(T + 1)).
+    /// The step size η = d^(−¼)/(L(T + 1)).
     pub step_size: f64,
-    /// γ = d^(−¼)/(T + 1).
+    /// The smoothing radius γ = d^(−¼)/(T + 1).
     pub radius: f64,
 }
 
 impl Plan {
-    /// For an L-Lipschitz function of d variables with a minimiser at most 1 from the start.
+    /// Computes the parameters for an L-Lipschitz function of d variables with a minimiser within
+    /// distance 1 of the start.
     pub fn new(sweeps: u64, dimension: usize, lipschitz: f64) -> Self {
         let root = (dimension as f64).sqrt();
         let next = (sweeps + 1) as f64;
@@ -179,7 +180,7 @@ impl Plan {
         }
     }
 
-    /// The longest one that ends within a budget of ticks; one sweep if none does.
+    /// Returns the longest plan that fits in `budget` ticks, or a single sweep if none does.
     pub fn within(budget: u64, stages: u64, dimension: usize, lipschitz: f64) -> Self {
         let plan = |sweeps| Self::new(sweeps, dimension, lipschitz);
         let fits = |plan: &Self| plan.sweeps * sweep_ticks(plan.copies, stages) <= budget;
@@ -188,15 +189,15 @@ impl Plan {
     }
 }
 
-/// Ticks of a forward and a backward sweep with so many examples: 2(examples + Δ − 1).
+/// Returns the ticks of one forward and backward sweep: 2(examples + Δ − 1).
 pub const fn sweep_ticks(examples: u64, stages: u64) -> u64 {
     2 * (examples + stages - 1)
 }
 
-/// The same, found by following every example through every stage.
+/// Like [`sweep_ticks`], but simulates every example at every stage.
 pub fn simulated_ticks(examples: u64, stages: usize) -> u64 {
     let mut free_from = vec![0; stages];
-    // Forward and, with the order of the stages turned round, backward.
+    // Simulate the forward pass, then the backward pass with the stages reversed.
     for _ in 0..2 {
         for _ in 0..examples {
             free_from.iter_mut().fold(0, |arrival, free_from| {
@@ -209,7 +210,7 @@ pub fn simulated_ticks(examples: u64, stages: usize) -> u64 {
     free_from.into_iter().max().unwrap_or(0)
 }
 
-/// Does the formula agree with a schedule, and what does the pipeline gain?
+/// Checks the tick formula against a simulated schedule, and measures the pipeline's speed-up.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Schedule {

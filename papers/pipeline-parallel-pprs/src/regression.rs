@@ -1,4 +1,4 @@
-//! Linear regression with the largest or the mean absolute error, at equal simulated time.
+//! Linear regression with the maximum or mean absolute error, compared at equal simulated time.
 
 use std::array::from_fn;
 
@@ -14,36 +14,36 @@ use rand::Rng;
 use serde::Deserialize;
 
 use crate::noise::fill_normal;
-use crate::pprs::{Momentum, Objective, Plan, Pprs, first_largest, sign, sweep_ticks};
+use crate::pprs::{Momentum, Objective, Plan, Pprs, argmax, sign, sweep_ticks};
 
-/// Which absolute error of Aθ − b.
+/// How the absolute errors |Aθ − b| are aggregated.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Error {
-    /// The largest.
+    /// The maximum.
     Largest,
     /// The mean.
     Mean,
 }
 
-/// A number for each of 16 rows that are worked on together.
+/// One number for each of 16 rows processed together.
 type Lanes = [f64; 16];
 
-/// Rows of unit length in random directions, and b = Aθ* with ‖θ*‖ = 1: the minimum is 0.
+/// A regression problem with random unit-norm rows and b = Aθ*, where ‖θ*‖ = 1. Its minimum is 0.
 #[derive(Clone, Debug)]
 pub struct Regression {
     error: Error,
-    /// A.
+    /// The row-major matrix A.
     matrix: Vec<f64>,
-    /// A again: for each 16 rows their columns, eight by eight, filled up with zeros.
+    /// A copy of A in zero-padded blocks of 16 rows by 8 columns.
     blocks: Vec<[Lanes; 8]>,
-    /// θ, filled up likewise.
+    /// θ, zero-padded to match.
     point: Vec<[f64; 8]>,
-    /// b.
+    /// The targets b.
     targets: Vec<f64>,
-    /// θ*.
+    /// The solution θ*.
     pub solution: Vec<f64>,
-    /// Aθ − b, filled up likewise.
+    /// Aθ − b, zero-padded to match.
     residuals: Vec<f64>,
     /// |Aθ − b|.
     sizes: Vec<f64>,
@@ -52,7 +52,7 @@ pub struct Regression {
 }
 
 impl Regression {
-    /// A random one of this shape.
+    /// Draws a random problem of the given shape.
     pub fn draw(error: Error, rows: usize, columns: usize, rng: &mut impl Rng) -> Self {
         let mut matrix = paired(rng, 1.0, rows * columns);
         let mut solution = paired(rng, 1.0, columns);
@@ -66,8 +66,8 @@ impl Regression {
         matrix_vector(&matrix, &solution, &mut targets);
         let across = columns.div_ceil(8);
         let mut blocks = vec![[Lanes::default(); 8]; rows.div_ceil(16) * across];
-        for (place, entry) in matrix.iter().enumerate() {
-            let (row, column) = (place / columns, place % columns);
+        for (index, entry) in matrix.iter().enumerate() {
+            let (row, column) = (index / columns, index % columns);
             blocks[row / 16 * across + column / 8][column % 8][row % 16] = *entry;
         }
         Self {
@@ -83,7 +83,7 @@ impl Regression {
         }
     }
 
-    /// L.
+    /// Returns the Lipschitz constant L.
     fn lipschitz(&self) -> Result<f64, CellError> {
         if self.error == Error::Largest {
             return Ok(1.0);
@@ -115,19 +115,19 @@ impl Regression {
         );
     }
 
-    /// f.
+    /// Returns the objective value f.
     pub fn value(&mut self, point: &[f64]) -> f64 {
         self.evaluate(point);
         match self.error {
-            Error::Largest => self.sizes[first_largest(&self.sizes)],
+            Error::Largest => self.sizes[argmax(&self.sizes)],
             Error::Mean => self.sizes.iter().sum::<f64>() / self.sizes.len() as f64,
         }
     }
 
-    /// sum ← sum + weight · g at the point that was evaluated last.
+    /// Computes sum ← sum + weight · g at the last evaluated point.
     fn add_last_subgradient(&mut self, weight: f64, sum: &mut [f64]) {
         if self.error == Error::Largest {
-            let worst = first_largest(&self.sizes);
+            let worst = argmax(&self.sizes);
             let row = &self.matrix[worst * sum.len()..][..sum.len()];
             axpy(weight * sign(self.residuals[worst]), row, sum);
         } else {
@@ -141,7 +141,7 @@ impl Regression {
     }
 }
 
-/// The products of 16 rows with θ, each in eight partial sums like those of `matrix_vector`.
+/// Returns the dot products of 16 rows with θ, each using eight partial sums as in `matrix_vector`.
 #[expect(clippy::inline_always, reason = "must be inlined into vectorised code")]
 #[inline(always)]
 fn dots(blocks: &[[Lanes; 8]], point: &[[f64; 8]]) -> Lanes {
@@ -164,7 +164,7 @@ impl Objective for Regression {
     }
 }
 
-/// How small is the error after a budget of ticks, with the best step size of a grid?
+/// Measures the error after a budget of ticks, with the best step size from a grid.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Race {
@@ -184,18 +184,18 @@ enum Method {
     Unsmoothed,
     Subgradient,
     Nag,
-    /// The subgradient method with Polyak's step size, which knows the minimum.
+    /// The subgradient method with the Polyak step size, which uses the known minimum.
     Polyak,
 }
 
 impl Experiment for Race {
     fn validate(&self) -> Result<(), AxisError> {
         // The shortest sweep of PPRS has two points.
-        let least = sweep_ticks(2, *self.stages);
-        if *self.budget >= least {
+        let min = sweep_ticks(2, *self.stages);
+        if *self.budget >= min {
             return Ok(());
         }
-        let message = format!("{} is less than a sweep takes, {least}", *self.budget);
+        let message = format!("{} is less than a sweep takes, {min}", *self.budget);
         Err(AxisError::invalid("budget", message))
     }
 
@@ -207,7 +207,7 @@ impl Experiment for Race {
         if self.method != Method::Pprs {
             plan.copies = 0;
         }
-        // With one point in each sweep there is time for more sweeps.
+        // With one point per sweep, more sweeps fit in the budget.
         let sweeps = *self.budget / sweep_ticks(1, *self.stages);
         let total = lipschitz * sweeps as f64;
         let (factors, momentum): (&[f64], _) = match self.method {
@@ -234,7 +234,7 @@ impl Experiment for Race {
     }
 }
 
-/// The errors of the last point and of the mean of all points, each with its best step size.
+/// Returns the errors of the last and the averaged iterate, each with its best step size.
 fn race(
     f: &mut Regression,
     plan: Plan,
@@ -260,31 +260,32 @@ fn race(
     }))
 }
 
-/// The least error of the subgradient method with steps (f(θ) − f*)/‖g‖², which know that f* = 0.
+/// Returns the minimum error of the subgradient method with Polyak steps (f(θ) − f*)/‖g‖², using f*
+/// = 0.
 fn polyak(f: &mut Regression, sweeps: u64, cell: &CellContext<'_>) -> Result<f64, CellError> {
     let mut point = vec![0.0; f.solution.len()];
-    let (mut gradient, mut least) = (point.clone(), f64::INFINITY);
+    let (mut gradient, mut min) = (point.clone(), f64::INFINITY);
     for _ in 0..sweeps {
         cell.check_stop()?;
         let value = f.value(&point);
-        least = least.min(value);
+        min = min.min(value);
         gradient.fill(0.0);
         f.add_last_subgradient(1.0, &mut gradient);
         // At the minimum both are 0.
         let step_size = value / squared_norm(&gradient).max(f64::MIN_POSITIVE);
         axpy(-step_size, &gradient, &mut point);
     }
-    Ok(least.min(f.value(&point)))
+    Ok(min.min(f.value(&point)))
 }
 
-/// How far does smoothing lift a function, and how fast does the smooth one's gradient turn? Both
-/// at the sharp minimum of a random regression, as shares of what theory allows.
+/// Measures the bias of the smoothed function and the variation of its gradient, at the sharp
+/// minimum of a random regression problem. Both are fractions of their theoretical bounds.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Smoothing {
     dimension: BoundedInt<1, 100>,
     draws: BoundedInt<1, 100_000>,
-    /// The radius of the noise over the γ of the bounds.
+    /// The noise radius, as a multiple of the γ in the bounds.
     excess: Option<Positive>,
 }
 
@@ -300,7 +301,7 @@ impl Experiment for Smoothing {
         let mut noise = vec![0.0; self.draws.size() * dimension];
         fill_normal(&mut cell.stream("noise")?, &mut noise);
         for noise in noise.chunks_exact(dimension) {
-            // θ* + γX, and a point at distance γ = 1 from it.
+            // Evaluate at θ* + γX, and at a point at distance γ = 1 from it.
             point.copy_from_slice(&solution);
             axpy(radius, noise, &mut point);
             lift += weight * f.value(&point);

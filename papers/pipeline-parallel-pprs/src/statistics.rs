@@ -1,4 +1,4 @@
-//! Statistics that only this paper's claims need: one number from one replicate's runs.
+//! The paper's custom statistics. Each maps one replicate's runs to a number.
 
 use harness_cell::{Axes, Check, CheckView, Run};
 use harness_numerics::line::fit_line;
@@ -19,8 +19,8 @@ fn scalar(run: &Run, metric: &str) -> f64 {
     run.records.scalars.get(metric).copied().unwrap_or(f64::NAN)
 }
 
-/// The largest factor between the times of all runs with 1, 10, 100 and 1000 stages and
-/// A Δd^¼/ε + B/ε², with A, B ≥ 0 by least squares of the relative error.
+/// Returns the largest factor between the measured times, at 1, 10, 100 and 1000 stages, and the
+/// model A Δd^¼/ε + B/ε². A, B ≥ 0 are fitted by least squares on the relative error.
 fn factor_from_law(view: &CheckView<'_>) -> f64 {
     let terms = view.runs.iter().flat_map(|(_, run)| {
         let [depth_term, work_term, sweeps, points] =
@@ -32,33 +32,33 @@ fn factor_from_law(view: &CheckView<'_>) -> f64 {
     });
     let terms: Vec<[f64; 2]> = terms.collect();
     let sum = |of: &dyn Fn(&[f64; 2]) -> f64| terms.iter().map(of).sum::<f64>();
-    // Each in turn is the best beside the other one, until neither changes.
+    // Fit the two coefficients by alternating coordinate descent.
     let (mut first, mut second) = (0.0, 0.0);
     for _ in 0..1000 {
         first = (sum(&|[a, b]| a * (1.0 - second * b)) / sum(&|[a, _]| a * a)).max(0.0);
         second = (sum(&|[a, b]| b * (1.0 - first * a)) / sum(&|[_, b]| b * b)).max(0.0);
     }
-    terms.iter().fold(1.0, |most, [a, b]| {
+    terms.iter().fold(1.0, |worst, [a, b]| {
         let ratio = first * a + second * b;
         let factor = if ratio < 1.0 { 1.0 / ratio } else { ratio };
-        // Not `max`, which would skip what is not a number.
-        if factor <= most { most } else { factor }
+        // `max` would ignore NaN.
+        if factor <= worst { worst } else { factor }
     })
 }
 
-/// The slope of ln(TK) in ln(1/ε).
+/// Returns the slope of ln(TK) against ln(1/ε).
 fn slope_of_points(view: &CheckView<'_>) -> f64 {
-    let place = |run| {
+    let point = |run| {
         (
             0.5 * log(scalar(run, "work-term")),
             log(scalar(run, "points")),
         )
     };
-    let places: Vec<_> = view.runs.iter().map(|(_, run)| place(run)).collect();
-    fit_line(&places).map_or(f64::NAN, |line| line.slope)
+    let points: Vec<_> = view.runs.iter().map(|(_, run)| point(run)).collect();
+    fit_line(&points).map_or(f64::NAN, |line| line.slope)
 }
 
-/// Δ of the deepest pipeline, and a metric of a method there and with one stage.
+/// Returns the largest number of stages Δ, and a method's metric with Δ stages and with one.
 fn ends(view: &CheckView<'_>, method: &str, metric: &str) -> [f64; 3] {
     let runs = view.runs.iter();
     let stages = runs.filter_map(|(axes, _)| axes.get("stages")?.as_f64());
@@ -70,18 +70,24 @@ fn ends(view: &CheckView<'_>, method: &str, metric: &str) -> [f64; 3] {
     [deepest, value(deepest), value(1.0)]
 }
 
-/// p in: PPRS's error with Δ stages is Δ^p times that of the subgradient method with one.
+/// Returns the exponent p for which PPRS's error with Δ stages is Δ^p times that of the subgradient
+/// method with one stage.
 fn price_of_depth(view: &CheckView<'_>) -> f64 {
     let [deepest, error, _] = ends(view, "pprs", "error");
-    let [_, _, rival] = ends(view, "subgradient", "error");
-    log(error / rival) / log(deepest)
+    let [_, _, baseline] = ends(view, "subgradient", "error");
+    log(error / baseline) / log(deepest)
 }
 
-/// PPRS's error with the most stages over that with one, or over 2 % of the first error.
+/// Returns PPRS's error with the most stages, divided by the smaller of its one-stage error and 2 %
+/// of the initial error.
 fn loss_by_depth(view: &CheckView<'_>) -> f64 {
     let [_, deep, shallow] = ends(view, "pprs", "error");
     let [_, share_left, _] = ends(view, "pprs", "share-left");
-    let (loss, least) = (deep / shallow, share_left / 0.02);
-    // Not `max`, which would skip what is not a number.
-    if loss <= least { least } else { loss }
+    let (loss, lower_bound) = (deep / shallow, share_left / 0.02);
+    // `max` would ignore NaN.
+    if loss <= lower_bound {
+        lower_bound
+    } else {
+        loss
+    }
 }

@@ -1,63 +1,63 @@
-//! Stochastic gradient descent on the end of a long loop.
+//! Stochastic gradient descent on a loss that is computed by a long loop.
 
 use harness_numerics::kernels::inlined::{axpy, dot};
-/// Where random data come from.
+/// The random number generator for the objective's data.
 pub use rand_chacha::ChaCha8Rng as Random;
 
 use crate::telescope::{Costs, Sampling, Telescope, Tuner};
 
-/// The end of a loop, or a limit, that shorter loops approximate. It has N unknowns.
+/// An objective in N variables, defined by a long loop or a limit that shorter loops approximate.
 pub trait Objective<const N: usize> {
-    /// The gradients of some levels, in ascending order. All are on the same random data.
+    /// Computes the gradients at the given ascending `levels`, all on the same random data.
     fn gradients(&self, x: &[f64; N], levels: &[usize], data: &mut Random, out: &mut [[f64; N]]);
 
-    /// The loss by which x is judged.
+    /// Returns the loss used to evaluate x.
     fn loss(&self, x: &[f64; N]) -> f64;
 }
 
-/// One of 64 random signs, the simplest noise of mean 0 and variance 1.
+/// Returns one of the 64 random signs in `bits`: the cheapest noise with mean 0 and variance 1.
 #[inline(always)]
 #[expect(clippy::inline_always, reason = "compiled for wider vectors")]
-pub fn sign(bits: u64, place: usize) -> f64 {
-    f64::from_bits(1.0_f64.to_bits() | (bits << place) & (1 << 63))
+pub fn sign(bits: u64, index: usize) -> f64 {
+    f64::from_bits(1.0_f64.to_bits() | (bits << index) & (1 << 63))
 }
 
-/// Descent with randomized or fixed loops.
+/// The state of SGD with randomized or fixed loop lengths.
 #[derive(Clone, Debug)]
 pub struct Descent<'a, O, const N: usize> {
     objective: &'a O,
     costs: Costs,
-    /// η and d: the k-th step has the size η/√(1 + d·k).
+    /// η and d, where step k has size η/√(1 + d·k).
     pub step_sizes: [f64; 2],
-    /// Longer estimates are scaled to this length.
+    /// The norm to which gradient estimates are clipped.
     pub longest: f64,
-    /// What telescope is tuned before the first step and from time to time, if any.
+    /// The type of telescope to tune before the first step and periodically afterwards, if any.
     pub tuned: Option<Sampling>,
-    /// The first value of each unknown, its least and its largest.
+    /// The initial value, lower bound and upper bound of each variable.
     ranges: [[f64; 3]; N],
-    /// The unknowns.
+    /// The current iterate.
     pub x: [f64; N],
-    /// Steps so far.
+    /// The number of steps taken.
     pub steps: u64,
-    /// What all gradients so far have cost.
+    /// The total cost of all gradients so far.
     pub compute: f64,
-    /// Where the gradients come from.
+    /// The gradient estimator.
     pub telescope: Telescope,
     tuner: Tuner,
     next_tuning: f64,
-    /// Of the objective's data, and of the telescope.
-    random: [Random; 2],
+    /// The generators for the objective's data and for the telescope.
+    rngs: [Random; 2],
     gradients: Vec<[f64; N]>,
 }
 
 impl<'a, const N: usize, O: Objective<N>> Descent<'a, O, N> {
-    /// Before the first step, of size 1 unless it is said otherwise.
+    /// Creates the initial state, with a default step size of 1.
     pub fn new(
         objective: &'a O,
         costs: Costs,
         ranges: [[f64; 3]; N],
         telescope: Telescope,
-        random: [Random; 2],
+        rngs: [Random; 2],
     ) -> Self {
         Self {
             objective,
@@ -72,19 +72,19 @@ impl<'a, const N: usize, O: Objective<N>> Descent<'a, O, N> {
             telescope,
             tuner: Tuner::default(),
             next_tuning: 0.0,
-            random,
+            rngs,
             gradients: vec![[0.0; N]; costs.last + 1],
         }
     }
 
-    /// Makes a step, after one with the full loop if it is time to tune the telescope.
+    /// Takes a step. If the telescope is due for tuning, takes a full-loop step first.
     pub fn step(&mut self) {
         if let Some(sampling) = self.tuned
             && self.compute >= self.next_tuning
         {
             self.tune(sampling);
         }
-        let [data, draws] = &mut self.random;
+        let [data, draws] = &mut self.rngs;
         let term = self.telescope.draw(draws);
         let gradients = &mut self.gradients[..term.levels.len()];
         self.objective
@@ -101,7 +101,7 @@ impl<'a, const N: usize, O: Objective<N>> Descent<'a, O, N> {
         let levels: Vec<usize> = (0..=self.costs.last).collect();
         let mut gradients = vec![[0.0; N]; levels.len()];
         self.objective
-            .gradients(&self.x, &levels, &mut self.random[0], &mut gradients);
+            .gradients(&self.x, &levels, &mut self.rngs[0], &mut gradients);
         self.tuner.look(&gradients);
         self.telescope = self.tuner.best(sampling, &self.costs);
         self.compute += self.costs.of(&levels);

@@ -1,4 +1,4 @@
-//! What is asked of randomized telescopes: one struct for each question, whose fields are the axes.
+//! The experiments. Each struct's fields are its axes.
 
 use harness_cell::ranges::{BoundedInt, NonNegative, Positive};
 use harness_cell::{AxisError, CellContext, CellError, CellResult, Experiment, Outcome};
@@ -13,23 +13,24 @@ use crate::ode::{Inference, Solver};
 use crate::rates::RateTuning;
 use crate::telescope::{Costs, Sampling, Telescope};
 
-/// Where gradients come from.
+/// The gradient estimator.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum Method {
-    /// A telescope of single samples, tuned online.
+    /// A single-sample telescope, tuned online.
     SingleSample,
-    /// A telescope of Russian roulette, tuned online.
+    /// A Russian roulette telescope, tuned online.
     Roulette,
-    /// A telescope of single samples whose probabilities halve from level to level.
+    /// A single-sample telescope whose probabilities halve with each level.
     Untuned,
-    /// For linear loops: a telescope with the best law, which knows r.
+    /// For linear loops: a telescope with the optimal distribution for the known rate r.
     KnownRate,
-    /// For linear loops: as long as the best rate of a growing loop wants, √k at step k.
+    /// For linear loops: a loop of length √k at step k, which is the growth that gives the best
+    /// rate.
     Growing,
-    /// For linear loops: the largest steps, twelve with each length.
+    /// For linear loops: twelve steps of maximal size at each loop length.
     TwelveSteps,
-    /// In races: of the fixed loops of all lengths the one that turns out best.
+    /// For races: the best fixed loop length in hindsight.
     BestLoop,
     Full,
     HalfTheLoop,
@@ -41,7 +42,7 @@ enum Method {
 }
 
 impl Method {
-    /// Steps of its longest loop, if it does not change that itself.
+    /// Returns the length of the method's longest loop, for methods that do not adapt it.
     const fn length(self, full: u64) -> u64 {
         match self {
             Self::HalfTheLoop => full / 2,
@@ -54,7 +55,7 @@ impl Method {
         }
     }
 
-    /// What it begins with: one telescope, or several of which the best counts.
+    /// Returns the initial telescopes. If there are several, the best one counts.
     fn telescopes(self, full: u64, costs: &Costs) -> Vec<Telescope> {
         let fixed = |level| Telescope::fixed(level, costs);
         let shorter = (full / self.length(full)).ilog2() as usize;
@@ -65,7 +66,7 @@ impl Method {
         }
     }
 
-    /// What is tuned online.
+    /// Returns the type of telescope that is tuned online, if any.
     const fn tuned(self) -> Option<Sampling> {
         match self {
             Self::SingleSample => Some(Sampling::SingleSample),
@@ -77,7 +78,7 @@ impl Method {
 
 type Checked = Result<(), AxisError>;
 
-/// Refuses full loops that are no power of two, and methods that have no place among the loops.
+/// Rejects full lengths that are not powers of two, and methods that do not apply to these loops.
 fn validate(axis: &str, lengths: [u64; 2], method: Method, others: &[Method]) -> Checked {
     let ([shortest, full], length) = (lengths, method.length(lengths[1]));
     let (axis, problem) = if !full.is_power_of_two() {
@@ -93,42 +94,42 @@ fn validate(axis: &str, lengths: [u64; 2], method: Method, others: &[Method]) ->
     Err(AxisError::invalid(axis, problem))
 }
 
-/// The random streams of one of several runs in a cell: of its data, and of its telescope.
-fn streams(cell: &CellContext<'_>, place: u64) -> Result<[Random; 2], CellError> {
-    let stream = |label| cell.substream(label, &format!("place={place}"));
+/// Returns the data and telescope streams for one of several runs in a cell.
+fn streams(cell: &CellContext<'_>, index: u64) -> Result<[Random; 2], CellError> {
+    let stream = |label| cell.substream(label, &format!("place={index}"));
     Ok([stream("data")?, stream("draws")?])
 }
 
-/// How does the loss on a linear loop fall with the compute? The k-th record is after 2ᵏ steps, and
-/// of the mean of the last half of them.
+/// Measures the loss against compute on a linear loop. The k-th record is taken after 2ᵏ steps, at
+/// the average of the last half of the iterates.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Linear {
-    /// r.
+    /// The rate r at which the gradients converge.
     rate: Positive,
-    /// If given, r is drawn from the interval of this length that begins at `rate`.
+    /// If set, r is drawn from the interval of this length that starts at `rate`.
     rate_spread: Option<NonNegative>,
-    /// Steps of the full loop, a power of two.
+    /// The length of the full loop, a power of two.
     length: BoundedInt<2, 16_777_216>,
     method: Method,
-    /// Independent runs whose results are averaged.
+    /// The number of independent runs whose results are averaged.
     chains: BoundedInt<1, 1000>,
-    /// Logarithm of the number of steps.
+    /// The base-2 logarithm of the number of steps.
     doublings: BoundedInt<1, 24>,
-    /// Whether the data have noise; yes if left out.
+    /// Whether the data is noisy. Defaults to true.
     noise: Option<bool>,
-    /// Whether all levels of a step see the same noise; yes if left out.
+    /// Whether all levels in a step use the same noise. Defaults to true.
     shared_data: Option<bool>,
 }
 
 impl Linear {
-    /// Doubles the number of steps, and gives the mean of the new iterates.
+    /// Doubles the number of steps and returns the mean of the new iterates.
     fn double(&self, descent: &mut Descent<'_, LinearLoop, 4>, costs: &Costs) -> [f64; 4] {
         let half = descent.steps.max(1);
         let mut mean = [0.0; 4];
         while descent.steps < 2 * half {
             if self.method == Method::Growing {
-                // The first 2ⁿ that is not below √(k + 1).
+                // Use the smallest 2ⁿ ≥ √(k + 1).
                 let level = (descent.steps + 1).next_power_of_two().ilog2().div_ceil(2) as usize;
                 if descent.telescope.0[0].levels[0] != level.min(costs.last) {
                     descent.telescope = Telescope::fixed(level.min(costs.last), costs);
@@ -151,12 +152,12 @@ impl Experiment for Linear {
     }
 
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let mut random = cell.stream("problems")?;
-        let most = *self.rate + self.rate_spread.map_or(0.0, NonNegative::get);
-        let rate = uniform(&mut random, *self.rate, most);
+        let mut rng = cell.stream("problems")?;
+        let max_rate = *self.rate + self.rate_spread.map_or(0.0, NonNegative::get);
+        let rate = uniform(&mut rng, *self.rate, max_rate);
         let last = self.length.ilog2() as usize;
         let costs = Costs { last, nested: true };
-        let mut problem = LinearLoop::random(rate, last, &mut random);
+        let mut problem = LinearLoop::random(rate, last, &mut rng);
         problem.noise = self.noise.unwrap_or(true);
         problem.shared_data = self.shared_data.unwrap_or(true);
         let mut step_sizes = [0.1, 1.0 / 64.0];
@@ -171,13 +172,13 @@ impl Experiment for Linear {
         };
         let mut means = vec![[0.0; 2]; self.doublings.size()];
         for chain in 0..*self.chains {
-            let (telescope, random) = (telescope.clone(), streams(cell, chain)?);
-            let mut descent = Descent::new(&problem, costs, FREE, telescope, random);
+            let (telescope, rng) = (telescope.clone(), streams(cell, chain)?);
+            let mut descent = Descent::new(&problem, costs, FREE, telescope, rng);
             (descent.step_sizes, descent.tuned) = (step_sizes, self.method.tuned());
-            for (place, [excess, compute]) in means.iter_mut().enumerate() {
+            for (index, [excess, compute]) in means.iter_mut().enumerate() {
                 cell.check_stop()?;
                 let x = if self.method == Method::TwelveSteps {
-                    descent.telescope = Telescope::fixed(place.min(last), &costs);
+                    descent.telescope = Telescope::fixed(index.min(last), &costs);
                     (0..12).for_each(|_| descent.step());
                     descent.x
                 } else {
@@ -196,56 +197,57 @@ impl Experiment for Linear {
     }
 }
 
-/// Which method gets farthest with equal compute? Each replicate has four random problems; the
-/// geometric mean of their losses counts, at each time that of the best step size.
+/// Compares methods at equal compute. Each replicate has four random problems, and records the
+/// geometric mean of their losses for the best step size at each checkpoint.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Race {
     problem: Problem,
-    /// Steps of the full loop, a power of two; of an ODE for each unit of time.
+    /// The length of the full loop, a power of two. For an ODE, this is per unit of time.
     full: BoundedInt<16, 65_536>,
     method: Method,
-    /// This step size is tried, and √10 times it.
+    /// The smaller of the two step sizes tried. The other is √10 times larger.
     step_size: Positive,
-    /// Whether a learning rate starts close to its optimum; no if left out.
+    /// Whether the learning rate starts close to its optimum. Defaults to false.
     near_optimum: Option<bool>,
 }
 
-/// Each with the steps of its shortest loop.
+/// The problem. Each discriminant is the length of its shortest loop.
 #[derive(Clone, Copy, Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum Problem {
-    /// Parameters of an ODE that is solved by the method of Runge and Kutta.
+    /// Inference of the parameters of an ODE, solved by the Runge–Kutta method.
     OdeRk4 = 2,
-    /// The same by Euler's method.
+    /// The same inference with Euler's method.
     OdeEuler = 16,
-    /// The schedule of a learning rate.
+    /// Tuning of a learning-rate schedule.
     LearningRate = 4,
 }
 
 impl Race {
-    /// With a way to draw a problem, and first values, least and largest of the unknowns.
+    /// Runs the race on problems from `draw_problem`. `ranges` holds each variable's initial value,
+    /// lower bound and upper bound.
     fn race<const N: usize, O: Objective<N>>(
         &self,
         cell: &CellContext<'_>,
-        random: impl Fn(&mut Random) -> O,
+        draw_problem: impl Fn(&mut Random) -> O,
         ranges: [[f64; 3]; N],
         nested: bool,
     ) -> CellResult {
-        let problem = |place| {
-            let mut stream = cell.substream("problems", &format!("place={place}"))?;
-            Ok(random(&mut stream))
+        let problem = |index| {
+            let mut stream = cell.substream("problems", &format!("place={index}"))?;
+            Ok(draw_problem(&mut stream))
         };
         let problems = (0..4).map(problem).collect::<Result<Vec<O>, CellError>>()?;
         let last = (*self.full / self.problem as u64).ilog2() as usize;
         let costs = Costs { last, nested };
         let telescopes = self.method.telescopes(*self.full, &costs);
         let mut best = vec![[f64::INFINITY; 3]; cell.checkpoints().len()];
-        for place in 0..2 * telescopes.len() {
-            let step_size = *self.step_size * [1.0, 10.0_f64.sqrt()][place % 2];
+        for index in 0..2 * telescopes.len() {
+            let step_size = *self.step_size * [1.0, 10.0_f64.sqrt()][index % 2];
             let begin = |(run, problem)| {
-                let (telescope, random) = (telescopes[place / 2].clone(), streams(cell, run)?);
-                let mut descent = Descent::new(problem, costs, ranges, telescope, random);
+                let (telescope, rng) = (telescopes[index / 2].clone(), streams(cell, run)?);
+                let mut descent = Descent::new(problem, costs, ranges, telescope, rng);
                 (descent.step_sizes, descent.longest) = ([step_size, 0.05], 1.0);
                 descent.tuned = self.method.tuned();
                 Ok(descent)
@@ -290,12 +292,12 @@ impl Experiment for Race {
             Problem::LearningRate => {
                 let is_near = self.near_optimum == Some(true);
                 let [rate, decay] = if is_near { [0.3, 1.3] } else { [ln(0.02), 0.1] };
-                let problem = |random: &mut _| RateTuning::random(lengths, random);
+                let problem = |rng: &mut _| RateTuning::random(lengths, rng);
                 return self.race(cell, problem, [[rate, -6.0, 0.65], [decay, 0.0, 3.0]], true);
             }
         };
-        let range = |place| [[0.0, -3.0, 3.0], [ln(0.1), -5.0, 0.0]][place / 6];
-        let problem = |random: &mut _| Inference::random(solver, lengths[0], random);
+        let range = |index| [[0.0, -3.0, 3.0], [ln(0.1), -5.0, 0.0]][index / 6];
+        let problem = |rng: &mut _| Inference::random(solver, lengths[0], rng);
         self.race::<12, _>(cell, problem, std::array::from_fn(range), false)
     }
 }

@@ -12,7 +12,7 @@ use harness_cell::{Paper, Runner};
 
 use crate::experiments::{Linear, Race};
 
-/// The paper as the harness runs it.
+/// The paper's manifest and experiments.
 pub static PAPER: Paper = Paper {
     slug: "randomized-telescopes",
     manifest: include_str!("../paper.toml"),

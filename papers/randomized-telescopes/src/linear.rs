@@ -1,5 +1,5 @@
-//! A loop that solves a linear problem step by step, in closed form: `½‖K_n θ − y‖²` with
-//! `K_n = Σ_i 2^(−ri) (1 − (1 − 2^(−i))^T) R_i` after `T = 2^n` steps, and so `G_n − G_∞ ~ T^(−r)`.
+//! An iterative solver for a linear problem, in closed form. After `T = 2^n` steps the loss is
+//! `½‖K_n θ − y‖²`, where `K_n = Σ_i 2^(−ri) (1 − (1 − 2^(−i))^T) R_i`, so `G_n − G_∞ ~ T^(−r)`.
 
 use harness_numerics::dense::solve_positive_definite;
 use harness_numerics::kernels::{inlined::dot, vectorised_call};
@@ -11,31 +11,31 @@ use crate::descent::{Objective, Random, sign};
 
 const OUTPUTS: usize = 12;
 
-/// Four unknowns begin at 0 and are free.
+/// Four unconstrained variables that start at 0.
 pub const FREE: [[f64; 3]; 4] = [[0.0, f64::NEG_INFINITY, f64::INFINITY]; 4];
 
-/// A matrix with a column for each unknown.
+/// A matrix with one column per variable.
 type Map = [[f64; OUTPUTS]; 4];
 
-/// One of these problems. Level n has T = `2^n`.
+/// A linear loop problem. Level n has T = `2^n` steps.
 #[derive(Clone, Debug)]
 pub struct LinearLoop {
-    /// `K_n`.
+    /// The matrices `K_n`.
     maps: Vec<Map>,
-    /// y.
+    /// The observations y.
     observed: [f64; OUTPUTS],
-    /// Whether y is observed anew in each step, with noise.
+    /// Whether y is observed with fresh noise in each step.
     pub noise: bool,
-    /// Whether all levels of a step see the same noise.
+    /// Whether all levels in a step use the same noise.
     pub shared_data: bool,
 }
 
-/// How much of a mode i is there after `2^n` steps: `1 − (1 − 2^(−i))^(2^n)`.
+/// Returns the fraction of mode i that has converged after `2^n` steps: `1 − (1 − 2^(−i))^(2^n)`.
 pub fn reached(mode: usize, level: usize) -> f64 {
     1.0 - (0..level).fold(1.0 - exp2(-(mode as f64)), |left, _| left * left)
 }
 
-/// y + K x.
+/// Returns y + K x.
 #[inline(always)]
 #[expect(clippy::inline_always, reason = "compiled for wider vectors")]
 fn add_product(map: &Map, x: &[f64; 4], mut y: [f64; OUTPUTS]) -> [f64; OUTPUTS] {
@@ -46,15 +46,15 @@ fn add_product(map: &Map, x: &[f64; 4], mut y: [f64; OUTPUTS]) -> [f64; OUTPUTS]
 }
 
 impl LinearLoop {
-    /// A random problem of the rate r, with the levels 0, …, `last`.
+    /// Draws a problem with rate r and levels 0, …, `last`.
     pub fn random(rate: f64, last: usize, rng: &mut impl Rng) -> Self {
         let mut modes = [[[0.0; OUTPUTS]; 4]; 27];
         let spread = (OUTPUTS as f64).sqrt().recip();
         fill_paired(rng, spread, modes.as_flattened_mut().as_flattened_mut());
         let map = |reached: &dyn Fn(usize) -> f64| {
             let mut map = [[0.0; OUTPUTS]; 4];
-            for (place, mode) in modes.iter().enumerate() {
-                let factor = exp2(-rate * place as f64) * reached(place);
+            for (index, mode) in modes.iter().enumerate() {
+                let factor = exp2(-rate * index as f64) * reached(index);
                 let entries = map.as_flattened_mut().iter_mut();
                 entries
                     .zip(mode.as_flattened())
@@ -74,7 +74,7 @@ impl LinearLoop {
         }
     }
 
-    /// `KᵀK` of a level, row after row.
+    /// Returns the row-major Hessian `KᵀK` at a level.
     pub fn curvature(&self, level: usize) -> Vec<f64> {
         let map = &self.maps[level];
         map.iter()
@@ -82,7 +82,7 @@ impl LinearLoop {
             .collect()
     }
 
-    /// Where the loss of a level is least.
+    /// Returns the minimiser of the loss at a level.
     pub fn minimiser(&self, level: usize) -> [f64; 4] {
         let mut solution = self.maps[level].map(|column| dot(&column, &self.observed));
         solve_positive_definite(&self.curvature(level), &mut solution);
@@ -91,7 +91,7 @@ impl LinearLoop {
 }
 
 impl Objective<4> for LinearLoop {
-    /// `K_nᵀ(K_n θ − y − z)`.
+    /// Computes `K_nᵀ(K_n θ − y − z)` at each level.
     fn gradients(&self, x: &[f64; 4], levels: &[usize], data: &mut Random, out: &mut [[f64; 4]]) {
         let mut noise = data.next_u64();
         for (map, out) in levels.iter().map(|level| &self.maps[*level]).zip(out) {
@@ -112,11 +112,11 @@ impl Objective<4> for LinearLoop {
         }
     }
 
-    /// How much larger the loss of the full loop is than its minimum.
+    /// Returns the excess loss of the full loop over its minimum.
     fn loss(&self, x: &[f64; 4]) -> f64 {
         let last = self.maps.len() - 1;
-        let least = self.minimiser(last);
-        let distance = std::array::from_fn(|place| x[place] - least[place]);
+        let minimiser = self.minimiser(last);
+        let distance = std::array::from_fn(|index| x[index] - minimiser[index]);
         let seen = add_product(&self.maps[last], &distance, [0.0; OUTPUTS]);
         0.5 * dot(&seen, &seen)
     }

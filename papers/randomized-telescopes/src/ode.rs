@@ -1,5 +1,5 @@
-//! Variational inference of the parameters of an ODE: prey x and predators y (Lotka and Volterra)
-//! with `x' = x(a − by)`, `y' = y(dx − c)`, observed at t = 1, …, 5.
+//! Variational inference for the parameters of the Lotka–Volterra ODE `x' = x(a − by)`,
+//! `y' = y(dx − c)`, with prey x and predators y observed at t = 1, …, 5.
 #![expect(clippy::inline_always, reason = "compiled for wider vectors")]
 
 use std::array::from_fn;
@@ -18,33 +18,33 @@ pub const PRIOR: [[f64; 6]; 2] = [
     [0.25, 0.1, 0.2, 0.1, 0.25, 0.1],
 ];
 
-/// No parameter is smaller.
-const LEAST: f64 = 0.05;
-/// Times at which both populations are observed.
+/// The lower bound on every parameter.
+const MIN_PARAMETER: f64 = 0.05;
+/// The number of times at which both populations are observed.
 const TIMES: usize = 5;
-/// Deviation of the noise in what is observed.
+/// The standard deviation of the observation noise.
 const NOISE: f64 = 0.1;
-/// Of the divergence from the prior beside the mean of squares: 2·`NOISE`² by observation.
+/// The weight of the KL term relative to the mean squared error: 2·`NOISE`² per observation.
 const WEIGHT: f64 = 0.002;
-/// Draws of the parameters that are worked on side by side.
+/// The number of parameter samples processed together.
 const LANES: usize = 8;
-/// One number for each draw.
+/// One number per sample.
 pub type Lanes = [f64; LANES];
-/// The length of a state of x and y alone.
+/// The length of a state that holds only x and y.
 pub const VALUES: usize = 2;
-/// With the derivatives of both by each parameter.
+/// The length of a state that also holds their derivatives with respect to each parameter.
 pub const TANGENTS: usize = 14;
 
-/// How the equation is solved.
+/// The ODE solver.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Solver {
-    /// Error like the step.
+    /// Euler's method, with first-order error.
     Euler,
-    /// The classical method of Runge and Kutta: error like the step's fourth power.
+    /// The classical Runge–Kutta method, with fourth-order error.
     Rk4,
 }
 
-/// The right side of the equation, and that of the tangents if there are any.
+/// Evaluates the right-hand side of the ODE, and of the tangent equations if the state has them.
 #[inline(always)]
 fn slope<const N: usize>([_, _, a, b, c, d]: &[Lanes; 6], state: &[Lanes; N]) -> [Lanes; N] {
     let mut slope = [[0.0; LANES]; N];
@@ -53,18 +53,18 @@ fn slope<const N: usize>([_, _, a, b, c, d]: &[Lanes; 6], state: &[Lanes; N]) ->
         let (growth, decline) = (a[i] - b[i] * y, d[i] * x - c[i]);
         slope[0][i] = x * growth;
         slope[1][i] = y * decline;
-        // What a change of a parameter itself adds to x' and y'.
+        // The direct derivatives of x' and y' with respect to each parameter.
         let own = [0.0, 0.0, 0.0, 0.0, x, 0.0, -x * y, 0.0, 0.0, -y, 0.0, x * y];
-        for place in (2..N).step_by(2) {
-            let (u, v) = (state[place][i], state[place + 1][i]);
-            slope[place][i] = growth * u - b[i] * x * v + own[place - 2];
-            slope[place + 1][i] = d[i] * y * u + decline * v + own[place - 1];
+        for index in (2..N).step_by(2) {
+            let (u, v) = (state[index][i], state[index + 1][i]);
+            slope[index][i] = growth * u - b[i] * x * v + own[index - 2];
+            slope[index + 1][i] = d[i] * y * u + decline * v + own[index - 1];
         }
     }
     slope
 }
 
-/// state + size · slope.
+/// Returns state + size · slope.
 #[inline(always)]
 fn moved<const N: usize>(mut state: [Lanes; N], size: f64, slope: &[Lanes; N]) -> [Lanes; N] {
     for (value, slope) in state.iter_mut().zip(slope) {
@@ -74,12 +74,13 @@ fn moved<const N: usize>(mut state: [Lanes; N], size: f64, slope: &[Lanes; N]) -
 }
 
 impl Solver {
-    /// The states at t = 1, …, 5 from so many steps a unit of time, of [`VALUES`] or [`TANGENTS`].
+    /// Returns the states at t = 1, …, 5, using `steps` steps per unit of time. N is [`VALUES`] or
+    /// [`TANGENTS`].
     pub fn solve<const N: usize>(self, start: &[Lanes; 6], steps: usize) -> [[Lanes; N]; TIMES] {
-        // At first, ∂x/∂x₀ and ∂y/∂y₀ are 1.
-        let mut state: [Lanes; N] = from_fn(|place| match place {
-            0 | 1 => start[place],
-            _ => [f64::from(u8::from(place == 2 || place == 5)); LANES],
+        // Initially, ∂x/∂x₀ and ∂y/∂y₀ are 1.
+        let mut state: [Lanes; N] = from_fn(|index| match index {
+            0 | 1 => start[index],
+            _ => [f64::from(u8::from(index == 2 || index == 5)); LANES],
         });
         let mut states = [state; TIMES];
         vectorised_call(
@@ -110,34 +111,35 @@ impl Solver {
     }
 }
 
-/// Finds a normal posterior of the parameters. The unknowns are its means m and the logarithms ρ
-/// of its deviations, both in units of the prior's deviations.
+/// Variational inference with a Gaussian posterior. The variables are its means m and log standard
+/// deviations ρ, both in units of the prior's standard deviations.
 #[derive(Clone, Debug)]
 pub struct Inference {
     solver: Solver,
-    /// Steps a unit of time at level 0.
+    /// The number of steps per unit of time at level 0.
     shortest: usize,
     observed: [[f64; 2]; TIMES],
-    /// The draws on which the loss is judged: 64, half of them the negatives of the others.
+    /// The 64 fixed samples on which the loss is evaluated, in antithetic pairs.
     pub judges: Vec<[Lanes; 6]>,
 }
 
-/// Parameters for normal draws ε from the posterior: `max(0.05, μ + σ∘(m + e^ρ∘ε))`.
+/// Maps standard normal samples ε to posterior samples `max(0.05, μ + σ∘(m + e^ρ∘ε))`.
 fn parameters(x: &[f64; 12], draws: &[Lanes; 6]) -> [Lanes; 6] {
-    from_fn(|place| {
-        let ([mean, width], spread) = (PRIOR.map(|prior| prior[place]), exp(x[6 + place]));
-        draws[place].map(|draw| (mean + width * (x[place] + spread * draw)).max(LEAST))
+    from_fn(|index| {
+        let ([mean, width], spread) = (PRIOR.map(|prior| prior[index]), exp(x[6 + index]));
+        draws[index].map(|draw| (mean + width * (x[index] + spread * draw)).max(MIN_PARAMETER))
     })
 }
 
 impl Inference {
-    /// Random parameters, observed with noise. The shortest loop has so many steps a unit of time.
+    /// Draws true parameters and noisy observations. The shortest loop has `shortest` steps per
+    /// unit of time.
     pub fn random(solver: Solver, shortest: usize, rng: &mut impl Rng) -> Self {
-        // Between half a deviation and a whole one from the mean, on either side.
-        let truth = from_fn(|place| {
+        // Each parameter is 0.5 to 1 standard deviations from the prior mean, on either side.
+        let truth = from_fn(|index| {
             let distance = uniform(rng, -0.5, 0.5);
             let distance = distance + 0.5_f64.copysign(distance);
-            [PRIOR[0][place] + PRIOR[1][place] * distance; LANES]
+            [PRIOR[0][index] + PRIOR[1][index] * distance; LANES]
         });
         let states = Solver::Rk4.solve::<VALUES>(&truth, 64);
         let noise = paired(rng, NOISE, 2 * TIMES);
@@ -156,7 +158,7 @@ impl Inference {
 }
 
 impl Objective<12> for Inference {
-    /// Of the loss on eight draws, by forward tangents.
+    /// Computes the gradients on eight samples by forward-mode differentiation.
     fn gradients(&self, x: &[f64; 12], levels: &[usize], data: &mut Random, out: &mut [[f64; 12]]) {
         let mut draws = [[0.0; LANES]; 6];
         fill_inverted(data, draws.as_flattened_mut());
@@ -165,30 +167,31 @@ impl Objective<12> for Inference {
             let states = self
                 .solver
                 .solve::<TANGENTS>(&parameters, self.shortest << level);
-            for place in 0..6 {
-                let spread = exp(x[6 + place]);
-                gradient[place] = WEIGHT * x[place];
-                gradient[6 + place] = WEIGHT * (spread * spread - 1.0);
+            for index in 0..6 {
+                let spread = exp(x[6 + index]);
+                gradient[index] = WEIGHT * x[index];
+                gradient[6 + index] = WEIGHT * (spread * spread - 1.0);
                 for lane in 0..LANES {
                     let mut slope = 0.0;
                     for (state, observed) in states.iter().zip(&self.observed) {
                         for i in 0..2 {
                             let error = state[i][lane] - observed[i];
-                            slope += error * state[2 + 2 * place + i][lane];
+                            slope += error * state[2 + 2 * index + i][lane];
                         }
                     }
-                    slope *= PRIOR[1][place] / (TIMES * LANES) as f64;
-                    // Where the least value is taken, nothing changes it.
-                    if slope.is_finite() && parameters[place][lane] > LEAST {
-                        gradient[place] += slope;
-                        gradient[6 + place] += slope * spread * draws[place][lane];
+                    slope *= PRIOR[1][index] / (TIMES * LANES) as f64;
+                    // A parameter clamped at its lower bound has zero gradient.
+                    if slope.is_finite() && parameters[index][lane] > MIN_PARAMETER {
+                        gradient[index] += slope;
+                        gradient[6 + index] += slope * spread * draws[index][lane];
                     }
                 }
             }
         }
     }
 
-    /// The negative evidence bound, scaled to a mean of squares and a rest, with a fine solver.
+    /// Returns the negative ELBO, scaled to a mean squared error plus a KL term, using an accurate
+    /// solver.
     fn loss(&self, x: &[f64; 12]) -> f64 {
         let mut squares = 0.0;
         for draws in &self.judges {

@@ -1,5 +1,5 @@
-//! Tuning the learning rate `α_t = α₀(1 + t/16)^(−κ)` of SGD on a noisy quadratic `½ Σ h_i w_i²`, by
-//! its loss at the end. Level n takes twice the steps of the one before, which it passes on its way.
+//! Tuning the learning rate `α_t = α₀(1 + t/16)^(−κ)` of SGD on a noisy quadratic `½ Σ h_i w_i²` to
+//! minimise the final loss. Each level continues the previous one for twice as many steps.
 
 use harness_numerics::elementary::exp;
 use harness_numerics::kernels::{inlined::dot, vectorised_call};
@@ -11,41 +11,42 @@ use crate::descent::{Objective, Random, sign};
 
 const COORDINATES: usize = 16;
 
-/// Weights of two runs of SGD, whose mean loss counts, one run after the other.
+/// The total number of weights in two SGD runs, whose losses are averaged.
 const ALL: usize = 2 * COORDINATES;
 
-/// One of these problems. The unknowns are ln α₀ and κ.
+/// A learning-rate tuning problem. The variables are ln α₀ and κ.
 #[derive(Clone, Debug)]
 pub struct RateTuning {
-    /// Steps of SGD at level 0.
+    /// The number of SGD steps at level 0.
     shortest: usize,
-    /// `h_i`, for each run.
+    /// The curvatures `h_i`, repeated for each run.
     curvatures: [f64; ALL],
-    /// `w_i²` before the first step.
+    /// The initial squared weights `w_i²`.
     start: [f64; ALL],
-    /// ν: the gradient's noise is ν√h ξ.
+    /// The noise level ν. The gradient noise is ν√h ξ.
     noise: f64,
     /// ln(1 + t/16).
     ages: Vec<f64>,
 }
 
 impl RateTuning {
-    /// With curvatures `i^(−power)` and any first squares, which are scaled to a loss of 1.
+    /// Creates a problem with curvatures `i^(−power)`. The initial squared weights `squares` are
+    /// rescaled to a loss of 1.
     pub fn new([shortest, full]: [usize; 2], power: f64, squares: &[f64], noise: f64) -> Self {
         let curvatures: [f64; ALL] =
-            std::array::from_fn(|place| pow((place % COORDINATES + 1) as f64, -power));
+            std::array::from_fn(|index| pow((index % COORDINATES + 1) as f64, -power));
         let losses = squares.iter().zip(&curvatures).map(|(v, h)| 0.5 * h * v);
         let loss: f64 = losses.sum();
         Self {
             shortest,
             curvatures,
-            start: std::array::from_fn(|place| squares[place % COORDINATES] / loss),
+            start: std::array::from_fn(|index| squares[index % COORDINATES] / loss),
             noise,
             ages: (0..full).map(|t| log1p(t as f64 / 16.0)).collect(),
         }
     }
 
-    /// A random one.
+    /// Draws a random problem.
     pub fn random(lengths: [usize; 2], rng: &mut impl Rng) -> Self {
         let power = uniform(rng, 0.8, 1.5);
         let noise = 0.3 * exp2(uniform(rng, -1.0, 1.0));
@@ -55,10 +56,10 @@ impl RateTuning {
 }
 
 impl Objective<2> for RateTuning {
-    /// Of the logarithm of the runs' mean loss, by forward tangents. The noise is drawn along the
-    /// loop, so that short loops are the beginnings of long ones.
+    /// Computes the gradients of the log mean loss by forward-mode differentiation. Noise is drawn
+    /// along the loop, so short loops are prefixes of long ones.
     fn gradients(&self, x: &[f64; 2], levels: &[usize], data: &mut Random, out: &mut [[f64; 2]]) {
-        // w and its derivatives by ln α₀ and κ.
+        // w and its derivatives with respect to ln α₀ and κ.
         let [mut w, mut first, mut second] = [self.start.map(f64::sqrt), [0.0; ALL], [0.0; ALL]];
         let deviations = self.curvatures.map(|h| self.noise * h.sqrt());
         let mut done = 0;
@@ -81,14 +82,17 @@ impl Objective<2> for RateTuning {
                 },
             );
             done = steps;
-            let slopes = self.curvatures.iter().zip(&w).map(|(h, w)| h * w);
-            let slopes: Vec<f64> = slopes.collect();
-            let loss = 0.5 * dot(&slopes, &w);
-            *gradient = [dot(&slopes, &first) / loss, dot(&slopes, &second) / loss];
+            let inner_gradient = self.curvatures.iter().zip(&w).map(|(h, w)| h * w);
+            let inner_gradient: Vec<f64> = inner_gradient.collect();
+            let loss = 0.5 * dot(&inner_gradient, &w);
+            *gradient = [
+                dot(&inner_gradient, &first) / loss,
+                dot(&inner_gradient, &second) / loss,
+            ];
         }
     }
 
-    /// The expected loss of the full loop, exactly.
+    /// Returns the exact expected loss of the full loop.
     fn loss(&self, x: &[f64; 2]) -> f64 {
         let mut squares = self.start;
         for age in &self.ages {

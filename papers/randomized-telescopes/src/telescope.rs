@@ -1,66 +1,70 @@
-//! Randomized telescopes. Gradients `G_0`, `G_1`, …, `G_H` cost ever more and come ever closer to
-//! the wanted one, `G_H`. It is a sum of differences `Δ_j = G_{i_j} − G_{i_{j−1}}` over any kept
-//! levels that end with H, and an estimate evaluates only some of them, drawn at random.
+//! Randomized telescope estimators.
+//!
+//! The gradients `G_0`, `G_1`, …, `G_H` are increasingly expensive and accurate approximations of
+//! `G_H`. For any selected levels that end with H, `G_H` is the sum of the differences
+//! `Δ_j = G_{i_j} − G_{i_{j−1}}`. An estimator evaluates only a random subset of them.
 
 use harness_numerics::random::unit;
 use libm::exp2;
 use rand::Rng;
 
-/// What gradients cost: the loop of level n takes `2^n` steps.
+/// The cost model: the loop at level n takes `2^n` steps.
 #[derive(Clone, Copy, Debug)]
 pub struct Costs {
-    /// H.
+    /// The last level H.
     pub last: usize,
-    /// Whether a loop passes all shorter ones on its way, so that they come free.
+    /// Whether shorter loops are prefixes of longer ones, and hence free.
     pub nested: bool,
 }
 
 impl Costs {
-    /// Of the gradients of some levels, in ascending order, on the same random data.
+    /// Returns the cost of the gradients at the given ascending `levels`, on the same random data.
     pub fn of(&self, levels: &[usize]) -> f64 {
         let passed = if self.nested { levels.len() - 1 } else { 0 };
         let paid = levels[passed..].iter();
         paid.map(|n| exp2(*n as f64)).sum()
     }
 
-    /// The unit of compute: one evaluation of the full loop.
+    /// Returns the unit of compute: the cost of one full loop.
     pub fn full(&self) -> f64 {
         self.of(&[self.last])
     }
 }
 
-/// Which differences an estimate holds.
+/// The differences that an estimate includes.
 #[derive(Clone, Copy, Debug)]
 pub enum Sampling {
-    /// The drawn one: `Δ_j/q_j`.
+    /// Only the drawn difference: `Δ_j/q_j`.
     SingleSample,
-    /// Russian roulette, all up to the drawn one: `Σ_{i≤j} Δ_i/P(J ≥ i)`.
+    /// Russian roulette, with all differences up to the drawn one: `Σ_{i≤j} Δ_i/P(J ≥ i)`.
     Roulette,
 }
 
-/// One of the estimates that can be drawn: a weighted sum of gradients.
+/// One possible value of the estimator: a weighted sum of gradients.
 #[derive(Clone, Debug)]
 pub struct Term {
-    /// `q_j`.
+    /// The probability `q_j` of drawing this term.
     pub probability: f64,
     /// The levels of its gradients, ascending.
     pub levels: Vec<usize>,
-    /// The factor of each.
+    /// The weight of each gradient.
     pub weights: Vec<f64>,
-    /// What they cost.
+    /// The cost of evaluating the gradients.
     pub cost: f64,
 }
 
-/// An unbiased estimate of the last kept level's gradient: a term for each kept level.
+/// An unbiased estimator of the gradient at the last selected level, with one term per selected
+/// level.
 #[derive(Clone, Debug)]
 pub struct Telescope(pub Vec<Term>);
 
 impl Telescope {
-    /// Over some kept levels, ascending, drawn in proportion to `law`.
-    pub fn new(sampling: Sampling, kept: &[usize], law: &[f64], costs: &Costs) -> Self {
-        let total: f64 = law.iter().sum();
-        let single = |j: usize| total / law[j];
-        let roulette = |j: usize| total / law[j..].iter().sum::<f64>();
+    /// Creates an estimator over the ascending levels `kept`, drawn with probabilities proportional
+    /// to `masses`.
+    pub fn new(sampling: Sampling, kept: &[usize], masses: &[f64], costs: &Costs) -> Self {
+        let total: f64 = masses.iter().sum();
+        let single = |j: usize| total / masses[j];
+        let roulette = |j: usize| total / masses[j..].iter().sum::<f64>();
         let term = |j: usize| {
             let weights = match sampling {
                 Sampling::SingleSample if j == 0 => vec![single(0)],
@@ -72,7 +76,7 @@ impl Telescope {
             };
             let levels = kept[j + 1 - weights.len()..=j].to_vec();
             Term {
-                probability: law[j] / total,
+                probability: masses[j] / total,
                 cost: costs.of(&levels),
                 levels,
                 weights,
@@ -81,45 +85,46 @@ impl Telescope {
         Self((0..kept.len()).map(term).collect())
     }
 
-    /// Single samples over all levels, with probabilities that fall like `2^(−power·n)`.
+    /// Creates a single-sample estimator over all levels, with probabilities proportional to
+    /// `2^(−power·n)`.
     pub fn geometric(power: f64, costs: &Costs) -> Self {
         let kept: Vec<usize> = (0..=costs.last).collect();
-        let law: Vec<f64> = kept.iter().map(|n| exp2(-power * *n as f64)).collect();
-        Self::new(Sampling::SingleSample, &kept, &law, costs)
+        let masses: Vec<f64> = kept.iter().map(|n| exp2(-power * *n as f64)).collect();
+        Self::new(Sampling::SingleSample, &kept, &masses, costs)
     }
 
-    /// Always the gradient of one level: a fixed loop.
+    /// Creates a fixed loop, which always uses the gradient at `level`.
     pub fn fixed(level: usize, costs: &Costs) -> Self {
         Self::new(Sampling::SingleSample, &[level], &[1.0], costs)
     }
 
-    /// Draws an estimate.
+    /// Draws a term.
     pub fn draw(&self, rng: &mut impl Rng) -> &Term {
         let mut left = unit(rng);
         let is_drawn = |term: &&Term| {
             left -= term.probability;
             left < 0.0
         };
-        // Rounding may leave a little of the last one.
+        // Rounding may leave the probabilities summing to slightly less than 1.
         let last = &self.0[self.0.len() - 1];
         self.0.iter().find(is_drawn).unwrap_or(last)
     }
 
-    /// The expected cost of an estimate.
+    /// Returns the expected cost of an estimate.
     pub fn mean_cost(&self) -> f64 {
         self.0.iter().map(|term| term.probability * term.cost).sum()
     }
 }
 
-/// Adapts telescopes to gradients that it is shown now and then.
+/// An online tuner that adapts telescopes to periodically observed gradients.
 #[derive(Clone, Debug, Default)]
 pub struct Tuner {
-    /// Running means of `‖G_j − G_i‖²` up to a factor: a row for `G = 0`, then one for each i.
+    /// Unnormalised moving averages of `‖G_j − G_i‖²`: one row for `G = 0`, then one for each i.
     squares: Vec<f64>,
 }
 
 impl Tuner {
-    /// Takes another look at the gradients of all levels.
+    /// Updates the averages with the gradients of all levels.
     pub fn look<const N: usize>(&mut self, gradients: &[[f64; N]]) {
         let rows = [&[[0.0; N]], gradients].concat();
         self.squares.resize(rows.len() * gradients.len(), 0.0);
@@ -132,13 +137,14 @@ impl Tuner {
         }
     }
 
-    /// The telescope that makes progress per compute largest for single samples.
+    /// Returns the telescope that maximises progress per unit of compute under single sampling.
     ///
-    /// Expected cost times expected square is `(Σ_j √(E‖Δ_j‖² cost_j))²` with the best law,
-    /// `q_j ∝ √(E‖Δ_j‖²/cost_j)`. So the best levels lie on the shortest path from none to the last.
+    /// With the optimal probabilities `q_j ∝ √(E‖Δ_j‖²/cost_j)`, the product of expected cost and
+    /// expected squared norm is `(Σ_j √(E‖Δ_j‖² cost_j))²`. The best levels therefore form a
+    /// shortest path to the last level.
     pub fn best(&self, sampling: Sampling, costs: &Costs) -> Telescope {
         let levels = costs.last + 1;
-        // Of the difference between a level and that of a row.
+        // Returns the mean square and cost of the difference between level `to` and a row's level.
         let square_and_cost = |row: usize, to: usize| {
             let cost = if row == 0 {
                 costs.of(&[to])
@@ -147,7 +153,7 @@ impl Tuner {
             };
             (self.squares[row * levels + to], cost)
         };
-        // For each row the length of the shortest path to it, and the row before.
+        // For each row, the length of the shortest path to it and its predecessor.
         let mut paths = vec![(0.0, 0)];
         for to in 0..levels {
             let path = |row: usize| {
@@ -157,14 +163,14 @@ impl Tuner {
             let shortest = (0..=to).map(path).min_by(|a, b| a.0.total_cmp(&b.0));
             paths.extend(shortest);
         }
-        let (mut kept, mut law, mut row) = (Vec::new(), Vec::new(), levels);
+        let (mut kept, mut masses, mut row) = (Vec::new(), Vec::new(), levels);
         while row > 0 {
             let (square, cost) = square_and_cost(paths[row].1, row - 1);
             kept.insert(0, row - 1);
-            // The small number keeps every term possible.
-            law.insert(0, (square / cost).sqrt() + 1e-7);
+            // The small constant keeps every probability positive.
+            masses.insert(0, (square / cost).sqrt() + 1e-7);
             row = paths[row].1;
         }
-        Telescope::new(sampling, &kept, &law, costs)
+        Telescope::new(sampling, &kept, &masses, costs)
     }
 }

@@ -141,7 +141,7 @@ impl Paths {
             .chunks_exact(self.count)
             .chain(self.v.chunks_exact(self.count));
         let squares = rows.zip(point).flat_map(|(row, entry)| {
-            let square = move |index: &f64| (index - entry) * (index - entry);
+            let square = move |value: &f64| (value - entry) * (value - entry);
             row.iter().map(square)
         });
         squares.sum::<f64>() / self.count as f64

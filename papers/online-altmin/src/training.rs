@@ -165,9 +165,9 @@ impl<T: Real> Training<T> {
                 column[index] += RIDGE;
                 solver.push(&column);
             }
-            let index = self.network.place(layer);
-            let gradient = &self.pass.gradient[index.clone()];
-            let weights = &mut self.network.parameters[index];
+            let range = self.network.place(layer);
+            let gradient = &self.pass.gradient[range.clone()];
+            let weights = &mut self.network.parameters[range];
             for unit in 0..units {
                 let derivatives = gradient.iter().skip(unit).step_by(units);
                 let errors: Vec<f64> = derivatives

@@ -1,4 +1,4 @@
-//! What another ReLU′(0) than 0 costs a network that learns handwritten digits (E8).
+//! The accuracy that a non-zero ReLU′(0) costs a network trained on handwritten digits (E8).
 
 use harness_cell::ranges::{BoundedInt, Finite, Positive};
 use harness_cell::{CellContext, CellError, CellResult, Experiment, Outcome, Setup, Shared};
@@ -31,12 +31,12 @@ enum Method {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum Hidden {
-    /// Two of 32 units.
+    /// Two layers of 32 units.
     #[default]
     Small,
-    /// Three of 96.
+    /// Three layers of 96 units.
     Medium,
-    /// Three of 256, as in the authors' network.
+    /// Three layers of 256 units, as in the authors' network.
     Large,
 }
 
@@ -50,7 +50,7 @@ enum Images {
 }
 
 impl Images {
-    /// The data set, its largest entry, and how many images are trained on.
+    /// Returns the dataset's name, its maximum pixel value and the number of training images.
     const fn facts(self) -> (&'static str, f64, usize) {
         match self {
             Self::Digits => ("digits", 16.0, 1000),
@@ -59,37 +59,37 @@ impl Images {
     }
 }
 
-/// How a network is trained on images of digits.
+/// A set-up that trains a network on images of digits.
 #[derive(Clone, Copy, Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) struct Training {
     method: Method,
-    /// Of the forward pass.
+    /// The precision of the forward pass.
     bits: Bits,
     steps: BoundedInt<0, 10_000_000>,
     #[serde(default)]
     hidden: Hidden,
     #[serde(default)]
     images: Images,
-    /// What the usual step size is multiplied by: 0.003 for Adam, else 0.1.
+    /// A multiplier for the default step size, which is 0.003 for Adam and 0.1 otherwise.
     step_factor: Option<Positive>,
 }
 
-/// What is seen of a training whose parameters stay finite.
+/// The results of a run whose parameters stay finite.
 #[derive(Clone, Copy, Debug)]
 struct Trained {
-    /// On images that were not trained on.
+    /// The test accuracy.
     accuracy: f64,
-    /// In all forward passes of the training.
+    /// The number of zeros in all forward passes during training.
     zeros: usize,
 }
 
-/// What all trainings by one method have in common.
+/// The data shared by all runs of one method.
 pub(crate) struct Prepared {
     training: Training,
-    /// To train on, and to test with.
+    /// The training and test images.
     images: [Labelled; 2],
-    /// With s = 0, where both rules agree.
+    /// The result with s = 0, where both rules agree.
     plain: Option<Trained>,
 }
 
@@ -181,8 +181,8 @@ impl Shared for Training {
     }
 
     fn make(&self, setup: &Setup<'_, '_>) -> Result<Prepared, CellError> {
-        let (name, white, trained_on) = self.images.facts();
-        let all = Labelled::of(setup.dataset(name)?, white);
+        let (name, max_pixel, trained_on) = self.images.facts();
+        let all = Labelled::of(setup.dataset(name)?, max_pixel);
         let order = shuffled(all.rows(), &mut setup.stream("data")?);
         let (first, others) = order.split_at(trained_on);
         let images = [first, others].map(|rows| all.select(rows));
@@ -199,7 +199,7 @@ impl Shared for Training {
     }
 }
 
-/// What does another s than 0 cost, by either rule?
+/// Measures the accuracy lost with a non-zero s, under either rule.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Accuracy {

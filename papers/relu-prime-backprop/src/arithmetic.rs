@@ -1,5 +1,5 @@
-//! Layers in arithmetic of few bits: every pre-activation is a sum in the order of the inputs, the
-//! bias last, whatever the CPU's vectors hold.
+//! Layers in low-precision arithmetic. Every pre-activation is summed in input order with the bias
+//! last, regardless of the SIMD width.
 
 #![expect(
     clippy::inline_always,
@@ -10,50 +10,53 @@ use harness_numerics::kernels::vectorised_call;
 use harness_numerics::real::Real;
 use serde::Deserialize;
 
-/// Where numbers are rounded, beyond what the computer does by itself.
+/// A simulated number format, defined by the rounding that it adds to the hardware's.
 pub trait Arithmetic: Copy {
-    /// What the computer calculates with.
+    /// The hardware type used for calculation.
     type Number: Real;
 
-    /// After every product and every sum of a layer.
+    /// Rounds the result of a product or sum within a layer.
     #[must_use]
     #[inline(always)]
     fn calculated(self, value: Self::Number) -> Self::Number {
         value
     }
 
-    /// What is kept: weights, biases, inputs and pre-activations.
+    /// Rounds a stored value: a weight, bias, input or pre-activation.
     #[must_use]
     #[inline(always)]
     fn kept(self, value: Self::Number) -> Self::Number {
         value
     }
 
-    /// Numbers as they are kept.
+    /// Rounds a slice of values for storage.
     fn kept_all(self, values: &[f64]) -> Vec<Self::Number> {
         let numbers = values.iter().map(|it| Self::Number::from_f64(*it));
         numbers.map(|it| self.kept(it)).collect()
     }
 }
 
-/// f64.
+/// Double precision (f64).
 #[derive(Clone, Copy, Debug)]
 pub struct Double;
 
-/// f32.
+/// Single precision (f32).
 #[derive(Clone, Copy, Debug)]
 pub struct Single;
 
-/// f16 with sums in f32, bias included. Beyond ±65504 nothing is cut.
+/// Half precision (f16), with all sums including the bias in f32. Values beyond ±65504 do not
+/// overflow.
 #[derive(Clone, Copy, Debug)]
 pub struct Half;
 
-/// bfloat16 with sums in f32, bias included.
+/// bfloat16, with all sums including the bias in f32.
 #[derive(Clone, Copy, Debug)]
 pub struct Brain;
 
-/// A significand of t bits and any exponent, in numbers that have at least twice as many and two
-/// more, so that rounding twice is rounding once: up to 11 bits in f32, up to 25 in f64.
+/// A format with a t-bit significand and unbounded exponent.
+///
+/// `T` must have at least 2t + 2 bits so that double rounding is harmless, which allows t ≤ 11 in
+/// f32 and t ≤ 25 in f64.
 #[derive(Clone, Copy, Debug)]
 pub struct FewBits<T> {
     /// 2^(p−t) + 1, where T has p bits.
@@ -75,7 +78,7 @@ impl Arithmetic for Half {
     fn kept(self, value: f32) -> f32 {
         /// 2⁻¹⁴, the smallest normal number.
         const SMALLEST: f32 = 6.103_515_6e-5;
-        // Below it numbers stand 2⁻²⁴ apart, as those of f32 do between ½ and 1.
+        // Subnormal values are 2⁻²⁴ apart, as are f32 values between ½ and 1.
         let subnormal = (value + 0.75) - 0.75;
         let bits = value.to_bits();
         let normal = f32::from_bits((bits + 0x0FFF + ((bits >> 13) & 1)) & !0x1FFF);
@@ -98,7 +101,7 @@ impl Arithmetic for Brain {
 }
 
 impl<T: Real> FewBits<T> {
-    /// Arithmetic with so many bits.
+    /// Creates the format with the given number of significand bits.
     pub fn new(bits: Bits) -> Self {
         let own = if size_of::<T>() == 4 { 24 } else { 53 };
         let splitter = T::from_f64(libm::ldexp(1.0, own - bits.0) + 1.0);
@@ -109,7 +112,7 @@ impl<T: Real> FewBits<T> {
 impl<T: Real> Arithmetic for FewBits<T> {
     type Number = T;
 
-    /// Veltkamp's splitting.
+    /// Rounds by Veltkamp splitting.
     #[inline(always)]
     fn calculated(self, value: T) -> T {
         let product = value * self.splitter;
@@ -122,17 +125,17 @@ impl<T: Real> Arithmetic for FewBits<T> {
     }
 }
 
-/// t, the bits of a significand: 2 to 25, so that products are exact before they are rounded, or
-/// 53 for f64 itself.
+/// The number of significand bits t. It is either 2 to 25, so that products are exact before
+/// rounding, or 53 for f64 itself.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(try_from = "f64")]
 pub struct Bits(pub(crate) i32);
 
 impl Bits {
-    /// Those of f64.
+    /// The precision of f64.
     pub const DOUBLE: Self = Self(53);
 
-    /// 2⁻ᵗ.
+    /// Returns the unit roundoff 2⁻ᵗ.
     pub fn unit_roundoff(self) -> f64 {
         libm::ldexp(1.0, -self.0)
     }
@@ -149,35 +152,35 @@ impl TryFrom<f64> for Bits {
     }
 }
 
-/// Inputs that share a mask, and outputs that are summed together, in registers. With fewer, the
-/// loops are unrolled before they are vectorised, and then are not.
-const TOGETHER: usize = 32;
+/// The number of inputs per mask, and of outputs accumulated together in registers. With fewer, the
+/// compiler unrolls the loops instead of vectorising them.
+const BLOCK: usize = 32;
 
-/// What a ReLU leaves of rows, and so of inputs that are not negative. Zeros, about half of it, are
-/// passed over: they change no bit of a sum.
+/// Rows of inputs after a ReLU. About half of the entries are zero and are skipped, which does not
+/// change any sum.
 #[derive(Clone, Debug, Default)]
 pub struct Inputs<T> {
-    /// The rows, each filled up with zeros to whole blocks.
-    blocks: Vec<[T; TOGETHER]>,
-    /// For each block, a bit for every entry above 0.
+    /// The rows, each zero-padded to full blocks.
+    blocks: Vec<[T; BLOCK]>,
+    /// For each block, a bit mask of its positive entries.
     masks: Vec<u32>,
     width: usize,
 }
 
 impl<T: Real> Inputs<T> {
-    /// Takes rows of this width in the place of what was there.
+    /// Replaces the contents with rows of the given width.
     pub fn read(&mut self, rows: &[T], width: usize) {
         self.width = width;
         vectorised_call(
             #[inline(always)]
             || {
                 self.blocks.clear();
-                if width.is_multiple_of(TOGETHER) {
+                if width.is_multiple_of(BLOCK) {
                     self.blocks.extend_from_slice(rows.as_chunks().0);
                 } else {
-                    let length = width.next_multiple_of(TOGETHER);
-                    let count = rows.len() / width * length / TOGETHER;
-                    self.blocks.resize(count, [T::ZERO; TOGETHER]);
+                    let length = width.next_multiple_of(BLOCK);
+                    let count = rows.len() / width * length / BLOCK;
+                    self.blocks.resize(count, [T::ZERO; BLOCK]);
                     let filled = self.blocks.as_flattened_mut().chunks_exact_mut(length);
                     for (filled, row) in filled.zip(rows.chunks_exact(width)) {
                         filled[..width].copy_from_slice(row);
@@ -186,8 +189,8 @@ impl<T: Real> Inputs<T> {
                 self.masks.clear();
                 for block in &self.blocks {
                     let mut mask = 0;
-                    for (place, value) in block.iter().enumerate() {
-                        mask |= u32::from(*value > T::ZERO) << place;
+                    for (index, value) in block.iter().enumerate() {
+                        mask |= u32::from(*value > T::ZERO) << index;
                     }
                     self.masks.push(mask);
                 }
@@ -196,13 +199,14 @@ impl<T: Real> Inputs<T> {
     }
 }
 
-/// The weights of one input in outputs that are summed together, with zeros for outputs that are
-/// missing. No vector of them lies across two lines of the cache.
+/// One input's weights for a block of outputs, zero-padded. The alignment keeps SIMD vectors within
+/// a cache line.
 #[repr(align(32))]
-struct Weights<T>([T; TOGETHER]);
+struct Weights<T>([T; BLOCK]);
 
-/// out ← inputs · weights + bias: pre-activations, rows × outputs. Weights are inputs × outputs,
-/// row-major; all that is given has been [`kept`](Arithmetic::kept).
+/// Computes the pre-activations out ← inputs · weights + bias, of shape rows × outputs. The weights
+/// are row-major, inputs × outputs. All arguments must already be rounded by
+/// [`kept`](Arithmetic::kept).
 pub fn affine<A: Arithmetic>(
     arithmetic: A,
     inputs: &Inputs<A::Number>,
@@ -210,13 +214,13 @@ pub fn affine<A: Arithmetic>(
     bias: &[A::Number],
     out: &mut [A::Number],
 ) {
-    let (columns, blocks) = (bias.len(), inputs.width.div_ceil(TOGETHER));
+    let (columns, blocks) = (bias.len(), inputs.width.div_ceil(BLOCK));
     let mut packed = Vec::new();
-    for (start, bias) in (0..).step_by(TOGETHER).zip(bias.chunks(TOGETHER)) {
+    for (start, bias) in (0..).step_by(BLOCK).zip(bias.chunks(BLOCK)) {
         let rows = weights.chunks_exact(columns);
         packed.clear();
-        packed.extend(rows.map(|row| Weights(filled_up(&row[start..start + bias.len()]))));
-        let (count, bias) = (bias.len(), filled_up(bias));
+        packed.extend(rows.map(|row| Weights(zero_padded(&row[start..start + bias.len()]))));
+        let (count, bias) = (bias.len(), zero_padded(bias));
         vectorised_call(
             #[inline(always)]
             || {
@@ -237,32 +241,32 @@ pub fn affine<A: Arithmetic>(
     }
 }
 
-/// At most a block of numbers, with zeros behind them.
+/// Zero-pads up to one block of values.
 #[inline(always)]
-fn filled_up<T: Real>(values: &[T]) -> [T; TOGETHER] {
+fn zero_padded<T: Real>(values: &[T]) -> [T; BLOCK] {
     values.first_chunk().copied().unwrap_or_else(|| {
-        let mut block = [T::ZERO; TOGETHER];
+        let mut block = [T::ZERO; BLOCK];
         block[..values.len()].copy_from_slice(values);
         block
     })
 }
 
-/// Σ input · weights over the inputs of one row that are above 0, in their order.
+/// Returns Σ input · weights over one row's positive inputs, in order.
 #[inline(always)]
 fn sums<A: Arithmetic>(
     arithmetic: A,
-    row: &[[A::Number; TOGETHER]],
+    row: &[[A::Number; BLOCK]],
     masks: &[u32],
     weights: &[Weights<A::Number>],
-) -> [A::Number; TOGETHER] {
-    let mut sums = [A::Number::ZERO; TOGETHER];
-    for ((block, mask), weights) in row.iter().zip(masks).zip(weights.chunks(TOGETHER)) {
+) -> [A::Number; BLOCK] {
+    let mut sums = [A::Number::ZERO; BLOCK];
+    for ((block, mask), weights) in row.iter().zip(masks).zip(weights.chunks(BLOCK)) {
         let mut left = *mask;
         while left != 0 {
-            let place = left.trailing_zeros() as usize;
+            let index = left.trailing_zeros() as usize;
             left &= left - 1;
-            for (sum, weight) in sums.iter_mut().zip(&weights[place].0) {
-                let product = arithmetic.calculated(block[place] * *weight);
+            for (sum, weight) in sums.iter_mut().zip(&weights[index].0) {
+                let product = arithmetic.calculated(block[index] * *weight);
                 *sum = arithmetic.calculated(*sum + product);
             }
         }
@@ -327,8 +331,8 @@ mod tests {
             let mut inputs = Inputs::default();
             inputs.read(&before, width);
             affine(arithmetic, &inputs, &weights, &bias, &mut out);
-            for (place, seen) in out.iter().enumerate() {
-                let (row, column) = (place / columns, place % columns);
+            for (index, seen) in out.iter().enumerate() {
+                let (row, column) = (index / columns, index % columns);
                 let mut sum = A::Number::ZERO;
                 for k in 0..width {
                     let product = before[row * width + k] * weights[k * columns + column];

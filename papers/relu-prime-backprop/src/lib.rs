@@ -1,6 +1,5 @@
-//! What backpropagation computes where ReLU has a kink.
+//! What backpropagation computes at the kink of ReLU.
 #![doc = include_str!("../README.md")]
-#![expect(clippy::doc_markdown, reason = "ReLU and ResNet are names, not code")]
 
 mod accuracy;
 pub mod arithmetic;
@@ -13,7 +12,7 @@ pub mod zeros;
 
 use harness_cell::{Paper, Runner};
 
-/// The paper as the harness runs it.
+/// The paper's manifest and experiments.
 pub static PAPER: Paper = Paper {
     slug: "relu-prime-backprop",
     manifest: include_str!("../paper.toml"),

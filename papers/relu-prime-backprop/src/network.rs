@@ -1,4 +1,4 @@
-//! A small network of ReLU layers whose backward pass may choose what it sends through a kink.
+//! A small ReLU network whose backward pass has a configurable rule at the kink.
 
 #![expect(
     clippy::inline_always,
@@ -21,16 +21,16 @@ use serde::Deserialize;
 use crate::arithmetic::{Arithmetic, Inputs, affine as layer};
 use crate::zeros::{Pixels, count_small};
 
-/// d of the synthetic images.
+/// The dimension d of the synthetic images.
 const INPUTS: usize = 16;
-/// Width of both hidden layers of the small network; those of others are multiples of it.
+/// The width of the small network's hidden layers. Larger networks use multiples of it.
 pub const HIDDEN: usize = 32;
 const CLASSES: usize = 10;
-/// B.
+/// The batch size B.
 pub const BATCH: usize = 64;
 
-/// What a backward pass sends through a ReLU whose argument is exactly 0, given the slope dh of
-/// the loss in its value.
+/// The value backpropagated through a ReLU whose input is exactly 0, given the upstream derivative
+/// dh.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Rule {
@@ -40,28 +40,31 @@ pub enum Rule {
     Published,
 }
 
-/// A rule with s for each unit of both hidden layers.
+/// A rule together with s for each unit of both hidden layers.
 #[derive(Clone, Debug, PartialEq)]
 pub struct AtZero<T> {
-    /// What is done with s.
+    /// How s is used.
     pub rule: Rule,
-    /// s, layer by layer. In a larger network they repeat.
+    /// The values s, by layer. They are repeated in larger networks.
     pub slopes: [[T; HIDDEN]; 2],
 }
 
 impl<T: Real> AtZero<T> {
-    /// The same s in every unit.
+    /// Uses the same s in every unit.
     pub fn all(rule: Rule, slope: f64) -> Self {
-        let slopes = [[T::from_f64(slope); HIDDEN]; 2];
-        Self { rule, slopes }
+        let upstream = [[T::from_f64(slope); HIDDEN]; 2];
+        Self {
+            rule,
+            slopes: upstream,
+        }
     }
 
-    /// From the slopes of ReLU's values to those of its arguments.
+    /// Backpropagates from the ReLU's outputs to its inputs.
     #[inline(always)]
-    fn pull_back(&self, layer: usize, arguments: &[T], slopes: &mut [T]) {
-        let (blocks, own) = (slopes.as_chunks_mut::<HIDDEN>().0, self.slopes[layer % 2]);
-        for (slopes, arguments) in blocks.iter_mut().zip(arguments.as_chunks::<HIDDEN>().0) {
-            for ((slope, z), s) in slopes.iter_mut().zip(arguments).zip(&own) {
+    fn pull_back(&self, layer: usize, arguments: &[T], upstream: &mut [T]) {
+        let (blocks, own) = (upstream.as_chunks_mut::<HIDDEN>().0, self.slopes[layer % 2]);
+        for (upstream, arguments) in blocks.iter_mut().zip(arguments.as_chunks::<HIDDEN>().0) {
+            for ((slope, z), s) in upstream.iter_mut().zip(arguments).zip(&own) {
                 let at_zero = match self.rule {
                     Rule::Chain => *s * *slope,
                     Rule::Published => *s,
@@ -73,35 +76,35 @@ impl<T: Real> AtZero<T> {
     }
 }
 
-/// A network with ten outputs: its forward pass in some arithmetic, its backward pass in the
-/// numbers that this stands in.
+/// A network with ten outputs. The forward pass uses the simulated arithmetic, and the backward
+/// pass uses its underlying hardware type.
 #[derive(Clone, Debug)]
 pub struct Model<A: Arithmetic> {
     arithmetic: A,
-    /// Whether a batch normalisation without parameters stands before each ReLU.
+    /// Whether a parameter-free batch normalisation precedes each ReLU.
     normalised: bool,
-    /// Where the parameters stand.
+    /// The architecture and parameter layout.
     pub shape: Network<f64>,
     kept: Vec<A::Number>,
     inputs: Inputs<A::Number>,
-    /// What each layer is given, and the outputs: rows × units.
+    /// Each layer's inputs, followed by the network's outputs, of shape rows × units.
     values: Vec<Vec<A::Number>>,
-    /// What each hidden layer's ReLU was given: z, or the normalised z.
+    /// The inputs of each hidden layer's ReLU: z, or the normalised z.
     pub arguments: Vec<Vec<A::Number>>,
-    /// √(variance + 10⁻⁵) of each unit's z, layer by layer.
+    /// √(variance + 10⁻⁵) of each unit's z, by layer.
     roots: Vec<Vec<[A::Number; HIDDEN]>>,
     gradient: Vec<A::Number>,
-    /// Room for the backward pass.
+    /// Buffers for the backward pass.
     slopes: [Vec<A::Number>; 3],
 }
 
 impl<A: Arithmetic> Model<A> {
-    /// The network [d, 32, 32, 10] without parameters, which every pass is given.
+    /// Creates the network [d, 32, 32, 10]. The parameters are passed to each forward pass.
     pub fn new(arithmetic: A, inputs: usize, normalised: bool) -> Self {
         Self::sized(arithmetic, inputs, normalised, [1, 2])
     }
 
-    /// The same with `depth` hidden layers of `blocks` times 32 units.
+    /// Creates a network with `depth` hidden layers of `blocks` × 32 units.
     pub fn sized(
         arithmetic: A,
         inputs: usize,
@@ -123,40 +126,40 @@ impl<A: Arithmetic> Model<A> {
         }
     }
 
-    /// Computes the outputs of a batch of inputs that have been [`kept`](Arithmetic::kept).
+    /// Runs the forward pass on inputs already rounded by [`kept`](Arithmetic::kept).
     pub fn forward(&mut self, parameters: &[A::Number], inputs: &[A::Number]) {
         let arithmetic = self.arithmetic;
         map_into(parameters, &mut self.kept, |it| arithmetic.kept(it));
         self.values[0].clear();
         self.values[0].extend_from_slice(inputs);
         let rows = inputs.len() / self.shape.inputs();
-        for (place, places) in self.shape.places().iter().enumerate() {
-            let ranges = [&places.weights, &places.bias];
+        for (index, layout) in self.shape.places().iter().enumerate() {
+            let ranges = [&layout.weights, &layout.bias];
             let [weights, bias] = ranges.map(|range| &self.kept[range.clone()]);
             self.inputs
-                .read(&self.values[place], self.shape.shape(place).0);
-            let after = &mut self.values[place + 1];
-            let z = self.arguments.get_mut(place).unwrap_or(after);
+                .read(&self.values[index], self.shape.shape(index).0);
+            let after = &mut self.values[index + 1];
+            let z = self.arguments.get_mut(index).unwrap_or(after);
             z.resize(rows * bias.len(), A::Number::ZERO);
             layer(arithmetic, &self.inputs, weights, bias, z);
-            if let Some(z) = self.arguments.get_mut(place) {
+            if let Some(z) = self.arguments.get_mut(index) {
                 if self.normalised {
                     vectorised_call(
                         #[inline(always)]
-                        || normalise(arithmetic, z.as_chunks_mut().0, &mut self.roots[place]),
+                        || normalise(arithmetic, z.as_chunks_mut().0, &mut self.roots[index]),
                     );
                 }
-                map_into(z, &mut self.values[place + 1], positive_part);
+                map_into(z, &mut self.values[index + 1], positive_part);
             }
         }
     }
 
-    /// Those of the last forward pass.
+    /// Returns the outputs of the last forward pass.
     fn outputs(&self) -> &[A::Number] {
         &self.values[self.values.len() - 1]
     }
 
-    /// The hidden pre-activations that were exactly 0 in the last forward pass.
+    /// Counts the hidden pre-activations that were exactly 0 in the last forward pass.
     pub fn zeros(&self) -> usize {
         let layers = self.arguments.iter();
         layers
@@ -164,7 +167,7 @@ impl<A: Arithmetic> Model<A> {
             .sum()
     }
 
-    /// What backpropagation gives for the gradient of the last batch's mean loss.
+    /// Returns the backpropagated gradient of the last batch's mean loss.
     pub fn backward(
         &mut self,
         targets: Targets<'_, A::Number>,
@@ -173,38 +176,38 @@ impl<A: Arithmetic> Model<A> {
         let zero = A::Number::ZERO;
         self.gradient.clear();
         self.gradient.resize(self.shape.parameters(), zero);
-        let [slopes, next, transposed] = &mut self.slopes;
-        slopes.clone_from(&self.values[self.values.len() - 1]);
-        let share = 1.0 / targets.rows(CLASSES) as f64;
-        targets.slopes(slopes, CLASSES, A::Number::from_f64(share));
-        for (place, places) in self.shape.places().iter().enumerate().rev() {
-            if let Some(arguments) = self.arguments.get(place) {
+        let [upstream, next, transposed] = &mut self.slopes;
+        upstream.clone_from(&self.values[self.values.len() - 1]);
+        let scale = 1.0 / targets.rows(CLASSES) as f64;
+        targets.slopes(upstream, CLASSES, A::Number::from_f64(scale));
+        for (index, layout) in self.shape.places().iter().enumerate().rev() {
+            if let Some(arguments) = self.arguments.get(index) {
                 vectorised_call(
                     #[inline(always)]
                     || {
-                        at_zero.pull_back(place, arguments, slopes);
+                        at_zero.pull_back(index, arguments, upstream);
                         if self.normalised {
-                            let slopes = slopes.as_chunks_mut().0;
-                            denormalise(&self.roots[place], arguments.as_chunks().0, slopes);
+                            let upstream = upstream.as_chunks_mut().0;
+                            denormalise(&self.roots[index], arguments.as_chunks().0, upstream);
                         }
                     },
                 );
             }
-            let (inputs, shape) = (&self.values[place], self.shape.shape(place));
-            let [weights, bias] = [places.weights.clone(), places.bias.clone()];
-            add_weights_gradient(inputs, slopes, shape, &mut self.gradient[weights.clone()]);
-            add_bias_gradient(slopes, &mut self.gradient[bias]);
-            if place > 0 {
+            let (inputs, shape) = (&self.values[index], self.shape.shape(index));
+            let [weights, bias] = [layout.weights.clone(), layout.bias.clone()];
+            add_weights_gradient(inputs, upstream, shape, &mut self.gradient[weights.clone()]);
+            add_bias_gradient(upstream, &mut self.gradient[bias]);
+            if index > 0 {
                 next.clear();
                 next.resize(inputs.len(), zero);
-                add_input_slopes(slopes, &self.kept[weights], shape, transposed, next);
-                swap(slopes, next);
+                add_input_slopes(upstream, &self.kept[weights], shape, transposed, next);
+                swap(upstream, next);
             }
         }
         &self.gradient
     }
 
-    /// The share of examples whose class has the largest output; they are one batch.
+    /// Returns the fraction of correctly classified examples, evaluated as a single batch.
     pub fn accuracy(&mut self, parameters: &[A::Number], examples: Examples<'_, A::Number>) -> f64 {
         self.forward(parameters, examples.inputs);
         let Targets::Classes(classes) = examples.targets else {
@@ -214,7 +217,7 @@ impl<A: Arithmetic> Model<A> {
     }
 }
 
-/// out ← a function of each value.
+/// Writes `function` of each value to `out`.
 fn map_into<T: Real>(values: &[T], out: &mut Vec<T>, function: impl Fn(T) -> T) {
     out.resize(values.len(), T::ZERO);
     vectorised_call(
@@ -227,21 +230,21 @@ fn map_into<T: Real>(values: &[T], out: &mut Vec<T>, function: impl Fn(T) -> T) 
     );
 }
 
-/// max(z, 0).
+/// Returns max(z, 0).
 #[inline(always)]
 fn positive_part<T: Real>(value: T) -> T {
     if value > T::ZERO { value } else { T::ZERO }
 }
 
-/// max(z, 0), in place.
+/// Applies max(z, 0) in place.
 pub fn relu<T: Real>(values: &mut [T]) {
     for value in values {
         *value = positive_part(*value);
     }
 }
 
-/// z ← R(R(z − R(mean))/√(variance + 10⁻⁵)) for every unit, with R the arithmetic's rounding. A
-/// row of z has as many blocks as `roots`, which are written.
+/// Computes z ← R(R(z − R(mean))/√(variance + 10⁻⁵)) for every unit, where R is the format's
+/// rounding. The square roots are written to `roots`, which has as many blocks as a row of z.
 #[inline(always)]
 fn normalise<A: Arithmetic>(
     arithmetic: A,
@@ -263,24 +266,26 @@ fn normalise<A: Arithmetic>(
     }
 }
 
-/// From the slopes of the normalised z to those of z.
+/// Backpropagates from the normalised z to z.
 #[inline(always)]
-fn denormalise<T: Real>(roots: &[[T; HIDDEN]], z: &[[T; HIDDEN]], slopes: &mut [[T; HIDDEN]]) {
+fn denormalise<T: Real>(roots: &[[T; HIDDEN]], z: &[[T; HIDDEN]], upstream: &mut [[T; HIDDEN]]) {
     let step = roots.len();
     for (block, roots) in roots.iter().enumerate() {
         let rows = || z[block..].iter().step_by(step);
-        let before = || slopes[block..].iter().step_by(step);
+        let before = || upstream[block..].iter().step_by(step);
         let plain = column_means(before(), rows(), |slope, _| slope);
         let along = column_means(before(), rows(), |slope, z| slope * z);
-        for (slopes, row) in slopes[block..].iter_mut().step_by(step).zip(rows()) {
+        for (upstream, row) in upstream[block..].iter_mut().step_by(step).zip(rows()) {
             let parallel = each(row, &along, |z, along| z * along);
-            let rest = each(&each(slopes, &plain, |a, b| a - b), &parallel, |a, b| a - b);
-            *slopes = each(&rest, roots, |slope, root| slope / root);
+            let rest = each(&each(upstream, &plain, |a, b| a - b), &parallel, |a, b| {
+                a - b
+            });
+            *upstream = each(&rest, roots, |slope, root| slope / root);
         }
     }
 }
 
-/// Entry by entry.
+/// Combines two arrays elementwise.
 #[inline(always)]
 fn each<T: Real, const N: usize>(a: &[T; N], b: &[T; N], of: impl Fn(T, T) -> T) -> [T; N] {
     let mut out = *a;
@@ -290,7 +295,7 @@ fn each<T: Real, const N: usize>(a: &[T; N], b: &[T; N], of: impl Fn(T, T) -> T)
     out
 }
 
-/// For each column of two matrices, the mean of a function of their entries.
+/// Returns the column means of a function of two matrices' entries.
 #[inline(always)]
 fn column_means<'a, T: Real, const N: usize>(
     rows: impl ExactSizeIterator<Item = &'a [T; N]>,
@@ -304,7 +309,7 @@ fn column_means<'a, T: Real, const N: usize>(
     each(&sums, &[count; N], |sum, count| sum / count)
 }
 
-/// Random images of 16 pixels whose classes come from a random ReLU network.
+/// Draws random 16-pixel images, labelled by a random ReLU network.
 pub fn task(samples: usize, pixels: Pixels, rng: &mut ChaCha8Rng) -> Labelled {
     const UNITS: usize = 24;
     let first = paired(rng, 1.0, INPUTS * UNITS);
@@ -318,7 +323,7 @@ pub fn task(samples: usize, pixels: Pixels, rng: &mut ChaCha8Rng) -> Labelled {
     affine::affine(&centred, &first, &[], (INPUTS, UNITS), &mut hidden);
     relu(&mut hidden);
     affine::affine(&hidden, &second, &[], (UNITS, CLASSES), &mut scores);
-    // Without their means a few classes would take nearly all images.
+    // Centre the scores, or a few classes would take nearly all images.
     let scores: &[[f64; CLASSES]] = scores.as_chunks().0;
     let means = column_means(scores.iter(), scores.iter(), |score, _| score);
     let centred = scores.iter().map(|row| each(row, &means, |a, b| a - b));
@@ -349,15 +354,15 @@ mod tests {
             let at_zero = AtZero::all(Rule::Chain, 0.0);
             model.forward(&parameters, &examples.inputs);
             let gradient = model.backward(targets, &at_zero).to_vec();
-            for place in (0..parameters.len()).step_by(97) {
+            for index in (0..parameters.len()).step_by(97) {
                 let mut loss = |by: f64| {
                     let mut moved = parameters.clone();
-                    moved[place] += by;
+                    moved[index] += by;
                     model.forward(&moved, &examples.inputs);
                     targets.total(&mut model.outputs().to_vec(), CLASSES) / 8.0
                 };
                 let slope = (loss(1e-6) - loss(-1e-6)) / 2e-6;
-                assert!((gradient[place] - slope).abs() < 1e-7, "{place}: {slope}");
+                assert!((gradient[index] - slope).abs() < 1e-7, "{index}: {slope}");
             }
         }
     }

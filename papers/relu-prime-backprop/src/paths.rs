@@ -1,8 +1,9 @@
 //! The chain rule along paths in weight space that stay inside kinks.
 //!
-//! Corners, inputs and weights are whole numbers, so that on a segment every pre-activation is an
-//! affine function of the position with whole coefficients. At positions of few bits they are exact,
-//! and 0 where a unit is in its kink; between two changes of sides the derivative is linear.
+//! Corners, inputs and weights are integers, so along a segment every pre-activation is an affine
+//! function of the position with integer coefficients. At positions with few bits they are computed
+//! exactly, and are 0 when a unit is at its kink. Between two sign changes, the derivative is
+//! linear.
 
 use harness_cell::ranges::{BoundedInt, Finite};
 use harness_cell::{CellContext, CellResult, Experiment, Outcome};
@@ -18,26 +19,26 @@ const FIRST: usize = 6;
 const SECOND: usize = 4;
 const SAMPLES: usize = 3;
 
-/// `W_1`, a row for each unit.
+/// The matrix `W_1`, with one row per unit.
 type Weights = [f64; FIRST * INPUTS];
 
-/// The first layer's pre-activations on a segment, each at the start with its change to the end.
+/// The first layer's pre-activations along a segment, each as its initial value and total change.
 type Segment = [[[f64; 2]; FIRST]; SAMPLES];
 
-/// What a first-layer ReLU has for a derivative.
+/// The derivative assigned to a first-layer ReLU.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum Kink {
-    /// s at 0 alone.
+    /// s at exactly 0.
     Thin,
     /// s wherever |z| ≤ 0.01.
     Thick,
-    /// 1 for −0.01 < z < 0 too.
+    /// Like `Thin`, but also 1 for −0.01 < z < 0.
     StraightThrough,
 }
 
 impl Kink {
-    /// Where the derivative changes.
+    /// Returns the points at which the derivative changes.
     const fn edges(self) -> &'static [f64] {
         match self {
             Self::Thin => &[0.0],
@@ -65,16 +66,16 @@ struct Loss {
     targets: [f64; SAMPLES],
 }
 
-/// What is found on the way from one point to another.
+/// The measurements along one segment.
 #[derive(Clone, Copy, Debug, Default)]
-struct Way {
-    /// ∫ ⟨what backpropagation gives, γ′⟩.
+struct PathIntegral {
+    /// The line integral ∫ ⟨backpropagated gradient, γ′⟩.
     work: f64,
     /// f at both ends.
     ends: [f64; 2],
-    /// The length.
+    /// The segment's length.
     length: f64,
-    /// The length on which s = 0 and s = 1 give something else.
+    /// The length of the part on which s = 0 and s = 1 give different gradients.
     decided: f64,
 }
 
@@ -82,13 +83,13 @@ fn at([start, change]: [f64; 2], position: f64) -> f64 {
     start + change * position
 }
 
-/// −1, 0 or 1.
+/// Draws −1, 0 or 1.
 fn sign(rng: &mut ChaCha8Rng) -> f64 {
     f64::from(below(rng, 3)) - 1.0
 }
 
 impl Loss {
-    /// Inputs and `W_2` from {−1, 0, 1}, w₃ from ±1, normal targets.
+    /// Draws the inputs and `W_2` from {−1, 0, 1}, w₃ from ±1, and normal targets.
     fn draw(rng: &mut ChaCha8Rng) -> Self {
         Self {
             inputs: [(); SAMPLES].map(|()| [(); INPUTS].map(|()| sign(rng))),
@@ -98,7 +99,7 @@ impl Loss {
         }
     }
 
-    /// f at a position on a segment, and what backpropagation gives for its gradient.
+    /// Returns f and its backpropagated gradient at a position on a segment.
     fn backward(&self, segment: &Segment, position: f64, kink: Kink, s: f64) -> (f64, Weights) {
         let mut tape = Tape::default();
         let first = segment.map(|units| units.map(|unit| tape.next(at(unit, position))));
@@ -110,21 +111,21 @@ impl Loss {
         });
         let total = losses.reduce(Number::plus);
         let value = total.map_or(0.0, Number::value);
-        let slopes = tape.sweep(false).chunks(FIRST);
+        let adjoints = tape.sweep(false).chunks(FIRST);
         let mut gradient = [0.0; FIRST * INPUTS];
-        for (inputs, slopes) in self.inputs.iter().zip(slopes) {
-            for (row, slope) in gradient.chunks_exact_mut(INPUTS).zip(slopes) {
+        for (inputs, adjoints) in self.inputs.iter().zip(adjoints) {
+            for (row, slope) in gradient.chunks_exact_mut(INPUTS).zip(adjoints) {
                 axpy(*slope, inputs, row);
             }
         }
         (value, gradient)
     }
 
-    /// Between these positions no unit changes sides or enters its kink.
+    /// Returns the positions between which no unit changes sign or enters its kink.
     fn cuts(&self, segment: &Segment, kink: Kink) -> Vec<f64> {
-        // A pre-activation that does not change gives no number, or none within.
-        let cut = |cuts: &mut Vec<f64>, place: f64, piece: &[f64]| {
-            cuts.extend((place > piece[0] && place < piece[1]).then_some(place));
+        // A constant pre-activation gives NaN or a position outside the piece.
+        let cut = |cuts: &mut Vec<f64>, position: f64, piece: &[f64]| {
+            cuts.extend((position > piece[0] && position < piece[1]).then_some(position));
         };
         let mut cuts = vec![0.0, 1.0];
         for [start, change] in segment.iter().flatten() {
@@ -149,9 +150,9 @@ impl Loss {
         cuts
     }
 
-    /// Goes straight from one point to another.
-    fn go(&self, start: &Weights, end: &Weights, kink: Kink, s: f64) -> Way {
-        /// Far finer than the pieces, whose ends are quotients of small whole numbers.
+    /// Integrates along the straight segment from `start` to `end`.
+    fn integrate(&self, start: &Weights, end: &Weights, kink: Kink, s: f64) -> PathIntegral {
+        /// A grid far finer than the pieces, whose ends are ratios of small integers.
         const GRID: f64 = 1_048_576.0;
         let mut change = *end;
         axpy(-1.0, start, &mut change);
@@ -164,34 +165,34 @@ impl Loss {
             units
         });
         let gradient = |position, s| self.backward(&segment, position, kink, s).1;
-        let mut way = Way {
+        let mut integral = PathIntegral {
             ends: [0.0, 1.0].map(|end| self.backward(&segment, end, kink, s).0),
             length: norm(&change),
-            ..Way::default()
+            ..PathIntegral::default()
         };
         for piece in self.cuts(&segment, kink).windows(2) {
             let length = piece[1] - piece[0];
-            // Two positions of few bits, whose line gives the value in the middle.
+            // Interpolate the midpoint value from two positions with few bits.
             let inner = [0.25, 0.75].map(|it| ((piece[0] + it * length) * GRID).round() / GRID);
-            // Two cuts that are one but for rounding.
+            // Skip a piece whose ends coincide up to rounding.
             if inner[0] >= inner[1] {
                 continue;
             }
             let [low, high] = inner.map(|position| dot(&gradient(position, s), &change));
-            let share = (piece[0] + 0.5 * length - inner[0]) / (inner[1] - inner[0]);
-            way.work += length * (low + share * (high - low));
+            let fraction = (piece[0] + 0.5 * length - inner[0]) / (inner[1] - inner[0]);
+            integral.work += length * (low + fraction * (high - low));
             let [zero, one] = [0.0, 1.0].map(|s| gradient(inner[0], s));
             if zero.iter().zip(&one).any(|(a, b)| (a - b).abs() > 1e-12) {
-                way.decided += length * way.length;
+                integral.decided += length * integral.length;
             }
         }
-        way
+        integral
     }
 }
 
 // ── The experiment ───────────────────────────────────────────────────────────────────────────────
 
-/// Does the chain rule hold along closed paths? (E2)
+/// Tests whether the chain rule holds along closed paths (E2).
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Paths {
@@ -199,7 +200,7 @@ pub(crate) struct Paths {
     segments: BoundedInt<2, 10_000>,
     slope_at_zero: Finite,
     kink: Kink,
-    /// Whether corners are normal numbers, not from {−1, 0, 1}.
+    /// Whether the corners are drawn from a normal distribution instead of {−1, 0, 1}.
     #[serde(default)]
     real_corners: bool,
 }
@@ -225,12 +226,13 @@ impl Experiment for Paths {
                 if segment == self.segments.get() {
                     end = corner;
                 }
-                let way = loss.go(&start, &end, self.kink, *self.slope_at_zero);
-                scale = 1.0 + way.ends[0];
-                error = error.max((way.work - (way.ends[1] - way.ends[0])).abs() / scale);
-                around += way.work;
-                decided += way.decided;
-                length += way.length;
+                let integral = loss.integrate(&start, &end, self.kink, *self.slope_at_zero);
+                scale = 1.0 + integral.ends[0];
+                error = error
+                    .max((integral.work - (integral.ends[1] - integral.ends[0])).abs() / scale);
+                around += integral.work;
+                decided += integral.decided;
+                length += integral.length;
                 start = end;
             }
             loop_error = loop_error.max(f64::abs(around) / scale);

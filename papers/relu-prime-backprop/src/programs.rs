@@ -1,4 +1,4 @@
-//! Programs made of ReLU, differentiated forwards and backwards.
+//! ReLU programs with forward- and reverse-mode automatic differentiation.
 
 use std::cell::{Cell, RefCell};
 
@@ -8,11 +8,12 @@ use harness_numerics::normal::fill_inverted;
 use rand::Rng;
 use serde::Deserialize;
 
-/// What a program calculates with: a number, and what differentiation needs.
+/// A number that carries the information needed for automatic differentiation.
 pub(crate) trait Number: Copy {
     fn value(self) -> f64;
 
-    /// A number that was made from others, with its derivatives in them.
+    /// Creates the result of an operation from its operands and the partial derivatives with
+    /// respect to them.
     fn made<const N: usize>(value: f64, from: [(Self, f64); N]) -> Self;
 
     fn plus(self, other: Self) -> Self {
@@ -24,17 +25,17 @@ pub(crate) trait Number: Copy {
         Self::made(a * b, [(self, b), (other, a)])
     }
 
-    /// factor · t + constant.
+    /// Returns factor · t + constant.
     fn linear(self, factor: f64, constant: f64) -> Self {
         Self::made(self.value() * factor + constant, [(self, factor)])
     }
 
-    /// factor · t.
+    /// Returns factor · t.
     fn times(self, factor: f64) -> Self {
         Self::made(self.value() * factor, [(self, factor)])
     }
 
-    /// max(t, 0), whose derivative at 0 counts as s.
+    /// Returns max(t, 0), with derivative s at 0.
     fn relu(self, s: f64) -> Self {
         let value = self.value();
         if value > 0.0 {
@@ -45,39 +46,39 @@ pub(crate) trait Number: Copy {
     }
 }
 
-/// relu(−t) + t, which is relu(t).
+/// Computes relu(−t) + t, which equals relu(t).
 pub(crate) fn relu2<N: Number>(t: N, s: f64) -> N {
     t.times(-1.0).relu(s).plus(t)
 }
 
-/// ½(relu(t) + relu2(t)), which is relu(t).
+/// Computes ½(relu(t) + relu2(t)), which equals relu(t).
 pub(crate) fn relu3<N: Number>(t: N, s: f64) -> N {
     t.relu(s).plus(relu2(t, s)).times(0.5)
 }
 
-/// relu2(t) − relu(t), which is 0.
+/// Computes relu2(t) − relu(t), which equals 0.
 fn zero<N: Number>(t: N, s: f64) -> N {
     relu2(t, s).plus(t.relu(s).times(-1.0))
 }
 
-/// t − zero(t), which is t.
+/// Computes t − zero(t), which equals t.
 pub(crate) fn id2<N: Number>(t: N, s: f64) -> N {
     t.plus(zero(t, s).times(-1.0))
 }
 
-/// relu(t) + relu(−t), which is |t|.
+/// Computes relu(t) + relu(−t), which equals |t|.
 pub(crate) fn magnitude<N: Number>(t: N, s: f64) -> N {
     t.relu(s).plus(t.times(-1.0).relu(s))
 }
 
-/// Σ weight · unit, over the weights.
+/// Returns Σ weight · unit over the given weights.
 pub(crate) fn combination<N: Number>(units: &[N], weights: &[f64]) -> N {
     let first = units[0].times(weights[0]);
     let others = units.iter().zip(weights).skip(1);
     others.fold(first, |sum, (unit, weight)| sum.plus(unit.times(*weight)))
 }
 
-/// Forward mode: a value with its derivative in the program's argument.
+/// A dual number for forward mode: a value and its derivative with respect to the program's input.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Dual {
     pub(crate) value: f64,
@@ -85,7 +86,7 @@ pub(crate) struct Dual {
 }
 
 impl Dual {
-    /// The argument of a program.
+    /// Creates the program's input variable.
     pub(crate) const fn variable(value: f64) -> Self {
         Self { value, slope: 1.0 }
     }
@@ -102,43 +103,49 @@ impl Number for Dual {
     }
 }
 
-/// Reverse mode: what a program did, in its order.
+/// A tape for reverse mode, which records a program's operations in order.
 #[derive(Debug, Default)]
 pub(crate) struct Tape {
     steps: Cell<u32>,
-    /// A step, an earlier one that it was made from, and its derivative in that.
+    /// Triples of a step, one of its operands, and the partial derivative with respect to that
+    /// operand.
     uses: RefCell<Vec<(u32, u32, f64)>>,
-    slopes: Vec<f64>,
+    adjoints: Vec<f64>,
 }
 
-/// A step of a program on a tape.
+/// A value recorded on a tape.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Step<'t> {
     tape: &'t Tape,
-    place: u32,
+    index: u32,
     value: f64,
 }
 
 impl Tape {
-    /// An argument of the program, or its next step.
+    /// Records an input or the next intermediate value.
     pub(crate) fn next(&self, value: f64) -> Step<'_> {
-        let (tape, place) = (self, self.steps.get());
-        self.steps.set(place + 1);
-        Step { tape, place, value }
+        let (tape, index) = (self, self.steps.get());
+        self.steps.set(index + 1);
+        Step { tape, index, value }
     }
 
-    /// The derivatives of the last step in every step; empties the tape. The parts of a step that
-    /// is used more than once add up; a sweep that overwrites keeps one of them.
+    /// Returns the derivatives of the last step with respect to every step, and clears the tape.
+    ///
+    /// The contributions of a step that is used several times are summed. If `overwrites` is true,
+    /// only one of them is kept.
     pub(crate) fn sweep(&mut self, overwrites: bool) -> &[f64] {
-        let (count, slopes) = (self.steps.take() as usize, &mut self.slopes);
-        slopes.clear();
-        slopes.resize(count, 0.0);
-        slopes[count - 1] = 1.0;
+        let (count, adjoints) = (self.steps.take() as usize, &mut self.adjoints);
+        adjoints.clear();
+        adjoints.resize(count, 0.0);
+        adjoints[count - 1] = 1.0;
         for (step, earlier, slope) in self.uses.get_mut().drain(..).rev() {
-            let (part, whole) = (slopes[step as usize] * slope, &mut slopes[earlier as usize]);
+            let (part, whole) = (
+                adjoints[step as usize] * slope,
+                &mut adjoints[earlier as usize],
+            );
             *whole = if overwrites { part } else { *whole + part };
         }
-        slopes
+        adjoints
     }
 }
 
@@ -149,7 +156,7 @@ impl Number for Step<'_> {
 
     fn made<const N: usize>(value: f64, from: [(Self, f64); N]) -> Self {
         let step = from[0].0.tape.next(value);
-        let uses = from.map(|(used, slope)| (step.place, used.place, slope));
+        let uses = from.map(|(used, slope)| (step.index, used.index, slope));
         step.tape.uses.borrow_mut().extend(uses);
         step
     }
@@ -157,26 +164,27 @@ impl Number for Step<'_> {
 
 // ── Random programs (E1) ─────────────────────────────────────────────────────────────────────────
 
-/// The widest layer of [`Layers`].
-const MOST_WIDTH: usize = 32;
+/// The maximum width of [`Layers`].
+const MAX_WIDTH: usize = 32;
 
-/// t ↦ v · relu(`W_L` … relu(`W_1` t)): without biases, all layers of one width.
+/// The program t ↦ v · relu(`W_L` … relu(`W_1` t)), without biases and with equal widths.
 struct Layers {
-    /// H, up to 32.
+    /// The width H, at most 32.
     width: usize,
-    /// `W_1`, the matrices `W_2` … `W_L` row by row, v.
+    /// `W_1`, then the row-major matrices `W_2` … `W_L`, then v.
     entries: Vec<f64>,
 }
 
 impl Layers {
-    /// Runs the program. A unit of the first layer is relu2 where its bit is set, else relu.
+    /// Runs the program. A first-layer unit uses relu2 if its bit in `rewritten` is set, and relu
+    /// otherwise.
     fn run<N: Number>(&self, rewritten: u32, t: N, s: f64) -> N {
         let (first, rest) = self.entries.split_at(self.width);
         let (matrices, last) = rest.split_at(rest.len() - self.width);
-        let mut units = [t; MOST_WIDTH];
-        for (place, (unit, weight)) in units.iter_mut().zip(first).enumerate() {
+        let mut units = [t; MAX_WIDTH];
+        for (index, (unit, weight)) in units.iter_mut().zip(first).enumerate() {
             let z = t.times(*weight);
-            let is_rewritten = (rewritten >> place) & 1 == 1;
+            let is_rewritten = (rewritten >> index) & 1 == 1;
             *unit = if is_rewritten { relu2(z, s) } else { z.relu(s) };
         }
         for matrix in matrices.chunks_exact(self.width * self.width) {
@@ -189,7 +197,7 @@ impl Layers {
     }
 }
 
-/// What does automatic differentiation give for random programs at a kink?
+/// Examines the results of automatic differentiation on random programs at a kink.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Programs {
@@ -197,14 +205,15 @@ pub(crate) struct Programs {
     width: BoundedInt<1, 32>,
     hidden_layers: BoundedInt<1, 8>,
     slope_at_zero: Finite,
-    /// Where the programs are differentiated.
+    /// The point at which the programs are differentiated.
     point: NonNegative,
-    /// Whether the reverse sweep overwrites.
+    /// Whether the reverse sweep overwrites contributions instead of summing them.
     #[serde(default)]
     overwrites: bool,
 }
 
-/// The largest distance from the derivatives at 0 that the chain rule gives by hand.
+/// Returns the largest deviation from the derivatives at 0 that follow analytically from the chain
+/// rule.
 fn table_gap(point: f64, s: f64) -> f64 {
     let t = Dual::variable(point);
     let seen = [t.relu(s), relu2(t, s), relu3(t, s), zero(t, s), id2(t, s)];
@@ -215,7 +224,7 @@ fn table_gap(point: f64, s: f64) -> f64 {
 
 impl Experiment for Programs {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        /// Programs that are differentiated backwards too.
+        /// The number of programs that are also differentiated in reverse mode.
         const COMPARED: u64 = 100;
         let mut rng = cell.stream("data")?;
         let (point, s, width) = (*self.point, *self.slope_at_zero, self.width.size());
@@ -248,10 +257,10 @@ impl Experiment for Programs {
                 mode_gap = mode_gap.max((slope - other).abs() / (1.0 + other.abs()));
             }
         }
-        let share = |count: u64| count as f64 / self.count.get() as f64;
+        let fraction = |count: u64| count as f64 / self.count.get() as f64;
         cell.scalars(&[
-            ("outside", share(outside)),
-            ("changed", share(changed)),
+            ("outside", fraction(outside)),
+            ("changed", fraction(changed)),
             ("table-gap", table_gap(point, s)),
             ("mode-gap", mode_gap),
         ])?;

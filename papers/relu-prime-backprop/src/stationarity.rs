@@ -1,4 +1,4 @@
-//! Where SGD on a non-smooth loss ends: near a Clarke-stationary point, and never stuck at an
+//! The limits of SGD on a non-smooth loss: near a Clarke-stationary point, and never stuck at an
 //! artefact of the program.
 
 use std::array::from_fn;
@@ -16,32 +16,32 @@ use crate::arithmetic::{Arithmetic, Bits, FewBits};
 use crate::programs::{Dual, Number, id2, magnitude, relu2, relu3};
 
 const UNITS: usize = 4;
-/// p: the first weight of each unit, then the second ones, the biases, the weights of the output
-/// and c.
+/// The number of parameters p. In order: each unit's first weight, the second weights, the biases,
+/// the output weights, and c.
 const PARAMETERS: usize = 4 * UNITS + 1;
 const POINTS: usize = 40;
 
-/// How the same loss is written down.
+/// Different programs for the same loss.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum Program {
     /// relu with s = 0; |r| = relu(r) + relu(−r).
     Plain,
-    /// The same with s = 1.
+    /// Like `Plain`, with s = 1.
     SlopeOne,
-    /// relu2 and relu3 by turns with s = 0; |r| = 2 relu(r) − r; the output through id2.
+    /// Alternating relu2 and relu3 with s = 0, |r| = 2 relu(r) − r, and the output passed through
+    /// id2.
     Rewritten,
 }
 
-/// The derivatives that a program has where their argument is exactly 0. Elsewhere all programs
-/// have the same.
+/// A program's derivatives at arguments that are exactly 0. Elsewhere all programs agree.
 #[derive(Clone, Copy, Debug)]
 struct AtZero {
-    /// Of each unit in its pre-activation.
+    /// The derivative of each unit with respect to its pre-activation.
     units: [f64; UNITS],
-    /// Of the output in itself.
+    /// The derivative of the identity applied to the output.
     output: f64,
-    /// Of the loss |r| in r.
+    /// The derivative of the loss |r| with respect to r.
     residual: f64,
 }
 
@@ -72,7 +72,7 @@ struct Regression {
 }
 
 impl Regression {
-    /// What backpropagation gives for the mean loss at some points.
+    /// Returns the backpropagated gradient of the mean loss over `points`.
     fn gradient<const N: usize>(
         &self,
         points: [usize; N],
@@ -92,7 +92,7 @@ impl Regression {
                     let terms: [f64; UNITS] = from_fn(|it| weights[it] * values[it]);
                     let output = parameters[PARAMETERS - 1]
                         + ((terms[0] + terms[1]) + (terms[2] + terms[3]));
-                    // Only the tests for 0 are branches, and these are foreseen.
+                    // Only the tests for 0 are branches, and they are well predicted.
                     let or_at_zero =
                         |value: f64, slope, at_zero| if value == 0.0 { at_zero } else { slope };
                     let error = output - target;
@@ -116,8 +116,9 @@ impl Regression {
         )
     }
 
-    /// `d_ε`(θ): the shortest vector in the convex hull of 6p gradients within ε of θ. Where 0 is in
-    /// Clarke's subdifferential it tends to 0 with the number of gradients, for each ε.
+    /// Returns `d_ε`(θ), the minimum norm in the convex hull of 6p gradients sampled within ε of θ.
+    /// If 0 is in the Clarke subdifferential, it tends to 0 with the number of gradients, for every
+    /// ε.
     fn stationarity(
         &self,
         parameters: &[f64; PARAMETERS],
@@ -128,24 +129,24 @@ impl Regression {
         let mut normal = Paired::default();
         for gradient in &mut gradients {
             let direction = [(); PARAMETERS].map(|()| normal.draw(rng));
-            let share = libm::pow(unit(rng), 1.0 / PARAMETERS as f64);
+            let fraction = libm::pow(unit(rng), 1.0 / PARAMETERS as f64);
             let mut moved = *parameters;
-            axpy(radius * share / norm(&direction), &direction, &mut moved);
+            axpy(radius * fraction / norm(&direction), &direction, &mut moved);
             *gradient = self.gradient::<POINTS>(from_fn(|point| point), &moved);
         }
         shortest(&gradients)
     }
 }
 
-/// The norm of the shortest vector in the convex hull of these, to a thousandth, by Frank–Wolfe
-/// with away steps (Lacoste-Julien and Jaggi 2015). What is shorter than 10⁻⁶ counts as 0.
+/// Returns the minimum norm in the convex hull of `vertices` to a relative accuracy of 10⁻³, by
+/// Frank–Wolfe with away steps (Lacoste-Julien and Jaggi 2015). Norms below 10⁻⁶ count as 0.
 fn shortest<const N: usize>(vertices: &[[f64; N]]) -> f64 {
     let count = vertices.len();
     let pairs = vertices
         .iter()
         .flat_map(|a| vertices.iter().map(|b| inlined::dot(a, b)));
     let gram: Vec<f64> = pairs.collect();
-    // A point in the hull: its weights and its inner products with the vertices.
+    // Represent the current point by its weights and its inner products with the vertices.
     let mut weights = vec![0.0; count];
     let mut products = gram[..count].to_vec();
     weights[0] = 1.0;
@@ -153,28 +154,28 @@ fn shortest<const N: usize>(vertices: &[[f64; N]]) -> f64 {
     for _ in 0..3000 {
         let by_product = |a: &usize, b: &usize| products[*a].total_cmp(&products[*b]);
         let towards = (0..count).min_by(by_product).unwrap_or(0);
-        let used = (0..count).filter(|place| weights[*place] > 0.0);
+        let used = (0..count).filter(|index| weights[*index] > 0.0);
         let away = used.max_by(by_product).unwrap_or(0);
         let gaps = [square - products[towards], products[away] - square];
         if gaps[0] <= 1e-3 * square || square < 1e-12 {
             break;
         }
-        // Towards the best vertex, or away from the worst that is used, up to its end.
+        // Step towards the best vertex, or away from the worst active one until its weight is 0.
         let is_away = gaps[1] > gaps[0];
-        let (vertex, gap, most) = if is_away {
+        let (vertex, gap, max_step) = if is_away {
             (away, gaps[1], weights[away] / (1.0 - weights[away]))
         } else {
             (towards, gaps[0], 1.0)
         };
         let row = &gram[vertex * count..][..count];
         let distance = row[vertex] - 2.0 * products[vertex] + square;
-        let size = (gap / distance).min(most);
+        let size = (gap / distance).min(max_step);
         let step = if is_away { -size } else { size };
         for ((product, weight), entry) in products.iter_mut().zip(&mut weights).zip(row) {
             *product += step * (entry - *product);
             *weight -= step * *weight;
         }
-        weights[vertex] = if is_away && size >= most {
+        weights[vertex] = if is_away && size >= max_step {
             0.0
         } else {
             weights[vertex] + step
@@ -184,7 +185,7 @@ fn shortest<const N: usize>(vertices: &[[f64; N]]) -> f64 {
     square.max(0.0).sqrt()
 }
 
-/// `α_k`.
+/// The step-size schedule `α_k`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum StepSizes {
@@ -192,7 +193,7 @@ enum StepSizes {
     Vanishing,
     /// 0.1.
     Constant,
-    /// 0.1/(1 + k/20)²: with a finite sum.
+    /// 0.1/(1 + k/20)², which has a finite sum.
     Summable,
 }
 
@@ -206,15 +207,15 @@ impl StepSizes {
     }
 }
 
-/// Does minibatch SGD end near a Clarke-stationary point? (E5)
+/// Tests whether mini-batch SGD ends near a Clarke-stationary point (E5).
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Approach {
     program: Program,
     step_sizes: StepSizes,
-    /// ε.
+    /// The sampling radius ε.
     radius: Positive,
-    /// If there is one, data and start are on a grid of this spacing.
+    /// If set, the data and initial parameters are rounded to a grid with this spacing.
     spacing: Option<Positive>,
 }
 
@@ -258,15 +259,15 @@ impl Experiment for Approach {
     }
 }
 
-/// Does SGD get stuck at the spurious critical point of w|id2(t) + 1|? (E6)
+/// Tests whether SGD gets stuck at the spurious critical point of w|id2(t) + 1| (E6).
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Artefact {
     runs: BoundedInt<1, 10_000_000>,
     most_steps: BoundedInt<0, 1_000_000>,
-    /// Of the iterates' arithmetic.
+    /// The precision of the iterates.
     bits: Bits,
-    /// Whether t₀ and α are multiples of 1/64, and w 1 or 2.
+    /// Whether t₀ and α are multiples of 1/64, and w is 1 or 2.
     #[serde(default)]
     dyadic: bool,
 }
@@ -298,8 +299,8 @@ impl Experiment for Artefact {
             stuck += u64::from(t == 0.0);
             through += u64::from(t < 0.0);
         }
-        let share = |count: u64| count as f64 / self.runs.get() as f64;
-        cell.scalars(&[("stuck", share(stuck)), ("through", share(through))])?;
+        let fraction = |count: u64| count as f64 / self.runs.get() as f64;
+        cell.scalars(&[("stuck", fraction(stuck)), ("through", fraction(through))])?;
         Ok(Outcome::Done)
     }
 }
@@ -313,7 +314,7 @@ mod tests {
     use crate::programs::Tape;
 
     impl Program {
-        /// The loss at a point as the program writes it.
+        /// Computes the loss at a point using this program.
         fn loss<N: Number>(self, parameters: &[N; PARAMETERS], [x, y, target]: [f64; 3]) -> N {
             let is_rewritten = self == Self::Rewritten;
             let s = f64::from(u8::from(self == Self::SlopeOne));
@@ -340,7 +341,7 @@ mod tests {
     #[test]
     fn the_gradient_is_that_of_the_program_in_its_kinks_too() {
         let mut rng = ChaCha8Rng::seed_from_u64(6);
-        // Halves: their sums are exact, and often 0.
+        // Use multiples of ½, whose sums are exact and often 0.
         let mut half = || 0.5 * (f64::from(below(&mut rng, 5)) - 2.0);
         let mut tape = Tape::default();
         for program in [Program::Plain, Program::SlopeOne, Program::Rewritten] {
@@ -373,7 +374,7 @@ mod tests {
             let run = harness_testkit::run(&PAPER, "artefact", &[axis, ("runs", "40000")]);
             run.records.scalars["stuck"]
         };
-        // A renewal process: ⅔ + ⅓(−½)ⁿ with n of 32 and more.
+        // A renewal process gives ⅔ + ⅓(−½)ⁿ, with n ≥ 32.
         assert!((stuck(("dyadic", "true")) - 2.0 / 3.0).abs() < 0.01);
         for (bits, expected) in [("5", 0.041), ("7", 0.012), ("9", 0.003)] {
             let seen = stuck(("bits", bits));

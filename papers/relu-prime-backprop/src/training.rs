@@ -1,4 +1,5 @@
-//! Does training feel ReLU′(0)? Twins that differ in it alone, and a single zero.
+//! The effect of ReLU′(0) on training: twin runs that differ only in it, and the effect of a single
+//! zero.
 
 use harness_cell::ranges::BoundedInt;
 use harness_cell::{CellContext, CellError, CellResult, Experiment, Outcome};
@@ -16,16 +17,16 @@ use crate::network::{AtZero, BATCH, HIDDEN, Model, Rule, task};
 use crate::programs::{Dual, relu2, relu3};
 use crate::zeros::{Draw, Pixels};
 
-/// Of SGD.
+/// The step size of SGD.
 pub(crate) const STEP_SIZE: f64 = 0.1;
 
-/// What the second twin has in its units; the first has relu with s = 0.
+/// The activation of the second twin. The first uses relu with s = 0.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum Other {
     /// relu with s = 1.
     Slope,
-    /// relu2 or relu3 with s = 0, by a fair draw for each unit.
+    /// relu2 or relu3 with s = 0, chosen by a fair coin for each unit.
     Program,
 }
 
@@ -43,27 +44,29 @@ impl Other {
     }
 }
 
-/// Do two runs that differ in what ReLU has at 0 stay the same to the last bit? (E4)
+/// Tests whether two runs that differ only in ReLU′(0) stay bit-identical (E4).
 ///
-/// With `SHARES` one backward pass serves both where the forward pass met no zero. That they then
-/// agree is what the runs without it test.
+/// With `SHARES`, both twins use one backward pass whenever the forward pass has no zero. The runs
+/// without `SHARES` verify that the two passes agree in that case.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Twins<const SHARES: bool> {
     other: Other,
-    /// Of the forward pass.
+    /// The precision of the forward pass.
     bits: Bits,
     draw: Draw,
-    /// Pairs, each with new images, start and batches.
+    /// The number of pairs, each with fresh images, initialisation and batches.
     pairs: BoundedInt<1, 1000>,
     examples: BoundedInt<1, 1_000_000>,
     most_steps: BoundedInt<0, 10_000_000>,
 }
 
 impl<const SHARES: bool> Twins<SHARES> {
-    /// SGD twice with the same start and batches, up to the first step after which a bit differs.
-    /// The number of steps, ‖θ − θ′‖, the zeros in the last forward pass, and the first twin's
-    /// accuracy on the images that it was trained on.
+    /// Runs both twins from the same start on the same batches, until their parameters first
+    /// differ.
+    ///
+    /// Returns the number of steps, ‖θ − θ′‖, the number of zeros in the last forward pass, and the
+    /// first twin's training accuracy.
     fn pair<A: Arithmetic>(
         &self,
         arithmetic: A,
@@ -97,7 +100,7 @@ impl<const SHARES: bool> Twins<SHARES> {
             cell.check_stop()?;
             batch.gather(examples, batches.draw(&mut rng));
             let batch = batch.examples();
-            // As long as no bit differs, their forward passes are one.
+            // While the twins are identical, they share one forward pass.
             model.forward(&twins[0], batch.inputs);
             (steps, zeros) = (steps + 1, model.zeros());
             if SHARES && zeros == 0 {
@@ -122,14 +125,14 @@ impl<const SHARES: bool> Twins<SHARES> {
 
 impl<const SHARES: bool> Experiment for Twins<SHARES> {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let (mut means, share) = ([0.0; 4], 1.0 / self.pairs.get() as f64);
+        let (mut means, scale) = ([0.0; 4], 1.0 / self.pairs.get() as f64);
         for pair in 0..self.pairs.get() {
             let seen = match self.bits {
                 Bits::DOUBLE => self.pair(Double, cell, pair),
                 Bits(..=11) => self.pair(FewBits::<f32>::new(self.bits), cell, pair),
                 Bits(_) => self.pair(FewBits::<f64>::new(self.bits), cell, pair),
             };
-            axpy(share, &seen?, &mut means);
+            axpy(scale, &seen?, &mut means);
         }
         let [steps, distance, zeros, accuracy] = means;
         cell.scalars(&[
@@ -144,7 +147,7 @@ impl<const SHARES: bool> Experiment for Twins<SHARES> {
 
 // ── One hit (E7) ─────────────────────────────────────────────────────────────────────────────────
 
-/// By how much does the published rule magnify one exact zero?
+/// Measures how much the published rule magnifies a single exact zero.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct OneZero {
@@ -157,7 +160,7 @@ impl Experiment for OneZero {
         let examples = task(self.examples.size(), Pixels::Grey, &mut data);
         let mut model = Model::new(Double, examples.width, false);
         let mut parameters = Draw::Fine.parameters(&model.shape, &mut start);
-        // The first unit of the second layer becomes exactly 0 for the first example.
+        // Make the second layer's first unit exactly 0 on the first example.
         let bias = model.shape.places()[1].bias.start;
         parameters[bias] = 0.0;
         model.forward(&parameters, &examples.inputs);
@@ -173,7 +176,7 @@ impl Experiment for OneZero {
             entries.map(|(a, b)| a - b).collect::<Vec<f64>>()
         });
         let magnification = norm(&published) / norm(&chain);
-        // The bias's own derivative is dh.
+        // The derivative with respect to the bias is dh.
         cell.scalars(&[
             ("magnification", magnification),
             ("over-predicted", magnification * chain[bias].abs()),

@@ -1,4 +1,4 @@
-//! How often a pre-activation is exactly 0 where training starts.
+//! The frequency of exactly zero pre-activations at initialisation.
 
 use std::array::from_fn;
 
@@ -14,27 +14,27 @@ use serde::Deserialize;
 
 use crate::arithmetic::{Arithmetic, Bits, Brain, Double, FewBits, Half, Inputs, Single, affine};
 
-/// How weights, biases and pixels are drawn; a is 1/√(fan-in).
+/// The distribution of weights, biases and pixels, with a = 1/√(fan-in).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Draw {
-    /// Uniform on ±a, of 53 random bits; grey pixels.
+    /// Uniform on ±a with 53 random bits, and grey pixels.
     Fine,
-    /// The same in single precision, of 24 bits, as the authors' library does it.
+    /// Like `Fine`, in single precision with 24 bits, as in the authors' library.
     Single,
-    /// The same of 16 bits; black and white pixels.
+    /// Uniform on ±a with 16 random bits, and black-and-white pixels.
     Coarse,
-    /// From {−½, −¼, 0, ¼, ½}; black and white pixels.
+    /// Uniform on {−½, −¼, 0, ¼, ½}, and black-and-white pixels.
     Quarters,
 }
 
 impl Draw {
-    /// The parameters of a network, in their order.
+    /// Draws a network's parameters in storage order.
     pub fn parameters(self, shape: &Network<f64>, rng: &mut ChaCha8Rng) -> Vec<f64> {
         let mut parameters = vec![0.0; shape.parameters()];
-        for (layer, places) in shape.places().iter().enumerate() {
+        for (layer, layout) in shape.places().iter().enumerate() {
             let bound = 1.0 / (shape.shape(layer).0 as f64).sqrt();
-            for parameter in &mut parameters[places.weights.start..places.bias.end] {
+            for parameter in &mut parameters[layout.weights.start..layout.bias.end] {
                 *parameter = self.one(bound, rng);
             }
         }
@@ -54,7 +54,8 @@ impl Draw {
         }
     }
 
-    /// The pixels that go with it, if they are grey otherwise.
+    /// Returns the matching pixel distribution: binary for the coarse draws, and `otherwise` for
+    /// the rest.
     pub const fn pixels(self, otherwise: Pixels) -> Pixels {
         match self {
             Self::Fine | Self::Single => otherwise,
@@ -63,19 +64,19 @@ impl Draw {
     }
 }
 
-/// How pixels are drawn: grey levels k of 255.
+/// The distribution of pixels, as grey levels k from 0 to 255.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Pixels {
-    /// Every k alike.
+    /// Uniform over all levels.
     Grey,
     /// 0 or 255.
     Binary,
-    /// 0 for 81 % of them, else 128 to 255: the second moment of MNIST.
+    /// 0 with probability 81 %, and otherwise 128 to 255. This matches the second moment of MNIST.
     HandwritingLike,
 }
 
 impl Pixels {
-    /// Draws grey levels, two bytes of the generator for each.
+    /// Draws grey levels, consuming two random bytes for each.
     pub fn draw(self, rng: &mut ChaCha8Rng, levels: &mut [u8]) {
         let mut bytes = [0; 2048];
         for levels in levels.chunks_mut(bytes.len() / 2) {
@@ -85,7 +86,7 @@ impl Pixels {
                 #[inline(always)]
                 || {
                     for (level, pair) in levels.iter_mut().zip(bytes.as_chunks().0) {
-                        // As one number, so that the loop reads whole vectors.
+                        // Read both bytes as one number, so that the loop loads full vectors.
                         let pair = u16::from_le_bytes(*pair);
                         let (one, other) = (pair as u8, pair >> 8);
                         *level = match self {
@@ -100,24 +101,24 @@ impl Pixels {
     }
 }
 
-/// Inputs for a network of ReLU layers without an output layer.
+/// A survey of the pre-activations of a ReLU network without an output layer, on random inputs.
 #[derive(Clone, Copy, Debug)]
 pub struct Survey<'a> {
-    /// The shape.
+    /// The network architecture.
     pub shape: &'a Network<f64>,
     /// Its parameters.
     pub parameters: &'a [f64],
-    /// The inputs.
+    /// The input distribution.
     pub pixels: Pixels,
     /// Number of inputs.
     pub samples: u64,
-    /// Whether the batch with the first that counts is the last.
+    /// Whether to stop after the first batch with a counted pre-activation.
     pub until_first: bool,
 }
 
 impl Survey<'_> {
-    /// The number of pre-activations with |z| ≤ threshold in each layer, where inputs and biases,
-    /// and with them every pre-activation, are multiplied by a scale.
+    /// Counts the pre-activations with |z| ≤ `threshold` in each layer. Inputs and biases, and
+    /// hence all pre-activations, are multiplied by `scale`.
     pub fn count<A: Arithmetic>(
         &self,
         arithmetic: A,
@@ -125,13 +126,13 @@ impl Survey<'_> {
         threshold: f64,
         rng: &mut ChaCha8Rng,
     ) -> Vec<u64> {
-        /// Inputs that go through the network together.
+        /// The number of inputs per batch.
         const BATCH: u64 = 64;
         let kept = |value: f64| arithmetic.kept(A::Number::from_f64(value));
         let pixels: [A::Number; 256] = from_fn(|level| kept(level as f64 / 255.0 * scale));
         let mut parameters: Vec<A::Number> = self.parameters.iter().map(|it| kept(*it)).collect();
-        for place in self.shape.places().iter().flat_map(|it| it.bias.clone()) {
-            parameters[place] = kept(self.parameters[place] * scale);
+        for index in self.shape.places().iter().flat_map(|it| it.bias.clone()) {
+            parameters[index] = kept(self.parameters[index] * scale);
         }
         let threshold = A::Number::from_f64(threshold);
         let mut counts = vec![0; self.shape.places().len()];
@@ -144,11 +145,11 @@ impl Survey<'_> {
             self.pixels.draw(rng, levels);
             images.clear();
             images.extend(levels.iter().map(|level| pixels[usize::from(*level)]));
-            for (layer, (places, count)) in self.shape.places().iter().zip(&mut counts).enumerate()
+            for (layer, (layout, count)) in self.shape.places().iter().zip(&mut counts).enumerate()
             {
                 let before = if layer == 0 { &images } else { &values };
                 inputs.read(before, before.len() / rows);
-                let (weights, bias) = (places.weights.clone(), places.bias.clone());
+                let (weights, bias) = (layout.weights.clone(), layout.bias.clone());
                 let (weights, bias) = (&parameters[weights], &parameters[bias]);
                 values.resize(rows * bias.len(), A::Number::ZERO);
                 affine(arithmetic, &inputs, weights, bias, &mut values);
@@ -160,7 +161,7 @@ impl Survey<'_> {
     }
 }
 
-/// How many |z| are at most the threshold.
+/// Counts the values with |z| ≤ `threshold`.
 pub(crate) fn count_small<T: Real>(values: &[T], threshold: T) -> u32 {
     vectorised_call(
         #[inline(always)]
@@ -192,13 +193,13 @@ enum Format {
     Single,
     Half,
     Brain,
-    /// A number of bits after every operation.
+    /// Rounding to `bits` bits after every operation.
     FewBits,
-    /// Parameters of a number of bits, in f64.
+    /// Parameters rounded to `bits` bits, with arithmetic in f64.
     FewBitParameters,
 }
 
-/// Where the density of pre-activations at 0 is taken from.
+/// The layers from which the density of pre-activations at 0 is estimated.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum Density {
@@ -206,25 +207,25 @@ enum Density {
     FirstLayer,
 }
 
-/// How many pre-activations are 0 at the start? (E3)
+/// Counts the zero pre-activations at initialisation (E3).
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Zeros {
     layers: Layers,
-    /// How many there are in a network, up to a part of an image.
+    /// The number of pre-activations per network, rounded down to a multiple of those of one image.
     activations: BoundedInt<10_000, 10_000_000_000>,
-    /// Networks whose zeros are added up.
+    /// The number of networks over which zeros are summed.
     networks: BoundedInt<1, 100_000>,
     draw: Draw,
-    /// k: inputs and biases are multiplied by 2⁻ᵏ.
+    /// The exponent k, where inputs and biases are multiplied by 2⁻ᵏ.
     halvings: BoundedInt<0, 60>,
     arithmetic: Format,
-    /// Of its significand.
+    /// The number of significand bits.
     bits: Bits,
-    /// Whether the search ends with the first zero.
+    /// Whether to stop at the first zero.
     #[serde(default)]
     until_first: bool,
-    /// If there is one, it says how many zeros f16 should have.
+    /// If set, the density used to predict the number of zeros in f16.
     density: Option<Density>,
 }
 
@@ -273,7 +274,7 @@ impl Experiment for Zeros {
                 until_first: self.until_first,
             };
             if let Some(density) = self.density {
-                // |z| ≤ 2⁻²⁵ rounds to 0; where nothing is scaled there are so many |z| ≤ 0.005.
+                // |z| ≤ 2⁻²⁵ rounds to 0. Estimate the density from the unscaled count of |z| ≤ 0.005.
                 let near = survey.count(Double, 1.0, 0.005, &mut data.clone());
                 let near = match density {
                     Density::EachLayer => near.iter().sum(),
@@ -288,7 +289,7 @@ impl Experiment for Zeros {
                 Format::FewBits if self.bits != Bits(24) => {
                     survey.count(few, scale, 0.0, &mut data)
                 }
-                // 24 bits are the hardware's own, whose range is not left here.
+                // 24 bits is native f32, whose exponent range is not exceeded here.
                 Format::Single | Format::FewBits => survey.count(Single, scale, 0.0, &mut data),
                 Format::Half => survey.count(Half, scale, 0.0, &mut data),
                 Format::Brain => survey.count(Brain, scale, 0.0, &mut data),

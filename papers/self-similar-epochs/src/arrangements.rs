@@ -1,84 +1,84 @@
-//! The order in which examples come.
+//! Arrangements: the orders in which training examples are presented.
 
-use harness_numerics::random::{below, select_front, shuffle, unit};
+use harness_numerics::rng::{below, select_front, shuffle, unit};
 use rand::Rng;
 use serde::Deserialize;
 
 use crate::associations::{Associations, ROWS};
 
-/// A pair of which one entity is updated.
+/// A pair in which one entity is updated.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Example {
-    /// The side of the entity that is updated, its *focus*.
+    /// The side of the updated entity, called the *focus*.
     pub focus: usize,
     /// A row and a column.
     pub pair: [u32; 2],
 }
 
-/// How examples are arranged. Every pair is as frequent in each of them as in κ.
+/// The order of the examples. In every arrangement, each pair's frequency is proportional to κ.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Arrangement {
-    /// Pairs drawn one by one.
+    /// Pairs drawn independently.
     Independent,
     /// All pairs of κ in a new random order in each epoch.
     Permuted,
-    /// The paper's microbatches: one column with all rows whose association to it exceeds a common
-    /// random threshold, then one row with its columns, and so on.
+    /// The paper's microbatches: one column with all rows whose association exceeds a common random
+    /// threshold, then one row with its columns, and so on.
     Coordinated,
-    /// The same with a threshold of its own for each entity.
+    /// Like `Coordinated`, with an independent threshold for each entity.
     OwnThresholds,
-    /// Coordinated examples, shuffled inside each epoch.
+    /// Coordinated examples, shuffled within each epoch.
     ShuffledEpochs,
-    /// Coordinated examples of eight runs in one random order, of which the first eighth is used.
+    /// Coordinated examples for eight runs, shuffled together, of which the first eighth is used.
     ShuffledRuns,
 }
 
-/// Examples without end.
+/// An infinite iterator over examples.
 #[derive(Clone, Debug)]
 pub struct Examples<'a, R> {
     associations: &'a Associations,
     arrangement: Arrangement,
-    /// Examples of a run, for [`Arrangement::ShuffledRuns`].
+    /// The number of examples in a run, for [`Arrangement::ShuffledRuns`].
     run: usize,
-    random: R,
+    rng: R,
     /// The focus of the next microbatch.
     focus: usize,
-    /// What is drawn and not yet given out.
+    /// Examples that have been drawn but not yet yielded.
     ready: Vec<Example>,
 }
 
 impl<'a, R: Rng> Examples<'a, R> {
-    /// For a run of so many examples.
+    /// Creates the iterator for a run of `run` examples.
     pub const fn new(
         associations: &'a Associations,
         arrangement: Arrangement,
         run: usize,
-        random: R,
+        rng: R,
     ) -> Self {
         Self {
             associations,
             arrangement,
             run,
-            random,
+            rng,
             focus: ROWS,
             ready: Vec::new(),
         }
     }
 
-    /// Draws a column in proportion to its largest association and a threshold below that, and
-    /// takes all rows above the threshold, in random order; or the same with rows and columns
-    /// exchanged.
+    /// Draws a column in proportion to its largest association and a uniform threshold below that,
+    /// then queues all rows above the threshold in random order. Rows and columns swap roles on
+    /// every call.
     fn microbatch(&mut self) {
-        let (focus, random) = (self.focus, &mut self.random);
+        let (focus, rng) = (self.focus, &mut self.rng);
         let side = &self.associations.sides[1 - focus];
-        let partner = side.by_largest.draw(random);
+        let partner = side.by_largest.draw(rng);
         let largest = side.largest[partner as usize];
         let start = self.ready.len();
-        let mut threshold = largest * unit(random);
+        let mut threshold = largest * unit(rng);
         for (entity, count) in &side.partners[partner as usize] {
             if self.arrangement == Arrangement::OwnThresholds {
-                threshold = largest * unit(random);
+                threshold = largest * unit(rng);
             }
             if *count > threshold {
                 let mut pair = [partner; 2];
@@ -86,38 +86,38 @@ impl<'a, R: Rng> Examples<'a, R> {
                 self.ready.push(Example { focus, pair });
             }
         }
-        shuffle(random, &mut self.ready[start..]);
+        shuffle(rng, &mut self.ready[start..]);
         self.focus = 1 - focus;
     }
 
     fn refill(&mut self) {
         let pairs = &self.associations.pairs;
-        let coin = |random: &mut R| (random.next_u32() >> 31) as usize;
+        let coin = |rng: &mut R| (rng.next_u32() >> 31) as usize;
         match self.arrangement {
             Arrangement::Independent => {
-                let pair = pairs[below(&mut self.random, pairs.len() as u32) as usize];
-                let focus = coin(&mut self.random);
+                let pair = pairs[below(&mut self.rng, pairs.len() as u32) as usize];
+                let focus = coin(&mut self.rng);
                 self.ready.push(Example { focus, pair });
             }
             Arrangement::Permuted => {
                 for pair in pairs {
-                    let (focus, pair) = (coin(&mut self.random), *pair);
+                    let (focus, pair) = (coin(&mut self.rng), *pair);
                     self.ready.push(Example { focus, pair });
                 }
-                shuffle(&mut self.random, &mut self.ready);
+                shuffle(&mut self.rng, &mut self.ready);
             }
             Arrangement::Coordinated | Arrangement::OwnThresholds => self.microbatch(),
             Arrangement::ShuffledEpochs => {
                 while self.ready.len() < pairs.len() {
                     self.microbatch();
                 }
-                shuffle(&mut self.random, &mut self.ready);
+                shuffle(&mut self.rng, &mut self.ready);
             }
             Arrangement::ShuffledRuns => {
                 while self.ready.len() < 8 * self.run {
                     self.microbatch();
                 }
-                select_front(&mut self.random, &mut self.ready, self.run);
+                select_front(&mut self.rng, &mut self.ready, self.run);
                 self.ready.truncate(self.run);
             }
         }
@@ -131,7 +131,7 @@ impl<R: Rng> Iterator for Examples<'_, R> {
         while self.ready.is_empty() {
             self.refill();
         }
-        // From the end: any order of a random order is one.
+        // Popping from the end is fine, since a reversed random order is still random.
         self.ready.pop()
     }
 }

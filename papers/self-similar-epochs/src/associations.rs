@@ -1,4 +1,4 @@
-//! Counts κ of pairs of a row and a column, and how alike two rows or two columns are.
+//! The counts κ of (row, column) pairs, and similarities between rows or between columns.
 
 use harness_numerics::kernels::vectorised_call;
 use harness_numerics::random::{below, unit};
@@ -7,30 +7,30 @@ use rand::Rng;
 
 use crate::weighted::Weighted;
 
-/// The place of the rows in arrays that have something for each side.
+/// The index of the rows in per-side arrays.
 pub const ROWS: usize = 0;
-/// The place of the columns.
+/// The index of the columns in per-side arrays.
 pub const COLUMNS: usize = 1;
 
-/// The matrix κ.
+/// The association matrix κ.
 #[derive(Clone, Debug)]
 pub struct Associations {
-    /// Every pair of a row and a column `κ_ij` times, in order.
+    /// The sorted (row, column) pairs, each repeated `κ_ij` times.
     pub pairs: Vec<[u32; 2]>,
     /// The rows and the columns.
     pub sides: [Side; 2],
 }
 
-/// All rows, or all columns.
+/// One side of the matrix: all rows or all columns.
 #[derive(Clone, Debug)]
 pub struct Side {
-    /// For each entity those of the other side with κ > 0, and κ.
+    /// For each entity, its partners on the other side with κ > 0, and their κ.
     pub partners: Vec<Vec<(u32, f64)>>,
     /// The largest κ of each entity.
     pub largest: Vec<f64>,
-    /// Draws entities in proportion to it.
+    /// A sampler of entities in proportion to their largest κ.
     pub by_largest: Weighted,
-    /// Draws negative samples: in proportion to the sum of κ to the power ¾.
+    /// A sampler of negatives in proportion to (Σ κ)^¾.
     pub negatives: Weighted,
 }
 
@@ -53,7 +53,8 @@ impl Side {
 }
 
 impl Associations {
-    /// From pairs, each as often as it was seen, for so many rows and columns.
+    /// Creates the matrix from observed pairs, with repetitions. `sizes` holds the numbers of rows
+    /// and columns.
     pub fn new(mut pairs: Vec<[u32; 2]>, sizes: [usize; 2]) -> Self {
         pairs.sort_unstable();
         let mut partners = sizes.map(|size| vec![Vec::new(); size]);
@@ -71,7 +72,7 @@ impl Associations {
 
 // ── Similarity ───────────────────────────────────────────────────────────────────────────────────
 
-/// How often each entity of a side was seen with each of the other.
+/// The co-occurrence counts of each entity on one side with each entity on the other.
 #[derive(Clone, Debug)]
 pub struct Counts {
     partners: usize,
@@ -79,7 +80,7 @@ pub struct Counts {
 }
 
 impl Counts {
-    /// Counts pairs for the rows or the columns.
+    /// Counts `pairs` for the given side.
     pub fn new(side: usize, sizes: [usize; 2], pairs: impl IntoIterator<Item = [u32; 2]>) -> Self {
         let partners = sizes[1 - side];
         let mut values = vec![0; sizes[side] * partners];
@@ -89,7 +90,7 @@ impl Counts {
         Self { partners, values }
     }
 
-    /// Σ min and Σ max over the partners of two entities. Their ratio is the weighted Jaccard
+    /// Returns Σ min and Σ max of two entities' counts. Their ratio is the weighted Jaccard
     /// similarity J.
     pub fn overlap(&self, entities: [usize; 2]) -> [f64; 2] {
         let [one, other] = entities.map(|entity| {
@@ -113,23 +114,24 @@ impl Counts {
 
 // ── Generated data ───────────────────────────────────────────────────────────────────────────────
 
-/// Associations with classes that are alike.
+/// Synthetic associations with classes of similar entities.
 #[derive(Clone, Debug)]
 pub struct Instance {
-    /// κ, with as many columns as rows.
+    /// The square matrix κ.
     pub associations: Associations,
     /// The class of every row and of every column.
     pub classes: [Vec<usize>; 2],
 }
 
-/// `entities` places, of which each class has as many that follow each other.
+/// Assigns `entities` entities to equally large classes of consecutive indices.
 fn consecutive(entities: usize, classes: usize) -> Vec<usize> {
     let size = entities / classes;
-    (0..entities).map(|place| place / size).collect()
+    (0..entities).map(|index| index / size).collect()
 }
 
 impl Instance {
-    /// Every row draws `degree` columns: nine of ten from its own class, the others from all.
+    /// Draws block data. Each row draws `degree` columns, from its own class with probability 0.9
+    /// and otherwise from all.
     pub fn blocks(entities: usize, classes: usize, degree: usize, rng: &mut impl Rng) -> Self {
         let class = consecutive(entities, classes);
         let size = (entities / classes) as u32;
@@ -150,9 +152,9 @@ impl Instance {
         }
     }
 
-    /// Users with mixed tastes choose items: each draws `degree` times a topic by taste, then a
-    /// column of it by popularity, and κ is 1 for what was drawn. The class of a user is the
-    /// favourite topic.
+    /// Draws ratings by users with mixed tastes. Each user draws `degree` times a topic by taste
+    /// and then an item of that topic by popularity. κ is 1 for every item drawn, and a user's
+    /// class is their favourite topic.
     pub fn ratings(entities: usize, topics: usize, degree: usize, rng: &mut impl Rng) -> Self {
         let size = entities / topics;
         let popularity = Weighted::new((1..=size).map(|rank| 1.0 / rank as f64));
@@ -181,8 +183,8 @@ impl Instance {
     }
 }
 
-/// Dirichlet(0.1, …, 0.1), up to a factor: powers 1/0.1 of uniform numbers, given that their sum is
-/// at most 1 (Jöhnk 1964).
+/// Draws an unnormalised Dirichlet(0.1, …, 0.1) sample: uniform samples raised to the exponent
+/// 1/0.1, conditioned on their sum being at most 1 (Jöhnk 1964).
 pub fn tastes(topics: usize, rng: &mut impl Rng) -> Vec<f64> {
     loop {
         let tastes: Vec<f64> = (0..topics).map(|_| pow(unit(rng), 10.0)).collect();

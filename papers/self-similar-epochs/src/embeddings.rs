@@ -13,20 +13,20 @@ use rand::Rng;
 use crate::arrangements::Example;
 use crate::associations::Associations;
 
-/// Coordinates are padded with zeros to a multiple of this, so that loops have no rest.
+/// Embeddings are zero-padded to a multiple of this length, so that loops have no remainder.
 const LANES: usize = 8;
 
-/// Negative samples of each update.
+/// The number of negative samples per update.
 pub const NEGATIVES: usize = 5;
 
 /// An example with its negative samples.
 #[derive(Clone, Copy, Debug)]
 pub struct Update {
-    /// The side of the entity.
+    /// The side of the updated entity.
     pub focus: usize,
-    /// Whose embedding is updated.
+    /// The entity whose embedding is updated.
     pub entity: u32,
-    /// The partner, then the negative samples, all of the other side.
+    /// The partner followed by the negative samples, all from the other side.
     pub others: [u32; 1 + NEGATIVES],
 }
 
@@ -51,14 +51,14 @@ impl Update {
 /// The embeddings of rows and of columns.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Embeddings {
-    /// Coordinates of each embedding, zeros at the end included.
+    /// The length of each embedding, including the zero padding.
     pub width: usize,
-    /// The embeddings of each side, one after the other.
+    /// The concatenated embeddings of each side.
     pub sides: [Vec<f32>; 2],
 }
 
 impl Embeddings {
-    /// From the coordinates of each side, so many for each embedding.
+    /// Creates the embeddings from each side's coordinates, `dimension` per entity.
     pub fn new(dimension: usize, sides: [Vec<f64>; 2]) -> Self {
         let width = dimension.next_multiple_of(LANES);
         let padded = |side: Vec<f64>| {
@@ -79,14 +79,15 @@ impl Embeddings {
         }
     }
 
-    /// Coordinates N(0, 1/dimension).
+    /// Draws coordinates from N(0, 1/dimension).
     pub fn random(sizes: [usize; 2], dimension: usize, rng: &mut impl Rng) -> Self {
         let deviation = 1.0 / (dimension as f64).sqrt();
         let sides = sizes.map(|size| paired(rng, deviation, size * dimension));
         Self::new(dimension, sides)
     }
 
-    /// One update after the other. If `both_sided`, partners and negative samples move, too.
+    /// Applies the updates in order. If `both_sided` is true, also updates the partners and
+    /// negative samples.
     pub fn learn(&mut self, updates: &[Update], rate: f32, both_sided: bool) {
         let (width, [rows, columns]) = (self.width, &mut self.sides);
         let mut old = vec![0.0; width];
@@ -106,8 +107,8 @@ impl Embeddings {
                     }
                     let weights = step(entity, others, &update.others, rate);
                     if both_sided {
-                        for (weight, place) in weights.iter().zip(&update.others) {
-                            let start = *place as usize * width;
+                        for (weight, index) in weights.iter().zip(&update.others) {
+                            let start = *index as usize * width;
                             add(*weight, &old, &mut others[start..start + width]);
                         }
                     }
@@ -116,8 +117,8 @@ impl Embeddings {
         );
     }
 
-    /// The mean cosine over pairs of one class less that over pairs of different classes: the mean
-    /// of the rows' and the columns' value.
+    /// Returns the mean cosine within classes minus the mean cosine between classes, averaged over
+    /// rows and columns.
     pub fn quality(&self, classes: &[Vec<usize>; 2]) -> f64 {
         let sides = self.sides.iter().zip(classes);
         0.5 * sides
@@ -126,15 +127,15 @@ impl Embeddings {
     }
 }
 
-/// A step of a down the gradient of −ln σ(a·b) − Σ ln σ(−a·n). Gives the weights with which b and
-/// each n were added, and a must be added to them.
+/// Takes a gradient step in a on −ln σ(a·b) − Σ ln σ(−a·n). Returns the weights with which b and
+/// each n were added to a, which are also the weights for adding a to them.
 #[inline(always)]
-fn step(a: &mut [f32], others: &[f32], places: &[u32; 1 + NEGATIVES], rate: f32) -> [f32; LANES] {
-    let vectors = places.map(
+fn step(a: &mut [f32], others: &[f32], indices: &[u32; 1 + NEGATIVES], rate: f32) -> [f32; LANES] {
+    let vectors = indices.map(
         #[inline(always)]
-        |place| &others[place as usize * a.len()..][..a.len()],
+        |index| &others[index as usize * a.len()..][..a.len()],
     );
-    // As long as a vector register: the last two are not used.
+    // Padded to a full SIMD vector. The last two entries are unused.
     let mut weights = [0.0; LANES];
     for (weight, vector) in weights.iter_mut().zip(&vectors) {
         *weight = product(a, vector);
@@ -150,7 +151,7 @@ fn step(a: &mut [f32], others: &[f32], places: &[u32; 1 + NEGATIVES], rate: f32)
     weights
 }
 
-/// x·y in a fixed order.
+/// Returns x·y with a fixed summation order.
 #[inline(always)]
 fn product(x: &[f32], y: &[f32]) -> f32 {
     let mut sums = [0.0; LANES];
@@ -168,7 +169,7 @@ fn product(x: &[f32], y: &[f32]) -> f32 {
     ((a + e) + (c + g)) + ((b + f) + (d + h))
 }
 
-/// y ← y + a x.
+/// Computes y ← y + a x.
 #[inline(always)]
 fn add(a: f32, x: &[f32], y: &mut [f32]) {
     for (x, y) in x
@@ -183,8 +184,8 @@ fn add(a: f32, x: &[f32], y: &mut [f32]) {
     }
 }
 
-/// The quality of one side, from the sums of unit vectors of each class: |Σu|² is the sum of the
-/// cosines of all ordered pairs, each entity with itself included.
+/// Returns the quality of one side from the per-class sums of unit vectors. |Σu|² is the sum of the
+/// cosines over all ordered pairs, including each entity with itself.
 fn contrast(vectors: &[f32], width: usize, classes: &[usize]) -> f64 {
     let count = classes.iter().max().map_or(0, |last| last + 1);
     let (mut sums, mut sizes) = (vec![0.0; count * width], vec![0.0; count]);

@@ -1,4 +1,4 @@
-//! What is asked of arrangements: one struct for each question, whose fields are the axes.
+//! Experiments on arrangements. Each struct's fields are its axes.
 
 use harness_cell::ranges::{BoundedInt, Positive};
 use harness_cell::{
@@ -15,16 +15,16 @@ use crate::embeddings::{Embeddings, Update};
 
 // ── Data ─────────────────────────────────────────────────────────────────────────────────────────
 
-/// Generated associations, the same for all arrangements.
+/// A set-up with synthetic associations, shared by all arrangements.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) struct Setting {
     data: Data,
-    /// Rows, and as many columns.
+    /// The number of rows, and also of columns.
     entities: BoundedInt<20, 10_000>,
-    /// Of equal size, or topics.
+    /// The number of equally large classes or topics.
     classes: BoundedInt<2, 1000>,
-    /// Draws of each row.
+    /// The number of draws per row.
     degree: BoundedInt<1, 10_000>,
 }
 
@@ -60,26 +60,26 @@ impl Shared for Setting {
     }
 
     fn bytes(made: &Instance) -> usize {
-        // A pair, and an entry for both of its entities.
+        // Each pair is stored once, plus one entry for each of its two entities.
         40 * made.associations.pairs.len()
     }
 }
 
 // ── Similarities ─────────────────────────────────────────────────────────────────────────────────
 
-/// How well does a stretch of examples show which entities are alike?
+/// Measures how well a subsequence of examples preserves the similarities between entities.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Similarity {
     arrangement: Arrangement,
-    /// The length of the stretch.
+    /// The length of the subsequence in epochs.
     epochs: Positive,
 }
 
-/// Pairs of one class that are compared, and as many of different classes.
+/// The number of within-class pairs that are compared, and also of between-class pairs.
 const COMPARED: usize = 1000;
 
-/// Random pairs of entities of one class, then of different classes.
+/// Draws random within-class pairs of entities, followed by between-class pairs.
 fn compared(classes: &[usize], rng: &mut impl Rng) -> Vec<[usize; 2]> {
     let count = classes.len() as u32;
     let mut pairs = Vec::with_capacity(2 * COMPARED);
@@ -94,10 +94,10 @@ fn compared(classes: &[usize], rng: &mut impl Rng) -> Vec<[usize; 2]> {
     pairs
 }
 
-/// Σ min/Σ max over all pairs of one class, and J of all pairs.
+/// Returns the pooled Σ min/Σ max of the within-class pairs, and J for every pair.
 fn similarities(counts: &Counts, pairs: &[[usize; 2]]) -> (f64, Vec<f64>) {
     let overlaps: Vec<[f64; 2]> = pairs.iter().map(|pair| counts.overlap(*pair)).collect();
-    let sum = |place: usize| overlaps[..COMPARED].iter().map(|of| of[place]).sum::<f64>();
+    let sum = |index: usize| overlaps[..COMPARED].iter().map(|of| of[index]).sum::<f64>();
     // Two entities without examples have J = 0.
     let each = overlaps.iter().map(|[both, either]| both / either.max(1.0));
     (sum(0) / sum(1), each.collect())
@@ -117,7 +117,8 @@ impl Experiment for Similarity {
         let rng = cell.stream("examples")?;
         let examples = Examples::new(associations, self.arrangement, length, rng);
         let examples: Vec<_> = examples.take(length).collect();
-        // Microbatches keep the similarities of the side in their focus; others have none.
+        // Microbatches preserve the similarities of their focus side. Other arrangements have no
+        // focus.
         let has_focus = !matches!(
             self.arrangement,
             Arrangement::Independent | Arrangement::Permuted
@@ -151,10 +152,10 @@ impl Experiment for Similarity {
 
 // ── Trainings ────────────────────────────────────────────────────────────────────────────────────
 
-/// The coordinates of an embedding.
+/// The embedding dimension.
 type Dimension = BoundedInt<1, 1000>;
 
-/// How many of its two embeddings an example moves.
+/// How many of its two embeddings an example updates.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum Moves {
@@ -162,7 +163,7 @@ enum Moves {
     Two,
 }
 
-/// Several trainings on the same associations, each with a start and examples of its own.
+/// Several runs on the same associations, each with its own initialisation and examples.
 struct Group<'a> {
     instance: &'a Instance,
     rate: f64,
@@ -199,7 +200,7 @@ impl<'a> Group<'a> {
         })
     }
 
-    /// Goes on by so many examples in each training.
+    /// Trains each run on `count` more examples.
     fn learn(&mut self, count: u64) {
         for (embeddings, examples, negatives) in &mut self.trainings {
             let examples = examples.take(count as usize);
@@ -211,29 +212,29 @@ impl<'a> Group<'a> {
         }
     }
 
-    /// The mean over the trainings.
+    /// Returns the mean quality over the runs.
     fn quality(&self) -> f64 {
         let of = |(embeddings, ..): &(Embeddings, _, _)| embeddings.quality(&self.instance.classes);
         mean(self.trainings.iter().map(of))
     }
 }
 
-/// How many examples does a training need to reach a level of quality?
+/// Measures the number of examples needed to reach a given quality.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Training {
     arrangement: Arrangement,
     moves: Moves,
-    /// η.
+    /// The learning rate η.
     rate: Positive,
     dimension: Dimension,
-    /// How many are averaged.
+    /// The number of runs that are averaged.
     trainings: BoundedInt<1, 1000>,
-    /// When they end if the level is not reached.
+    /// The maximum number of examples.
     examples: BoundedInt<1, 100_000_000>,
-    /// Examples from one look at the quality to the next.
+    /// The number of examples between evaluations.
     every: BoundedInt<1, 100_000_000>,
-    /// The quality to be reached.
+    /// The target quality.
     level: Positive,
 }
 
@@ -263,7 +264,7 @@ impl Experiment for Training {
     }
 }
 
-/// How does the quality grow with the examples?
+/// Records the quality against the number of examples.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Curve {

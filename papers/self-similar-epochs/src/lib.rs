@@ -12,7 +12,7 @@ use harness_cell::{Paper, Runner};
 
 use crate::experiments::{Curve, Setting, Similarity, Training};
 
-/// The paper as the harness runs it.
+/// The paper's manifest and experiments.
 pub static PAPER: Paper = Paper {
     slug: "self-similar-epochs",
     manifest: include_str!("../paper.toml"),

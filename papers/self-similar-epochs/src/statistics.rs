@@ -1,4 +1,4 @@
-//! The statistic that only this paper's claims need.
+//! The paper's custom statistic.
 
 use harness_cell::{Check, CheckView, Value};
 
@@ -7,10 +7,10 @@ pub(crate) const ALL: &[Check] = &[Check {
     evaluate: growth_of_the_saving,
 }];
 
-/// The share of examples that coordinated microbatches save over independent ones: at the largest
-/// learning rate less at the smallest.
+/// Returns the fraction of examples that coordinated microbatches save over independent sampling at
+/// the largest learning rate, minus that at the smallest.
 fn growth_of_the_saving(view: &CheckView<'_>) -> f64 {
-    // Runs are in the order of their labels, hence of their rates.
+    // The runs are sorted by label, and hence by learning rate.
     let needed = |arrangement| {
         let wanted = Some(Value::from(arrangement));
         let runs = view.runs.iter();

@@ -1,32 +1,32 @@
-//! Draws in proportion to weights.
+//! Weighted sampling.
 
 use harness_numerics::random::below;
 use rand::Rng;
 
-/// Draws places in proportion to their weights in constant time, by the alias method of Walker
-/// (1977) with the tables of Vose (1991).
+/// A constant-time sampler of indices in proportion to their weights, using the alias method
+/// (Walker 1977) with the table construction of Vose (1991).
 #[derive(Clone, Debug)]
 pub struct Weighted {
-    /// For each place: its share of its own column, in units of 2⁻³², and whose the rest is.
+    /// For each index, its acceptance probability in units of 2⁻³², and its alias.
     columns: Vec<(u32, u32)>,
 }
 
 impl Weighted {
-    /// For weights of 0 or above, some of them above 0.
+    /// Builds the sampler. The weights must be non-negative and not all zero.
     pub fn new(weights: impl IntoIterator<Item = f64>) -> Self {
         let weights: Vec<f64> = weights.into_iter().collect();
         let mean = weights.iter().sum::<f64>() / weights.len() as f64;
-        let mut shares: Vec<f64> = weights.iter().map(|weight| weight / mean).collect();
-        let mut columns: Vec<(u32, u32)> = (0..shares.len() as u32)
-            .map(|place| (u32::MAX, place))
+        let mut scaled: Vec<f64> = weights.iter().map(|weight| weight / mean).collect();
+        let mut columns: Vec<(u32, u32)> = (0..scaled.len() as u32)
+            .map(|index| (u32::MAX, index))
             .collect();
-        let places = 0..shares.len();
+        let indices = 0..scaled.len();
         let (mut small, mut large): (Vec<usize>, Vec<usize>) =
-            places.partition(|place| shares[*place] < 1.0);
+            indices.partition(|index| scaled[*index] < 1.0);
         while let (Some(one), Some(other)) = (small.pop(), large.last().copied()) {
-            columns[one] = ((shares[one] * 4_294_967_296.0) as u32, other as u32);
-            shares[other] -= 1.0 - shares[one];
-            if shares[other] < 1.0 {
+            columns[one] = ((scaled[one] * 4_294_967_296.0) as u32, other as u32);
+            scaled[other] -= 1.0 - scaled[one];
+            if scaled[other] < 1.0 {
                 large.pop();
                 small.push(other);
             }
@@ -34,11 +34,15 @@ impl Weighted {
         Self { columns }
     }
 
-    /// A place.
+    /// Draws an index.
     #[inline]
     pub fn draw(&self, rng: &mut impl Rng) -> u32 {
-        let place = below(rng, self.columns.len() as u32);
-        let (share, other) = self.columns[place as usize];
-        if rng.next_u32() < share { place } else { other }
+        let index = below(rng, self.columns.len() as u32);
+        let (threshold, other) = self.columns[index as usize];
+        if rng.next_u32() < threshold {
+            index
+        } else {
+            other
+        }
     }
 }

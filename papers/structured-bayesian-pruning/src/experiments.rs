@@ -1,4 +1,4 @@
-//! Networks trained on digits, and what is left of them without some of their units.
+//! Experiments that train networks on digits and prune their units.
 
 use harness_cell::ranges::{BoundedInt, NonNegative, Positive};
 use harness_cell::{
@@ -22,7 +22,7 @@ use crate::training::Task;
 
 const TRAINING_IMAGES: usize = 1200;
 
-/// What is noisy while a network is trained.
+/// Where noise is applied during training.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum Noise {
@@ -38,7 +38,7 @@ enum Labels {
     Random,
 }
 
-/// A trained network of random shape. The fields are axes.
+/// A set-up that trains a network of random shape. The fields are axes.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) struct Trained {
@@ -48,21 +48,22 @@ pub(crate) struct Trained {
     images: BoundedInt<16, 1200>,
     labels: Labels,
     noise: Noise,
-    /// κ.
+    /// The weight κ of the KL divergence.
     divergence_weight: NonNegative,
     noise_rate: Positive,
-    /// −a.
+    /// The width −a of the prior's support.
     prior_width: Positive,
 }
 
 pub(crate) struct TrainedNetwork {
     task: Task,
     test_images: Labelled,
-    /// Before training.
+    /// The initial weights.
     start: Vec<f64>,
-    /// With the mean of all factors in them.
+    /// The trained weights, with the mean factors folded in.
     weights: Vec<f64>,
-    /// Signal-to-noise ratios; without noise on units their scores over the median score.
+    /// The units' signal-to-noise ratios or, without unit noise, their scores divided by the median
+    /// score.
     strengths: Vec<f64>,
     /// The units that the method keeps.
     kept: Vec<bool>,
@@ -152,7 +153,7 @@ impl Shared for Trained {
 }
 
 impl Trained {
-    /// One to three hidden layers.
+    /// Draws the widths of a network with one to three hidden layers.
     fn widths(&self, rng: &mut ChaCha8Rng) -> Vec<usize> {
         let choices = self.most_width.get() - self.least_width.get() + 1;
         let h = self.least_width.size() + below(rng, choices as u32) as usize;
@@ -177,7 +178,7 @@ impl TrainedNetwork {
         Examples::from(images).accuracy(&self.outputs(weights, images))
     }
 
-    /// The first half of a training without noise, from the same start.
+    /// Trains from the same initial weights for the first half of the steps, without noise.
     fn half_trained(&self, rng: &mut [ChaCha8Rng; 2]) -> Vec<f64> {
         let mut weights = self.start.clone();
         let mut factors = Factors::ones(&self.task.network);
@@ -186,52 +187,52 @@ impl TrainedNetwork {
         weights
     }
 
-    /// The second half of it without the units that are not kept.
+    /// Trains for the second half of the steps, without the pruned units.
     fn fine_tune(&self, weights: &mut [f64], kept: &[bool], rng: &mut [ChaCha8Rng; 2]) {
         let mut factors = Factors::of_kept(&self.task.network, kept);
         let steps = self.task.steps / 2 + 1..=self.task.steps;
         self.task.train(weights, &mut factors, steps, rng);
     }
 
-    /// The largest equal share of units in all layers that needs no more multiplications than the
-    /// units that the method keeps.
-    fn equal_shares(&self) -> Vec<usize> {
+    /// Returns the widths for the largest uniform fraction of units per layer that needs no more
+    /// multiplications than the method's pruned network.
+    fn uniform_widths(&self) -> Vec<usize> {
         let network = &self.task.network;
-        let most = multiply_adds(&widths(network, &self.kept));
+        let max = multiply_adds(&widths(network, &self.kept));
         let all = self.task.widths();
-        let shares = (0..=1000).rev().map(|share| {
+        let candidates = (0..=1000).rev().map(|fraction| {
             let mut counts: Vec<usize> = all
                 .iter()
-                .map(|width| (width * share + 500) / 1000)
+                .map(|width| (width * fraction + 500) / 1000)
                 .collect();
             counts[all.len() - 1] = network.outputs();
             counts
         });
-        let mut fitting = shares.filter(|counts| multiply_adds(counts) <= most);
+        let mut fitting = candidates.filter(|counts| multiply_adds(counts) <= max);
         fitting.next().unwrap_or_else(|| vec![0; all.len()])
     }
 }
 
-/// Which units go, and what is done about it.
+/// The pruning method.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum Pruning {
-    /// Those that the method removes.
+    /// Removes the units that the method selects.
     Own,
-    /// The weakest 40 %.
+    /// Removes the weakest 40 % of the units.
     Weakest,
-    /// As many in each layer as the method removes, but of a network trained without noise: those
-    /// with the lowest scores after half of its training. The other half is fine-tuning.
+    /// Trains without noise for half of the steps, removes as many lowest-scoring units per layer
+    /// as the method does, and fine-tunes for the other half.
     Scores,
-    /// The same without fine-tuning.
+    /// Like `Scores`, without fine-tuning.
     ScoresUntuned,
-    /// As `Scores` with the same share in each layer, and as many multiplications.
+    /// Like `Scores`, with the same fraction in every layer and the same number of multiplications.
     EqualShares,
-    /// A small network of the same shape is trained from a fresh start.
+    /// Trains a network of the pruned shape from a fresh initialisation.
     FromScratch,
 }
 
-/// How small and how accurate is what is left?
+/// Measures the size and accuracy of the pruned network.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Results {
@@ -255,10 +256,10 @@ impl Experiment for Results {
             Pruning::FromScratch => {
                 weights = network.normal(2.0, &mut cell.substream("start", "small")?);
                 let counts = widths(network, &kept);
-                for (layer, places) in network.places().iter().enumerate() {
-                    // The variance of the start follows the number of inputs that are left.
+                for (layer, ranges) in network.places().iter().enumerate() {
+                    // Scale the initial variance to the number of remaining inputs.
                     let inputs = network.shape(layer).0 as f64 / counts[layer].max(1) as f64;
-                    for weight in &mut weights[places.weights.clone()] {
+                    for weight in &mut weights[ranges.weights.clone()] {
                         *weight *= inputs.sqrt();
                     }
                 }
@@ -270,7 +271,7 @@ impl Experiment for Results {
             Pruning::Scores | Pruning::ScoresUntuned | Pruning::EqualShares => {
                 weights = trained.half_trained(&mut rng);
                 let counts = match self.pruning {
-                    Pruning::EqualShares => trained.equal_shares(),
+                    Pruning::EqualShares => trained.uniform_widths(),
                     _ => widths(network, &kept),
                 };
                 kept = strongest_by_layer(network, &scores(network, &weights, images), &counts);
@@ -288,24 +289,24 @@ impl Experiment for Results {
         let small = Small::of(network, &weights, &kept);
         let layers = small.network.places().iter();
         let nonzero = layers
-            .flat_map(|places| &small.weights[places.weights.clone()])
+            .flat_map(|ranges| &small.weights[ranges.weights.clone()])
             .filter(|weight| **weight != 0.0);
         let sparsity = full / nonzero.count().max(1) as f64;
-        let stronger = |least: f64| {
-            let strong = trained.strengths.iter().filter(|ratio| **ratio > least);
+        let stronger = |min: f64| {
+            let strong = trained.strengths.iter().filter(|ratio| **ratio > min);
             strong.count().max(1) as f64
         };
         let workspace = trained.outputs(&weights, &trained.test_images);
         let small_outputs = small.outputs(&trained.test_images);
         let pairs = workspace.outputs().iter().zip(&small_outputs);
-        let difference = pairs.fold(0.0, |most: f64, (x, y)| most.max((x - y).abs()));
-        let share = |kept: &[bool]| 1.0 - count(kept) as f64 / kept.len() as f64;
+        let difference = pairs.fold(0.0, |max: f64, (x, y)| max.max((x - y).abs()));
+        let fraction = |kept: &[bool]| 1.0 - count(kept) as f64 / kept.len() as f64;
         cell.scalars(&[
             ("accuracy", accuracy),
             ("change", accuracy - uncut),
             ("training-accuracy", trained.accuracy(&weights, images)),
-            ("removed", share(&kept)),
-            ("hidden-removed", share(&kept[network.inputs()..])),
+            ("removed", fraction(&kept)),
+            ("hidden-removed", fraction(&kept[network.inputs()..])),
             ("factor", factor),
             ("factor-over-sparsity", factor / sparsity),
             ("separation", stronger(2.0) / stronger(0.5)),
@@ -318,13 +319,13 @@ impl Experiment for Results {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum Tuning {
-    /// The weakest of all units go after the training.
+    /// Removes the globally weakest units after training.
     Untuned,
-    /// The same share of units goes in each layer, halfway through a training without noise.
+    /// Removes the same fraction from each layer halfway through training without noise.
     Tuned,
 }
 
-/// How does accuracy fall if more units go? The steps are percentages of all units.
+/// Records the accuracy as more units are removed. The steps are percentages of all units.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Removal {

@@ -1,4 +1,4 @@
-//! Structured Bayesian pruning: learnt noise on neurons that tells which can be removed.
+//! Structured Bayesian pruning: learnt noise on neurons identifies those that can be removed.
 #![doc = include_str!("../README.md")]
 
 mod experiments;
@@ -12,7 +12,7 @@ use harness_cell::{Paper, Runner};
 
 use crate::experiments::{Removal, Results, Trained};
 
-/// The paper as the harness runs it.
+/// The paper's manifest and experiments.
 pub static PAPER: Paper = Paper {
     slug: "structured-bayesian-pruning",
     manifest: include_str!("../paper.toml"),

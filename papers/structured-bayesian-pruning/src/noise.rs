@@ -1,4 +1,4 @@
-//! Noise that is put on a network's weights in every step, and learnt with them.
+//! Noise that is applied to a network's weights in every step and learnt together with them.
 
 use std::ops::Range;
 
@@ -12,34 +12,36 @@ use rand_chacha::ChaCha8Rng;
 use crate::posterior::Posterior;
 use crate::training::Optimiser;
 
-/// What a step of training does to the weights before it takes their gradient.
+/// A perturbation applied to the weights before each gradient is computed.
 pub trait Noise {
-    /// Puts fresh noise on the weights.
-    fn add_to(&mut self, weights: &mut [f64], random: &mut ChaCha8Rng);
+    /// Applies fresh noise to the weights.
+    fn add_to(&mut self, weights: &mut [f64], rng: &mut ChaCha8Rng);
 
-    /// Turns the gradient in the noisy weights into that in the weights, and changes the noise by a
-    /// step with `fade` times its learning rate.
+    /// Converts the gradient with respect to the noisy weights into the gradient with respect to
+    /// the weights. Also updates the noise parameters, with `fade` times their learning rate.
     fn learn(&mut self, weights: &[f64], noisy: &[f64], gradient: &mut [f64], fade: f64);
 }
 
-/// A factor for each unit's output, which is one for its outgoing weights. Units are the inputs and
-/// the hidden neurons, layer by layer. As [`Noise`] the factors are fixed: 1, or 0 for removed units.
+/// A factor for each unit's output, applied to its outgoing weights. The units are the inputs and
+/// hidden neurons, in layer order.
+///
+/// Used as [`Noise`], the factors are a fixed mask: 1, or 0 for pruned units.
 #[derive(Clone, Debug)]
 pub struct Factors {
-    /// Where each unit's outgoing weights stand.
+    /// The index range of each unit's outgoing weights.
     outgoing: Vec<Range<usize>>,
     /// The factors.
     pub values: Vec<f64>,
 }
 
 impl Factors {
-    /// All 1.
+    /// Creates factors that are all 1.
     pub fn ones(network: &Network<f64>) -> Self {
         let layers = network.places().iter().enumerate();
         let outgoing: Vec<_> = layers
-            .flat_map(|(layer, places)| {
+            .flat_map(|(layer, ranges)| {
                 let (units, width) = network.shape(layer);
-                let start = places.weights.start;
+                let start = ranges.weights.start;
                 (0..units).map(move |unit| start + unit * width..start + (unit + 1) * width)
             })
             .collect();
@@ -47,7 +49,7 @@ impl Factors {
         Self { outgoing, values }
     }
 
-    /// 1 for the units that are kept, else 0.
+    /// Creates a mask that is 1 for the kept units and 0 for the others.
     pub fn of_kept(network: &Network<f64>, kept: &[bool]) -> Self {
         let values = kept.iter().map(|kept| f64::from(u8::from(*kept)));
         Self {
@@ -73,7 +75,7 @@ impl Factors {
         );
     }
 
-    /// For every unit, the sum of products of its outgoing entries.
+    /// Yields, for each unit, the dot product of `x` and `y` over its outgoing weights.
     pub fn products<'a>(&'a self, x: &'a [f64], y: &'a [f64]) -> impl Iterator<Item = f64> + 'a {
         let rows = self.outgoing.iter().cloned();
         rows.map(|outgoing| dot(&x[outgoing.clone()], &y[outgoing]))
@@ -81,7 +83,7 @@ impl Factors {
 }
 
 impl Noise for Factors {
-    fn add_to(&mut self, weights: &mut [f64], _random: &mut ChaCha8Rng) {
+    fn add_to(&mut self, weights: &mut [f64], _rng: &mut ChaCha8Rng) {
         self.scale(weights);
     }
 
@@ -90,31 +92,31 @@ impl Noise for Factors {
     }
 }
 
-fn clip(values: &mut [f64], [least, most]: [f64; 2]) {
+fn clip(values: &mut [f64], [min, max]: [f64; 2]) {
     for value in values {
-        *value = value.clamp(least, most);
+        *value = value.clamp(min, max);
     }
 }
 
-/// The paper's noise: a random factor for each unit, drawn once for a batch.
+/// The paper's noise: a random factor for each unit, drawn once per batch.
 #[derive(Clone, Debug)]
 pub struct UnitNoise {
     factors: Factors,
-    /// a: the lower end of ln θ.
+    /// The lower bound a of ln θ.
     low: f64,
-    /// What the KL divergence counts beside the mean loss: κ/N.
+    /// The weight κ/N of the KL divergence relative to the mean loss.
     divergence_weight: f64,
-    /// μ of all units, then s of all units.
+    /// The parameters μ of all units, followed by s of all units.
     pub parameters: Vec<f64>,
-    /// The derivatives of ln θ in them.
-    slopes: Vec<f64>,
-    /// That of the objective in the last step.
+    /// The derivatives of ln θ with respect to the parameters.
+    derivatives: Vec<f64>,
+    /// The objective's gradient with respect to the parameters in the last step.
     pub gradient: Vec<f64>,
     optimiser: Optimiser,
 }
 
 impl UnitNoise {
-    /// Nearly none at the start: μ = 0, s = −5.
+    /// Creates almost noise-free factors, with μ = 0 and s = −5.
     pub fn new(
         network: &Network<f64>,
         low: f64,
@@ -128,13 +130,13 @@ impl UnitNoise {
             low,
             divergence_weight,
             parameters: [vec![0.0; units], vec![-5.0; units]].concat(),
-            slopes: vec![0.0; 2 * units],
+            derivatives: vec![0.0; 2 * units],
             gradient: vec![0.0; 2 * units],
             optimiser: Optimiser::new(2 * units, learning_rate),
         }
     }
 
-    /// What was learnt about each unit.
+    /// Iterates over the units' learnt posteriors.
     pub fn posteriors(&self) -> impl Iterator<Item = Posterior> + '_ {
         let (locations, deviations) = self.parameters.split_at(self.factors.values.len());
         let pairs = locations.iter().zip(deviations);
@@ -145,20 +147,21 @@ impl UnitNoise {
         })
     }
 
-    /// Replaces uniform numbers by factors θ, and computes all derivatives but that of the loss.
+    /// Transforms uniform samples into factors θ, and computes all derivatives except that of the
+    /// loss.
     fn draw(&mut self) {
         let factors = &mut self.factors.values[..];
         let units = factors.len();
         let (locations, deviations) = self.parameters.split_at(units);
-        let (location_slopes, deviation_slopes) = self.slopes.split_at_mut(units);
+        let (location_derivatives, deviation_derivatives) = self.derivatives.split_at_mut(units);
         let (location_gradient, deviation_gradient) = self.gradient.split_at_mut(units);
         let (low, weight) = (self.low, self.divergence_weight);
         vectorised_call(
             #[inline(always)]
             || {
-                // Equal lengths that the compiler sees spare it all checks inside the loop.
+                // Slicing to equal lengths lets the compiler remove the bounds checks in the loop.
                 let deviations = &deviations[..units];
-                let deviation_slopes = &mut deviation_slopes[..units];
+                let deviation_derivatives = &mut deviation_derivatives[..units];
                 let deviation_gradient = &mut deviation_gradient[..units];
                 for unit in 0..units {
                     let posterior = Posterior {
@@ -166,13 +169,13 @@ impl UnitNoise {
                         log_deviation: deviations[unit],
                         low,
                     };
-                    let (factor, slopes) = posterior.draw(factors[unit]);
+                    let (factor, derivatives) = posterior.draw(factors[unit]);
                     factors[unit] = factor;
-                    location_slopes[unit] = slopes[0];
-                    deviation_slopes[unit] = slopes[1];
-                    let slopes = posterior.divergence_slopes();
-                    location_gradient[unit] = weight * slopes[0];
-                    deviation_gradient[unit] = weight * slopes[1];
+                    location_derivatives[unit] = derivatives[0];
+                    deviation_derivatives[unit] = derivatives[1];
+                    let derivatives = posterior.divergence_slopes();
+                    location_gradient[unit] = weight * derivatives[0];
+                    deviation_gradient[unit] = weight * derivatives[1];
                 }
             },
         );
@@ -180,8 +183,8 @@ impl UnitNoise {
 }
 
 impl Noise for UnitNoise {
-    fn add_to(&mut self, weights: &mut [f64], random: &mut ChaCha8Rng) {
-        self.factors.values.fill_with(|| random::unit(random));
+    fn add_to(&mut self, weights: &mut [f64], rng: &mut ChaCha8Rng) {
+        self.factors.values.fill_with(|| random::unit(rng));
         self.draw();
         self.factors.scale(weights);
     }
@@ -189,9 +192,9 @@ impl Noise for UnitNoise {
     fn learn(&mut self, _weights: &[f64], noisy: &[f64], gradient: &mut [f64], fade: f64) {
         let units = self.factors.values.len();
         // ∂loss/∂ln θ of a unit.
-        for (unit, slope) in self.factors.products(gradient, noisy).enumerate() {
-            for place in [unit, units + unit] {
-                self.gradient[place] += slope * self.slopes[place];
+        for (unit, derivative) in self.factors.products(gradient, noisy).enumerate() {
+            for index in [unit, units + unit] {
+                self.gradient[index] += derivative * self.derivatives[index];
             }
         }
         self.factors.scale(gradient);
@@ -204,27 +207,27 @@ impl Noise for UnitNoise {
 }
 
 /// Variational dropout (Kingma, Salimans and Welling 2015; Molchanov, Ashukha and Vetrov 2017):
-/// normal noise of a learnt variance eᵛ on every weight.
+/// Gaussian noise with a learnt variance eᵛ on every weight.
 #[derive(Clone, Debug)]
 pub struct WeightNoise {
-    /// Where each layer's weights stand.
+    /// The index range of each layer's weights.
     layers: Vec<Range<usize>>,
     divergence_weight: f64,
-    /// v of every weight; those of biases are not used.
+    /// The log-variance v of every weight. The entries for biases are unused.
     pub log_variances: Vec<f64>,
     draws: Vec<f64>,
-    /// That of the objective in the last step.
+    /// The objective's gradient with respect to the log-variances in the last step.
     pub gradient: Vec<f64>,
     optimiser: Optimiser,
 }
 
 impl WeightNoise {
-    /// Nearly none at the start: v = −8.
+    /// Creates almost noise-free weights, with v = −8.
     pub fn new(network: &Network<f64>, divergence_weight: f64, learning_rate: f64) -> Self {
         let count = network.parameters();
         let layers = network.places().iter();
         Self {
-            layers: layers.map(|places| places.weights.clone()).collect(),
+            layers: layers.map(|ranges| ranges.weights.clone()).collect(),
             divergence_weight,
             log_variances: vec![-8.0; count],
             draws: vec![0.0; count],
@@ -233,25 +236,25 @@ impl WeightNoise {
         }
     }
 
-    /// Sets the weights to 0 whose variance is e³ times their square or more.
+    /// Zeroes every weight whose noise variance is at least e³ times its square.
     pub fn remove_noisy(&self, weights: &mut [f64]) {
-        for place in self.layers.iter().cloned().flatten() {
-            if log_ratio(self.log_variances[place], weights[place]) >= 3.0 {
-                weights[place] = 0.0;
+        for index in self.layers.iter().cloned().flatten() {
+            if log_ratio(self.log_variances[index], weights[index]) >= 3.0 {
+                weights[index] = 0.0;
             }
         }
     }
 }
 
-/// λ: the logarithm of the variance over the squared weight.
+/// Returns λ = ln(variance/weight²).
 #[inline]
 fn log_ratio(log_variance: f64, weight: f64) -> f64 {
     log_variance - ln(weight * weight + 1e-12)
 }
 
 impl Noise for WeightNoise {
-    fn add_to(&mut self, weights: &mut [f64], random: &mut ChaCha8Rng) {
-        fill_inverted(random, &mut self.draws);
+    fn add_to(&mut self, weights: &mut [f64], rng: &mut ChaCha8Rng) {
+        fill_inverted(rng, &mut self.draws);
         let Self {
             layers,
             log_variances,
@@ -290,14 +293,14 @@ impl Noise for WeightNoise {
                     let (noisy, v) = (&noisy[..count], &log_variances[layer.clone()][..count]);
                     let gradient = &mut gradient[layer.clone()][..count];
                     let own = &mut own[layer.clone()][..count];
-                    for place in 0..count {
-                        let weight = weights[place];
-                        let ratio = log_ratio(v[place], weight);
+                    for index in 0..count {
+                        let weight = weights[index];
+                        let ratio = log_ratio(v[index], weight);
                         let q = sigmoid(1.8732 + 1.486_95 * ratio);
-                        let slope = divergence_weight
+                        let derivative = divergence_weight
                             * (-0.635_76 * 1.486_95 * q * (1.0 - q) - 0.5 * sigmoid(-ratio));
-                        own[place] = 0.5 * gradient[place] * (noisy[place] - weight) + slope;
-                        gradient[place] -= 2.0 * weight / (weight * weight + 1e-12) * slope;
+                        own[index] = 0.5 * gradient[index] * (noisy[index] - weight) + derivative;
+                        gradient[index] -= 2.0 * weight / (weight * weight + 1e-12) * derivative;
                     }
                 }
             },

@@ -1,4 +1,4 @@
-//! The standard normal distribution, written so that loops over it use vector instructions.
+//! Vectorisable functions of the standard normal distribution.
 
 #![expect(
     clippy::inline_always,
@@ -10,20 +10,20 @@ use harness_numerics::elementary::{exp_of_nonpositive, ln};
 /// 1/√(2π).
 const PEAK: f64 = 0.398_942_280_401_432_7;
 
-/// φ(x).
+/// Returns the density φ(x).
 #[inline(always)]
 pub fn density(x: f64) -> f64 {
     PEAK * exp_of_nonpositive(-0.5 * x * x)
 }
 
-/// Φ(x), with an error below 1e-15.
+/// Returns the CDF Φ(x), with an error below 1e-15.
 #[inline(always)]
 pub fn cumulative(x: f64) -> f64 {
     let tail = exp_of_nonpositive(-0.5 * x * x) * tail_quotient(x.abs());
     if x < 0.0 { tail } else { 1.0 - tail }
 }
 
-/// (1 − Φ(x)) e^(x²/2) for x ≥ 0, with a relative error below 1e-12: neither factor overflows.
+/// Returns (1 − Φ(x)) e^(x²/2) for x ≥ 0 without overflow, with a relative error below 1e-12.
 pub fn scaled_tail(x: f64) -> f64 {
     if x < 3.0 {
         return tail_quotient(x);
@@ -32,8 +32,8 @@ pub fn scaled_tail(x: f64) -> f64 {
     PEAK / fraction
 }
 
-/// The same by a quotient of polynomials (Hart 1968, no. 5666), whose relative error grows from
-/// 1e-14 at x = 3 to 1e-6 at 20, where Φ no longer feels it.
+/// Approximates [`scaled_tail`] by a rational function (Hart 1968, no. 5666). The relative error
+/// grows from 1e-14 at x = 3 to 1e-6 at x = 20, where it no longer affects Φ.
 #[inline(always)]
 fn tail_quotient(x: f64) -> f64 {
     const ABOVE: [f64; 7] = [
@@ -63,8 +63,10 @@ fn polynomial(coefficients: &[f64], x: f64) -> f64 {
     coefficients.iter().fold(0.0, |sum, c| sum * x + c)
 }
 
-/// Φ⁻¹(p) for p in [1e-5, 1 − 1e-5], with an error below 1e-11: the approximation 26.2.23 of
-/// Abramowitz and Stegun, good to 4.5e-4, and three terms of the Taylor series from there.
+/// Returns Φ⁻¹(p) for p in [1e-5, 1 − 1e-5], with an error below 1e-11.
+///
+/// Starts from approximation 26.2.23 of Abramowitz and Stegun, which is accurate to 4.5e-4, and
+/// refines it with three Taylor terms.
 #[inline(always)]
 pub fn quantile(p: f64) -> f64 {
     let smaller = if p < 0.5 { p } else { 1.0 - p };

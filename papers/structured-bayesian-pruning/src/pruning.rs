@@ -1,4 +1,4 @@
-//! Which units of a network are kept, and what is left of it.
+//! Selecting the units to keep, and building the pruned network.
 
 use std::ops::Range;
 
@@ -8,13 +8,13 @@ use kit_tables::Labelled;
 
 use crate::noise::Factors;
 
-/// A network with `ReLU` between layers of these widths.
+/// Creates a ReLU network with the given widths.
 pub fn relu_network<T: Real>(widths: &[usize]) -> Network<T> {
     let slope_at_zero = T::ZERO;
     Network::dense(widths, Activation::Relu { slope_at_zero })
 }
 
-/// The units of each layer, inputs first, in one numbering for all; the outputs come last.
+/// Returns each layer's range in a global numbering of the units, from inputs to outputs.
 fn layers(network: &Network<f64>) -> Vec<Range<usize>> {
     let outputs = network.layers().iter().map(|layer| layer.outputs);
     let mut end = 0;
@@ -26,7 +26,7 @@ fn layers(network: &Network<f64>) -> Vec<Range<usize>> {
     ranges.collect()
 }
 
-/// How many units are kept in each layer, with the number of outputs at the end.
+/// Returns the number of kept units in each layer, followed by the number of outputs.
 pub fn widths(network: &Network<f64>, kept: &[bool]) -> Vec<usize> {
     let mut layers = layers(network);
     layers.pop();
@@ -34,18 +34,18 @@ pub fn widths(network: &Network<f64>, kept: &[bool]) -> Vec<usize> {
     counts.chain([network.outputs()]).collect()
 }
 
-/// How many are kept.
+/// Counts the kept units.
 pub fn count(kept: &[bool]) -> usize {
     kept.iter().filter(|kept| **kept).count()
 }
 
-/// Multiplications for one image, at least 1.
+/// Returns the number of multiplications per image, at least 1.
 pub fn multiply_adds(widths: &[usize]) -> f64 {
     let products = widths.windows(2).map(|pair| pair[0] * pair[1]);
     products.sum::<usize>().max(1) as f64
 }
 
-/// How much a plain network needs each unit: the norm of its outgoing weights times the standard
+/// Returns each unit's importance score: the norm of its outgoing weights times the standard
 /// deviation of its output over the images.
 pub fn scores(network: &Network<f64>, weights: &[f64], images: &Labelled) -> Vec<f64> {
     let mut workspace = Workspace::default();
@@ -71,7 +71,7 @@ fn deviation<'a>(values: impl Iterator<Item = &'a f64> + Clone) -> f64 {
     (squares.sum::<f64>() / count).sqrt()
 }
 
-/// Keeps so many units, those with the highest scores.
+/// Keeps the `count` units with the highest scores.
 pub fn strongest(scores: &[f64], count: usize) -> Vec<bool> {
     let mut order: Vec<usize> = (0..scores.len()).collect();
     order.sort_by(|a, b| scores[*b].total_cmp(&scores[*a]));
@@ -82,7 +82,7 @@ pub fn strongest(scores: &[f64], count: usize) -> Vec<bool> {
     kept
 }
 
-/// Keeps so many units in each layer.
+/// Keeps the highest-scoring units in each layer, as many as `counts` specifies.
 pub fn strongest_by_layer(network: &Network<f64>, scores: &[f64], counts: &[usize]) -> Vec<bool> {
     let mut layers = layers(network);
     layers.pop();
@@ -91,16 +91,16 @@ pub fn strongest_by_layer(network: &Network<f64>, scores: &[f64], counts: &[usiz
         .collect()
 }
 
-/// Keeps the units that are on a path of weights other than 0 from an input to an output. (A neuron
-/// without incoming weights gives a constant, which the next bias can take over.)
+/// Keeps the units that lie on a path of non-zero weights from an input to an output. A neuron
+/// without incoming weights outputs a constant, which the next bias can absorb.
 pub fn connected(network: &Network<f64>, weights: &[f64]) -> Vec<bool> {
     let layers = layers(network);
     let units = layers[layers.len() - 1].start;
     let mut kept = vec![true; units + network.outputs()];
     loop {
         let before = kept.clone();
-        for (places, ends) in network.places().iter().zip(layers.windows(2)) {
-            let matrix = &weights[places.weights.clone()];
+        for (ranges, ends) in network.places().iter().zip(layers.windows(2)) {
+            let matrix = &weights[ranges.weights.clone()];
             let (from, to) = (ends[0].clone(), ends[1].clone());
             let mut used = vec![false; kept.len()];
             for (row, unit) in matrix.chunks_exact(to.len()).zip(from.clone()) {
@@ -122,35 +122,35 @@ pub fn connected(network: &Network<f64>, weights: &[f64]) -> Vec<bool> {
     }
 }
 
-/// A network without the removed units.
+/// A network with its pruned units physically removed.
 #[derive(Clone, Debug)]
 pub struct Small {
-    /// The inputs that it reads, in their order.
+    /// The indices of the inputs that it reads, in order.
     pub inputs: Vec<usize>,
-    /// Its shape.
+    /// The architecture.
     pub network: Network<f64>,
     /// Its weights and biases.
     pub weights: Vec<f64>,
 }
 
 impl Small {
-    /// What is left of a network in which removed units have outgoing weights of 0. A layer that
-    /// lost all its units keeps one of them.
+    /// Extracts the pruned network from one in which the removed units have zero outgoing weights.
+    /// A layer that lost all its units keeps one.
     pub fn of(network: &Network<f64>, weights: &[f64], kept: &[bool]) -> Self {
         let kept = [kept, &vec![true; network.outputs()]].concat();
         let layers = layers(network).into_iter().map(|units| {
-            let places: Vec<usize> = (0..units.len())
-                .filter(|place| kept[units.start + place])
+            let ranges: Vec<usize> = (0..units.len())
+                .filter(|index| kept[units.start + index])
                 .collect();
-            if places.is_empty() { vec![0] } else { places }
+            if ranges.is_empty() { vec![0] } else { ranges }
         });
         let layers: Vec<Vec<usize>> = layers.collect();
         let widths: Vec<usize> = layers.iter().map(Vec::len).collect();
         let mut small = Vec::new();
-        for (layer, places) in network.places().iter().enumerate() {
+        for (layer, ranges) in network.places().iter().enumerate() {
             let width = network.shape(layer).1;
-            let matrix = &weights[places.weights.clone()];
-            let bias = &weights[places.bias.clone()];
+            let matrix = &weights[ranges.weights.clone()];
+            let bias = &weights[ranges.bias.clone()];
             let next = &layers[layer + 1];
             for unit in &layers[layer] {
                 small.extend(next.iter().map(|to| matrix[unit * width + to]));
@@ -164,7 +164,7 @@ impl Small {
         }
     }
 
-    /// What it gives for rows of all inputs.
+    /// Returns the outputs for rows that contain all of the original inputs.
     pub fn outputs(&self, rows: &Labelled) -> Vec<f64> {
         let mut workspace = Workspace::default();
         let rows = (0..rows.rows()).map(|row| rows.row(row));

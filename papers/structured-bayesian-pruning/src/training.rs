@@ -1,4 +1,4 @@
-//! Training by ADAM on batches, with noise on the weights.
+//! Mini-batch training by Adam, with noise on the weights.
 
 use std::ops::RangeInclusive;
 
@@ -18,7 +18,7 @@ use crate::pruning::relu_network;
 const BATCH: usize = 16;
 const LEARNING_RATE: f64 = 0.01;
 
-/// ADAM, whose learning rate fades.
+/// Adam with an externally scaled learning rate.
 #[derive(Clone, Debug)]
 pub struct Optimiser {
     adam: Adam<f64>,
@@ -26,7 +26,7 @@ pub struct Optimiser {
 }
 
 impl Optimiser {
-    /// For so many parameters.
+    /// Creates the optimiser for `parameters` parameters.
     pub fn new(parameters: usize, learning_rate: f64) -> Self {
         let memories = Memories {
             keep: [0.95, 0.999],
@@ -38,7 +38,7 @@ impl Optimiser {
         }
     }
 
-    /// A step with `fade` times the learning rate.
+    /// Takes a step with `fade` times the learning rate.
     pub fn step(&mut self, fade: f64, parameters: &mut [f64], gradient: &[f64]) {
         let Self { adam, change } = self;
         adam.begin();
@@ -55,19 +55,19 @@ impl Optimiser {
     }
 }
 
-/// A network, what it learns and for how long.
+/// A network with its training set and number of steps.
 #[derive(Clone, Debug)]
 pub struct Task {
     /// The network.
     pub network: Network<f64>,
     /// The training images.
     pub images: Labelled,
-    /// S: the steps of a whole training.
+    /// The total number of training steps S.
     pub steps: u64,
 }
 
 impl Task {
-    /// Random images with random labels, for tests and benchmarks.
+    /// Creates a task with random images and labels, for tests and benchmarks.
     pub fn random(widths: &[usize], images: usize, steps: u64) -> Self {
         let mut rng = ChaCha8Rng::seed_from_u64(1);
         let classes = widths[widths.len() - 1] as u32;
@@ -85,7 +85,7 @@ impl Task {
         }
     }
 
-    /// The widths of all layers, from the inputs to the outputs.
+    /// Returns the widths of all layers, from inputs to outputs.
     pub fn widths(&self) -> Vec<usize> {
         let layers = self.network.layers().iter().map(|layer| layer.outputs);
         std::iter::once(self.network.inputs())
@@ -93,8 +93,9 @@ impl Task {
             .collect()
     }
 
-    /// Takes some of the steps 1 to S. The learning rate is constant in the first half of them and
-    /// falls to 0 in the second. `random` is for batches and for noise.
+    /// Runs a subrange of the steps 1 to S. The learning rate is constant for the first half of the
+    /// S steps, and decays to 0 in the second. The two generators are for the batches and the
+    /// noise.
     pub fn train(
         &self,
         weights: &mut [f64],
@@ -128,7 +129,7 @@ impl Task {
     }
 }
 
-/// From one precision to the other.
+/// Converts between precisions.
 fn convert<S: Real, T: Real>(from: &[S], to: &mut [T]) {
     vectorised_call(
         #[inline(always)]

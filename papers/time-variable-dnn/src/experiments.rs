@@ -1,4 +1,4 @@
-//! What is asked: one struct for each question, whose fields are the axes.
+//! The experiments. Each struct's fields are its axes.
 
 use harness_cell::ranges::{BoundedInt, OpenFraction, Positive};
 use harness_cell::{AxisError, CellContext, CellError, CellResult, Experiment, Outcome};
@@ -23,26 +23,26 @@ const IMAGES: usize = 1797;
 const PIXELS: usize = 64;
 const DIGITS: usize = 10;
 
-/// How well does a network learn?
+/// Measures a network's training loss and test error.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Train {
     data: Data,
     layers: Layers,
     network: Kind,
-    /// γ.
+    /// The fractional order γ.
     order: OpenFraction,
     depth: BoundedInt<1, 400>,
     width: BoundedInt<1, 100>,
     examples: BoundedInt<1, 100_000>,
     tests: BoundedInt<1, 100_000>,
     batch: BoundedInt<1, 100_000>,
-    /// Networks trained, each on data of its own; their geometric mean counts.
+    /// The number of networks trained, each on its own data. Results are geometric means.
     problems: BoundedInt<1, 100>,
-    /// η.
+    /// The learning rate η.
     rate: Positive,
     step_sizes: StepSizes,
-    /// T: the sum of small steps, or each large step, before training.
+    /// The horizon T: the initial sum of the small steps, or the initial size of each large step.
     horizon: Positive,
 }
 
@@ -79,7 +79,7 @@ impl Experiment for Train {
 
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         match self.layers {
-            // Squares of exploding gradients are too large for single precision.
+            // The squares of exploding gradients overflow in single precision.
             Layers::Expanding => self.train::<f64>(cell),
             Layers::Plain | Layers::Contracting => self.train::<f32>(cell),
         }
@@ -90,12 +90,12 @@ impl Train {
     fn train<T: Real>(&self, cell: &CellContext<'_>) -> CellResult {
         let epochs = cell.last_step();
         let problems = *self.problems as f64;
-        // Sums over problems at each checkpoint: the logarithm of the loss, and the horizon.
+        // The log loss and the horizon at each checkpoint, summed over the problems.
         let mut sums = vec![[0.0; 2]; cell.checkpoints().len()];
         let mut test_error = 0.0;
         for problem in 0..*self.problems {
             let stream = |label: &str| cell.substream(label, &format!("problem={problem}"));
-            let (known, unknown) = self.draw::<T>(cell, &mut stream("data")?)?;
+            let (training_set, test_set) = self.draw::<T>(cell, &mut stream("data")?)?;
             let rng = &mut stream("first-steps")?;
             let steps = self.step_sizes.start(*self.horizon, self.depth.size(), rng);
             let widths = match self.data {
@@ -104,12 +104,12 @@ impl Train {
             };
             let mut network = Network::new((self.network, *self.order), self.layers, widths, steps);
             network.draw(self.layers, &mut stream("weights")?);
-            let (examples, batch) = (known.examples(), self.batch.size());
+            let (examples, batch) = (training_set.examples(), self.batch.size());
             let mut training = Training::new(network, self.step_sizes, examples, batch);
             let mut order = stream("batches")?;
             let mut epoch = 0;
-            for (place, sums) in cell.checkpoints().iter().zip(&mut sums) {
-                while epoch < *place {
+            for (checkpoint, sums) in cell.checkpoints().iter().zip(&mut sums) {
+                while epoch < *checkpoint {
                     cell.check_stop()?;
                     let left = 1.0 - epoch as f64 / epochs as f64;
                     training.epoch(*self.rate * left, &mut order);
@@ -118,20 +118,20 @@ impl Train {
                 sums[0] += log(training.measure(examples)[0]);
                 sums[1] += training.network.steps.iter().sum::<f64>();
             }
-            test_error += log(training.measure(unknown.examples())[1]);
+            test_error += log(training.measure(test_set.examples())[1]);
         }
-        for (place, [loss, horizon]) in cell.checkpoints().iter().zip(sums) {
+        for (checkpoint, [loss, horizon]) in cell.checkpoints().iter().zip(sums) {
             let values = [
                 ("loss", exp(loss / problems)),
                 ("steps-sum", horizon / problems),
             ];
-            cell.at(*place, &values)?;
+            cell.at(*checkpoint, &values)?;
         }
         cell.scalar("test-error", exp(test_error / problems))?;
         Ok(Outcome::Done)
     }
 
-    /// Examples for training and others for tests.
+    /// Draws the training and test sets.
     fn draw<T: Real>(
         &self,
         cell: &CellContext<'_>,
@@ -139,21 +139,25 @@ impl Train {
     ) -> Result<(Batch<T>, Batch<T>), CellError> {
         let (examples, tests) = (self.examples.size(), self.tests.size());
         if self.data == Data::Digits {
-            let [known, unknown] = digits(cell.dataset("digits")?, examples, rng);
-            let classes = [&known, &unknown].map(|images| Targets::Classes(&images.classes));
-            let known = table(&known.inputs, PIXELS, classes[0], examples);
-            return Ok((known, table(&unknown.inputs, PIXELS, classes[1], tests)));
+            let [training_set, test_set] = digits(cell.dataset("digits")?, examples, rng);
+            let classes =
+                [&training_set, &test_set].map(|images| Targets::Classes(&images.classes));
+            let training_set = table(&training_set.inputs, PIXELS, classes[0], examples);
+            return Ok((
+                training_set,
+                table(&test_set.inputs, PIXELS, classes[1], tests),
+            ));
         }
         let width = 2 * waves::FREQUENCIES;
         let mut rows = [examples, tests].map(|count| waves::draw(count, rng));
         let moments = Moments::of(width, rows[0][0].chunks_exact(width));
-        let [known, unknown] = rows.each_mut().map(|[inputs, targets]| {
+        let [training_set, test_set] = rows.each_mut().map(|[inputs, targets]| {
             moments.standardise(inputs);
             let targets = rounded(targets);
             let count = inputs.len() / width;
             table(inputs, width, Targets::Values(&targets), count)
         });
-        Ok((known, unknown))
+        Ok((training_set, test_set))
     }
 }
 
@@ -161,7 +165,7 @@ fn rounded<T: Real>(values: &[f64]) -> Vec<T> {
     values.iter().map(|value| T::from_f64(*value)).collect()
 }
 
-/// The first `count` examples, in a table of their own.
+/// Copies the first `count` examples into a batch.
 fn table<T: Real>(inputs: &[f64], width: usize, targets: Targets<'_, T>, count: usize) -> Batch<T> {
     let inputs = &rounded(inputs);
     let rows: Vec<u32> = (0..count as u32).collect();
@@ -177,7 +181,8 @@ fn table<T: Real>(inputs: &[f64], width: usize, targets: Targets<'_, T>, count: 
     table
 }
 
-/// How much of a gradient is left at the first layer, with steps of 1 before training?
+/// Measures the fraction of the gradient norm that reaches the first layer at initialisation, with
+/// unit step sizes.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Slopes {
@@ -203,9 +208,9 @@ impl Experiment for Slopes {
         network.draw(layers, &mut cell.stream("weights")?);
         let mut passes = Passes::default();
         network.forward(&images.inputs, &mut passes);
-        let mut slopes = passes.outputs.clone();
-        Targets::Classes(&images.classes).slopes(&mut slopes, DIGITS, 1.0 / count as f64);
-        network.backward(&slopes, &mut passes);
+        let mut output_gradient = passes.outputs.clone();
+        Targets::Classes(&images.classes).slopes(&mut output_gradient, DIGITS, 1.0 / count as f64);
+        network.backward(&output_gradient, &mut passes);
         cell.scalar(
             "slope-left",
             passes.slope(0) / passes.slope(self.depth.size()),
@@ -214,14 +219,14 @@ impl Experiment for Slopes {
     }
 }
 
-/// From which step size on is the fractional recursion unstable?
+/// Measures the step size at which the fractional recursion becomes unstable.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Limit {
     order: OpenFraction,
     width: BoundedInt<1, 100>,
     time_steps: BoundedInt<8, 10_000>,
-    /// What it is compared with.
+    /// The theoretical limit to compare with.
     #[serde(default)]
     theory: Theory,
 }
@@ -262,7 +267,7 @@ fn as_bug(error: SpectrumError) -> CellError {
     CellError::Bug(error.to_string())
 }
 
-/// How far is the recursion from the solution of `D^½ u = −λ u`, `u(0) = 1`, at time 1?
+/// Measures the recursion's error at time 1 against the solution of `D^½ u = −λ u`, `u(0) = 1`.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Relaxation {
@@ -300,7 +305,7 @@ impl Experiment for Relaxation {
     }
 }
 
-/// How far do two states move apart in layers that dissipate, with steps of random size?
+/// Measures how far two states drift apart in dissipative layers with random step sizes.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Contraction {
@@ -309,13 +314,13 @@ pub(crate) struct Contraction {
     largest: Largest,
 }
 
-/// The largest `τ^γ Γ(2−γ)`.
+/// The upper bound on `τ^γ Γ(2−γ)`.
 #[derive(Clone, Copy, Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum Largest {
-    /// 2γ, up to which no two states can move apart.
+    /// 2γ, up to which the recursion is provably non-expansive.
     Proven,
-    /// 4, twice Euler's limit.
+    /// 4, which is twice the limit of Euler's method.
     TwiceEuler,
 }
 

@@ -1,21 +1,21 @@
-//! The L1 rule: time steps of any sizes τ for the Caputo derivative of order γ.
+//! The L1 scheme for the Caputo derivative of order γ, with non-uniform step sizes τ.
 //!
-//! A step changes the state by `d_l = τ_l^γ Γ(2−γ) h_l − Σ_{j<l} a_{l,j} d_j`, where `h_l` is what the layer
-//! gives. So a layer feels all earlier changes.
+//! A step changes the state by `d_l = τ_l^γ Γ(2−γ) h_l − Σ_{j<l} a_{l,j} d_j`, where `h_l` is the
+//! layer's output. Each step therefore depends on all earlier changes.
 
 use libm::{pow, tgamma};
 
-/// What the rule multiplies with in one step.
+/// The scheme's coefficients for one step.
 #[derive(Clone, Debug, Default)]
 pub struct Factors {
-    /// `τ_l^γ Γ(2−γ)`.
+    /// The coefficient `τ_l^γ Γ(2−γ)` of the layer's output.
     pub layer: f64,
-    /// `a_{l,j}` for j < l.
+    /// The coefficients `a_{l,j}` of the earlier changes, for j < l.
     pub past: Vec<f64>,
 }
 
 impl Factors {
-    /// Those of the last of these steps.
+    /// Computes the coefficients for the last of `steps`.
     pub fn set(&mut self, steps: &[f64], order: f64) {
         let Some((last, earlier)) = steps.split_last() else {
             return;
@@ -34,51 +34,55 @@ impl Factors {
         }
     }
 
-    /// Adds the slopes of a loss in the steps, given its slopes in these factors.
-    pub fn pull_back(&self, steps: &[f64], order: f64, slopes: &Self, step_slopes: &mut [f64]) {
+    /// Accumulates the gradient with respect to the step sizes, given the gradient with respect to
+    /// these coefficients.
+    pub fn pull_back(&self, steps: &[f64], order: f64, gradient: &Self, step_gradient: &mut [f64]) {
         let last = steps.len() - 1;
         let growth = pow(steps[last], order);
         let mut span: f64 = steps.iter().sum();
-        step_slopes[last] += slopes.layer * self.layer * order / steps[last];
-        // The span of step j contains all steps from j on, so its slope counts for all of them.
+        step_gradient[last] += gradient.layer * self.layer * order / steps[last];
+        // The span of step j contains all steps from j on, so its derivative contributes to each of
+        // them.
         let (mut in_spans, mut before) = (0.0, 0.0);
-        for (place, step) in steps.iter().enumerate() {
+        for (index, step) in steps.iter().enumerate() {
             let mut factor = 0.0;
-            if place < last {
-                let product = slopes.past[place] * self.past[place];
-                step_slopes[place] -= product / step;
-                step_slopes[last] += product * order / steps[last];
-                factor = slopes.past[place] * growth / step;
+            if index < last {
+                let product = gradient.past[index] * self.past[index];
+                step_gradient[index] -= product / step;
+                step_gradient[last] += product * order / steps[last];
+                factor = gradient.past[index] * growth / step;
             }
             in_spans += (factor - before) * (1.0 - order) * pow(span, -order);
-            step_slopes[place] += in_spans;
+            step_gradient[index] += in_spans;
             before = factor;
             span -= step;
         }
     }
 
-    /// Those of step `place` in the authors' code of June 2023: the logarithm of Γ in the place of Γ, and
-    /// spans that are shifted by one step.
-    pub fn set_released(&mut self, steps: &[f64], place: usize, order: f64) {
-        let growth = pow(steps[place], order);
+    /// Computes the coefficients of step `index` as in the authors' code of June 2023, which uses
+    /// ln Γ instead of Γ and shifts the spans by one step.
+    pub fn set_released(&mut self, steps: &[f64], index: usize, order: f64) {
+        let growth = pow(steps[index], order);
         self.layer = growth * libm::lgamma(2.0 - order);
         self.past.clear();
-        self.past.resize(place, 0.0);
+        self.past.resize(index, 0.0);
         let mut span = 0.0;
-        for j in (0..place).rev() {
+        for j in (0..index).rev() {
             span += steps[j];
             let power = growth * pow(span, 1.0 - order);
-            // Before the first step the code reads the last one.
+            // For the index before the first step, that code wraps around to the last.
             self.past[j] -= power / steps[j.checked_sub(1).unwrap_or(steps.len() - 1)];
-            if j + 1 < place {
+            if j + 1 < index {
                 self.past[j + 1] += power / steps[j];
             }
         }
     }
 }
 
-/// The largest `λ τ^γ Γ(2−γ)` at which equal steps of `D^γ u = −λ u` are stable: `4 η(γ−1)` with Dirichlet's eta
-/// function, that is twice `Σ (−1)^k ((k+1)^{1−γ} − k^{1−γ})`. Summed by the method of Cohen, Rodriguez
+/// Returns the largest `λ τ^γ Γ(2−γ)` for which uniform steps on `D^γ u = −λ u` are stable.
+///
+/// It equals `4 η(γ−1)`, where η is the Dirichlet eta function, or twice
+/// `Σ (−1)^k ((k+1)^{1−γ} − k^{1−γ})`. The series is summed by the method of Cohen, Rodriguez
 /// Villegas and Zagier (2000).
 pub fn stability_limit(order: f64) -> f64 {
     const TERMS: i32 = 20;

@@ -13,7 +13,7 @@ use harness_cell::{Paper, Runner};
 
 use crate::experiments::{Contraction, Limit, Relaxation, Slopes, Train};
 
-/// The paper as the harness runs it.
+/// The paper's manifest and experiments.
 pub static PAPER: Paper = Paper {
     slug: "time-variable-dnn",
     manifest: include_str!("../paper.toml"),

@@ -1,7 +1,7 @@
 //! Networks whose layers are time steps of a differential equation, with exact gradients.
 //!
-//! `u_0 = σ(x W + b_in)`, `h_l = σ(u_l K_l + b_l)`, outputs `u_L V + c`. What `h_l` does to the state depends on
-//! the [`Kind`].
+//! The network computes `u_0 = σ(x W + b_in)`, `h_l = σ(u_l K_l + b_l)` and the outputs
+//! `u_L V + c`. The [`Kind`] determines how `h_l` updates the state.
 
 use std::ops::Range;
 
@@ -16,38 +16,38 @@ use serde::Deserialize;
 
 use crate::fractional::Factors;
 
-/// How a layer changes the state.
+/// The rule by which a layer updates the state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Kind {
     /// `u_{l+1} = u_l + τ_l h_l`.
     Resnet,
-    /// `u_{l+1} = u_l + d_l`, where `d_l` contains all earlier changes: [`Factors`].
+    /// `u_{l+1} = u_l + d_l`, where `d_l` depends on all earlier changes (see [`Factors`]).
     Fractional,
-    /// A layer and the outputs read `u_0, τ_0 h_0, τ_1 h_1, …` side by side.
+    /// Each layer and the outputs read the concatenation `u_0, τ_0 h_0, τ_1 h_1, …`.
     Densenet,
 }
 
-/// How the hidden layers start; w is the width.
+/// The initialisation and activation of the hidden layers, whose width is w.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Layers {
     /// N(0, 1/fan-in) with tanh.
     Plain,
-    /// 0.3 N(0, 1/w) − ½ I with tanh: with steps of 1, gradients vanish.
+    /// 0.3 N(0, 1/w) − ½ I with tanh. With unit step sizes, gradients vanish.
     Contracting,
-    /// N(0, 1/w) with `ReLU`: with steps of 1, gradients explode.
+    /// N(0, 1/w) with ReLU. With unit step sizes, gradients explode.
     Expanding,
 }
 
-/// An affine map of some of the [`Passes`]' values.
+/// An affine map of some of the values in [`Passes`].
 #[derive(Clone, Debug)]
 struct Map {
-    /// What it reads: 0 is the network's inputs, 1 is `u_0`.
+    /// The values that it reads: 0 is the network's inputs, and 1 is `u_0`.
     sources: Range<usize>,
-    /// Numbers in a row of each source, and in a row of what it gives.
+    /// The width of each source, and the output width.
     shape: (usize, usize),
-    /// Where its parameters begin: a matrix for each source, then the bias.
+    /// The offset of its parameters: one matrix per source, followed by the bias.
     start: usize,
 }
 
@@ -66,7 +66,7 @@ impl Map {
     fn apply<T: Real>(&self, parameters: &[T], values: &[Vec<T>], out: &mut Vec<T>) {
         let (width, columns) = self.shape;
         out.clear();
-        // The bias in every row, by doubling.
+        // Broadcast the bias to every row by doubling.
         let size = values[self.sources.start].len() / width * columns;
         out.extend_from_slice(&parameters[self.bias()][..columns.min(size)]);
         while out.len() < size {
@@ -88,21 +88,21 @@ impl Map {
 /// A network with its parameters.
 #[derive(Clone, Debug)]
 pub struct Network<T> {
-    /// How a layer changes the state.
+    /// The rule by which a layer updates the state.
     pub kind: Kind,
-    /// γ, for [`Kind::Fractional`].
+    /// The fractional order γ, for [`Kind::Fractional`].
     pub order: f64,
     activation: Activation<T>,
-    /// The first one gives `u_0`, the last one the outputs.
+    /// The affine maps. The first produces `u_0`, and the last the outputs.
     maps: Vec<Map>,
-    /// W and `b_in`, each `K_l` with its `b_l`, V and c; all row-major.
+    /// W and `b_in`, then each `K_l` and `b_l`, then V and c. All matrices are row-major.
     pub parameters: Vec<T>,
-    /// τ.
+    /// The step sizes τ.
     pub steps: Vec<f64>,
 }
 
 impl<T: Real> Network<T> {
-    /// With parameters 0. `widths` are those of inputs, hidden layers and outputs.
+    /// Creates a network with zero parameters. `widths` holds the input, hidden and output widths.
     pub fn new(
         (kind, order): (Kind, f64),
         layers: Layers,
@@ -144,11 +144,11 @@ impl<T: Real> Network<T> {
         }
     }
 
-    /// Draws all weights; biases stay 0.
+    /// Draws all weights. The biases stay 0.
     pub fn draw(&mut self, layers: Layers, rng: &mut impl Rng) {
         let last = self.maps.len() - 1;
-        for (place, map) in self.maps.iter().enumerate() {
-            let contracts = layers == Layers::Contracting && (1..last).contains(&place);
+        for (index, map) in self.maps.iter().enumerate() {
+            let contracts = layers == Layers::Contracting && (1..last).contains(&index);
             let deviation = if contracts { 0.3 } else { 1.0 }
                 / ((map.shape.0 * map.sources.len()) as f64).sqrt();
             for entry in map.start..map.bias().start {
@@ -159,14 +159,14 @@ impl<T: Real> Network<T> {
         }
     }
 
-    /// Computes the outputs of a batch of inputs.
+    /// Runs the forward pass on a batch.
     pub fn forward(&self, inputs: &[T], passes: &mut Passes<T>) {
         let depth = self.steps.len();
         passes.values.resize_with(depth + 2, Vec::new);
         for list in [
             &mut passes.layers,
             &mut passes.changes,
-            &mut passes.change_slopes,
+            &mut passes.change_gradients,
         ] {
             list.resize_with(depth, Vec::new);
         }
@@ -208,19 +208,19 @@ impl<T: Real> Network<T> {
         self.maps[depth + 1].apply(&self.parameters, values, &mut passes.outputs);
     }
 
-    /// Computes the gradient of a loss after a forward pass, given its slopes in the outputs.
-    pub fn backward(&self, output_slopes: &[T], passes: &mut Passes<T>) {
+    /// Computes the gradients after a forward pass, given the gradient with respect to the outputs.
+    pub fn backward(&self, output_gradient: &[T], passes: &mut Passes<T>) {
         let depth = self.steps.len();
         passes.gradient.clear();
         passes.gradient.resize(self.parameters.len(), T::ZERO);
-        passes.slopes.resize_with(depth + 2, Vec::new);
-        for (slopes, values) in passes.slopes.iter_mut().zip(&passes.values) {
-            slopes.clear();
-            slopes.resize(values.len(), T::ZERO);
+        passes.value_gradients.resize_with(depth + 2, Vec::new);
+        for (value_gradients, values) in passes.value_gradients.iter_mut().zip(&passes.values) {
+            value_gradients.clear();
+            value_gradients.resize(values.len(), T::ZERO);
         }
         passes.step_slopes.clear();
         passes.step_slopes.resize(depth, 0.0);
-        self.back_through(depth + 1, output_slopes, passes);
+        self.back_through(depth + 1, output_gradient, passes);
         let mut back = std::mem::take(&mut passes.scratch);
         for layer in (0..depth).rev() {
             self.back_through_step(layer, passes, &mut back);
@@ -228,25 +228,25 @@ impl<T: Real> Network<T> {
                 .pull_back(&passes.layers[layer], &[], &mut back);
             self.back_through(layer + 1, &back, passes);
         }
-        back.clone_from(&passes.slopes[1]);
+        back.clone_from(&passes.value_gradients[1]);
         self.activation.pull_back(&passes.values[1], &[], &mut back);
         self.back_through(0, &back, passes);
         passes.scratch = back;
     }
 
-    /// From the slopes in `u_{l+1}` to those in `u_l`, `h_l` and the steps.
-    fn back_through_step(&self, layer: usize, passes: &mut Passes<T>, h_slopes: &mut Vec<T>) {
-        let (before, after) = passes.slopes.split_at_mut(layer + 2);
+    /// Backpropagates from `u_{l+1}` to `u_l`, `h_l` and the step sizes.
+    fn back_through_step(&self, layer: usize, passes: &mut Passes<T>, h_gradient: &mut Vec<T>) {
+        let (before, after) = passes.value_gradients.split_at_mut(layer + 2);
         if self.kind != Kind::Densenet {
             add_multiple(1.0, &after[0], &mut before[layer + 1]);
         }
         if self.kind != Kind::Fractional {
-            set_multiple(self.steps[layer], &after[0], h_slopes);
+            set_multiple(self.steps[layer], &after[0], h_gradient);
             passes.step_slopes[layer] = inner_product(&after[0], &passes.layers[layer]);
             return;
         }
-        // Later changes contain d_l, too.
-        let (changes, later_changes) = passes.change_slopes.split_at_mut(layer + 1);
+        // Later changes also depend on d_l.
+        let (changes, later_changes) = passes.change_gradients.split_at_mut(layer + 1);
         let change = &mut changes[layer];
         change.clone_from(&after[0]);
         for (later, factors) in later_changes.iter().zip(&passes.factors[layer + 1..]) {
@@ -255,22 +255,22 @@ impl<T: Real> Network<T> {
             }
         }
         let own = &passes.factors[layer];
-        set_multiple(own.layer, change, h_slopes);
+        set_multiple(own.layer, change, h_gradient);
         let in_factor = inner_product(change, &passes.layers[layer]);
         let earlier = passes.changes[..layer].iter();
         let in_past = earlier.map(|earlier| -inner_product(change, earlier));
-        passes.factor_slopes.layer = in_factor;
-        passes.factor_slopes.past.clear();
-        passes.factor_slopes.past.extend(in_past);
-        let (steps, slopes) = (&self.steps[..=layer], &passes.factor_slopes);
-        own.pull_back(steps, self.order, slopes, &mut passes.step_slopes);
+        passes.factor_gradient.layer = in_factor;
+        passes.factor_gradient.past.clear();
+        passes.factor_gradient.past.extend(in_past);
+        let (steps, value_gradients) = (&self.steps[..=layer], &passes.factor_gradient);
+        own.pull_back(steps, self.order, value_gradients, &mut passes.step_slopes);
     }
 
-    /// Adds the slopes of a map's parameters and sources, given those of what it gave.
+    /// Backpropagates from a map's outputs to its parameters and sources.
     fn back_through(&self, map: usize, given: &[T], passes: &mut Passes<T>) {
         let Passes {
             values,
-            slopes,
+            value_gradients,
             gradient,
             transposed,
             ..
@@ -286,46 +286,52 @@ impl<T: Real> Network<T> {
             );
             if source > 0 {
                 let weights = &self.parameters[weights];
-                add_input_slopes(given, weights, map.shape, transposed, &mut slopes[source]);
+                add_input_slopes(
+                    given,
+                    weights,
+                    map.shape,
+                    transposed,
+                    &mut value_gradients[source],
+                );
             }
         }
         add_bias_gradient(given, &mut gradient[map.bias()]);
     }
 }
 
-/// What the passes over a batch compute. Its room is kept from batch to batch.
+/// The activations and gradients of a batch. The buffers are reused between batches.
 #[derive(Clone, Debug, Default)]
 pub struct Passes<T> {
     /// The inputs, then `u_0, …, u_L`, or `u_0, τ_0 h_0, …` in a [`Kind::Densenet`].
     values: Vec<Vec<T>>,
-    /// `h_l`.
+    /// The layer outputs `h_l`.
     layers: Vec<Vec<T>>,
-    /// What each layer of a [`Kind::Fractional`] adds: `d_l`.
+    /// The change `d_l` in each layer of a [`Kind::Fractional`].
     changes: Vec<Vec<T>>,
     factors: Vec<Factors>,
-    /// What the network gives: rows × outputs.
+    /// The network's outputs, of shape rows × outputs.
     pub outputs: Vec<T>,
-    /// The gradient in the parameters.
+    /// The gradient with respect to the parameters.
     pub gradient: Vec<T>,
-    /// The gradient in the steps.
+    /// The gradient with respect to the step sizes.
     pub step_slopes: Vec<f64>,
-    /// Slopes of the loss in `values`, `changes` and the factors of a layer.
-    slopes: Vec<Vec<T>>,
-    change_slopes: Vec<Vec<T>>,
-    factor_slopes: Factors,
+    /// The gradients with respect to `values`, `changes` and one layer's factors.
+    value_gradients: Vec<Vec<T>>,
+    change_gradients: Vec<Vec<T>>,
+    factor_gradient: Factors,
     scratch: Vec<T>,
     transposed: Vec<T>,
 }
 
 impl<T: Real> Passes<T> {
-    /// The length of the loss's slope in `u_l`, over the whole batch.
+    /// Returns the norm of the loss gradient with respect to `u_l`, over the entire batch.
     pub fn slope(&self, state: usize) -> f64 {
-        let slopes = &self.slopes[state + 1];
-        inner_product(slopes, slopes).sqrt()
+        let value_gradients = &self.value_gradients[state + 1];
+        inner_product(value_gradients, value_gradients).sqrt()
     }
 }
 
-/// to ← factor · from.
+/// Computes to ← factor · from.
 fn set_multiple<T: Real>(factor: f64, from: &[T], to: &mut Vec<T>) {
     let factor = T::from_f64(factor);
     to.resize(from.len(), T::ZERO);
@@ -339,7 +345,7 @@ fn set_multiple<T: Real>(factor: f64, from: &[T], to: &mut Vec<T>) {
     );
 }
 
-/// to ← to + factor · from.
+/// Computes to ← to + factor · from.
 fn add_multiple<T: Real>(factor: f64, from: &[T], to: &mut [T]) {
     let factor = T::from_f64(factor);
     vectorised_call(
@@ -352,7 +358,7 @@ fn add_multiple<T: Real>(factor: f64, from: &[T], to: &mut [T]) {
     );
 }
 
-/// Σ xᵢ yᵢ, in eight partial sums.
+/// Returns Σ xᵢ yᵢ, using eight partial sums.
 fn inner_product<T: Real>(x: &[T], y: &[T]) -> f64 {
     let (x_blocks, x_rest) = x.as_chunks::<8>();
     let (y_blocks, y_rest) = y.as_chunks::<8>();

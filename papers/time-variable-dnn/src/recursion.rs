@@ -1,4 +1,4 @@
-//! The fractional recursion by itself, with layers that dissipate.
+//! The fractional recursion without a network, driven by dissipative layers.
 
 use harness_numerics::kernels::{matrix_vector, transposed_vector};
 use harness_numerics::random::standard_normal;
@@ -8,7 +8,7 @@ use rand::Rng;
 
 use crate::fractional::Factors;
 
-/// h(u) = −Kᵀ tanh(K u + b) with ‖K‖ = 1.
+/// The dissipative layer h(u) = −Kᵀ tanh(K u + b), with ‖K‖ = 1.
 #[derive(Clone, Debug)]
 pub struct Dissipative {
     matrix: Vec<f64>,
@@ -16,7 +16,7 @@ pub struct Dissipative {
 }
 
 impl Dissipative {
-    /// With normal entries.
+    /// Draws a layer with normal entries, then normalises K.
     pub fn random(width: usize, rng: &mut impl Rng) -> Result<Self, SpectrumError> {
         let mut normal =
             |count: usize| (0..count).map(|_| standard_normal(rng)).collect::<Vec<_>>();
@@ -29,7 +29,7 @@ impl Dissipative {
         Ok(Self { matrix, bias })
     }
 
-    /// h(u).
+    /// Writes h(u) to `out`.
     pub fn apply(&self, state: &[f64], out: &mut [f64]) {
         let mut hidden = vec![0.0; state.len()];
         matrix_vector(&self.matrix, state, &mut hidden);
@@ -44,18 +44,18 @@ impl Dissipative {
     }
 }
 
-/// A state that remembers how it changed.
+/// A state with the history of its changes.
 #[derive(Clone, Debug)]
 pub struct Recursion {
-    /// `u_l`.
+    /// The current state `u_l`.
     pub state: Vec<f64>,
-    /// `d_0, …, d_{l−1}`, one after another.
+    /// The changes `d_0, …, d_{l−1}`, concatenated.
     changes: Vec<f64>,
     change: Vec<f64>,
 }
 
 impl Recursion {
-    /// At `u_0`.
+    /// Starts at `u_0`.
     pub fn new(state: Vec<f64>) -> Self {
         Self {
             changes: Vec::new(),
@@ -64,7 +64,7 @@ impl Recursion {
         }
     }
 
-    /// `u_{l+1} = u_l + d_l` with `d_l = factor · h_l − Σ a_{l,j} d_j`.
+    /// Computes `u_{l+1} = u_l + d_l`, where `d_l = factor · h_l − Σ a_{l,j} d_j`.
     pub fn step(&mut self, factor: f64, past: &[f64], layer: &[f64]) {
         transposed_vector(&self.changes, past, &mut self.change);
         for ((change, h), state) in self.change.iter_mut().zip(layer).zip(&mut self.state) {
@@ -74,7 +74,8 @@ impl Recursion {
         self.changes.extend(&self.change);
     }
 
-    /// Root mean square of `(u_{l+1} − 2u_l + u_{l−1})/4` over the last quarter of the steps.
+    /// Returns the oscillation amplitude: the root mean square of `(u_{l+1} − 2u_l + u_{l−1})/4`
+    /// over the last quarter of the steps.
     fn swing(&self) -> f64 {
         let width = self.state.len();
         let late = &self.changes[self.changes.len() / width / 4 * 3 * width..];
@@ -87,11 +88,12 @@ impl Recursion {
     }
 }
 
-/// The least `τ^γ Γ(2−γ)` at which equal steps are unstable, by ten bisections between 0.3 and 3.
+/// Returns the smallest `τ^γ Γ(2−γ)` at which uniform steps are unstable, found by ten bisections
+/// between 0.3 and 3.
 pub fn critical_factor(layer: &Dissipative, start: &[f64], order: f64, steps: usize) -> f64 {
     let mut factors = Factors::default();
     factors.set(&vec![1.0; steps], order);
-    // With equal steps, the last factors tell those of every step.
+    // With uniform steps, each step's coefficients are a suffix of the last step's.
     let past = |step: usize| &factors.past[steps - 1 - step..];
     let (mut low, mut high) = (libm::log(0.3), libm::log(3.0));
     for _ in 0..10 {

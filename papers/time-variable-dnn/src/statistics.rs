@@ -1,4 +1,4 @@
-//! The statistic that only this paper's claims need.
+//! The paper's custom statistic.
 
 use harness_cell::{Check, CheckView, Value};
 use libm::log;
@@ -8,7 +8,8 @@ pub(crate) const ALL: &[Check] = &[Check {
     evaluate: share_of_gain,
 }];
 
-/// How much of the gain of learned steps one shared step brings, with gains in logarithms of the last loss.
+/// Returns the fraction of the gain from per-layer step sizes that one shared step size achieves.
+/// Gains are differences in the log of the final loss.
 fn share_of_gain(view: &CheckView<'_>) -> f64 {
     let loss = |word: &str| {
         let is_meant = |value: &Value| *value == Value::from(word);

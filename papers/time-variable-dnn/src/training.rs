@@ -1,4 +1,4 @@
-//! Training by Adam, and what is done with the step sizes τ meanwhile.
+//! Training by Adam, with several ways of treating the step sizes τ.
 
 use std::mem::take;
 
@@ -14,31 +14,33 @@ use serde::Deserialize;
 
 use crate::network::{Network, Passes};
 
-/// No learned step gets smaller. Negative ones would make a network of any horizon as good as a longer one.
-const LEAST_STEP: f64 = 1e-4;
+/// The lower bound on learned step sizes. Negative steps would let a network of any horizon match
+/// one with a longer horizon.
+const MIN_STEP: f64 = 1e-4;
 
-/// Where the steps start, and whether they are learned. T is the horizon and L the number of layers.
+/// The initialisation and training of the step sizes. T is the horizon and L the number of layers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum StepSizes {
-    /// They stay T/L.
+    /// Fixed at T/L.
     Fixed,
-    /// Each is learned, from T/L on.
+    /// Learned per layer, starting from T/L.
     Learned,
-    /// One common step is learned, from T/L on.
+    /// One learned step size for all layers, starting from T/L.
     Shared,
-    /// Each is learned, from T/L on, but their sum stays T.
+    /// Like `Learned`, with the sum constrained to T.
     SumKept,
-    /// They stay T.
+    /// Fixed at T.
     FixedLarge,
-    /// Each is learned, from T on, at ten times the rate: else they would hardly move.
+    /// Learned per layer, starting from T. The learning rate is ten times higher, or they would
+    /// hardly move.
     LearnedLarge,
-    /// The same, from random numbers between 0 and T on, as in the authors' code.
+    /// Like `LearnedLarge`, starting from uniform values between 0 and T, as in the authors' code.
     LearnedRandom,
 }
 
 impl StepSizes {
-    /// τ before training.
+    /// Returns the initial step sizes τ.
     pub fn start(self, horizon: f64, depth: usize, rng: &mut impl Rng) -> Vec<f64> {
         let step = |_| match self {
             Self::FixedLarge | Self::LearnedLarge => horizon,
@@ -48,7 +50,7 @@ impl StepSizes {
         (0..depth).map(step).collect()
     }
 
-    /// Their learning rate over that of the weights.
+    /// Returns the learning rate of the step sizes relative to that of the weights.
     const fn relative_rate(self) -> f64 {
         match self {
             Self::Fixed | Self::FixedLarge => 0.0,
@@ -58,25 +60,25 @@ impl StepSizes {
     }
 }
 
-/// A network in training.
+/// Training state.
 #[derive(Clone, Debug)]
 pub struct Training<'a, T> {
-    /// What is trained.
+    /// The network being trained.
     pub network: Network<T>,
     step_sizes: StepSizes,
-    /// T.
+    /// The horizon T.
     horizon: f64,
     examples: Examples<'a, T>,
     batches: Batches,
     batch: Batch<T>,
     passes: Passes<T>,
-    output_slopes: Vec<T>,
+    output_gradient: Vec<T>,
     weights_adam: Adam<T>,
     steps_adam: Adam<f64>,
 }
 
 impl<'a, T: Real> Training<'a, T> {
-    /// Before the first batch.
+    /// Creates the training state.
     pub fn new(
         network: Network<T>,
         step_sizes: StepSizes,
@@ -90,14 +92,14 @@ impl<'a, T: Real> Training<'a, T> {
             batches: Batches::of_epochs(examples.rows(), batch),
             batch: Batch::default(),
             passes: Passes::default(),
-            output_slopes: Vec::new(),
+            output_gradient: Vec::new(),
             weights_adam: Adam::new(network.parameters.len(), 0.0, Memories::USUAL, 1e-8),
             steps_adam: Adam::new(network.steps.len(), 0.0, Memories::USUAL, 1e-8),
             network,
         }
     }
 
-    /// Learns from every example once.
+    /// Trains for one epoch.
     pub fn epoch(&mut self, rate: f64, rng: &mut impl Rng) {
         set_rate(&mut self.weights_adam, rate);
         set_rate(&mut self.steps_adam, rate * self.step_sizes.relative_rate());
@@ -110,15 +112,17 @@ impl<'a, T: Real> Training<'a, T> {
         }
     }
 
-    /// One step of Adam on the batch.
+    /// Takes one Adam step on the current batch.
     fn learn(&mut self) {
         let (network, passes, batch) = (&mut self.network, &mut self.passes, self.batch.examples());
         network.forward(batch.inputs, passes);
         let width = passes.outputs.len() / batch.rows();
-        self.output_slopes.clone_from(&passes.outputs);
-        let share = T::from_f64(1.0 / batch.rows() as f64);
-        batch.targets.slopes(&mut self.output_slopes, width, share);
-        network.backward(&self.output_slopes, passes);
+        self.output_gradient.clone_from(&passes.outputs);
+        let scale = T::from_f64(1.0 / batch.rows() as f64);
+        batch
+            .targets
+            .slopes(&mut self.output_gradient, width, scale);
+        network.backward(&self.output_gradient, passes);
         let (adam, parameters) = (&mut self.weights_adam, &mut network.parameters);
         adam.begin();
         vectorised_call(
@@ -136,7 +140,7 @@ impl<'a, T: Real> Training<'a, T> {
         self.steps_adam
             .update(0, &mut network.steps, &passes.step_slopes);
         for step in &mut network.steps {
-            *step = step.max(LEAST_STEP);
+            *step = step.max(MIN_STEP);
         }
         if self.step_sizes == StepSizes::SumKept {
             let factor = self.horizon / network.steps.iter().sum::<f64>();
@@ -144,25 +148,25 @@ impl<'a, T: Real> Training<'a, T> {
         }
     }
 
-    /// On these examples: the mean loss, and the share of wrong classes or the mean squared error.
+    /// Returns the mean loss, and the classification error rate or the mean squared error.
     pub fn measure(&mut self, examples: Examples<'_, T>) -> [f64; 2] {
         self.network.forward(examples.inputs, &mut self.passes);
         let outputs = &mut self.passes.outputs;
         let (rows, count) = (examples.rows() as f64, outputs.len() as f64);
         let width = outputs.len() / examples.rows();
-        let right = match examples.targets {
+        let correct = match examples.targets {
             Targets::Classes(classes) => count_correct(outputs, width, classes) as f64,
             Targets::Values(_) => 0.0,
         };
         let loss = examples.targets.total(outputs, width).to_f64();
         match examples.targets {
-            Targets::Classes(_) => [loss / rows, 1.0 - right / rows],
+            Targets::Classes(_) => [loss / rows, 1.0 - correct / rows],
             Targets::Values(_) => [loss / rows, 2.0 * loss / count],
         }
     }
 }
 
-/// The same method with another rate from now on.
+/// Changes Adam's learning rate, keeping its state.
 fn set_rate<T: Real>(adam: &mut Adam<T>, rate: f64) {
     let moments = (take(&mut adam.first), take(&mut adam.second));
     *adam = Adam::new(0, rate, Memories::USUAL, 1e-8).resumed(adam.steps(), moments);

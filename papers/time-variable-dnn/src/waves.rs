@@ -1,23 +1,23 @@
-//! Maxwell's equations in one dimension: plane waves meet six layers of a lossy dielectric at a right angle.
-//! From what they reflect, the layers' permittivities are to be found.
+//! Maxwell's equations in one dimension. Plane waves hit six layers of a lossy dielectric at normal
+//! incidence, and the task is to recover the layers' permittivities from the reflections.
 
 use harness_numerics::random::{standard_normal, uniform};
 use libm::{cos, exp, sin};
 use rand::Rng;
 
-/// Layers of a stack.
+/// The number of layers in a stack.
 pub const LAYERS: usize = 6;
-/// Frequencies of the waves: 1, 2, ….
+/// The number of frequencies, which are 1, 2, ….
 pub const FREQUENCIES: usize = 8;
 
 const THICKNESS: f64 = 0.25;
-/// Imaginary part of a layer's permittivity over its real part.
+/// The loss tangent: the imaginary part of a layer's permittivity divided by its real part.
 const LOSS: f64 = 0.6;
 const RANGE: [f64; 2] = [1.5, 6.0];
-/// Deviation of the noise on each real number that is measured.
+/// The standard deviation of the noise on each measured real number.
 const NOISE: f64 = 0.003;
 
-/// Real and imaginary part.
+/// Real and imaginary parts.
 type Complex = [f64; 2];
 
 fn product([a, b]: Complex, [c, d]: Complex) -> Complex {
@@ -28,13 +28,14 @@ fn quotient(a: Complex, [c, d]: Complex) -> Complex {
     product(a, [c, -d]).map(|part| part / (c * c + d * d))
 }
 
-/// What is reflected at the border of two media of these refractive indices.
-fn border([a, b]: Complex, [c, d]: Complex) -> Complex {
+/// Returns the reflection coefficient at the interface between media with the given refractive
+/// indices.
+fn interface([a, b]: Complex, [c, d]: Complex) -> Complex {
     quotient([a - c, b - d], [a + c, b + d])
 }
 
-/// The reflection at each frequency, of layers from front to back. There is air in front of them, and a
-/// medium of refractive index √2 behind.
+/// Returns the reflection coefficient at each frequency, for layers listed from front to back.
+/// There is air in front, and a medium of refractive index √2 behind.
 pub fn reflections(permittivities: &[f64; LAYERS]) -> [Complex; FREQUENCIES] {
     // √(1 + i LOSS).
     let size = (1.0 + LOSS * LOSS).sqrt();
@@ -44,15 +45,15 @@ pub fn reflections(permittivities: &[f64; LAYERS]) -> [Complex; FREQUENCIES] {
         *index = root.map(|part| permittivity.sqrt() * part);
     }
     indices[LAYERS + 1] = [std::f64::consts::SQRT_2, 0.0];
-    // There and back through a layer at frequency 1; higher ones are powers of it.
+    // The round-trip factor of each layer at frequency 1. Higher frequencies use its powers.
     let passages = indices.map(|[a, b]| {
         let (angle, decay) = (2.0 * THICKNESS * a, exp(-2.0 * THICKNESS * b));
         [decay * cos(angle), decay * sin(angle)]
     });
-    // Layer by layer from the back: the frequencies do not wait for each other.
-    let mut reflections = [border(indices[LAYERS], indices[LAYERS + 1]); FREQUENCIES];
+    // Recurse from the back layer, with the independent frequencies in the inner loop.
+    let mut reflections = [interface(indices[LAYERS], indices[LAYERS + 1]); FREQUENCIES];
     for layer in (1..=LAYERS).rev() {
-        let outer = border(indices[layer - 1], indices[layer]);
+        let outer = interface(indices[layer - 1], indices[layer]);
         let mut power = passages[layer];
         for reflection in &mut reflections {
             let inner = product(*reflection, power);
@@ -64,7 +65,8 @@ pub fn reflections(permittivities: &[f64; LAYERS]) -> [Complex; FREQUENCIES] {
     reflections
 }
 
-/// Noisy reflections of random stacks, and their permittivities with mean 0 and deviation 1; row by row.
+/// Draws random stacks. Returns their noisy reflections and their standardised permittivities, both
+/// row-major.
 pub fn draw(count: usize, rng: &mut impl Rng) -> [Vec<f64>; 2] {
     let [low, high] = RANGE;
     let deviation = (high - low) / 12.0_f64.sqrt();

@@ -1,4 +1,4 @@
-//! The experiment: networks of one width, trained at learning rates a factor 2 apart.
+//! The experiment: networks of one width, trained at learning rates spaced by factors of 2.
 
 use harness_cell::ranges::{BoundedInt, Positive};
 use harness_cell::{
@@ -12,34 +12,35 @@ use crate::network::{Network, Parameterisation};
 use crate::sweep::{best_setting, train};
 use crate::tasks::{Task, place_of_largest};
 
-/// Hidden units.
+/// The number of hidden units.
 type Width = BoundedInt<1, 100_000>;
 
-/// One training after another. Controls that only read it in another way share it.
+/// A set-up that runs the learning-rate sweep. Controls that only evaluate it differently share it.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) struct Sweep {
     task: Task,
-    /// The length of an input.
+    /// The input dimension.
     inputs: BoundedInt<2, 1000>,
-    /// For training.
+    /// The number of training examples.
     examples: BoundedInt<1, 100_000>,
     tests: BoundedInt<1, 1_000_000>,
     epochs: BoundedInt<10, 100_000>,
     parameterisation: Parameterisation,
     width: Width,
-    /// σ0²: the variance of initial weights times the number of their layer's inputs.
+    /// σ0², the variance of the initial weights times their layer's fan-in.
     variance: Positive,
     batch: Batch,
     /// The smallest noise scale.
     smallest: Positive,
-    /// How many learning rates.
+    /// The number of learning rates.
     rates: BoundedInt<1, 60>,
-    /// How many networks are averaged at least.
+    /// The minimum number of networks that are averaged.
     networks: BoundedInt<1, 1000>,
-    /// Divides the width; set by controls.
+    /// A divisor for the width, set by controls.
     narrower: Option<Width>,
-    /// Whether outputs are divided by σ0²/2, and learning rates multiplied by it; set by controls.
+    /// Whether to divide the outputs by σ0²/2 and multiply the learning rates by it. Set by
+    /// controls.
     #[serde(default)]
     rescaled: bool,
 }
@@ -63,7 +64,8 @@ enum Word {
 
 impl Shared for Sweep {
     const STREAMS: &'static [&'static str] = &["data", "starts", "orders"];
-    /// Noise scales, learning rates and accuracies; the first ones belong to the start.
+    /// The noise scales, learning rates and accuracies. The first entries describe the untrained
+    /// network.
     type Made = [Vec<f64>; 3];
 
     fn validate(&self) -> Result<(), AxisError> {
@@ -122,7 +124,7 @@ impl Sweep {
             });
             Ok((data, start, epochs.collect::<Vec<usize>>()))
         };
-        // Narrow networks differ more from one to the next.
+        // Narrow networks vary more, so average more of them.
         let networks = self.networks.size().max((128 / width).min(8));
         let networks = (0..networks).map(begin);
         let networks: Vec<_> = networks.collect::<Result<_, CellError>>()?;
@@ -150,15 +152,16 @@ impl Sweep {
     }
 }
 
-/// How does accuracy depend on the learning rate, and which one is best?
+/// Records the accuracy against the learning rate, and the best rate.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Reading {
     width: Width,
-    /// Whether the noise scale is divided by the width; set by controls.
+    /// Whether to divide the noise scale by the width. Set by controls.
     #[serde(default)]
     without_width: bool,
-    /// How many learning rates below the best one the best accuracy is read; set by controls.
+    /// The number of grid points below the best learning rate at which the accuracy is reported.
+    /// Set by controls.
     below_best: Option<BoundedInt<0, 60>>,
 }
 
@@ -173,17 +176,17 @@ impl Experiment for Reading {
             ("rate", rates),
             ("accuracy", accuracies),
         ] {
-            for (place, value) in values.iter().enumerate() {
-                cell.at(place as u64, &[(metric, *value)])?;
+            for (index, value) in values.iter().enumerate() {
+                cell.at(index as u64, &[(metric, *value)])?;
             }
         }
         let accuracies = &accuracies[1..];
         let below = self.below_best.map_or(0, BoundedInt::size);
-        let place = place_of_largest(accuracies).saturating_sub(below);
+        let index = place_of_largest(accuracies).saturating_sub(below);
         cell.scalars(&[
             ("best-scale", best_setting(&scales[1..], accuracies)),
             ("best-rate", best_setting(&rates[1..], accuracies)),
-            ("best-accuracy", accuracies[place]),
+            ("best-accuracy", accuracies[index]),
         ])?;
         Ok(Outcome::Done)
     }

@@ -11,7 +11,7 @@ use harness_cell::{Paper, Runner};
 
 use crate::experiments::{Reading, Sweep};
 
-/// The paper as the harness runs it.
+/// The paper's manifest and experiments.
 pub static PAPER: Paper = Paper {
     slug: "width-noise-scale",
     manifest: include_str!("../paper.toml"),

@@ -1,4 +1,4 @@
-//! A classifier with one hidden layer of `ReLU` units and no biases, trained by SGD.
+//! A classifier with one hidden layer of ReLU units and no biases, trained by SGD.
 
 #![expect(
     clippy::inline_always,
@@ -16,11 +16,11 @@ use serde::Deserialize;
 
 use crate::tasks::Examples;
 
-/// Hidden units that are worked on together. With 8, the compiler works on several inputs at a time
+/// The number of hidden units processed together. With 8, the compiler vectorises across inputs
 /// instead, which takes more than twice as long.
 const LANES: usize = 16;
 
-/// A number for each of these units.
+/// One number per unit in a group.
 type Lanes = [f32; LANES];
 
 #[inline(always)]
@@ -28,19 +28,19 @@ fn lanes(number: impl FnMut(usize) -> f32) -> Lanes {
     from_fn(number)
 }
 
-/// How the learning rates of the layers follow from one rate ε.
+/// The rule that derives each layer's learning rate from the base rate ε.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Parameterisation {
     /// ε for both layers.
     Standard,
-    /// ε over the number of a layer's inputs. Equal to weights of variance σ0² that are divided by
-    /// the root of that number in the forward pass, with rate ε.
+    /// ε divided by the layer's fan-in. This is equivalent to using rate ε on weights of variance
+    /// σ0² that are divided by √fan-in in the forward pass.
     Ntk,
 }
 
 impl Parameterisation {
-    /// The rates of the hidden layer and of the output layer.
+    /// Returns the learning rates of the hidden and output layers.
     pub fn rates(self, rate: f64, inputs: usize, width: usize) -> [f64; 2] {
         match self {
             Self::Standard => [rate; 2],
@@ -49,25 +49,25 @@ impl Parameterisation {
     }
 }
 
-/// z = c · max(0, uᵀW) V for input u and C classes. Hidden units are kept in groups, the last of
-/// which is filled up with units whose weights are and stay 0.
+/// The network z = c · max(0, uᵀW) V, for input u and C classes. Hidden units are stored in SIMD
+/// groups, and the last group is padded with units whose weights stay 0.
 #[derive(Clone, Debug)]
 pub struct Network<const C: usize> {
     inputs: usize,
-    /// W: for each group a row for each input.
+    /// W, with one row per group and input.
     incoming: Vec<Lanes>,
-    /// V: for each group a row for each class.
+    /// V, with one row per group and class.
     outgoing: Vec<[Lanes; C]>,
-    /// c.
+    /// The output scale c.
     logit_factor: f32,
-    /// Outputs of all groups for each example of a batch.
+    /// The hidden activations of all groups for each example in a batch.
     hidden: Vec<Lanes>,
-    /// Derivatives of the loss in z / c for each example of a batch.
+    /// The gradient of the loss with respect to z / c for each example in a batch.
     errors: Vec<[f32; C]>,
 }
 
 impl<const C: usize> Network<C> {
-    /// From W (a row for each input) and V (a row for each hidden unit).
+    /// Creates a network from W (one row per input) and V (one row per hidden unit).
     pub fn new(inputs: usize, [w, v]: [&[f32]; 2], logit_factor: f64) -> Self {
         let width = v.len() / C;
         let groups = width.div_ceil(LANES);
@@ -92,7 +92,7 @@ impl<const C: usize> Network<C> {
         }
     }
 
-    /// Weights from N(0, σ0² / number of the layer's inputs).
+    /// Draws the weights from N(0, σ0²/fan-in).
     pub fn random(
         [inputs, width]: [usize; 2],
         variance: f64,
@@ -107,15 +107,15 @@ impl<const C: usize> Network<C> {
         Self::new(inputs, [&w, &v], logit_factor)
     }
 
-    /// Makes room for the outputs of a batch.
+    /// Resizes the buffers for a batch.
     fn reserve(&mut self, batch: usize) {
         self.hidden
             .resize(self.outgoing.len() * batch, Lanes::default());
         self.errors.resize(batch, [0.0; C]);
     }
 
-    /// SGD on the mean loss of one batch after another, with a learning rate for each layer. Stops
-    /// and returns false as soon as an output is not finite.
+    /// Runs SGD on the mean loss of consecutive batches, with one learning rate per layer. Stops
+    /// and returns `false` as soon as an output is not finite.
     pub fn learn(
         &mut self,
         examples: &Examples,
@@ -138,40 +138,40 @@ impl<const C: usize> Network<C> {
         )
     }
 
-    /// One step on the sum of the losses of a batch.
+    /// Takes one step on the summed loss of a batch.
     #[inline(always)]
     fn step(&mut self, examples: &Examples, batch: &[usize], rates: [f32; 2]) -> bool {
         let groups = self.outgoing.len();
-        for (place, example) in batch.iter().enumerate() {
-            let hidden = &mut self.hidden[place * groups..][..groups];
+        for (index, example) in batch.iter().enumerate() {
+            let hidden = &mut self.hidden[index * groups..][..groups];
             let input = examples.input(*example);
             let outputs = forward(&self.incoming, &self.outgoing, input, hidden);
-            self.errors[place] = outputs.map(|output| self.logit_factor * output);
+            self.errors[index] = outputs.map(|output| self.logit_factor * output);
         }
-        // In a loop of their own, the exponentials of several examples are under way at a time.
+        // A separate loop lets the exponentials of several examples overlap.
         for (error, example) in self.errors.iter_mut().zip(batch) {
             if !error.iter().all(|output| output.is_finite()) {
                 return false;
             }
-            let (shares, own) = (softmax(*error), examples.classes[*example]);
+            let (probabilities, own) = (softmax(*error), examples.classes[*example]);
             let target = |class| f32::from(u8::from(class == own));
-            *error = from_fn(|class| self.logit_factor * (shares[class] - target(class)));
+            *error = from_fn(|class| self.logit_factor * (probabilities[class] - target(class)));
         }
         let [hidden_rate, output_rate] = rates;
         let weights = self.incoming.chunks_exact_mut(self.inputs);
-        for (place, (incoming, outgoing)) in weights.zip(&mut self.outgoing).enumerate() {
-            // The gradient is that at the weights before the step.
+        for (index, (incoming, outgoing)) in weights.zip(&mut self.outgoing).enumerate() {
+            // The gradient must use the weights from before the step.
             let before = *outgoing;
-            let hidden = self.hidden[place..].iter().step_by(groups);
+            let hidden = self.hidden[index..].iter().step_by(groups);
             for ((example, error), hidden) in batch.iter().zip(&self.errors).zip(hidden) {
-                let mut slope = Lanes::default();
+                let mut gradient = Lanes::default();
                 for ((row, before), error) in outgoing.iter_mut().zip(&before).zip(error) {
-                    slope = lanes(|k| slope[k] + error * before[k]);
+                    gradient = lanes(|k| gradient[k] + error * before[k]);
                     let change = output_rate * error;
                     *row = lanes(|k| row[k] - change * hidden[k]);
                 }
                 let active = lanes(|k| if hidden[k] > 0.0 { hidden_rate } else { 0.0 });
-                let change = lanes(|k| active[k] * slope[k]);
+                let change = lanes(|k| active[k] * gradient[k]);
                 for (row, input) in incoming.iter_mut().zip(examples.input(*example)) {
                     *row = lanes(|k| row[k] - input * change[k]);
                 }
@@ -180,17 +180,17 @@ impl<const C: usize> Network<C> {
         true
     }
 
-    /// z for one input.
+    /// Returns the outputs z for one input.
     pub fn outputs(&mut self, input: &[f32]) -> [f32; C] {
         self.reserve(1);
         let outputs = forward(&self.incoming, &self.outgoing, input, &mut self.hidden);
         outputs.map(|output| self.logit_factor * output)
     }
 
-    /// The share of examples whose class has the largest output; none if an output is not finite.
+    /// Returns the fraction of correctly classified examples, or `None` if an output is not finite.
     pub fn accuracy(&mut self, examples: &Examples) -> Option<f64> {
         self.reserve(1);
-        let mut right = 0;
+        let mut correct = 0;
         let finite = vectorised_call(
             #[inline(always)]
             || {
@@ -200,19 +200,19 @@ impl<const C: usize> Network<C> {
                     if !outputs.iter().all(|output| output.is_finite()) {
                         return false;
                     }
-                    // Of equal outputs the first one counts.
+                    // Ties go to the first class.
                     let own = outputs[*class];
                     let is_first = outputs[..*class].iter().all(|output| *output < own);
-                    right += usize::from(is_first && outputs.iter().all(|output| *output <= own));
+                    correct += usize::from(is_first && outputs.iter().all(|output| *output <= own));
                 }
                 true
             },
         );
-        finite.then(|| right as f64 / examples.classes.len() as f64)
+        finite.then(|| correct as f64 / examples.classes.len() as f64)
     }
 }
 
-/// max(0, uᵀW) V; the outputs of the hidden units are left in `hidden`.
+/// Returns max(0, uᵀW) V, and stores the hidden activations in `hidden`.
 #[inline(always)]
 fn forward<const C: usize>(
     incoming: &[Lanes],
@@ -221,27 +221,28 @@ fn forward<const C: usize>(
     hidden: &mut [Lanes],
 ) -> [f32; C] {
     let mut sums = [Lanes::default(); C];
-    for (place, (hidden, outgoing)) in hidden.iter_mut().zip(outgoing).enumerate() {
+    for (index, (hidden, outgoing)) in hidden.iter_mut().zip(outgoing).enumerate() {
         let mut sum = Lanes::default();
-        for (row, input) in incoming[place * input.len()..][..input.len()]
+        for (row, input) in incoming[index * input.len()..][..input.len()]
             .iter()
             .zip(input)
         {
             sum = lanes(|k| sum[k] + input * row[k]);
         }
-        // What is not a number stays so, unlike in `f32::max`.
+        // NaN propagates, unlike with `f32::max`.
         let active = lanes(|k| if sum[k] < 0.0 { 0.0 } else { sum[k] });
         *hidden = active;
         for (sum, row) in sums.iter_mut().zip(outgoing) {
             *sum = lanes(|k| sum[k] + active[k] * row[k]);
         }
     }
-    // Else the compiler shapes the loop after the totals, and works on two units at a time.
+    // Without `black_box`, the compiler optimises the loop for the final sums and processes only
+    // two units at a time.
     let sums = black_box(sums);
     from_fn(|class| total(sums[class]))
 }
 
-/// By halves, as vector instructions add.
+/// Sums the lanes by repeated halving, as SIMD instructions do.
 #[inline(always)]
 fn total(sum: Lanes) -> f32 {
     let sum: [f32; 8] = from_fn(|k| sum[k] + sum[k + 8]);

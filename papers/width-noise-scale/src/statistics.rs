@@ -1,5 +1,5 @@
-//! Statistics that only this paper's claims need. They read the curves of sweeps, whose first
-//! values belong to the start.
+//! The paper's custom statistics. They read the curves of sweeps, whose first values describe the
+//! untrained network.
 
 use harness_cell::{Axes, Check, CheckView, Run, Value};
 use harness_numerics::line::fit_line;
@@ -31,7 +31,7 @@ fn best(run: &Run, setting: &str) -> f64 {
 }
 
 fn best_accuracy(run: &Run) -> f64 {
-    // Accuracies are numbers, which `f64::max` prefers.
+    // `f64::max` ignores the initial NaN, and accuracies are never NaN.
     let accuracies = curve(run, "accuracy").iter();
     accuracies.copied().fold(f64::NAN, f64::max)
 }
@@ -40,18 +40,20 @@ fn slope(points: &[(f64, f64)]) -> f64 {
     fit_line(points).map_or(f64::NAN, |line| line.slope)
 }
 
-/// The power of the batch size that the best learning rate grows with. With the same two batch
-/// sizes at every width, the slope over all points is the mean of those of the widths.
+/// Returns the exponent with which the best learning rate grows with the batch size. Every width
+/// uses the same two batch sizes, so the pooled slope is the mean of the per-width slopes.
 fn power_of_batch(view: &CheckView<'_>) -> f64 {
     let points = view.runs.iter().map(|(_, run)| {
         let rate = best(run, "rate");
-        // In the NTK parameterisation the noise scale is the rate over the batch size.
+        // In the NTK parameterisation, the noise scale is the learning rate divided by the batch
+        // size.
         (log(rate / best(run, "scale")), log(rate))
     });
     slope(&points.collect::<Vec<_>>())
 }
 
-/// The largest difference of accuracies of two batch sizes at the same noise scale, up to ½.
+/// Returns the largest difference in accuracy between two batch sizes at equal noise scales, up to
+/// a scale of ½.
 fn largest_difference(view: &CheckView<'_>) -> f64 {
     let [(_, one), (_, other)] = view.runs.as_slice() else {
         return f64::NAN;
@@ -60,14 +62,14 @@ fn largest_difference(view: &CheckView<'_>) -> f64 {
     let pairs = curve(one, "scale").iter().zip(accuracies);
     let below = pairs.take_while(|(scale, _)| **scale <= 0.5);
     let differences = below.map(|(_, (one, other))| (one - other).abs());
-    // Accuracies are numbers.
+    // Accuracies are never NaN.
     differences.fold(0.0, f64::max)
 }
 
-/// The power of the width that the largest batch size grows with at which the best noise scale of
-/// single examples can be had: the best rate of full batches over that noise scale.
+/// Returns the exponent with which the largest usable batch size grows with the width. That batch
+/// size is the best full-batch learning rate divided by the best noise scale at batch size 1.
 fn power_of_largest_batch(view: &CheckView<'_>) -> f64 {
-    // Labels are in the order of batch sizes, then of widths.
+    // The labels are sorted by batch size, then by width.
     let (single, full) = view.runs.split_at(view.runs.len() / 2);
     let points = single.iter().zip(full).map(|((label, single), (_, full))| {
         let largest = best(full, "rate") / best(single, "scale");
@@ -80,11 +82,12 @@ fn number(label: &Axes, axis: &str) -> f64 {
     label.get(axis).and_then(Value::as_f64).unwrap_or(f64::NAN)
 }
 
-/// The best accuracy of the widest network less that of the one so many places before it.
-fn gain(view: &CheckView<'_>, places: usize) -> f64 {
-    // Labels are in the order of widths.
+/// Returns the best accuracy of the widest network minus that of the network `offset` widths before
+/// it.
+fn gain(view: &CheckView<'_>, offset: usize) -> f64 {
+    // The labels are sorted by width.
     let mut accuracies = view.runs.iter().rev().map(|(_, run)| best_accuracy(run));
     let widest = accuracies.next();
-    let ends = widest.zip(accuracies.nth(places.saturating_sub(1)));
+    let ends = widest.zip(accuracies.nth(offset.saturating_sub(1)));
     ends.map_or(f64::NAN, |(widest, narrower)| widest - narrower)
 }

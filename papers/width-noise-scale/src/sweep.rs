@@ -1,15 +1,15 @@
-//! One training, and what a sweep over learning rates says.
+//! A single training run, and the evaluation of a learning-rate sweep.
 
 use libm::{exp, log};
 
 use crate::network::Network;
 use crate::tasks::{Examples, place_of_largest};
 
-/// Accuracies closer than this to the best one belong to the flat top of a sweep.
+/// Accuracies within this distance of the best belong to the plateau of a sweep.
 const TOP: f64 = 0.02;
 
-/// Mean accuracy on the tests after 80, 90 and 100 % of a training. It is chance from the first
-/// output on that is not finite.
+/// Trains the network and returns the mean test accuracy after 80, 90 and 100 % of the run. Once an
+/// output is not finite, the accuracy counts as chance level.
 pub fn train<const C: usize>(
     mut network: Network<C>,
     [examples, tests]: &[Examples; 2],
@@ -29,17 +29,19 @@ pub fn train<const C: usize>(
     sum / 3.0
 }
 
-/// The best of the settings: the centre of the flat top on a logarithmic scale, which depends less
-/// on chance than the place of the maximum. Not a number if the maximum lies at an end, where the
-/// true one may lie outside.
+/// Returns the best setting: the centre of the plateau on a logarithmic scale, which is less noisy
+/// than the location of the maximum.
+///
+/// Returns NaN if the maximum is at either end, because the true optimum may then lie outside the
+/// range.
 pub fn best_setting(settings: &[f64], accuracies: &[f64]) -> f64 {
-    let place = place_of_largest(accuracies);
-    if place == 0 || place + 1 == accuracies.len() {
+    let index = place_of_largest(accuracies);
+    if index == 0 || index + 1 == accuracies.len() {
         return f64::NAN;
     }
     let (mut sum, mut weights) = (0.0, 0.0);
     for (setting, accuracy) in settings.iter().zip(accuracies) {
-        let weight = (accuracy - accuracies[place] + TOP).max(0.0);
+        let weight = (accuracy - accuracies[index] + TOP).max(0.0);
         sum += weight * log(*setting);
         weights += weight;
     }

@@ -1,33 +1,33 @@
-//! Two artificial tasks without label noise.
+//! Two synthetic tasks without label noise.
 
 use harness_numerics::kernels::inlined::dot;
 use harness_numerics::normal::fill_inverted;
 use rand::Rng;
 use serde::Deserialize;
 
-/// Gives an input its class.
+/// A function from an input to its class.
 type Classify = Box<dyn Fn(&[f64]) -> usize>;
 
 /// Inputs with their classes.
 #[derive(Clone, Debug)]
 pub struct Examples {
-    /// The length of an input.
+    /// The input dimension.
     pub dimension: usize,
-    /// One input after the other.
+    /// The inputs in row-major order.
     pub inputs: Vec<f32>,
-    /// A class for each input.
+    /// The class of each input.
     pub classes: Vec<usize>,
 }
 
 impl Examples {
-    /// The input of one example.
+    /// Returns the input of one example.
     #[inline]
     pub fn input(&self, example: usize) -> &[f32] {
         &self.inputs[example * self.dimension..][..self.dimension]
     }
 }
 
-/// What gives standard normal inputs their classes.
+/// The rule that labels standard normal inputs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Task {
@@ -38,7 +38,7 @@ pub enum Task {
 }
 
 impl Task {
-    /// Training and test examples of a new random task.
+    /// Draws a random task and returns its training and test examples.
     pub fn draw(self, dimension: usize, counts: [usize; 2], rng: &mut impl Rng) -> [Examples; 2] {
         let classify: Classify = match self {
             Self::Product => {
@@ -75,16 +75,17 @@ const UNITS: usize = 5;
 const CLASSES: usize = 3;
 
 struct Teacher {
-    /// A row for each hidden unit.
+    /// The hidden weights, with one row per unit.
     incoming: Vec<f64>,
-    /// A row for each class.
+    /// The output weights, with one row per class.
     outgoing: Vec<f64>,
     /// Mean and standard deviation of each output.
     moments: [[f64; 2]; CLASSES],
 }
 
 impl Teacher {
-    /// With outputs standardised over 4000 inputs, so that classes are about equally frequent.
+    /// Draws a teacher and standardises its outputs over 4000 inputs, so that the classes are
+    /// roughly balanced.
     fn draw(dimension: usize, rng: &mut impl Rng) -> Self {
         const DRAWS: usize = 4000;
         let mut teacher = Self {
@@ -116,9 +117,9 @@ impl Teacher {
     }
 }
 
-/// The place of the largest value, the last one of several.
+/// Returns the index of the largest value, or the last such index in a tie.
 pub fn place_of_largest(values: &[f64]) -> usize {
-    let places = values.iter().enumerate();
-    let largest = places.max_by(|(_, one), (_, other)| one.total_cmp(other));
-    largest.map_or(0, |(place, _)| place)
+    let indexed = values.iter().enumerate();
+    let largest = indexed.max_by(|(_, one), (_, other)| one.total_cmp(other));
+    largest.map_or(0, |(index, _)| index)
 }

@@ -160,8 +160,8 @@ impl Engine {
         let folder = tempfile::tempdir()
             .map(TempDir::keep)
             .map_err(|error| StoreError::write(&std::env::temp_dir(), &error))?;
-        let place = folder.display();
-        let notice = format!("results are kept in `{place}` until the end");
+        let path = folder.display();
+        let notice = format!("results are kept in `{path}` until the end");
         options.progress.notice(&notice);
         let mut apart = Store::open(&folder)?;
         apart.origin.clone_from(&store.origin);

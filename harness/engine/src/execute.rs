@@ -17,7 +17,7 @@ use crate::plan::{Job, Plan, Point};
 use crate::progress::{Finished, Progress, Quiet};
 use crate::run_cell::{Attempted, run_cell};
 use crate::sharing::Setups;
-use crate::snapshots::{CellSnapshots, SnapshotPlace};
+use crate::snapshots::{CellSnapshots, SnapshotConfig};
 use crate::spare::Spare;
 use crate::store::{Identity, Reader, Store, Stored};
 
@@ -101,7 +101,7 @@ pub(crate) fn execute(
     options: &Options<'_>,
 ) -> Result<Execution, StoreError> {
     let mut hits: Vec<&Job> = plan.hits().collect();
-    hits.sort_unstable_by_key(|job| job.place);
+    hits.sort_unstable_by_key(|job| job.location);
     let misses = in_order(plan, options.order);
     if !misses.is_empty() {
         output.prepare_to_write()?;
@@ -248,8 +248,8 @@ impl<'a> Shared<'a> {
     /// Returns the next cell to run. A thread that finds a corrupt record keeps working until all
     /// such cells have been rerun, so none is missed.
     fn next(&self) -> Option<&'a Job> {
-        let place = self.next_miss.fetch_add(1, Ordering::Relaxed);
-        let planned = self.misses.get(place).copied();
+        let index = self.next_miss.fetch_add(1, Ordering::Relaxed);
+        let planned = self.misses.get(index).copied();
         planned.or_else(|| {
             let mut corrupt = self.corrupt.lock().unwrap_or_else(PoisonError::into_inner);
             corrupt.pop()
@@ -257,14 +257,14 @@ impl<'a> Shared<'a> {
     }
 
     fn read(&self, job: &'a Job, reader: &mut Reader<'_>, part: &mut ThreadResults) {
-        let Some(place) = job.place else { return };
-        match reader.read(&job.key, place) {
+        let Some(location) = job.location else { return };
+        match reader.read(&job.key, location) {
             Ok(stored) => {
                 part.summary.cached += 1;
                 self.options.progress.finished(&Finished {
                     cell: &job.cell,
                     outcome: &stored.outcome,
-                    duration: Duration::from_nanos(place.duration_ns),
+                    duration: Duration::from_nanos(location.duration_ns),
                     estimate: job.estimate,
                     cached: true,
                 });
@@ -291,7 +291,7 @@ impl<'a> Shared<'a> {
         let Options { stop, progress, .. } = *self.options;
         progress.started(&job.cell);
         let point = self.plan.point(job);
-        let place = SnapshotPlace {
+        let config = SnapshotConfig {
             folders: [self.output, self.store].map(Store::directory),
             interval: self.options.snapshot_interval,
         };
@@ -300,7 +300,7 @@ impl<'a> Shared<'a> {
             ending,
             duration,
             snapshots,
-        } = run_cell(job, point, self.datasets, Some(place), &setups, stop);
+        } = run_cell(job, point, self.datasets, Some(config), &setups, stop);
         let duration = duration.saturating_sub(setups.waited());
         drop(setups);
         if let Some(error) = snapshots.as_ref().and_then(CellSnapshots::failure) {

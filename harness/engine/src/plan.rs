@@ -17,7 +17,7 @@ use crate::datasets::Datasets;
 use crate::error::PlanError;
 use crate::key::{BuildFacts, Key, KeyParts};
 use crate::parallel::par_map;
-use crate::store::{Index, Place};
+use crate::store::{Index, Location};
 use crate::worker::Program;
 
 /// Cells of one paper to be planned.
@@ -70,7 +70,7 @@ pub struct Job {
     /// The components of the key.
     pub parts: KeyParts,
     pub(crate) point: usize,
-    pub(crate) place: Option<Place>,
+    pub(crate) location: Option<Location>,
     /// The estimated duration, based on similar cells, or `None` if there are none.
     pub estimate: Option<Duration>,
     /// Whether the estimate was [assumed](Plan::assume).
@@ -80,7 +80,7 @@ pub struct Job {
 impl Job {
     /// Returns whether the result is cached.
     pub const fn is_hit(&self) -> bool {
-        self.place.is_some()
+        self.location.is_some()
     }
 }
 
@@ -206,14 +206,14 @@ impl<'a> Plan<'a> {
             plan.jobs.extend(cells.iter().map(|cell| {
                 let ingredients = ingredients(cell.replicate);
                 let key = ingredients.key();
-                let place = index.places.get(&key).copied();
-                let known = place.map(|place| Duration::from_nanos(place.duration_ns));
+                let location = index.locations.get(&key).copied();
+                let known = location.map(|location| Duration::from_nanos(location.duration_ns));
                 Job {
                     cell: cell.clone(),
                     key,
                     parts: ingredients.parts(),
                     point: plan.points.len(),
-                    place,
+                    location,
                     estimate: known.or_else(|| index.estimate(point.work)),
                     is_assumed: false,
                 }

@@ -20,7 +20,7 @@ use crate::clock;
 use crate::datasets::Datasets;
 use crate::own_paths::without_own_paths;
 use crate::plan::{Job, Point};
-use crate::snapshots::{CellSnapshots, SnapshotPlace};
+use crate::snapshots::{CellSnapshots, SnapshotConfig};
 
 /// A cell's outcome and records, or `None` if the run was interrupted.
 type Ending = Option<(Outcome, Records)>;
@@ -38,12 +38,12 @@ pub(crate) fn run_cell<'a>(
     job: &Job,
     point: &Point<'_>,
     datasets: &Datasets,
-    snapshots: Option<SnapshotPlace<'a>>,
+    snapshots: Option<SnapshotConfig<'a>>,
     sharing: &dyn Sharing,
     stop: &'a AtomicBool,
 ) -> Attempted<'a> {
     let begin = clock::now();
-    let snapshots = snapshots.map(|location| CellSnapshots::new(location, job.key, stop));
+    let snapshots = snapshots.map(|config| CellSnapshots::new(config, job.key, stop));
     let mut ending = match datasets.group(&point.datasets) {
         Err(error) => Some((without_data(&error), Records::default())),
         Ok(group) => {

@@ -25,7 +25,7 @@ const HEADER_LENGTH: usize = 8 + 32 + 32;
 
 /// The location and interval of snapshots.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct SnapshotPlace<'a> {
+pub(crate) struct SnapshotConfig<'a> {
     /// The store directories to search for a snapshot. New snapshots go to the first.
     pub(crate) folders: [&'a Path; 2],
     pub(crate) interval: Duration,
@@ -34,7 +34,7 @@ pub(crate) struct SnapshotPlace<'a> {
 /// The snapshots of one cell.
 #[derive(Debug)]
 pub(crate) struct CellSnapshots<'a> {
-    place: SnapshotPlace<'a>,
+    config: SnapshotConfig<'a>,
     key: Key,
     stop: &'a AtomicBool,
     /// Whether a snapshot was saved after the stop request.
@@ -88,9 +88,9 @@ impl Throttle {
 }
 
 impl<'a> CellSnapshots<'a> {
-    pub(crate) fn new(place: SnapshotPlace<'a>, key: Key, stop: &'a AtomicBool) -> Self {
+    pub(crate) fn new(config: SnapshotConfig<'a>, key: Key, stop: &'a AtomicBool) -> Self {
         Self {
-            place,
+            config,
             key,
             stop,
             saved_since_stop: MutableCell::new(false),
@@ -104,7 +104,7 @@ impl<'a> CellSnapshots<'a> {
     /// Removes the snapshots of a finished cell.
     pub(crate) fn remove(&self) {
         if self.used.get() {
-            for folder in self.place.folders {
+            for folder in self.config.folders {
                 // The file may not exist, and a failure only leaves a stray file.
                 let _ = std::fs::remove_file(path(folder, &self.key));
             }
@@ -169,14 +169,14 @@ fn checksum(key: &Key, state: &[u8]) -> [u8; 32] {
 impl Snapshots for CellSnapshots<'_> {
     fn load(&self) -> Option<Vec<u8>> {
         self.used.set(true);
-        self.place.folders.into_iter().find_map(|folder| {
+        self.config.folders.into_iter().find_map(|folder| {
             let bytes = std::fs::read(path(folder, &self.key)).ok()?;
             decode(bytes, &self.key)
         })
     }
 
     fn due(&self) -> bool {
-        let interval = self.place.interval;
+        let interval = self.config.interval;
         let is_last = self.stop.load(Ordering::Relaxed) && !self.saved_since_stop.get();
         // After a failure, stop saving snapshots. The cell itself can still finish.
         (is_last
@@ -187,7 +187,7 @@ impl Snapshots for CellSnapshots<'_> {
     fn save(&self, bytes: &[u8]) {
         self.used.set(true);
         self.saved_since_stop.set(self.stop.load(Ordering::Relaxed));
-        let path = path(self.place.folders[0], &self.key);
+        let path = path(self.config.folders[0], &self.key);
         if let Err(error) = write(&path, &encode(&self.key, bytes)) {
             *self.failure.borrow_mut() = Some(error);
         }
@@ -207,19 +207,19 @@ pub(crate) fn copy(
         let Some(key) = read_key(&file).filter(|key| !is_finished(key)) else {
             continue;
         };
-        let (place, time) = (path(to, &key), written(&file));
-        if read_key(&place).is_some() && written(&place) >= time {
+        let (destination, time) = (path(to, &key), written(&file));
+        if read_key(&destination).is_some() && written(&destination) >= time {
             continue;
         }
         let bytes = std::fs::read(&file).map_err(|error| StoreError::read(&file, &error))?;
-        write(&place, &bytes)?;
+        write(&destination, &bytes)?;
         copied += 1;
         // Preserve the modification time. If that fails, the copy merely looks newer.
         if let Some(time) = time {
             drop(
                 File::options()
                     .write(true)
-                    .open(&place)
+                    .open(&destination)
                     .map(|file| file.set_modified(time)),
             );
         }
@@ -327,10 +327,10 @@ mod tests {
         assert_eq!(decode(bytes.clone(), &key).as_deref(), Some(&b"state"[..]));
         assert_eq!(decode(bytes.clone(), &Key([2; 32])), None);
         assert_eq!(decode(bytes[..bytes.len() - 1].to_vec(), &key), None);
-        for place in 0..bytes.len() {
+        for index in 0..bytes.len() {
             let mut damaged = bytes.clone();
-            damaged[place] ^= 0x80;
-            assert_eq!(decode(damaged, &key), None, "byte {place}");
+            damaged[index] ^= 0x80;
+            assert_eq!(decode(damaged, &key), None, "byte {index}");
         }
     }
 }

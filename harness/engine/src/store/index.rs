@@ -15,7 +15,7 @@ type Map<K, V> = IndexMap<K, V, FixedState>;
 
 /// The location of a record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Place {
+pub(crate) struct Location {
     /// The index into [`Index::stretches`].
     pub(crate) stretch: u32,
     pub(crate) offset: u64,
@@ -29,7 +29,7 @@ pub(crate) struct Place {
 pub(crate) struct Index {
     /// Runs of records that share an origin, as (segment path, origin) pairs.
     pub(crate) stretches: Vec<(PathBuf, String)>,
-    pub(crate) places: Map<Key, Place>,
+    pub(crate) locations: Map<Key, Location>,
     durations: Vec<(WorkClass, u64)>,
     /// The durations aggregated by class. Computed lazily, because most commands have no cache
     /// misses.
@@ -50,12 +50,14 @@ impl Index {
     pub(crate) fn add(&mut self, stretch: u32, offset: u64, header: &Header) {
         self.durations.push((header.work, header.duration_ns));
         self.times.take();
-        self.places.entry(header.key).or_insert_with(|| Place {
-            stretch,
-            offset,
-            length: header.record_length() as u32,
-            duration_ns: header.duration_ns,
-        });
+        self.locations
+            .entry(header.key)
+            .or_insert_with(|| Location {
+                stretch,
+                offset,
+                length: header.record_length() as u32,
+                duration_ns: header.duration_ns,
+            });
     }
 
     /// Estimates the duration of a cell of this class, or `None` if no similar cell is stored.

@@ -52,7 +52,7 @@ impl Store {
                 if let Some(component) = facts.and_then(|facts| foreign(payload, facts)) {
                     let kind = (named(&origin), component);
                     *merged.foreign.entry(kind).or_default() += 1;
-                } else if self.index().places.contains_key(&header.key) {
+                } else if self.index().locations.contains_key(&header.key) {
                     merged.known += 1;
                 } else if let Err(error) = self.keep(&origin, record) {
                     failure = Some(error);
@@ -70,7 +70,7 @@ impl Store {
                 .extend(damages.map_err(|error| StoreError::read(&path, &error))?);
         }
         self.sync()?;
-        let is_finished = |key: &Key| self.index().places.contains_key(key);
+        let is_finished = |key: &Key| self.index().locations.contains_key(key);
         merged.snapshots = crate::snapshots::copy(other, &self.directory, is_finished)?;
         Ok(merged)
     }
@@ -81,14 +81,14 @@ impl Store {
         let missing = jobs.iter_mut().filter(|job| !job.is_hit());
         let mut missing: BTreeMap<_, &mut Job> =
             missing.map(|job| (job.parts.of_cell(), job)).collect();
-        self.visit(|key, place, stored| {
+        self.visit(|key, location, stored| {
             if let Some(job) = missing.get_mut(&stored.parts.of_cell()) {
-                (job.key, job.place) = (key, Some(place));
+                (job.key, job.location) = (key, Some(location));
             }
         });
         let mut origins = BTreeMap::new();
-        for place in missing.values().filter_map(|job| job.place) {
-            let origin = named(&self.index().stretches[place.stretch as usize].1);
+        for location in missing.values().filter_map(|job| job.location) {
+            let origin = named(&self.index().stretches[location.stretch as usize].1);
             *origins.entry(origin).or_default() += 1;
         }
         origins

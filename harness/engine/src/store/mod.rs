@@ -18,7 +18,7 @@ use std::sync::{Mutex, PoisonError, RwLock, RwLockReadGuard};
 use std::time::Duration;
 
 pub use clean::Cleaned;
-pub(crate) use index::{Index, Place};
+pub(crate) use index::{Index, Location};
 pub use merge::Merged;
 pub use payload::{Identity, Stored};
 pub(crate) use record::WorkClass;
@@ -128,7 +128,7 @@ impl Store {
 
     /// Returns the number of distinct cached cells.
     pub fn len(&self) -> usize {
-        self.index().places.len()
+        self.index().locations.len()
     }
 
     /// Returns whether the store is empty.
@@ -214,15 +214,19 @@ impl Store {
 
     /// Visits every result in on-disk order. Skips records corrupted since the store was opened,
     /// which execution reports.
-    pub(crate) fn visit(&self, mut visit: impl FnMut(Key, Place, Stored)) {
+    pub(crate) fn visit(&self, mut visit: impl FnMut(Key, Location, Stored)) {
         let index = self.index();
-        let mut places: Vec<_> = index.places.iter().map(|(key, at)| (*at, *key)).collect();
+        let mut locations: Vec<_> = index
+            .locations
+            .iter()
+            .map(|(key, at)| (*at, *key))
+            .collect();
         drop(index);
-        places.sort_unstable();
+        locations.sort_unstable();
         let mut reader = self.reader();
-        for (place, key) in places {
-            if let Ok(stored) = reader.read(&key, place) {
-                visit(key, place, stored);
+        for (location, key) in locations {
+            if let Ok(stored) = reader.read(&key, location) {
+                visit(key, location, stored);
             }
         }
     }
@@ -251,28 +255,28 @@ impl Reader<'_> {
     /// # Errors
     /// Fails with the location and cause if the record is no longer valid. The cell must then be
     /// run again.
-    pub(crate) fn read(&mut self, key: &Key, place: Place) -> Result<Stored, String> {
+    pub(crate) fn read(&mut self, key: &Key, location: Location) -> Result<Stored, String> {
         if self
             .open
             .as_ref()
-            .is_none_or(|open| open.0 != place.stretch)
+            .is_none_or(|open| open.0 != location.stretch)
         {
-            let path = self.store.index().stretches[place.stretch as usize]
+            let path = self.store.index().stretches[location.stretch as usize]
                 .0
                 .clone();
             let file =
                 File::open(&path).map_err(|error| format!("`{}`: {error}", path.display()))?;
-            self.open = Some((place.stretch, path, file));
+            self.open = Some((location.stretch, path, file));
         }
         let Some((_, path, file)) = &mut self.open else {
             return Err("no segment is open".to_owned());
         };
         let at = |problem: &str| {
-            let offset = place.offset;
+            let offset = location.offset;
             format!("`{}`: the record at {offset} {problem}", path.display())
         };
-        self.buffer.resize(place.length as usize, 0);
-        file.seek(SeekFrom::Start(place.offset))
+        self.buffer.resize(location.length as usize, 0);
+        file.seek(SeekFrom::Start(location.offset))
             .and_then(|_| file.read_exact(&mut self.buffer))
             .map_err(|error| at(&format!("cannot be read: {error}")))?;
         let right_key = Header::parse(&self.buffer).is_some_and(|header| header.key == *key);

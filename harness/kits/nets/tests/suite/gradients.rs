@@ -19,7 +19,7 @@ fn gradients_are_the_derivatives_of_losses() {
                 let mut gradient = vec![1.0; at.len()];
                 network.add_gradient(&at, &inputs, targets, 2.0, &mut workspace, &mut gradient);
                 let found: Vec<f64> = gradient.iter().map(|g| (g - 1.0) / 2.0).collect();
-                let slopes = network.input_slopes(&at, &mut workspace).to_vec();
+                let input_gradient = network.input_slopes(&at, &mut workspace).to_vec();
                 let expected = differences(&at, 1e-6, |at| {
                     total(&network, at, &inputs, targets, &mut workspace)
                 });
@@ -27,7 +27,7 @@ fn gradients_are_the_derivatives_of_losses() {
                 let expected = differences(&inputs, 1e-6, |inputs| {
                     2.0 * total(&network, &at, inputs, targets, &mut workspace)
                 });
-                assert_close(&slopes, &expected, 1e-7);
+                assert_close(&input_gradient, &expected, 1e-7);
             }
         }
     }

@@ -36,8 +36,8 @@ fn plain(
     let outputs = values[widths.len() - 1].clone();
     let sum: f64 = outputs.iter().map(|o| libm_exp(*o)).sum();
     let loss = Real::ln(sum) - outputs[class];
-    let mut slopes: Vec<f64> = outputs.iter().map(|o| libm_exp(*o) / sum).collect();
-    slopes[class] -= 1.0;
+    let mut upstream: Vec<f64> = outputs.iter().map(|o| libm_exp(*o) / sum).collect();
+    upstream[class] -= 1.0;
     let mut gradient = vec![0.0; at.len()];
     for layer in (0..widths.len() - 1).rev() {
         let (rows, columns) = (widths[layer], widths[layer + 1]);
@@ -45,8 +45,8 @@ fn plain(
         let mut before = vec![0.0; rows];
         for i in 0..rows {
             for j in 0..columns {
-                gradient[start + i * columns + j] = values[layer][i] * slopes[j];
-                before[i] += at[start + i * columns + j] * slopes[j];
+                gradient[start + i * columns + j] = values[layer][i] * upstream[j];
+                before[i] += at[start + i * columns + j] * upstream[j];
             }
             before[i] *= match relu {
                 true if values[layer][i] > 0.0 => 1.0,
@@ -54,8 +54,8 @@ fn plain(
                 false => 1.0 - values[layer][i] * values[layer][i],
             };
         }
-        gradient[start + rows * columns..][..columns].copy_from_slice(&slopes);
-        slopes = before;
+        gradient[start + rows * columns..][..columns].copy_from_slice(&upstream);
+        upstream = before;
     }
     (outputs, loss, gradient)
 }

@@ -72,11 +72,11 @@ fn a_gradient_is_the_mean_over_the_batch() {
                 let found = training.gradient(&parameters, &mut own);
                 let rows = batches.draw(&mut same);
                 for (index, found) in found.iter().enumerate() {
-                    let slopes = rows.iter().map(|row| {
+                    let derivatives = rows.iter().map(|row| {
                         let start = *row as usize * network.parameters();
                         single[start + index]
                     });
-                    let mean = slopes.sum::<f64>() / rows.len() as f64;
+                    let mean = derivatives.sum::<f64>() / rows.len() as f64;
                     assert!((found - mean).abs() < 1e-14, "{found} is not {mean}");
                 }
             }

@@ -1,5 +1,4 @@
-//! Cost of drawing the spectrum of a tail: the triangular products that the experiments spend their
-//! time in.
+//! Benchmarks of the triangular products that dominate the experiments' running time.
 
 use benign_overfitting_time_series::interpolation::wishart_factor;
 use benign_overfitting_time_series::matrices::{Lower, gram};
@@ -15,7 +14,7 @@ fn triangles(criterion: &mut Criterion) {
         let mut rng = ChaCha8Rng::seed_from_u64(1);
         let factor = wishart_factor(order, order * order, 1.0, &mut rng);
         let coloured = whitening(&Process::Fractional(0.4).autocorrelations(order));
-        // A sixth of order³ products and sums, but for the rounding to panels.
+        // About order³/6 multiply-adds, ignoring the padding to panels.
         let work = (order * order * order / 6) as u64;
         group.throughput(Throughput::Elements(work));
         group.bench_function(format!("n={order}/solve"), |bencher| {

@@ -1,4 +1,4 @@
-//! Instructions of the step that the experiments spend their time in.
+//! Instruction counts of the step that the experiments spend their time in.
 
 #![allow(missing_docs, reason = "written by the benchmark macros")]
 #![allow(unreachable_pub, reason = "written by the benchmark macros")]

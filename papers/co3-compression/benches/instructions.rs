@@ -1,4 +1,4 @@
-//! Instructions of an exchange of gradients.
+//! Instruction counts of an exchange of gradients.
 
 #![allow(missing_docs, reason = "written by the benchmark macros")]
 #![allow(unreachable_pub, reason = "written by the benchmark macros")]

@@ -1,4 +1,4 @@
-//! Cost of an exchange of gradients, on which training spends its time beside the gradients.
+//! Benchmarks of the gradient exchange, the main cost of training after the gradients themselves.
 
 use co3_compression::co3::{Co3, Design};
 use harness_numerics::normal::paired;

@@ -8,7 +8,7 @@ use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
 
 fn gradients(criterion: &mut Criterion) {
-    // Two products on the way there and three on the way back.
+    // Two products in the forward pass and three in the backward pass.
     let mut group = criterion.benchmark_group("d-ladmm/gradient [10 flop-f32]");
     for (rows, columns, depth, batch) in [(16, 32, 8, 16), (32, 64, 16, 16), (64, 144, 5, 32)] {
         let mut rng = ChaCha8Rng::seed_from_u64(1);

@@ -1,4 +1,4 @@
-//! Instructions of updates in training, on which the experiments spend their time.
+//! Instruction counts of updates in training, on which the experiments spend their time.
 
 #![allow(missing_docs, reason = "written by the benchmark macros")]
 #![allow(unreachable_pub, reason = "written by the benchmark macros")]

@@ -1,4 +1,4 @@
-//! Instructions of a round of clients with quadratic losses, on which the experiments spend their
+//! Instruction counts of a round of clients with quadratic losses, on which the experiments spend their
 //! time.
 
 #![allow(missing_docs, reason = "written by the benchmark macros")]

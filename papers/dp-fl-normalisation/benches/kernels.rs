@@ -10,7 +10,7 @@ use rand_chacha::ChaCha8Rng;
 
 fn rounds(criterion: &mut Criterion) {
     let rng = &mut ChaCha8Rng::seed_from_u64(1);
-    // A gradient is made twice, for its length and for the sum.
+    // Each gradient is computed twice: once for its norm and once for the sum.
     let mut group = criterion.benchmark_group("dp-fl-normalisation/quadratics [5 flop]");
     for (clients, dimension) in [(200, 20), (400, 50)] {
         let quadratics = Quadratics {

@@ -19,14 +19,14 @@ pub struct First {
     received: Vec<Vec<usize>>,
     /// The activations, one per row and unit.
     values: Vec<f64>,
-    slopes: Vec<f64>,
+    gradient: Vec<f64>,
 }
 
 impl First {
     fn forward(&mut self) {
         let units = self.values.len() / self.received.len();
         self.values.fill(0.0);
-        self.slopes.fill(0.0);
+        self.gradient.fill(0.0);
         for (values, received) in self.values.chunks_exact_mut(units).zip(&self.received) {
             for &index in received {
                 axpy(1.0, &self.tables.values[index..], values);
@@ -37,10 +37,10 @@ impl First {
 
     fn backward(&mut self) {
         let units = self.values.len() / self.received.len();
-        for (derivative, value) in self.slopes.iter_mut().zip(&self.values) {
+        for (derivative, value) in self.gradient.iter_mut().zip(&self.values) {
             *derivative *= 1.0 - value * value;
         }
-        for (gradient, received) in self.slopes.chunks_exact(units).zip(&self.received) {
+        for (gradient, received) in self.gradient.chunks_exact(units).zip(&self.received) {
             for &index in received {
                 axpy(1.0, gradient, &mut self.tables.gradient[index..]);
             }
@@ -106,7 +106,7 @@ impl Decoder {
                 tables: Parameters::new(paired(rng, 1.0, levels * width)),
                 received: (0..2 * half).map(indices).collect(),
                 values: vec![0.0; 2 * half * units],
-                slopes: vec![0.0; 2 * half * units],
+                gradient: vec![0.0; 2 * half * units],
             });
             // The placeholder only identifies distinct rows. A root's input depends only on its own
             // variable.
@@ -204,7 +204,11 @@ impl Decoder {
             let (messages, distinct) = layer.message_slopes();
             for (messages, &row) in messages.chunks_exact(width).zip(distinct) {
                 for (message, &sender) in messages.chunks_exact(units).zip(&senders[row]) {
-                    axpy(1.0, message, &mut self.first[sender].slopes[row * units..]);
+                    axpy(
+                        1.0,
+                        message,
+                        &mut self.first[sender].gradient[row * units..],
+                    );
                 }
             }
         }

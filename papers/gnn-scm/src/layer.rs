@@ -76,7 +76,7 @@ pub struct Layer {
     /// The index of each distinct message's first occurrence among all messages.
     pub rows: Vec<usize>,
     /// The index of each message among the distinct ones.
-    places: Vec<usize>,
+    indices: Vec<usize>,
     /// A buffer with one entry per distinct message.
     values: Vec<f64>,
     /// P(node = 1) for each x.
@@ -125,7 +125,7 @@ impl Layer {
             messages: rows.iter().flat_map(|row| messages[*row].clone()).collect(),
             values: vec![0.0; rows.len()],
             rows,
-            places: indices,
+            indices,
             table: vec![0.0; messages.len()],
             slopes: vec![0.0; messages.len()],
             workspace: Workspace::default(),
@@ -138,7 +138,7 @@ impl Layer {
         self.network.forward(parameters, &self.messages, workspace);
         self.values.copy_from_slice(workspace.outputs());
         sigmoid_in_place(&mut self.values);
-        for (entry, index) in self.table.iter_mut().zip(&self.places) {
+        for (entry, index) in self.table.iter_mut().zip(&self.indices) {
             *entry = self.values[*index];
         }
     }
@@ -147,7 +147,7 @@ impl Layer {
     pub fn backward(&mut self) {
         let (own, workspace) = (&mut self.parameters, &mut self.workspace);
         self.values.fill(0.0);
-        for (derivative, index) in self.slopes.iter().zip(&self.places) {
+        for (derivative, index) in self.slopes.iter().zip(&self.indices) {
             self.values[*index] += derivative;
         }
         workspace.set_output_slopes(&self.values);

@@ -9,8 +9,8 @@ use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
 
 fn batches(criterion: &mut Criterion) {
-    // In each of five steps on its inputs a layer's weights are multiplied twice for each example.
-    // They are once more in the forward pass, and twice where they are fitted.
+    // Per example, a layer's weights are multiplied twice in each of five code steps, once in the
+    // forward pass, and twice when they are fitted.
     let mut group = criterion.benchmark_group("online-altmin/batch [2 flop-f32]");
     for (width, layers, units) in [
         (32, 2, Units::Relu),

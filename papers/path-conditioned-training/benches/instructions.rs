@@ -1,4 +1,4 @@
-//! Instructions of training steps, on which the experiments spend their time, and of `PathCond`.
+//! Instruction counts of training steps, on which the experiments spend their time, and of `PathCond`.
 
 #![allow(missing_docs, reason = "written by the benchmark macros")]
 #![allow(unreachable_pub, reason = "written by the benchmark macros")]

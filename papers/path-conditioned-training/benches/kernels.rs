@@ -1,4 +1,4 @@
-//! Cost of training steps, and of `PathCond` beside them.
+//! Benchmarks of training steps and of `PathCond`.
 
 use harness_tools::criterion::{Criterion, Throughput, criterion_group, criterion_main};
 use kit_nets::Targets;

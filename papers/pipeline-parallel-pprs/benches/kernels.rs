@@ -12,7 +12,7 @@ use rand_chacha::ChaCha8Rng;
 
 const COPIES: usize = 8;
 
-/// `work` is what one copy has to do, in the unit that stands in the group's name.
+/// `work` is the work per copy, in the unit given in the group's name.
 fn sweep<T: Real>(
     criterion: &mut Criterion,
     (name, work): (&str, usize),

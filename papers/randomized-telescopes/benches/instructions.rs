@@ -1,4 +1,4 @@
-//! Instructions of steps on a linear loop, on which the experiments spend most of their time.
+//! Instruction counts of steps on a linear loop, on which the experiments spend most of their time.
 #![allow(missing_docs, clippy::exit, reason = "benchmark macros")]
 #![allow(clippy::pedantic, reason = "benchmark macros")]
 #![allow(unreachable_pub, unused_qualifications, reason = "benchmark macros")]

@@ -1,4 +1,4 @@
-//! Instructions of the layers that the search for zeros spends its time in.
+//! Instruction counts of the layers that the search for zeros spends its time in.
 
 #![allow(missing_docs, reason = "written by the benchmark macros")]
 #![allow(unreachable_pub, reason = "written by the benchmark macros")]

@@ -52,11 +52,8 @@ pub struct AtZero<T> {
 impl<T: Real> AtZero<T> {
     /// Uses the same s in every unit.
     pub fn all(rule: Rule, slope: f64) -> Self {
-        let upstream = [[T::from_f64(slope); HIDDEN]; 2];
-        Self {
-            rule,
-            slopes: upstream,
-        }
+        let slopes = [[T::from_f64(slope); HIDDEN]; 2];
+        Self { rule, slopes }
     }
 
     /// Backpropagates from the ReLU's outputs to its inputs.
@@ -95,7 +92,7 @@ pub struct Model<A: Arithmetic> {
     roots: Vec<Vec<[A::Number; HIDDEN]>>,
     gradient: Vec<A::Number>,
     /// Buffers for the backward pass.
-    slopes: [Vec<A::Number>; 3],
+    buffers: [Vec<A::Number>; 3],
 }
 
 impl<A: Arithmetic> Model<A> {
@@ -122,7 +119,7 @@ impl<A: Arithmetic> Model<A> {
             arguments: vec![Vec::new(); depth],
             roots: vec![vec![[A::Number::ONE; HIDDEN]; blocks]; depth],
             gradient: Vec::new(),
-            slopes: Default::default(),
+            buffers: Default::default(),
         }
     }
 
@@ -176,7 +173,7 @@ impl<A: Arithmetic> Model<A> {
         let zero = A::Number::ZERO;
         self.gradient.clear();
         self.gradient.resize(self.shape.parameters(), zero);
-        let [upstream, next, transposed] = &mut self.slopes;
+        let [upstream, next, transposed] = &mut self.buffers;
         upstream.clone_from(&self.values[self.values.len() - 1]);
         let scale = 1.0 / targets.rows(CLASSES) as f64;
         targets.slopes(upstream, CLASSES, A::Number::from_f64(scale));

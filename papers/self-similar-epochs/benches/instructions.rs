@@ -1,4 +1,4 @@
-//! Instructions of updates, on which the experiments spend most of their time.
+//! Instruction counts of updates, on which the experiments spend most of their time.
 
 #![allow(missing_docs, reason = "written by the benchmark macros")]
 #![allow(unreachable_pub, reason = "written by the benchmark macros")]

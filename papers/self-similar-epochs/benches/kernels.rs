@@ -1,4 +1,4 @@
-//! Cost of updates and of drawing examples, of which the experiments are made.
+//! Benchmarks of embedding updates and example sampling.
 
 use harness_tools::criterion::{BatchSize, Criterion, Throughput, criterion_group, criterion_main};
 use rand::SeedableRng;

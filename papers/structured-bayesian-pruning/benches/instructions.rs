@@ -1,4 +1,4 @@
-//! Instructions of training steps with noise on units, on which the experiments spend their time.
+//! Instruction counts of training steps with noise on units, on which the experiments spend their time.
 
 #![allow(missing_docs, reason = "written by the benchmark macros")]
 #![allow(unreachable_pub, reason = "written by the benchmark macros")]

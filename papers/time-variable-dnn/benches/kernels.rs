@@ -16,7 +16,7 @@ fn passes(criterion: &mut Criterion) {
             let mut network: Network<f32> =
                 Network::new((kind, 0.5), Layers::Plain, [64, width, 10], steps);
             network.draw(Layers::Plain, &mut ChaCha8Rng::seed_from_u64(1));
-            let (inputs, slopes) = ([0.3; 64 * BATCH], [0.1; 10 * BATCH]);
+            let (inputs, derivatives) = ([0.3; 64 * BATCH], [0.1; 10 * BATCH]);
             let mut passes = Passes::default();
             group.throughput(Throughput::Elements(
                 (network.parameters.len() * BATCH) as u64,
@@ -24,7 +24,7 @@ fn passes(criterion: &mut Criterion) {
             group.bench_function(format!("{kind:?} L={depth} w={width}"), |bencher| {
                 bencher.iter(|| {
                     network.forward(&inputs, &mut passes);
-                    network.backward(&slopes, &mut passes);
+                    network.backward(&derivatives, &mut passes);
                 });
             });
         }

@@ -1,4 +1,4 @@
-//! Closed forms, the interpolator written out coordinate by coordinate, and nonsense on the axes.
+//! Tests against closed forms and a naive interpolator, and of invalid axis values.
 
 use benign_overfitting_time_series::PAPER;
 use benign_overfitting_time_series::dyadic::{Covariates, Spectrum};
@@ -67,7 +67,7 @@ fn inverse_correlations_have_their_closed_forms() {
     }
     near(trace("MA:-1", 30), 320.0, 1e-10);
     near(trace("FI:0.4", 100), 243.91, 3e-5);
-    // Partial autocorrelations d/(h − d), seen in the errors of prediction.
+    // The prediction errors reveal the partial autocorrelations d/(h − d).
     let rows = whitening(&process("FI:0.3", 50));
     for lag in 1..50 {
         let partial = 0.3 / (lag as f64 - 0.3);
@@ -128,7 +128,7 @@ fn panels_do_what_the_formulae_say() {
         let factor = wishart_factor(order, order + 3, 1.0, &mut random());
         assert_eq!(Lower::new(&factor, order).dense(), factor);
         let mut right = paired(&mut random(), 1.0, order * width);
-        // As in a triangular matrix.
+        // Zero the upper triangle.
         for row in 0..order.min(width) {
             right[row * width + row + 1..(row + 1) * width].fill(0.0);
         }
@@ -139,8 +139,8 @@ fn panels_do_what_the_formulae_say() {
             }
         }
         let product = gram(&right, width);
-        for (place, entry) in product.iter().enumerate() {
-            let [row, other] = [place / order, place % order];
+        for (index, entry) in product.iter().enumerate() {
+            let [row, other] = [index / order, index % order];
             let [x, y] = [row, other].map(|row| &right[row * width..][..width]);
             let expected = dot(x, y);
             assert!((entry - expected).abs() < 1e-12);
@@ -163,21 +163,21 @@ fn panels_do_what_the_formulae_say() {
     assert!(Lower::cholesky(&[1.0, 2.0, 2.0, 1.0], 2).is_none());
 }
 
-/// Bias and variance of θ̂ = Xᵀ(XXᵀ)⁻¹y, coordinate by coordinate.
+/// Computes the bias and variance of θ̂ = Xᵀ(XXᵀ)⁻¹y naively, coordinate by coordinate.
 fn naive(matrix: &[f64], variances: &[f64], target: &[f64], noise: &[f64]) -> [f64; 2] {
     let samples = noise.len();
     let rows = || matrix.chunks(variances.len());
     let product: Vec<f64> = rows().flat_map(|x| rows().map(|y| dot(x, y))).collect();
     let signal: Vec<f64> = rows().map(|x| dot(x, target)).collect();
     let (mut bias, mut variance, mut estimate) = (0.0, 0.0, Vec::new());
-    for (place, mut row) in columns(matrix, variances.len()).into_iter().enumerate() {
+    for (index, mut row) in columns(matrix, variances.len()).into_iter().enumerate() {
         assert!(solve_positive_definite(&product, &mut row));
         estimate.push(dot(&row, &signal));
-        let error = target.get(place).unwrap_or(&0.0) - estimate[place];
-        bias += variances[place] * error * error;
+        let error = target.get(index).unwrap_or(&0.0) - estimate[index];
+        bias += variances[index] * error * error;
         for (t, x) in row.iter().enumerate() {
             let lags = (0..samples).map(|u| noise[t.abs_diff(u)] * row[u]);
-            variance += variances[place] * x * lags.sum::<f64>();
+            variance += variances[index] * x * lags.sum::<f64>();
         }
     }
     for (x, value) in rows().zip(&signal) {
@@ -212,8 +212,8 @@ fn the_tail_need_not_be_written_out() {
     let [bias, variance] = naive(&all, &weights, &target, &noise);
     near(interpolator.bias(&target), bias, 1e-11);
     near(interpolator.variances(&noise).iter().sum(), variance, 1e-11);
-    // Without a penalty ridge regression interpolates. A penalty κ is what more coordinates, which
-    // make the Gram matrix κI and count for nothing in predictions, would be.
+    // Without a penalty, ridge regression interpolates. A penalty κ is equivalent to extra
+    // coordinates with Gram matrix κI that do not affect predictions.
     let coloured = gram(&coloured, dimension);
     let covariates = ridge::Covariates {
         tail: &coloured,
@@ -255,8 +255,8 @@ fn leaving_a_sample_out_needs_no_second_fit() {
         let matrix: Vec<f64> = pairs.map(entry).collect();
         let mut weights: Vec<f64> = kept.iter().map(|t| responses[*t]).collect();
         assert!(solve_positive_definite(&matrix, &mut weights));
-        let terms = |place: usize| kept.iter().zip(&weights).map(move |(t, w)| (*t, place, *w));
-        let coefficient = |place| terms(place).map(|(t, place, w)| w * rows[t][place]).sum();
+        let terms = |index: usize| kept.iter().zip(&weights).map(move |(t, w)| (*t, index, *w));
+        let coefficient = |index| terms(index).map(|(t, index, w)| w * rows[t][index]).sum();
         (0..=WEAK).map(coefficient).collect()
     };
     let missed = (0..SAMPLES).map(|t| responses[t] - dot(&rows[t], &fit(t)));
@@ -298,7 +298,7 @@ fn one_spike_without_chance_has_fractions() {
 
 #[test]
 fn a_tail_alone_has_its_mean_variance() {
-    // tr(Ξ⁻¹)/(p − n − 1), also where two halves of the tail are drawn by themselves.
+    // The expectation is tr(Ξ⁻¹)/(p − n − 1), also when the tail's two halves are drawn separately.
     let process = process("AR:0.9", 20);
     let white = Process::White.autocorrelations(20);
     let mut rng = random();
@@ -326,7 +326,7 @@ fn blocks_agree_with_their_coordinates() {
     let (samples, dimension) = (9, 31);
     let noise = process("AR:0.5", samples);
     let target = [0.6, -0.5, 0.4];
-    let variance = |place: usize| Spectrum::Slow.variance((place + 1).ilog2());
+    let variance = |index: usize| Spectrum::Slow.variance((index + 1).ilog2());
     let variances: Vec<f64> = (0..dimension).map(variance).collect();
     let white = paired(&mut random(), 1.0, samples * dimension);
     let scaled = |power: f64| -> Vec<f64> {

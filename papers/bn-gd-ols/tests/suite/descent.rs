@@ -1,4 +1,4 @@
-//! Closed forms, printed reference values, and a second implementation by the formulae.
+//! Tests against closed forms, reference values and a naive implementation.
 
 use bn_gd_ols::descent::{Adaptive, Normalised, Plain, Run, Step, fastest, race, tuned};
 use bn_gd_ols::problem::{Problem, contraction, dot, log_spaced, scaled, window_formula};
@@ -74,7 +74,7 @@ fn the_larger_reference_problem_has_its_window() {
     assert_eq!(steps, 393);
     near(window_formula(4.0, problem.omega(1.0)), 3.147, 1e-3);
     let window = |last: i32, arrives: &dyn Fn(f64) -> bool| {
-        let rates = (-8..=last).map(|place| libm::pow(10.0, f64::from(place) / 8.0));
+        let rates = (-8..=last).map(|index| libm::pow(10.0, f64::from(index) / 8.0));
         rates.filter(|rate| arrives(*rate)).count() as f64 / 8.0
     };
     let arrives = |rate| run(&problem, rate).until(target, 4 * steps).is_some();
@@ -103,7 +103,7 @@ fn the_larger_reference_problem_has_its_window() {
     }
 }
 
-/// The method by its formulae, one vector operation after another.
+/// A direct implementation of the method's formulae, without fused loops.
 fn naive(problem: &Problem, rate: f64, scale_rate: f64, held: bool, steps: usize) -> Vec<f64> {
     let (mut weights, mut scale) = (problem.start.clone(), problem.best_scale());
     let length = dot(&weights, &weights).sqrt();
@@ -180,27 +180,27 @@ fn the_step_is_the_gradient_of_the_loss() {
     };
     let (rate, width) = (1e-3, 1e-5);
     let scale = problem.best_scale();
-    for place in 0..6 {
+    for index in 0..6 {
         let moved = |by: f64| {
             let mut weights = problem.start.clone();
-            weights[place] += by;
+            weights[index] += by;
             loss(scale, &weights)
         };
-        let slope = (moved(width) - moved(-width)) / (2.0 * width);
+        let derivative = (moved(width) - moved(-width)) / (2.0 * width);
         let sigma = problem.product(&problem.start, &problem.start).sqrt();
-        let error = problem.first_error()[place];
+        let error = problem.first_error()[index];
         near(
-            scale / sigma * problem.eigenvalues[place] * error,
-            -slope,
+            scale / sigma * problem.eigenvalues[index] * error,
+            -derivative,
             1e-6,
         );
     }
     let mut method = Normalised::new(&problem, 0.5, rate, rate);
-    let slope = (loss(0.5 * scale + width, &problem.start)
+    let derivative = (loss(0.5 * scale + width, &problem.start)
         - loss(0.5 * scale - width, &problem.start))
         / (2.0 * width);
     method.step();
-    near(method.scale - 0.5 * scale, -rate * slope, 1e-6);
+    near(method.scale - 0.5 * scale, -rate * derivative, 1e-6);
 }
 
 #[test]
@@ -261,7 +261,7 @@ fn special_spectra_have_closed_forms() {
     round.eigenvalues.fill(1.0);
     assert!((0..6).all(|i| (round.projected_eigenvalue(i) - 1.0).abs() < 1e-15));
     near(contraction(0.25, round.projected_ends()), 0.75, 1e-15);
-    // e′ = (1 − ε̂)e at the rate that the run ends with.
+    // e′ = (1 − ε̂)e, where ε̂ is the run's final effective rate.
     let mut run = run(&round, 0.3);
     run.until_share(1e-20, 1000);
     let before = run.excess;

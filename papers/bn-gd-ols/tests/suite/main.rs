@@ -1,5 +1,5 @@
-//! Nonsense on the axes, and the network against one written sample by sample with
-//! gradients by finite differences.
+//! Tests of invalid axis values, and of the network against a naive one with finite-difference
+//! gradients.
 
 mod descent;
 
@@ -64,13 +64,13 @@ fn nonsense_is_refused_by_name() {
 
 const ROWS: usize = 50;
 const HIDDEN: usize = 3;
-/// Where the parameters of the naive network begin: weights, scales and shifts of both layers.
+/// The offsets of the naive network's weights, scales and shifts in both layers.
 const PARTS: [usize; 7] = [0, 192, 195, 198, 228, 238, 248];
 
 fn images() -> Dataset {
     let mut rng = ChaCha8Rng::seed_from_u64(5);
-    let entry = |place: usize| match place % 65 {
-        64 => (place / 65 % 10) as f64,
+    let entry = |index: usize| match index % 65 {
+        64 => (index / 65 % 10) as f64,
         _ => 16.0 * unit(&mut rng),
     };
     Dataset {
@@ -131,7 +131,7 @@ fn lengths(weights: &[f64], units: usize) -> Vec<f64> {
         .collect()
 }
 
-/// Steps along differences of the loss.
+/// Trains with finite-difference gradients.
 fn naive(data: &Dataset, training: &Training, normalised: bool) -> f64 {
     let mut rng = ChaCha8Rng::seed_from_u64(9);
     let mut parameters = vec![0.0; PARTS[6]];
@@ -144,30 +144,30 @@ fn naive(data: &Dataset, training: &Training, normalised: bool) -> f64 {
     let first = parameters.clone();
     let width = 1e-6;
     for _ in 0..training.steps {
-        let slope = |place: usize| {
+        let derivative = |index: usize| {
             let moved = |by: f64| {
                 let mut moved = parameters.clone();
-                moved[place] += by;
+                moved[index] += by;
                 loss(data, &moved, normalised)
             };
             (moved(width) - moved(-width)) / (2.0 * width)
         };
-        let slopes: Vec<f64> = (0..PARTS[6]).map(slope).collect();
-        for (place, slope) in slopes.iter().enumerate() {
-            let is_weight = place < PARTS[1] || (PARTS[3]..PARTS[4]).contains(&place);
+        let derivatives: Vec<f64> = (0..PARTS[6]).map(derivative).collect();
+        for (index, derivative) in derivatives.iter().enumerate() {
+            let is_weight = index < PARTS[1] || (PARTS[3]..PARTS[4]).contains(&index);
             let rate = if is_weight || !normalised {
                 training.rate
             } else {
                 training.scale_rate
             };
-            parameters[place] -= rate * slope;
+            parameters[index] -= rate * derivative;
         }
         if training.held {
             for (from, to, units) in [(PARTS[0], PARTS[1], HIDDEN), (PARTS[3], PARTS[4], 10)] {
                 let wanted = lengths(&first[from..to], units);
                 let found = lengths(&parameters[from..to], units);
-                for (place, weight) in parameters[from..to].iter_mut().enumerate() {
-                    *weight *= wanted[place % units] / found[place % units];
+                for (index, weight) in parameters[from..to].iter_mut().enumerate() {
+                    *weight *= wanted[index % units] / found[index % units];
                 }
             }
         }
@@ -227,7 +227,7 @@ fn test_images_are_normalised_by_the_moments_of_the_samples() {
         let student = student.tested_on(samples.select(rows));
         student.scores(&training, &mut rng).error
     };
-    // Then an answer does not depend on the other test images.
+    // A prediction must not depend on the other test images.
     let all: Vec<u32> = (0..ROWS as u32).collect();
     let singly = all.chunks(1).map(error).sum::<f64>() / ROWS as f64;
     assert!(

@@ -29,7 +29,7 @@ fn four_bits(family: Family, power: f64) -> [f64; 6] {
     levels(MAGNITUDES, scale(&family.law(power, 1.0)))
 }
 
-// ── Laws ─────────────────────────────────────────────────────────────────────────────────────────
+// ── Distributions ────────────────────────────────────────────────────────────────────────────────
 
 #[test]
 fn two_moments_fit_a_law() {
@@ -68,7 +68,7 @@ fn probabilities_and_quantiles_are_those_of_known_laws() {
     for (found, p) in found.into_iter().zip(probabilities) {
         near(found, Normal::standard().inverse_cdf(p), 1e-3);
     }
-    // A law's own quantiles are near it.
+    // A distribution's own quantiles are at distance 0 from it.
     let count = 1001;
     let places = (0..count).map(|i| (f64::from(i) + 0.5) / f64::from(count));
     assert!(normal.distance(&normal.quantiles(places)) < 1e-12);
@@ -134,9 +134,9 @@ fn symbols_of_the_laplace_law_have_their_golden_values() {
         &Family::Laplace.law(1.0, 1.0),
     );
     let expected = [0.31929, 0.18265, 0.08463, 0.03922, 0.02318, 0.01068];
-    for (place, expected) in expected.into_iter().enumerate() {
-        near(shares[5 + place], expected, 1e-5);
-        near(shares[5 - place], expected, 1e-5);
+    for (index, expected) in expected.into_iter().enumerate() {
+        near(shares[5 + index], expected, 1e-5);
+        near(shares[5 - index], expected, 1e-5);
     }
     near(entropy(&shares), 2.7831, 1e-4);
     near(mean_length(&shares, &code_lengths(&shares)), 2.8429, 1e-4);
@@ -157,7 +157,7 @@ fn messages_can_be_read() {
     let kraft = lengths.iter().map(|length| libm::exp2(-f64::from(*length)));
     near(kraft.sum(), 1.0, 1e-15);
 
-    // Words in the order of their lengths, each the one before plus 1.
+    // Build the canonical Huffman code: words in order of length, each the previous one plus 1.
     let mut order: Vec<usize> = (0..lengths.len()).collect();
     order.sort_by_key(|symbol| lengths[*symbol]);
     let (mut words, mut next, mut last) = (vec![String::new(); 11], 0_u32, 0);
@@ -190,7 +190,7 @@ fn messages_can_be_read() {
 
 // ── The exchange ─────────────────────────────────────────────────────────────────────────────────
 
-/// What one client sends and what it still owes, step by step, for gradients of one tensor.
+/// Returns the sum of one client's messages and its residual after each step, for a single tensor.
 fn follow(memory: f64, gradients: &[f64], size: usize) -> (Vec<f64>, Vec<Vec<f64>>) {
     let mut co3 = Co3::new(Design::Shared, memory, 1, &[size]);
     let (mut sent, mut total, mut errors) = (vec![0.0; size], vec![0.0; size], Vec::new());
@@ -214,15 +214,15 @@ fn what_is_sent_is_the_gradients_less_the_errors_that_were_forgotten() {
     let gradients = paired(&mut random(), 1.0, size * steps);
     for memory in [0.0, 0.7, 1.0] {
         let (sent, errors) = follow(memory, &gradients, size);
-        for place in 0..size {
-            let all: f64 = gradients.iter().skip(place).step_by(size).sum();
+        for index in 0..size {
+            let all: f64 = gradients.iter().skip(index).step_by(size).sum();
             let forgotten: f64 = errors[..steps - 1]
                 .iter()
-                .map(|e| (1.0 - memory) * e[place])
+                .map(|e| (1.0 - memory) * e[index])
                 .sum();
             near(
-                sent[place],
-                all - forgotten - errors[steps - 1][place],
+                sent[index],
+                all - forgotten - errors[steps - 1][index],
                 1e-12,
             );
         }

@@ -17,10 +17,10 @@ use libm::{pow, sin};
 use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
 
-/// How far values may be from those of the sheet, which were made by other code.
+/// The tolerance for the fact sheet's values, which come from an independent program.
 const ROUNDING: f64 = 1e-8;
 
-/// With these columns, scaled to length 1.
+/// Builds a problem from the given columns, scaled to unit norm.
 fn problem(rows: usize, mut transposed: Vec<f64>) -> Problem<f64> {
     unit_rows(&mut transposed, rows);
     Problem::new(rows, &transposed, 0.5)
@@ -29,8 +29,8 @@ fn problem(rows: usize, mut transposed: Vec<f64>) -> Problem<f64> {
 const X: [f64; 8] = [1.0, 0.3, -1.2, 0.4, -0.5, 0.8, 0.1, -2.0];
 
 fn small() -> Problem<f64> {
-    let entry = |place: usize| {
-        let (i, j) = ((place % 4) as f64, (place / 4) as f64);
+    let entry = |index: usize| {
+        let (i, j) = ((index % 4) as f64, (index / 4) as f64);
         sin(1.0 + 3.0 * i + 5.0 * j + i * j)
     };
     problem(4, (0..28).map(entry).collect())
@@ -66,7 +66,7 @@ fn a_small_problem_has_its_reference_values() {
     near(&exact[5000].z[..3], &solution, ROUNDING);
 }
 
-/// `AᵀL`, problem by problem.
+/// Returns `AᵀL` for each problem.
 fn products(problem: &Problem<f64>, l: &[f64]) -> Vec<f64> {
     let rows = l.chunks_exact(problem.rows).flat_map(|l| {
         let mut products = vec![0.0; problem.columns];
@@ -76,7 +76,7 @@ fn products(problem: &Problem<f64>, l: &[f64]) -> Vec<f64> {
     rows.collect()
 }
 
-/// The loss of layers, as printed in `Loss`.
+/// Evaluates the loss directly from its definition in `Loss`.
 fn loss(problem: &Problem<f64>, x: &[f64], layers: &[Layer<f64>], loss: Loss) -> f64 {
     let count = (x.len() / problem.rows) as f64;
     let penalty = |y: f64, a: f64| softplus(y - a) + softplus(-y - a);
@@ -132,8 +132,8 @@ fn ladmm_is_a_layer() {
     let gap = |z: &[f64], i: usize| dot(&problem.matrix[7 * i..7 * (i + 1)], z) - x[i];
     for _ in 0..50 {
         let force = [0, 1, 2, 3].map(|i| l[i] + beta * (gap(&z, i) + e[i]));
-        for (z, slope) in z.iter_mut().zip(products(&problem, &force)) {
-            *z = soft(*z - slope / step, 0.5 / step);
+        for (z, derivative) in z.iter_mut().zip(products(&problem, &force)) {
+            *z = soft(*z - derivative / step, 0.5 / step);
         }
         for i in 0..4 {
             e[i] = soft(-gap(&z, i) - l[i] / beta, 1.0 / beta);
@@ -186,7 +186,8 @@ proptest! {
     #[test]
     fn optima_have_a_certificate(seed: u64, rows in 2_usize..8, more in 1_usize..8) {
         let (problem, mut x, _) = random(seed, rows, rows + more);
-        // Zeros make the simplex method stall: the first problem has only them, the next one entry more.
+        // Zeros cause degenerate pivots. The first problem is all zeros, and each later one has one
+        // more non-zero entry.
         for (place, x) in x.chunks_mut(rows).enumerate() {
             x[place..].fill(0.0);
         }
@@ -202,7 +203,7 @@ proptest! {
         prop_assert!(bound <= optimum * (1.0 + 1e-9) && bound >= 0.99 * optimum, "{bound} {optimum}");
     }
 
-    /// Of both losses, in a random direction of all parameters.
+    /// Checks both losses along a random direction in parameter space.
     #[test]
     fn gradients_are_those_of_differences(seed: u64, released: bool) {
         let (problem, x, mut rng) = random(seed, 4, 6);
@@ -221,7 +222,7 @@ proptest! {
             loss(&problem, &x, &moved, kind)
         };
         let [far, near] = [1e-5, 5e-6].map(|width| (at(width) - at(-width)) / (2.0 * width));
-        // Where they differ there is a kink.
+        // Skip the case if the two differences disagree, which indicates a kink.
         prop_assume!((far - near).abs() < 1e-7);
         prop_assert!((slope - near).abs() < 1e-6, "{slope}, not {near}");
     }

@@ -1,4 +1,4 @@
-//! Reference values of the fact sheet, derivatives against differences, and identities.
+//! Tests against the fact sheet's reference values, finite differences and identities.
 
 use deq_fixed_point::PAPER;
 use deq_fixed_point::frames::{Frames, Scenes};
@@ -20,7 +20,7 @@ fn random(seed: u64) -> ChaCha8Rng {
 
 const PIXELS: usize = 5;
 
-/// Numbers as the sheet has them.
+/// Parses numbers as written in the fact sheet.
 fn sheet(numbers: &str) -> Vec<f64> {
     let numbers = numbers.split_whitespace();
     numbers
@@ -28,10 +28,10 @@ fn sheet(numbers: &str) -> Vec<f64> {
         .collect()
 }
 
-/// Entries are sines of their places in the sheet's matrices: K is one of 2 rows, a row for each
-/// channel that goes in.
+/// Builds the fact sheet's network, whose entries are sines of their indices. There K has 2 rows,
+/// one per input channel.
 fn small_network() -> Network<f64> {
-    let wave = |first: f64, place: usize| sin(first + place as f64);
+    let wave = |first: f64, index: usize| sin(first + index as f64);
     let mut parameters = Vec::new();
     for to in 0..2 {
         for (side, from) in [(0, 0), (0, 1), (1, 0), (1, 1), (2, 0), (2, 1)] {
@@ -58,7 +58,7 @@ fn first_lane(values: &[Lanes<f64>]) -> Vec<f64> {
     values.iter().map(|value| value[0]).collect()
 }
 
-/// A solver after so many evaluations, and its flow.
+/// Returns a solver and its flow after the given number of evaluations.
 fn solve(rule: Rule, evaluations: usize) -> (Solver<f64>, Vec<f64>) {
     let (network, frames) = (small_network(), small_frames());
     let mut solver = Solver::new(rule, network.state(PIXELS).len());
@@ -107,7 +107,7 @@ fn differentiated(network: &Network<f64>, frames: &Frames<f64>, method: Gradient
     training.gradient
 }
 
-/// Some steps with gradients after others, with a loss after the last one.
+/// Returns `free` steps without gradients followed by `steps` with gradients, and one final loss.
 fn last_loss(free: usize, steps: usize) -> Gradient {
     let mut losses = vec![0.0; steps];
     losses[steps - 1] = 1.0;
@@ -165,17 +165,17 @@ fn gradients_are_those_of_differences() {
         let solved = |network: &Network<f64>| losses(network, 300);
         let exact = differentiated(&network, &frames, Gradient::FixedPoint(60));
         let steps = differentiated(&network, &frames, Method::Rnn3.gradient(6));
-        for place in 0..network.parameters.len() {
-            let slope = |loss: &dyn Fn(&Network<f64>) -> f64| {
+        for index in 0..network.parameters.len() {
+            let derivative = |loss: &dyn Fn(&Network<f64>) -> f64| {
                 let [more, less] = [1e-5, -1e-5].map(|change| {
                     let mut moved = network.clone();
-                    moved.change(|parameters| parameters[place] += change);
+                    moved.change(|parameters| parameters[index] += change);
                     loss(&moved)
                 });
                 (more - less) / 2e-5
             };
-            let slopes = [slope(&recurrent), slope(&solved)];
-            near(&[steps[place], exact[place]], &slopes, 1e-8);
+            let derivatives = [derivative(&recurrent), derivative(&solved)];
+            near(&[steps[index], exact[index]], &derivatives, 1e-8);
         }
     }
 }
@@ -185,7 +185,7 @@ fn training_at_the_fixed_point_is_truncated_backpropagation() {
     let scenes = Scenes::new(8, 0.3, 8.0);
     let frames = Frames::draw(&scenes, 8, &mut random(5));
     let network: Network<f64> = Network::random(3, &mut random(6));
-    // All 12 states are kept, and the last 3 steps are taken back.
+    // Store all 12 states, and backpropagate through the last 3 steps.
     let mut states = vec![network.state(8)];
     for step in 0..12 {
         states.push(network.state(8));
@@ -193,15 +193,27 @@ fn training_at_the_fixed_point_is_truncated_backpropagation() {
         network.step(&frames, &before[step], &mut after[0]);
     }
     let mut gradient = vec![Lanes::default(); network.parameters.len()];
-    let (mut slopes, mut scratch) = (network.state(8), vec![Lanes::default(); 8]);
+    let (mut derivatives, mut scratch) = (network.state(8), vec![Lanes::default(); 8]);
     let loss = (&frames, 1.0);
-    network.add_loss(loss, &states[12], &mut scratch, &mut slopes, &mut gradient);
+    network.add_loss(
+        loss,
+        &states[12],
+        &mut scratch,
+        &mut derivatives,
+        &mut gradient,
+    );
     for step in (9..12).rev() {
-        Network::back_through_unit(&states[step + 1], &mut slopes);
-        network.add_gradient(&frames, &states[step], &slopes, &mut scratch, &mut gradient);
+        Network::back_through_unit(&states[step + 1], &mut derivatives);
+        network.add_gradient(
+            &frames,
+            &states[step],
+            &derivatives,
+            &mut scratch,
+            &mut gradient,
+        );
         let mut before = network.state(8);
-        network.back(&frames, &slopes, &mut before);
-        slopes = before;
+        network.back(&frames, &derivatives, &mut before);
+        derivatives = before;
     }
     let deq = differentiated(&network, &frames, Method::Deq.gradient(12));
     let sum = |parts: &Lanes<f64>| parts.iter().fold(0.0, |sum, part| sum + part);
@@ -229,7 +241,7 @@ fn accelerated_solvers_end_on_linear_maps() {
             let mut solver = Solver::new(rule, dimension);
             (0..evaluations).for_each(|_| solver.evaluate(map));
             let worst = solver.residual.into_iter().fold(0.0, f64::max);
-            // Anderson's ridge leaves something.
+            // Anderson's ridge leaves a small residual.
             let allowed = if rule == Rule::Anderson { 1e-4 } else { 1e-9 };
             assert!(worst <= allowed, "{rule:?} {dimension}: {worst}");
         }

@@ -1,4 +1,4 @@
-//! Reference values of the fact sheet, closed forms, and naive second versions.
+//! Tests against the fact sheet's reference values, closed forms and naive implementations.
 
 use dp_fl_normalisation::PAPER;
 use dp_fl_normalisation::digits::Logistic;
@@ -101,7 +101,7 @@ fn normalising_ends_at_the_geometric_median() {
 
 #[test]
 fn five_rounds_have_their_reference_values() {
-    let places = (0..12).map(|place| (place / 3, place % 3));
+    let places = (0..12).map(|index| (index / 3, index % 3));
     let curvatures = places.map(|(i, j)| 1.0 / f64::from(1 + i + 2 * j));
     let quadratics = Quadratics {
         dimension: 3,
@@ -128,7 +128,7 @@ fn five_rounds_have_their_reference_values() {
     }
 }
 
-/// Local steps written out, and the bounded mean of what they accumulate.
+/// Runs the local steps explicitly and returns the mean of the bounded updates.
 fn slow_mean(
     clients: usize,
     gradient: impl Fn(usize, &[f64]) -> Vec<f64>,
@@ -169,8 +169,8 @@ fn fast_quadratics_agree_with_local_steps_written_out() {
                 &quadratics.curvatures[places.clone()],
                 &quadratics.minimisers[places],
             );
-            let slopes = own.iter().zip(h.iter().zip(m));
-            slopes.map(|(w, (h, m))| h * (w - m)).collect()
+            let derivatives = own.iter().zip(h.iter().zip(m));
+            derivatives.map(|(w, (h, m))| h * (w - m)).collect()
         };
         for bound in [Bound::clip(1.5), Bound::normalise(1.5)] {
             let mut packed = Packed::new(&quadratics.after(0.5, 5));
@@ -180,7 +180,7 @@ fn fast_quadratics_agree_with_local_steps_written_out() {
     }
 }
 
-/// Examples of length 1 on eight clients with five each.
+/// Creates eight clients with five unit-norm examples each.
 fn learners(local_steps: usize) -> Logistic {
     let mut examples = paired(&mut random(5), 1.0, 8 * 5 * 7);
     unit_rows(&mut examples, 7);
@@ -202,7 +202,7 @@ fn fast_learners_agree_with_local_steps_written_out() {
     for bound in [Bound::clip(0.8), Bound::normalise(0.8)] {
         let slow = slow_mean(8, gradient, (4.0, 3), &weights, bound);
         near(learners.mean_message(&weights, bound), &slow, 1e-12);
-        // Trainings side by side do not feel each other.
+        // Runs processed together must not affect each other.
         let rounds = [0.5, 1.0, 2.0].map(|step_size| Round::exact(bound, step_size));
         let mut trainings = rounds.map(|round| (round, weights.clone()));
         (0..3).for_each(|_| learners.rounds(&mut trainings, &[]));
@@ -211,13 +211,13 @@ fn fast_learners_agree_with_local_steps_written_out() {
         }
     }
     let single = slow_mean(8, gradient, (1.0, 1), &weights, Bound::clip(f64::INFINITY));
-    for place in 0..7 {
+    for index in 0..7 {
         let loss = |change: f64| {
             let mut moved = weights.clone();
-            moved[place] += change;
+            moved[index] += change;
             learners.loss_and_accuracy(&moved)[0]
         };
-        near(&[(loss(1e-5) - loss(-1e-5)) / 2e-5], &[single[place]], 1e-9);
+        near(&[(loss(1e-5) - loss(-1e-5)) / 2e-5], &[single[index]], 1e-9);
     }
 }
 
@@ -258,7 +258,7 @@ fn tuning_leaves_out_steps_that_diverge() {
     let mut training = Training {
         clients: Packed::new(&quadratics),
         start: &[1.0; 5],
-        // So large that nothing is clipped before numbers overflow.
+        // A bound so large that the values overflow before anything is clipped.
         bound: Bound::clip(1e300),
         noise: 0.0,
         draws: &[vec![0.0; 5 * 4000]],

@@ -1,4 +1,4 @@
-//! Reference values of the fact sheet, gradients against differences, and identities.
+//! Tests against the fact sheet's reference values, finite differences and identities.
 
 use gnn_scm::PAPER;
 use gnn_scm::autoencoder::Decoder;
@@ -90,13 +90,13 @@ fn networks_from_the_literature_have_their_reference_values() {
         let seen: Vec<f64> = nodes.map(|node| law.given(&[(node, 1)], &[])).collect();
         check(&seen, marginals, 1e-6);
     }
-    // Of B and of E on D, and of L on B, which is only seen.
+    // The effects of B and E on D, and of L on B, which is only an association.
     let (effects, seeing) = (Method::Gnn.effects(&asia), Method::Seeing.effects(&asia));
     let numbers = [effects[39], effects[47], effects[28], seeing[28]];
     check(&numbers, ".667586 .375 0 .129870", 1e-6);
 }
 
-/// Compares the gradient that `differentiate` leaves in some parameters with differences of `loss`.
+/// Compares the gradient from `differentiate` with finite differences of `loss`.
 fn check_gradient<M: Clone>(
     model: &M,
     differentiate: impl Fn(&mut M),
@@ -106,10 +106,10 @@ fn check_gradient<M: Clone>(
     let mut differentiated = model.clone();
     differentiate(&mut differentiated);
     let gradient = parameters(&mut differentiated).gradient.clone();
-    let differences = (0..gradient.len()).map(|place| {
+    let differences = (0..gradient.len()).map(|index| {
         let [more, less] = [1e-5, -1e-5].map(|change| {
             let mut moved = model.clone();
-            parameters(&mut moved).values[place] += change;
+            parameters(&mut moved).values[index] += change;
             loss(&mut moved)
         });
         (more - less) / 2e-5

@@ -28,10 +28,10 @@ fn losses(training: &mut LocalSgd<'_, f64>) -> [f64; 3] {
 
 // ── Reference values, made by other code ─────────────────────────────────────────────────────────
 
-/// Weights into unit r from place j stand at j · units + r.
+/// The weight from input j into unit r is at index j · units + r.
 fn fill(weights: &mut [f64], units: usize, entry: impl Fn(f64, f64) -> f64) {
-    for (place, weight) in weights.iter_mut().enumerate() {
-        *weight = entry((place % units) as f64, (place / units) as f64);
+    for (index, weight) in weights.iter_mut().enumerate() {
+        *weight = entry((index % units) as f64, (index / units) as f64);
     }
 }
 
@@ -140,7 +140,7 @@ fn pairs_have_their_angle_and_are_dealt_as_asked() {
         let (step, partner) = if together { (2, 1) } else { (1, 4) };
         for pair in 0..4 {
             let (one, other) = (pair * step, pair * step + partner);
-            let products = [one, other].map(|place| dot(inputs[one], inputs[place]));
+            let products = [one, other].map(|index| dot(inputs[one], inputs[index]));
             near(&products, &[1.0, cos(0.3)], 1e-14);
             assert!(points.labels[one] > 0.0 && points.labels[other] < 0.0);
         }
@@ -149,7 +149,7 @@ fn pairs_have_their_angle_and_are_dealt_as_asked() {
 
 // ── Identities ───────────────────────────────────────────────────────────────────────────────────
 
-/// Gradient descent on all points, written out.
+/// A direct implementation of full-batch gradient descent.
 fn descend(wide: &Wide<f64>, points: &Points<f64>, step_size: f64, steps: usize) -> Vec<f64> {
     let mut weights = wide.weights.clone();
     let examples = points.examples();
@@ -161,7 +161,7 @@ fn descend(wide: &Wide<f64>, points: &Points<f64>, step_size: f64, steps: usize)
         workspace.set_slopes_of(examples.targets, 1, share);
         network.backward(&weights, examples.inputs, &mut workspace, &mut gradient);
         let trained = weights.iter_mut().zip(&gradient).take(wide.trained);
-        trained.for_each(|(weight, slope)| *weight -= step_size * slope);
+        trained.for_each(|(weight, derivative)| *weight -= step_size * derivative);
     }
     weights
 }
@@ -181,7 +181,7 @@ fn one_client_and_one_step_are_gradient_descent() {
         assert_eq!(run(1, Method::plain(0.3, 5), &points, 3), expected);
         let synchronous = run(4, Method::plain(0.3, 1), &points, 15);
         near(&synchronous, &expected, 1e-12);
-        // Four clients with the same points are as one.
+        // Four clients with the same points behave like one.
         let mut copies = points.clone();
         copies.inputs = points.inputs.repeat(4);
         copies.labels = points.labels.repeat(4);
@@ -220,15 +220,15 @@ fn gradients_are_those_of_differences() {
     for (unit, depth) in [(Unit::Relu, 1), (Unit::Relu, 3), (Unit::Tanh, 1)] {
         let wide = Wide::random(unit, [4, depth, 8], &mut random(7));
         let step = descend(&wide, &points, 1.0, 1);
-        for place in (0..wide.trained).step_by(5) {
+        for index in (0..wide.trained).step_by(5) {
             let loss = |change: f64| {
                 let mut moved = wide.clone();
-                moved.weights[place] += change;
+                moved.weights[index] += change;
                 let mut training = moved.train(Method::plain(1.0, 1), points.examples(), 1);
                 training.loss()
             };
-            let slope = (loss(1e-6) - loss(-1e-6)) / 2e-6;
-            near(&[wide.weights[place] - step[place]], &[slope], 1e-7);
+            let derivative = (loss(1e-6) - loss(-1e-6)) / 2e-6;
+            near(&[wide.weights[index] - step[index]], &[derivative], 1e-7);
         }
     }
 }

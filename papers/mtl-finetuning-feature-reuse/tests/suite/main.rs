@@ -1,4 +1,4 @@
-//! Reference values of the fact sheet, identities, and naive second versions of fast code.
+//! Tests against the fact sheet's reference values, identities and naive implementations.
 
 use harness_numerics::dense::solve_square;
 use harness_numerics::kernels::{dot, matrix_vector, norm, squared_norm, transposed_vector};
@@ -50,7 +50,7 @@ fn orders_have_their_reference_values() {
 fn the_penalty_follows_from_the_weights() {
     let auxiliary = [0.5, -0.2, 0.0];
     let [whole, shrunk] = [1.0, 0.1].map(|s| Finetuning::new(&finetuned(&auxiliary, SMALL, s)));
-    for (place, a) in auxiliary.into_iter().enumerate() {
+    for (index, a) in auxiliary.into_iter().enumerate() {
         let [plus, minus] = pretrained(a, SMALL);
         let expected = [SMALL * SMALL, a];
         near(
@@ -58,8 +58,8 @@ fn the_penalty_follows_from_the_weights() {
             &expected,
             1e-15,
         );
-        let expected = [0.01 * whole.k[place], whole.h[place]];
-        near(&[shrunk.k[place], shrunk.h[place]], &expected, 1e-12);
+        let expected = [0.01 * whole.k[index], whole.h[index]];
+        near(&[shrunk.k[index], shrunk.h[index]], &expected, 1e-12);
     }
     near(&whole.k, &[0.125, 0.05, SMALL * SMALL], 1e-5);
 }
@@ -76,7 +76,7 @@ fn the_measured_penalty_has_the_slope_of_the_formula() {
 
 #[test]
 fn the_minimiser_fits_the_samples_and_tends_to_fitted_readouts() {
-    /// The readouts start so near zero that they add nothing of their own.
+    /// The readouts start so close to zero that their contribution is negligible.
     const TINY: f64 = 1e-6;
     let Tasks {
         auxiliary, samples, ..
@@ -87,8 +87,8 @@ fn the_minimiser_fits_the_samples_and_tends_to_fitted_readouts() {
     assert!(distance(&solution, &fitted) < 1e-3);
 }
 
-/// With as many entries as samples, a vector is of least norm if the ν with Xᵀν = sign β there has
-/// |Xᵀν| ≤ 1 elsewhere.
+/// A solution with as many non-zero entries as samples has minimum ℓ1 norm if the ν with Xᵀν = sign
+/// β on its support satisfies |Xᵀν| ≤ 1 elsewhere.
 #[test]
 fn the_least_norm_has_a_certificate() {
     let (n, d) = (10, 30);
@@ -131,15 +131,15 @@ fn a_solution_that_misses_the_samples_is_an_error() {
     assert!(error.to_string().contains("did not converge"), "{error}");
 }
 
-/// The gradient by difference quotients.
+/// Approximates the gradient by central differences.
 fn slopes(function: impl Fn(&[f64]) -> f64, point: &[f64]) -> Vec<f64> {
-    let value = |place: usize, change: f64| {
+    let value = |index: usize, change: f64| {
         let mut near = point.to_vec();
-        near[place] += change;
+        near[index] += change;
         function(&near)
     };
-    let slope = |place| (value(place, 1e-5) - value(place, -1e-5)) / 2e-5;
-    (0..point.len()).map(slope).collect()
+    let derivative = |index| (value(index, 1e-5) - value(index, -1e-5)) / 2e-5;
+    (0..point.len()).map(derivative).collect()
 }
 
 #[test]
@@ -165,9 +165,11 @@ fn descent_follows_the_gradient_of_both_losses() {
         let mut weights = start.repeat(35);
         let mut velocities = vec![0.0; weights.len()];
         for _ in 0..descent.most_steps {
-            let slopes = slopes(loss, &weights);
-            for ((w, velocity), slope) in weights.iter_mut().zip(&mut velocities).zip(slopes) {
-                *velocity = momentum * *velocity + slope;
+            let derivatives = slopes(loss, &weights);
+            for ((w, velocity), derivative) in
+                weights.iter_mut().zip(&mut velocities).zip(derivatives)
+            {
+                *velocity = momentum * *velocity + derivative;
                 *w -= descent.step_size * *velocity;
             }
         }
@@ -197,9 +199,9 @@ fn relu_networks_follow_the_gradient() {
         if loss(&weights) < 1e-4 {
             break;
         }
-        let slopes = slopes(loss, &weights);
-        for (w, slope) in weights.iter_mut().zip(slopes) {
-            *w -= 0.2 * slope;
+        let derivatives = slopes(loss, &weights);
+        for (w, derivative) in weights.iter_mut().zip(derivatives) {
+            *w -= 0.2 * derivative;
         }
     }
     train(&mut hidden, [&mut readout], [&examples], 1e-4);

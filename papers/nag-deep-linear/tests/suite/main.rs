@@ -1,4 +1,5 @@
-//! Closed forms, golden values, second implementations, and what the experiments refuse.
+//! Tests against closed forms, reference values and independent implementations, and of invalid
+//! axis values.
 
 use harness_numerics::kernels::{dot, norm};
 use harness_numerics::spectrum::symmetric_eigenvalues;
@@ -35,7 +36,7 @@ fn near(value: f64, expected: f64, tolerance: f64) {
     );
 }
 
-/// `e_0`, …, `e_steps`.
+/// Returns the relative errors `e_0`, …, `e_steps`.
 fn errors(network: &Network, method: Method, steps: usize) -> Vec<f64> {
     let mut training = Training::new(network, method);
     let mut errors = vec![training.error()];
@@ -46,7 +47,7 @@ fn errors(network: &Network, method: Method, steps: usize) -> Vec<f64> {
     errors
 }
 
-/// The same by the linear recursion.
+/// Returns the errors predicted by the linear recursion.
 fn linear(gram: &[f64], first: &[f64], method: Method, steps: usize) -> Vec<f64> {
     let mut recursion = Recursion::new(gram, first, method);
     let mut errors = vec![1.0];
@@ -121,8 +122,8 @@ fn a_small_fully_connected_network_has_its_golden_values() {
 
 #[test]
 fn a_small_resnet_has_its_golden_values_at_both_widths() {
-    let first = |place: usize| {
-        let (i, j) = ((place % 6) as f64, (place / 6) as f64);
+    let first = |index: usize| {
+        let (i, j) = ((index % 6) as f64, (index / 6) as f64);
         (1.0_f64 / 3.0).sqrt() * sin(1.0 + i + 2.2 * j + 0.9 * i * j)
     };
     let mut vectors: Vec<f64> = (0..12).map(first).collect();
@@ -169,7 +170,7 @@ fn modes_decay_as_their_roots_say() {
         near(critical_momentum(5.0 * condition), momentum, 1e-10);
         let nesterov = method(Memory::Nesterov, 0.5, momentum);
         let e = linear(&[1.0 / condition], &[1.0], nesterov, 3);
-        // For complex roots E_{t+1}E_{t−1} − E_t² falls by |z|² a step.
+        // For complex roots, E_{t+1}E_{t−1} − E_t² shrinks by the factor |z|² per step.
         let falls = (e[3] * e[1] - e[2] * e[2]) / (e[2] * e[0] - e[1] * e[1]);
         near(1.0 - falls.sqrt(), rate, 1e-5);
     }
@@ -186,8 +187,8 @@ fn the_bounds_have_constants_below_two_and_a_half() {
     ] {
         let decay = 1.0 - speed / condition.sqrt();
         let mut worst = 0.0_f64;
-        for place in 0..=200 {
-            let eigenvalue = 1.25 * pow(1.25 * condition / least, -f64::from(place) / 200.0);
+        for index in 0..=200 {
+            let eigenvalue = 1.25 * pow(1.25 * condition / least, -f64::from(index) / 200.0);
             let nesterov = method(Memory::Nesterov, 1.0, critical_momentum(condition));
             let errors = linear(&[eigenvalue], &[1.0], nesterov, 200);
             let ratios = errors.iter().enumerate();
@@ -199,7 +200,8 @@ fn the_bounds_have_constants_below_two_and_a_half() {
 
 // ── Second implementations ───────────────────────────────────────────────────────────────────────
 
-/// The general networks of the kit, without biases and activations, and a network's own numbers.
+/// Converts a network to a `kit_nets` network without biases or activations, with its inputs and
+/// weights.
 fn general(network: &Network) -> (kit_nets::Network<f64>, Vec<f64>, Vec<f64>) {
     let layers = network.widths[1..].iter().map(|outputs| Layer {
         outputs: *outputs,
@@ -208,7 +210,7 @@ fn general(network: &Network) -> (kit_nets::Network<f64>, Vec<f64>, Vec<f64>) {
         activation: Activation::Identity,
     });
     let general = kit_nets::Network::new(network.widths[0], layers.collect());
-    // aI after the last layer is a before the first.
+    // Scaling by a after the last layer is equivalent to scaling before the first.
     let inputs = network.inputs.iter().map(|x| network.readout[0] * x);
     (general, inputs.collect(), network.weights.concat())
 }
@@ -245,12 +247,12 @@ fn the_gram_matrix_is_that_of_the_gradients() {
     let (general, inputs, weights) = general(&network);
     let mut workspace = Workspace::default();
     let order = network.target.len();
-    let gradient = |place: usize| {
-        let mut slopes = vec![0.0; order];
-        slopes[place] = 1.0;
+    let gradient = |index: usize| {
+        let mut derivatives = vec![0.0; order];
+        derivatives[index] = 1.0;
         let mut gradient = vec![0.0; weights.len()];
         general.forward(&weights, &inputs, &mut workspace);
-        workspace.set_output_slopes(&slopes);
+        workspace.set_output_slopes(&derivatives);
         general.backward(&weights, &inputs, &mut workspace, &mut gradient);
         gradient
     };
@@ -301,8 +303,8 @@ fn without_momentum_all_methods_are_one_and_scales_do_not_matter() {
     }
 }
 
-/// X = `UΣVᵀ` with three samples of rank 2, first weights `W_1Uᵀ`, and a target that no network can
-/// fit altogether: the residual is that of the diagonal problem and a part that never moves.
+/// Uses X = `UΣVᵀ` with three samples of rank 2, first-layer weights `W_1Uᵀ`, and a target that no
+/// network can fit exactly. The residual is that of the diagonal problem plus a constant part.
 #[test]
 fn rotations_and_what_cannot_be_fitted_change_nothing() {
     let network = Architecture::FullyConnected.network(&plane(), 3, 9, 1.0, &mut random(9));

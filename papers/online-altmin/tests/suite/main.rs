@@ -1,4 +1,4 @@
-//! Reference values of the fact sheet, derivatives against differences, and identities.
+//! Tests against the fact sheet's reference values, finite differences and identities.
 
 use harness_numerics::kernels::{dot, norm};
 use harness_numerics::spectrum::symmetric_eigenvalues;
@@ -21,7 +21,7 @@ fn random(seed: u64) -> ChaCha8Rng {
 
 // ── Reference values, made by other code ─────────────────────────────────────────────────────────
 
-/// Compares with numbers as the sheet has them.
+/// Compares values with numbers as written in the fact sheet.
 #[track_caller]
 fn as_in_sheet(values: &[f64], numbers: &str) {
     let numbers = numbers.split(' ').map(str::parse);
@@ -51,14 +51,14 @@ const BATCH: Examples<'_, f64> = Examples {
     targets: Targets::Classes(&[1, 0]),
 };
 
-/// After one batch.
+/// Returns the state after one batch.
 fn alternated(units: Units, steps: CodeSteps) -> Pass<f64> {
     let mut pass = Pass::default();
     pass.alternate(&small_network(units), BATCH, steps);
     pass
 }
 
-/// How much the first example's codes changed in a layer.
+/// Returns the change in the first example's codes in a layer.
 fn changes(pass: &Pass<f64>, layer: usize) -> Vec<f64> {
     let layer = &pass.layers[layer];
     let codes = layer.codes.iter().zip(&layer.first);
@@ -109,14 +109,14 @@ fn a_small_problem_of_rank_one_has_its_reference_values() {
     as_in_sheet(&paths.v, ".56660810 -.28330405 .16401094");
 }
 
-/// There z − φ(z below) W is φ′(z) times what comes back through the layer above.
+/// At the minimum of J, z − φ(z below) W equals φ′(z) times the gradient from the layer above.
 #[test]
 fn the_codes_of_least_j_have_their_reference_values() {
     let (network, mut pass) = (small_network(Units::Tanh), Pass::default());
     pass.forward(&network, BATCH.inputs);
     for _ in 0..4000 {
         pass.improve(&network, BATCH, 0, CodeSteps::FULL);
-        // The codes towards which J pulls now.
+        // Update the targets towards which J pulls the codes.
         let below = pass.layers[0].values.clone();
         network.apply(1, &below, &mut pass.layers[1].first);
         pass.improve(&network, BATCH, 1, CodeSteps::FULL);
@@ -139,7 +139,7 @@ fn the_codes_of_least_j_have_their_reference_values() {
         .weights(1)
         .chunks_exact(3)
         .zip(&pass.layers[0].slopes);
-    let back = rows.map(|(row, slope)| slope * dot(row, &changes(&pass, 1)));
+    let back = rows.map(|(row, derivative)| derivative * dot(row, &changes(&pass, 1)));
     near(&changes(&pass, 0), &back.collect::<Vec<f64>>(), 1e-9);
 }
 
@@ -150,22 +150,22 @@ fn backpropagation_gives_the_slopes_of_differences() {
     for units in [Units::Tanh, Units::Relu] {
         let (network, mut pass) = (small_network(units), Pass::default());
         pass.backpropagate(&network, BATCH);
-        for (place, slope) in pass.gradient.clone().iter().enumerate() {
+        for (index, derivative) in pass.gradient.clone().iter().enumerate() {
             let [more, less] = [1e-6, -1e-6].map(|change| {
                 let mut moved = network.clone();
-                moved.parameters[place] += change;
+                moved.parameters[index] += change;
                 pass.forward(&moved, BATCH.inputs);
                 let mut outputs = pass.outputs(&moved, BATCH.inputs).to_vec();
                 BATCH.targets.total(&mut outputs, 2) / 2.0
             });
-            near(&[(more - less) / 2e-6], &[*slope], 1e-8);
+            near(&[(more - less) / 2e-6], &[*derivative], 1e-8);
         }
     }
 }
 
 #[test]
 fn small_code_steps_give_a_multiple_of_the_gradient() {
-    /// What five steps with momentum come to, over the first slope.
+    /// The total displacement of five momentum steps, relative to the first gradient.
     const STEPS: f64 = 16.829_69;
     let mut steps = CodeSteps::RELEASED;
     (steps.top, steps.low) = (1e-5, 1e-8);
@@ -204,7 +204,7 @@ fn hidden_weights_stay_without_code_steps_and_without_slopes() {
     assert!(hidden(Units::Step, CodeSteps::RELEASED) > 0.0);
 }
 
-/// With inputs A, codes Z, weights W before and D their change: `Aᵀ(Z − A(W + D))/N = 0.01 D`.
+/// For inputs A, codes Z, old weights W and their change D: `Aᵀ(Z − A(W + D))/N = 0.01 D`.
 #[test]
 fn the_offline_method_solves_its_layers() {
     let (network, pass) = (
@@ -214,15 +214,15 @@ fn the_offline_method_solves_its_layers() {
     let mut training = Training::new(network.clone(), Method::OfflineExact, 0.01);
     training.update(BATCH);
     let new = training.network.weights(0);
-    for (place, weight) in new.iter().enumerate() {
-        let (input, unit) = (place / 3, place % 3);
+    for (index, weight) in new.iter().enumerate() {
+        let (input, unit) = (index / 3, index % 3);
         let rows = BATCH
             .inputs
             .chunks_exact(2)
             .zip(pass.layers[0].codes.chunks_exact(3));
         let errors =
             rows.map(|(x, z)| x[input] * (z[unit] - x[0] * new[unit] - x[1] * new[3 + unit]));
-        let change = weight - network.weights(0)[place];
+        let change = weight - network.weights(0)[index];
         near(&[errors.sum::<f64>() / 2.0], &[0.01 * change], 1e-12);
     }
 }
@@ -239,9 +239,9 @@ fn objective(problem: &Problem, point: &[f64]) -> f64 {
 #[test]
 fn one_stationary_point_is_a_minimiser_and_the_other_a_saddle() {
     const STEP: f64 = 1e-3;
-    for (seed, place) in [(0, 0), (0, 1), (1, 0), (1, 1)] {
+    for (seed, index) in [(0, 0), (0, 1), (1, 0), (1, 1)] {
         let problem = Problem::random(6, &mut random(seed));
-        let (centre, u_size) = (problem.stationary(place), problem.left[0].len());
+        let (centre, u_size) = (problem.stationary(index), problem.left[0].len());
         let moved = |i: usize, x: f64, j: usize, y: f64| {
             let mut point = centre.clone();
             point[i] += x;
@@ -250,14 +250,14 @@ fn one_stationary_point_is_a_minimiser_and_the_other_a_saddle() {
         };
         let mut hessian = Vec::new();
         for i in 0..centre.len() {
-            let slope = (moved(i, STEP, i, 0.0) - moved(i, -STEP, i, 0.0)) / (2.0 * STEP);
-            near(&[slope], &[0.0], 1e-8);
+            let derivative = (moved(i, STEP, i, 0.0) - moved(i, -STEP, i, 0.0)) / (2.0 * STEP);
+            near(&[derivative], &[0.0], 1e-8);
             for j in 0..centre.len() {
                 let [a, b] = [STEP, -STEP].map(|x| moved(i, x, j, STEP) - moved(i, x, j, -STEP));
                 let curvature = (a - b) / (4.0 * STEP * STEP);
                 if (i < u_size) == (j < u_size) {
                     let expected = if i == j {
-                        problem.strengths[place]
+                        problem.strengths[index]
                     } else {
                         0.0
                     };
@@ -268,7 +268,7 @@ fn one_stationary_point_is_a_minimiser_and_the_other_a_saddle() {
         }
         let curvatures = symmetric_eigenvalues(&hessian, centre.len()).expect("it is symmetric");
         let least = curvatures.into_iter().fold(f64::INFINITY, f64::min);
-        if place == 0 {
+        if index == 0 {
             near(&[least], &[problem.least_curvature()], 1e-5);
         } else {
             assert!(least < -0.1, "{least}");

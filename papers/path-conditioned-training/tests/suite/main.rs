@@ -25,11 +25,11 @@ fn sines() -> ReluNetwork {
     let mut network = random_network(&[2, 3, 3, 2], 1);
     for (layer, places) in (1..).zip(network.shape.places()) {
         let width = network.widths[layer];
-        for (place, weight) in network.parameters[places.weights.clone()]
+        for (index, weight) in network.parameters[places.weights.clone()]
             .iter_mut()
             .enumerate()
         {
-            *weight = sin((1 + layer + 2 * (place % width) + 3 * (place / width)) as f64);
+            *weight = sin((1 + layer + 2 * (index % width) + 3 * (index / width)) as f64);
         }
         for (neuron, bias) in network.parameters[places.bias.clone()]
             .iter_mut()
@@ -145,7 +145,7 @@ fn the_kernel_is_that_of_all_paths() {
     let (kernel, count) = (path_kernel(&network), network.parameters.len());
     let mut expected = vec![0.0; count * count];
     for path in paths(&network) {
-        let slope = |parameter: usize| {
+        let derivative = |parameter: usize| {
             let others = path.iter().filter(|other| **other != parameter);
             others
                 .map(|other| network.parameters[*other])
@@ -153,7 +153,7 @@ fn the_kernel_is_that_of_all_paths() {
         };
         for row in &path {
             for column in path.iter().filter(|column| *column <= row) {
-                expected[row * count + column] += slope(*row) * slope(*column);
+                expected[row * count + column] += derivative(*row) * derivative(*column);
             }
         }
     }
@@ -161,7 +161,7 @@ fn the_kernel_is_that_of_all_paths() {
     let criterion = Criterion::of(&network);
     let trace: f64 = kernel.iter().step_by(count + 1).sum();
     near(&[trace], &[criterion.trace(&network.no_rescaling())], 1e-12);
-    // Rescaling does not move the path-lifting.
+    // Rescaling does not change the path-lifting.
     let entry = |row: usize, column: usize| kernel[row.max(column) * count + row.min(column)];
     for direction in symmetries(&network).chunks_exact(count) {
         for row in 0..count {
@@ -184,12 +184,16 @@ fn sweeps_lower_the_criterion_until_its_gradient_is_zero() {
             assert!(criterion.value(&z) <= before + 1e-12);
         }
         assert!(norm(&criterion.gradient(&z).concat()) < 1e-9);
-        // Any other point is higher, also in the gradient's direction.
+        // Any other point has a higher value, consistent with the gradient.
         let mut moved = z.clone();
         moved[1][0] += 1e-3;
-        let slope = (criterion.value(&moved) - criterion.value(&z)) / 1e-3;
-        assert!(slope > 0.0);
-        near(&[slope], &[0.5 * criterion.gradient(&moved)[1][0]], 1e-5);
+        let derivative = (criterion.value(&moved) - criterion.value(&z)) / 1e-3;
+        assert!(derivative > 0.0);
+        near(
+            &[derivative],
+            &[0.5 * criterion.gradient(&moved)[1][0]],
+            1e-5,
+        );
     }
 }
 
@@ -259,8 +263,10 @@ fn losses(network: &ReluNetwork, step_sizes: &[f64]) -> Vec<f64> {
             &mut gradient,
         );
         losses.push(workspace.total_loss(targets, 2));
-        for ((parameter, step_size), slope) in parameters.iter_mut().zip(step_sizes).zip(gradient) {
-            *parameter -= step_size * slope;
+        for ((parameter, step_size), derivative) in
+            parameters.iter_mut().zip(step_sizes).zip(gradient)
+        {
+            *parameter -= step_size * derivative;
         }
     }
     losses
@@ -272,9 +278,9 @@ fn training_a_rescaled_network_is_training_with_other_step_sizes() {
     let z = random_factors(&network, 2.0, &mut ChaCha8Rng::seed_from_u64(10));
     let mut step_sizes = vec![0.3; network.parameters.len()];
     for (places, ends) in network.shape.places().iter().zip(z.windows(2)) {
-        for (place, step_size) in step_sizes[places.weights.clone()].iter_mut().enumerate() {
+        for (index, step_size) in step_sizes[places.weights.clone()].iter_mut().enumerate() {
             let width = ends[1].len();
-            *step_size *= exp(ends[0][place / width] - ends[1][place % width]);
+            *step_size *= exp(ends[0][index / width] - ends[1][index % width]);
         }
         for (step_size, into) in step_sizes[places.bias.clone()].iter_mut().zip(&ends[1]) {
             *step_size *= exp(-into);

@@ -1,4 +1,5 @@
-//! Closed forms, golden values of another implementation, and what the experiments refuse.
+//! Tests against closed forms and reference values from another implementation, and of invalid axis
+//! values.
 
 use harness_numerics::normal::paired;
 use harness_testkit::one::{point, refuses_nonsense};
@@ -58,16 +59,16 @@ fn without_noise_it_is_nesterovs_method() {
         let mut gradient = [0.0; 4];
         f.add_subgradient(&y, 1.0, &mut gradient);
         let momentum = momentum.advance();
-        for place in 0..4 {
-            let moved = y[place] - 0.1 * gradient[place];
-            y[place] = moved + momentum * (moved - x[place]);
-            x[place] = moved;
+        for index in 0..4 {
+            let moved = y[index] - 0.1 * gradient[index];
+            y[index] = moved + momentum * (moved - x[index]);
+            x[index] = moved;
         }
         assert_eq!(run.point(), x);
     }
 }
 
-/// The targets come from the plain product, the errors from the one in blocks.
+/// The targets come from the plain product, and the errors from the blocked one.
 #[test]
 fn no_error_is_left_at_the_solution() {
     for (rows, columns) in [(1, 1), (16, 8), (37, 21)] {
@@ -76,7 +77,7 @@ fn no_error_is_left_at_the_solution() {
     }
 }
 
-/// Far from its minimum the only error of a regression is a linear function.
+/// Far from its minimum, a regression with a single row is a linear function.
 #[test]
 fn noise_does_not_change_the_gradient_of_a_linear_function() {
     let mut f = Regression::draw(Error::Largest, 1, 5, &mut random(2));
@@ -114,7 +115,7 @@ fn noise_is_normal() {
     for (limit, share) in [(0.5, 0.382_925), (1.0, 0.682_689), (3.0, 0.9973)] {
         near(inside(limit) / 1_000_001.0, share, 0.002);
     }
-    // Two numbers of the same draw, and neighbours, do not know each other.
+    // Neighbouring samples, and the two samples of one draw, are uncorrelated.
     for distance in [1, 64] {
         let pairs = values.iter().zip(&values[distance..]);
         let sum: f64 = pairs.map(|(x, y)| x * y * (x * y).abs()).sum();
@@ -156,7 +157,7 @@ fn strongly_convex_chains_take_their_golden_sweeps() {
     assert_eq!(floor, [9, 21, 32]);
     assert_eq!(whole(sweeps(first, chain.descent(momentum))), [14, 34, 55]);
     assert_eq!(whole(sweeps(first, chain.descent(PLAIN))), [55, 206, 393]);
-    // A gradient that is one tick late, and steps half as long.
+    // Use a gradient delayed by one tick, and half the step size.
     let ticks = chain.delayed_descent(1, 0.5 / chain.smoothness(), 10_000);
     assert!((400..=420).contains(&ticks), "{ticks}");
     assert_eq!(chain.delayed_descent(1, 0.5 / chain.smoothness(), 7), 7);
@@ -190,13 +191,13 @@ fn the_gradient_of_a_non_convex_chain_is_that_of_its_value() {
     let mut gradient = [0.0; 4];
     let links = weights.to_vec();
     NonConvexChain { links }.add_subgradient(&point, 1.0, &mut gradient);
-    for place in 0..4 {
+    for index in 0..4 {
         let moved = |by: f64| {
             let mut moved = point;
-            moved[place] += by;
+            moved[index] += by;
             value(&moved)
         };
-        near(gradient[place], (moved(1e-5) - moved(-1e-5)) / 2e-5, 1e-6);
+        near(gradient[index], (moved(1e-5) - moved(-1e-5)) / 2e-5, 1e-6);
     }
 }
 
@@ -231,11 +232,16 @@ fn the_gradient_of_a_deep_net_is_that_of_its_loss() {
     let (mut net, weights) = DeepNet::draw(7, &mut random(7));
     let mut gradient = vec![0.0; weights.len()];
     net.add_subgradient(&weights, 1.0, &mut gradient);
-    // Along the gradient the loss grows by its squared length.
-    let square = gradient.iter().map(|slope| slope * slope).sum::<f32>();
+    // The derivative along the gradient equals its squared norm.
+    let square = gradient
+        .iter()
+        .map(|derivative| derivative * derivative)
+        .sum::<f32>();
     let moved = |by: f32| {
         let pairs = weights.iter().zip(&gradient);
-        let moved: Vec<f32> = pairs.map(|(weight, slope)| weight + by * slope).collect();
+        let moved: Vec<f32> = pairs
+            .map(|(weight, derivative)| weight + by * derivative)
+            .collect();
         net.loss(&moved)
     };
     let by = 1e-4 / square.sqrt();

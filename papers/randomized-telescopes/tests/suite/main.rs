@@ -1,4 +1,5 @@
-//! Reference values of the fact sheet, identities, second implementations, and what is refused.
+//! Tests against the fact sheet's reference values, identities and independent implementations, and
+//! of invalid axis values.
 
 use std::collections::BTreeSet;
 
@@ -19,7 +20,7 @@ fn random(seed: u64) -> Random {
     Random::seed_from_u64(seed)
 }
 
-/// Compares with reference values, written as they stand in the fact sheet.
+/// Compares values with reference values as written in the fact sheet.
 #[track_caller]
 fn is(values: &[f64], expected: &str, tolerance: f64) {
     let words = expected.split(' ');
@@ -27,8 +28,8 @@ fn is(values: &[f64], expected: &str, tolerance: f64) {
     near(values, &expected.collect::<Vec<_>>(), tolerance);
 }
 
-/// The mean of an estimate; its expected cost times its expected square; and for single samples the
-/// least that this can be under any law, `(Σ_j ‖Δ_j‖√cost_j)²`.
+/// Returns an estimator's mean, its expected cost times its second moment, and the minimum of that
+/// product over all single-sample distributions, `(Σ_j ‖Δ_j‖√cost_j)²`.
 fn moments(telescope: &Telescope, gradients: &[f64]) -> [f64; 3] {
     let (mut mean, mut square, mut root) = (0.0, 0.0, 0.0);
     for term in &telescope.0 {
@@ -128,7 +129,7 @@ fn descent_finds_the_end_of_its_loop_and_pays_for_tuning() {
     }
     let mut tuned = begin(4);
     tuned.tuned = Some(Sampling::SingleSample);
-    // A look at all levels costs 16, then steps cost 5 times that.
+    // Tuning on all levels costs 16, and the steps until the next tuning cost 5 times that.
     let tunings = (0..1000).filter(|_| {
         let before = tuned.compute;
         tuned.step();
@@ -143,25 +144,25 @@ fn a_linear_loop_converges_at_its_rate() {
     for rate in [0.25, 1.0, 2.0] {
         let problem = LinearLoop::random(rate, 24, &mut random(7));
         let change = |levels: [usize; 2]| {
-            let mut slopes = [[0.0; 4]; 2];
-            problem.gradients(&[1.0; 4], &levels, &mut random(8), &mut slopes);
-            let [a, b] = slopes;
+            let mut derivatives = [[0.0; 4]; 2];
+            problem.gradients(&[1.0; 4], &levels, &mut random(8), &mut derivatives);
+            let [a, b] = derivatives;
             a.iter().zip(b).map(|(a, b)| (a - b).abs()).sum::<f64>()
         };
-        let slope = log(change([8, 10]) / change([22, 24])) / log(exp2(14.0));
-        near(&[slope], &[rate], 0.15);
+        let derivative = log(change([8, 10]) / change([22, 24])) / log(exp2(14.0));
+        near(&[derivative], &[rate], 0.15);
     }
 }
 
 /// Compares a gradient with central differences.
 fn is_gradient<const N: usize>(gradient: &[f64; N], x: &[f64; N], loss: impl Fn(&[f64; N]) -> f64) {
-    for (place, slope) in gradient.iter().enumerate() {
+    for (index, derivative) in gradient.iter().enumerate() {
         let [above, below] = [1e-5, -1e-5].map(|change| {
             let mut x = *x;
-            x[place] += change;
+            x[index] += change;
             loss(&x)
         });
-        near(&[*slope], &[(above - below) / 2e-5], 1e-6);
+        near(&[*derivative], &[(above - below) / 2e-5], 1e-6);
     }
 }
 
@@ -183,7 +184,7 @@ fn the_ode_has_its_reference_values_and_solvers_their_order() {
 #[test]
 fn tangents_of_the_ode_are_those_of_differences() {
     for seed in 0..10 {
-        // The loss is judged on the very draws of the step, with as many steps.
+        // Evaluate the loss on the same samples and with the same number of steps as the gradient.
         let mut draws = [[0.0; 8]; 6];
         fill_inverted(&mut random(seed), draws.as_flattened_mut());
         let mut problem = Inference::random(Solver::Rk4, 2, &mut random(9));
@@ -203,15 +204,15 @@ fn the_expected_loss_of_sgd_has_its_reference_values() {
     }
 }
 
-/// ln of the mean loss of two runs of SGD, written out.
+/// Returns the log mean loss of two explicitly simulated SGD runs.
 fn simulated(x: &[f64; 2], steps: usize, mut data: Random) -> f64 {
-    let curvatures: [f64; 32] = std::array::from_fn(|place| 1.0 / (place % 16 + 1) as f64);
+    let curvatures: [f64; 32] = std::array::from_fn(|index| 1.0 / (index % 16 + 1) as f64);
     let mut weights = [(4.0 / curvatures.iter().sum::<f64>()).sqrt(); 32];
     for t in 0..steps {
         let rate = exp(x[0]) * pow(1.0 + t as f64 / 16.0, -x[1]);
         let noise = data.next_u64();
-        for (place, (w, h)) in weights.iter_mut().zip(curvatures).enumerate() {
-            *w -= rate * (h * *w + 0.3 * h.sqrt() * sign(noise, place));
+        for (index, (w, h)) in weights.iter_mut().zip(curvatures).enumerate() {
+            *w -= rate * (h * *w + 0.3 * h.sqrt() * sign(noise, index));
         }
     }
     let losses = weights.iter().zip(curvatures).map(|(w, h)| h * w * w / 4.0);

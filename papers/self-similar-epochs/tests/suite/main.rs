@@ -1,5 +1,5 @@
-//! Reference values of the fact sheet, laws of the arrangements, second implementations, and what
-//! is refused.
+//! Tests of reference values, the arrangements' distributions, naive implementations and invalid
+//! axis values.
 
 use std::collections::BTreeMap;
 use std::f64::consts::FRAC_1_SQRT_2;
@@ -27,7 +27,7 @@ fn near(value: f64, expected: f64, tolerance: f64) {
     );
 }
 
-/// A share seen in so many draws lies within four standard errors.
+/// Asserts that an observed frequency is within four standard errors of its probability.
 #[track_caller]
 fn is_share(seen: f64, draws: f64, share: f64) {
     let error = (share * (1.0 - share) / draws).sqrt();
@@ -72,15 +72,15 @@ fn a_small_matrix_has_its_reference_values() {
     is_share(columns, batches, 3.0 / 7.0);
 }
 
-/// Microbatches whose focus is a side.
+/// Returns the microbatches with the given focus.
 fn microbatches(of: &Associations, count: usize, focus: usize) -> Vec<Vec<Example>> {
     let examples = Examples::new(of, Arrangement::Coordinated, 1, random(1));
-    // Foci alternate, so that a microbatch ends where the focus changes.
+    // The focus alternates, so a microbatch ends where it changes.
     let examples: Vec<Example> = examples.take(count * of.sides.len()).collect();
     let batches = examples.chunk_by(|one, other| one.focus == other.focus);
     let batches = batches.filter(|batch| batch[0].focus == focus);
     let mut batches: Vec<Vec<Example>> = batches.map(<[Example]>::to_vec).collect();
-    // The last one may be cut.
+    // The last one may be incomplete.
     batches.pop();
     batches
 }
@@ -104,7 +104,7 @@ fn microbatches_have_the_frequencies_and_the_similarities_of_the_data() {
         for example in batches.iter().flatten() {
             *seen.entry(example.pair).or_insert(0.0) += 1.0;
         }
-        for (row, column) in (0..25).map(|place| (place / 5, place % 5)) {
+        for (row, column) in (0..25).map(|index| (index / 5, index % 5)) {
             let times = seen
                 .get(&[row as u32, column as u32])
                 .copied()
@@ -112,7 +112,7 @@ fn microbatches_have_the_frequencies_and_the_similarities_of_the_data() {
             is_share(times, count, matrix[row][column] as f64 / largest);
         }
         for entities in (0..25)
-            .map(|place| [place / 5, place % 5])
+            .map(|index| [index / 5, index % 5])
             .filter(|[i, k]| i < k)
         {
             let [mut both, mut either] = [0.0, 0.0];
@@ -149,7 +149,7 @@ fn every_arrangement_has_the_frequencies_of_the_data() {
     ] {
         let mut seen = [[[0.0; 3]; 3]; 2];
         for example in Examples::new(&data, arrangement, 100, random(2)).take(200_000) {
-            let [row, column] = example.pair.map(|place| place as usize);
+            let [row, column] = example.pair.map(|index| index as usize);
             seen[example.focus][row][column] += 1.0;
         }
         for (focus, row, column) in (0..18).map(|i| (i / 9, i / 3 % 3, i % 3)) {
@@ -205,7 +205,7 @@ fn generated_data_have_their_classes() {
 
 #[test]
 fn an_update_has_its_reference_value() {
-    // The negative samples that the sheet does not have are 0 and change nothing.
+    // The negative samples that the fact sheet omits are zero vectors and have no effect.
     let others = vec![0.5, 0.5, 0.0, 1.0, -1.0, 0.25, 0.0, 0.0];
     let start = Embeddings::new(2, [vec![1.0, 0.0], others]);
     let update = Update {
@@ -232,7 +232,7 @@ fn inner(x: &[f64], y: &[f64]) -> f64 {
     x.iter().zip(y).map(|(x, y)| x * y).sum()
 }
 
-/// Updates written out in double precision.
+/// A naive double-precision implementation of the updates.
 fn slowly(start: &Embeddings, updates: &[Update], rate: f64, both: bool) -> [Vec<Vec<f64>>; 2] {
     let wide = |vector: &[f32]| vector.iter().copied().map(f64::from).collect::<Vec<f64>>();
     let mut sides = start.sides.each_ref().map(|side| {
@@ -242,9 +242,9 @@ fn slowly(start: &Embeddings, updates: &[Update], rate: f64, both: bool) -> [Vec
     for update in updates {
         let old = sides.clone();
         let own = &old[update.focus][update.entity as usize];
-        for (place, other) in update.others.iter().enumerate() {
+        for (index, other) in update.others.iter().enumerate() {
             let theirs = &old[1 - update.focus][*other as usize];
-            let label = f64::from(place == 0);
+            let label = f64::from(index == 0);
             let weight = rate * (label - sigmoid(inner(own, theirs)));
             for coordinate in 0..start.width {
                 sides[update.focus][update.entity as usize][coordinate] +=
@@ -267,7 +267,7 @@ fn fast_updates_and_qualities_agree_with_slow_ones() {
     } = Instance::blocks(40, 4, 20, &mut random(6));
     let start = Embeddings::random([40; 2], 10, &mut random(7));
     let examples = Examples::new(&associations, Arrangement::Coordinated, 1, random(8));
-    // Among 40 entities negative samples repeat, and meet the partner.
+    // With 40 entities, negative samples repeat and sometimes equal the partner.
     let negatives = &mut random(9);
     let updates = examples
         .take(300)
@@ -284,7 +284,7 @@ fn fast_updates_and_qualities_agree_with_slow_ones() {
             }
             let mut cosines = [(0.0, 0.0); 2];
             for (i, k) in (0..1600)
-                .map(|place| (place / 40, place % 40))
+                .map(|index| (index / 40, index % 40))
                 .filter(|(i, k)| i < k)
             {
                 let (x, y) = (&slow[i], &slow[k]);

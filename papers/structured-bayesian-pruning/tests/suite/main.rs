@@ -70,11 +70,11 @@ fn the_divergence_is_an_integral() {
         let inside = cumulative(-location / deviation) - cumulative((-20.0 - location) / deviation);
         // Simpson's rule for ∫ q ln(q/p) over [−20, 0], where p = 1/20.
         let intervals = 40_000;
-        let terms = (0..=intervals).map(|place| {
-            let x = -20.0 * f64::from(place) / f64::from(intervals);
+        let terms = (0..=intervals).map(|index| {
+            let x = -20.0 * f64::from(index) / f64::from(intervals);
             let q = density((x - location) / deviation) / (deviation * inside);
-            let is_end = place == 0 || place == intervals;
-            let weight = f64::from(if is_end { 1 } else { 2 + 2 * (place % 2) });
+            let is_end = index == 0 || index == intervals;
+            let weight = f64::from(if is_end { 1 } else { 2 + 2 * (index % 2) });
             // q may underflow to 0, where the integrand is 0, too.
             weight * q * ln(20.0 * q.max(1e-300))
         });
@@ -84,7 +84,8 @@ fn the_divergence_is_an_integral() {
     }
 }
 
-/// The lowest T/(1 + SNR²) + KL near a start: the expected loss of a unit that explains T.
+/// Returns the local minimum of T/(1 + SNR²) + KL near a start: the expected loss of a unit that
+/// explains T.
 fn lowest(explained: f64, [mut location, mut log_deviation]: [f64; 2]) -> f64 {
     let value = |location: f64, log_deviation: f64| {
         let posterior = Posterior {
@@ -151,7 +152,7 @@ fn loss(task: &Task, noise: &mut dyn Noise, weights: &[f64]) -> f64 {
     Examples::from(&task.images).mean_loss(&mut workspace)
 }
 
-/// Compares gradients in the noise's own parameters and in the weights with differences.
+/// Compares the gradients for the noise parameters and the weights with finite differences.
 fn has_gradients<N: Noise + Clone>(
     noise: &N,
     own: impl Fn(&mut N) -> [&mut Vec<f64>; 2],
@@ -178,33 +179,33 @@ fn has_gradients<N: Noise + Clone>(
     );
     learning.learn(&weights, &noisy, &mut gradient, 0.0);
 
-    for (place, slope) in gradient.iter().enumerate() {
+    for (index, derivative) in gradient.iter().enumerate() {
         let [more, less] = [STEP, -STEP].map(|step| {
             let mut moved = weights.clone();
-            moved[place] += step;
+            moved[index] += step;
             objective(noise, &moved)
         });
-        near(&[(more - less) / (2.0 * STEP)], &[*slope], 1e-6);
+        near(&[(more - less) / (2.0 * STEP)], &[*derivative], 1e-6);
     }
-    let slopes = own(&mut learning)[1].clone();
-    for (place, slope) in slopes.iter().enumerate() {
+    let derivatives = own(&mut learning)[1].clone();
+    for (index, derivative) in derivatives.iter().enumerate() {
         let [more, less] = [STEP, -STEP].map(|step| {
             let mut moved = noise.clone();
-            own(&mut moved)[0][place] += step;
+            own(&mut moved)[0][index] += step;
             objective(&moved, &weights)
         });
-        near(&[(more - less) / (2.0 * STEP)], &[*slope], 1e-6);
+        near(&[(more - less) / (2.0 * STEP)], &[*derivative], 1e-6);
     }
 }
 
 fn unit_noise(task: &Task) -> UnitNoise {
     let mut noise = UnitNoise::new(&task.network, -20.0, 0.01, 0.1);
     let units = noise.parameters.len() / 2;
-    for (place, parameter) in noise.parameters.iter_mut().enumerate() {
-        *parameter = if place < units {
-            -0.3 - 0.1 * place as f64
+    for (index, parameter) in noise.parameters.iter_mut().enumerate() {
+        *parameter = if index < units {
+            -0.3 - 0.1 * index as f64
         } else {
-            -1.0 + 0.1 * (place - units) as f64
+            -1.0 + 0.1 * (index - units) as f64
         };
     }
     noise
@@ -229,8 +230,8 @@ fn noise_on_weights_has_its_gradient() {
             .places()
             .iter()
             .flat_map(|places| places.weights.clone());
-        let terms = places.map(|place| {
-            let ratio = noise.log_variances[place] - ln(weights[place] * weights[place] + 1e-12);
+        let terms = places.map(|index| {
+            let ratio = noise.log_variances[index] - ln(weights[index] * weights[index] + 1e-12);
             0.5 * ln(1.0 + exp(-ratio)) - 0.635_76 / (1.0 + exp(-1.8732 - 1.486_95 * ratio))
         });
         0.01 * terms.sum::<f64>()
@@ -298,8 +299,8 @@ fn units_without_a_path_are_removed() {
     let network = relu_network(&[3, 2, 2, 1]);
     let mut weights = vec![0.0; network.parameters()];
     // 0 → 0 → 1 → output, and two dead ends: input 1 → neuron 1, and neuron 0 of the second layer.
-    for (layer, place) in [(0, 0), (0, 3), (1, 1), (2, 0), (2, 1)] {
-        weights[network.places()[layer].weights.start + place] = 1.0;
+    for (layer, index) in [(0, 0), (0, 3), (1, 1), (2, 0), (2, 1)] {
+        weights[network.places()[layer].weights.start + index] = 1.0;
     }
     let expected = [true, false, false, true, false, false, true];
     assert_eq!(connected(&network, &weights), expected);

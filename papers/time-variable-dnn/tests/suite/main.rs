@@ -1,4 +1,4 @@
-//! Reference values of the fact sheet, closed forms, and gradients against differences.
+//! Tests against the fact sheet's reference values, closed forms and finite differences.
 
 use harness_numerics::random::standard_normal;
 use harness_testkit::near;
@@ -83,7 +83,8 @@ fn both_rules_relax_to_their_reference_values() {
 
 // ── Networks ─────────────────────────────────────────────────────────────────────────────────────
 
-/// The output of the fact sheet's small network, and its slopes in the steps.
+/// Returns the output of the fact sheet's small network and its gradient with respect to the step
+/// sizes.
 fn small_network(kind: Kind) -> Vec<f64> {
     let steps = vec![0.2, 0.5, 0.1];
     let mut network = Network::new((kind, 0.5), Layers::Plain, [2, 2, 1], steps);
@@ -157,9 +158,9 @@ fn gradients_are_those_of_differences() {
         let (network, inputs) = example(kind, 0.4);
         let mut passes = Passes::default();
         network.forward(&inputs, &mut passes);
-        let mut slopes = passes.outputs.clone();
-        targets.slopes(&mut slopes, 2, 1.0);
-        network.backward(&slopes, &mut passes);
+        let mut derivatives = passes.outputs.clone();
+        targets.slopes(&mut derivatives, 2, 1.0);
+        network.backward(&derivatives, &mut passes);
         let difference = |change: &dyn Fn(&mut Network<f64>, f64)| {
             let [more, less] = [1e-5, -1e-5].map(|size| {
                 let mut moved = network.clone();
@@ -170,9 +171,9 @@ fn gradients_are_those_of_differences() {
         };
         let parameters = 0..network.parameters.len();
         let in_parameters =
-            parameters.map(|place| difference(&|moved, size| moved.parameters[place] += size));
+            parameters.map(|index| difference(&|moved, size| moved.parameters[index] += size));
         near(&passes.gradient, &in_parameters.collect::<Vec<_>>(), 1e-8);
-        let in_steps = (0..4).map(|place| difference(&|moved, size| moved.steps[place] += size));
+        let in_steps = (0..4).map(|index| difference(&|moved, size| moved.steps[index] += size));
         near(&passes.step_slopes, &in_steps.collect::<Vec<_>>(), 1e-8);
     }
 }

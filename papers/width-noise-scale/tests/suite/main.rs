@@ -1,4 +1,5 @@
-//! Reference values of the fact sheet, a slow second version, identities, and what is refused.
+//! Tests against the fact sheet's reference values, a naive implementation and identities, and of
+//! invalid axis values.
 
 use harness_cell::{Axes, CheckView, Run};
 use harness_testkit::near;
@@ -43,7 +44,7 @@ fn a_small_network_has_its_reference_values() {
     }
 }
 
-/// The mean loss of all examples, written out for W and V in one vector.
+/// Computes the mean loss naively, with W and V in one vector.
 fn loss(weights: &[f64], width: usize, examples: &Examples) -> f64 {
     let (w, v) = weights.split_at(examples.dimension * width);
     let losses = examples.classes.iter().enumerate().map(|(example, class)| {
@@ -77,14 +78,14 @@ fn a_step_goes_along_the_differences_of_the_loss() {
     assert!(network.learn(&examples, &[0, 1, 2, 3], 4, [0.3, 0.2]));
 
     let weights = [wide(&w), wide(&v)].concat();
-    let stepped = (0..weights.len()).map(|place| {
+    let stepped = (0..weights.len()).map(|index| {
         let at = |distance: f64| {
             let mut weights = weights.clone();
-            weights[place] += distance;
+            weights[index] += distance;
             loss(&weights, WIDTH, &examples)
         };
-        let rate = if place < w.len() { 0.3 } else { 0.2 };
-        (weights[place] - rate * (at(1e-5) - at(-1e-5)) / 2e-5) as f32
+        let rate = if index < w.len() { 0.3 } else { 0.2 };
+        (weights[index] - rate * (at(1e-5) - at(-1e-5)) / 2e-5) as f32
     });
     let stepped: Vec<f32> = stepped.collect();
     let (w, v) = stepped.split_at(w.len());
@@ -159,8 +160,8 @@ fn the_best_setting_has_its_reference_value() {
     assert!(best_setting(&settings, &[0.1, 0.2, 0.3, 0.4, 0.5]).is_nan());
 }
 
-/// A sweep whose accuracy is highest at a place from 1 to 6; scales are ¼, ½, 1, …
-fn sweep(batch: f64, width: f64, (place, highest): (usize, f64)) -> (Axes, Run) {
+/// Builds a sweep whose accuracy peaks at an index from 1 to 6. The scales are ¼, ½, 1, …
+fn sweep(batch: f64, width: f64, (index, highest): (usize, f64)) -> (Axes, Run) {
     let mut run = harness_testkit::run(&PAPER, "batches", &[]);
     for (name, unit) in [("scale", 1.0), ("rate", batch), ("accuracy", 0.0)] {
         let curve = run.records.curves.get_mut(name).expect("recorded");
@@ -168,7 +169,7 @@ fn sweep(batch: f64, width: f64, (place, highest): (usize, f64)) -> (Axes, Run) 
             *value = unit * libm::ldexp(1.0, number as i32 - 3);
         }
         if name == "accuracy" {
-            curve.values[place + 1] = highest;
+            curve.values[index + 1] = highest;
         }
     }
     (Axes::new().with("batch", batch).with("width", width), run)
@@ -182,7 +183,8 @@ fn statistics_of_made_up_sweeps_are_known() {
         let runs = runs.collect();
         (check.expect("it is there").evaluate)(&CheckView { runs })
     };
-    // At batches of 16 the best scale is half of that of single examples: rates grow 8 times.
+    // At batch size 16 the best scale is half that at batch size 1, so the best rate is 8 times
+    // larger.
     let sweeps = [
         sweep(1.0, 8.0, (2, 0.7)),
         sweep(1.0, 32.0, (4, 0.8)),

@@ -163,7 +163,7 @@ impl<T: Real> Training<T> {
         match &*Arc::clone(&self.method) {
             Gradient::Steps(blocks) => blocks.iter().for_each(|block| self.unroll(frames, block)),
             Gradient::FixedPoint(evaluations) => {
-                self.differentiate_implicitly(frames, *evaluations)
+                self.differentiate_implicitly(frames, *evaluations);
             }
         }
         for (derivative, part) in self.gradient.iter_mut().zip(&self.parts) {

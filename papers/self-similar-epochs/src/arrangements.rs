@@ -1,6 +1,6 @@
 //! Arrangements: the orders in which training examples are presented.
 
-use harness_numerics::rng::{below, select_front, shuffle, unit};
+use harness_numerics::random::{below, select_front, shuffle, unit};
 use rand::Rng;
 use serde::Deserialize;
 

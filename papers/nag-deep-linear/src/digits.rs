@@ -116,7 +116,10 @@ impl Shared for Digits {
             .max();
         let digit = below(&mut setup.stream("data")?, classes.unwrap_or(1));
         let is_target = |row| f64::from(images.label(row) as u32 == digit);
-        let problem = Condensed::new(&pixels(images), &standardised((0..images.rows).map(is_target)))?;
+        let problem = Condensed::new(
+            &pixels(images),
+            &standardised((0..images.rows).map(is_target)),
+        )?;
         // Build the network for X = I, then multiply its first matrix by R.
         let inputs = problem.target.len();
         let unit = Data {

@@ -135,17 +135,7 @@ impl<'a> Leaderboard<'a> {
         if !is_complete {
             return None;
         }
-        let standing = |(id, values): (&String, &Vec<f64>)| {
-            let interval = mean_interval(values, level);
-            Standing {
-                method: short_name(manifest, id).to_owned(),
-                score: mean(values),
-                low: interval.low.max(0.0),
-                high: interval.high.min(6.0),
-                is_entry: id.contains('+'),
-                id: id.clone(),
-            }
-        };
+        let standing = |(id, values): (&String, &Vec<f64>)| standing(manifest, id, values, level);
         let mut standings: Vec<Standing> = scores.iter().map(standing).collect();
         standings.sort_by(|a, b| b.score.total_cmp(&a.score));
 
@@ -184,16 +174,7 @@ impl<'a> Leaderboard<'a> {
         } else {
             comparisons.iter().any(|row| row.verdict == "undecided")
         };
-        let unit = manifest.units.get("budget").map_or("units", String::as_str);
-        let plural = |count: usize| if count == 1 { "" } else { "s" };
-        let terms = format!(
-            "{} problem{}, budget{} of {} {unit}, {} tuning trials",
-            problems.len(),
-            plural(problems.len()),
-            plural(budgets.len()),
-            budgets.join(" and "),
-            axis("trials").join(" and "),
-        );
+        let terms = terms(manifest, problems.len(), &budgets, &axis("trials"));
         Some(Self {
             standings,
             comparisons,
@@ -271,6 +252,30 @@ impl<'a> Leaderboard<'a> {
         }
         warnings
     }
+}
+
+fn standing(manifest: &Manifest, id: &str, scores: &[f64], level: f64) -> Standing {
+    let interval = mean_interval(scores, level);
+    Standing {
+        method: short_name(manifest, id).to_owned(),
+        score: mean(scores),
+        low: interval.low.max(0.0),
+        high: interval.high.min(6.0),
+        is_entry: id.contains('+'),
+        id: id.to_owned(),
+    }
+}
+
+fn terms(manifest: &Manifest, problems: usize, budgets: &[String], trials: &[String]) -> String {
+    let unit = manifest.units.get("budget").map_or("units", String::as_str);
+    let plural = |count: usize| if count == 1 { "" } else { "s" };
+    format!(
+        "{problems} problem{}, budget{} of {} {unit}, {} tuning trials",
+        plural(problems),
+        plural(budgets.len()),
+        budgets.join(" and "),
+        trials.join(" and "),
+    )
 }
 
 /// Compares two methods on their paired scores, at the levels at which the entry's claim is judged.

@@ -18,7 +18,7 @@ pub enum StepUnit {
     Limit,
     /// 1/(βσ²) with β at least ¼, which is half the limit of gradient descent.
     Practical,
-    /// 1/σ, the step size in the published figure.
+    /// 1/σ, which is larger than the published figure's 1/σ².
     InverseSigma,
     /// The factor is the step size itself.
     One,

@@ -25,13 +25,16 @@ pub use crate::entry::serve;
 use crate::locality::Recording;
 use crate::oracle::Metered;
 pub use crate::oracle::{Facts, MethodFn, Oracle};
-use crate::problems::{Instances, ProblemName};
+use crate::problems::{DataCheck, Instances, ProblemName};
 
 /// The race as the harness runs it.
 pub static RACE: Paper = Paper {
     slug: "decentralised",
     manifest: include_str!("../paper.toml"),
-    experiments: &[Runner::on::<Instances, Heat>("leaderboard")],
+    experiments: &[
+        Runner::on::<Instances, Heat>("leaderboard"),
+        Runner::of::<DataCheck>("check-data"),
+    ],
     checks: &[],
 };
 

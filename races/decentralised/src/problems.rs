@@ -1,6 +1,6 @@
 //! The race's problems: local functions from `mspd`, a graph and a delay.
 
-use harness_cell::{CellError, Setup, Shared};
+use harness_cell::{CellContext, CellError, CellResult, Experiment, Outcome, Setup, Shared};
 use mspd::hinge::{Hinge, Split, Table};
 use mspd::network::{Family, Graph, Network};
 use mspd::problems::{LocalFunctions, Median};
@@ -137,5 +137,28 @@ impl Shared for Instances {
     fn bytes(_: &Self::Made) -> usize {
         // The size on the shipped tables.
         1 << 19
+    }
+}
+
+/// Refuses a user's images that lack one of the two classes.
+#[derive(Debug, Deserialize)]
+pub(crate) struct DataCheck {
+    problem: ProblemName,
+}
+
+impl Experiment for DataCheck {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
+        if self.problem.table == Some(Table::Digits) {
+            let data = cell.dataset(Table::Digits.dataset())?;
+            let has = |class: u32| (0..data.rows).any(|row| data.label(row) as u32 == class);
+            if !(has(4) && has(9)) {
+                let reason =
+                    "it separates class 4 of `digits` from class 9, so it needs ten classes";
+                return Ok(Outcome::Skipped {
+                    reason: reason.to_owned(),
+                });
+            }
+        }
+        Ok(Outcome::Done)
     }
 }

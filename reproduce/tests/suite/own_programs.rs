@@ -124,7 +124,7 @@ fn a_folder_with_a_program_is_a_paper() {
     let page = folder.path().join("reports/quick/halving/README.md");
     let page = fs::read_to_string(page).expect("a page");
     assert!(
-        page.contains("`python3 experiment.py`, makes these numbers"),
+        page.contains("an external program, `python3 experiment.py`"),
         "{page}"
     );
     folder.succeed(&["verify"]);

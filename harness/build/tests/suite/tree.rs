@@ -21,7 +21,7 @@ fn copy(from: &Path, to: &Path) {
 fn tree() -> Workspace {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
     let tree = Workspace::new();
-    for folder in ["harness", "papers", "reproduce", "examples"] {
+    for folder in ["harness", "papers", "races", "reproduce", "examples"] {
         copy(&root.join(folder), &tree.path().join(folder));
     }
     for file in ["Cargo.toml", "Cargo.lock"] {
@@ -112,7 +112,8 @@ fn keys_of_the_papers_here_move_with_what_they_are_made_from_alone() {
 
     // Edit one paper's source, then a source that all papers share.
     tree.append("papers/mspd/src/lib.rs", "const MORE: u32 = 1;\n");
-    assert_eq!(moved(&facts, &tree.facts()), ["mspd sources"]);
+    let with_race = ["decentralised shared", "mspd sources"];
+    assert_eq!(moved(&facts, &tree.facts()), with_race);
     tree.append("harness/cell/src/lib.rs", "const MORE: u32 = 1;\n");
     let all = moved(&facts, &tree.facts());
     assert_eq!(all.len(), slugs.len() + 2, "{all:?}");

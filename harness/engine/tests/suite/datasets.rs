@@ -280,7 +280,7 @@ fn a_table_of_another_program_is_read_or_refused() {
         (
             [1, 2],
             "1.5,2.5\n3.5,4.5\n",
-            "line 1 is skipped as the names",
+            "line 1 is skipped as the header",
         ),
     ] {
         put(folder.path(), "csv", shape, content);

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 import os
+import signal
 import subprocess
 import sys
 from pathlib import Path
@@ -124,6 +125,8 @@ def test_pyarrow_and_pandas_can_filter_sort_and_join_exported_tables(project: Pa
 def test_an_interrupt_stops_the_program_and_the_run_resumes(project: Path) -> None:
     # The third cell interrupts this process, as Ctrl-C would, and is still running when the signal arrives.
     (project / "interrupt").write_text(str(os.getpid()))
+    # A shell starts background jobs with SIGINT ignored, and Python then installs no handler.
+    signal.signal(signal.SIGINT, signal.default_int_handler)
     with pytest.raises(KeyboardInterrupt):
         reproduce.run("halving", root=project, jobs=1)
     assert not list(project.glob("runs/status-*.json"))

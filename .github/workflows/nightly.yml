@@ -87,6 +87,16 @@ jobs:
             texlive-latex-base texlive-latex-recommended texlive-pictures python3-numpy
       - run: bash .ci/latex
 
+  # Projects that earlier releases generated; each Rust workspace is a build of its own.
+  released:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v6
+      - run: rustup show
+      - run: sudo apt-get update -qq && sudo apt-get install -y -qq python3-numpy
+      - run: bash .ci/released
+
   # The race examples that need PyTorch.
   pytorch:
     runs-on: ubuntu-24.04

@@ -1,5 +1,6 @@
-//! The paper's dense network on MNIST: pretraining, then training with noise.
+//! The paper's dense network on MNIST: pretraining, then training with noise or group lasso.
 
+mod group_lasso;
 mod network;
 mod sparse;
 #[cfg(test)]
@@ -22,6 +23,19 @@ use crate::pruning::{count, multiply_adds};
 
 const HIDDEN_WIDTHS: [usize; 2] = [500, 300];
 
+/// Group lasso removes a unit whose outgoing weights have at most this norm. Adam leaves an unused
+/// group oscillating around zero by less.
+const NEGLIGIBLE_NORM: f64 = 0.01;
+
+/// The penalty that follows pretraining.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+enum Method {
+    #[default]
+    Sbp,
+    GroupLasso,
+}
+
 /// Records the error and size of the pruned network. The steps are epochs.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
@@ -33,6 +47,10 @@ pub(crate) struct DenseMnist {
     pretraining_penalty: NonNegative,
     /// The weight κ of the KL divergence.
     divergence_weight: NonNegative,
+    #[serde(default)]
+    method: Method,
+    /// Group lasso's coefficient of the norms of all rows and columns.
+    group_penalty: Option<NonNegative>,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -80,17 +98,22 @@ impl Experiment for DenseMnist {
         };
         let (noise_stream, pretraining) = (cell.stream("noise")?, self.pretraining_epochs.get());
         let step = |state: &mut State| {
-            let (regulariser, rate_factor) = if state.epoch < pretraining {
-                let penalty = Regulariser::Squares(*self.pretraining_penalty as f32);
-                (penalty, schedule(state.epoch, pretraining))
+            let rate_factor = match state.epoch.checked_sub(pretraining) {
+                None => schedule(state.epoch, pretraining),
+                Some(epoch) => schedule(epoch, self.epochs.get() - pretraining),
+            };
+            let squares = *self.pretraining_penalty as f32;
+            let regulariser = if state.epoch < pretraining {
+                Regulariser::Squares(squares)
+            } else if self.method == Method::GroupLasso {
+                let groups = self.group_penalty.map_or(1.0, |penalty| *penalty as f32);
+                Regulariser::Groups { squares, groups }
             } else {
                 // A stream for each epoch keeps the generator out of the snapshots.
                 let mut rng = noise_stream.clone();
                 rng.set_stream(state.epoch);
                 let (weight, noise) = (*self.divergence_weight, &mut state.noise);
-                let rate_factor =
-                    schedule(state.epoch - pretraining, self.epochs.get() - pretraining);
-                (Regulariser::Divergence { weight, noise, rng }, rate_factor)
+                Regulariser::Divergence { weight, noise, rng }
             };
             train_epoch(
                 &mut network.borrow_mut(),
@@ -107,7 +130,16 @@ impl Experiment for DenseMnist {
             }
         };
         let measure = |state: &mut State, _| {
-            measure(state, &widths, |factors| {
+            let strengths: Vec<f64> =
+                if self.method == Method::GroupLasso && state.epoch > pretraining {
+                    let norms = network.borrow_mut().outgoing_norms(&state.weights.values);
+                    norms.iter().map(|norm| norm / NEGLIGIBLE_NORM).collect()
+                } else {
+                    posteriors(&state.noise.values)
+                        .map(Posterior::signal_to_noise)
+                        .collect()
+                };
+            measure(state, &widths, &strengths, |factors| {
                 score(&state.weights.values, factors)
             })
         };
@@ -115,18 +147,19 @@ impl Experiment for DenseMnist {
     }
 }
 
-/// Prunes the units with a signal-to-noise ratio of at most 1, and returns the metrics. `score`
-/// tests the network with given factors.
+/// Prunes the units whose ratio of strength to threshold is at most 1, and returns the metrics.
+/// `score` tests the network with given factors.
 fn measure(
     state: &State,
     widths: &[usize; 4],
+    ratios: &[f64],
     score: impl Fn(&[f64]) -> Score,
 ) -> [(&'static str, f64); 11] {
-    let noise = || posteriors(&state.noise.values);
-    let ratios: Vec<f64> = noise().map(Posterior::signal_to_noise).collect();
     let is_kept: Vec<bool> = ratios.iter().map(|ratio| *ratio > 1.0).collect();
     let means: Vec<f64> = if state.noise.is_trained() {
-        noise().map(Posterior::mean).collect()
+        posteriors(&state.noise.values)
+            .map(Posterior::mean)
+            .collect()
     } else {
         vec![1.0; ratios.len()]
     };

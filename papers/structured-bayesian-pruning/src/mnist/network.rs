@@ -9,6 +9,7 @@ use kit_layers::lanes::{Buffer, LANES, Lanes, ZERO, total};
 use kit_vision::Images;
 use rand::Rng;
 
+use super::group_lasso::GroupNorms;
 use super::sparse::{NEGLIGIBLE, PANEL, Sparse, flushed, index, length, pieces};
 
 /// The largest number of images in a batch.
@@ -28,6 +29,7 @@ struct Layer {
     x: Sparse,
     /// The batch's outputs before the ReLU, and later their gradient.
     y: Buffer,
+    norms: GroupNorms,
 }
 
 /// The network as a function of a flat vector of parameters.
@@ -59,6 +61,7 @@ impl Network {
                 factors: vec![1.0; inputs + 1],
                 x: Sparse::new(length(BATCH, inputs + 1)),
                 y: zeros(length(BATCH, outputs)),
+                norms: GroupNorms::new(inputs, outputs),
             });
         }
         let widest = widths.iter().fold(0, |max, width| max.max(width + 1));
@@ -276,6 +279,31 @@ impl Network {
             for (out, sum) in out[layer.units.clone()].iter_mut().zip(&*sums) {
                 *out = f64::from(total(*sum));
             }
+        }
+    }
+
+    /// Returns the norm of each unit's outgoing weights.
+    pub(super) fn outgoing_norms(&mut self, parameters: &[f32]) -> Vec<f64> {
+        let mut norms = Vec::new();
+        for layer in &mut self.layers {
+            layer.norms.measure(&parameters[layer.parameters.clone()]);
+            norms.extend(layer.norms.rows().map(f64::from));
+        }
+        norms
+    }
+
+    /// Adds the gradient of [`GroupNorms::add_gradient`]'s penalty for every layer.
+    pub(super) fn add_group_penalty(
+        &mut self,
+        coefficients: [f32; 2],
+        parameters: &[f32],
+        gradient: &mut [f32],
+    ) {
+        for layer in &mut self.layers {
+            let range = || layer.parameters.clone();
+            layer
+                .norms
+                .add_gradient(coefficients, &parameters[range()], &mut gradient[range()]);
         }
     }
 

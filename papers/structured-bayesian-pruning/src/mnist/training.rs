@@ -146,6 +146,9 @@ fn batches<'a>(images: &Images<'a>) -> impl Iterator<Item = Images<'a>> {
 pub(super) enum Regulariser<'a, R> {
     /// ½ λ ‖W‖², for pretraining without noise.
     Squares(f32),
+    /// Group lasso: the same with coefficient `squares`, plus `groups` times the norms of all rows
+    /// and columns.
+    Groups { squares: f32, groups: f32 },
     /// The weighted KL divergence of the noise, which is drawn once per batch.
     Divergence {
         weight: f64,
@@ -176,6 +179,13 @@ pub(super) fn train_epoch(
                 if penalty > 0.0 {
                     network.add_penalty(penalty, parameters, gradient);
                 }
+                step(&mut adam, parameters, gradient);
+            }
+        }
+        Regulariser::Groups { squares, groups } => {
+            for batch in batches(images) {
+                network.gradient(parameters, &factors, &batch, scale, gradient);
+                network.add_group_penalty([squares, groups], parameters, gradient);
                 step(&mut adam, parameters, gradient);
             }
         }

@@ -324,6 +324,7 @@ fn nonsense_is_refused_by_name() {
             ("epochs", &[1.0, 2.5]),
             ("pretraining-epochs", &[0.0, 1.5, 1000.0]),
             ("pretraining-penalty", &[-1.0]),
+            ("group-penalty", &[-1.0]),
         ],
     );
 }

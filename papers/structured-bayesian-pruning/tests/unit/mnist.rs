@@ -97,6 +97,33 @@ fn the_sparse_gradient_equals_the_dense_one() {
     }
 }
 
+#[test]
+fn the_group_penalty_has_the_gradient_of_its_definition() {
+    let (mut network, parameters) = (Network::new(&WIDTHS), start());
+    let mut gradient = vec![0.25; parameters.len()];
+    network.add_group_penalty([0.5, 3.0], &parameters, &mut gradient);
+    let mut norms = network.outgoing_norms(&parameters).into_iter();
+    let mut offset = 0;
+    for pair in WIDTHS.windows(2) {
+        let at = |row, column| offset + index(pair[0] + 1, row, column);
+        let weight = |row, column| f64::from(parameters[at(row, column)]);
+        let norm = |entries: Vec<f64>| entries.iter().map(|w| w * w).sum::<f64>().sqrt();
+        for row in 0..pair[0] {
+            let row_norm = norm((0..pair[1]).map(|column| weight(row, column)).collect());
+            assert!((norms.next().unwrap() - row_norm).abs() < 1e-5);
+            for column in 0..pair[1] {
+                let column_norm = norm((0..pair[0]).map(|row| weight(row, column)).collect());
+                let factor = 0.5 + 3.0 / row_norm + 3.0 / column_norm;
+                let expected = 0.25 + factor * weight(row, column);
+                assert!((f64::from(gradient[at(row, column)]) - expected).abs() < 1e-5);
+            }
+        }
+        assert!((0..pair[1]).all(|column| (gradient[at(pair[0], column)] - 0.25).abs() < 1e-9));
+        offset += length(pair[0] + 1, pair[1]);
+    }
+    assert_eq!(norms.next(), None);
+}
+
 /// The reference values come from the authors' formulas and schedule under PyTorch's automatic
 /// differentiation and Adam, in double precision.
 #[test]

@@ -1,6 +1,7 @@
 //! Densities of Hessian eigenvalues by stochastic Lanczos quadrature.
 #![doc = include_str!("../README.md")]
 
+mod convolutional;
 pub mod density;
 mod estimator;
 pub mod method;
@@ -11,6 +12,7 @@ pub mod training;
 
 use harness_cell::{Paper, Runner};
 
+use crate::convolutional::ConvolutionalSpectrum;
 use crate::estimator::{DensityPlot, Identities, ProbeSamplingError, QuadratureError};
 use crate::outliers::{SpectrumAtLoss, SpectrumDuringTraining, TrainingSpeed};
 use crate::setups::{NetworkSetup, TrainedNetwork};
@@ -27,6 +29,7 @@ pub static PAPER: Paper = Paper {
         Runner::with_setup::<NetworkSetup, SpectrumAtLoss>("evolution"),
         Runner::with_setup::<NetworkSetup, SpectrumDuringTraining>("progress"),
         Runner::with_setup::<NetworkSetup, TrainingSpeed>("speed"),
+        Runner::of::<ConvolutionalSpectrum>("convolutional"),
     ],
     checks: statistics::CUSTOM_STATISTICS,
 };

@@ -38,7 +38,7 @@ enum MiniBatchNoise {
 
 /// The number of iterates over which the concentration is measured. Without noise, this many
 /// full-batch steps follow, and their second half is used.
-const ITERATES: usize = 20;
+pub(crate) const ITERATES: usize = 20;
 
 /// The spectrum and the gradient's concentration at a given training loss.
 #[derive(Debug, Deserialize)]

@@ -3,6 +3,9 @@
 use harness_core::axes::Axes;
 use harness_core::value::Value;
 
+use crate::csv::Row;
+use crate::error::ReportError;
+
 /// Returns the canonical text that [`decode`] reads back. An ambiguous word is quoted as a JSON string.
 pub fn encode(axes: &Axes) -> String {
     let pairs: Vec<String> = axes
@@ -10,6 +13,36 @@ pub fn encode(axes: &Axes) -> String {
         .map(|(name, value)| format!("{}={}", word(name), encode_value(value)))
         .collect();
     pairs.join(" ")
+}
+
+/// Encodes a column of axes. The replicates of a grid point are adjacent, so it is encoded once.
+pub(crate) fn encode_all<'a>(
+    column: impl Iterator<Item = &'a Axes>,
+) -> impl Iterator<Item = String> {
+    let mut last: Option<(&Axes, String)> = None;
+    column.map(move |axes| match &last {
+        Some((same, text)) if *same == axes => text.clone(),
+        _ => last.insert((axes, encode(axes))).1.clone(),
+    })
+}
+
+/// Decodes a column of axes. Adjacent rows with the same text share their [`Axes`], which then
+/// compare in constant time.
+#[derive(Default)]
+pub(crate) struct ColumnDecoder {
+    text: String,
+    axes: Axes,
+}
+
+impl ColumnDecoder {
+    pub(crate) fn decode(&mut self, row: &Row<'_>, column: &str) -> Result<Axes, ReportError> {
+        let text = row.text(column)?;
+        if text != self.text {
+            self.axes = row.decoded(column, decode)?;
+            text.clone_into(&mut self.text);
+        }
+        Ok(self.axes.clone())
+    }
 }
 
 /// Encodes one value, as in [`encode`].

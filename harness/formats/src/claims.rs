@@ -7,7 +7,7 @@ use harness_core::claims::{Finding, Measured, Measurement, Part};
 use harness_core::manifest::Manifest;
 use polars::prelude::DataFrame;
 
-use crate::axes_text::{decode, encode};
+use crate::axes_text::{ColumnDecoder, encode, encode_all};
 use crate::csv::{self, Audience, rows};
 use crate::error::ReportError;
 use crate::{column, table, text};
@@ -41,7 +41,7 @@ pub fn frame(measurements: &[Measurement]) -> DataFrame {
         column("claim", all().map(|row| row.claim.as_str())),
         column("ablation", all().map(|row| text(row.control.as_deref()))),
         column("test", all().map(|row| row.test.as_str())),
-        column("group", all().map(|row| encode(&row.group))),
+        column("group", encode_all(all().map(|row| &row.group))),
         column("replicate", all().map(|row| row.replicate)),
         column("state", all().map(|row| state_columns(&row.value).0)),
         column("value", all().map(|row| state_columns(&row.value).1)),
@@ -56,6 +56,7 @@ pub fn write(measurements: &[Measurement]) -> Vec<u8> {
 
 /// Decodes `claims.csv`.
 pub fn read(path: &Path, bytes: &[u8]) -> Result<Vec<Measurement>, ReportError> {
+    let mut groups = ColumnDecoder::default();
     rows(path, bytes, &COLUMNS)?
         .iter()
         .map(|row| {
@@ -77,7 +78,7 @@ pub fn read(path: &Path, bytes: &[u8]) -> Result<Vec<Measurement>, ReportError> 
             Ok(Measurement {
                 claim: row.text("claim")?.to_owned(),
                 test: row.text("test")?.to_owned(),
-                group: row.decoded("group", decode)?,
+                group: groups.decode(row, "group")?,
                 control: (!control.is_empty()).then(|| control.to_owned()),
                 replicate: row.value("replicate")?,
                 value,

@@ -30,8 +30,9 @@ pub enum Audience {
 
 /// Returns the shortest digits that parse to the same bits.
 pub fn number(value: f64) -> String {
-    let text = format!("{value:?}");
-    text.strip_suffix(".0").map(str::to_owned).unwrap_or(text)
+    let mut text = format!("{value:?}");
+    text.truncate(text.strip_suffix(".0").unwrap_or(&text).len());
+    text
 }
 
 /// Encodes a table that comes in one or more parts with the same columns.
@@ -70,18 +71,21 @@ fn needs_escape(field: &str) -> bool {
     rest.starts_with(['=', '+', '-', '@', '\t', '\r']) && rest.parse::<f64>().is_err()
 }
 
-fn escape(field: &str) -> String {
-    let apostrophe = if needs_escape(field) { "'" } else { "" };
-    [apostrophe, field].concat()
-}
-
 fn unescape(field: &str) -> &str {
     let rest = field.strip_prefix('\'').filter(|rest| needs_escape(rest));
     rest.unwrap_or(field)
 }
 
-fn record<T: AsRef<str>>(file: &mut csv::Writer<Vec<u8>>, fields: impl Iterator<Item = T>) {
-    let written = file.write_record(fields.map(|field| escape(field.as_ref())));
+fn record<T: AsRef<str>>(file: &mut csv::Writer<Vec<u8>>, mut fields: impl Iterator<Item = T>) {
+    let mut write_field = |field: &str| {
+        if needs_escape(field) {
+            file.write_field(["'", field].concat())
+        } else {
+            file.write_field(field)
+        }
+    };
+    let written = fields.try_for_each(|field| write_field(field.as_ref()));
+    let written = written.and_then(|()| file.write_record(None::<&[u8]>));
     // Writing to a vector cannot fail, and all rows are as long as the header.
     debug_assert!(written.is_ok(), "{written:?}");
 }
@@ -172,7 +176,14 @@ fn damaged(path: &Path, line: u64, message: impl Into<String>) -> ReportError {
 
 /// Returns the names of a file's columns.
 pub fn header(path: &Path, bytes: &[u8]) -> Result<Vec<String>, ReportError> {
-    let mut reader = csv::Reader::from_reader(bytes);
+    read_header(path, bytes, &mut csv::Reader::from_reader(bytes))
+}
+
+fn read_header(
+    path: &Path,
+    bytes: &[u8],
+    reader: &mut csv::Reader<&[u8]>,
+) -> Result<Vec<String>, ReportError> {
     let header = reader
         .headers()
         .map_err(|error| csv_error(path, bytes, &error))?;
@@ -188,7 +199,8 @@ pub fn rows<'a>(
     if bytes.is_empty() {
         return Err(damaged(path, 1, "the file is empty"));
     }
-    let found = header(path, bytes)?;
+    let mut reader = csv::Reader::from_reader(bytes);
+    let found = read_header(path, bytes, &mut reader)?;
     if found != columns {
         let message = format!(
             "the columns are `{}`, not `{}`",
@@ -202,7 +214,7 @@ pub fn rows<'a>(
         let line = line_of(bytes, bytes.len());
         return Err(damaged(path, line, "the file ends inside this line"));
     }
-    csv::Reader::from_reader(bytes)
+    reader
         .into_records()
         .map(|record| {
             let record = record.map_err(|error| csv_error(path, bytes, &error))?;

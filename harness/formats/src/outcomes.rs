@@ -6,7 +6,7 @@ use harness_core::axes::Axes;
 use harness_core::cell::Cell;
 use harness_core::run::{Outcome, Run};
 
-use crate::axes_text::{decode, encode};
+use crate::axes_text::{ColumnDecoder, encode_all};
 use crate::csv::{self, Audience, rows};
 use crate::error::ReportError;
 use crate::{column, table, text};
@@ -84,7 +84,7 @@ pub fn write(cells: &[CellRow]) -> Vec<u8> {
     let all = || cells.iter();
     let cells = table(vec![
         column("experiment", all().map(|row| row.experiment.as_str())),
-        column("axes", all().map(|row| encode(&row.axes))),
+        column("axes", encode_all(all().map(|row| &row.axes))),
         column("replicate", all().map(|row| row.replicate)),
         column("outcome", all().map(|row| row.outcome.name())),
         column("step", all().map(|row| step(&row.outcome))),
@@ -96,6 +96,7 @@ pub fn write(cells: &[CellRow]) -> Vec<u8> {
 
 /// Decodes a report's `cells.csv`.
 pub fn read(path: &Path, bytes: &[u8]) -> Result<Vec<CellRow>, ReportError> {
+    let mut axes = ColumnDecoder::default();
     rows(path, bytes, &COLUMNS)?
         .iter()
         .map(|row| {
@@ -116,7 +117,7 @@ pub fn read(path: &Path, bytes: &[u8]) -> Result<Vec<CellRow>, ReportError> {
             };
             Ok(CellRow {
                 experiment: row.text("experiment")?.to_owned(),
-                axes: row.decoded("axes", decode)?,
+                axes: axes.decode(row, "axes")?,
                 replicate: row.value("replicate")?,
                 outcome,
                 digest: row.text("digest")?.to_owned(),

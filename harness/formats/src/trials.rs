@@ -1,7 +1,7 @@
 //! The tuning trials of a race. The file has a column for each trial, which makes it a third of the size
 //! of an ordinary table.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 use std::path::Path;
 
 use harness_core::axes::Axes;
@@ -36,13 +36,19 @@ pub fn write(data: &TableRows) -> Vec<u8> {
     };
     let mut columns: Vec<_> = axes().map(axis).collect();
     columns.push(column("metric", lines.iter().map(|line| &*line[0].metric)));
-    let trials = data.rows.iter().filter_map(|row| row.axes.get(TRIAL));
-    for trial in trials.collect::<BTreeSet<&Value>>() {
-        let values = lines.iter().map(|line| {
-            let row = line.iter().find(|row| row.axes.get(TRIAL) == Some(trial));
-            row.map(|row| row.y.median)
-        });
-        columns.push(column(&trial.to_string(), values));
+    let mut trials: BTreeMap<&Value, Vec<Option<f64>>> = BTreeMap::new();
+    for (index, line) in lines.iter().enumerate() {
+        for row in *line {
+            if let Some(trial) = row.axes.get(TRIAL) {
+                let values = trials
+                    .entry(trial)
+                    .or_insert_with(|| vec![None; lines.len()]);
+                values[index].get_or_insert(row.y.median);
+            }
+        }
+    }
+    for (trial, values) in trials {
+        columns.push(column(&trial.to_string(), values.into_iter()));
     }
     csv::write([table(columns)], Audience::Report)
 }
@@ -54,6 +60,8 @@ pub fn read(path: &Path, bytes: &[u8]) -> Result<TableRows, ReportError> {
     let metric = columns.iter().rposition(|name| *name == "metric");
     let (axes, rest) = columns.split_at(metric.unwrap_or_default());
     let mut table = Vec::new();
+    // The metrics of a run are adjacent, and share the axes of its trials.
+    let (mut run, mut trials) = (Axes::new(), Vec::new());
     for row in rows(path, bytes, &columns)? {
         let mut point = Axes::new();
         for name in axes {
@@ -61,10 +69,15 @@ pub fn read(path: &Path, bytes: &[u8]) -> Result<TableRows, ReportError> {
                 point.set(*name, row.decoded(name, decode_value)?);
             }
         }
-        for trial in rest.iter().skip(1) {
+        if trials.is_empty() || point != run {
+            let with_trial = |name| (name, point.clone().with(TRIAL, Value::parse(name)));
+            trials = rest.iter().copied().skip(1).map(with_trial).collect();
+            run = point;
+        }
+        for (trial, axes) in &trials {
             if !row.text(trial)?.is_empty() {
                 table.push(TableRow {
-                    axes: point.clone().with(TRIAL, Value::parse(trial)),
+                    axes: axes.clone(),
                     metric: row.text("metric")?.to_owned(),
                     y: Summary::of_one(row.value(trial)?),
                 });

@@ -4,6 +4,7 @@ use std::path::PathBuf;
 
 use anyhow::Result;
 use harness_core::Size;
+use harness_engine::par_map;
 
 use crate::committed::{
     committed_folder, committed_origin, committed_results, other_seeds, write_committed,
@@ -36,14 +37,15 @@ impl Project {
             }
         };
         self.require_own("report")?;
+        let render_paper = |loaded: LoadedPaper| {
+            let exists = |size: &&Size| committed_folder(self, **size, loaded.paper.slug).is_dir();
+            let reports = sizes.iter().filter(exists);
+            let changed = reports.map(|size| render_report(self, &loaded, *size, check));
+            changed.collect::<Result<Vec<_>>>()
+        };
         let mut changed = Vec::new();
-        for loaded in self.load(slugs)? {
-            for size in &sizes {
-                if !committed_folder(self, *size, loaded.paper.slug).is_dir() {
-                    continue;
-                }
-                changed.extend(render_report(self, &loaded, *size, check)?);
-            }
+        for paper in par_map(self.load(slugs)?, render_paper) {
+            changed.extend(paper?.concat());
         }
         changed.extend(overview(self, check)?);
         changed.extend(performance_page(self, check)?);

@@ -2,12 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use harness_core::claims::{Claim, Conclusion, Kind};
+use harness_core::claims::{Claim, Conclusion, Kind, Verdict};
 use harness_core::manifest::Manifest;
 use harness_core::size::Size;
 use minijinja::{Value, context};
 
-use crate::page::{claim_view, describe_consulted_sources};
+use crate::page::{claim_view, describe_consulted_sources, symbol};
 use crate::provenance::Provenance;
 use crate::results::{JudgedClaim, Results, file_stem};
 use crate::tally::{SeedsByPaper, Tally};
@@ -59,7 +59,10 @@ pub fn overview_with_seeds(
         Overview::Papers => "papers.md",
         Overview::Claims => "claims.md",
     };
-    let papers: Vec<Value> = entries.iter().map(|entry| paper(entry, seeds)).collect();
+    let papers: Vec<Value> = entries
+        .iter()
+        .map(|entry| paper(which, entry, seeds))
+        .collect();
     let groups = topics(entries).into_iter().map(|(heading, indices)| {
         let members = indices.into_iter().map(|index| papers[index].clone());
         context! { heading => escape_markdown(&heading), papers => members.collect::<Value>() }
@@ -189,22 +192,42 @@ fn summary_sentence(manifest: &Manifest) -> String {
     })
 }
 
-/// Returns the template data of one paper. Tests of the implementation are left out.
-fn paper(entry: &IndexEntry<'_>, seeds: &SeedsByPaper) -> Value {
+/// Returns the template data of one paper, with the claims that the page lists.
+fn paper(which: Overview, entry: &IndexEntry<'_>, seeds: &SeedsByPaper) -> Value {
     let manifest = entry.manifest;
     let seeds = seeds.get(&manifest.paper.slug).map(AsRef::as_ref);
     let tally = seeds.and_then(|seeds| Tally::of_main_claims(manifest, seeds));
     let views = |results: &Results<'_>| -> Value {
         let evaluated = results.judged();
-        let shown = evaluated.filter(|(claim, _)| claim.kind != Kind::SelfTest);
+        let shown = evaluated.filter(|(claim, result)| match which {
+            Overview::Index => {
+                claim.kind != Kind::SelfTest && result.verdict != Verdict::Reproduced
+            }
+            Overview::Papers => false,
+            Overview::Claims => claim.kind == Kind::Headline,
+        });
         let view = |(claim, result): (&Claim, &JudgedClaim)| {
             context! {
-                is_headline => claim.kind == Kind::Headline,
                 minutes => minutes(entry, claim),
                 ..claim_view(manifest, claim, result, results.size, seeds)
             }
         };
         shown.map(view).collect()
+    };
+    let annotations = manifest.annotations();
+    let signs = |results: &Results<'_>| -> Value {
+        let shown = results
+            .judged()
+            .filter(|(claim, _)| claim.kind != Kind::SelfTest);
+        let sign = |(claim, result): (&Claim, &JudgedClaim)| {
+            context! {
+                id => &claim.id,
+                sign => symbol(claim.kind, result.verdict),
+                is_notable => result.verdict != Verdict::Reproduced,
+                is_revised => annotations.is_revised(&claim.id),
+            }
+        };
+        shown.map(sign).collect()
     };
     let last = entry.results.values().next_back();
     // The smallest size first.
@@ -215,7 +238,7 @@ fn paper(entry: &IndexEntry<'_>, seeds: &SeedsByPaper) -> Value {
             word => size.word(),
             answer => results.conclusion().answer.name(),
             headline => reproduced_count(results),
-            claims => views(results),
+            claims => signs(results),
         }
     });
     context! {

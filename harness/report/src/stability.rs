@@ -139,11 +139,13 @@ impl Stability {
             if seed + 1 != stability.seeds.len() {
                 return Err(row.damaged(format!("seed {seed} out of order")));
             }
+            let (claim, test) = (row.text("claim")?, row.text("test")?);
+            let group = row.decoded("group", decode)?;
             for (replicate, word) in (0_u32..).zip(row.text("values")?.split(' ')) {
                 stability.seeds[seed].push(Measurement {
-                    claim: row.text("claim")?.to_owned(),
-                    test: row.text("test")?.to_owned(),
-                    group: row.decoded("group", decode)?,
+                    claim: claim.to_owned(),
+                    test: test.to_owned(),
+                    group: group.clone(),
                     control: None,
                     replicate,
                     value: measured(word).map_err(|message| row.damaged(message))?,

@@ -56,9 +56,11 @@ fn compile() -> Result<Environment<'static>, minijinja::Error> {
     environment.add_filter("comment", |text: String| comment(&text));
     environment.add_filter("anchor", |text: String| anchor(&text));
     environment.add_filter("quote", |text: String| quote(&text));
-    for (name, source) in TEMPLATES {
-        environment.add_template(name, source)?;
-    }
+    // A template is compiled on first use, because one report needs only half of them.
+    environment.set_loader(|name| {
+        let found = TEMPLATES.iter().find(|(known, _)| *known == name);
+        Ok(found.map(|(_, source)| *source))
+    });
     Ok(environment)
 }
 

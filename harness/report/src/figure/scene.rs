@@ -104,12 +104,9 @@ pub(crate) fn round_to_tenth(value: f64) -> f64 {
 pub(crate) fn line(points: impl IntoIterator<Item = (f64, f64)>) -> String {
     let mut text = String::new();
     for (index, (x, y)) in points.into_iter().enumerate() {
-        text.push(if index == 0 { 'M' } else { 'L' });
-        text.extend([
-            round_to_tenth(x).to_string().as_str(),
-            " ",
-            &round_to_tenth(y).to_string(),
-        ]);
+        let command = if index == 0 { 'M' } else { 'L' };
+        // Writing to a string cannot fail.
+        let _ = write!(text, "{command}{} {}", round_to_tenth(x), round_to_tenth(y));
     }
     text
 }
@@ -186,15 +183,22 @@ impl Scene {
 
 /// Estimates the width of a text in pixels for common sans-serif fonts, erring on the wide side.
 pub(crate) fn text_width(text: &str) -> f64 {
-    let units = |c: char| match c {
-        'i' | 'j' | 'l' | '.' | ',' | ':' | ';' | '\'' | '|' | '!' | ' ' => 0.28,
-        'f' | 't' | 'r' | 'I' | '(' | ')' | '[' | ']' | '/' | '-' => 0.34,
-        'c' | 'k' | 's' | 'v' | 'x' | 'y' | 'z' => 0.5,
-        'm' | 'w' | 'M' | 'W' | '@' | '%' | '…' => 0.9,
-        'A'..='Z' => 0.7,
-        _ => 0.57,
-    };
-    text.chars().map(units).sum::<f64>() * FONT_SIZE
+    add_ems(0.0, text) * FONT_SIZE
+}
+
+/// Adds the width of a text, in multiples of the font size, to `ems`.
+fn add_ems(mut ems: f64, text: &str) -> f64 {
+    for c in text.chars() {
+        ems += match c {
+            'i' | 'j' | 'l' | '.' | ',' | ':' | ';' | '\'' | '|' | '!' | ' ' => 0.28,
+            'f' | 't' | 'r' | 'I' | '(' | ')' | '[' | ']' | '/' | '-' => 0.34,
+            'c' | 'k' | 's' | 'v' | 'x' | 'y' | 'z' => 0.5,
+            'm' | 'w' | 'M' | 'W' | '@' | '%' | '…' => 0.9,
+            'A'..='Z' => 0.7,
+            _ => 0.57,
+        };
+    }
+    ems
 }
 
 /// Wraps a text to a width, breaking only between words.
@@ -207,13 +211,15 @@ pub(crate) fn wrapped(text: &str, width: f64) -> Vec<String> {
             _ => words.push(word.to_owned()),
         }
     }
-    let mut lines: Vec<String> = Vec::new();
+    let (mut lines, mut ems) = (Vec::<String>::new(), 0.0);
     for word in words {
+        ems = add_ems(add_ems(ems, " "), &word);
         match lines.last_mut() {
-            Some(line) if text_width(&format!("{line} {word}")) <= width => {
-                line.extend([" ", &word]);
+            Some(line) if ems * FONT_SIZE <= width => line.extend([" ", &word]),
+            _ => {
+                ems = add_ems(0.0, &word);
+                lines.push(word);
             }
-            _ => lines.push(word),
         }
     }
     lines

@@ -108,8 +108,6 @@ pub(crate) fn claim_view(
         asked => criterion,
         // `measured` and the criterion (`asked`) as sentences.
         seen => seen(manifest, claim, finding),
-        // Lists show the details of these claims.
-        is_notable => verdict != Verdict::Reproduced,
         departing_seeds => departing,
         agreeing_seeds => agreeing,
         deviations => deviations.collect::<Value>(),

@@ -130,8 +130,7 @@ fn external_manifest(folder: &Path) -> Option<(String, Worker)> {
     let bytes = user_file::read(&folder.join("paper.toml").to_string_lossy());
     let decoded = bytes.as_deref().ok().map(user_file::decoded);
     let is_text = matches!(decoded, Some(Ok(_)));
-    // Most manifests can be ruled out without parsing.
-    if matches!(decoded, Some(Ok(text)) if !text.contains("worker")) {
+    if matches!(decoded, Some(Ok(text)) if !may_name_worker(text)) {
         return None;
     }
     let text = String::from_utf8_lossy(&bytes.unwrap_or_default())
@@ -139,6 +138,18 @@ fn external_manifest(folder: &Path) -> Option<(String, Worker)> {
         .to_owned();
     let worker = worker(&text);
     (worker.is_some() || !is_text).then(|| (text, worker.unwrap_or_default()))
+}
+
+/// Rules out most manifests without parsing: in prose, the word follows another word.
+fn may_name_worker(text: &str) -> bool {
+    let may_be_key = |(start, _)| {
+        let before: &str = &text[..start];
+        !before
+            .trim_end_matches([' ', '\t'])
+            .ends_with(char::is_alphanumeric)
+    };
+    // `contains` is vectorised, and `match_indices` is not.
+    text.contains("worker") && text.match_indices("worker").any(may_be_key)
 }
 
 /// Returns the paper in a folder if it has an external worker.

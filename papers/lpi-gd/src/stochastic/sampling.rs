@@ -1,5 +1,7 @@
 //! Sampling of terms in blocks.
 
+use std::iter::repeat_n;
+
 use harness_numerics::random::uniform_below;
 use rand_chacha::ChaCha8Rng;
 
@@ -9,66 +11,44 @@ use crate::logistic::{Rows, run_length_encoded};
 /// The number of samples that are drawn together.
 pub(super) const DRAWS: usize = 64;
 
-/// The sequence 0, …, 0, 1, …, 1, 2, … in two bits per element.
-#[derive(Debug)]
-struct Staircase {
-    /// For every 32 elements, the number of earlier increments and a bit mask of their own.
-    words: Vec<[u32; 2]>,
-}
-
-impl Staircase {
-    /// Creates the sequence in which k occurs `lengths[k]` times. The lengths must be positive.
-    fn new(lengths: &[u32]) -> Self {
-        let mut words = vec![[0_u32; 2]; lengths.iter().sum::<u32>() as usize / 32 + 1];
-        let mut end = 0;
-        for length in lengths {
-            end += length;
-            words[end as usize / 32][1] |= 1 << (end % 32);
-        }
-        let mut total = 0;
-        for [earlier, mask] in &mut words {
-            *earlier = total;
-            total += mask.count_ones();
-        }
-        Self { words }
-    }
-
-    /// Replaces each index by the element at that index.
-    #[inline(always)]
-    fn look_up(&self, indices: &mut [u32]) {
-        for index in indices {
-            let [earlier, mask] = self.words[*index as usize / 32];
-            *index = earlier + (mask << (31 - *index % 32)).count_ones();
-        }
-    }
-}
-
-/// The order and features of [`Terms`] without repeats, which keeps sampling in the cache. Points
-/// that differ only in their label share their features, so a photograph needs 256 rows.
+/// [`Terms`] with at most 256 distinct features and labels, as in a photograph. A data point then takes
+/// two bytes, which keeps sampling in the cache.
 #[derive(Debug)]
 pub(crate) struct Compressed {
-    /// For each data point, the index of its row in [`Terms`].
-    order: Staircase,
-    /// For each such row, the index of its row in `features`.
-    rows: Staircase,
+    /// For each data point, its row in `features` and its index in `labels`.
+    points: Vec<[u8; 2]>,
     features: Vec<f64>,
+    labels: Box<[f64; 256]>,
 }
 
 impl Compressed {
     /// Compresses the terms in which row k occurs `copies[k]` times in succession. Returns `None`
-    /// if few features repeat.
+    /// if few features repeat, or if they or the labels have too many values.
     pub(crate) fn new(rows: &Rows, copies: &[u32]) -> Option<Self> {
         let (features, lengths) = run_length_encoded(&rows.features, rows.width)?;
+        let mut points = Vec::with_capacity(copies.iter().sum::<u32>() as usize);
+        let mut labels = Box::new([f64::NAN; 256]);
+        let mut terms = rows.labels.iter().zip(copies);
+        for (row, length) in lengths.iter().enumerate() {
+            let row = u8::try_from(row).ok()?;
+            for (label, copies) in terms.by_ref().take(*length as usize) {
+                let level = (255.0 * label + 0.5) as u8;
+                let stored = &mut labels[usize::from(level)];
+                (stored.is_nan() || stored.to_bits() == label.to_bits()).then_some(())?;
+                *stored = *label;
+                points.extend(repeat_n([row, level], *copies as usize));
+            }
+        }
         Some(Self {
-            order: Staircase::new(copies),
-            rows: Staircase::new(&lengths),
+            points,
             features,
+            labels,
         })
     }
 
     /// Returns the size on the heap.
-    pub(crate) const fn bytes(&self) -> usize {
-        8 * (self.features.len() + self.order.words.len() + self.rows.words.len())
+    pub(crate) fn bytes(&self) -> usize {
+        2 * self.points.len() + 8 * (self.features.len() + self.labels.len())
     }
 }
 
@@ -110,17 +90,18 @@ impl Terms {
             *index = uniform_below(rng, order.len() as u32);
         }
         if let Some(compressed) = compressed {
-            compressed.order.look_up(indices);
-        } else {
-            for index in &mut *indices {
-                *index = order[*index as usize];
+            let (points, labels) = (&compressed.points[..], &*compressed.labels);
+            for (label, index) in draws.labels.iter_mut().zip(indices) {
+                let [row, level] = points[*index as usize];
+                (*index, *label) = (u32::from(row), labels[usize::from(level)]);
             }
+            return;
+        }
+        for index in &mut *indices {
+            *index = order[*index as usize];
         }
         for (label, index) in draws.labels.iter_mut().zip(&*indices) {
             *label = labels[*index as usize];
-        }
-        if let Some(compressed) = compressed {
-            compressed.rows.look_up(indices);
         }
     }
 

@@ -42,7 +42,7 @@ pub(in crate::manifest) static CLAIM: Form = Form {
         optional("untested", Text, "Why it is not tested.", "\"The data are not public.\""),
         optional("revised", OneOrMore(&Table(&REVISION)), "Changes made after results were seen, \
              oldest first. The claim is marked wherever it is counted.", "{ change = \"…\" }"),
-        optional("reclassified", Text, "For a failed main claim that now has another `kind`: the \
+        optional("reclassified", Text, "For a failed main claim that is now untested or has another `kind`: the \
              reason. The first screen links to it.", "\"Section 4 claims less.\""),
         optional("figure", Line, "The figure that shows it: an id of the claim's experiment, or \
              `EXPERIMENT/ID`.", "\"loss\""),

@@ -169,7 +169,9 @@ fn new(
     let closest = cells.and_then(|(axes, cells)| {
         let distance = |(replicate, parts): &&(u32, KeyParts)| {
             let same_replicate = *replicate == identity.replicate;
-            (!same_replicate, job.parts.differences(parts).len())
+            let changes = job.parts.differences(parts).len();
+            // The replicate breaks ties, because the storage order depends on the threads.
+            (!same_replicate, changes, *replicate)
         };
         Some((axes, cells.iter().min_by_key(distance)?))
     });

@@ -1,6 +1,7 @@
 //! The effect of a network's width on the best learning rate and batch size of SGD.
 #![doc = include_str!("../README.md")]
 
+mod deep;
 mod experiments;
 mod mnist;
 pub mod network;

@@ -11,8 +11,9 @@ use kit_vision::Images;
 use libm::pow;
 use serde::Deserialize;
 
+use crate::deep::DeepNetwork;
 use crate::network::Parameterisation;
-use crate::sparse::{SparseImage, SparseNetwork};
+use crate::sparse::{Classifier, SparseImage, SparseNetwork};
 use crate::sweep::plateau_centre;
 use crate::tasks::place_of_largest as argmax;
 
@@ -30,6 +31,8 @@ const PLATEAU_TOLERANCE: f64 = 0.005;
 pub(crate) struct NoiseSweep {
     parameterisation: Parameterisation,
     width: BoundedInt<1, 100_000>,
+    /// The number of hidden layers; one by default.
+    hidden_layers: Option<BoundedInt<1, 100>>,
     /// The maximum number of training images.
     examples: BoundedInt<1, 100_000>,
     batch: BoundedInt<1, 100_000>,
@@ -61,7 +64,6 @@ impl Experiment for NoiseSweep {
             let reason = format!("a batch of {batch} needs more than {rows} training images");
             return Ok(Outcome::Skipped { reason });
         }
-        let start = self.draw_network(cell, &images)?;
         let normaliser = match self.parameterisation {
             Parameterisation::Standard => self.width.size() as f64,
             Parameterisation::Ntk => 1.0,
@@ -73,11 +75,11 @@ impl Experiment for NoiseSweep {
         let below_centre = (self.rates.size() - 1) as f64 / 2.0;
         let mut rate = centre * self.batch.size() as f64 / pow(SQRT_2, below_centre);
         for index in 1..=self.rates.size() {
-            let mut network = start.clone();
+            let mut network = self.draw_network(cell, &images)?;
             let rates = self
                 .parameterisation
                 .rates(rate, images.pixels(), self.width.size());
-            let accuracy = train(cell, &mut network, &data, batch, rates, duration / rate)?;
+            let accuracy = train(cell, &mut *network, &data, batch, rates, duration / rate)?;
             let chance = 1.0 / images.classes() as f64;
             let fit = accuracy.map_or(chance, |_| network.accuracy(&data[0]));
             let (scale, accuracy) = (normaliser * rate / batch as f64, accuracy.unwrap_or(chance));
@@ -118,27 +120,32 @@ impl NoiseSweep {
         Ok([training.collect(), test.collect()])
     }
 
-    /// Draws the weights from N(0, σ0²/fan-in).
+    /// Draws the weights from N(0, σ0²/fan-in). Every call gives the same network.
     fn draw_network(
         &self,
         cell: &CellContext<'_>,
         images: &Images<'_>,
-    ) -> Result<SparseNetwork, CellError> {
+    ) -> Result<Box<dyn Classifier>, CellError> {
         let (width, rng) = (self.width.size(), &mut cell.stream("starts")?);
-        let [w, v] =
-            [[images.pixels(), width], [width, images.classes()]].map(|[fan_in, units]| {
-                let weights = normal_vector(rng, (VARIANCE / fan_in as f64).sqrt(), fan_in * units);
-                let weights = weights.into_iter().map(|weight| weight as f32);
-                weights.collect::<Vec<f32>>()
-            });
-        Ok(SparseNetwork::new(width, [&w, &v]))
+        let mut widths = vec![images.pixels()];
+        widths.resize(1 + self.hidden_layers.map_or(1, BoundedInt::size), width);
+        widths.push(images.classes());
+        let layers = widths.iter().zip(&widths[1..]).map(|(fan_in, units)| {
+            let weights = normal_vector(rng, (VARIANCE / *fan_in as f64).sqrt(), fan_in * units);
+            weights.into_iter().map(|weight| weight as f32).collect()
+        });
+        let layers: Vec<Vec<f32>> = layers.collect();
+        Ok(match layers.as_slice() {
+            [w, v] => Box::new(SparseNetwork::new(width, [w, v])),
+            _ => Box::new(DeepNetwork::new(widths, layers)),
+        })
     }
 }
 
 /// Trains the network. Returns the mean test accuracy after 80, 90 and 100 % of the steps, or `None` on divergence.
 fn train(
     cell: &CellContext<'_>,
-    network: &mut SparseNetwork,
+    network: &mut dyn Classifier,
     [training, test]: &[Vec<SparseImage>; 2],
     batch: usize,
     rates: [f64; 2],

@@ -19,8 +19,8 @@ const TILE: usize = 4;
 #[derive(Clone, Debug)]
 pub(crate) struct SparseImage {
     /// The index and value of each non-zero pixel.
-    pixels: Vec<(u32, f32)>,
-    class: usize,
+    pub(crate) pixels: Vec<(u32, f32)>,
+    pub(crate) class: usize,
 }
 
 impl SparseImage {
@@ -31,6 +31,16 @@ impl SparseImage {
             class: images.label(row).into(),
         }
     }
+}
+
+/// A network that SGD trains on images.
+pub(crate) trait Classifier {
+    /// Takes an SGD step on the mean loss of a batch. The first layer has the first learning rate, and all others the
+    /// second. Returns `false` instead if an output is not finite.
+    fn step(&mut self, images: &[SparseImage], batch: &[u32], rates: [f64; 2]) -> bool;
+
+    /// Returns the fraction of images whose class has a larger output than every other class.
+    fn accuracy(&mut self, images: &[SparseImage]) -> f64;
 }
 
 /// The network z = max(0, uᵀW) V. The last tile is padded with units whose weights stay 0.
@@ -79,10 +89,10 @@ impl SparseNetwork {
             outputs: Vec::new(),
         }
     }
+}
 
-    /// Takes an SGD step on the mean loss of a batch, with one learning rate per layer. Returns `false` instead if an
-    /// output is not finite.
-    pub(crate) fn step(&mut self, images: &[SparseImage], batch: &[u32], rates: [f64; 2]) -> bool {
+impl Classifier for SparseNetwork {
+    fn step(&mut self, images: &[SparseImage], batch: &[u32], rates: [f64; 2]) -> bool {
         self.reserve(batch.len());
         let rates = rates.map(|rate| (rate / batch.len() as f64) as f32);
         let batch = batch.iter().map(|row| &images[*row as usize]).enumerate();
@@ -103,8 +113,7 @@ impl SparseNetwork {
         )
     }
 
-    /// Returns the fraction of images whose class has a larger output than every other class.
-    pub(crate) fn accuracy(&mut self, images: &[SparseImage]) -> f64 {
+    fn accuracy(&mut self, images: &[SparseImage]) -> f64 {
         self.reserve(1);
         let mut correct = 0_u32;
         vectorised_call(
@@ -120,7 +129,9 @@ impl SparseNetwork {
         );
         f64::from(correct) / images.len() as f64
     }
+}
 
+impl SparseNetwork {
     fn reserve(&mut self, batch: usize) {
         self.hidden.reuse(batch * self.groups);
         self.gradients.reuse(batch * self.groups);
@@ -219,7 +230,7 @@ mod tests {
     use rand::SeedableRng;
     use rand_chacha::ChaCha8Rng;
 
-    use super::{SparseImage, SparseNetwork};
+    use super::{Classifier, SparseImage, SparseNetwork};
     use crate::network::Network;
     use crate::tasks::Examples;
 

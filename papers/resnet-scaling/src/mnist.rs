@@ -87,7 +87,7 @@ impl Mnist {
         }
 
         let outcome = progress.outcome;
-        if !outcome.loss.is_finite() {
+        if has_diverged(outcome.loss) {
             let step = outcome.epochs;
             return Ok(Outcome::Diverged { step });
         }
@@ -122,6 +122,12 @@ impl Batches {
     }
 }
 
+/// Returns whether a loss is worse than that of any untrained network. Such a network is nearly the
+/// identity, and inputs and targets have unit length, so their squared distance is at most 4.
+fn has_diverged(loss: f64) -> bool {
+    loss.is_nan() || loss > 4.0 / WIDTH as f64
+}
+
 /// Returns the fraction of samples whose class has a larger output than every other coordinate.
 fn accuracy<A: Activation>(network: &Network<f64, WIDTH>, samples: &Samples<WIDTH>) -> f64 {
     let rows: Vec<u32> = (0..samples.0.len() as u32).collect();
@@ -149,6 +155,17 @@ mod tests {
         let shuffled = Batches::Shuffled.rows(70);
         assert!(shuffled.as_flattened().iter().copied().eq(0..64));
         assert_eq!(Batches::Overwritten.rows(70), [shuffled[0]; 2]);
+    }
+
+    #[test]
+    fn a_finite_loss_can_count_as_diverged() {
+        assert!(
+            [0.2, 3e17, f64::INFINITY, f64::NAN]
+                .into_iter()
+                .all(has_diverged)
+        );
+        // An output of zero has this loss.
+        assert!(!has_diverged(1.0 / WIDTH as f64));
     }
 
     #[test]

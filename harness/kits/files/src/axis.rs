@@ -3,7 +3,7 @@
 use harness_cell::user_file;
 
 use crate::limits::{check_edge_list, check_table_file};
-use crate::memory::check_memory;
+use crate::memory::{check_memory, shared_file};
 use crate::network::{Network, NetworkOptions};
 use crate::obstacles::shell_quoted;
 use crate::options::Options;
@@ -27,7 +27,7 @@ pub struct Numbers {
 /// The problem, with its line.
 pub fn numbers(path: &str, rows: u64) -> Result<Numbers, String> {
     check_table_file(path, &Options::default())?;
-    let bytes = user_file::bytes(path)?;
+    let bytes = shared_file(path)?;
     let options = Options {
         rows: usize::try_from(rows).ok(),
         ..Options::default()
@@ -75,7 +75,7 @@ pub fn path_of(file: &str) -> &str {
 pub fn network(path: &str) -> Result<Network, String> {
     let (file, (path, options)) = (path, NetworkOptions::split(path));
     let options = NetworkOptions::parse(options)?;
-    let bytes = user_file::bytes(path)?;
+    let bytes = shared_file(path)?;
     check_edge_list(&bytes)?;
     let text = decode(&*bytes, &Options::default())?;
     let network = Network::read_with(&text.text, &options).map_err(|obstacles| {
@@ -99,7 +99,7 @@ pub fn network(path: &str) -> Result<Network, String> {
 /// # Errors
 /// The problem, with its line.
 pub fn sparse_rows(path: &str) -> Result<SparseRows, String> {
-    let bytes = user_file::bytes(path)?;
+    let bytes = shared_file(path)?;
     let text = decode(&*bytes, &Options::default())?;
     let rows = SparseRows::read(&text.text)?;
     let counts = format!("{} rows, indices up to {}", rows.labels.len(), rows.width);

@@ -3,6 +3,9 @@
 use std::fs::read_to_string;
 use std::hint::black_box;
 use std::path::Path;
+use std::sync::Arc;
+
+use harness_cell::user_file;
 
 /// Smaller amounts are not worth the check.
 const MIN_CHECKED_BYTES: usize = 4 << 20;
@@ -20,13 +23,44 @@ pub fn check_memory(task: &str, bytes: usize, copies: usize) -> Result<(), Strin
     let available = match capacity().filter(|capacity| *capacity < needed) {
         Some(capacity) => format!("only {} are available", amount(capacity)),
         None if can_reserve(bytes, copies) => return Ok(()),
-        None => "less is available".to_owned(),
+        None => return Err(out_of_memory(task, needed)),
     };
-    Err(format!(
+    Err(refusal(task, needed, &available))
+}
+
+/// Reads a user's file if it fits in memory.
+///
+/// # Errors
+/// As [`user_file::read`] and [`check_memory`].
+pub fn read_file(path: &str) -> Result<Vec<u8>, String> {
+    check_file(path, 1)?;
+    user_file::read(path)
+}
+
+/// Like [`read_file`], through the cache of [`user_file::bytes`], which copies the file once.
+pub(crate) fn shared_file(path: &str) -> Result<Arc<[u8]>, String> {
+    // A cached file needs no more memory, so the check only explains a failure.
+    user_file::bytes(path).map_err(|problem| check_file(path, 2).err().unwrap_or(problem))
+}
+
+fn check_file(path: &str, copies: usize) -> Result<(), String> {
+    match std::fs::metadata(path).map(|file| file.len()) {
+        Ok(size @ ..=user_file::LARGEST) => check_memory("reading the file", size as usize, copies),
+        _ => Ok(()),
+    }
+}
+
+/// Describes an allocation of `needed` bytes that failed.
+pub(crate) fn out_of_memory(task: &str, needed: usize) -> String {
+    refusal(task, needed, "less is available")
+}
+
+fn refusal(task: &str, needed: usize, available: &str) -> String {
+    format!(
         "{task} needs about {} of memory, but {available}; use a subset, or allow more memory \
          (`ulimit -v`, or Slurm's `--mem`)",
         amount(needed)
-    ))
+    )
 }
 
 fn can_reserve(bytes: usize, copies: usize) -> bool {

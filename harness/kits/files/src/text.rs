@@ -9,7 +9,7 @@ use flate2::read::MultiGzDecoder;
 use harness_cell::user_file::{LARGEST, excerpt};
 
 use crate::formats;
-use crate::memory::check_memory;
+use crate::memory::{check_memory, out_of_memory};
 use crate::options::Options;
 
 /// The first bytes of a gzip file.
@@ -105,14 +105,16 @@ pub(crate) fn too_large_unpacked() -> String {
 }
 
 fn gunzip(bytes: &[u8]) -> Result<Vec<u8>, String> {
-    let damaged = |error: io::Error| match error.kind() {
-        io::ErrorKind::OutOfMemory => "does not fit in memory when unpacked".to_owned(),
-        _ => format!("is a damaged gzip file: {error}"),
-    };
     // The last four bytes hold the length of the last member modulo 2³².
     let stated = bytes
         .last_chunk()
         .map_or(0, |last| u32::from_le_bytes(*last));
+    let damaged = |error: io::Error| match error.kind() {
+        io::ErrorKind::OutOfMemory => {
+            out_of_memory("unpacking it", bytes.len().max(stated as usize))
+        }
+        _ => format!("is a damaged gzip file: {error}"),
+    };
     if (LARGEST + 1..=bytes.len() as u64 * GZIP_RATIO).contains(&stated.into()) {
         return Err(too_large_unpacked());
     }
@@ -131,7 +133,7 @@ fn gunzip(bytes: &[u8]) -> Result<Vec<u8>, String> {
         unpacked = Vec::new();
         check_memory("unpacking it", length as usize, 1)?;
         let reserved = unpacked.try_reserve_exact(length as usize);
-        reserved.map_err(|_| format!("unpacks to {length} bytes, which do not fit in memory"))?;
+        reserved.map_err(|_| out_of_memory("unpacking it", length as usize))?;
         let read = MultiGzDecoder::new(bytes).read_to_end(&mut unpacked);
         read.map_err(damaged)?;
     }

@@ -4,11 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::Path;
 
-use harness_cell::user_file;
+use harness_cell::user_file::excerpt;
 
 use crate::column::{check_spelling, find, word};
 use crate::layout::{Layout, Preamble, Tally};
-use crate::memory::check_memory;
+use crate::memory::{check_memory, read_file};
 use crate::number::{is_missing, no_label, word_marker};
 use crate::options::Options;
 use crate::text::decode;
@@ -59,7 +59,7 @@ pub fn in_folder(path: &Path, options: &Options) -> Result<Documents, String> {
             Some(problem) => format!("`{name}`, line {problem}"),
             None => format!("`{name}` {problem}"),
         };
-        let bytes = user_file::read(&path.to_string_lossy()).map_err(with_file_name)?;
+        let bytes = read_file(&path.to_string_lossy()).map_err(with_file_name)?;
         let text = decode(bytes, options).map_err(with_file_name)?;
         guessed.extend(text.remark.map(|_| name));
         documents.push(Document {
@@ -180,13 +180,7 @@ pub fn in_table(
         }
         Ok(())
     })?;
-    // One of only two values is a class, even if it is called `None`.
-    let classes: BTreeSet<&str> = documents.iter().map(|text| &*text.class).collect();
-    let unlabelled = documents.iter().find(|text| is_missing(&text.class));
-    if let Some(text) = unlabelled.filter(|_| classes.len() != 2) {
-        return Err(format!("{}: {}", text.place, no_label(&text.class)));
-    }
-    check_spelling(documents.iter().map(|document| document.class.as_str()))?;
+    check_classes(&documents)?;
     let mut remarks = layout.remarks;
     remarks.extend(
         commented
@@ -197,6 +191,49 @@ pub fn in_table(
         remarks.push(format!("ignored {repeats} repeats of the header"));
     }
     Ok((documents, remarks))
+}
+
+/// Reads one text per row of a columnar format. `read` returns the cells of the column with this index.
+///
+/// # Errors
+/// A missing or unreadable column, or a row without a label.
+pub fn in_columns(
+    names: &[String],
+    [text_column, class_column]: [Option<&str>; 2],
+    mut read: impl FnMut(usize) -> Result<Vec<String>, String>,
+) -> Result<Documents, String> {
+    let mut column = |wanted: Option<&str>, option: &str| {
+        let numbered = (1..).zip(names.iter().map(|name| Some(name.as_str())));
+        let index = find(numbered, wanted.unwrap_or(option), option)? - 1;
+        read(index).map_err(|problem| format!("column `{}` {problem}", excerpt(&names[index])))
+    };
+    let (texts, classes) = (column(text_column, "text")?, column(class_column, "label")?);
+    check_words_fit(texts.iter().map(String::len).sum())?;
+    let mut documents = Vec::new();
+    for (row, (text, class)) in (1_usize..).zip(texts.iter().zip(&classes)) {
+        let (place, class) = (format!("row {row}"), class.trim());
+        if is_missing(class) && word_marker(class).is_none() {
+            return Err(format!("{place}: {}", no_label(class)));
+        }
+        documents.push(Document {
+            place,
+            class: word(class).into_owned(),
+            words: words(text),
+        });
+    }
+    check_classes(&documents)?;
+    Ok((documents, Vec::new()))
+}
+
+/// Refuses missing labels, and classes that differ only in spelling.
+fn check_classes(documents: &[Document]) -> Result<(), String> {
+    // One of only two values is a class, even if it is called `None`.
+    let classes: BTreeSet<&str> = documents.iter().map(|text| &*text.class).collect();
+    let unlabelled = documents.iter().find(|text| is_missing(&text.class));
+    if let Some(text) = unlabelled.filter(|_| classes.len() != 2) {
+        return Err(format!("{}: {}", text.place, no_label(&text.class)));
+    }
+    check_spelling(documents.iter().map(|document| document.class.as_str()))
 }
 
 /// Reads texts from a folder, or from the given columns of a table.
@@ -211,7 +248,7 @@ pub fn read(
     if Path::new(path).is_dir() {
         return in_folder(Path::new(path), options);
     }
-    let bytes = user_file::read(path)?;
+    let bytes = read_file(path)?;
     let text = decode(bytes, options)?;
     let (documents, mut remarks) = in_table(&text.text, options, columns)?;
     remarks.extend(text.remark);

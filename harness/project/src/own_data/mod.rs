@@ -6,6 +6,7 @@
 
 mod copy;
 mod given;
+mod numpy;
 mod table;
 #[cfg(test)]
 mod tests;
@@ -35,6 +36,8 @@ use crate::request::RunRequest;
 pub(crate) const PREFIX: &str = "data-";
 /// The file name, unless the replaced dataset is a CSV file itself.
 const FILE: &str = "table.csv";
+/// The first bytes of a Parquet file.
+const PARQUET: &[u8] = b"PAR1";
 /// The smallest table that the papers' methods can work on.
 const MIN_ROWS: usize = 8;
 const MIN_FEATURES: usize = 2;

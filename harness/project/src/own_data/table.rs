@@ -2,9 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use harness_core::{Dataset, user_file};
+use harness_core::Dataset;
 use harness_report::{ParquetTable, ParquetValue};
 use kit_files::limits::check_table_file;
+use kit_files::memory::read_file;
 use kit_files::obstacles::Obstacles;
 use kit_files::prepare::Prepared;
 use kit_files::sparse::{SparseRows, is_sparse};
@@ -14,10 +15,8 @@ use kit_tables::Moments;
 
 use super::copy::Csv;
 use super::given::Options;
-use super::{MIN_FEATURES, MIN_ROWS, quote_labels};
+use super::{MIN_FEATURES, MIN_ROWS, PARQUET, numpy, quote_labels};
 
-/// The first bytes of a Parquet file.
-const PARQUET: &[u8] = b"PAR1";
 /// The usual pixel values of white.
 const WHITES: [f64; 4] = [1.0, 16.0, 255.0, 65535.0];
 
@@ -76,7 +75,10 @@ impl Table {
         target: &ReplacedDataset<'_>,
     ) -> Result<Self, Obstacles> {
         check_table_file(path, &options.file)?;
-        let bytes = user_file::read(path)?;
+        let bytes = read_file(path)?;
+        if let Some(table) = numpy::table(&bytes, &options.file)? {
+            return Self::prepare(table, options, target);
+        }
         if !bytes.starts_with(PARQUET) {
             let text = decode(bytes, &options.file)?;
             let mut table = Self::parse(&text.text, options, target)?;

@@ -3,15 +3,16 @@
 use std::fmt::Write as _;
 use std::path::Path;
 
-use harness_core::user_file;
-use kit_files::limits::check_table_file;
+use harness_report::{ParquetTable, ParquetValue, parquet_as_csv};
+use kit_files::limits::{check_shape, check_table_file};
+use kit_files::memory::{check_memory, read_file};
 use kit_files::table::Table;
 use kit_files::text::{decode, lines};
-use kit_files::texts::{in_folder, in_table};
+use kit_files::texts::{in_columns, in_folder, in_table};
 use kit_files::words::count;
 
 use super::given::Options;
-use super::{MIN_ROWS, quote_labels};
+use super::{MIN_ROWS, PARQUET, quote_labels};
 
 /// The columns of word counts.
 const COUNTS: [&str; 4] = ["document", "term", "count", "class"];
@@ -33,8 +34,11 @@ pub(super) fn counts(path: &str, options: &Options) -> Result<(String, String), 
         }
         in_folder(Path::new(path), &options.file).and_then(counted)
     } else {
-        let bytes = check_table_file(path, &options.file).and_then(|()| user_file::read(path));
+        let bytes = check_table_file(path, &options.file).and_then(|()| read_file(path));
         bytes.and_then(|bytes| {
+            if bytes.starts_with(PARQUET) {
+                return parse_parquet(&bytes, options);
+            }
             let text = decode(bytes, &options.file)?;
             let (counts, mut summary) = parse(&text.text, options)?;
             if let Some(remark) = text.remark {
@@ -53,11 +57,43 @@ pub(super) fn parse(text: &str, options: &Options) -> Result<(String, String), S
     if lines(text).take(20).any(|(_, line)| has_counts(line)) {
         return validate_counts(&Table::read(text, &options.file)?);
     }
-    let columns = [
+    counted(in_table(text, &options.file, columns(options))?)
+}
+
+/// Like [`counts`], for a Parquet file. Only the texts and labels are decoded.
+fn parse_parquet(bytes: &[u8], options: &Options) -> Result<(String, String), String> {
+    let mut table = ParquetTable::open(bytes)?;
+    let (names, rows) = (table.names(), table.rows());
+    check_shape(rows, 2)?;
+    check_memory(
+        &format!("reading {rows} rows"),
+        rows * size_of::<String>(),
+        COUNTS.len(),
+    )?;
+    if COUNTS
+        .iter()
+        .all(|wanted| names.iter().any(|name| name == wanted))
+    {
+        return parse(&parquet_as_csv(bytes)?, options);
+    }
+    counted(in_columns(&names, columns(options), |index| {
+        let mut cells = Vec::new();
+        table.read_column(index, &mut |value| {
+            cells.push(match value {
+                ParquetValue::Number(number) => number.to_string(),
+                ParquetValue::Text(text) => text.to_owned(),
+            });
+        })?;
+        Ok(cells)
+    })?)
+}
+
+/// Returns the columns of the texts and the labels, where they are given.
+fn columns(options: &Options) -> [Option<&str>; 2] {
+    [
         options.text.as_deref(),
         options.preparation.label.as_deref(),
-    ];
-    counted(in_table(text, &options.file, columns)?)
+    ]
 }
 
 /// Counts the words that occur in at least two texts.

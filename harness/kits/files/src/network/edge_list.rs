@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use harness_cell::user_file::excerpt;
 
-use super::NetworkOptions;
+use super::{NetworkOptions, edge_numbers};
 use crate::column::name_parts;
 use crate::formats;
 use crate::layout::{Tally, is_word, title_remark};
@@ -16,7 +16,7 @@ use crate::row_numbers::is_index_name;
 use crate::rows::{Row, Rows, mode};
 
 /// Common names of the two node columns, in lower case and without punctuation.
-const NODE_COLUMNS: [[&str; 2]; 14] = [
+const NODE_COLUMNS: [[&str; 2]; 16] = [
     ["source", "target"],
     ["from", "to"],
     ["src", "dst"],
@@ -31,7 +31,11 @@ const NODE_COLUMNS: [[&str; 2]; 14] = [
     ["sourceid", "targetid"],
     ["v1", "v2"],
     ["u", "v"],
+    ["initnode", "termnode"],
+    ["startnode", "endnode"],
 ];
+/// Part of the remark that names the node columns.
+pub(super) const HEADER: &str = "is a header; the nodes are";
 /// The maximum number of title and header lines.
 const PREAMBLE_LINES: usize = 20;
 /// A lower bound on the memory that an edge takes while the list is read and checked.
@@ -50,9 +54,9 @@ impl Edge {
 }
 
 /// The cells of a line that is not a comment.
-struct Line {
+pub(super) struct Line {
     number: usize,
-    cells: Vec<String>,
+    pub(super) cells: Vec<String>,
 }
 
 impl Line {
@@ -125,7 +129,7 @@ pub(super) fn read(
         lines.extend(Line::from_row(row, separator));
         Ok(())
     })?;
-    skip_preamble(&mut lines, &rows, options.header, remarks);
+    let has_node_columns = skip_preamble(&mut lines, &rows, options, remarks);
     if text.starts_with("%%MatrixMarket") && !lines.is_empty() {
         let size = lines.remove(0).cells;
         if size.len() != 3 || size[0] != size[1] {
@@ -136,7 +140,15 @@ pub(super) fn read(
     } else if options.header.is_none() {
         skip_counts(&mut lines, remarks)?;
     }
+    let is_open = !has_node_columns && !text.starts_with("%%MatrixMarket");
+    if is_open && options.row_numbers == Some(true) {
+        lines.iter_mut().for_each(|line| drop(line.cells.remove(0)));
+        lines.retain(|line| !line.cells.is_empty());
+    }
     check_lines(&lines, separator)?;
+    if is_open && options.row_numbers.is_none() {
+        edge_numbers::check_absent(&lines)?;
+    }
 
     let data = lines[0].cells[2..].to_vec();
     let mut weights = Tally::default();
@@ -228,13 +240,15 @@ fn nodes_of(lines: &[Line]) -> BTreeSet<&str> {
     lines.iter().flat_map(Line::nodes).collect()
 }
 
-/// Removes titles and the header, and moves the node columns to the front.
+/// Removes titles and the header, and moves the node columns to the front. Returns whether the header
+/// identified them.
 fn skip_preamble(
     lines: &mut Vec<Line>,
     rows: &Rows<'_>,
-    header: Option<bool>,
+    options: &NetworkOptions,
     remarks: &mut Vec<String>,
-) {
+) -> bool {
+    let header = options.header;
     let width = mode(body(lines).iter().map(|line| line.cells.len())).unwrap_or_default();
     let is_new = |index: usize, columns: [usize; 2]| {
         let mut below = lines[index + 1..].iter().flat_map(|line| &line.cells);
@@ -277,13 +291,21 @@ fn skip_preamble(
     lines.drain(..titles);
 
     let [first, rest @ ..] = lines.as_slice() else {
-        return;
+        return false;
     };
-    let has_index =
-        first.cells.len() > 2 && (first.cells[0].is_empty() || is_index_name(&first.cells[0]));
-    if !header.unwrap_or_else(|| named.is_some() || has_index || is_header(first, rest)) {
-        return;
+    let has_index = first.cells.len() > 2
+        && (first.cells[0].is_empty()
+            || is_index_name(&first.cells[0])
+            || edge_numbers::are_named(first, rest));
+    if !header.unwrap_or_else(|| {
+        named.is_some()
+            || has_index
+            || is_header(first, rest)
+            || edge_numbers::have_header(first, rest)
+    }) {
+        return false;
     }
+    let has_index = options.row_numbers.unwrap_or(has_index) && first.cells.len() > 2;
     let mut columns = named.map_or(if has_index { [1, 2] } else { [0, 1] }, |named| named.1);
     // R and pandas may leave the column of row numbers out of the header.
     let counts = |from: i64| {
@@ -294,10 +316,7 @@ fn skip_preamble(
     };
     let shift = usize::from(counts(0) || counts(1));
     let [a, b] = columns.map(|column| excerpt(first.cells.get(column).map_or("", String::as_str)));
-    remarks.push(format!(
-        "line {} is a header; the nodes are `{a}` and `{b}`",
-        first.number
-    ));
+    remarks.push(format!("line {} {HEADER} `{a}` and `{b}`", first.number));
     columns = columns.map(|column| column + shift);
     let is_id =
         has_index || shift == 1 || ["id", "index"].contains(&&*first.cells[0].to_lowercase());
@@ -309,6 +328,7 @@ fn skip_preamble(
         line.cells
             .splice(..usize::from(is_id && columns[0] > 0), [a, b]);
     }
+    named.is_some() || columns[0] > 0
 }
 
 /// Returns whether a line with unusual names is a header: it has new words above numbers.

@@ -1,6 +1,7 @@
 //! Networks as edge lists: two node names per line.
 
 mod edge_list;
+mod edge_numbers;
 mod options;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -88,8 +89,15 @@ impl Network {
             return Ok(network);
         }
         let (nodes, edges) = (network.names.len(), network.edges.len());
+        let header = network
+            .remarks
+            .iter()
+            .find(|remark| remark.contains(edge_list::HEADER));
+        let header = header
+            .map(|remark| format!(" ({remark})"))
+            .unwrap_or_default();
         Err(obstacles.with_note(format!(
-            "The simple undirected network has {nodes} nodes and {edges} edges."
+            "The simple undirected network has {nodes} nodes and {edges} edges{header}."
         )))
     }
 

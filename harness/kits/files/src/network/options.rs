@@ -4,12 +4,13 @@ use harness_cell::user_file::excerpt;
 
 use crate::options::Separator;
 
-const OPTION_NAMES: [&str; 6] = [
+const OPTION_NAMES: [&str; 7] = [
     "weights",
     "loops",
     "duplicates",
     "components",
     "header",
+    "row-numbers",
     "separator",
 ];
 
@@ -28,6 +29,8 @@ pub struct NetworkOptions {
     pub largest_component: bool,
     /// Whether the first line is a header; detected if `None`.
     pub header: Option<bool>,
+    /// Whether the first column numbers the edges; detected if `None`.
+    pub row_numbers: Option<bool>,
     /// The separator; detected if `None`.
     pub separator: Option<Separator>,
 }
@@ -61,11 +64,13 @@ impl NetworkOptions {
                 "components=largest" => options.largest_component = true,
                 "header=yes" => options.header = Some(true),
                 "header=no" => options.header = Some(false),
+                "row-numbers=yes" => options.row_numbers = Some(true),
+                "row-numbers=no" => options.row_numbers = Some(false),
                 _ if separator.is_some() => options.separator = separator,
                 _ => {
                     return Err(format!(
                         "unknown option `{}`; expected weights=ignore, loops=drop, duplicates=merge, \
-                         components=largest, header=yes|no or separator={}",
+                         components=largest, header=yes|no, row-numbers=yes|no or separator={}",
                         excerpt(option),
                         Separator::ALL.map(Separator::name).join("|")
                     ));

@@ -104,3 +104,32 @@ fn other_formats_are_named() {
         assert!(refused.contains(name), "{refused}");
     }
 }
+
+#[test]
+fn edge_numbers_are_not_nodes() {
+    let read = |text: &str, options: &str| {
+        let options = NetworkOptions::parse(options).expect("options");
+        let network = Network::read_with(text, &options).map_err(|error| error.to_string())?;
+        Ok::<_, String>((network.names.len(), network.edges.len()))
+    };
+    let numbers = "0,1,2\n1,1,3\n2,1,4\n3,2,3\n4,2,4\n5,3,4\n";
+    for complete in [numbers, "1,p,q\n2,p,r\n3,p,s\n4,q,r\n5,q,s\n6,r,s\n"] {
+        for header in ["LINK,A,B\n", "edge_id,left,right\n", "link,from,to\n"] {
+            assert_eq!(
+                read(&[header, complete].concat(), ""),
+                Ok((4, 6)),
+                "{header}"
+            );
+        }
+        for header in ["", "road,A,B\n", "id,A,B\n"] {
+            let text = [header, complete].concat();
+            let refused = read(&text, "weights=ignore").expect_err("two readings");
+            assert!(refused.contains(":row-numbers=yes"), "{refused}");
+            assert_eq!(read(&text, "row-numbers=yes"), Ok((4, 6)), "{header}");
+        }
+    }
+    let as_nodes = read(&["LINK,A,B\n", numbers].concat(), "row-numbers=no");
+    assert!(as_nodes.is_err_and(|why| why.contains("the nodes are `LINK` and `A`")));
+    let weighted_ring = "0 1 2\n1 2 3\n2 3 1\n3 4 2\n4 0 1\n";
+    assert_eq!(read(weighted_ring, "weights=ignore"), Ok((5, 5)));
+}

@@ -1,0 +1,55 @@
+//! Recognises a first column that numbers the edges.
+
+use std::collections::BTreeSet;
+
+use super::edge_list::{Line, integer};
+use crate::column::name_parts;
+use crate::layout::is_word;
+
+/// With fewer edges, the first nodes could be 1, 2, 3 by chance.
+const FEW_EDGES: usize = 5;
+
+/// Returns whether a header has a name such as `link` or `edge_id` above a first column of integers.
+pub(super) fn are_named(header: &Line, rest: &[Line]) -> bool {
+    const NAMES: [&str; 8] = ["link", "edge", "arc", "row", "index", "idx", "no", "nr"];
+    const SUFFIXES: [&str; 6] = ["", "id", "no", "nr", "number", "index"];
+    let name = name_parts(&header.cells[0]).concat();
+    let mut suffixes = NAMES.iter().filter_map(|start| name.strip_prefix(start));
+    suffixes.any(|suffix| SUFFIXES.contains(&suffix))
+        && rest.iter().all(|line| integer(&line.cells[0]).is_some())
+}
+
+/// Returns whether a line has a word above a column that counts the other lines.
+pub(super) fn have_header(first: &Line, rest: &[Line]) -> bool {
+    is_word(&first.cells[0]) && counts_lines(rest)
+}
+
+/// Returns whether the first of at least three columns counts from 0 or 1.
+fn counts_lines(lines: &[Line]) -> bool {
+    let counts = |from: i64| {
+        let mut rows = lines.iter().zip(from..);
+        rows.all(|(line, row)| line.cells.len() > 2 && integer(&line.cells[0]) == Some(row))
+    };
+    lines.len() >= FEW_EDGES && (counts(0) || counts(1))
+}
+
+/// Refuses a list that is a network both with and without its first column.
+pub(super) fn check_absent(lines: &[Line]) -> Result<(), String> {
+    if !counts_lines(lines) {
+        return Ok(());
+    }
+    let column = |index: usize| -> BTreeSet<&String> {
+        lines.iter().map(|line| &line.cells[index]).collect()
+    };
+    let (second, third) = (column(1), column(2));
+    // A weighted path or ring joins each node to the next.
+    let is_chain = lines
+        .windows(2)
+        .all(|pair| pair[0].cells[1] == pair[1].cells[0]);
+    if is_chain || third.len() < 2 || second.is_disjoint(&third) {
+        return Ok(());
+    }
+    Err("the first column could be nodes, or the numbers of the edges; append `:row-numbers=yes` to \
+         the path to skip it, or `:row-numbers=no` to read it as nodes"
+        .to_owned())
+}

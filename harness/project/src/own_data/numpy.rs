@@ -1,0 +1,185 @@
+//! Reads `.npy` and `.npz` files as tables.
+
+use std::io::Read;
+
+use flate2::read::DeflateDecoder;
+use harness_core::user_file::{LARGEST, excerpt};
+use kit_files::Options;
+use kit_files::limits::check_shape;
+use kit_files::memory::check_memory;
+use kit_files::table::Table;
+use rawzip::{CompressionMethod, ZipArchive};
+
+const MAGIC: &[u8] = b"\x93NUMPY";
+const REMEDY: &str = "save the features and labels with `numpy.savez(\"mine.npz\", x=x, label=y)`";
+
+/// Returns a file's arrays side by side, with a row for each first index; `None` for another format.
+pub(super) fn table(bytes: &[u8], options: &Options) -> Result<Option<Table<'static>>, String> {
+    let members = members(bytes)?;
+    let mut arrays = Vec::new();
+    if bytes.starts_with(MAGIC) {
+        arrays.push(("x", Array::parse(bytes)?));
+    }
+    for (name, bytes) in &members {
+        let array =
+            Array::parse(bytes).map_err(|problem| format!("array `{}` {problem}", excerpt(name)));
+        arrays.push((name, array?));
+    }
+    let Some(rows) = arrays.first().map(|(_, array)| array.rows) else {
+        return Ok(None);
+    };
+    if let Some((name, other)) = arrays.iter().find(|(_, array)| array.rows != rows) {
+        let (first, name) = (excerpt(arrays[0].0), excerpt(name));
+        return Err(format!(
+            "array `{first}` has {rows} rows, but `{name}` has {}; {REMEDY}",
+            other.rows
+        ));
+    }
+    check_shape(rows, arrays.iter().map(|(_, array)| array.width).sum())?;
+    // Labels are expected last, whatever the order of the arguments of `savez`.
+    arrays.sort_by_key(|(_, array)| array.width == 1);
+    let (mut names, mut columns) = (Vec::new(), Vec::new());
+    for (name, array) in &arrays {
+        for column in 0..array.width {
+            names.push(match array.width {
+                1 => (*name).to_owned(),
+                _ => format!("{name}{}", column + 1),
+            });
+            columns.push((array, column));
+        }
+    }
+    let table = Table::from_columns(names, rows, options, |index, sink| {
+        let (array, column) = columns[index];
+        (0..rows).for_each(|row| sink.number(array.get(row, column)));
+        Ok(())
+    });
+    table.map(Some)
+}
+
+/// Returns the names and contents of the arrays in a zip archive; none for other files.
+fn members(bytes: &[u8]) -> Result<Vec<(String, Vec<u8>)>, String> {
+    let damaged = |error: &dyn std::error::Error| format!("is a damaged archive: {error}");
+    let (mut members, mut total) = (Vec::new(), 0_u64);
+    let zip = bytes
+        .starts_with(b"PK\x03\x04")
+        .then(|| ZipArchive::from_slice(bytes));
+    let Some(Ok(zip)) = zip else {
+        return Ok(members);
+    };
+    for header in zip.entries() {
+        let header = header.map_err(|error| damaged(&error))?;
+        let path = String::from_utf8_lossy(header.file_path().as_bytes()).into_owned();
+        let Some(name) = path.strip_suffix(".npy") else {
+            return Ok(Vec::new());
+        };
+        let size = header.uncompressed_size_hint();
+        total = total.saturating_add(size);
+        if total > LARGEST {
+            return Err(format!(
+                "unpacks to more than {} GiB, which is the limit",
+                LARGEST >> 30
+            ));
+        }
+        check_memory("unpacking it", size as usize, 1)?;
+        let entry = zip
+            .get_entry(header.wayfinder())
+            .map_err(|error| damaged(&error))?;
+        let reader: Box<dyn Read> = match header.compression_method() {
+            CompressionMethod::STORE => Box::new(entry.data()),
+            _ => Box::new(DeflateDecoder::new(entry.data())),
+        };
+        let mut content = Vec::with_capacity(size as usize);
+        let read = entry
+            .verifying_reader(reader)
+            .take(size + 1)
+            .read_to_end(&mut content);
+        read.map_err(|error| damaged(&error))?;
+        members.push((name.to_owned(), content));
+    }
+    Ok(members)
+}
+
+/// A numeric array, with all dimensions but the first flattened.
+struct Array<'a> {
+    rows: usize,
+    width: usize,
+    is_column_major: bool,
+    /// The type's letter and its size in bytes.
+    kind: (u8, usize),
+    data: &'a [u8],
+}
+
+impl<'a> Array<'a> {
+    fn parse(bytes: &'a [u8]) -> Result<Self, String> {
+        let damaged = || format!("is damaged; {REMEDY}");
+        let (header, data) = split_header(bytes).ok_or_else(damaged)?;
+        let field = |start: &str, end: char| Some(header.split_once(start)?.1.split_once(end)?.0);
+        let kind =
+            match field("'descr':'", '\'').unwrap_or_default().as_bytes() {
+                [b'<', letter @ b'f', size @ (b'4' | b'8')]
+                | [
+                    b'<' | b'|',
+                    letter @ (b'b' | b'i' | b'u'),
+                    size @ (b'1' | b'2' | b'4' | b'8'),
+                ] => (*letter, usize::from(size - b'0')),
+                _ => return Err(
+                    "has an unsupported type; convert it with `astype(float)`, or save text as CSV"
+                        .to_owned(),
+                ),
+            };
+        let shape = field("'shape':(", ')')
+            .ok_or_else(damaged)?
+            .split_terminator(',');
+        let shape: Vec<usize> = shape
+            .map(str::parse)
+            .collect::<Result<_, _>>()
+            .map_err(|_| damaged())?;
+        if shape.is_empty() || shape.contains(&0) {
+            return Err(format!("has no rows; {REMEDY}"));
+        }
+        if shape.iter().copied().try_fold(kind.1, usize::checked_mul) != Some(data.len()) {
+            return Err(damaged());
+        }
+        let is_column_major = header.contains("'fortran_order':True");
+        if is_column_major && shape.len() > 2 {
+            return Err(
+                "is in Fortran order; convert it with `numpy.ascontiguousarray`".to_owned(),
+            );
+        }
+        Ok(Self {
+            rows: shape[0],
+            width: shape[1..].iter().product(),
+            is_column_major,
+            kind,
+            data,
+        })
+    }
+
+    fn get(&self, row: usize, column: usize) -> f64 {
+        let index = if self.is_column_major {
+            column * self.rows + row
+        } else {
+            row * self.width + column
+        };
+        let (size, mut bytes) = (self.kind.1, [0; 8]);
+        bytes[..size].copy_from_slice(&self.data[index * size..][..size]);
+        let (bits, unused) = (u64::from_le_bytes(bytes), 64 - 8 * size);
+        match self.kind {
+            (b'f', 4) => f32::from_bits(bits as u32).into(),
+            (b'f', _) => f64::from_bits(bits),
+            (b'i', _) => ((bits << unused) as i64 >> unused) as f64,
+            _ => bits as f64,
+        }
+    }
+}
+
+/// Returns an array's header, which is a Python dictionary, without spaces, and its data.
+fn split_header(bytes: &[u8]) -> Option<(String, &[u8])> {
+    let (length, rest) = match bytes.strip_prefix(MAGIC)? {
+        [1, _, a, b, rest @ ..] => ([*a, *b, 0, 0], rest),
+        [2 | 3, _, a, b, c, d, rest @ ..] => ([*a, *b, *c, *d], rest),
+        _ => return None,
+    };
+    let (header, data) = rest.split_at_checked(u32::from_le_bytes(length) as usize)?;
+    Some((std::str::from_utf8(header).ok()?.replace(' ', ""), data))
+}

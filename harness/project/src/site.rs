@@ -1,15 +1,17 @@
 //! Builds the static website from the committed pages and reports.
 
+mod stamp;
+
+use std::collections::BTreeSet;
 use std::fs;
-use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
 use anyhow::Result;
-use blake3::Hasher;
 use harness_engine::par_map;
-use harness_report::{IndexEntry, numbers, write_atomically};
+use harness_report::{IndexEntry, numbers};
 use harness_site::Pictures;
 
+use self::stamp::{Inputs, SHARED, section, source};
 use crate::committed::{committed_folder, committed_results};
 use crate::error::usage_error;
 use crate::layout::COMMITTED;
@@ -18,20 +20,15 @@ use crate::project::Project;
 use crate::variant;
 use crate::writable::unwritable;
 
-/// The file in the site's folder that holds the [`fingerprint`] of its last build.
-const STAMP: &str = ".fingerprint";
-
-/// The deepest report file is `scratch/SIZE/VARIANT/PAPER/figures/FILE`.
-const MAX_DEPTH: usize = 5;
-
 impl Project {
     /// Builds the website in a folder and returns the number of files.
     pub fn build_site(&self, folder: &Path) -> Result<usize> {
-        build(self, folder, None)
+        listed(folder)?;
+        build(self, folder, &[], &BTreeSet::new())
     }
 
     /// Returns the absolute path of the page of a paper or a variant, or of the start page. Builds the
-    /// website first unless it is up to date.
+    /// outdated parts of the website first.
     pub fn site_page(&self, name: Option<&str>) -> Result<PathBuf> {
         let page = match name {
             None => "README.md".to_owned(),
@@ -47,32 +44,69 @@ impl Project {
         }
         let html = page.replace("README.md", "index.html");
         // Taken before the build, so that a report that changes meanwhile causes another one.
-        let inputs = inputs(self);
-        let stamp = folder.join(STAMP);
-        let is_current = folder.join(&html).is_file()
-            && fs::read_to_string(&stamp)
-                .is_ok_and(|old| Some(old) == fingerprint(self, &folder, inputs.clone()));
-        if !is_current {
+        let inputs = Inputs::read(self);
+        let mut changed = inputs.changed(self, &folder);
+        if !folder.join(&html).is_file() {
+            changed.insert(section(&page));
+        }
+        if !changed.is_empty() {
             self.notice("building the website");
-            build(self, &folder, Some(&page))?;
-            if let Some(fingerprint) = fingerprint(self, &folder, inputs) {
-                // Without a stamp, the next call only builds again.
-                drop(write_atomically(&stamp, fingerprint.as_bytes()));
-            }
+            update(self, &folder, &page, changed)?;
+            inputs.stamp(self, &folder);
         }
         Ok(std::path::absolute(folder.join(html))?)
     }
 }
 
-/// Builds the site, including `extra_page` even if nothing links to it. Returns the number of files.
-fn build(project: &Project, folder: &Path, extra_page: Option<&str>) -> Result<usize> {
-    if let Err(error) = harness_site::listed(folder) {
-        return usage_error(format!("--out: {error}"));
+/// Builds the changed sections again, and `page` even if nothing links to it.
+fn update(
+    project: &Project,
+    folder: &Path,
+    page: &str,
+    mut changed: BTreeSet<String>,
+) -> Result<usize> {
+    // The start page shows every paper's answer, but no variant.
+    if changed.iter().any(|name| !name.starts_with("scratch/")) {
+        changed.insert(SHARED.to_owned());
     }
-    let papers = project.load(&[])?;
+    let names = listed(folder)?.into_iter();
+    let (stale, kept): (BTreeSet<String>, _) =
+        names.partition(|name| changed.contains(&section(name)));
+    // A kept page may hold the only link to a stale file.
+    let sources = stale.iter().map(|name| source(name));
+    let also: Vec<String> = sources.chain([page.to_owned()]).collect();
+    build(project, folder, &also, &kept)
+}
+
+/// Returns the files of the site in a folder.
+fn listed(folder: &Path) -> Result<Vec<String>> {
+    match harness_site::listed(folder) {
+        Ok(files) => Ok(files.into_iter().map(|(name, _)| name).collect()),
+        Err(error) => usage_error(format!("--out: {error}")),
+    }
+}
+
+/// Builds the site and the sources in `also`, except for the `kept` files. Returns the number of files built.
+fn build(
+    project: &Project,
+    folder: &Path,
+    also: &[String],
+    kept: &BTreeSet<String>,
+) -> Result<usize> {
+    let papers = if kept.contains("index.html") {
+        Vec::new()
+    } else {
+        project.load(&[])?
+    };
     let entries = entries(project, &papers)?;
+    let front = fs::read_to_string(project.root.join("README.md")).unwrap_or_default();
+    let kept_sections: BTreeSet<String> = kept.iter().map(|name| section(name)).collect();
+    let drawn = entries.iter().filter(|entry| {
+        let slug = &entry.manifest.paper.slug;
+        !kept_sections.contains(slug) || front.contains(&format!("/{slug}/figures/"))
+    });
     let mut pictures = Pictures::new();
-    for paper in par_map(&entries, |entry| pictures_of(project, entry)) {
+    for paper in par_map(drawn, |entry| pictures_of(project, entry)) {
         pictures.extend(paper?);
     }
     let installed = project.installed.as_ref();
@@ -80,8 +114,11 @@ fn build(project: &Project, folder: &Path, extra_page: Option<&str>) -> Result<u
         .map(|installed| installed.merged_tree(project.observer()))
         .transpose()?;
     let root = merged.as_ref().map_or(&project.root, |(_, root)| root);
-    let files = harness_site::render(root, &entries, &pictures, extra_page)?;
-    harness_site::write(folder, &files)?;
+    let also = also.iter().map(String::as_str);
+    let also: Vec<&str> = also.filter(|path| root.join(path).is_file()).collect();
+    let is_kept = |name: &str| kept.contains(name);
+    let files = harness_site::render_part(root, &entries, &pictures, &also, &is_kept)?;
+    harness_site::write_part(folder, &files, &is_kept)?;
     Ok(files.len())
 }
 
@@ -121,64 +158,4 @@ fn variant_page(root: &Path, name: &str) -> Option<String> {
     let written = |page: &PathBuf| page.metadata().and_then(|file| file.modified()).ok();
     let last = pages.filter(|page| page.is_file()).max_by_key(written)?;
     Some(last.strip_prefix(root).ok()?.to_str()?.to_owned())
-}
-
-/// Hashes the metadata of the program, the papers' own files and all reports.
-fn inputs(project: &Project) -> Hasher {
-    let mut hasher = Hasher::new();
-    add_file(&mut hasher, &std::env::current_exe().unwrap_or_default());
-    for paper in project.papers() {
-        add_folder(
-            &mut hasher,
-            &project.manifest_file(paper.slug).with_file_name(""),
-            0,
-        );
-    }
-    add_folder(&mut hasher, &project.root.join("reports"), MAX_DEPTH);
-    if let Some(installed) = &project.installed {
-        add_folder(&mut hasher, &installed.reports, MAX_DEPTH);
-    }
-    hasher
-}
-
-/// Adds the metadata of each file of the site and of the page or picture that it was made from.
-fn fingerprint(project: &Project, site: &Path, mut inputs: Hasher) -> Option<String> {
-    for (name, _) in harness_site::listed(site).ok()? {
-        add_file(&mut inputs, &site.join(&name));
-        let source = match (name.strip_suffix("index.html"), name.strip_suffix(".html")) {
-            (Some(folder), _) if folder.is_empty() || folder.ends_with('/') => {
-                format!("{folder}README.md")
-            }
-            (_, Some(stem)) => format!("{stem}.md"),
-            _ => name,
-        };
-        add_file(&mut inputs, &project.root.join(source));
-    }
-    Some(inputs.finalize().to_string())
-}
-
-/// Adds the files in a folder and in `depth` levels of subfolders.
-fn add_folder(hasher: &mut Hasher, folder: &Path, depth: usize) {
-    let entries = fs::read_dir(folder).into_iter().flatten().flatten();
-    let mut paths: Vec<PathBuf> = entries.map(|entry| entry.path()).collect();
-    paths.sort();
-    for path in paths {
-        if !path.is_dir() {
-            add_file(hasher, &path);
-        } else if depth > 0 {
-            add_folder(hasher, &path, depth - 1);
-        }
-    }
-}
-
-fn add_file(hasher: &mut Hasher, path: &Path) {
-    hasher
-        .update(path.as_os_str().as_encoded_bytes())
-        .update(&[0]);
-    // The change time also catches edits that preserve the modification time.
-    if let Ok(file) = fs::metadata(path) {
-        hasher.update(&file.len().to_le_bytes());
-        hasher.update(&file.ctime().to_le_bytes());
-        hasher.update(&file.ctime_nsec().to_le_bytes());
-    }
 }

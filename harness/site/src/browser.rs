@@ -1,6 +1,6 @@
 //! The papers and claims on the start page, with the data that search and filters use.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use anyhow::Result;
@@ -140,7 +140,7 @@ pub(crate) fn list(
         .map(|(from, to)| format!("{from}={to}"));
     let view = BrowserView {
         groups: groups(root, papers),
-        races: races(root, papers)
+        races: races(root)
             .into_iter()
             .map(|(name, page)| (name, links::html(&page)))
             .collect(),
@@ -175,22 +175,21 @@ fn groups(root: &Path, papers: &[IndexEntry<'_>]) -> Vec<TopicGroup> {
     groups.filter(|group| !group.cards.is_empty()).collect()
 }
 
-/// Returns the races that papers take part in, each with the page of its largest report.
-pub(crate) fn races(root: &Path, papers: &[IndexEntry<'_>]) -> Vec<(String, String)> {
-    let names = papers
-        .iter()
-        .flat_map(|paper| paper.manifest.annotations().races);
-    let page = |name: String| {
-        let pages =
-            [Size::Paper, Size::Quick].map(|size| format!("reports/{size}/{name}/README.md"));
-        let page = pages.into_iter().find(|page| root.join(page).is_file())?;
-        Some((name, page))
-    };
-    names
-        .collect::<BTreeSet<_>>()
-        .into_iter()
-        .filter_map(page)
-        .collect()
+/// Returns the races that have a leaderboard, each with the page of its largest report.
+pub(crate) fn races(root: &Path) -> BTreeMap<String, String> {
+    let mut races = BTreeMap::new();
+    for size in [Size::Quick, Size::Paper] {
+        let reports = std::fs::read_dir(root.join("reports").join(size.name()));
+        for report in reports.into_iter().flatten().flatten() {
+            let has = |file: &&str| report.path().join(file).is_file();
+            if ["README.md", "tables/leaderboard-runs.csv"].iter().all(has) {
+                let name = report.file_name().to_string_lossy().into_owned();
+                let page = format!("reports/{size}/{name}/README.md");
+                races.insert(name, page);
+            }
+        }
+    }
+    races
 }
 
 impl<'a> ClaimRow<'a> {

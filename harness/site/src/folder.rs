@@ -17,11 +17,22 @@ const LIST: &str = "site.b3";
 /// # Errors
 /// A folder that holds something other than a site; a file that cannot be read or written.
 pub fn write(folder: &Path, files: &Files) -> Result<()> {
+    write_part(folder, files, &|_| false)
+}
+
+/// Like [`write()`], but the earlier files for which `is_kept` holds remain part of the site.
+///
+/// # Errors
+/// As [`write()`].
+pub fn write_part(folder: &Path, files: &Files, is_kept: &dyn Fn(&str) -> bool) -> Result<()> {
     let old = listed(folder)?;
-    let new: BTreeMap<&str, String> = files
-        .iter()
-        .map(|(path, bytes)| (path.as_str(), blake3::hash(bytes).to_hex().to_string()))
+    let kept = old.iter().filter(|(path, _)| is_kept(path));
+    let mut new: BTreeMap<&str, String> = kept
+        .map(|(path, digest)| (path.as_str(), digest.clone()))
         .collect();
+    for (path, bytes) in files {
+        new.insert(path, blake3::hash(bytes).to_hex().to_string());
+    }
     let directories: BTreeSet<&Path> = files
         .keys()
         .flat_map(|path| Path::new(path).ancestors().skip(1))

@@ -1,4 +1,4 @@
-//! The site's start page: the README, with cards instead of its table of papers.
+//! The site's start page: the README, followed by a card for each paper.
 
 use std::fs;
 use std::path::Path;
@@ -14,33 +14,15 @@ pub(crate) const PLACEHOLDER: &str = "<!-- papers -->";
 /// The markers of the table that cards replace.
 const TABLE: [&str; 2] = ["<!-- begin papers (", "<!-- end papers -->"];
 
-/// Rearranges the README: its first paragraph, the placeholder, then the rest.
+/// Appends the placeholder to the README. The cards replace a table of papers that ends the page.
 pub(crate) fn arranged(text: &str) -> String {
-    let table = TABLE.map(|marker| text.find(marker));
-    let (before, after) = match table {
-        [Some(begin), Some(end)] if begin < end => (&text[..begin], &text[end + TABLE[1].len()..]),
-        _ => (text, ""),
-    };
-    // Remove the table's heading too.
-    let before = before.trim_end();
-    let before = match before.rsplit_once('\n') {
-        Some((above, last)) if !after.is_empty() && last.starts_with('#') => above,
-        _ => before,
-    };
-    let mut length = 0;
-    for block in before.split_inclusive("\n\n") {
-        length += block.len();
-        if !block.starts_with('#') {
-            break;
-        }
-    }
-    let (first, rest) = before.split_at(length);
-    let heading = if rest.trim().is_empty() || rest.starts_with('#') {
-        ""
-    } else {
-        "## Run it yourself\n\n"
-    };
-    format!("{first}\n\n{PLACEHOLDER}\n\n{heading}{rest}\n{after}")
+    let table = text
+        .find(TABLE[0])
+        .filter(|_| text.trim_end().ends_with(TABLE[1]));
+    format!(
+        "{}\n\n{PLACEHOLDER}\n",
+        text[..table.unwrap_or(text.len())].trim_end()
+    )
 }
 
 /// A paper on the front page; everything is HTML.
@@ -83,27 +65,18 @@ impl CardView {
 mod tests {
     use super::*;
 
+    const PAGE: &str = "# A\n\n<!-- begin papers (x) -->\n| a |\n<!-- end papers -->\n";
+
     #[test]
-    fn papers_come_after_the_first_paragraph() {
-        let text = "# A\n\nWhat it is.\n\n```sh\nrun\n```\n\n## Papers\n\n\
-            <!-- begin papers (generated) -->\n| old |\n<!-- end papers -->\n\n## More\n";
-        let expected = "# A\n\nWhat it is.\n\n\n\n<!-- papers -->\n\n## Run it yourself\n\n\
-            ```sh\nrun\n```\n\n\n\n## More\n";
-        assert_eq!(arranged(text), expected);
+    fn the_readme_keeps_its_order() {
+        let text = format!("{PAGE}\n## More\n");
+        assert_eq!(arranged(&text), format!("{text}\n{PLACEHOLDER}\n"));
     }
 
     #[test]
-    fn a_page_without_a_table_has_papers_too() {
-        for text in [
-            "# A\n",
-            "# A\n\n<!-- begin papers (x) -->\n<!-- end papers -->\n",
-        ] {
-            let page = arranged(text);
-            assert!(
-                page.starts_with("# A\n") && page.contains(PLACEHOLDER),
-                "{page}"
-            );
-            assert!(!page.contains("Run it yourself"), "{page}");
+    fn cards_replace_a_final_table() {
+        for text in ["# A\n", PAGE] {
+            assert_eq!(arranged(text), "# A\n\n<!-- papers -->\n");
         }
     }
 }

@@ -26,14 +26,15 @@ use minijinja::value::Serde;
 use minijinja::{AutoEscape, Environment};
 use serde::Serialize;
 
-pub use folder::{listed, write};
+pub use folder::{listed, write, write_part};
 
 /// The data of each figure, keyed by its path in the repository without `.svg`.
 pub type Pictures = BTreeMap<String, Numbers>;
 
 /// The pages in the navigation bar, if the repository has them.
-const NAVIGATION: [(&str, &str); 3] = [
+const NAVIGATION: [(&str, &str); 4] = [
     ("reports/README.md", "Reports"),
+    ("reports/performance/README.md", "Performance"),
     ("docs/methodology.md", "Methodology"),
     ("docs/glossary.md", "Glossary"),
 ];
@@ -64,6 +65,20 @@ pub fn render(
     pictures: &Pictures,
     also: Option<&str>,
 ) -> Result<Files> {
+    render_part(root, papers, pictures, also.as_slice(), &|_| false)
+}
+
+/// Like [`render`], but skips the files for whose path on the site `is_kept` holds, and their links.
+///
+/// # Errors
+/// A page that cannot be read.
+pub fn render_part(
+    root: &Path,
+    papers: &[IndexEntry<'_>],
+    pictures: &Pictures,
+    also: &[&str],
+    is_kept: &dyn Fn(&str) -> bool,
+) -> Result<Files> {
     let templates = templates()?;
     let mut files = Files::new();
     files.insert(
@@ -89,15 +104,16 @@ pub fn render(
         .iter()
         .map(|(page, _)| *page)
         .filter(|page| root.join(page).is_file());
-    let pages = std::iter::once("README.md").chain(pages).chain(also);
+    let pages = std::iter::once("README.md")
+        .chain(pages)
+        .chain(also.iter().copied());
     let mut seen: BTreeSet<String> = pages.map(str::to_owned).collect();
-    seen.extend(
-        browser::races(root, papers)
-            .into_iter()
-            .map(|(_, page)| page),
-    );
+    seen.extend(browser::races(root).into_values());
     let mut pending: Vec<String> = seen.iter().cloned().collect();
     while let Some(path) = pending.pop() {
+        if is_kept(&links::html(&path)) {
+            continue;
+        }
         let read = fs::read(root.join(&path)).with_context(|| path.clone())?;
         let bytes = if has_extension(&path, "md") {
             let mut text = String::from_utf8(read).with_context(|| path.clone())?;

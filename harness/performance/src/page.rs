@@ -48,7 +48,7 @@ pub struct Input<'a> {
     pub seconds: &'a [ExperimentSeconds],
     /// Timings of the same work in other programs.
     pub peers: &'a [PeerTime],
-    /// The relative change above which a difference is flagged.
+    /// Unused: the history's runs are unpaired, so no difference is flagged.
     pub bar: f64,
 }
 
@@ -75,8 +75,6 @@ pub struct Report {
 struct TemplateData<'a> {
     point: Option<&'a Row>,
     baseline: Option<&'a str>,
-    /// The regression threshold in per cent.
-    bar: f64,
     /// The allowed growth of an instruction count in per cent.
     growth: f64,
     machine: Vec<[String; 2]>,
@@ -158,7 +156,6 @@ pub fn render_report(input: &Input<'_>, trend: &Trend) -> Result<Report, Perform
     let values = TemplateData {
         point: last,
         baseline,
-        bar: 100.0 * input.bar,
         growth: 100.0 * ALLOWED_GROWTH,
         machine: machine(&limits),
         machine_measured: origin::list(&machine_origins.collect()),
@@ -238,7 +235,7 @@ fn groups<'a>(
             let mut rows = input.history.point(point, &row.cpu);
             match rows.find(|before| before.bench == row.bench) {
                 Some(before) => {
-                    change_text(Change::between(before.median(), row.median()), input.bar)
+                    quantity::percent(Change::between(before.median(), row.median()).value)
                 }
                 None => "new".to_owned(),
             }
@@ -260,15 +257,4 @@ fn groups<'a>(
             rows,
         });
     groups.collect()
-}
-
-fn change_text(change: Change, threshold: f64) -> String {
-    let value = quantity::percent(change.value);
-    if change.is_regression(threshold) {
-        format!("**{value} slower**")
-    } else if change.is_improvement(threshold) {
-        format!("{value} faster")
-    } else {
-        value
-    }
 }

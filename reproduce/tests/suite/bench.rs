@@ -46,7 +46,7 @@ fn page(folder: &Path, name: &str) -> String {
 }
 
 #[test]
-fn a_regression_must_be_large_and_significant() {
+fn unpaired_differences_are_listed_but_are_no_regression() {
     let world = World::new();
     estimate(&world, "machine/operations/multiply-add-f64", 10.0, 0.01);
     estimate(&world, "toy/kernel [2 flop]/a", 100.0, 0.01);
@@ -61,9 +61,9 @@ fn a_regression_must_be_large_and_significant() {
     estimate(&world, "toy/added", 50.0, 0.01);
     estimate(&world, "machine/operations/multiply-add-f64", 20.0, 0.01);
     let (code, text) = outcome(&world, &["bench", "--save", "second"]);
-    assert_eq!(code, 1, "{text}");
+    assert_eq!(code, 0, "{text}");
     assert!(
-        text.contains("toy/kernel/a") && text.contains("slower"),
+        text.contains("toy/kernel/a") && text.contains("unpaired"),
         "{text}"
     );
     assert!(!text.contains("toy/kernel/b"), "{text}");
@@ -73,19 +73,19 @@ fn a_regression_must_be_large_and_significant() {
         "the machine is not ours: {text}"
     );
     let page_text = page(world.path(), "kernels.md");
-    assert!(page_text.contains("**+15.0 % slower**"), "{page_text}");
+    assert!(page_text.contains("| +15.0 % |"), "{page_text}");
     assert!(page_text.contains("| new |"), "{page_text}");
     // 200 operations in 115 ns, against 100 in 20 ns.
     assert!(page_text.contains("1.74 Gflop/s | 35 %"), "{page_text}");
 
-    // A higher threshold gives no regression, and the point just saved gives no change.
-    let (code, _) = outcome(
+    // A higher threshold lists nothing, and the point just saved gives no change.
+    let (_, text) = outcome(
         &world,
         &["bench", "--dry-run", "--compare", "first", "--bar", "20"],
     );
-    assert_eq!(code, 0);
-    let (code, _) = outcome(&world, &["bench", "--dry-run", "--compare", "second"]);
-    assert_eq!(code, 0);
+    assert!(text.contains(" 0 differ"), "{text}");
+    let (_, text) = outcome(&world, &["bench", "--dry-run", "--compare", "second"]);
+    assert!(text.contains(" 0 differ"), "{text}");
     assert_eq!(
         page(world.path(), "kernels.md"),
         page_text,
@@ -107,11 +107,9 @@ fn saving_again_replaces_and_unsaved_points_are_no_baseline() {
     estimate(&world, "toy/kernel/a", 100.0, 0.01);
     outcome(&world, &["bench", "--save", "first"]);
     estimate(&world, "toy/kernel/a", 150.0, 0.01);
-    let (code, _) = outcome(&world, &["bench"]);
-    assert_eq!(code, 1);
+    assert!(world.succeed(&["bench"]).contains("+50.0 %"));
     // Still slower than the saved point, though an unsaved one lies between.
-    let (code, _) = outcome(&world, &["bench"]);
-    assert_eq!(code, 1);
+    assert!(world.succeed(&["bench"]).contains("+50.0 %"));
     let (code, _) = outcome(&world, &["bench", "--save", "first"]);
     assert_eq!(code, 0);
     let history = world.path().join("reports/performance/history.csv");

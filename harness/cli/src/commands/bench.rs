@@ -1,4 +1,4 @@
-//! `reproduce bench`: records benchmark results and detects regressions.
+//! `reproduce bench`: records benchmark results and checks instruction counts.
 
 use std::path::Path;
 
@@ -65,9 +65,6 @@ pub(crate) fn bench(session: &Session, arguments: &BenchArguments) -> Result<Sta
     let threshold = arguments
         .bar
         .map_or(DEFAULT_THRESHOLD, |percent| percent / 100.0);
-    let slower = changes
-        .iter()
-        .any(|(_, change)| change.is_regression(threshold));
     if session.json {
         let rows: Vec<_> = changes
             .iter()
@@ -77,7 +74,8 @@ pub(crate) fn bench(session: &Session, arguments: &BenchArguments) -> Result<Sta
                     "change": change.value,
                     "low": change.low,
                     "high": change.high,
-                    "regression": change.is_regression(threshold),
+                    // Unpaired runs cannot show one; the key stays for scripts that read it.
+                    "regression": false,
                 })
             })
             .collect();
@@ -97,7 +95,7 @@ pub(crate) fn bench(session: &Session, arguments: &BenchArguments) -> Result<Sta
             ))?;
         }
     }
-    Ok(Status::success_if(!slower))
+    Ok(Status::Success)
 }
 
 /// Returns the requested baseline, or else the last saved one.
@@ -157,26 +155,19 @@ fn print(
         ));
     };
     let percent = |fraction: f64| format!("{:+.1} %", 100.0 * fraction);
-    let direction = |change: &Change| {
-        if change.is_regression(threshold) {
-            "slower"
-        } else {
-            "faster"
-        }
-    };
-    let is_significant =
+    let is_large =
         |change: &Change| change.is_regression(threshold) || change.is_improvement(threshold);
     let rows: Vec<Vec<String>> = changes
         .iter()
-        .filter(|(_, change)| is_significant(change))
+        .filter(|(_, change)| is_large(change))
         .map(|(bench, change)| {
             let interval = format!("[{}, {}]", percent(change.low), percent(change.high));
             let value = percent(change.value);
-            vec![bench.clone(), direction(change).to_owned(), value, interval]
+            vec![bench.clone(), value, interval]
         })
         .collect();
     output::line(&format!(
-        "{} against {baseline}: {} benchmarks, {} significantly changed by more than {:.0} %",
+        "{} against {baseline}: {} benchmarks, {} differ by more than {:.0} %",
         current_run.name,
         changes.len(),
         rows.len(),
@@ -184,6 +175,9 @@ fn print(
     ))?;
     if !rows.is_empty() {
         output::line(output::columns(&rows).trim_end())?;
+        output::line(
+            "The runs are unpaired, so this may be noise; `just bench-compare REV` tests for a regression.",
+        )?;
     }
     Ok(())
 }

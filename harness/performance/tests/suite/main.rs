@@ -95,10 +95,10 @@ fn only_points_of_one_processor_are_compared() {
     history.add(&point("new", "fast"), &[estimate("toy/a", 1.0, 0, "")]);
     let text = page(&history, &[]);
     assert!(!text.contains("Changes are against"), "{text}");
-    assert!(!text.contains("faster"), "{text}");
+    assert!(!text.contains("-50.0 %"), "{text}");
     history.add(&point("newest", "slow"), &[estimate("toy/a", 1.0, 0, "")]);
     let text = page(&history, &[]);
-    assert!(text.contains("-50.0 % faster"), "{text}");
+    assert!(text.contains("| -50.0 % |"), "{text}");
     assert!(text.contains("against `old`"), "{text}");
 }
 

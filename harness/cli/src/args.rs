@@ -124,15 +124,13 @@ pub(crate) enum Command {
         #[arg(required = true)]
         words: Vec<String>,
     },
-    /// Validate manifests (`paper.toml`), datasets and committed reports without running anything
+    /// Validate manifests (`paper.toml`), datasets and committed reports
+    ///
+    /// If the sources of a full-size report have changed, its smoke cells run and must give the same results.
     #[command(after_help = "Examples:\n  \
         cargo reproduce check\n  \
         cargo reproduce check mine.toml")]
-    Check {
-        /// Papers, or files for `run --with` [default: all papers]
-        #[arg(value_name = "PAPER|FILE.toml")]
-        papers: Vec<String>,
-    },
+    Check(CheckArguments),
     /// Show a paper, an experiment's axes and claims, or one cell
     #[command(after_help = "Examples:\n  \
         cargo reproduce show sgd-max-margin\n  \
@@ -219,7 +217,7 @@ pub(crate) enum Command {
         cargo reproduce update sgd-max-margin --plan\n  \
         cargo reproduce update sgd-max-margin --rerun rates\n\n\
         Changes to paper.toml are found by comparing it with the one committed with the report.\n\
-        Changes to the code are not: name the experiments whose results they change in --rerun.")]
+        Changes to the code are not: `check` names the experiments to pass to --rerun.")]
     Update(UpdateArguments),
     /// Test every claim again with other random seeds
     #[command(
@@ -292,14 +290,14 @@ pub(crate) enum Command {
     New(NewArguments),
     /// Record the results of `just bench` and update the performance page
     ///
-    /// Exits with code 1 if a benchmark regressed.
+    /// Exits with code 1 if an instruction count exceeds its limit.
     #[command(after_help = "Examples:\n  \
         cargo reproduce bench --dry-run\n  \
         cargo reproduce bench --save 2026-01\n  \
         cargo reproduce bench --instructions\n  \
         cargo reproduce bench --seconds\n\n\
-        A benchmark regressed if its median grew by more than --bar and the two confidence\n\
-        intervals do not overlap. Only results from the same processor model are compared.")]
+        Only results from the same processor model are compared. Such runs are unpaired, so no\n\
+        difference counts as a regression; `just bench-compare` tests for one.")]
     Bench(BenchArguments),
     /// Delete cached results
     #[command(after_help = "Example: cargo reproduce clean --stale")]
@@ -344,6 +342,19 @@ pub(crate) enum DataCommand {
 }
 
 #[derive(Clone, Debug, Args)]
+pub(crate) struct CheckArguments {
+    /// Papers, or files for `run --with` [default: all papers]
+    #[arg(value_name = "PAPER|FILE.toml")]
+    pub(crate) papers: Vec<String>,
+    /// Require that full-size reports were run or stamped with the current sources, as for a release
+    #[arg(long)]
+    pub(crate) strict: bool,
+    /// First regenerate stale results; experiments whose results changed run again at full size
+    #[arg(long, conflicts_with = "strict")]
+    pub(crate) fix: bool,
+}
+
+#[derive(Clone, Debug, Args)]
 pub(crate) struct VerifyArguments {
     /// Papers to include [default: all]
     pub(crate) papers: Vec<String>,
@@ -356,7 +367,7 @@ pub(crate) struct VerifyArguments {
     /// Seed for the sample: any text, such as a commit hash
     #[arg(long, default_value = "", requires = "minutes")]
     pub(crate) pick: String,
-    /// If nothing differs, record in each report's provenance that it is valid for the current sources
+    /// If every experiment was compared and nothing differs, record in each report's provenance that it is valid for the current sources
     #[arg(long)]
     pub(crate) stamp: bool,
     /// Number of parallel jobs [default: one per core]
@@ -378,8 +389,14 @@ pub(crate) struct NewArguments {
     #[arg(long, value_name = "URL", requires = "outside")]
     pub(crate) repository: Option<String>,
     /// Create a Python paper in a new folder; needs no Rust toolchain
-    #[arg(long, conflicts_with_all = ["outside", "arxiv"])]
+    #[arg(long, conflicts_with = "outside")]
     pub(crate) python: bool,
+    /// Create a study of an existing script, such as "python3 train.py --lr {lr} --seed {seed}"
+    #[arg(long, conflicts_with_all = ["race", "outside", "python"])]
+    pub(crate) command: Option<String>,
+    /// Create a study of a CSV or Parquet table; with --command, the file that each run writes
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["race", "outside", "python"])]
+    pub(crate) results: Option<String>,
     /// Title of the publication
     #[arg(long)]
     pub(crate) title: Option<String>,

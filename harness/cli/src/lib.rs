@@ -20,6 +20,7 @@ mod progress;
 mod session;
 mod shorthand;
 mod status_file;
+mod study;
 mod summary;
 mod verdicts;
 
@@ -101,7 +102,7 @@ fn dispatch(session: &Session, command: Option<Command>) -> Result<Status> {
         Some(Command::Race(race)) => commands::race::race(session, race),
         Some(Command::List { papers }) => commands::list::list(session, &papers),
         Some(Command::Search { words }) => commands::search::search(session, &words),
-        Some(Command::Check { papers }) => commands::check::check(session, papers),
+        Some(Command::Check(arguments)) => commands::check::check(session, &arguments),
         Some(Command::Show {
             what,
             size,

@@ -7,6 +7,7 @@ use std::sync::Mutex;
 use std::sync::atomic::AtomicBool;
 use std::time::{Duration, Instant};
 
+use harness_core::manifest::Study;
 use harness_core::{Cell, Outcome};
 use harness_engine::{Estimate, Finished, Progress};
 use harness_project::text::count;
@@ -16,6 +17,11 @@ use indicatif::{MultiProgress, ProgressBar, ProgressStyle};
 use crate::interrupt::{self, StopGuard};
 use crate::output;
 use crate::status_file::{StatusFile, now};
+
+/// A run of this many papers starts with [`RUN_LESS`].
+const MANY_PAPERS: usize = 10;
+const RUN_LESS: &str = "To run less, press Ctrl-C (finished cells stay cached) and name a paper: `reproduce PAPER`.\n\
+    `reproduce core` runs the core papers, and `reproduce list` shows all.";
 
 /// The way in which progress is shown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -75,7 +81,7 @@ impl Observer for TerminalObserver {
         } = *batch;
         let mode = match purpose {
             Purpose::Shard if !self.quiet => ProgressMode::Lines,
-            Purpose::Shard | Purpose::Read => ProgressMode::Silent,
+            Purpose::Shard | Purpose::Read | Purpose::Smoke => ProgressMode::Silent,
             _ => ProgressMode::choose(self.quiet || self.json && !is_progress_requested()),
         };
         // This installs the stop guard before anything is printed, so an early Ctrl-C still reports progress.
@@ -91,6 +97,12 @@ impl Observer for TerminalObserver {
                 plan.estimate(jobs),
                 jobs,
             ));
+        }
+        if purpose == Purpose::Run {
+            let slugs: BTreeSet<&str> = plan.misses().map(|job| job.cell.paper.as_str()).collect();
+            if slugs.len() >= MANY_PAPERS {
+                display.print(RUN_LESS);
+            }
         }
         batch.notes.iter().for_each(|note| display.print(note));
         if purpose != Purpose::Stability {
@@ -280,6 +292,7 @@ impl ProgressDisplay {
 
     /// Returns whether this is the first cell of its experiment to end with this message.
     fn is_new(&self, cell: &Cell, text: &str) -> bool {
+        let text = text.split(Study::REPEAT_WITH).next().unwrap_or_default();
         let text = format!("{}/{}: {text}", cell.paper, cell.experiment);
         self.reported
             .lock()

@@ -1,4 +1,4 @@
-//! Validates a project without running cells.
+//! Validates a project and finds stale reports.
 
 use anyhow::Result;
 use harness_core::{Size, grid, manifest};
@@ -8,7 +8,9 @@ use harness_report::{Context, Provenance, Results};
 use crate::committed::committed_folder;
 use crate::layout::COMMITTED;
 use crate::project::{LoadedPaper, Project};
+use crate::smoke::{SmokeDigests, listed};
 use crate::stability::{self, TableState};
+use crate::text::count;
 
 /// The result of validating a project.
 #[derive(Clone, Debug)]
@@ -22,7 +24,7 @@ pub struct Checked {
     pub cells: usize,
     /// One message per problem.
     pub problems: Vec<String>,
-    /// Weaknesses of claims as evidence, which do not prevent a run.
+    /// Weaknesses of claims as evidence, and reports from older sources, which do not prevent a run.
     pub warnings: Vec<String>,
     /// Papers whose verdicts have not been tested under other root seeds.
     pub without_stability: Vec<&'static str>,
@@ -30,13 +32,28 @@ pub struct Checked {
 
 impl Project {
     /// Validates the manifests, datasets and committed reports of some papers, or of all.
+    ///
+    /// If the sources of a full-size report have changed, its smoke cells run, and must give the committed results.
     pub fn check(&self, slugs: &[String]) -> Result<Checked> {
         let _files = self.enter_file_scope();
-        check(self, slugs)
+        check(self, slugs, Staleness::Results)
+    }
+
+    /// Like [`Self::check`], but every full-size report must have been run or stamped with the current sources.
+    pub fn check_strictly(&self, slugs: &[String]) -> Result<Checked> {
+        let _files = self.enter_file_scope();
+        check(self, slugs, Staleness::Sources)
     }
 }
 
-fn check(project: &Project, slugs: &[String]) -> Result<Checked> {
+/// The kind of change that makes a full-size report stale.
+#[derive(Clone, Copy, PartialEq)]
+enum Staleness {
+    Results,
+    Sources,
+}
+
+fn check(project: &Project, slugs: &[String], rule: Staleness) -> Result<Checked> {
     let papers = project.load(slugs)?;
     let mut problems = Vec::new();
     let datasets = harness_engine::Datasets::new(project.datasets());
@@ -50,6 +67,7 @@ fn check(project: &Project, slugs: &[String]) -> Result<Checked> {
         }
     }
     let (mut without_stability, mut warnings) = (Vec::new(), Vec::new());
+    let mut unstamped = 0;
     for loaded in &papers {
         let slug = loaded.paper.slug;
         let file = project.manifest_name(slug);
@@ -69,6 +87,21 @@ fn check(project: &Project, slugs: &[String]) -> Result<Checked> {
                 TableState::Missing | TableState::Current => {}
             }
         }
+        let folder = committed_folder(project, Size::Paper, slug);
+        if folder.is_dir() && !Provenance::read(&folder)?.stands_for(&project.source_digest(slug)) {
+            match stale_reason(project, loaded, rule)? {
+                Some(reason) => problems.push(format!("reports/paper/{slug} is stale: {reason}")),
+                None => unstamped += 1,
+            }
+        }
+    }
+    if unstamped > 0 {
+        warnings.push(format!(
+            "warning: the sources of {} have changed, but the smoke results have not; \
+             `{} check --strict` lists what to stamp for a release",
+            count(unstamped, "full-size report"),
+            project.call()
+        ));
     }
     let cells: usize = papers
         .iter()
@@ -85,7 +118,7 @@ fn check(project: &Project, slugs: &[String]) -> Result<Checked> {
     })
 }
 
-/// Checks that a committed report matches the manifest's cells and the current sources, and that its
+/// Checks that a committed report matches the manifest's cells, and that its
 /// claims are not vacuous (unable to fail).
 fn report_problems(project: &Project, loaded: &LoadedPaper, size: Size) -> Result<Vec<String>> {
     let slug = loaded.paper.slug;
@@ -115,14 +148,38 @@ fn report_problems(project: &Project, loaded: &LoadedPaper, size: Size) -> Resul
     problems.extend(
         found.map(|problem| format!("{slug} at size {word}: {problem}", word = size.word())),
     );
-    if size == Size::Paper {
-        let provenance = Provenance::read(&folder)?;
-        if !provenance.stands_for(&project.source_digest(slug)) {
-            problems.push(format!(
-                "reports/{size}/{slug} is stale: sources have changed; {command}, or \
-                 `{} verify {slug} --size {word} --minutes 3 --stamp` checks on a sample of cells that the results are unchanged",
-                project.call(), word = size.word()));
-        }
-    }
     Ok(problems)
+}
+
+/// Returns why a full-size report from other sources is stale, with the remedy.
+fn stale_reason(
+    project: &Project,
+    loaded: &LoadedPaper,
+    rule: Staleness,
+) -> Result<Option<String>> {
+    let (slug, program) = (loaded.paper.slug, project.call());
+    let committed = SmokeDigests::read(&committed_folder(project, Size::Paper, slug))?;
+    let stamp = format!("`{program} verify {slug} --size full --minutes 1 --stamp`");
+    if rule == Staleness::Sources || committed.is_empty() || loaded.manifest.worker.is_some() {
+        return Ok(Some(format!(
+            "sources have changed; `{program} run {slug} --size full` regenerates it, or {stamp} \
+             checks on a sample of cells that the results are unchanged"
+        )));
+    }
+    let drift = SmokeDigests::compute(project, loaded, None)?.drift_from(&committed);
+    let fix = format!("`{program} check {slug} --fix`");
+    Ok(if drift.is_empty() {
+        None
+    } else if drift.changed.is_empty() {
+        Some(format!(
+            "sources have changed, and no smoke result of `{}` can be compared; {fix} compares a \
+             full-size cell of each, and {stamp} one of every experiment",
+            listed(&drift.unknown)
+        ))
+    } else {
+        Some(format!(
+            "the smoke results of `{}` have changed; if that is intended, {fix} reruns them at full size",
+            listed(&drift.changed)
+        ))
+    })
 }

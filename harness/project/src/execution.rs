@@ -14,6 +14,8 @@ use kit_race::Entry;
 use crate::error::{Interrupted, usage_error};
 use crate::observer::{Batch, Monitor, Purpose};
 use crate::project::Project;
+use crate::race::journal::with_journal;
+use crate::race::scores::unify_scores;
 use crate::text::count;
 
 /// CPU time by paper and experiment. Durations are integers, so sums do not depend on the order.
@@ -94,7 +96,9 @@ pub fn execute(
         share: purpose != Purpose::Verify,
         ..Options::new(monitor.stop_flag())
     };
-    let execution = engine.execute(plan, &options);
+    let execution = with_journal(project, plan, purpose, &timer, || {
+        engine.execute(plan, &options)
+    });
     let durations = timer.durations.into_inner();
     if let Some(message) = timer.entry_failure.into_inner() {
         let is_interrupted = true;
@@ -106,7 +110,8 @@ pub fn execute(
         .as_ref()
         .map_or(0, |done| done.summary.interrupted);
     monitor.end(remaining > 0);
-    let execution = execution?;
+    let mut execution = execution?;
+    execution.tables.values_mut().for_each(unify_scores);
     let failed = execution.summary.failed;
     if failed > 1 {
         project.warn(&format!(
@@ -144,7 +149,7 @@ fn interruption(purpose: Purpose, remaining: usize) -> String {
         Purpose::Shard => format!("interrupted with {remaining} cells left"),
         Purpose::Verify => "interrupted; nothing was compared".to_owned(),
         Purpose::Stability => format!("interrupted; {RESUME}"),
-        Purpose::Read => "interrupted".to_owned(),
+        Purpose::Read | Purpose::Smoke => "interrupted".to_owned(),
     }
 }
 

@@ -65,6 +65,8 @@ pub enum Purpose {
     Stability,
     /// Reading cached results; nothing is computed.
     Read,
+    /// The smoke cells whose digests accompany a full-size report.
+    Smoke,
 }
 
 /// The default observer and monitor: ignores everything and never stops.

@@ -37,25 +37,23 @@ pub(crate) fn current(project: &Project) -> Vec<Recorded> {
     files.filter_map(read).collect()
 }
 
+/// Reads a race's recorded results if they have exactly the manifest's cells.
+pub(crate) fn complete(project: &Project, loaded: &LoadedPaper, size: Size) -> Option<Recorded> {
+    let recorded = read(project, loaded.paper.slug, size)?;
+    let (cells, durations) = (grid::cells(&loaded.manifest, size), recorded.durations());
+    let is_known = |cell| durations.contains_key(&Identity::from(cell));
+    (durations.len() == cells.len() && cells.iter().all(is_known)).then_some(recorded)
+}
+
 /// Returns why a race's recorded results would not spare its users the run.
 pub(crate) fn problem(project: &Project, loaded: &LoadedPaper, size: Size) -> Option<String> {
     let (slug, program, word) = (loaded.paper.slug, project.call(), size.word());
     if !is_recorded(loaded, size) {
         return None;
     }
-    let has_cells = |recorded: &Recorded| {
-        let cells = grid::cells(&loaded.manifest, size);
-        let durations = recorded.durations();
-        durations.len() == cells.len()
-            && cells
-                .iter()
-                .all(|cell| durations.contains_key(&Identity::from(cell)))
-    };
-    let remedy = match read(project, slug, size).filter(has_cells) {
+    let remedy = match complete(project, loaded, size) {
         Some(recorded) if recorded.sources == project.source_digest(slug) => return None,
-        Some(_) => {
-            format!("`{program} verify {slug} --size {word} --minutes 1 --stamp` checks a sample")
-        }
+        Some(_) => format!("`{program} check {slug} --fix` compares a sample and renews them"),
         None => format!("`{program} run {slug} --size {word}` writes them"),
     };
     Some(format!(

@@ -8,7 +8,7 @@ use anyhow::{Context as _, Result};
 use crate::observer::Observer;
 
 /// The only entries that a scratch folder has, so that no other folder is mistaken for one.
-const ENTRIES: [&str; 2] = ["store", "reports"];
+const ENTRIES: [&str; 3] = ["store", "reports", "datasets"];
 
 /// A temporary folder, locked while it exists and removed on drop.
 pub(crate) struct Scratch {

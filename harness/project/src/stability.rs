@@ -1,17 +1,20 @@
 //! Evaluates every claim again under other root seeds.
 
-use std::collections::BTreeSet;
+mod digest;
+
 use std::path::PathBuf;
+use std::sync::PoisonError;
 
 use anyhow::{Result, bail};
-use harness_core::claims::{self, Kind, Measured, Measurement, Verdict};
+use harness_core::claims::{self, Kind, Verdict};
 use harness_core::manifest::Manifest;
-use harness_core::{Cell, RunTable, Size, grid};
+use harness_core::{RunTable, Size};
 use harness_engine::Work;
 use harness_report::{
     SeedsByPaper, Stability, StabilityEntry, Tally, stability_page_with_seeds, write_atomically,
 };
 
+use self::digest::{cells, digest, first_seed, is_current, without_controls};
 use crate::committed::{judged_seeds, measurements, stability_table, write_or_check};
 use crate::error::usage_error;
 use crate::execution::{execute, threads};
@@ -127,10 +130,7 @@ fn stability(project: &Project, request: &StabilityRequest) -> Result<Vec<Fragil
         }
     }
     for (loaded, measured) in papers.iter().zip(&measured) {
-        write_atomically(
-            &stability_table(project, size, loaded.paper.slug),
-            &measured.to_csv(),
-        )?;
+        write_table(project, loaded, size, measured)?;
     }
     let check_only = false;
     pages(project, check_only)?;
@@ -191,8 +191,7 @@ pub(crate) fn stability_entry<'a>(
     Ok(Some(StabilityEntry {
         manifest,
         flips: other_seeds.flips(&claims::judge_at(manifest, size, &measurements)),
-        is_out_of_date: other_seeds.cells
-            != digest(&without_controls(manifest), size, &measurements),
+        is_out_of_date: !is_current(&other_seeds.cells, manifest, size, &measurements),
     }))
 }
 
@@ -219,9 +218,7 @@ pub(crate) fn table_state(
     let committed = measurements(project, size, slug)?;
     let mut claims = loaded.manifest.claims.iter();
     let has_headline = claims.any(|claim| claim.kind == Kind::Headline);
-    let is_current =
-        stability.cells == digest(&without_controls(&loaded.manifest), size, &committed);
-    if !has_headline || is_current {
+    if !has_headline || is_current(&stability.cells, &loaded.manifest, size, &committed) {
         return Ok(TableState::Current);
     }
     Ok(TableState::OutOfDate(format!(
@@ -232,72 +229,45 @@ pub(crate) fn table_state(
     )))
 }
 
+/// Measures an outdated table again, or converts the digest of a current one to the newest format.
+pub(crate) fn refresh(project: &Project, loaded: &LoadedPaper, size: Size) -> Result<()> {
+    let (slug, manifest) = (loaded.paper.slug, &loaded.manifest);
+    let Some(mut table) = Stability::read(&stability_table(project, size, slug))? else {
+        return Ok(());
+    };
+    let committed = measurements(project, size, slug)?;
+    if is_current(&table.cells, manifest, size, &committed) {
+        let newest = digest(&without_controls(manifest), size, &committed);
+        if table.cells != newest {
+            table.cells = newest;
+            write_table(project, loaded, size, &table)?;
+        }
+    } else if let TableState::OutOfDate(_) = table_state(project, loaded, size)? {
+        project.notice(&format!("{slug}: testing the claims with other seeds"));
+        let mut request = StabilityRequest::new(table.seeds.len().try_into()?, size);
+        request.papers.push(slug.to_owned());
+        stability(project, &request)?;
+    }
+    Ok(())
+}
+
+/// Writes a table and discards the cached verdicts of the previous one.
+fn write_table(
+    project: &Project,
+    loaded: &LoadedPaper,
+    size: Size,
+    table: &Stability,
+) -> Result<()> {
+    let slug = loaded.paper.slug;
+    write_atomically(&stability_table(project, size, slug), &table.to_csv())?;
+    let cache = project.judged_seeds.lock();
+    let mut cache = cache.unwrap_or_else(PoisonError::into_inner);
+    cache.remove(&(slug.to_owned(), size));
+    Ok(())
+}
+
 fn folder(project: &Project, size: Size) -> PathBuf {
     project.root.join("reports/stability").join(size.name())
-}
-
-/// Returns the manifest without controls, which do not affect verdicts.
-fn without_controls(manifest: &Manifest) -> Manifest {
-    let mut stripped = manifest.clone();
-    for claim in &mut stripped.claims {
-        claim.controls.clear();
-    }
-    stripped
-}
-
-/// Returns the cells that any claim reads.
-fn cells(stripped: &Manifest, size: Size) -> Vec<Cell> {
-    let claims = stripped.claims.iter();
-    let cells: BTreeSet<Cell> = claims
-        .flat_map(|claim| grid::claim_cells(stripped, claim, size))
-        .collect();
-    cells.into_iter().collect()
-}
-
-/// Returns a digest of the cells and their committed measurements. A source change that alters none of
-/// these is assumed to alter nothing under other seeds.
-fn digest(stripped: &Manifest, size: Size, committed: &[Measurement]) -> String {
-    let mut hasher = blake3::Hasher::new_derive_key("optimisation-claims stability v2");
-    for experiment in &stripped.experiments {
-        let settings = format!("{:?} {:?}", experiment.streams, experiment.record);
-        hasher.update(settings.as_bytes());
-    }
-    // Tables of manifests without the key keep their digests.
-    if first_seed(stripped) > 0 {
-        hasher.update(&first_seed(stripped).to_le_bytes());
-    }
-    for cell in cells(stripped, size) {
-        hasher.update(&cell.id().0);
-    }
-    for row in committed.iter().filter(|row| row.control.is_none()) {
-        hasher.update(digest_text(row).as_bytes());
-    }
-    hasher.finalize().to_hex()[..32].to_owned()
-}
-
-/// Formats a measurement as the first release did, since users' tables hold digests of that form.
-fn digest_text(row: &Measurement) -> String {
-    let Measurement {
-        claim,
-        test,
-        group,
-        replicate,
-        value,
-        ..
-    } = row;
-    let value = match value {
-        Measured::OutOfBudget(reason) => format!("Worst({reason:?})"),
-        Measured::NotComputable(reason) => format!("Failed({reason:?})"),
-        other => format!("{other:?}"),
-    };
-    format!(
-        "Measurement {{ claim: {claim:?}, test: {test:?}, group: {group:?}, ablation: None, \
-         replicate: {replicate}, value: {value} }}"
-    )
-}
-
-fn first_seed(manifest: &Manifest) -> u64 {
-    manifest.annotations().first_stability_seed.into()
 }
 
 /// Returns the root seed with this index: the first eight bytes of BLAKE3 of `stability` and the index.

@@ -1,5 +1,7 @@
 //! The library used without the command line.
 
+mod staleness;
+
 use std::fs;
 use std::process::Command;
 use std::sync::atomic::AtomicBool;

@@ -1,4 +1,4 @@
-//! `reproduce check`: validates a project without running it.
+//! `reproduce check`: validates a project and finds stale reports.
 
 use std::path::Path;
 
@@ -8,26 +8,35 @@ use harness_project::performance::outdated;
 use harness_project::text::count;
 use serde_json::json;
 
+use crate::args::CheckArguments;
 use crate::exit::Status;
 use crate::output;
 use crate::session::Session;
 
 /// Validates the named papers and files for `run --with`, or all papers.
-pub(crate) fn check(session: &Session, names: Vec<String>) -> Result<Status> {
+pub(crate) fn check(session: &Session, arguments: &CheckArguments) -> Result<Status> {
+    let names = arguments.papers.iter().cloned();
     let is_file = |name: &String| Path::new(name).extension() == Some("toml".as_ref());
-    let (files, papers): (Vec<String>, Vec<String>) = names.into_iter().partition(is_file);
+    let (files, papers): (Vec<String>, Vec<String>) = names.partition(is_file);
     if !files.is_empty() {
         check_files(session, &files)?;
         if papers.is_empty() {
             return Ok(Status::Success);
         }
     }
-    check_papers(session, &papers)
+    check_papers(session, &papers, arguments)
 }
 
-fn check_papers(session: &Session, slugs: &[String]) -> Result<Status> {
+fn check_papers(session: &Session, slugs: &[String], arguments: &CheckArguments) -> Result<Status> {
     let project = session.project()?;
-    let checked = project.check(slugs)?;
+    if arguments.fix {
+        project.refresh(slugs)?;
+    }
+    let checked = if arguments.strict {
+        project.check_strictly(slugs)?
+    } else {
+        project.check(slugs)?
+    };
     let (papers, claims, cells) = (checked.papers, checked.claims, checked.cells);
     for message in checked.warnings.iter().chain(&checked.problems) {
         output::error_line(message);

@@ -9,7 +9,7 @@ mod writing;
 use std::path::PathBuf;
 
 use anyhow::Result;
-use harness_core::Cell;
+use harness_core::{Cell, Size};
 use harness_engine::{Engine, Execution, Plan, join};
 
 use self::conclude::conclude;
@@ -22,6 +22,7 @@ use crate::observer::Purpose;
 use crate::project::Project;
 use crate::request::RunRequest;
 use crate::selection::{Selection, planned, recheck_workers, select};
+use crate::smoke::SmokeDigests;
 use crate::{own_data, race, recorded, variant};
 
 impl Project {
@@ -52,6 +53,12 @@ impl Project {
         // Large reports need the memory.
         drop(runner);
         let mut outcome = conclude(&destination, selection, executed)?;
+        if destination.is_committed && !self.is_release() && request.size == Size::Paper {
+            for paper in &outcome.papers {
+                let loaded = self.load_one(paper.paper.slug)?;
+                SmokeDigests::compute(self, &loaded, request.jobs)?.write(&paper.folder)?;
+            }
+        }
         // Damage is reported again on every run.
         outcome.is_settled &= is_intact;
         outcome.segment = segment;

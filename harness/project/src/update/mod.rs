@@ -22,6 +22,7 @@ use crate::project::{LoadedPaper, Project, experiment};
 use crate::provenance::report_with_manifest;
 use crate::run::RunPlan;
 use crate::scratch::Scratch;
+use crate::smoke::{Drift, SmokeDigests};
 
 /// Smaller sizes are cheap enough to run whole.
 const SIZE: Size = Size::Paper;
@@ -79,6 +80,12 @@ impl Project {
         let (slug, manifest) = (update.loaded.paper.slug, &update.loaded.manifest);
         let runs = executed.execution.tables.remove(slug).unwrap_or_default();
         update.check(&runs)?;
+        let smoke = SmokeDigests::compute(self, &update.loaded, request.jobs)?;
+        let mut drift = Drift::default();
+        if !update.provenance.stands_for(&self.source_digest(slug)) {
+            drift = smoke.drift_from(&update.smoke);
+            drift.clear_covered(manifest, runs.runs());
+        }
 
         let context = context(self, manifest, SIZE)?;
         let partial = Results::of_runs(manifest, update.loaded.paper.checks, SIZE, &runs, &context);
@@ -99,6 +106,7 @@ impl Project {
         let folder = self.reports(SIZE).join(slug);
         write_committed(self, &results, &folder, &folder)?;
         provenance.write(&folder)?;
+        smoke.except(&drift, update.smoke).write(&folder)?;
         let check_only = false;
         overview(self, check_only)?;
         Ok(Updated {
@@ -123,6 +131,7 @@ struct Update {
     engine: Engine,
     committed: Report,
     provenance: Provenance,
+    smoke: SmokeDigests,
     /// Experiments of which no result is kept.
     stale: BTreeSet<String>,
     reuse: ReusePlan,
@@ -169,6 +178,7 @@ impl Update {
             loaded,
             committed,
             provenance,
+            smoke: SmokeDigests::read(&folder)?,
             stale,
         })
     }

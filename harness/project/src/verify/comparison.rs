@@ -12,6 +12,7 @@ use harness_report::{PROVENANCE_FILE, Report, Results};
 
 use crate::committed::{committed_folder, context, write_committed};
 use crate::project::{LoadedPaper, Project};
+use crate::smoke::SMOKE_FILE;
 
 /// The counts and differences of a comparison.
 #[derive(Default)]
@@ -43,7 +44,7 @@ impl DifferenceLog {
         Ok(())
     }
 
-    /// Compares runs with the committed digests. A cell skipped in both counts as equal; one
+    /// Compares runs with the committed digests. A cell skipped in both is not counted; one
     /// skipped only in this run cannot be compared.
     fn runs(&mut self, digests: &BTreeMap<Cell, &str>, runs: &[Run]) {
         for run in runs {
@@ -58,7 +59,7 @@ impl DifferenceLog {
                 *self.skipped.entry(key).or_default() += 1;
                 continue;
             }
-            self.cells += 1;
+            self.cells += usize::from(!matches!(run.outcome, Outcome::Skipped { .. }));
             if committed_digest.is_none() {
                 let message = format!("{}: not in the committed report", run.cell);
                 self.differences.push(message);
@@ -164,7 +165,7 @@ fn files_in(folder: &Path) -> Result<BTreeMap<String, Vec<u8>>> {
             let is_hidden = entry_name(&path).starts_with('.');
             if path.is_dir() {
                 folders.push(path);
-            } else if name != PROVENANCE_FILE
+            } else if ![PROVENANCE_FILE, SMOKE_FILE].contains(&name.as_str())
                 && !is_hidden
                 && extension.is_some_and(|end| ["csv", "json", "md", "svg"].contains(&end))
             {
@@ -243,7 +244,7 @@ mod tests {
         let mut comparison = DifferenceLog::default();
         comparison.runs(&digests.collect(), &here);
         assert_eq!(comparison.not_compared(), ["2 cells of paper/a: not here"]);
-        assert_eq!(comparison.cells, 4);
+        assert_eq!(comparison.cells, 3);
         assert_eq!(
             comparison.differences,
             [

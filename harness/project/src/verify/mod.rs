@@ -1,15 +1,16 @@
 //! Reruns cells without the cache and compares them with the committed reports.
 
 mod comparison;
+mod stamp;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use anyhow::Result;
 use harness_core::seeds::ROOT_SEED;
-use harness_core::{Cell, Outcome, Run, RunTable, Size, grid};
-use harness_engine::{Execution, Identity, Recorded, Work};
-use harness_report::{PROVENANCE_FILE, Provenance, Verified};
+use harness_core::{Cell, RunTable, Size, grid};
+use harness_engine::{Identity, Recorded, Work};
+use harness_report::{PROVENANCE_FILE, Provenance};
 
 use crate::committed::committed_folder;
 use crate::error::usage_error;
@@ -19,6 +20,7 @@ use crate::project::{LoadedPaper, Project};
 use crate::recorded;
 use crate::scratch::Scratch;
 use comparison::DifferenceLog;
+use stamp::stamp;
 
 /// The options of a verification. The default is every paper at size quick.
 #[derive(Clone, Debug, Default)]
@@ -65,11 +67,26 @@ impl Project {
     /// Reruns all committed cells, or a sample, and returns every difference.
     pub fn verify(&self, request: &VerifyRequest) -> Result<Verification> {
         let _files = self.enter_file_scope();
-        verify(self, request)
+        verify(self, request, None)
     }
 }
 
-fn verify(project: &Project, request: &VerifyRequest) -> Result<Verification> {
+/// Compares one full-size cell of an experiment with the report.
+pub(crate) fn verify_experiment(project: &Project, slug: &str, name: &str) -> Result<Verification> {
+    let request = VerifyRequest {
+        papers: vec![slug.to_owned()],
+        size: Size::Paper,
+        minutes: Some(0.0),
+        ..VerifyRequest::default()
+    };
+    verify(project, &request, Some(name))
+}
+
+fn verify(
+    project: &Project,
+    request: &VerifyRequest,
+    required: Option<&str>,
+) -> Result<Verification> {
     let size = request.size;
     if !matches!(size, Size::Quick | Size::Paper) {
         return usage_error(format!(
@@ -102,6 +119,7 @@ fn verify(project: &Project, request: &VerifyRequest) -> Result<Verification> {
         seconds: 60.0 * minutes,
         pick: &request.pick,
         every_experiment: request.stamp,
+        required,
     });
     let work: Vec<Work<'_>> = match &sample {
         None => papers
@@ -152,7 +170,9 @@ fn verify(project: &Project, request: &VerifyRequest) -> Result<Verification> {
     };
     if request.stamp && verification.is_success() {
         for loaded in &papers {
-            let problem = stamp(project, loaded, size, &execution)?;
+            let table = execution.tables.get(loaded.paper.slug);
+            let runs = table.map_or(&[][..], RunTable::runs);
+            let problem = stamp(project, loaded, size, runs, request.jobs)?;
             verification
                 .unstamped
                 .extend(problem.map(|problem| (loaded.paper.slug, problem)));
@@ -161,56 +181,14 @@ fn verify(project: &Project, request: &VerifyRequest) -> Result<Verification> {
     Ok(verification)
 }
 
-/// Records the verification in a report's provenance. Returns the reason if too little was compared.
-fn stamp(
-    project: &Project,
-    loaded: &LoadedPaper,
-    size: Size,
-    execution: &Execution,
-) -> Result<Option<String>> {
-    let slug = loaded.paper.slug;
-    let folder = committed_folder(project, size, slug);
-    let has_provenance = folder.join(PROVENANCE_FILE).exists();
-    if !has_provenance && recorded::read(project, slug, size).is_none() {
-        return Ok(Some("a report of this size has no provenance".into()));
-    }
-    let runs = execution.tables.get(slug).map_or(&[][..], RunTable::runs);
-    // An experiment that is skipped for lack of data counts as examined, though not as compared.
-    let examined: BTreeSet<&str> = runs.iter().map(|run| &*run.cell.experiment).collect();
-    let all = grid::cells(&loaded.manifest, size);
-    if let Some(cell) = all
-        .iter()
-        .find(|cell| !examined.contains(&*cell.experiment))
-    {
-        let experiment = &cell.experiment;
-        return Ok(Some(format!("no cell of `{experiment}` was compared")));
-    }
-    let is_skipped = |run: &&Run| matches!(run.outcome, Outcome::Skipped { .. });
-    let cells = runs.len() - runs.iter().filter(is_skipped).count();
-    if cells == 0 {
-        return Ok(Some("no cell was compared".into()));
-    }
-    recorded::stamp(project, slug, size)?;
-    if !has_provenance {
-        return Ok(None);
-    }
-    let mut provenance = Provenance::read(&folder)?;
-    provenance.verified = Some(Verified {
-        source_digest: project.source_digest(slug),
-        revision: project.revision().0,
-        cells,
-        of: all.len(),
-    });
-    provenance.write(&folder)?;
-    Ok(None)
-}
-
 /// A sample of cells that fits a time budget.
 struct CellSample<'a> {
     seconds: f64,
     pick: &'a str,
     /// Whether to include one cell of every experiment, regardless of the budget.
     every_experiment: bool,
+    /// An experiment of which to include one cell, regardless of the budget.
+    required: Option<&'a str>,
 }
 
 impl CellSample<'_> {
@@ -271,7 +249,8 @@ impl CellSample<'_> {
         let mut seen = BTreeSet::new();
         for (_, seconds, index, cell) in cells {
             let is_first = seen.insert((index, cell.experiment.to_string()));
-            if seconds <= remaining || is_first && self.every_experiment {
+            let is_required = self.every_experiment || self.required == Some(&*cell.experiment);
+            if seconds <= remaining || is_first && is_required {
                 remaining -= seconds;
                 chosen[index].push(cell);
             }

@@ -1,0 +1,54 @@
+//! Chooses the cheap cells that represent each experiment of a full-size report.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use harness_core::manifest::{ExperimentSpec, Manifest};
+use harness_core::{Cell, Size, grid};
+
+/// Returns the first replicate of each experiment's smoke grid, including controls.
+///
+/// An experiment that starts at a larger size may be slow, so it gets one cell per named axis value. If it has no
+/// smoke values either, another experiment that runs the same code represents it.
+pub(super) fn by_experiment(manifest: &Manifest) -> BTreeMap<&str, Vec<Cell>> {
+    let smoke = grid::cells(manifest, Size::Smoke);
+    let cells = |spec: &ExperimentSpec| {
+        if spec.waits_for(Size::Smoke).is_some() {
+            return one_per_named_value(manifest, spec);
+        }
+        let is_own = |cell: &&Cell| cell.replicate == 0 && cell.experiment.as_str() == spec.name;
+        smoke.iter().filter(is_own).cloned().collect()
+    };
+    let specs = manifest.experiments.iter();
+    let reported = specs.filter(|spec| spec.waits_for(Size::Paper).is_none());
+    reported
+        .map(|spec| {
+            let mut candidates = std::iter::once(spec).chain(&manifest.experiments);
+            let cheap = candidates.find(|other| other.runs == spec.runs && is_cheap(other));
+            (spec.name.as_str(), cells(cheap.unwrap_or(spec)))
+        })
+        .collect()
+}
+
+fn is_cheap(spec: &ExperimentSpec) -> bool {
+    spec.waits_for(Size::Smoke).is_none()
+        || grid::points(spec, Size::Smoke) != grid::points(spec, Size::Paper)
+}
+
+/// Returns the first smoke cell, and each later one that has a new named value, such as a method.
+fn one_per_named_value(manifest: &Manifest, spec: &ExperimentSpec) -> Vec<Cell> {
+    let (mut cells, mut seen) = (Vec::new(), BTreeSet::new());
+    for axes in &grid::points(spec, Size::Smoke) {
+        let before = seen.len();
+        let named = axes.iter().filter(|(_, value)| value.as_text().is_some());
+        seen.extend(named.map(|(axis, value)| format!("{axis}={value}")));
+        if cells.is_empty() || seen.len() > before {
+            cells.push(Cell {
+                paper: manifest.paper.slug.as_str().into(),
+                experiment: spec.name.as_str().into(),
+                axes: axes.clone(),
+                replicate: 0,
+            });
+        }
+    }
+    cells
+}

@@ -5,7 +5,7 @@ use std::ffi::OsString;
 
 use anyhow::Result;
 use clap::CommandFactory as _;
-use harness_project::{unknown, usage_error};
+use harness_project::{CORE, unknown, usage_error};
 
 use crate::args::Arguments;
 use crate::session::Session;
@@ -51,7 +51,7 @@ pub(crate) fn check(session: &Session, word: &str) -> Result<()> {
     {
         papers = project.papers().iter().map(|paper| paper.slug).collect();
     }
-    if papers.contains(&slug) {
+    if papers.contains(&slug) || word == CORE {
         return Ok(());
     }
     let commands: Vec<String> = commands().collect();

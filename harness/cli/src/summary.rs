@@ -14,10 +14,13 @@ use serde_json::{Value, json};
 use crate::leaderboard::leaderboard_text;
 use crate::output::{self, Colour};
 use crate::session::Session;
-use crate::verdicts::rows;
+use crate::verdicts::{rows, statement_rows};
 
 /// A run with at most this many claims prints all of them.
 const FEW_CLAIMS: usize = 5;
+
+/// A run with at most this many papers prints the path of each report.
+const FEW_PAPERS: usize = 5;
 
 /// Names the report that a run's verdicts are compared with.
 pub(crate) const fn compared_with(project: &Project) -> &'static str {
@@ -110,6 +113,13 @@ pub(crate) fn summary(session: &Session, outcome: &RunOutcome) -> Result<String>
         );
     }
     match papers {
+        [_, _, ..] if papers.len() <= FEW_PAPERS => {
+            lines.push(format!("Reports: {}", folder.display()));
+            let pages = by_rank(papers)
+                .into_iter()
+                .map(|paper| paper.folder.join("README.md"));
+            lines.extend(pages.map(|page| format!("  {}", page.display())));
+        }
         [paper] => {
             lines.push(format!(
                 "Report: {}",
@@ -127,6 +137,13 @@ pub(crate) fn summary(session: &Session, outcome: &RunOutcome) -> Result<String>
     Ok(lines.join("\n"))
 }
 
+/// Returns the core papers by rank, then the others.
+fn by_rank(papers: &[PaperRun]) -> Vec<&PaperRun> {
+    let mut papers: Vec<&PaperRun> = papers.iter().collect();
+    papers.sort_by_cached_key(|paper| paper.manifest.annotations().featured.unwrap_or(u32::MAX));
+    papers
+}
+
 /// Returns whether a run answers "Does it hold?". A variant or a smoke test does not.
 fn has_answer(request: &RunRequest) -> bool {
     !request.is_variant() && request.size != Size::Smoke
@@ -141,7 +158,7 @@ fn full_size_answer(project: &Project, paper: &PaperRun) -> Option<&'static str>
     (full != paper.conclusion().answer).then(|| full.name())
 }
 
-/// Formats the answer, the main claims that failed or are open, and the counts.
+/// Formats the answer, the statements or else the main claims that failed or are open, and the counts.
 fn one_paper(
     project: &Project,
     request: &RunRequest,
@@ -149,9 +166,14 @@ fn one_paper(
     verbose: bool,
 ) -> Vec<String> {
     let mut lines = vec![output::wrapped(&citation(&paper.manifest)) + "\n"];
-    if has_answer(request) {
-        let answer = format!("Does it hold? {}", paper.results().answer());
+    let results = paper.results();
+    lines.extend(crate::study::lines(&results));
+    let mut statements = Vec::new();
+    if has_answer(request) && !paper.claims.is_empty() {
+        let answer = format!("Does it hold? {}", results.answer());
         lines.push(output::wrapped(&answer) + "\n");
+        statements = statement_rows(&results.statements());
+        lines.extend((!statements.is_empty()).then(|| output::columns(&statements)));
         if let Some(full) = full_size_answer(project, paper) {
             let text = format!("At size full, {} answers: {full}.", compared_with(project));
             lines.push(output::wrapped(&text) + "\n");
@@ -165,7 +187,9 @@ fn one_paper(
     };
     let rows = rows(paper, |claim, verdict| {
         shows_all
-            || claim.kind == deciding_kind && verdict != Verdict::Reproduced
+            || statements.is_empty()
+                && claim.kind == deciding_kind
+                && verdict != Verdict::Reproduced
             || claim.kind == Kind::SelfTest && verdict == Verdict::NotReproduced
     });
     lines.extend((!rows.is_empty()).then(|| output::columns(&rows)));
@@ -174,6 +198,12 @@ fn one_paper(
         &conclusion.other,
         format_counts_with_ids(&conclusion.other),
     ));
+    lines.extend(
+        results
+            .caveats()
+            .iter()
+            .map(|caveat| output::wrapped(caveat)),
+    );
     let mut inconclusive = undecided(&paper.manifest, &paper.claims);
     inconclusive.sort_by_key(|claim| claim.kind != Kind::Headline);
     lines.extend(advice(project, request, paper, &inconclusive));
@@ -213,13 +243,22 @@ fn many_papers(
     verbose: bool,
 ) -> Vec<String> {
     let mut lines = Vec::new();
+    let has_statements = has_answer(request)
+        && papers
+            .iter()
+            .any(|paper| !paper.conclusion().statements.is_empty());
+    let counted = if has_statements {
+        "Evidence"
+    } else {
+        "Main claims"
+    };
     let mut table = vec![
-        ["Paper", "Does it hold?", "Main claims"]
+        ["Paper", "Does it hold?", counted]
             .map(str::to_owned)
             .to_vec(),
     ];
     let (mut main, mut other) = (Counts::default(), Counts::default());
-    for paper in papers {
+    for paper in by_rank(papers) {
         let (slug, conclusion) = (paper.paper.slug, paper.conclusion());
         if verbose {
             lines.push(format!(
@@ -227,14 +266,15 @@ fn many_papers(
                 output::columns(&rows(paper, |_, _| true))
             ));
         }
-        let mut answer = conclusion.answer.name().to_owned();
+        let mut answer = conclusion.headline();
         if let Some(full) = full_size_answer(project, paper) {
             answer = format!("{answer} (full: {full})");
         }
+        let counts = conclusion.statement_counts().filter(|_| has_statements);
         table.push(vec![
             slug.to_owned(),
             answer,
-            format_counts_with_ids(&conclusion.main),
+            counts.unwrap_or_else(|| format_counts_with_ids(&conclusion.main)),
         ]);
         add(&mut main, conclusion.main);
         add(&mut other, conclusion.other);
@@ -243,7 +283,7 @@ fn many_papers(
         table.iter_mut().for_each(|row| drop(row.remove(1)));
     }
     lines.push(output::columns(&table));
-    lines.extend(totals(&main, &other, other.to_string()));
+    lines.extend(totals(&main, &other, other.to_string()).filter(|_| verbose || !has_statements));
     lines
 }
 

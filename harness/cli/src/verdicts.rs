@@ -1,7 +1,8 @@
-//! Formats the verdicts of single claims.
+//! Formats the verdicts of single claims and statements.
 
 use harness_core::claims::{Claim, Criterion, Estimand, Finding, Part, PartState, Verdict};
 use harness_project::PaperRun;
+use harness_report::StatementRow;
 
 use crate::output::{self, Colour};
 
@@ -35,6 +36,39 @@ pub(crate) fn rows(
     rows.collect()
 }
 
+/// Returns the rows of the page's table of statements, with the numbers below each statement.
+pub(crate) fn statement_rows(statements: &[StatementRow]) -> Vec<Vec<String>> {
+    let mut rows = Vec::new();
+    for row in statements {
+        let (statement, word) = (&row.judged.statement, row.judged.result());
+        let central = if statement.is_central {
+            "Central: "
+        } else {
+            ""
+        };
+        rows.push(vec![
+            output::paint(colour(row.judged.verdict), word),
+            format!("{central}{}", output::one_line(&statement.says)),
+        ]);
+        let measured = match row.judged.verdict {
+            Verdict::Untested => "Here".to_owned(),
+            _ => row.result.replacen(word, "Measured", 1),
+        };
+        for (label, text) in [
+            ("Published", &statement.published),
+            (&measured, &row.measured),
+        ] {
+            if !text.is_empty() {
+                rows.push(vec![
+                    String::new(),
+                    format!("{label}: {}", output::one_line(text)),
+                ]);
+            }
+        }
+    }
+    rows
+}
+
 const fn colour(verdict: Verdict) -> Colour {
     match verdict {
         Verdict::Reproduced => Colour::Green,
@@ -51,7 +85,12 @@ fn describe(paper: &PaperRun, claim: &Claim, finding: &Finding) -> String {
         .deciding(claim)
         .filter(|_| finding.reason.is_empty())
     else {
-        return format!("{statement} Untested: {}", finding.reason);
+        let state = if finding.verdict == Verdict::Inconclusive {
+            "Not decided"
+        } else {
+            "Untested"
+        };
+        return format!("{statement} {state}: {}", finding.reason);
     };
     // With `--data`, only measurements of the user's data are shown.
     let mut on_user_data = finding.clone();
@@ -64,6 +103,9 @@ fn describe(paper: &PaperRun, claim: &Claim, finding: &Finding) -> String {
     let mut text = format!("{statement} Measured: {}.", measured(part));
     if part.state != PartState::Met {
         text = format!("{text} Criterion: {}.", criterion(part));
+    }
+    if let Some(needed) = part.needed.filter(|_| paper.manifest.worker.is_some()) {
+        text = format!("{text} About {needed} seeds would decide it.");
     }
     if part.state != overall.state {
         text.push_str(" The verdict comes from another dataset.");

@@ -295,8 +295,8 @@ impl Project {
         for paper in self.named_papers(slugs)? {
             let file = self.manifest_file(paper.slug);
             let text = manifest_text(&file).unwrap_or_default();
-            match toml::from_str(&text) {
-                Ok(outline) => outlines.push((paper.slug, outline)),
+            match toml::from_str::<Outline>(&text) {
+                Ok(outline) => outlines.push((paper.slug, outline.completed())),
                 Err(_) => unreadable.push(paper.slug.to_owned()),
             }
         }
@@ -309,7 +309,7 @@ impl Project {
 
     /// Loads and validates the named papers, or all, sorted by slug.
     pub fn load(&self, slugs: &[String]) -> Result<Vec<LoadedPaper>> {
-        let wanted = self.named_papers(slugs)?;
+        let wanted = self.named_papers(&self.expand_core(slugs)?)?;
         let datasets = Datasets::new(self.datasets()).names();
         let mut loaded = Vec::new();
         let mut problems = Vec::new();
@@ -378,7 +378,27 @@ impl Project {
         }
         let manifest = manifest::check(&paper, &self.manifest_name(paper.slug), datasets)
             .map_err(|diagnostics| diagnostics.to_string())?;
+        let manifest = self.with_table(manifest, &paper, None)?;
         Ok(LoadedPaper { paper, manifest })
+    }
+
+    /// Completes a valid manifest with the runs of its study's table, if it has one.
+    pub(crate) fn with_table(
+        &self,
+        manifest: Manifest,
+        paper: &Paper,
+        extension: Option<(&str, &str)>,
+    ) -> Result<Manifest, String> {
+        let table = manifest.study().filter(manifest::Study::is_imported);
+        let Some(program) = table.and_then(|_| self.papers.program(paper.slug)) else {
+            return Ok(manifest);
+        };
+        program.facts()?;
+        let imported = program
+            .imported()
+            .ok_or("[study] has changed; open the project again")?;
+        manifest::check_imported(paper, &self.manifest_name(paper.slug), extension, imported)
+            .map_err(|diagnostics| diagnostics.to_string())
     }
 
     /// Returns the text with the static lifetime that [`Paper`] requires.

@@ -7,7 +7,7 @@ use harness_core::manifest::Manifest;
 use harness_core::size::Size;
 use minijinja::{Value, context};
 
-use crate::page::{claim_view, describe_consulted_sources, symbol};
+use crate::page::{claim_view, describe_consulted_sources, symbol, typeset};
 use crate::provenance::Provenance;
 use crate::results::{JudgedClaim, Results, file_stem};
 use crate::tally::{SeedsByPaper, Tally};
@@ -30,7 +30,7 @@ pub struct IndexEntry<'a> {
 pub enum Overview {
     /// `reports/README.md`.
     Index,
-    /// The README's table of papers, grouped by topic.
+    /// The README's table: the core papers if they have statements, or else all papers by topic.
     Papers,
     /// The table of main claims.
     Claims,
@@ -54,7 +54,15 @@ pub fn overview_with_seeds(
     seeds: &SeedsByPaper,
 ) -> Result<String, ReportError> {
     let environment = templates::environment()?;
+    let annotations: Vec<_> = entries
+        .iter()
+        .map(|entry| entry.manifest.annotations())
+        .collect();
+    let has_core = annotations
+        .iter()
+        .any(|paper| paper.featured.is_some() && !paper.statements.is_empty());
     let name = match which {
+        Overview::Papers if has_core => "core.md",
         Overview::Index => "index.md",
         Overview::Papers => "papers.md",
         Overview::Claims => "claims.md",
@@ -68,7 +76,34 @@ pub fn overview_with_seeds(
         context! { heading => escape_markdown(&heading), papers => members.collect::<Value>() }
     });
     let groups: Value = groups.collect();
-    templates::render(environment, name, context! { papers, groups })
+    let values = context! { papers, groups };
+    let extra = match which {
+        Overview::Papers if has_core => other_answers(entries),
+        // The table of all papers is here if the README has only the core papers.
+        Overview::Index if has_core => {
+            let table = templates::render(environment, "papers.md", values.clone())?;
+            context! { table => table.replace("](reports/", "](") }
+        }
+        _ => context! { table => "" },
+    };
+    let text = templates::render(environment, name, context! { ..extra, ..values })?;
+    Ok(if has_core { typeset(&text) } else { text })
+}
+
+/// Counts the papers that are not core papers, by answer and with the best answer first.
+fn other_answers(entries: &[IndexEntry<'_>]) -> Value {
+    let others = entries
+        .iter()
+        .filter(|entry| entry.manifest.annotations().featured.is_none());
+    let mut counts = BTreeMap::new();
+    for results in others.filter_map(|entry| entry.results.values().next_back()) {
+        *counts.entry(results.conclusion().answer).or_insert(0_usize) += 1;
+    }
+    let answers = counts
+        .iter()
+        .rev()
+        .map(|(answer, count)| format!("{count} “{}”", answer.name()));
+    context! { others => counts.values().sum::<usize>(), answers => answers.collect::<Value>() }
 }
 
 /// Renders `reports/claims.md`, the table of all main claims.
@@ -120,7 +155,7 @@ pub struct Card {
     pub holds: &'static str,
     /// Its result in one sentence, in Markdown.
     pub says: String,
-    /// The count of reproduced main claims, such as `5 of 6 (2 revised)`; empty if it has none.
+    /// The count of statements, or else of main claims, such as `5 of 6 (2 revised)`; empty if it has none.
     pub headline: String,
     /// Its largest report, relative to the repository.
     pub report: String,
@@ -148,14 +183,18 @@ pub fn cards(entries: &[IndexEntry<'_>]) -> Vec<Card> {
     entries.iter().filter_map(card).collect()
 }
 
-/// Counts the reproduced main claims, as in `5 of 6 (2 revised; 1 failed and reclassified)`; empty if there are no
-/// main claims.
+/// Counts the statements, or else the main claims, as in `5 of 6 (2 revised; 1 failed and reclassified)`; empty if
+/// there are neither.
 ///
 /// Revised claims were changed after their results were seen. Reclassified claims are not among the total.
 fn reproduced_count(results: &Results<'_>) -> String {
+    let conclusion = results.conclusion();
+    if let Some(counts) = conclusion.statement_counts() {
+        return counts;
+    }
     let Conclusion {
         main, reclassified, ..
-    } = results.conclusion();
+    } = conclusion;
     let (total, is_untested) = (main.total(), main.untested.len() == main.total());
     let count = match total {
         0 => return String::new(),
@@ -236,7 +275,7 @@ fn paper(which: Overview, entry: &IndexEntry<'_>, seeds: &SeedsByPaper) -> Value
             size => size.name(),
             // The display name: `full` where the folder name is `paper`.
             word => size.word(),
-            answer => results.conclusion().answer.name(),
+            answer => results.conclusion().headline(),
             headline => reproduced_count(results),
             claims => signs(results),
         }
@@ -244,6 +283,7 @@ fn paper(which: Overview, entry: &IndexEntry<'_>, seeds: &SeedsByPaper) -> Value
     context! {
         slug => &manifest.paper.slug,
         title => escape_markdown(&manifest.paper.title),
+        has_statements => !annotations.statements.is_empty(),
         year => manifest.paper.year,
         says => summary_sentence(manifest),
         // At the largest size.

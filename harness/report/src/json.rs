@@ -1,11 +1,12 @@
 //! The verdicts as JSON: `claims.json`, which `claims.schema.json` describes, and `conclusion.json`.
 
 use harness_core::claims::{Basis, Claim, Controlled, Counts, Criterion, Estimand, Part, Verdict};
+use harness_core::manifest::Setting;
 use minijinja::value::{Serde, ValueKind};
 use minijinja::{Value, context};
 use serde::ser::{Error as _, Serialize, Serializer};
 
-use crate::page::fill_in_numbers;
+use crate::page::{fill_in_numbers, is_matched};
 use crate::results::{JudgedClaim, Results};
 use harness_formats::axes_text::encode;
 use harness_formats::error::ReportError;
@@ -93,14 +94,41 @@ pub(crate) fn conclusion(results: &Results<'_>) -> Result<String, ReportError> {
             value => &row.value,
             ours => fill_in_numbers(results, &row.ours()),
             note => &row.note,
+            matched => is_matched(results, row),
         }
     });
+    let statements = results.statements().into_iter().map(|row| {
+        let statement = &row.judged.statement;
+        context! {
+            says => &statement.says,
+            central => statement.is_central,
+            result => row.judged.result(),
+            partial => row.judged.is_partial,
+            setting => statement.setting.map(Setting::name),
+            published => &statement.published,
+            measured => &row.measured,
+            claims => &statement.claims,
+        }
+    });
+    let superseded = conclusion
+        .superseded
+        .iter()
+        .map(|claim| context! { claim, by => &annotations.superseded[claim] });
+    let withdrawn = conclusion
+        .withdrawn
+        .iter()
+        .map(|claim| context! { claim, reason => &annotations.withdrawn[claim] });
+    // Manifests without these keys keep their bytes.
+    let unless_empty = |list: Value| list.is_true().then_some(list);
     let document = context! {
         schema => 1,
         paper => &manifest.paper.slug,
         size => results.size.name(),
         answer => conclusion.answer.name(),
         scope => &conclusion.scope,
+        statements => unless_empty(statements.collect()),
+        superseded => unless_empty(superseded.collect()),
+        withdrawn => unless_empty(withdrawn.collect()),
         main => counts(&conclusion.main),
         other => counts(&conclusion.other),
         revisions => revisions.collect::<Value>(),

@@ -23,6 +23,8 @@ mod results;
 mod search;
 mod splice;
 mod stability;
+mod study;
+mod suspect;
 mod tally;
 mod templates;
 
@@ -46,7 +48,7 @@ pub use index::{
     Card, IndexEntry, Overview, cards, claims_page, overview, overview_with_seeds, topics,
 };
 pub use json::json_number;
-pub use page::{Numbers, Origin, kind_word, numbers, seen, symbol, verdict_word};
+pub use page::{Numbers, Origin, StatementRow, kind_word, numbers, seen, symbol, verdict_word};
 pub use provenance::{PROVENANCE_FILE, Provenance, Verified};
 pub use results::{Context, JudgedClaim, Report, Results};
 pub use search::{SEARCH_REPLACEMENTS, SearchHit, claim_terms, paper_terms, search};
@@ -55,4 +57,6 @@ pub use stability::{
     Flips, JudgedSeeds, OtherSeeds, Stability, StabilityEntry, stability_page,
     stability_page_with_seeds,
 };
+pub use study::StudySummary;
+pub use suspect::{SuspectRuns, suspect_runs};
 pub use tally::{SeedsByPaper, Tally};

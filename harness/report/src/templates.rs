@@ -8,12 +8,29 @@ use std::sync::LazyLock;
 
 use harness_formats::error::ReportError;
 use harness_formats::escape::{anchor, cell, comment, quote};
-pub(crate) use harness_formats::escape::{code, escape_literal, escape_markdown, xml};
+pub(crate) use harness_formats::escape::{
+    code, escape_literal, escape_markdown, escape_outside_code, xml,
+};
 
-const TEMPLATES: [(&str, &str); 12] = [
+const TEMPLATES: &[(&str, &str)] = &[
+    (
+        "summary.md",
+        concat!(
+            include_str!("../templates/paper-parts.md.j2"),
+            include_str!("../templates/summary.md.j2")
+        ),
+    ),
+    ("core.md", include_str!("../templates/core.md.j2")),
+    ("study.md", include_str!("../templates/study.md.j2")),
     ("race.md", include_str!("../templates/race.md.j2")),
     ("figure.svg", include_str!("../templates/figure.svg.j2")),
-    ("paper.md", include_str!("../templates/paper.md.j2")),
+    (
+        "paper.md",
+        concat!(
+            include_str!("../templates/paper-parts.md.j2"),
+            include_str!("../templates/paper.md.j2")
+        ),
+    ),
     (
         "deviations.md",
         include_str!("../templates/deviations.md.j2"),

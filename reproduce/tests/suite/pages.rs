@@ -1,8 +1,9 @@
-//! Pages that draw on files outside a paper's manifest.
+//! The pages of papers, and the selection of the core papers.
 
 use std::fs;
 
-use crate::world::World;
+use crate::own_programs::Folder;
+use crate::world::{World, json};
 
 #[test]
 fn report_shows_the_example_and_keeps_a_users_own_page() {
@@ -19,4 +20,113 @@ fn report_shows_the_example_and_keeps_a_users_own_page() {
     fs::write(&claims, "My notes.").expect("a file");
     world.succeed(&["report", "mspd"]);
     assert_eq!(fs::read_to_string(&claims).expect("a page"), "My notes.");
+}
+
+const EXPLAINED: &str = r#"
+pseudocode = "x ← x / 2"
+limits = "The rest is 2^−10 of the start."
+answers.holds = { claims = "C1", says = "It does." }
+answers.gain = { claims = "C1", says = "Much." }
+answers.use = { claims = "C1", says = "Always." }
+
+[[statement]]
+says = "Halving converges."
+central = true
+claims = "C1"
+setting = "authors"
+published = "0.001"
+measured = "{C1.rest[start=1]}"
+
+[[statement]]
+says = "It is optimal."
+untested = "no lower bound is known"
+
+[[published]]
+what = "Rest of 1"
+source = "Table 1"
+value = "0.001"
+ours = "{C1.rest[start=1]}"
+within = [0.0008, 0.0012]
+
+[[published]]
+what = "Rest of 2"
+source = "Table 1"
+value = "0.001"
+ours = "{C1.rest[start=2]}"
+within = [0.0008, 0.0012]
+
+[worker]"#;
+
+#[test]
+fn the_page_and_the_terminal_show_the_same_statements() {
+    let folder = Folder::new();
+    let read = |name: &str| fs::read_to_string(folder.path().join(name)).expect("a file");
+    let plain = read("paper.toml");
+    folder.write("paper.toml", &plain.replace("[worker]", EXPLAINED));
+    let (terminal, page) = (
+        folder.succeed(&["run"]),
+        read("reports/quick/halving/README.md"),
+    );
+    for text in [
+        "1 of 2 statements held, 1 not tested",
+        "Halving converges",
+        "in the authors’ setting",
+        "no lower bound is known",
+        "Published numbers: 1 matched, 1 missed",
+    ] {
+        assert!(
+            terminal.contains(text) && page.contains(text),
+            "{text}\n{terminal}\n{page}"
+        );
+    }
+    assert!(
+        page.contains("```text\nx ← x / 2\n```") && page.contains("2<sup>−10</sup>"),
+        "{page}"
+    );
+    let evidence = "reports/quick/halving/evidence.md";
+    assert!(!page.contains("C1") && read(evidence).contains("[C1](claims/C1.md)"));
+    let conclusion = json(&read("reports/quick/halving/conclusion.json"));
+    assert_eq!(conclusion["statements"][1]["result"], "not tested");
+
+    folder.write("paper.toml", &plain);
+    folder.succeed(&["run"]);
+    assert!(!folder.path().join(evidence).exists());
+}
+
+#[test]
+fn core_runs_the_five_core_papers() {
+    let text = World::new().succeed(&["core", "--size", "smoke"]);
+    let pages = text
+        .lines()
+        .filter_map(|line| line.strip_suffix("/README.md"));
+    let slugs: Vec<&str> = pages
+        .filter_map(|folder| folder.rsplit('/').next())
+        .collect();
+    assert_eq!(
+        slugs,
+        [
+            "mspd",
+            "sparsified-sgd",
+            "lpi-gd",
+            "sgd-max-margin",
+            "resnet-scaling"
+        ]
+    );
+}
+
+#[test]
+fn a_paper_called_core_wins() {
+    let folder = Folder::new();
+    let (code, _, errors) = folder.run(&["core"]);
+    assert!(
+        code == Some(2) && errors.contains("no core papers"),
+        "{errors}"
+    );
+    let manifest = fs::read_to_string(folder.path().join("paper.toml")).expect("a manifest");
+    folder.write(
+        "paper.toml",
+        &manifest.replace("[paper]", "[paper]\nslug = \"core\""),
+    );
+    let run = json(&folder.succeed(&["core", "--json"]));
+    assert_eq!(run["papers"][0]["paper"], "core");
 }

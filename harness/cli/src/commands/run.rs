@@ -15,7 +15,8 @@ use crate::summary::{changes, compared_with, summary};
 /// Runs the selected cells, or prints the plan.
 pub(crate) fn run(session: &Session, arguments: RunArguments) -> Result<Status> {
     let only_plan = arguments.plan;
-    let request = RunRequest::from(arguments).resolved()?;
+    let mut request = RunRequest::from(arguments).resolved()?;
+    request.papers = session.project()?.expand_core(&request.papers)?;
     if only_plan {
         return print_plan(session, &session.project()?.plan(&request)?);
     }

@@ -1,13 +1,17 @@
 //! The answer to "Does it hold?" for a whole paper, with the counts of its claims.
 
 use std::borrow::Borrow;
+use std::collections::BTreeMap;
 use std::fmt;
 
 use super::finding::{Finding, Verdict};
-use crate::model::{Annotations, Kind, Manifest, Scope};
+use super::statement::{self, JudgedStatement, result_name};
+use crate::model::{Annotations, Kind, Manifest, Scope, Setting};
 use crate::size::Size;
 
 /// Whether a paper holds. The first variant that applies is the answer.
+///
+/// In a manifest without statements, the main claims take their place.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub enum Holds {
@@ -15,17 +19,17 @@ pub enum Holds {
     NotTestedAsPublished,
     /// No main claim was tested in this run.
     NotTested,
-    /// Every tested main claim failed.
+    /// The central statement failed; without statements, every tested main claim did.
     No,
-    /// Some main claim failed.
+    /// Some statement failed.
     Partly,
-    /// Some main claim is inconclusive.
+    /// Some statement is inconclusive, or most were not tested.
     Undecided,
-    /// Every tested main claim passed, and the manifest states no scope.
+    /// Every tested statement held, and the manifest states no scope.
     YesInTheseTests,
-    /// Every tested main claim passed on stand-in problems.
+    /// Every tested statement held, but some used stand-in problems or were not tested.
     YesOnSmallerProblems,
-    /// Every tested main claim passed in the paper's own experiments.
+    /// Every statement held in the paper's own experiments.
     Yes,
 }
 
@@ -41,6 +45,36 @@ impl Holds {
             Self::YesInTheseTests => "Yes, in these tests",
             Self::YesOnSmallerProblems => "Yes, on smaller problems",
             Self::Yes => "Yes",
+        }
+    }
+
+    fn of_statements(statements: &[JudgedStatement], scope: Option<&Scope>) -> Self {
+        let count = |verdict| {
+            statements
+                .iter()
+                .filter(|one| one.verdict == verdict)
+                .count()
+        };
+        let central = statements.iter().find(|one| one.statement.is_central);
+        let is_as_published = |one: &JudgedStatement| {
+            one.verdict == Verdict::Reproduced
+                && !one.is_partial
+                && one.statement.setting == Some(Setting::Authors)
+        };
+        match (central.map(|central| central.verdict), scope) {
+            (Some(Verdict::Untested), _) | (_, Some(Scope::NotRun(_))) => {
+                Self::NotTestedAsPublished
+            }
+            (Some(Verdict::NotReproduced), _) => Self::No,
+            _ if count(Verdict::NotReproduced) > 0 => Self::Partly,
+            _ if count(Verdict::Inconclusive) > 0
+                || 2 * count(Verdict::Untested) > statements.len() =>
+            {
+                Self::Undecided
+            }
+            (_, None) => Self::YesInTheseTests,
+            (_, Some(Scope::AsPublished(_))) if statements.iter().all(is_as_published) => Self::Yes,
+            _ => Self::YesOnSmallerProblems,
         }
     }
 
@@ -132,7 +166,7 @@ impl fmt::Display for Counts {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Conclusion {
-    /// The answer. The main claims decide it, or the secondary claims if there are no main claims.
+    /// The answer. The statements decide it, or else the main claims, or else the secondary claims.
     pub answer: Holds,
     /// The manifest's sentence on what was run; empty if it has none.
     pub scope: String,
@@ -142,6 +176,12 @@ pub struct Conclusion {
     pub other: Counts,
     /// The ids of failed main claims that were given another kind.
     pub reclassified: Vec<String>,
+    /// The statements with their results; empty if the manifest has none.
+    pub statements: Vec<JudgedStatement>,
+    /// The ids of the claims that have a successor.
+    pub superseded: Vec<String>,
+    /// The ids of the claims whose run is invalid.
+    pub withdrawn: Vec<String>,
 }
 
 impl Conclusion {
@@ -160,18 +200,95 @@ impl Conclusion {
         };
         let scope = manifest.scope(size);
         let main = count(&[Kind::Headline]);
+        let borrowed: Vec<&Finding> = findings.iter().map(Borrow::borrow).collect();
+        let statements = statement::judge(manifest, &annotations, &borrowed);
         let answer = match main.total() {
+            _ if !statements.is_empty() => Holds::of_statements(&statements, scope.as_ref()),
             0 => Holds::new(&count(&[Kind::Secondary]), scope.as_ref()),
             _ => Holds::new(&main, scope.as_ref()),
         };
-        let ids = manifest.claims.iter().map(|claim| &claim.id);
-        let reclassified = ids.filter(|id| annotations.reclassified.contains_key(*id));
+        let ids_in = |marks: &BTreeMap<String, String>| {
+            let ids = manifest.claims.iter().map(|claim| &claim.id);
+            ids.filter(|id| marks.contains_key(*id)).cloned().collect()
+        };
         Self {
             answer,
             scope: scope.map_or_else(String::new, |scope| scope.text().trim().to_owned()),
             main,
             other: count(&[Kind::Secondary, Kind::Finding]),
-            reclassified: reclassified.cloned().collect(),
+            reclassified: ids_in(&annotations.reclassified),
+            statements,
+            superseded: ids_in(&annotations.superseded),
+            withdrawn: ids_in(&annotations.withdrawn),
         }
+    }
+
+    /// Returns the answer with the setting of the statements that caused it, as in `Partly, in our setting`.
+    pub fn headline(&self) -> String {
+        let causes = self.statements.iter().filter(|one| match self.answer {
+            Holds::No => one.statement.is_central,
+            Holds::Partly => one.verdict == Verdict::NotReproduced,
+            Holds::Undecided => one.verdict == Verdict::Inconclusive,
+            _ => false,
+        });
+        let settings = causes.filter_map(|one| one.statement.setting);
+        match settings.max_by_key(|setting| *setting == Setting::Authors) {
+            Some(setting) => format!("{}, {}", self.answer.name(), setting.phrase()),
+            None => self.answer.name().to_owned(),
+        }
+    }
+
+    /// Counts the statements, as in `3 of 5 statements held, 2 not tested`; `None` if there are none.
+    pub fn statement_counts(&self) -> Option<String> {
+        let count = |verdict| {
+            self.statements
+                .iter()
+                .filter(|one| one.verdict == verdict)
+                .count()
+        };
+        let total = self.statements.len();
+        let noun = if total == 1 {
+            "statement"
+        } else {
+            "statements"
+        };
+        let mut parts = vec![format!(
+            "{} of {total} {noun} held",
+            count(Verdict::Reproduced)
+        )];
+        for verdict in [
+            Verdict::NotReproduced,
+            Verdict::Inconclusive,
+            Verdict::Untested,
+        ] {
+            if count(verdict) > 0 {
+                parts.push(format!("{} {}", count(verdict), result_name(verdict)));
+            }
+        }
+        (total > 0).then(|| parts.join(", "))
+    }
+
+    /// Returns a sentence that counts the claims that were changed after their results were seen, if there are any.
+    pub fn changes(&self) -> Option<String> {
+        let counts = [
+            (
+                self.main.revised.len() + self.other.revised.len(),
+                "revised",
+            ),
+            (self.reclassified.len(), "failed and reclassified"),
+            (self.superseded.len(), "superseded"),
+            (self.withdrawn.len(), "withdrawn"),
+        ];
+        let counts = counts.iter().filter(|(count, _)| *count > 0);
+        let parts: Vec<String> = counts
+            .map(|(count, word)| format!("{count} {word}"))
+            .collect();
+        let total = self.main.total() + self.other.total();
+        (!parts.is_empty()).then(|| {
+            format!(
+                "Claims changed after first results, out of {total}: {}.",
+                parts.join(", ")
+            )
+        })
     }
 }

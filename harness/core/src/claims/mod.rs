@@ -10,9 +10,12 @@ mod inputs;
 mod judge;
 mod looks;
 pub(crate) mod measure;
+mod one_line;
 mod part;
 mod problems;
+mod reasons;
 mod reduce;
+mod statement;
 mod validate;
 
 #[expect(deprecated, reason = "released name")]
@@ -30,5 +33,7 @@ pub use judge::{judge, judge_at};
 pub use looks::{next_look, undecided};
 pub(crate) use measure::groups;
 pub use measure::{excuse_changed_grid, measure};
+pub use one_line::describe_contrast;
 pub use problems::problems;
+pub use statement::JudgedStatement;
 pub use validate::{validate_refutable, validate_replicates};

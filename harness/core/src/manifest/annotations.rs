@@ -5,7 +5,7 @@ use super::keys::{PUBLISHED, REVISION, SCOPE};
 use super::reader::{Node, Table};
 use super::sentence::sentence;
 use crate::diagnostics::Problem;
-use crate::model::{Annotations, Looks, Published, Revision, Scope};
+use crate::model::{Annotations, ExperimentSpec, Looks, Published, Revision, Scope};
 use crate::size::Size;
 
 /// The last of eight looks has 128 times the replicates of the first.
@@ -25,6 +25,7 @@ pub(super) fn paper(table: &Table<'_>, into: &mut Annotations) {
     into.keywords = list("keywords").unwrap_or_default();
     into.featured = featured.map(|rank| rank as u32);
     into.races = table.names("races");
+    into.explanation = super::statement::explanation(table);
     into.intro = table.text("intro");
     into.validated = validated.unwrap_or_default();
     if let Some(scope) = table.get("scope").and_then(|node| node.table(&SCOPE)) {
@@ -72,13 +73,26 @@ pub(super) fn published(file: &Table<'_>) -> Vec<Published> {
             value: table.line("value"),
             note: table.text("note"),
             ours: ours.trim().to_owned(),
+            within: table.get("within").and_then(tolerance),
         }
     };
     let tables = file.tables("published", &PUBLISHED);
     tables.into_iter().map(row).collect()
 }
 
-/// Reads `revised` and `reclassified` of the claim `id`.
+/// Reads `within` of a published number.
+fn tolerance(node: Node<'_>) -> Option<[u64; 2]> {
+    let ends = node.array("numbers")?.into_iter().map(Node::number);
+    match ends.collect::<Option<Vec<f64>>>()?[..] {
+        [low, high] if low <= high => Some([low, high].map(f64::to_bits)),
+        _ => {
+            node.problem("`within` needs two numbers, the lower one first");
+            None
+        }
+    }
+}
+
+/// Reads `revised`, `reclassified`, `superseded-by` and `withdrawn` of the claim `id`.
 pub(super) fn claim(table: &Table<'_>, id: &str, into: &mut Annotations) {
     let items = table.get("revised").map(Node::items).unwrap_or_default();
     for item in items.into_iter().filter_map(|item| item.table(&REVISION)) {
@@ -89,8 +103,53 @@ pub(super) fn claim(table: &Table<'_>, id: &str, into: &mut Annotations) {
             earlier_result: item.text("earlier-result"),
         });
     }
+    if let Some(successor) = table.get("superseded-by").and_then(Node::line) {
+        into.superseded.insert(id.to_owned(), successor.to_owned());
+    }
+    if let Some(reason) = table.optional_text("withdrawn") {
+        into.withdrawn.insert(id.to_owned(), reason);
+    }
+    if let Some(reason) = table.optional_text("expects-failed-runs") {
+        into.expects_failed_runs.insert(id.to_owned(), reason);
+    }
     if let Some(reason) = table.optional_text("reclassified") {
         into.reclassified.insert(id.to_owned(), reason);
+    }
+}
+
+/// Reads an experiment's `chance`, and notes the scales that its figures declare.
+pub(super) fn experiment(node: Node<'_>, spec: &ExperimentSpec, into: &mut Annotations) {
+    let name = &spec.name;
+    let metrics = || {
+        spec.metrics
+            .curves
+            .iter()
+            .chain(&spec.metrics.scalars)
+            .map(String::as_str)
+    };
+    let levels = node
+        .has("chance")
+        .then(|| node.child("chance").entries("numbers"));
+    for entry in levels.unwrap_or_default() {
+        if !metrics().any(|metric| metric == entry.key) {
+            entry.push(Problem::unknown(
+                entry.key_span,
+                "metric",
+                entry.key,
+                metrics(),
+            ));
+        }
+        if let Some(level) = entry.number() {
+            into.chance
+                .insert(format!("{name}.{}", entry.key), level.to_bits());
+        }
+    }
+    for (table, figure) in node.child("figures").items().iter().zip(&spec.figures) {
+        for key in ["x-scale", "y-scale"] {
+            if table.child(key).value.as_str() == Some("log") {
+                into.log_scales.push(format!("{name}.{}.{key}", figure.id));
+            }
+        }
     }
 }
 

@@ -15,6 +15,7 @@ mod extension;
 mod figure;
 mod keys;
 mod metrics;
+mod one_line;
 mod overrides;
 mod paper;
 mod race;
@@ -23,7 +24,9 @@ mod reader;
 mod record;
 mod rules;
 mod sentence;
+mod statement;
 mod statistic;
+mod study;
 mod test;
 mod values;
 mod variation;
@@ -35,6 +38,7 @@ pub use keys::schema;
 pub use overrides::{add_case, override_axis};
 pub use race::declares_race;
 pub(crate) use sentence::parse as parse_sentence;
+pub use study::study;
 pub use variation::{drop_controls, judge_apart, leave_untested, pooled};
 pub use worker::worker;
 
@@ -92,6 +96,24 @@ pub fn check_extended(
     })
 }
 
+/// Like [`check`] or [`check_extended`], for a study whose table has been read.
+///
+/// # Errors
+/// All problems of the files at once.
+pub fn check_imported(
+    paper: &Paper,
+    file: &str,
+    extension: Option<(&str, &str)>,
+    imported: &Imported,
+) -> Result<Manifest, Diagnostics> {
+    let files: Vec<_> = std::iter::once((file, paper.manifest))
+        .chain(extension)
+        .collect();
+    validate_with(&files, paper.slug, Some(imported), |draft, grids| {
+        binding::run(draft, grids, paper, &[], false);
+    })
+}
+
 /// Checks that the claims can count as evidence: `surely` is used only for proven statements, and if the
 /// manifest has `coverage`, every main claim appears in it.
 ///
@@ -121,6 +143,15 @@ fn validate(
     slug: &str,
     extra_checks: impl FnOnce(&Draft<'_>, &Grids),
 ) -> Result<Manifest, Diagnostics> {
+    validate_with(files, slug, None, extra_checks)
+}
+
+fn validate_with(
+    files: &[(&str, &str)],
+    slug: &str,
+    imported: Option<&Imported>,
+    extra_checks: impl FnOnce(&Draft<'_>, &Grids),
+) -> Result<Manifest, Diagnostics> {
     let mut begin = 0;
     let texts = files.iter().map(|(_, text)| {
         // Offsets continue from one file to the next.
@@ -140,7 +171,7 @@ fn validate(
     let root = DeValue::Table(document);
     let problems = Problems::default();
     let node = Node::file(&root, &problems);
-    let mut draft = paper::draft(node, slug);
+    let mut draft = paper::draft(node, slug, imported);
     if files.len() > 1 {
         // These statements apply only to the paper's own grid and claims.
         draft.manifest.forget_own_grid();

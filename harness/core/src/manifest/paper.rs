@@ -9,7 +9,7 @@ use super::reader::{Node, Table};
 use super::worker;
 use super::{annotations, answers};
 use crate::diagnostics::Problem;
-use crate::model::{Annotations, Covered, Deviation, Manifest, PaperInfo};
+use crate::model::{Annotations, Covered, Deviation, Imported, Manifest, PaperInfo};
 
 /// The version of the format that this program reads.
 const SCHEMA: i64 = 2;
@@ -42,7 +42,7 @@ impl<'a> Draft<'a> {
         let claims = self.claims.iter().map(|draft| {
             let mut claim = draft.claim.clone();
             let tests = draft.tests.iter();
-            claim.tests = tests.map(|draft| draft.test.clone()).collect();
+            claim.tests.extend(tests.map(|draft| draft.test.clone()));
             let controls = draft.controls.iter();
             claim.controls = controls.map(|draft| draft.control.clone()).collect();
             claim
@@ -68,7 +68,11 @@ impl<'a> Draft<'a> {
 }
 
 /// Reads the whole file. `default_slug` is used if it names no slug.
-pub(super) fn draft<'a>(node: Node<'a>, default_slug: &str) -> Draft<'a> {
+pub(super) fn draft<'a>(
+    node: Node<'a>,
+    default_slug: &str,
+    imported: Option<&Imported>,
+) -> Draft<'a> {
     let mut draft = Draft::empty(node);
     let Some(file) = node.table(&FILE) else {
         return draft;
@@ -92,20 +96,44 @@ pub(super) fn draft<'a>(node: Node<'a>, default_slug: &str) -> Draft<'a> {
     notes.axis_help = lines(&file, "axis-help");
     let coverage = file.tables("coverage", &COVERAGE).into_iter();
     draft.coverage = coverage.map(|table| covered(&table)).collect();
+    if let Some((study, worker, experiment)) = super::study::read(node, imported) {
+        notes.study = Some(study);
+        draft.manifest.worker = Some(worker);
+        draft.experiments.push(experiment);
+    } else {
+        file.demand(&["experiment", "claim"]);
+    }
+    if let Some(imported) = imported {
+        draft.manifest.set_imported(imported);
+    }
     let shared = Shared::read(&file);
     for table in file.tables("experiment", &super::keys::EXPERIMENT) {
+        let source = table.node;
         let next = experiment::experiment(table, &shared, &draft.experiments);
+        annotations::experiment(source, &next.spec, &mut notes);
         let looks = next.looks.map(|looks| (next.spec.name.clone(), looks));
         notes.looks.extend(looks);
         draft.experiments.push(next);
     }
     for table in file.tables("claim", &super::keys::CLAIM) {
-        let next = claim::claim(&table, &shared, &draft.experiments);
+        let mut next = claim::claim(&table, &shared, &draft.experiments);
+        if table.node.has("test") {
+            let number = draft.claims.len() + 1;
+            claim::complete_one_line(
+                &mut next.claim,
+                number,
+                &table,
+                &draft.experiments,
+                notes.study.as_ref(),
+            );
+            notes.one_line_claims.push(next.claim.id.clone());
+        }
         annotations::claim(&table, &next.claim.id, &mut notes);
         draft.claims.push(next);
     }
     let race = file.get("race");
     notes.race = race.and_then(|node| super::race::read(node, &draft.experiments));
+    notes.statements = super::statement::statements(&file);
     notes.published = annotations::published(&file);
     if notes.scopes.iter().any(Option::is_some) {
         notes.scoped_claims = draft.claims.len();

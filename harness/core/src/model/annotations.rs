@@ -1,10 +1,11 @@
 //! Optional manifest data: topic, scope, revisions, published numbers and looks.
 
 use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Manifest, Race, Sentence};
+use super::{Explanation, Manifest, Race, Sentence, Statement};
 use crate::size::Size;
 
 /// The entry of [`Manifest::units`] that holds the annotations as JSON.
@@ -25,7 +26,7 @@ pub struct Annotations {
     pub featured: Option<u32>,
     /// The races in which the paper's method takes part.
     pub races: Vec<String>,
-    /// The method in one sentence; may be empty.
+    /// The idea of the method; may be empty.
     pub intro: String,
     /// The text of the paper's `EXAMPLE.md`, which the project adds; may be empty.
     pub example: String,
@@ -41,8 +42,30 @@ pub struct Annotations {
     pub revised: BTreeMap<String, Vec<Revision>>,
     /// The reason for reclassifying each failed main claim, by claim id.
     pub reclassified: BTreeMap<String, String>,
+    /// The statements that decide the paper's answer. If there are none, its main claims do.
+    #[serde(default)]
+    pub statements: Vec<Statement>,
+    /// The id of each superseded claim's successor, by claim id.
+    #[serde(default)]
+    pub superseded: BTreeMap<String, String>,
+    /// The reason that a claim's run is invalid, by claim id.
+    #[serde(default)]
+    pub withdrawn: BTreeMap<String, String>,
+    /// The pseudo-code, further figures and limits on the paper's page.
+    #[serde(default)]
+    pub explanation: Explanation,
+    /// The reason that a claim reads failed runs on purpose, by claim id.
+    pub expects_failed_runs: BTreeMap<String, String>,
+    /// The bits of each declared chance level, keyed by `EXPERIMENT.METRIC`.
+    pub(crate) chance: BTreeMap<String, u64>,
+    /// The scales that figures declare as logarithmic, as `EXPERIMENT.FIGURE.KEY`.
+    pub(crate) log_scales: Vec<String>,
     /// The `[race]` table; read it with [`Manifest::race`].
     pub race: Option<Race>,
+    /// The script or table of a study.
+    pub study: Option<super::Study>,
+    /// The ids of the claims that are written as one line, `test = "…"`.
+    pub one_line_claims: Vec<String>,
     /// The scope at each size.
     pub(crate) scopes: [Option<Scope>; 4],
     /// The number of claims that the scope describes; it does not apply to a subset of them.
@@ -52,9 +75,31 @@ pub struct Annotations {
 }
 
 impl Annotations {
+    /// Returns a metric's value under guessing, if the experiment declares it.
+    pub fn chance(&self, experiment: &str, metric: &str) -> Option<f64> {
+        let bits = self.chance.get(&format!("{experiment}.{metric}"));
+        bits.copied().map(f64::from_bits)
+    }
+
+    /// Returns whether a figure sets `key`, which is `x-scale` or `y-scale`, to `log`.
+    pub fn declares_log(&self, experiment: &str, figure: &str, key: &str) -> bool {
+        self.log_scales
+            .contains(&format!("{experiment}.{figure}.{key}"))
+    }
+
     /// Returns the number of looks that an experiment declares; 1 by default.
     pub fn looks(&self, experiment: &str) -> u32 {
         self.looks.get(experiment).map_or(1, |looks| looks.declared)
+    }
+
+    /// Returns a claim's id and those of its successors, oldest first and without repetition.
+    pub fn lineage<'a>(&'a self, mut claim: &'a str) -> Vec<&'a str> {
+        let mut ids = Vec::new();
+        while !ids.contains(&claim) {
+            ids.push(claim);
+            claim = self.superseded.get(claim).map_or(claim, String::as_str);
+        }
+        ids
     }
 
     /// Returns whether a claim was changed after its results were seen.
@@ -108,9 +153,17 @@ pub struct Published {
     /// A remark; may be empty.
     pub note: String,
     pub(crate) ours: String,
+    /// The ends of the tolerance as bits, which JSON stores exactly.
+    pub(crate) within: Option<[u64; 2]>,
 }
 
 impl Published {
+    /// Returns the values of the first number in [`Self::ours`] that match the published one.
+    pub fn tolerance(&self) -> Option<RangeInclusive<f64>> {
+        let [low, high] = self.within?.map(f64::from_bits);
+        Some(low..=high)
+    }
+
     /// Returns the measurement, as a sentence with references to measured numbers.
     pub fn ours(&self) -> Sentence {
         // The text was validated when the manifest was read.
@@ -221,6 +274,9 @@ impl Manifest {
         self.paper.answers = None;
         let mut annotations = self.annotations();
         annotations.published.clear();
+        annotations.statements.clear();
+        annotations.explanation.figures.clear();
+        annotations.explanation.limits.clear();
         for scope in &mut annotations.scopes {
             scope.take_if(|scope| !matches!(scope, Scope::NotRun(_)));
         }

@@ -7,7 +7,9 @@ mod experiment;
 mod figure;
 mod race;
 mod selection;
+mod statement;
 mod statistic;
+mod study;
 mod worker;
 
 use std::collections::BTreeMap;
@@ -22,7 +24,9 @@ pub use experiment::*;
 pub use figure::*;
 pub use race::{Economy, Race};
 pub use selection::*;
+pub use statement::{Explanation, Setting, Statement};
 pub use statistic::*;
+pub use study::{Field, Imported, Study};
 pub use worker::Worker;
 
 /// A whole `paper.toml`.

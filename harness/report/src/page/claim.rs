@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use harness_core::claims::{
     Basis, Claim, Control, Controlled, Finding, Idle, Kind, Part, PartState, Tested, Verdict,
+    undecided,
 };
 use harness_core::manifest::{Annotations, Manifest};
 use harness_core::size::Size;
@@ -89,9 +90,12 @@ pub(crate) fn claim_view(
         is_revised => annotations.is_revised(&claim.id),
         revisions => revisions.collect::<Value>(),
         reclassified => reclassified.map(|reason| escape_markdown(reason.trim())),
+        successor => annotations.superseded.get(&claim.id).filter(|id| manifest.claims.iter().any(|other| other.id == **id)),
+        withdrawn => annotations.withdrawn.get(&claim.id).map(|reason| escape_markdown(reason.trim())),
+        is_reproduced => verdict == Verdict::Reproduced,
         looks,
         level => confidence_level(looks, 1),
-        is_inconclusive => verdict == Verdict::Inconclusive,
+        is_inconclusive => !undecided(manifest, std::slice::from_ref(finding)).is_empty(),
         is_out_of_looks => is_out_of_looks(manifest, &annotations, claim, finding, size),
         id => &claim.id,
         kind => claim.kind.name(),

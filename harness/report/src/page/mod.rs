@@ -1,10 +1,12 @@
-//! The pages of one paper at one size: a summary, one for each claim, one for each experiment.
+//! The pages of one paper at one size: a summary, its evidence, one for each claim, one for each experiment.
 
 mod claim;
 mod example;
 mod experiment;
+mod exponents;
 mod numbers;
 mod paper;
+mod statements;
 pub(crate) mod text;
 mod words;
 
@@ -17,8 +19,11 @@ use minijinja::{Value, context};
 
 pub(crate) use self::claim::claim_view;
 pub use self::claim::seen;
+pub(crate) use self::exponents::typeset;
 pub use self::numbers::{Numbers, numbers};
 pub(crate) use self::paper::{answer, describe_consulted_sources};
+pub use self::statements::StatementRow;
+pub(crate) use self::statements::is_matched;
 pub use self::text::{kind_word, symbol, verdict_word};
 pub(crate) use self::words::fill_in_numbers;
 
@@ -26,11 +31,12 @@ use self::experiment::{experiment_view, figure_view};
 use self::paper::paper_view;
 use crate::command::Command;
 use crate::figure::{self, Plot, Styles, WIDE, WIDTH, forest, series_names, values};
-use crate::files::Files;
+use crate::files::{EVIDENCE_PAGE, Files};
 use crate::json;
 use crate::race::{self, Leaderboard};
 use crate::results::{Report, Results, file_stem};
 use crate::stability::JudgedSeeds;
+use crate::study::StudySummary;
 use crate::templates;
 use harness_formats::error::ReportError;
 
@@ -92,6 +98,8 @@ pub(crate) fn render(
         .iter()
         .map(|experiment| experiment_view(results, experiment))
         .collect();
+    let annotations = manifest.annotations();
+    let has_statements = !results.conclusion().statements.is_empty();
     let command = Command::parse(&origin.command);
     // The data that all pages of the paper share.
     let common = context! {
@@ -108,20 +116,24 @@ pub(crate) fn render(
         experiments => &experiments,
     };
     let page = |name: &str, page_data: Value| {
-        templates::render(
+        let text = templates::render(
             environment,
             name,
             context! { ..page_data, ..common.clone() },
-        )
+        );
+        // Typesetting comes with statements, so that a caret in any other manifest stays a caret.
+        text.map(|text| if has_statements { typeset(&text) } else { text })
     };
-    let mut lead = None;
-    if let Some((experiment, figure)) = named_figure(manifest, manifest.paper.lead.as_ref()) {
+    let mut figures = Vec::new();
+    let lead = lead(manifest);
+    let names = lead.iter().chain(&annotations.explanation.figures);
+    for (experiment, figure) in names.filter_map(|name| named_figure(manifest, Some(name))) {
         let stem = file_stem(&experiment.name, &figure.id);
         if let Some(plot) = plots.get(&stem) {
             let svg = figure::svg(environment, plot, WIDE)?;
             add_file(format!("figures/{stem}-wide.svg"), svg);
         }
-        lead = Some(figure_view(results, experiment, figure));
+        figures.push(figure_view(results, experiment, figure));
     }
     // The cells of one claim are no leaderboard.
     if let Some(board) = Leaderboard::new(results).filter(|_| !command.is_partial()) {
@@ -141,8 +153,32 @@ pub(crate) fn render(
         }
         let view = race::view(results, &board, (&chart, &figures), &origin.command);
         add_file("README.md".to_owned(), page("race.md", view)?);
+    } else if let Some(study) = StudySummary::new(results) {
+        if let Some(chart) = study.chart() {
+            add_file(
+                "figures/means.svg".to_owned(),
+                chart.scene(WIDTH).svg(environment)?,
+            );
+        }
+        let study = study.view(results);
+        add_file(
+            "README.md".to_owned(),
+            page("study.md", context! { study })?,
+        );
+    } else if has_statements && paper::answers(results).is_some() {
+        add_file(
+            "README.md".to_owned(),
+            page("summary.md", context! { figures })?,
+        );
+        add_file(
+            EVIDENCE_PAGE.to_owned(),
+            page("paper.md", context! { is_evidence => true })?,
+        );
     } else {
-        add_file("README.md".to_owned(), page("paper.md", context! { lead })?);
+        add_file(
+            "README.md".to_owned(),
+            page("paper.md", context! { figures, is_evidence => false })?,
+        );
     }
     if !manifest.deviations.is_empty() {
         let text = page("deviations.md", context! {})?;
@@ -204,6 +240,18 @@ pub(crate) fn plots(manifest: &Manifest, report: &Report) -> BTreeMap<String, Pl
         })
         .filter(|(_, plot)| plot.shows_something())
         .collect()
+}
+
+/// Returns the figure of the front page. A paper with a worker shows its first by default.
+fn lead(manifest: &Manifest) -> Option<(String, String)> {
+    let first = |spec: &ExperimentSpec| Some((spec.name.clone(), spec.figures.first()?.id.clone()));
+    let default = || {
+        manifest
+            .worker
+            .as_ref()
+            .and_then(|_| manifest.experiments.iter().find_map(first))
+    };
+    manifest.paper.lead.clone().or_else(default)
 }
 
 /// Finds a figure by experiment and id.

@@ -1,14 +1,15 @@
 //! The template data for a paper as a whole.
 
 use harness_core::claims::{Basis, Kind, Verdict};
-use harness_core::manifest::{Answer, Answers, PaperInfo};
+use harness_core::manifest::{Annotations, Answer, Answers, PaperInfo, Published};
 use harness_core::run::Outcome;
 use minijinja::{Value, context};
 
-use super::example::example;
+use super::example::{example, unlink_manual};
 use super::experiment::outcomes;
+use super::statements::is_matched;
 use super::text::{self, symbol};
-use super::words::fill_in_numbers;
+use super::words::{describe_range, fill_in_numbers};
 use crate::results::Results;
 use crate::stability::JudgedSeeds;
 use crate::tally::Tally;
@@ -60,16 +61,10 @@ pub(super) fn paper_view(results: &Results<'_>, seeds: Option<&JudgedSeeds>) -> 
             untested => escape_markdown(covered.untested.as_deref().unwrap_or_default()),
         }
     });
-    let published = annotations.published.iter().map(|row| {
-        let ours = fill_in_numbers(results, &row.ours());
-        context! {
-            what => escape_markdown(&row.what),
-            source => escape_markdown(row.source.trim().trim_end_matches('.')),
-            value => escape_markdown(&row.value),
-            ours => escape_markdown(ours.as_deref().unwrap_or("not measured at this size")),
-            note => escape_markdown(&row.note),
-        }
-    });
+    let published = annotations
+        .published
+        .iter()
+        .map(|row| published_view(results, row));
     let deviations = manifest.deviations.iter().map(|deviation| {
         context! {
             id => &deviation.id,
@@ -87,7 +82,8 @@ pub(super) fn paper_view(results: &Results<'_>, seeds: Option<&JudgedSeeds>) -> 
         intro => escape_markdown(annotations.intro.trim()),
         summary => escape_markdown(paper.summary.trim()),
         basis => describe_consulted_sources(&paper.basis),
-        answer => conclusion.answer.name(),
+        answer => conclusion.headline(),
+        statement_counts => conclusion.statement_counts(),
         scope => escape_markdown(&conclusion.scope),
         answers => answers.collect::<Value>(),
         not_reproduced => links(&main.not_reproduced, false),
@@ -99,12 +95,73 @@ pub(super) fn paper_view(results: &Results<'_>, seeds: Option<&JudgedSeeds>) -> 
         published => published.collect::<Value>(),
         validated => annotations.validated.iter().map(|text| escape_markdown(text.trim())).collect::<Value>(),
         example => example(&annotations.example),
+        unlinked_example => unlink_manual(&example(&annotations.example)),
         races => &annotations.races,
         coverage => coverage.collect::<Value>(),
         deviations => deviations.collect::<Value>(),
         cells => outcomes(report.cells.iter()),
         failed => failed.count(),
         program => program.map(|worker| worker.command.join(" ")),
+        ..statements_view(results, &annotations, &|ids| links(ids, true))
+    }
+}
+
+fn published_view(results: &Results<'_>, row: &Published) -> Value {
+    let ours = fill_in_numbers(results, &row.ours());
+    let tolerance = row
+        .tolerance()
+        .map(|range| describe_range(&row.ours(), &range));
+    context! {
+        what => escape_markdown(&row.what),
+        source => escape_markdown(row.source.trim().trim_end_matches('.')),
+        value => escape_markdown(&row.value),
+        ours => escape_markdown(ours.as_deref().unwrap_or("not measured at this size")),
+        note => escape_markdown(&row.note),
+        is_matched => is_matched(results, row),
+        tolerance => tolerance.as_deref().map(escape_markdown),
+    }
+}
+
+/// Returns the template data of the statements and of the text around them.
+fn statements_view(
+    results: &Results<'_>,
+    annotations: &Annotations,
+    links: &dyn Fn(&[String]) -> Value,
+) -> Value {
+    let statements = results.statements().into_iter().map(|row| {
+        let statement = &row.judged.statement;
+        let mut ids = statement.claims.clone();
+        for id in statement
+            .claims
+            .iter()
+            .flat_map(|id| annotations.lineage(id))
+        {
+            if !ids.iter().any(|listed| listed == id) {
+                ids.push(id.to_owned());
+            }
+        }
+        context! {
+            says => escape_markdown(statement.says.trim_end_matches('.')),
+            is_central => statement.is_central,
+            published => escape_markdown(&statement.published),
+            measured => escape_markdown(&row.measured),
+            sign => symbol(Kind::Headline, row.judged.verdict),
+            has_failed => row.judged.verdict == Verdict::NotReproduced,
+            result => &row.result,
+            claims => links(&ids),
+        }
+    });
+    let explanation = &annotations.explanation;
+    let limits = explanation.limits();
+    let limits = limits
+        .iter()
+        .filter_map(|limit| fill_in_numbers(results, limit));
+    context! {
+        statements => statements.collect::<Value>(),
+        pseudocode => &explanation.pseudocode,
+        symbols => escape_markdown(explanation.symbols.trim()),
+        limits => limits.map(|limit| escape_markdown(&limit)).collect::<Value>(),
+        caveats => results.caveats().join(" "),
     }
 }
 
@@ -157,7 +214,7 @@ fn link(name: &str, url: &str) -> String {
 }
 
 /// Returns the manifest's answers, unless a claim that they cite was left out of the run.
-fn answers<'a>(results: &Results<'a>) -> Option<&'a Answers> {
+pub(super) fn answers<'a>(results: &Results<'a>) -> Option<&'a Answers> {
     results.manifest.paper.answers.as_ref().filter(|answers| {
         let mut cited = answers.all().into_iter().flat_map(|answer| &answer.claims);
         cited.all(|id| results.finding(id).is_some())
@@ -174,8 +231,13 @@ fn sentences(results: &Results<'_>, answer: &Answer) -> Vec<String> {
 /// Returns the answer to "Does it hold?" as one line of plain text.
 pub(crate) fn answer(results: &Results<'_>) -> String {
     let conclusion = results.conclusion();
-    let mut parts = vec![format!("{}.", conclusion.answer.name()), conclusion.scope];
-    parts.extend(answers(results).map_or_else(Vec::new, |all| sentences(results, &all.holds)));
+    let mut parts = vec![conclusion.headline() + ".", conclusion.scope.clone()];
+    match (conclusion.statement_counts(), answers(results)) {
+        // The rows of the statements have the numbers.
+        (Some(counts), _) => parts.insert(1, counts + "."),
+        (None, Some(all)) => parts.extend(sentences(results, &all.holds)),
+        (None, None) => {}
+    }
     let words: Vec<&str> = parts
         .iter()
         .flat_map(|part| part.split_whitespace())

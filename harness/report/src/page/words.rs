@@ -1,8 +1,10 @@
 //! Formats measurements and criteria for tables of claims and for the manifest's sentences.
 
+use std::ops::RangeInclusive;
+
 use harness_core::axes::Axes;
 use harness_core::claims::{
-    Claim, Criterion, ENDED, Estimand, Finding, Part, PartState, Statistic, Test,
+    Claim, Criterion, ENDED, Estimand, Finding, Part, PartState, Statistic, Test, Verdict,
 };
 use harness_core::manifest::{Format, Manifest, Piece, Quantity, Sentence, Shown};
 
@@ -32,7 +34,12 @@ pub(super) fn measured_and_criterion(
     let test = part.and_then(|part| claim.tests.iter().find(|test| test.name == part.test));
     let Some((part, test)) = part.zip(test) else {
         let reason = escape_markdown(finding.reason.trim_end_matches('.'));
-        return (format!("not tested: {reason}"), String::new());
+        let state = if finding.verdict == Verdict::Inconclusive {
+            "not decided"
+        } else {
+            "not tested"
+        };
+        return (format!("{state}: {reason}"), String::new());
     };
     let (mut measured, wanted) = format_part(manifest, test, part);
     let mut notes = Vec::new();
@@ -318,6 +325,12 @@ pub(super) fn format_criterion(format: &Format, criterion: &Criterion) -> String
     }
 }
 
+/// Formats a range like the first number of a sentence.
+pub(super) fn describe_range(sentence: &Sentence, range: &RangeInclusive<f64>) -> String {
+    let (low, high, open) = (*range.start(), *range.end(), false);
+    format_criterion(format_of(sentence), &Criterion { low, high, open })
+}
+
 /// Replaces the only number of a sentence.
 pub(super) fn with_number(sentence: &Sentence, number: impl Fn(&Format) -> String) -> String {
     let pieces = sentence.0.iter().map(|piece| match piece {
@@ -340,20 +353,26 @@ pub(super) fn format_of(sentence: &Sentence) -> &Format {
 pub(crate) fn fill_in_numbers(results: &Results<'_>, sentence: &Sentence) -> Option<String> {
     let pieces = sentence.0.iter().map(|piece| match piece {
         Piece::Words(words) => Some(words.clone()),
-        Piece::Number(Shown {
-            quantity,
-            over,
-            format,
-        }) => {
-            let number = look_up(results, quantity)?;
-            let number = match over {
-                Some(over) => number.divided_by(look_up(results, over)?)?,
-                None => number,
-            };
-            format_number(format, number)
-        }
+        Piece::Number(shown) => format_number(&shown.format, evaluate(results, shown)?),
     });
     pieces.collect()
+}
+
+/// Returns the first number of a sentence, unrounded.
+pub(super) fn first_number(results: &Results<'_>, sentence: &Sentence) -> Option<f64> {
+    let first = sentence.0.iter().find_map(|piece| match piece {
+        Piece::Number(shown) => Some(shown),
+        Piece::Words(_) => None,
+    });
+    Some(evaluate(results, first?)?.value)
+}
+
+fn evaluate(results: &Results<'_>, shown: &Shown) -> Option<MeasuredNumber> {
+    let number = look_up(results, &shown.quantity)?;
+    match &shown.over {
+        Some(over) => number.divided_by(look_up(results, over)?),
+        None => Some(number),
+    }
 }
 
 /// Looks up a measured number.

@@ -94,11 +94,50 @@ fn summaries_stay_short() {
     assert!(front.lines().count() <= 120, "the front page");
     let mut pages = Vec::new();
     files_below(&root.join("reports"), "md", &mut pages);
-    let is_summary = |page: &&PathBuf| page.with_file_name("claims.csv").exists();
+    let is_summary = |page: &&PathBuf| {
+        page.with_file_name("claims.csv").exists() && !page.ends_with("evidence.md")
+    };
     let summaries: Vec<&PathBuf> = pages.iter().filter(is_summary).collect();
     assert!(!summaries.is_empty());
     for page in summaries {
         let size = fs::metadata(page).expect("a page").len();
         assert!(size <= 25_000, "{}: {size} bytes", page.display());
+    }
+}
+
+/// Removes the text from each `open` to the next `close`.
+fn without(text: &str, open: &str, close: &str) -> String {
+    let mut parts = text.split(open);
+    let first = parts.next();
+    let rest = parts.map(|part| part.split_once(close).map_or(part, |(_, after)| after));
+    first.into_iter().chain(rest).collect()
+}
+
+#[test]
+fn a_papers_page_has_at_most_900_words_and_no_claim_links() {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../reports");
+    let mut pages = Vec::new();
+    files_below(&root, "md", &mut pages);
+    pages.retain(|page| page.ends_with("evidence.md"));
+    assert!(pages.len() >= 60, "only {} papers' pages", pages.len());
+    for page in pages.iter().map(|page| page.with_file_name("README.md")) {
+        let mut text = fs::read_to_string(&page).expect("a page");
+        for (open, close) in [
+            ("<!--", "-->"),
+            ("<details>", "</details>"),
+            ("<picture>", "</picture>"),
+        ] {
+            text = without(&text, open, close);
+        }
+        let words = text
+            .split_whitespace()
+            .filter(|word| word.contains(char::is_alphanumeric))
+            .count();
+        assert!(words <= 900, "{}: {words} words", page.display());
+        assert!(
+            !text.contains("](claims/") && !text.contains('†'),
+            "{}",
+            page.display()
+        );
     }
 }

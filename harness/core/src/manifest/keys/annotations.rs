@@ -1,6 +1,6 @@
-//! The keys for scope, revisions and published numbers.
+//! The keys for statements, scope, revisions and published numbers.
 
-use super::form::Kind::{Line, Text, Words};
+use super::form::Kind::{Flag, Line, List, Number, OneOrMore, Text, Words};
 use super::form::{Form, optional, required};
 
 /// `scope` of `[paper]`.
@@ -43,7 +43,28 @@ pub(in crate::manifest) static PUBLISHED: Form = Form {
         required("value", Line, "The number as printed.", "\"97.8 %\""),
         required("ours", Text, "The measurement, with at least one number in braces (\"Numbers in \
              sentences\", below).", "\"{C2.accuracy:%}\""),
+        optional("within", List(&Number), "The tolerance: the published number is *matched* if the first \
+             number in `ours` lies in this range, and otherwise *missed*.", "[0.958, 0.998]"),
         optional("note", Text, "A remark, such as a difference in the setting.",
             "\"Read off the figure.\""),
+    ],
+};
+
+/// `[[statement]]`.
+pub(in crate::manifest) static STATEMENT: Form = Form {
+    title: "[[statement]]",
+    description: "One of three to five statements from the abstract, which decide the paper's answer. Choose them \
+           before you compute it. With statements and `answers`, the tables of claims move to `evidence.md`.",
+    keys: &[
+        required("says", Text, "What the paper says.", "\"Top-k SGD converges.\""),
+        optional("central", Flag, "Whether it is the paper's contribution. Exactly one statement is central.",
+            "true").or("false"),
+        optional("claims", OneOrMore(&Line), "The claims that decide it, of any kind.", "[\"C1\", \"C2\"]"),
+        optional("untested", Text, "Why it has no claims.", "\"needs a GPU\""),
+        optional("setting", Words(&["authors", "ours"]), "`authors`: their experiment, or an instance of their \
+             theorem; `ours`: a stand-in problem, or hyperparameters that they did not state.", "\"authors\"").or("ours"),
+        optional("published", Line, "The authors' number or rate.", "\"97.8 %\""),
+        optional("measured", OneOrMore(&Text), "Short phrases with our numbers in braces. A phrase is omitted at a \
+             size where one of its numbers was not measured.", "\"{C2.accuracy:%}\""),
     ],
 };

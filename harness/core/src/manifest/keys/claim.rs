@@ -15,12 +15,18 @@ pub(in crate::manifest) static CLAIM: Form = Form {
     description: "A statement, the tests that it must pass, and the controls under which it must fail. \
              `experiment`, `where`, `each` and `estimand` are defaults for its tests.",
     keys: &[
-        required("id", Line, "Unique in the paper.", "\"C1\""),
-        required("says", Text, "The claim in a sentence.", "\"The loss falls like 1/t.\""),
+        required("id", Line, "Unique in the paper.", "\"C1\"").unless("it has a `test`"),
+        required("says", Text, "The claim in a sentence.", "\"The loss falls like 1/t.\"")
+            .unless("it has a `test`"),
+        optional("test", Line, "A [one-line claim](studies.md#claims) about means, instead of `all`.",
+            "\"adam beats sgd on loss\""),
+        optional("tune", OneOrMore(&Line), "Axes on which each side of `test` gets its best value.", "\"lr\""),
+        optional("at", Either(&[Words(&["last", "max", "min"]), Table(&AT)]), "Where `test` reads a curve.",
+            "\"max\"").or("last"),
         optional("source", Text, "Where the paper states it.", "\"Theorem 1\""),
         optional("sheet", Text, "The criterion of the fact sheet, verbatim.", "\"slope −1 ± 0.1\""),
         optional("kind", Words(&["headline", "secondary", "finding", "self-test"]), "`headline`: a \
-             main claim, which decides the paper's answer; `secondary`: a smaller result, which \
+             main claim, which decides the answer of a paper without statements; `secondary`: a smaller result, which \
              decides it only if there is no main claim; `finding`: not in the paper; `self-test`: true by construction.", "\"headline\"").or("secondary"),
         optional("basis", BASIS, "The source of the statement.", "\"abstract\"")
             .or("that of the paper"),
@@ -33,7 +39,7 @@ pub(in crate::manifest) static CLAIM: Form = Form {
              another experiment has its own.", "\"sampler\""),
         optional("estimand", ESTIMAND, "As in a test.", "\"median\"").or("that of `[defaults]`"),
         required("all", List(&Table(&TEST)), "The tests: every one must be met.",
-            "[{ slope = \"loss\", within = [-1.1, -0.9] }]").unless("it is untested"),
+            "[{ slope = \"loss\", within = [-1.1, -0.9] }]").unless("it is untested or has a `test`"),
         optional("lead", Line, "The test to show if all are met.", "\"slope of loss\""),
         optional("controls", List(&Table(&CONTROL)), "The nearest settings without the property: \
              each must make a test fail.", "[{ name = \"frozen\", set = { order = \"frozen\" }, \
@@ -43,7 +49,13 @@ pub(in crate::manifest) static CLAIM: Form = Form {
         optional("revised", OneOrMore(&Table(&REVISION)), "Changes made after results were seen, \
              oldest first. The claim is marked wherever it is counted.", "{ change = \"…\" }"),
         optional("reclassified", Text, "For a failed main claim that is now untested or has another `kind`: the \
-             reason. The first screen links to it.", "\"Section 4 claims less.\""),
+             reason. Its statement still fails.", "\"Section 4 claims less.\""),
+        optional("superseded-by", Line, "A later claim that tests the same statement on new seeds. A failure stands \
+             until that claim passes.", "\"C9\""),
+        optional("withdrawn", Text, "Why the run is invalid. Without a successor, its statement is not tested.",
+            "\"The network did not train.\""),
+        optional("expects-failed-runs", Text, "Why it reads runs that diverge or stay at chance level. This replaces \
+             the warning about them.", "\"It tests stability.\""),
         optional("figure", Line, "The figure that shows it: an id of the claim's experiment, or \
              `EXPERIMENT/ID`.", "\"loss\""),
     ],

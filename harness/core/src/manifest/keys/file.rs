@@ -1,6 +1,6 @@
 //! The top-level keys.
 
-use super::annotations::{PUBLISHED, SCOPE};
+use super::annotations::{PUBLISHED, SCOPE, STATEMENT};
 use super::answers::{ANSWERS, FORMULA};
 use super::claim::{CLAIM, COVERAGE, DEVIATION};
 use super::common::{AXIS, BASIS, METRIC_TEXT};
@@ -8,6 +8,7 @@ use super::experiment::{DEFAULTS, EXPERIMENT};
 use super::form::Kind::{Line, List, Map, Name, OneOrMore, Table, Text, Integer};
 use super::form::{Form, optional, required};
 use super::race::RACE;
+use super::study::STUDY;
 use super::worker::WORKER;
 
 /// The whole file.
@@ -19,6 +20,8 @@ pub(in crate::manifest) static FILE: Form = Form {
         required("paper", Table(&PAPER), "The paper itself.", "{ title = \"…\" }"),
         optional("worker", Table(&WORKER), "The program that runs the cells, for a paper that is not \
              written in Rust.", "{ command = [\"python3\", \"experiment.py\"] }"),
+        optional("study", Table(&STUDY), "An unchanged script or a table that gives the results.",
+            "{ results = \"runs.csv\" }"),
         optional("race", Table(&RACE), "The settings of a race.", "{ problems = \"…\" }"),
         optional("metrics", Map(&METRIC_TEXT), "Descriptions of metrics, which experiments refer to \
              by name.", "{ loss = \"f(x) − f*\" }"),
@@ -30,12 +33,14 @@ pub(in crate::manifest) static FILE: Form = Form {
         optional("units", Map(&Line), "Units of axes, for labels.", "{ delay = \"steps\" }"),
         optional("axis-help", Map(&Line), "What each axis means, as `show` prints it. A key `\"EXPERIMENT.AXIS\"` applies to one experiment.",
             "{ delay = \"time that one message takes\" }"),
+        optional("statement", List(&Table(&STATEMENT)), "The statements that decide the paper's answer.",
+            "[{ says = \"…\", central = true, claims = \"C1\" }]").or("the main claims decide it"),
         optional("coverage", List(&Table(&COVERAGE)), "The abstract, sentence by sentence.",
             "[{ sentence = \"…\", claims = \"C1\" }]"),
         required("experiment", List(&Table(&EXPERIMENT)), "What is run; at least one.",
-            "[{ name = \"rates\" }]"),
+            "[{ name = \"rates\" }]").unless("there is a `[study]`"),
         required("claim", List(&Table(&CLAIM)), "What is claimed; at least one.",
-            "[{ id = \"C1\" }]"),
+            "[{ id = \"C1\" }]").unless("there is a `[study]`"),
         optional("published", List(&Table(&PUBLISHED)), "Numbers from the paper, beside ours.",
             "[{ what = \"Accuracy\", value = \"97.8 %\" }]"),
         optional("deviation", List(&Table(&DEVIATION)), "Stated differences from the paper.",
@@ -68,8 +73,12 @@ pub(in crate::manifest) static PAPER: Form = Form {
              first.", "1"),
         optional("races", OneOrMore(&Name), "The races in which the paper's method takes part.",
             "\"compression\""),
-        optional("intro", Text, "The method in one sentence, without numbers: the first line of \
+        optional("intro", Text, "The idea of the method, without numbers: the first paragraph of \
              the page.", "\"Each worker sends only its largest gradient entries.\""),
+        optional("pseudocode", Text, "The method in at most ten lines.", "\"x ← x − η ∇f(x)\""),
+        optional("symbols", Text, "The definitions of the pseudo-code's symbols.", "\"Here η is the step size.\""),
+        optional("limits", OneOrMore(&Text), "The limits of the evidence, one string each; they may have numbers in \
+             braces.", "[\"The networks are narrow.\"]"),
         optional("scope", Table(&SCOPE), "How the experiments relate to the paper's own.",
             "{ stand-ins = \"…\" }").or("a pass reads *Yes, in these tests*"),
         optional("validated", OneOrMore(&Text), "What the code was validated against and how \
@@ -81,6 +90,8 @@ pub(in crate::manifest) static PAPER: Form = Form {
         optional("answers", Table(&ANSWERS), "The first lines of the paper's page.", "{ holds = { claims = \"C1\", says = \"…\" } }"),
         optional("lead", Line, "The figure that shows the answer, as `EXPERIMENT/FIGURE`. Its \
              legend has at most six entries, and its title states the finding.", "\"rates/loss\""),
+        optional("figures", OneOrMore(&Line), "Further figures for the paper's page, under the rules of `lead`.",
+            "[\"rates/margin\"]"),
         optional("formula", Table(&FORMULA), "The main result.", "{ latex = 'f(x_t) - f^* \\le C / \
              t', says = \"…\" }"),
     ],

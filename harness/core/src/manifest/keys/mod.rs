@@ -23,17 +23,20 @@ mod file;
 #[rustfmt::skip]
 mod race;
 #[rustfmt::skip]
+mod study;
+#[rustfmt::skip]
 mod worker;
 
-pub(super) use self::annotations::{PUBLISHED, REVISION, SCOPE};
+pub(super) use self::annotations::{PUBLISHED, REVISION, SCOPE, STATEMENT};
 pub(super) use self::answers::{ANSWER, ANSWERS, FORMULA};
 pub(super) use self::claim::{CLAIM, CONTROL, COVERAGE, DEVIATION, STATISTICS, TEST};
 pub(super) use self::common::{AT, CONDITION, METRIC, PROBABILITY, RANGE};
 pub(super) use self::experiment::{DATASET, DEFAULTS, EXPERIMENT, FIGURE, LINE, RECORD, TABLE};
 pub(super) use self::file::{FILE, PAPER};
-pub(super) use self::form::{Form, Requirement};
+pub(super) use self::form::{Form, Key, Requirement};
 #[cfg(test)]
 pub(super) use self::guide::NOTATION;
 pub(super) use self::race::{ECONOMY, RACE};
 pub use self::schema::schema;
+pub(super) use self::study::STUDY;
 pub(super) use self::worker::WORKER;

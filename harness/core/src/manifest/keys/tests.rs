@@ -24,6 +24,10 @@ featured = 1
 first-stability-seed = 20
 races = "optimisers"
 intro = "Gradient descent."
+pseudocode = "w ← w − g"
+symbols = "Here g is the gradient."
+limits = "It is a toy."
+figures = "rates/loss"
 scope = { stand-ins = "A.", as-published = "B.", not-run = "C.", from = "paper" }
 validated = "It matches a closed form."
 lead = "rates/loss"
@@ -39,6 +43,25 @@ command = ["python3", "experiment.py"]
 sources = "*.py"
 version = ["python3", "--version"]
 timeout = 60
+
+[study]
+command = "python3 train.py {lr}"
+results = "metrics.csv"
+pattern = "loss {loss}"
+metrics = { loss = "lower" }
+axes = { lr = [1, 2] }
+step = "epoch"
+seed = "seed"
+replicates = 3
+folder = ".."
+sources = "data"
+version = ["python3", "--version"]
+timeout = 60
+
+[[claim]]
+test = "a beats b"
+tune = "lr"
+at = "max"
 
 [race]
 problems = "Two."
@@ -60,11 +83,22 @@ source = "Table 1"
 value = "1"
 ours = "{C1.loss}"
 note = "Rounded."
+within = [0.8, 1.2]
+
+[[statement]]
+says = "It converges."
+central = true
+claims = "C1"
+untested = "No data."
+setting = "ours"
+published = "1"
+measured = "{C1.loss}"
 
 [[experiment]]
 from = "paper"
 looks = 3
 looks-taken = 2
+chance = { accuracy = 0.5 }
 record = { points = 7 }
 axes = { step = { linear = [0, 1], points = 3 }, size = { log = [1, 10], per-decade = 2, whole = true } }
 datasets = [{ name = "mnist-10k", from = "paper" }]
@@ -73,6 +107,9 @@ figures = [{ where = { step = { above = 0, at-most = 1 } } }]
 [[claim]]
 revised = { change = "Looser.", earlier-criterion = "1", earlier-result = "2" }
 reclassified = "It claims less."
+expects-failed-runs = "It tests stability."
+superseded-by = "C2"
+withdrawn = "It diverged."
 where = { step = 1 }
 each = ["size"]
 estimand = "median"

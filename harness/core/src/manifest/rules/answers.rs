@@ -17,7 +17,7 @@ use crate::size::Size;
 /// The maximum number of lines that stay distinguishable in a lead figure.
 const MAX_LEGEND_ENTRIES: usize = 6;
 
-/// Checks the answers, the published numbers and the lead figure.
+/// Checks the answers, the statements' and published numbers, and the figures.
 pub(super) fn check(draft: &Draft<'_>, grids: &Grids) {
     let paper = draft.node.child("paper");
     if let Some(answers) = &draft.manifest.paper.answers {
@@ -26,8 +26,26 @@ pub(super) fn check(draft: &Draft<'_>, grids: &Grids) {
             self::answer(draft, grids, answer, paper.child("answers").child(key));
         }
     }
-    let published = draft.manifest.annotations().published;
-    for (index, row) in published.iter().enumerate() {
+    let annotations = draft.manifest.annotations();
+    let check_each = |sentences: Vec<Sentence>, node: Node<'_>| {
+        for (sentence, location) in sentences.iter().zip(node.items()) {
+            references(draft, grids, sentence, location);
+        }
+    };
+    check_each(annotations.explanation.limits(), paper.child("limits"));
+    for (index, statement) in annotations.statements.iter().enumerate() {
+        let node = draft.node.child("statement").nth(index);
+        check_each(statement.measured(), node.child("measured"));
+    }
+    for (index, (experiment, id)) in annotations.explanation.figures.iter().enumerate() {
+        lead(
+            draft,
+            grids,
+            (experiment, id),
+            paper.child("figures").nth(index),
+        );
+    }
+    for (index, row) in annotations.published.iter().enumerate() {
         let location = draft.node.child("published").nth(index).child("ours");
         let sentence = row.ours();
         if !sentence.0.is_empty() && numbers(&sentence).next().is_none() {

@@ -27,7 +27,7 @@ pub(super) fn check(draft: &Draft<'_>) {
 }
 
 /// Reports unknown claim ids.
-fn claims(draft: &Draft<'_>, named: &[String], locations: Node<'_>) {
+pub(super) fn claims(draft: &Draft<'_>, named: &[String], locations: Node<'_>) {
     let known = || draft.claims.iter().map(|claim| claim.claim.id.as_str());
     for (index, id) in named.iter().enumerate() {
         if !known().any(|other| other == id) {

@@ -12,6 +12,7 @@ mod metric;
 mod recorded;
 mod refutable;
 mod selection;
+mod statements;
 mod test;
 
 use std::collections::BTreeMap;
@@ -62,6 +63,7 @@ pub(super) fn run(draft: &Draft<'_>, grids: &Grids) {
         }
     }
     coverage::check(draft);
+    statements::check(draft);
     answers::check(draft, grids);
 }
 

@@ -10,6 +10,7 @@ mod refused;
 mod refused_claims;
 mod refused_experiments;
 mod refused_tests;
+mod statements;
 mod valid;
 
 use harness_core::Diagnostics;

@@ -23,6 +23,20 @@ fn every_paper_answers_its_readers() {
             paper.answers.is_some() && paper.lead.is_some() && paper.formula.is_some(),
             "{name} needs `answers`, `lead` and `formula` in [paper]; docs/manifest.md explains them"
         );
+        let annotations = manifest.annotations();
+        let explanation = &annotations.explanation;
+        assert!(
+            (3..=5).contains(&annotations.statements.len()),
+            "{name} needs three to five statements"
+        );
+        assert!(
+            !explanation.pseudocode.is_empty() && !explanation.limits().is_empty(),
+            "{name} needs `pseudocode` and `limits`"
+        );
+        assert!(
+            annotations.featured.is_none() || (1..=2).contains(&explanation.figures.len()),
+            "{name}: a core paper shows one or two `figures` after `lead`"
+        );
     }
     assert!(count >= 13, "only {count} papers were found");
 }

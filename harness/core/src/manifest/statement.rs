@@ -1,0 +1,73 @@
+//! Reads `[[statement]]`, and the keys of `[paper]` that explain the method.
+
+use super::answers::lead;
+use super::keys::STATEMENT;
+use super::reader::{Node, Table};
+use super::sentence::sentence;
+use crate::diagnostics::Problem;
+use crate::model::{Explanation, Setting, Statement};
+
+const MAX_PSEUDOCODE_LINES: usize = 10;
+
+/// Reads every `[[statement]]`.
+pub(super) fn statements(file: &Table<'_>) -> Vec<Statement> {
+    let tables = file.tables("statement", &STATEMENT);
+    tables.iter().map(statement).collect()
+}
+
+fn statement(table: &Table<'_>) -> Statement {
+    let claims = table.get("claims");
+    let claims = claims.map_or_else(Vec::new, |node| node.distinct_strings(Node::line));
+    if claims.is_empty() != table.node.has("untested") {
+        let problem = Problem::new(
+            table.node.span,
+            "a statement needs either claims or a reason",
+        );
+        let note = "give the `claims` that decide it, or `untested = \"reason\"`, but not both";
+        table.node.push(problem.note(note));
+    }
+    let settings = [Setting::Authors, Setting::Ours].map(|setting| (setting.name(), setting));
+    let setting = table.get("setting").and_then(|node| node.word(&settings));
+    Statement {
+        says: table.text("says").trim().to_owned(),
+        is_central: table.get("central").and_then(Node::flag) == Some(true),
+        setting: (!claims.is_empty()).then(|| setting.unwrap_or(Setting::Ours)),
+        claims,
+        untested: table.text("untested").trim().to_owned(),
+        published: table.line("published"),
+        measured: sentences(table, "measured"),
+    }
+}
+
+/// Reads `pseudocode`, `symbols`, `figures` and `limits`.
+pub(super) fn explanation(paper: &Table<'_>) -> Explanation {
+    let pseudocode = paper.text("pseudocode");
+    let pseudocode = pseudocode.trim_start_matches(['\r', '\n']).trim_end();
+    let (lines, location) = (pseudocode.lines().count(), paper.node.child("pseudocode"));
+    if lines > MAX_PSEUDOCODE_LINES {
+        location.problem(format!(
+            "`pseudocode` has {lines} lines; shorten it to {MAX_PSEUDOCODE_LINES}"
+        ));
+    }
+    if pseudocode.contains("```") {
+        location.problem("`pseudocode` is the code alone, without fences around it");
+    }
+    let figures = paper.get("figures").map(Node::items).unwrap_or_default();
+    Explanation {
+        pseudocode: pseudocode.to_owned(),
+        symbols: paper.text("symbols"),
+        figures: figures.into_iter().filter_map(lead).collect(),
+        limits: sentences(paper, "limits"),
+    }
+}
+
+/// Reads texts that may refer to measured numbers. An invalid one becomes empty, which keeps the indices of the others.
+fn sentences(table: &Table<'_>, key: &str) -> Vec<String> {
+    let items = table.get(key).map(Node::items).unwrap_or_default();
+    let texts = items
+        .into_iter()
+        .map(|node| sentence(node).and_then(|_| node.text()));
+    texts
+        .map(|text| text.unwrap_or_default().trim().to_owned())
+        .collect()
+}

@@ -1,0 +1,85 @@
+//! A paper's statements, and the text that explains its method.
+
+use serde::{Deserialize, Serialize};
+
+use super::Sentence;
+
+/// One of the few statements that decide a paper's answer: `[[statement]]`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Statement {
+    /// What the paper says.
+    pub says: String,
+    /// Whether the title and abstract present it as the contribution.
+    pub is_central: bool,
+    /// The ids of the claims that decide it, of any kind.
+    pub claims: Vec<String>,
+    /// The setting of those claims; `None` if there are no claims.
+    pub setting: Option<Setting>,
+    /// The reason that it has no claims; otherwise empty.
+    pub untested: String,
+    /// The authors' number or rate; may be empty.
+    pub published: String,
+    pub(crate) measured: Vec<String>,
+}
+
+impl Statement {
+    /// Returns the phrases that give our numbers.
+    pub fn measured(&self) -> Vec<Sentence> {
+        sentences(&self.measured)
+    }
+}
+
+/// Who chose the problem and the hyperparameters. Only a failure in the authors' setting is evidence against a paper.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum Setting {
+    /// The paper's experiment, or an instance within the assumptions of its theorem.
+    Authors,
+    /// A stand-in problem, or hyperparameters that the authors did not state.
+    Ours,
+}
+
+impl Setting {
+    /// Returns the name used in manifests and in `conclusion.json`.
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Authors => "authors",
+            Self::Ours => "ours",
+        }
+    }
+
+    /// Returns the words that follow a result.
+    pub const fn phrase(self) -> &'static str {
+        match self {
+            Self::Authors => "in the authors’ setting",
+            Self::Ours => "in our setting",
+        }
+    }
+}
+
+/// The keys of `[paper]` that explain the method and the limits of its test. Each may be empty.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Explanation {
+    /// The method, in at most ten lines.
+    pub pseudocode: String,
+    /// The definitions of its symbols.
+    pub symbols: String,
+    /// The figures after the lead figure: experiment and id.
+    pub figures: Vec<(String, String)>,
+    pub(crate) limits: Vec<String>,
+}
+
+impl Explanation {
+    /// Returns the limits of the evidence.
+    pub fn limits(&self) -> Vec<Sentence> {
+        sentences(&self.limits)
+    }
+}
+
+/// Parses texts that were validated when the manifest was read.
+fn sentences(texts: &[String]) -> Vec<Sentence> {
+    let parse = |text: &String| crate::manifest::parse_sentence(text).unwrap_or_default();
+    texts.iter().map(parse).collect()
+}

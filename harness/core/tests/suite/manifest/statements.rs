@@ -1,0 +1,179 @@
+//! Statements, and the answer that is computed from them.
+
+use harness_core::Size;
+use harness_core::claims::Verdict::{
+    Inconclusive as OPEN, NotReproduced as FAIL, Reproduced as PASS, Untested as ABSENT,
+};
+use harness_core::claims::{Conclusion, Finding, Holds, Kind, Verdict};
+use harness_core::manifest::{Manifest, leave_untested, parse};
+
+const TESTS: &str =
+    r#"all = [{ name = "x", experiment = "e", metric = "x", estimand = "mean", at-most = 1 }]"#;
+
+/// Three statements with the claims C0, C1 and C2. C3 is in none.
+fn text(edits: &[(&str, &str)]) -> String {
+    let claims = [0, 1, 2, 3]
+        .map(|id| format!("[[claim]]\nsays = \"It is small.\"\nid = \"C{id}\"\n{TESTS}\n"));
+    let text = r#"
+schema = 2
+paper = { title = "Small", scope = { as-published = "All of it." } }
+experiment = [{ name = "e", replicates = 4, axes = { n = 1 }, scalars = { x = "x" } }]
+statement = [
+  { says = "A.", claims = "C0", setting = "authors", central = true },
+  { says = "B.", claims = "C1", setting = "authors" },
+  { says = "C.", claims = "C2", setting = "authors" },
+]
+"#;
+    edits
+        .iter()
+        .fold(text.to_owned() + &claims.concat(), |text, (old, new)| {
+            assert!(text.contains(old), "{old}");
+            text.replacen(old, new, 1)
+        })
+}
+
+fn manifest(edits: &[(&str, &str)]) -> Manifest {
+    parse("small.toml", &text(edits)).unwrap_or_else(|problems| panic!("{problems}"))
+}
+
+/// Adds keys to the claim of the central statement.
+fn central_claim_with(keys: &str) -> Manifest {
+    manifest(&[("id = \"C0\"", &format!("id = \"C0\"\n{keys}"))])
+}
+
+fn conclude(manifest: &Manifest, verdicts: [Verdict; 4]) -> Conclusion {
+    let findings = [0, 1, 2, 3].map(|id| Finding {
+        claim: format!("C{id}"),
+        verdict: verdicts[id],
+        ..Finding::default()
+    });
+    Conclusion::new(manifest, &findings, Size::Paper)
+}
+
+#[test]
+fn the_first_matching_rule_applies_whatever_the_kinds() {
+    let mut manifest = manifest(&[]);
+    for kind in [
+        Kind::Headline,
+        Kind::Secondary,
+        Kind::Finding,
+        Kind::SelfTest,
+    ] {
+        manifest
+            .claims
+            .iter_mut()
+            .for_each(|claim| claim.kind = kind);
+        for ([a, b, c], expected) in [
+            ([ABSENT, FAIL, PASS], Holds::NotTestedAsPublished),
+            ([FAIL, PASS, PASS], Holds::No),
+            ([OPEN, FAIL, PASS], Holds::Partly),
+            ([PASS, OPEN, PASS], Holds::Undecided),
+            ([PASS, ABSENT, ABSENT], Holds::Undecided),
+            ([PASS, PASS, ABSENT], Holds::YesOnSmallerProblems),
+            ([PASS, PASS, PASS], Holds::Yes),
+        ] {
+            assert_eq!(conclude(&manifest, [a, b, c, FAIL]).answer, expected);
+        }
+    }
+}
+
+#[test]
+fn the_answer_carries_its_setting_and_count() {
+    let manifest = manifest(&[("\"C1\", setting = \"authors\"", "\"C1\"")]);
+    let ours = conclude(&manifest, [PASS, FAIL, ABSENT, PASS]);
+    assert_eq!(ours.headline(), "Partly, in our setting");
+    assert_eq!(
+        ours.statement_counts().as_deref(),
+        Some("1 of 3 statements held, 1 failed, 1 not tested")
+    );
+    assert_eq!(
+        conclude(&manifest, [PASS, FAIL, FAIL, PASS]).headline(),
+        "Partly, in the authors’ setting"
+    );
+    assert_eq!(
+        conclude(&manifest, [PASS; 4]).answer,
+        Holds::YesOnSmallerProblems
+    );
+}
+
+#[test]
+fn a_failure_stands_until_its_successor_passes() {
+    let successor = ("id = \"C0\"", "id = \"C0\"\nsuperseded-by = \"C3\"");
+    let unlisted = ("claims = \"C0\"", "claims = \"C3\"");
+    for manifest in [manifest(&[successor]), manifest(&[successor, unlisted])] {
+        let answers = [PASS, OPEN, ABSENT, FAIL]
+            .map(|next| conclude(&manifest, [FAIL, PASS, PASS, next]).answer);
+        assert_eq!(answers, [Holds::Yes, Holds::No, Holds::No, Holds::No]);
+    }
+}
+
+#[test]
+fn removing_the_tests_of_a_failed_claim_keeps_the_failure() {
+    let manifest = manifest(&[(
+        TESTS,
+        "untested = \"Too hard.\"\nreclassified = \"It failed.\"",
+    )]);
+    assert_eq!(
+        conclude(&manifest, [ABSENT, PASS, PASS, PASS]).answer,
+        Holds::No
+    );
+}
+
+#[test]
+fn a_withdrawn_run_is_no_evidence_either_way() {
+    let withdrawn = central_claim_with("withdrawn = \"It diverged.\"");
+    let replaced = central_claim_with("withdrawn = \"It diverged.\"\nsuperseded-by = \"C3\"");
+    for own in [PASS, FAIL] {
+        assert_eq!(
+            conclude(&withdrawn, [own, PASS, PASS, PASS]).answer,
+            Holds::NotTestedAsPublished
+        );
+        assert_eq!(
+            conclude(&replaced, [own, PASS, PASS, OPEN]).answer,
+            Holds::Undecided
+        );
+    }
+}
+
+#[test]
+fn a_claim_that_did_not_run_prevents_a_plain_yes() {
+    let manifest = manifest(&[("claims = \"C0\"", "claims = [\"C0\", \"C3\"]")]);
+    let conclusion = conclude(&manifest, [PASS, PASS, PASS, ABSENT]);
+    assert!(conclusion.statements[0].is_partial);
+    assert_eq!(conclusion.answer, Holds::YesOnSmallerProblems);
+}
+
+#[test]
+fn a_changed_or_restricted_manifest_has_no_statements() {
+    let (mut changed, mut restricted) = (manifest(&[]), manifest(&[]));
+    leave_untested(&mut changed, Size::Paper);
+    restricted.claims.truncate(1);
+    for manifest in [changed, restricted] {
+        assert_eq!(conclude(&manifest, [PASS; 4]).statements, []);
+    }
+}
+
+#[test]
+fn mistakes_are_named() {
+    let long = format!("pseudocode = \"{}\", title", "x\\n".repeat(11));
+    for (old, new, message) in [
+        (", central = true", "", "0 statements are central"),
+        ("claims = \"C1\"", "claims = \"C9\"", "unknown claim `C9`"),
+        ("claims = \"C1\", ", "", "either claims or a reason"),
+        ("\"B.\"", "\"B.\", measured = \"{C1.y}\"", "has no test `y`"),
+        (
+            "id = \"C3\"",
+            "id = \"C3\"\nsuperseded-by = \"C3\"",
+            "its own successor",
+        ),
+        (
+            "id = \"C3\"",
+            "id = \"C3\"\nreclassified = \"Hard.\"",
+            "is in no statement",
+        ),
+        ("title", &long, "has 11 lines"),
+    ] {
+        let problems = parse("small.toml", &text(&[(old, new)])).expect_err(message);
+        assert!(problems.to_string().contains(message), "{problems}");
+    }
+}

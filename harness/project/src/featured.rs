@@ -1,0 +1,31 @@
+//! The name that selects the core papers.
+
+use anyhow::Result;
+
+use crate::error::usage_error;
+use crate::project::Project;
+
+/// Stands for all papers with a `featured` rank, unless a paper has this slug.
+pub const CORE: &str = "core";
+
+impl Project {
+    /// Replaces [`CORE`] in a list of slugs by the core papers.
+    pub fn expand_core(&self, slugs: &[String]) -> Result<Vec<String>> {
+        if self.has_paper(CORE) || !slugs.iter().any(|slug| slug == CORE) {
+            return Ok(slugs.to_vec());
+        }
+        let papers = self.load(&[])?.into_iter();
+        let core = papers.filter(|loaded| loaded.manifest.annotations().featured.is_some());
+        let mut expanded: Vec<String> = core.map(|loaded| loaded.paper.slug.to_owned()).collect();
+        if expanded.is_empty() {
+            return usage_error(
+                "this project has no core papers; add `featured = 1` to [paper] in a paper.toml, \
+                 or run the built-in ones from another folder",
+            );
+        }
+        expanded.extend(slugs.iter().filter(|slug| *slug != CORE).cloned());
+        expanded.sort_unstable();
+        expanded.dedup();
+        Ok(expanded)
+    }
+}

@@ -1,0 +1,83 @@
+//! A paper's statements and published numbers in words, for its pages, the terminal and `conclusion.json`.
+
+use harness_core::claims::{JudgedStatement, Verdict};
+use harness_core::manifest::Published;
+
+use super::words::{fill_in_numbers, first_number};
+use crate::results::Results;
+
+/// One row of the table of statements, as plain text.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct StatementRow {
+    /// The statement and its verdict.
+    pub judged: JudgedStatement,
+    /// Our numbers, or the reason that there are none; may be empty.
+    pub measured: String,
+    /// The result with its scope, such as `failed in our setting`.
+    pub result: String,
+}
+
+impl Results<'_> {
+    /// Returns a row for each statement; none if the manifest has no statements.
+    pub fn statements(&self) -> Vec<StatementRow> {
+        let row = |judged: JudgedStatement| {
+            let setting = judged.statement.setting;
+            let result = match setting.filter(|_| judged.verdict != Verdict::Untested) {
+                Some(setting) if judged.is_partial => {
+                    format!("held {}, as far as tested in this run", setting.phrase())
+                }
+                Some(setting) => format!("{} {}", judged.result(), setting.phrase()),
+                None => judged.result().to_owned(),
+            };
+            StatementRow {
+                measured: measured(self, &judged),
+                result,
+                judged,
+            }
+        };
+        self.conclusion().statements.into_iter().map(row).collect()
+    }
+
+    /// Returns the sentences that qualify the answer: missed published numbers, and claims that were changed after
+    /// their results were seen.
+    pub fn caveats(&self) -> Vec<String> {
+        let published = self.manifest.annotations().published;
+        let matches: Vec<bool> = published
+            .iter()
+            .filter_map(|row| is_matched(self, row))
+            .collect();
+        let matched = matches.iter().filter(|is_matched| **is_matched).count();
+        let missed = matches.len() - matched;
+        let numbers = (!matches.is_empty())
+            .then(|| format!("Published numbers: {matched} matched, {missed} missed."));
+        numbers
+            .into_iter()
+            .chain(self.conclusion().changes())
+            .collect()
+    }
+}
+
+fn measured(results: &Results<'_>, judged: &JudgedStatement) -> String {
+    let statement = &judged.statement;
+    let sentences = statement.measured();
+    let phrases = sentences
+        .iter()
+        .filter_map(|phrase| fill_in_numbers(results, phrase));
+    let mut phrases: Vec<String> = phrases.collect();
+    if !statement.untested.is_empty() {
+        phrases.push(statement.untested.trim_end_matches('.').to_owned());
+    }
+    if phrases.is_empty() && !sentences.is_empty() {
+        return "not measured at this size".to_owned();
+    }
+    phrases.join("; ")
+}
+
+/// Returns whether our number lies within the tolerance of a published one; `None` without a tolerance or a number.
+pub(crate) fn is_matched(results: &Results<'_>, row: &Published) -> Option<bool> {
+    let (tolerance, ours) = (row.tolerance()?, row.ours());
+    // A row that the page cannot show is not counted.
+    fill_in_numbers(results, &ours)?;
+    Some(tolerance.contains(&first_number(results, &ours)?))
+}

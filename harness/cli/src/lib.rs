@@ -22,6 +22,7 @@ mod shorthand;
 mod status_file;
 mod study;
 mod summary;
+mod suspect;
 mod verdicts;
 
 use std::process::ExitCode;

@@ -91,6 +91,7 @@ pub(crate) fn summary(session: &Session, outcome: &RunOutcome) -> Result<String>
         },
         _ => many_papers(project, request, papers, session.verbose),
     };
+    lines.extend(crate::suspect::warnings(papers));
     let baseline = compared_with(project);
     let compared: Vec<_> = papers
         .iter()

@@ -60,6 +60,9 @@ pub fn count_points(experiment: &ExperimentSpec, size: Size) -> u64 {
 
 /// Counts the cells of the experiments' grids without building them. Controls are not included.
 pub fn count(manifest: &Manifest, size: Size) -> u64 {
+    if let Some(runs) = manifest.replicates().imported() {
+        return runs;
+    }
     let experiments = manifest.experiments.iter();
     let cells = experiments.map(|experiment| {
         let replicates = u64::from(*experiment.replicates.at(size));
@@ -122,6 +125,7 @@ fn replicates<'m>(
     points: impl IntoIterator<Item = (&'m str, Axes)>,
 ) -> impl Iterator<Item = Cell> {
     let paper = Name::from(manifest.paper.slug.as_str());
+    let existing = manifest.replicates();
     points.into_iter().flat_map(move |(experiment, axes)| {
         let spec = manifest.experiment(experiment);
         let count = spec.map_or(0, |spec| *spec.replicates.at(size));
@@ -131,7 +135,8 @@ fn replicates<'m>(
             axes,
             replicate: 0,
         };
-        (0..count).map(move |replicate| Cell {
+        let replicates = existing.of(&first.axes, count).into_iter();
+        replicates.map(move |replicate| Cell {
             replicate,
             ..first.clone()
         })

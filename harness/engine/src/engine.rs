@@ -152,6 +152,7 @@ impl Engine {
         let build = BuildInfo {
             facts: &self.facts,
             programs: &self.programs,
+            store: self.store.directory(),
         };
         let mut plan = Plan::make(work, build, &self.datasets, &self.store.index())?;
         for recorded in &self.recorded {

@@ -365,7 +365,13 @@ fn with_requested_metrics(
     mut records: Records,
 ) -> Run {
     let missing = point.experiment.metrics.pick(&mut records);
+    let is_imported = point
+        .program
+        .as_ref()
+        .is_some_and(|program| program.imported().is_some());
     let problem = match outcome {
+        // A table's notes name the runs that lack a metric.
+        _ if is_imported => None,
         Outcome::Done | Outcome::Converged { .. } if !missing.is_empty() => Some(format!(
             "declared but never recorded: {}",
             missing.join(", ")

@@ -43,4 +43,4 @@ pub use plan::{Estimate, Job, Plan, Work, check_data};
 pub use progress::{Finished, Progress, Quiet};
 pub use recorded::Recorded;
 pub use store::{Cleaned, Damage, Identity, Merged, Store, Stored, dead_link};
-pub use worker::Program;
+pub use worker::{Program, Proposal, remove_outputs};

@@ -3,6 +3,7 @@
 mod data_check;
 mod point;
 
+use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -51,6 +52,7 @@ impl<'a> Work<'a> {
 pub(crate) struct BuildInfo<'b> {
     pub(crate) facts: &'b BuildFacts,
     pub(crate) programs: &'b [Arc<Program>],
+    pub(crate) store: &'b Path,
 }
 
 /// The cells of one or more papers, each with the location of its cached result or the means to

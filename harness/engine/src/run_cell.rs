@@ -9,6 +9,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use harness_core::dataset::DatasetError;
+use harness_core::manifest::Study;
 use harness_core::run::Records;
 use harness_core::running::{CellContext, CellInputs};
 use harness_core::seeds::Streams;
@@ -75,7 +76,9 @@ pub(crate) fn run_cell<'a>(
             .program
             .as_ref()
             .map_or(project, |program| program.folder());
-        *text = strip_local_paths(text, folder);
+        // The command that repeats a script's run must stay usable.
+        let (error, command) = text.split_at(text.rfind(Study::REPEAT_WITH).unwrap_or(text.len()));
+        *text = strip_local_paths(error, folder) + command;
     }
     Attempted {
         ending,

@@ -68,6 +68,9 @@ impl Project {
         if store.in_use == 0 && pending_plans(&directory).next().is_none() {
             if !stale {
                 remove_variant_records(&directory)?;
+                harness_engine::remove_outputs(&directory)
+                    .context("cannot remove the output of scripts")?;
+                crate::race::journal::remove_all(&directory);
             }
             remove_unused_data(&directory)?;
             if let Some(installed) = installed {

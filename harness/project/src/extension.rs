@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use anyhow::Result;
-use harness_core::manifest::{Extends, Manifest, check_extended, extends};
+use harness_core::manifest::{Extends, Manifest, check_extended, extends, study};
 use harness_core::{Paper, Size, grid, user_file};
 use harness_engine::Datasets;
 
@@ -44,9 +44,17 @@ impl Extension {
     pub(crate) fn apply_to(&self, project: &Project, paper: &Paper) -> Result<Manifest> {
         let own = project.manifest_name(paper.slug);
         let path = self.path.display().to_string();
+        if study(&self.text).is_some() {
+            return usage_error(format!(
+                "{path}: [study] cannot be overridden; edit {own}, or use --set"
+            ));
+        }
         let datasets = Datasets::new(project.datasets()).names();
         let manifest = check_extended(paper, &own, (&path, &self.text), &datasets);
-        manifest.or_else(|problems| usage_error(problems.to_string()))
+        let manifest = manifest.or_else(|problems| usage_error(problems.to_string()))?;
+        project
+            .with_table(manifest, paper, Some((&path, &self.text)))
+            .or_else(usage_error)
     }
 
     /// Returns the experiments that the file changes, directly or through a claim. Empty means all.

@@ -15,6 +15,21 @@ pub struct Outline {
     pub claims: Vec<Claim>,
 }
 
+impl Outline {
+    /// Adds the default ids and statements of one-line claims.
+    pub(crate) fn completed(mut self) -> Self {
+        for (number, claim) in (1..).zip(&mut self.claims) {
+            if claim.id.is_empty() {
+                claim.id = format!("C{number}");
+            }
+            if claim.says.is_empty() {
+                claim.says.clone_from(&claim.test);
+            }
+        }
+        self
+    }
+}
+
 /// `[paper]`
 #[derive(Debug, Deserialize)]
 pub struct About {
@@ -38,10 +53,14 @@ pub struct Experiment {
 /// One `[[claim]]`.
 #[derive(Debug, Deserialize, Serialize)]
 pub struct Claim {
+    #[serde(default)]
     id: String,
     #[serde(default = "default_kind", rename(serialize = "weight"))]
     kind: String,
+    #[serde(default)]
     says: String,
+    #[serde(default, skip_serializing)]
+    test: String,
 }
 
 fn default_kind() -> String {

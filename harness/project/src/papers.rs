@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 
 use anyhow::Result;
-use harness_core::manifest::{Worker, declares_race, extends, worker};
+use harness_core::manifest::{Worker, declares_race, extends, study, worker};
 use harness_core::{Paper, user_file};
 use harness_engine::{Program, Store};
 
@@ -87,10 +87,12 @@ impl Papers {
                 let root = self.root.clone();
                 let filter = move |path: &Path| is_output(&root, path);
                 let folder = self.folder(slug);
-                Arc::new(Program::with_output_filter(
+                let paper = self.all.iter().find(|paper| paper.slug == *slug);
+                Arc::new(Program::with_study(
                     slug,
                     folder,
                     worker.clone(),
+                    paper.and_then(|paper| study(paper.manifest)),
                     filter,
                 ))
             };
@@ -150,6 +152,11 @@ fn may_name_worker(text: &str) -> bool {
     };
     // `contains` is vectorised, and `match_indices` is not.
     text.contains("worker") && text.match_indices("worker").any(may_be_key)
+        || text.contains("study")
+            && text.lines().any(|line| {
+                line.trim_start_matches([' ', '\t', '['])
+                    .starts_with("study")
+            })
 }
 
 /// Returns the paper in a folder if it has an external worker.

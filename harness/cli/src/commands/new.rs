@@ -4,6 +4,7 @@ mod entry;
 mod files;
 mod names;
 mod python;
+mod study;
 mod workspace;
 
 use std::path::Path;
@@ -41,8 +42,14 @@ pub(crate) fn new(session: &Session, arguments: &NewArguments) -> Result<Status>
     let (slug, outside) = (arguments.slug.as_str(), arguments.outside.as_deref());
     let manifest_text = manifest_text(arguments)?;
     check_slug(slug)?;
+    let links = arxiv(arguments)?
+        .map(|number| format!("\npaper.links = {{ arxiv = \"{number}\" }}"))
+        .unwrap_or_default();
     if arguments.python {
-        return python::new(session, slug, arguments.title.as_deref());
+        return python::new(session, slug, arguments.title.as_deref(), &links);
+    }
+    if arguments.command.is_some() || arguments.results.is_some() {
+        return study::new(session, arguments, &links);
     }
     let mut changes = Changes::default();
     let root = if let Some(folder) = outside {
@@ -120,15 +127,7 @@ fn manifest_text(arguments: &NewArguments) -> Result<String> {
         let title = json!(title).to_string();
         text = text.replacen("\"Acceleration by averaging\"", &title, 1);
     }
-    if let Some(given) = &arguments.arxiv {
-        let number = given.rsplit("/abs/").next().unwrap_or_default();
-        let is_allowed = |c: char| c.is_ascii_alphanumeric() || "./-".contains(c);
-        let is_number = number.contains(['.', '/']) && number.chars().all(is_allowed);
-        if !is_number || !number.ends_with(|c: char| c.is_ascii_digit()) {
-            return usage_error(format!(
-                "--arxiv {given}: expected an identifier such as 2204.07702 or math/0211159"
-            ));
-        }
+    if let Some(number) = arxiv(arguments)? {
         let links = format!("\nlinks = {{ arxiv = \"{number}\" }}\nbasis = ");
         text = text.replacen("\nbasis = ", &links, 1);
     }
@@ -172,4 +171,20 @@ fn register(
     }
     lines.insert(position, line);
     changes.write(path, &(lines.join("\n") + "\n"))
+}
+
+/// Returns the identifier given with `--arxiv`.
+fn arxiv(arguments: &NewArguments) -> Result<Option<&str>> {
+    let Some(given) = &arguments.arxiv else {
+        return Ok(None);
+    };
+    let number = given.rsplit("/abs/").next().unwrap_or_default();
+    let is_allowed = |c: char| c.is_ascii_alphanumeric() || "./-".contains(c);
+    let is_number = number.contains(['.', '/']) && number.chars().all(is_allowed);
+    if !is_number || !number.ends_with(|c: char| c.is_ascii_digit()) {
+        return usage_error(format!(
+            "--arxiv {given}: expected an identifier such as 2204.07702 or math/0211159"
+        ));
+    }
+    Ok(Some(number))
 }

@@ -10,6 +10,10 @@ use crate::size::Size;
 /// does nothing.
 pub const DOING_NOTHING: &str = "doing nothing";
 
+/// The control name of a measurement that marks a part whose replicates are copies of one run.
+pub(super) const IDENTICAL: &str = "identical replicates";
+pub(super) const IDENTICAL_CAUSE: &str = "the likely cause is a fixed seed in the script, such as seed(42), or a seed that is not passed to it";
+
 /// One measured number: a row of `claims.csv`.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Measurement {
@@ -62,7 +66,7 @@ pub struct Finding {
     pub claim: String,
     /// The judgement.
     pub verdict: Verdict,
-    /// The reason it is untested; empty otherwise.
+    /// The reason it is untested, or inconclusive whatever its interval says; empty otherwise.
     pub reason: String,
     /// Whether it is untested because a cell failed or its statistic cannot be computed.
     pub has_failed: bool,

@@ -29,6 +29,7 @@ pub struct Inputs {
 /// Returns the inputs of everything that [`measure`](super::measure) measures.
 pub fn inputs(manifest: &Manifest, size: Size) -> Vec<Inputs> {
     let mut all = Vec::new();
+    let one_line = manifest.annotations().one_line_claims;
     for claim in &manifest.claims {
         for test in &claim.tests {
             let Some(experiment) = manifest.experiment(&test.experiment) else {
@@ -39,7 +40,7 @@ pub fn inputs(manifest: &Manifest, size: Size) -> Vec<Inputs> {
                     "{:?} {:?} {:?}",
                     test.statistic, group.points, group.against
                 );
-                let labels = || group.points.iter().chain(group.against.iter().flatten());
+
                 let inputs_under = |control: Option<&Control>| {
                     let point = |label: &Axes| match control {
                         Some(control) => control.apply(&test.experiment, label),
@@ -51,10 +52,19 @@ pub fn inputs(manifest: &Manifest, size: Size) -> Vec<Inputs> {
                         group: group.values.clone(),
                         control: control.map(|control| control.name.clone()),
                         experiment: test.experiment.clone(),
-                        points: labels().map(point).collect(),
+                        points: group.all_points().map(point).collect(),
                         reduction: reduction.clone(),
                     }
                 };
+                if one_line.contains(&claim.id) {
+                    all.extend(group.all_points().map(|point| Inputs {
+                        group: point.clone(),
+                        points: vec![point.clone()],
+                        reduction: format!("{reduction} single runs"),
+                        ..inputs_under(None)
+                    }));
+                    continue;
+                }
                 all.extend(with_controls(claim, test).map(inputs_under));
                 if experiment.has_start(test.statistic.metric()) {
                     let side = (!group.against.is_empty()).then(|| favoured(&test.criterion));

@@ -3,10 +3,13 @@
 use std::collections::BTreeMap;
 
 use super::finding::{
-    DOING_NOTHING, Finding, Idle, Measured, Measurement, Part, PartState, Verdict,
+    DOING_NOTHING, Finding, IDENTICAL, IDENTICAL_CAUSE, Idle, Measured, Measurement, Part,
+    PartState, Verdict,
 };
 use super::looks::Design;
+use super::one_line;
 use super::part::{self, Levels};
+use super::reasons::summary;
 use crate::axes::Axes;
 use crate::model::{Claim, Control, Manifest, Test};
 use crate::size::Size;
@@ -169,6 +172,7 @@ fn judge_look(
     let mut failed = Vec::new();
     let mut absent = Vec::new();
     let mut out_of_budget = None;
+    let is_one_line = design.one_line.contains(&claim.id);
     let applies = |test: &&Test| declared.is_none_or(|declared| declared.is_for(&test.name));
     for test in claim.tests.iter().filter(applies) {
         let key = (claim.id.as_str(), name, test.name.as_str());
@@ -182,7 +186,7 @@ fn judge_look(
         for rows in rows.chunk_by(|a, b| a.group == b.group) {
             let rows = &rows[..design.replicates(test, look, rows.len())];
             let replicates = rows.iter().map(|row| row.replicate);
-            if !replicates.eq(0..rows.len() as u32) {
+            if !is_one_line && !replicates.eq(0..rows.len() as u32) {
                 absent.push(format!(
                     "test `{}` is not measured once for each replicate ({})",
                     test.name, rows[0].group
@@ -203,10 +207,27 @@ fn judge_look(
             groups.push((test, rows));
         }
     }
-    let parts: Vec<Part> = groups
-        .iter()
-        .map(|(test, rows)| part::judge(test, rows, Levels::new(groups.len(), design.looks(test))))
-        .collect();
+    let judged = match groups.first() {
+        Some((test, _)) if is_one_line => {
+            let settings: Vec<_> = groups.iter().map(|(_, rows)| *rows).collect();
+            one_line::judge(test, &settings, design.looks(test))
+        }
+        _ => groups
+            .iter()
+            .map(|(test, rows)| {
+                let part = part::judge(test, rows, Levels::new(groups.len(), design.looks(test)));
+                let marks = index.get(&(claim.id.as_str(), Some(IDENTICAL), test.name.as_str()));
+                let is_marked =
+                    marks.is_some_and(|marks| marks.iter().any(|mark| mark.group == part.group));
+                if is_marked && declared.is_none() {
+                    identical(part)
+                } else {
+                    (part, None)
+                }
+            })
+            .collect(),
+    };
+    let (parts, obstacles): (Vec<Part>, Vec<Option<String>>) = judged.into_iter().unzip();
     let has_failed = !failed.is_empty();
     let missing: Vec<String> = failed.into_iter().chain(absent).collect();
     let verdict = if !missing.is_empty() || parts.is_empty() {
@@ -221,7 +242,10 @@ fn judge_look(
     let finding = Finding {
         claim: claim.id.clone(),
         verdict,
-        reason: summary(&missing),
+        reason: match verdict {
+            Verdict::Inconclusive => summary(&obstacles.into_iter().flatten().collect::<Vec<_>>()),
+            _ => summary(&missing),
+        },
         has_failed,
         parts,
         ..Finding::default()
@@ -232,11 +256,17 @@ fn judge_look(
     }
 }
 
-/// Returns the first reason and the number of others.
-fn summary(reasons: &[String]) -> String {
-    match reasons {
-        [] => String::new(),
-        [only] => only.clone(),
-        [first, rest @ ..] => format!("{first} (and {} more)", rest.len()),
-    }
+/// Leaves a part undecided because its replicates are copies of one run.
+fn identical(part: Part) -> (Part, Option<String>) {
+    let reason = format!(
+        "all {} replicates are identical; {IDENTICAL_CAUSE}; a quantity without randomness needs the estimand `deterministic`",
+        part.n
+    );
+    let part = Part {
+        state: PartState::Undecided,
+        margin: 0.0,
+        needed: None,
+        ..part
+    };
+    (part, Some(reason))
 }

@@ -6,15 +6,22 @@
 use std::borrow::Borrow;
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::finding::{Finding, Verdict};
+use super::finding::{Finding, IDENTICAL_CAUSE, Verdict};
 use crate::model::{Claim, Manifest, Test};
 use crate::size::Size;
 
-/// Returns the claims that are inconclusive, in the order of the manifest.
+/// Returns the inconclusive claims that more replicates may decide, in the order of the manifest.
 pub fn undecided<'a>(manifest: &'a Manifest, findings: &[impl Borrow<Finding>]) -> Vec<&'a Claim> {
+    if manifest.study().is_some_and(|study| study.is_imported()) {
+        return Vec::new();
+    }
     let is_inconclusive = |claim: &&Claim| {
         let mut findings = findings.iter().map(Borrow::borrow);
-        findings.any(|entry| entry.claim == claim.id && entry.verdict == Verdict::Inconclusive)
+        findings.any(|entry| {
+            entry.claim == claim.id
+                && entry.verdict == Verdict::Inconclusive
+                && !entry.reason.contains(IDENTICAL_CAUSE)
+        })
     };
     manifest.claims.iter().filter(is_inconclusive).collect()
 }
@@ -33,6 +40,8 @@ pub fn next_look(manifest: &mut Manifest, findings: &[impl Borrow<Finding>]) -> 
 pub(super) struct Design<'a> {
     /// By experiment: the number of looks, and the replicates of the first if the size is known.
     experiments: BTreeMap<&'a str, (u32, Option<usize>)>,
+    /// The ids of the one-line claims.
+    pub(super) one_line: Vec<String>,
 }
 
 impl<'a> Design<'a> {
@@ -45,6 +54,7 @@ impl<'a> Design<'a> {
         });
         Self {
             experiments: experiments.collect(),
+            one_line: annotations.one_line_claims,
         }
     }
 

@@ -2,13 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use super::finding::{DOING_NOTHING, Measured, Measurement};
+use super::finding::{DOING_NOTHING, IDENTICAL, Measured, Measurement};
 use super::part::signed_distance;
 use super::reduce::{self, Labelled};
 use crate::axes::Axes;
 use crate::cell::Cell;
 use crate::grid;
-use crate::model::{Claim, Control, ExperimentSpec, Manifest, Statistic, Test};
+use crate::model::{Claim, Control, Estimand, ExperimentSpec, Manifest, Statistic, Study, Test};
 use crate::paper::Check;
 use crate::run::{Outcome, Run, RunTable};
 use crate::size::Size;
@@ -26,6 +26,7 @@ pub fn measure(
     table: &RunTable,
 ) -> Vec<Measurement> {
     let mut measurements = Vec::new();
+    let one_line = manifest.annotations().one_line_claims;
     for claim in &manifest.claims {
         for test in &claim.tests {
             let Some(experiment) = manifest.experiment(&test.experiment) else {
@@ -39,6 +40,10 @@ pub fn measure(
                 test,
                 skip_reason: skip_reason(experiment, size),
             };
+            if one_line.contains(&claim.id) {
+                source.single_runs(claim, experiment, size, &mut measurements);
+                continue;
+            }
             let row = |group: &Group, control: Option<&str>, replicate, value| Measurement {
                 claim: claim.id.clone(),
                 test: test.name.clone(),
@@ -54,6 +59,10 @@ pub fn measure(
                         let value = source.measure(&group, control, replicate);
                         row(&group, name, replicate, value)
                     }));
+                }
+                if source.is_identical(&group, replicates) {
+                    let count = Measured::Number(f64::from(replicates));
+                    measurements.push(row(&group, Some(IDENTICAL), 0, count));
                 }
                 if experiment.has_start(test.statistic.metric()) {
                     let value = source.idle(&group, replicates);
@@ -163,6 +172,68 @@ impl<'a> Source<'a> {
         }
     }
 
+    /// Measures each run that a one-line claim reads.
+    fn single_runs(
+        &self,
+        claim: &Claim,
+        experiment: &ExperimentSpec,
+        size: Size,
+        measurements: &mut Vec<Measurement>,
+    ) {
+        let (Statistic::Value(reading) | Statistic::Compare { reading, .. }) = &self.test.statistic
+        else {
+            return;
+        };
+        let existing = self.manifest.replicates();
+        let is_imported = existing.imported().is_some();
+        for point in groups(experiment, self.test, size)
+            .iter()
+            .flat_map(Group::all_points)
+        {
+            for replicate in existing.of(point, *experiment.replicates.at(size)) {
+                let value = match self.run(point, None, replicate) {
+                    // The study's notes name the runs that lack a metric.
+                    Ok(run) if is_imported && recorded(run, &reading.metric).is_empty() => continue,
+                    Ok(run) => reduce::read(run, &reading.metric, &reading.at),
+                    Err(reason) => Err(reason),
+                };
+                measurements.push(Measurement {
+                    claim: claim.id.clone(),
+                    test: self.test.name.clone(),
+                    group: point.clone(),
+                    control: None,
+                    replicate,
+                    value: match value {
+                        Ok(number) if number.is_nan() => Measured::Worst(NOT_A_NUMBER.to_owned()),
+                        Ok(number) => Measured::Number(number),
+                        Err(reason) => reason,
+                    },
+                });
+            }
+        }
+    }
+
+    /// Returns whether an external program recorded the same metric in all replicates of a test that assumes
+    /// randomness. Compiled papers are exempt, because they can draw only from their cell's streams.
+    fn is_identical(&self, group: &Group, replicates: u32) -> bool {
+        let is_random = !matches!(
+            self.test.estimand,
+            Estimand::Surely | Estimand::Deterministic
+        );
+        let metric = self.test.statistic.metric().unwrap_or_default();
+        let is_constant = |point: &Axes| {
+            let values = |replicate| {
+                self.run(point, None, replicate)
+                    .map_or(&[][..], |run| recorded(run, metric))
+            };
+            !values(0).is_empty() && (1..replicates).all(|replicate| values(replicate) == values(0))
+        };
+        self.manifest.worker.is_some()
+            && is_random
+            && replicates > 1
+            && group.all_points().all(is_constant)
+    }
+
     /// Returns the median over replicates of the statistic when the method does nothing.
     fn idle(&self, group: &Group, replicates: u32) -> Measured {
         let numbers = (0..replicates).map(|replicate| {
@@ -244,7 +315,10 @@ impl<'a> Source<'a> {
         let name = run.outcome.name();
         let describe_end = |step: u64| format!("{name} at step {step}: {cell}");
         match &run.outcome {
-            Outcome::Failed { message } => Err(Measured::Failed(format!("{cell}: {message}"))),
+            Outcome::Failed { message } => {
+                let error = message.split(Study::REPEAT_WITH).next().unwrap_or_default();
+                Err(Measured::Failed(format!("{cell}: {error}")))
+            }
             Outcome::Skipped { reason } => {
                 Err(Measured::Absent(format!("{name}: {reason} ({cell})")))
             }
@@ -271,6 +345,25 @@ pub struct Group {
     pub points: Vec<Axes>,
     /// The grid points of each denominator, if the statistic is a comparison.
     pub against: Vec<Vec<Axes>>,
+}
+
+impl Group {
+    /// Returns the grid points of all sides.
+    pub(super) fn all_points(&self) -> impl Iterator<Item = &Axes> {
+        self.points.iter().chain(self.against.iter().flatten())
+    }
+}
+
+/// Returns all values of a scalar or a curve.
+fn recorded<'a>(run: &'a Run, metric: &str) -> &'a [f64] {
+    let scalar = run.records.scalars.get(metric).map(std::slice::from_ref);
+    let curve = || {
+        run.records
+            .curves
+            .get(metric)
+            .map(|curve| curve.values.as_slice())
+    };
+    scalar.or_else(curve).unwrap_or_default()
 }
 
 /// Returns the groups of a test at one size, ordered by their values.

@@ -270,7 +270,7 @@ fn fill_worst(numbers: &[Option<f64>], worst: f64) -> Vec<f64> {
 
 /// Classifies a part. It is met if `inner` lies inside `region`, and missed if the wider interval
 /// `outer` lies outside.
-fn state(region: &Criterion, inner: &Interval, outer: &Interval) -> PartState {
+pub(super) fn state(region: &Criterion, inner: &Interval, outer: &Interval) -> PartState {
     if region.lies_above(outer.high) || region.lies_below(outer.low) {
         PartState::Missed
     } else if region.holds(inner.low) && region.holds(inner.high) {
@@ -303,7 +303,7 @@ pub(super) fn signed_distance(criterion: &Criterion, number: f64) -> f64 {
 }
 
 /// Positive inside, negative wholly outside, 0 where the interval straddles an end.
-fn margin(region: &Criterion, interval: &Interval) -> f64 {
+pub(super) fn margin(region: &Criterion, interval: &Interval) -> f64 {
     let (low, high) = (
         signed_distance(region, interval.low),
         signed_distance(region, interval.high),

@@ -125,7 +125,7 @@ fn read_all(reading: &Reading, runs: &[Labelled<'_>]) -> Result<f64, Measured> {
     })
 }
 
-fn read(run: &Run, metric: &str, at: &At) -> Result<f64, Measured> {
+pub(super) fn read(run: &Run, metric: &str, at: &At) -> Result<f64, Measured> {
     if let Some(outcome) = metric.strip_prefix(ENDED) {
         return Ok(f64::from(u8::from(run.outcome.name() == outcome)));
     }

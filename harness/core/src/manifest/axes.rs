@@ -13,7 +13,7 @@ use crate::size::{PerSize, Size};
 use crate::value::Value;
 
 /// Names that tables and texts reserve, and that an axis may not have.
-const RESERVED: [&str; 4] = ["cell", "experiment", "outcome", "replicate"];
+pub(super) const RESERVED: [&str; 4] = ["cell", "experiment", "outcome", "replicate"];
 
 /// Reads one value for all sizes, or a table of values by size that starts at `smoke`.
 pub(super) fn per_size<'a, T: Clone>(
@@ -127,6 +127,23 @@ fn axis_name(axis: Node<'_>) -> bool {
 
 /// Reads one value or several distinct ones; `None` if any is invalid.
 pub(super) fn values(node: Node<'_>) -> Option<Vec<Value>> {
+    distinct_values(node, Node::value)
+}
+
+/// Like [`values`], but accepts any string, such as a script's flag or a name in a table.
+pub(super) fn free_values(node: Node<'_>) -> Option<Vec<Value>> {
+    distinct_values(node, |item| {
+        item.value
+            .as_str()
+            .map(Value::from)
+            .or_else(|| item.value())
+    })
+}
+
+fn distinct_values<'a>(
+    node: Node<'a>,
+    read: impl Fn(Node<'a>) -> Option<Value>,
+) -> Option<Vec<Value>> {
     let items = node.items();
     if items.is_empty() {
         node.problem(format!("`{}` has no values", node.key));
@@ -135,7 +152,7 @@ pub(super) fn values(node: Node<'_>) -> Option<Vec<Value>> {
     let mut valid = true;
     let mut values = Vec::new();
     for item in items {
-        match item.value() {
+        match read(item) {
             Some(value) if values.contains(&value) => {
                 item.problem(format!("`{value}` appears twice in `{}`", node.key));
                 valid = false;
@@ -172,7 +189,7 @@ pub(super) fn selection(node: Option<Node<'_>>) -> Selection {
     )
 }
 
-fn choice(node: Node<'_>) -> Option<Choice> {
+pub(super) fn choice(node: Node<'_>) -> Option<Choice> {
     if !node.value.is_table() {
         return values(node).map(Choice::Values);
     }

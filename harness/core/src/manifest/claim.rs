@@ -3,10 +3,12 @@
 use super::control::{self, ControlDraft};
 use super::experiment::{ExperimentDraft, Shared};
 use super::keys::{CONTROL, TEST};
+use super::one_line;
 use super::reader::{Node, Table};
+use super::study::forbid;
 use super::test::{self, TestDraft};
 use crate::diagnostics::Problem;
-use crate::model::{Claim, Deviation, Kind};
+use crate::model::{Claim, Deviation, Kind, Study};
 
 /// A claim with its source node and the drafts of its tests and controls.
 pub(super) struct ClaimDraft<'a> {
@@ -23,6 +25,16 @@ pub(super) fn claim<'a>(
     experiments: &[ExperimentDraft<'a>],
 ) -> ClaimDraft<'a> {
     let node = table.node;
+    if node.has("test") {
+        forbid(
+            node,
+            &["all", "controls", "estimand", "untested"],
+            "cannot be combined with `test`",
+        );
+    } else {
+        table.demand(&["id", "says"]);
+        forbid(node, &["tune", "at"], "needs a one-line `test`");
+    }
     let kinds = Kind::ALL.map(|kind| (kind.name(), kind));
     let kind = table.get("kind").and_then(|node| node.word(&kinds));
     let untested = table.optional_text("untested");
@@ -44,7 +56,7 @@ pub(super) fn claim<'a>(
         .into_iter()
         .map(|table| control::control(&table, &tests, experiments))
         .collect();
-    if !node.has("untested") {
+    if !node.has("untested") && !node.has("test") {
         check_complete(node, tests.is_empty(), controls.is_empty());
     }
     let figure = table.get("figure");
@@ -68,6 +80,25 @@ pub(super) fn claim<'a>(
         node,
         tests,
         controls,
+    }
+}
+
+/// Adds the test of a one-line claim, and its default id and statement.
+pub(super) fn complete_one_line(
+    claim: &mut Claim,
+    number: usize,
+    table: &Table<'_>,
+    experiments: &[ExperimentDraft<'_>],
+    study: Option<&Study>,
+) {
+    if claim.id.is_empty() {
+        claim.id = format!("C{number}");
+    }
+    if let Some(test) = one_line::test(table, experiments, study) {
+        if claim.says.is_empty() {
+            claim.says = one_line::statement(table, &test);
+        }
+        claim.tests.push(test);
     }
 }
 

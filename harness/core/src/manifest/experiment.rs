@@ -14,7 +14,7 @@ use crate::seeds::Scope;
 use crate::size::{PerSize, Size};
 
 /// The maximum number of replicates; more is treated as a mistake.
-const MAX_REPLICATES: i64 = 1_000_000;
+pub(super) const MAX_REPLICATES: i64 = 1_000_000;
 
 /// Definitions that all experiments of a paper share.
 pub(super) struct Shared<'a> {
@@ -63,6 +63,23 @@ pub(super) struct ExperimentDraft<'a> {
 }
 
 impl<'a> ExperimentDraft<'a> {
+    /// Creates the draft of an experiment that is derived from another table.
+    pub(super) fn derived(spec: ExperimentSpec, node: Node<'a>, has_grid: bool) -> Self {
+        Self {
+            metrics_valid: !spec.descriptions.is_empty(),
+            spec,
+            node,
+            layers: vec![node],
+            depth: 1,
+            axes: BTreeMap::new(),
+            looks: None,
+            control_axes: Vec::new(),
+            larger_is_better: BTreeSet::new(),
+            grid_valid: has_grid,
+            replicates_valid: has_grid,
+        }
+    }
+
     /// Returns the node of a key, or of the experiment if the key is absent.
     pub(super) fn locate(&self, key: &str) -> Node<'a> {
         let found = self.layers.iter().find(|node| node.has(key));

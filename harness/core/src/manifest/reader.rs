@@ -4,7 +4,7 @@ use std::cell::RefCell;
 
 use toml::de::DeValue;
 
-use super::keys::{Form, Requirement};
+use super::keys::{Form, Key, Requirement};
 use crate::diagnostics::{Problem, Span};
 
 /// The problems found so far.
@@ -146,6 +146,15 @@ impl<'a> Node<'a> {
         entries
     }
 
+    /// Reports a key if it is missing.
+    fn demand(self, form: &Form, key: &Key) {
+        if !self.has(key.name) {
+            let message = format!("missing key `{}` in {}", key.name, form.title);
+            let example = format!("such as `{} = {}`", key.name, key.example);
+            self.push(Problem::new(self.span, message).note(example));
+        }
+    }
+
     /// Reads a table with known keys, and reports unknown and missing keys.
     pub(super) fn table(self, form: &'static Form) -> Option<Table<'a>> {
         let Some(entries) = self.value.as_table() else {
@@ -162,10 +171,8 @@ impl<'a> Node<'a> {
             }
         }
         for key in form.keys {
-            if key.requirement == Requirement::Required && !self.has(key.name) {
-                let message = format!("missing key `{}` in {}", key.name, form.title);
-                let example = format!("such as `{} = {}`", key.name, key.example);
-                self.push(Problem::new(self.span, message).note(example));
+            if key.requirement == Requirement::Required {
+                self.demand(form, key);
             }
         }
         Some(Table {
@@ -199,6 +206,13 @@ impl<'a> Table<'a> {
             self.node.problem(message);
         }
         value
+    }
+
+    /// Reports those of `keys` that are missing, as if the form required them.
+    pub(super) fn demand(&self, keys: &[&str]) {
+        for key in keys.iter().filter_map(|key| self.form.key(key)) {
+            self.node.demand(self.form, key);
+        }
     }
 
     /// Returns the one key of `keys` that is present, and reports none or several.

@@ -189,7 +189,7 @@ fn combine(table: &Table<'_>) -> Combine {
 }
 
 /// Reads `"last" | "max" | "min" | { share | step | ratio-from }`.
-fn at(node: Node<'_>) -> Option<At> {
+pub(super) fn at(node: Node<'_>) -> Option<At> {
     const NOTE: &str = "allowed: \"last\", \"max\", \"min\", { share = 0.1 }, { step = 100 }, { ratio-from = 100 }";
     if node.value.is_str() {
         let words = ["last", "max", "min"].map(|word| (word, word));

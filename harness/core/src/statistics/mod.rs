@@ -3,6 +3,7 @@
 //! `docs/methodology.md` gives the use and source of each formula. Sums follow the order of the slice. NaN
 //! propagates, and infinities are valid inputs.
 
+pub(crate) mod best;
 mod intervals;
 
 pub use harness_numerics::line::{Line, fit_line};

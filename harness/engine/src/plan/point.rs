@@ -1,6 +1,7 @@
 //! Grid points: the code that their cells run, and the key components that all replicates share.
 
 use std::collections::BTreeMap;
+use std::path::Path;
 use std::sync::Arc;
 
 use blake3::Hasher;
@@ -27,6 +28,8 @@ pub(crate) struct Point<'a> {
     /// The external worker that replaces the runner, if any.
     pub(crate) program: Option<Arc<Program>>,
     pub(crate) experiment: &'a ExperimentSpec,
+    /// The store's folder, which keeps the output of scripts.
+    pub(crate) store: Arc<Path>,
     pub(crate) root_seed: u64,
     pub(crate) checkpoints: Arc<[u64]>,
     pub(crate) datasets: Vec<&'static str>,
@@ -89,6 +92,7 @@ pub(super) struct PointBuilder<'a, 'b> {
     manifest: &'a Manifest,
     root_seed: u64,
     facts: &'b BuildFacts,
+    store: Arc<Path>,
     program: Option<Arc<Program>>,
     datasets: &'b Datasets,
     data_digests: BTreeMap<Vec<&'static str>, Digest>,
@@ -108,6 +112,7 @@ impl<'a, 'b> PointBuilder<'a, 'b> {
             manifest: work.manifest,
             root_seed: work.root_seed,
             facts: build.facts,
+            store: build.store.into(),
             program: Program::of(work, build.programs)?,
             datasets,
             data_digests: BTreeMap::new(),
@@ -134,7 +139,11 @@ impl<'a, 'b> PointBuilder<'a, 'b> {
             )));
         }
         let (checkpoints, schedule) = self.schedule(experiment, last_step);
-        digests.set(Component::Schedule, schedule);
+        let reading = self
+            .program
+            .as_ref()
+            .and_then(|program| program.reading(experiment, cell));
+        digests.set(Component::Schedule, reading.unwrap_or(schedule));
         let datasets = match &self.program {
             // A worker may read any declared dataset.
             Some(program) => program.datasets(&experiment.datasets),
@@ -171,6 +180,7 @@ impl<'a, 'b> PointBuilder<'a, 'b> {
         Ok(Point {
             runner,
             program: self.program.clone(),
+            store: Arc::clone(&self.store),
             experiment,
             root_seed: self.root_seed,
             checkpoints,

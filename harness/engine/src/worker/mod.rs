@@ -9,6 +9,7 @@ mod process;
 mod protocol;
 mod recheck;
 mod sources;
+mod study;
 mod unlisted;
 #[cfg_attr(not(target_os = "linux"), path = "no_watch.rs")]
 mod watch;
@@ -20,20 +21,23 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use harness_core::experiment::Runner;
-use harness_core::manifest::Worker;
+use harness_core::manifest::{ExperimentSpec, Imported, Study, Worker};
 use harness_core::running::CellContext;
+use harness_core::seeds::ROOT_SEED;
 use harness_core::{Cell, CellError, CellResult};
 
 use self::process::{Process, RequestError};
 use self::protocol::{Reply, Request};
 use self::recheck::{Recheck, recheck};
 use self::sources::Sources;
+use self::study::Source;
+pub use self::study::{Proposal, remove_outputs};
 use self::unlisted::Unlisted;
 use crate::datasets::Datasets;
 use crate::error::{PlanError, StoreError};
-use crate::key::PaperFacts;
+use crate::key::{Digest, PaperFacts};
 use crate::local_paths::strip_local_paths;
-use crate::plan::{Plan, Point, Work};
+use crate::plan::{Job, Plan, Point, Work};
 use crate::store::Store;
 
 /// The placeholder runner of an external paper. It accepts any axes, because only the worker can validate them.
@@ -68,6 +72,8 @@ pub struct Program {
     /// Processes that wait for a cell.
     idle: Mutex<Vec<Process>>,
     unlisted: Unlisted,
+    /// The script or table that replaces the processes.
+    study: Option<Source>,
 }
 
 impl Program {
@@ -90,11 +96,30 @@ impl Program {
         worker: Worker,
         is_output: impl Fn(&Path) -> bool + Send + Sync + RefUnwindSafe + UnwindSafe + 'static,
     ) -> Self {
+        Self::with_study(slug, folder, worker, None, is_output)
+    }
+
+    /// Like [`Self::with_output_filter`], but takes the results from a study's script or table if there is one.
+    pub fn with_study(
+        slug: &'static str,
+        folder: impl Into<PathBuf>,
+        worker: Worker,
+        study: Option<Study>,
+        is_output: impl Fn(&Path) -> bool + Send + Sync + RefUnwindSafe + UnwindSafe + 'static,
+    ) -> Self {
         let folder = folder.into();
-        let sources = Sources::read(&folder, &worker, &is_output).and_then(|sources| {
-            let facts = sources::facts(slug, &folder, &worker, &sources)?;
-            Ok((sources, facts))
-        });
+        let (study, sources) =
+            match study.map(|study| Source::open(slug, &folder, &worker, study, &is_output)) {
+                Some(Ok((source, facts))) => (Some(source), Ok((Sources::default(), facts))),
+                Some(Err(problem)) => (None, Err(problem)),
+                None => (
+                    None,
+                    Sources::read(&folder, &worker, &is_output).and_then(|sources| {
+                        let facts = sources::facts(slug, &folder, &worker, &sources)?;
+                        Ok((sources, facts))
+                    }),
+                ),
+            };
         Self {
             slug,
             folder,
@@ -104,6 +129,7 @@ impl Program {
             datasets: Mutex::default(),
             idle: Mutex::default(),
             unlisted: Unlisted::default(),
+            study,
         }
     }
 
@@ -121,6 +147,19 @@ impl Program {
         sources.map(|(_, facts)| facts).map_err(String::as_str)
     }
 
+    /// Returns the runs of a study's table, if it could be read.
+    pub const fn imported(&self) -> Option<&Imported> {
+        match &self.study {
+            Some(Source::Table(table)) => Some(&table.imported),
+            _ => None,
+        }
+    }
+
+    /// Returns the digest that replaces the recording schedule in a study's cache keys.
+    pub(crate) fn reading(&self, experiment: &ExperimentSpec, cell: &Cell) -> Option<Digest> {
+        Some(self.study.as_ref()?.reading(experiment, &cell.axes))
+    }
+
     /// Returns the digests under which this store holds the paper's current results.
     pub(crate) fn facts_in(&self, store: &Store) -> Option<PaperFacts> {
         Some(generation::applied(store, *self.facts().ok()?))
@@ -134,19 +173,39 @@ impl Program {
         store: &Store,
         datasets: &Datasets,
     ) -> Result<Vec<String>, StoreError> {
-        let Recheck { changed, warnings } = recheck(self, plan, store, datasets);
+        let jobs = plan.of_paper(self.slug);
+        let (Ok((sources, _)), false) = (&self.sources, jobs.is_empty()) else {
+            return Ok(Vec::new());
+        };
+        let Recheck {
+            changed,
+            mut warnings,
+        } = match &self.study {
+            Some(Source::Script(script)) => {
+                script.recheck(store.directory(), jobs.iter().any(Job::is_hit))
+            }
+            Some(Source::Table(_)) => Recheck::default(),
+            None => match unlisted::changed(store, self.slug, &self.folder, sources) {
+                None => recheck(self, plan, store, datasets),
+                changed => Recheck {
+                    changed,
+                    warnings: Vec::new(),
+                },
+            },
+        };
         // The run's own first cells must load the worker's code, so that their reads are seen.
         self.end_idle_processes();
         self.unlisted.reset();
-        let Some(digest) = changed else {
-            return Ok(warnings);
-        };
-        generation::advance(store, self.slug, &digest)?;
-        let sources = self.sources.as_ref().ok();
-        let causes = sources.and_then(|(sources, _)| {
-            unlisted::take_changed(store, self.slug, &self.folder, sources)
-        });
-        Ok(warnings.into_iter().chain(causes).collect())
+        if let Some(digest) = changed {
+            generation::advance(store, self.slug, &digest)?;
+            warnings.extend(unlisted::take_changed(
+                store,
+                self.slug,
+                &self.folder,
+                sources,
+            ));
+        }
+        Ok(warnings)
     }
 
     /// Returns the worker's version output for reports; empty if it is unavailable.
@@ -170,7 +229,11 @@ impl Program {
         }
         let slug = work.paper.slug;
         let program = programs.iter().find(|program| program.slug == slug);
+        let is_imported = program.is_some_and(|program| program.imported().is_some());
         let problem = match program.map(|program| program.facts()) {
+            _ if is_imported && work.root_seed != ROOT_SEED => {
+                "its results are imported, so other seeds cannot be run"
+            }
             Some(Ok(_)) => return Ok(program.cloned()),
             Some(Err(problem)) => problem,
             None => "its worker is not registered",
@@ -204,14 +267,21 @@ impl Program {
         datasets: &Path,
         context: &CellContext<'_>,
     ) -> CellResult {
+        if let Some(study) = &self.study {
+            return study.run(cell, point, context);
+        }
         let line = Request::new(cell, point, datasets, context)?.line()?;
         let id = cell.id().short();
         let is_excluded = |path: &Path| {
             // Cache keys already cover the datasets, and a folder with a manifest is another paper.
             path == datasets || path.join("paper.toml").is_file() || (self.is_output.0)(path)
         };
-        let experiment = &point.experiment.runs;
-        let watch = self.unlisted.watch(experiment, &self.folder, is_excluded);
+        // Each method or dataset may have files of its own.
+        let names = cell.axes.iter().filter_map(|(_, value)| value.as_text());
+        let kind = names.fold(point.experiment.runs.clone(), |kind, name| {
+            kind + " " + name
+        });
+        let watch = self.unlisted.watch(kind, &self.folder, is_excluded);
         let mut idle = self.idle();
         let waiting = idle.pop();
         drop(idle);
@@ -297,7 +367,11 @@ impl Program {
     ) -> Result<Reply, RequestError> {
         let timeout = Duration::from_secs(self.worker.timeout);
         let answer = process.send_request(line, timeout, || context.check_stop())?;
-        let reply = Reply::read(&answer, id).map_err(RequestError::Lost)?;
+        let mut reply = Reply::read(&answer, id).map_err(RequestError::Lost)?;
+        if let Some(error) = &mut reply.error {
+            // The cause may be the output of a child process.
+            error.push_str(&process.last_errors());
+        }
         self.idle().push(process);
         Ok(reply)
     }

@@ -44,6 +44,8 @@ pub(super) struct Process {
     errors: Arc<Mutex<Vec<u8>>>,
     /// Disconnects when the process closes its standard error.
     errors_end: Receiver<()>,
+    /// Whether it has had a request.
+    is_used: bool,
 }
 
 impl Process {
@@ -70,6 +72,7 @@ impl Process {
             requests,
             answers,
             errors: Arc::clone(&errors),
+            is_used: false,
             errors_end,
         };
         // From here on, any failure kills the process.
@@ -94,6 +97,12 @@ impl Process {
         timeout: Duration,
         check_stop: impl Fn() -> Result<(), CellError>,
     ) -> Result<Vec<u8>, RequestError> {
+        if std::mem::replace(&mut self.is_used, true) {
+            self.errors
+                .lock()
+                .unwrap_or_else(PoisonError::into_inner)
+                .clear();
+        }
         if self.requests.send(line.to_owned()).is_err() {
             return Err(self.lost(None));
         }
@@ -140,7 +149,8 @@ impl Process {
         RequestError::Lost(format!("{cause}{}", self.last_errors()))
     }
 
-    fn last_errors(&self) -> String {
+    /// Returns the end of what the process has printed since its request, for a message.
+    pub(super) fn last_errors(&self) -> String {
         // Standard error may still be in transit.
         let _ = self.errors_end.recv_timeout(POLL_INTERVAL);
         let errors = self.errors.lock().unwrap_or_else(PoisonError::into_inner);

@@ -59,7 +59,7 @@ impl<'a> Request<'a> {
 }
 
 /// Derives from a stream's seed an integer that every language represents exactly.
-fn seed(context: &CellContext<'_>, label: &str) -> Result<u64, CellError> {
+pub(super) fn seed(context: &CellContext<'_>, label: &str) -> Result<u64, CellError> {
     let seed = context.stream(label)?.get_seed();
     let mut first = [0; 8];
     first.copy_from_slice(&seed[..8]);
@@ -88,7 +88,7 @@ fn values(axes: &Axes) -> BTreeMap<&str, serde_json::Value> {
 pub(super) struct Reply {
     cell: String,
     #[serde(default)]
-    error: Option<String>,
+    pub(super) error: Option<String>,
     #[serde(default)]
     outcome: ReplyOutcome,
     #[serde(default)]

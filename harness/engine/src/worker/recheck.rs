@@ -47,9 +47,11 @@ pub(crate) fn recheck(
             continue;
         }
         // Execution reports a damaged record.
-        let Ok(cached) = reader.read(&job.key, location) else {
+        let Ok(mut cached) = reader.read(&job.key, location) else {
             continue;
         };
+        // Like `verify`, compare only the declared metrics.
+        plan.point(job).experiment.metrics.pick(&mut cached.records);
         let problem = match rerun(job, plan, datasets) {
             Ok(digest) if digest == cached.records.digest(&cached.outcome) => continue,
             Ok(digest) => {
@@ -99,9 +101,17 @@ fn rerun(job: &Job, plan: &Plan<'_>, datasets: &Datasets) -> Result<String, Stri
         Some((Outcome::Failed { message: text } | Outcome::Skipped { reason: text }, _)) => {
             Err(text)
         }
-        Some((outcome, records)) => Ok(records.digest(&outcome)),
+        Some((outcome, mut records)) => {
+            point.experiment.metrics.pick(&mut records);
+            Ok(records.digest(&outcome))
+        }
         None => Err("it was interrupted".to_owned()),
     }
+}
+
+/// Returns the time that a sample may take if all cached cells took `total`.
+pub(super) fn budget(total: Duration) -> Duration {
+    MIN_BUDGET.max(total / BUDGET_DIVISOR)
 }
 
 /// A cached cell.
@@ -115,7 +125,7 @@ fn sample(mut hits: Vec<Hit<'_>>) -> (Vec<Hit<'_>>, BTreeSet<&str>) {
     let duration = |(_, location): &Hit<'_>| Duration::from_nanos(location.duration_ns);
     hits.sort_by_key(duration);
     let total: Duration = hits.iter().map(duration).sum();
-    let mut budget = MIN_BUDGET.max(total / BUDGET_DIVISOR);
+    let mut budget = budget(total);
     let (mut chosen, mut experiments) = (Vec::new(), BTreeSet::new());
     let (mut values, mut spans) = (BTreeSet::new(), BTreeSet::new());
     for is_first_pass in [true, false] {

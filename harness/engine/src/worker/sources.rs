@@ -28,7 +28,7 @@ pub(super) fn facts(
 }
 
 /// A snapshot of a worker's source files.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(super) struct Sources {
     /// A digest of the command and of all file names and contents.
     pub(super) digest: String,
@@ -146,7 +146,7 @@ pub(super) fn names(folder: &Path) -> Vec<String> {
 }
 
 /// Returns whether a name matches a pattern, in which `*` matches any characters.
-fn matches_pattern(name: &str, pattern: &str) -> bool {
+pub(super) fn matches_pattern(name: &str, pattern: &str) -> bool {
     let Some((start, rest)) = pattern.split_once('*') else {
         return name == pattern;
     };

@@ -1,5 +1,5 @@
 //! Tracks files that a worker reads from its paper's folder but that are missing from `sources`. Editing one does
-//! not change the cache keys, so the store records it and the user is warned.
+//! not change the cache keys, so the store records it, and a run that finds it changed starts again.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
@@ -21,7 +21,7 @@ const MAX_NAMES: usize = 5;
 /// The unlisted files that a worker has accessed.
 #[derive(Debug, Default)]
 pub(super) struct Unlisted {
-    /// The experiments that have started a cell.
+    /// The kinds of cells that have started.
     begun: Mutex<BTreeSet<String>>,
     /// Digests of the files by name.
     files: Mutex<BTreeMap<String, String>>,
@@ -30,16 +30,16 @@ pub(super) struct Unlisted {
 }
 
 impl Unlisted {
-    /// Watches the worker's folder during an experiment's first cell, when the worker loads its code. Watching for
+    /// Watches the worker's folder during the first cell of a kind, when the worker loads code and data. Watching for
     /// longer would also catch the user's own reads.
     pub(super) fn watch(
         &self,
-        experiment: &str,
+        kind: String,
         folder: &Path,
         is_excluded: impl Fn(&Path) -> bool,
     ) -> Option<Watch> {
         let mut begun = self.begun.lock().unwrap_or_else(PoisonError::into_inner);
-        let is_first = begun.insert(experiment.to_owned());
+        let is_first = begun.insert(kind);
         drop(begun);
         is_first.then(|| Watch::start(folder, is_excluded))?
     }
@@ -61,7 +61,7 @@ impl Unlisted {
             name.display().to_string()
         };
         let [mut read, mut written] = watch.end();
-        read.retain(|path| !sources.contains(path));
+        read.retain(|path| !sources.contains(path) && *path != folder.join("paper.toml"));
         written.retain(|path| sources.contains(path));
         let mut files = self.files.lock().unwrap_or_else(PoisonError::into_inner);
         files.extend(read.iter().map(|path| (name(path), digest(path))));
@@ -120,7 +120,7 @@ pub(super) fn take_changed(
 ) -> Option<String> {
     let changed = changed(store, slug, folder, sources);
     drop(fs::remove_file(Record::path(store, slug)));
-    Some(format!("{}; add those that results depend on", changed?))
+    Some(format!("{}; all cells run again", changed?))
 }
 
 /// The store's record of one paper's unlisted files.

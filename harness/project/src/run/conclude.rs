@@ -104,7 +104,8 @@ pub(super) fn conclude(
             folder,
         };
         // A paper's own run has just overwritten the committed verdicts.
-        if destination.is_committed || request.fail_on_change {
+        // Those of a study are expected to change as it is edited.
+        if destination.is_committed && paper.manifest.study().is_none() || request.fail_on_change {
             is_success &= paper.changed_verdicts().is_empty();
         }
         papers.push(paper);

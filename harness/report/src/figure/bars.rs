@@ -167,7 +167,7 @@ fn draw(scene: &mut Scene, bar: &Bar, scale: &Scale, y: f64, half: f64) {
 }
 
 /// Shortens a name in its middle, since variants of a method often differ at the end.
-fn elided(name: &str, width: f64) -> String {
+pub(super) fn elided(name: &str, width: f64) -> String {
     let characters: Vec<char> = name.chars().collect();
     let shorter = (1..=characters.len() / 2).rev().map(|kept| {
         let (start, end) = (&characters[..kept], &characters[characters.len() - kept..]);

@@ -7,6 +7,8 @@
 mod arrange;
 mod bars;
 mod criterion;
+mod default_scale;
+mod dots;
 mod draw;
 mod end_labels;
 mod forest;
@@ -25,6 +27,8 @@ use harness_formats::error::ReportError;
 
 pub(crate) use arrange::{axes_label, series_names, value_label};
 pub(crate) use bars::{Bar, BarChart, Role};
+pub(crate) use default_scale::log_axes;
+pub(crate) use dots::{Dot, DotChart};
 pub(crate) use forest::{forest, worst_parts};
 pub(crate) use plot::{Curve, Panel, Plot, Series, Weight};
 pub(crate) use range::{horizontal, vertical};

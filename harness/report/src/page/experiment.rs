@@ -49,7 +49,11 @@ pub(super) fn experiment_view(results: &Results<'_>, experiment: &ExperimentSpec
         fixed => (!fixed.is_empty()).then(|| code(&fixed.to_string())),
         axes,
         cases => cases(experiment),
-        cells => describe_cells(experiment, size, &cells.collect::<Vec<_>>()),
+        cells => match results.manifest.study() {
+            // A table's settings need not have the same replicates.
+            Some(study) if study.is_imported() => outcomes(cells),
+            _ => describe_cells(experiment, size, &cells.collect::<Vec<_>>()),
+        },
         figures => figures.map(|figure| figure_view(results, experiment, figure)).collect::<Value>(),
         tables => tables
             .filter_map(|spec| table_view(&results.report, experiment, spec))
@@ -135,8 +139,14 @@ pub(super) fn figure_view(
     figure: &Figure,
 ) -> Value {
     let stem = file_stem(&experiment.name, &figure.id);
-    let rows = results.report.figures.get(&stem).into_iter().flatten();
+    let rows = results
+        .report
+        .figures
+        .get(&stem)
+        .map_or(&[][..], Vec::as_slice);
+    let (_, y_log) = crate::figure::log_axes(results.manifest, experiment, figure, rows);
     let measured: Vec<&Summary> = rows
+        .iter()
         .filter(|row| row.kind == FigureKind::Measured)
         .map(|row| &row.y)
         .collect();
@@ -162,7 +172,7 @@ pub(super) fn figure_view(
             format!("Line: median of {largest} runs{over}; band: their 10–90 % quantiles.")
         }
     };
-    let missing = if figure.y_log {
+    let missing = if y_log {
         missing(&measured.iter().map(|y| y.median).collect::<Vec<_>>())
     } else {
         String::new()

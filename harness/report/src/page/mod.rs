@@ -7,6 +7,7 @@ mod exponents;
 mod numbers;
 mod paper;
 mod statements;
+mod suspect;
 pub(crate) mod text;
 mod words;
 
@@ -93,6 +94,7 @@ pub(crate) fn render(
         .judged()
         .map(|(claim, finding)| claim_view(manifest, claim, finding, size, seeds))
         .collect();
+    let claims = suspect::annotate(results, claims);
     let experiments: Vec<Value> = manifest
         .experiments
         .iter()

@@ -22,13 +22,19 @@ const FILES: [(&str, &str); 3] = [
 ];
 
 /// Writes a small paper into a new folder with this name.
-pub(super) fn new(session: &Session, slug: &str, title: Option<&str>) -> Result<Status> {
+pub(super) fn new(
+    session: &Session,
+    slug: &str,
+    title: Option<&str>,
+    links: &str,
+) -> Result<Status> {
     let examples = examples(session)?;
     let folder = Path::new(slug);
     if folder.exists() {
         return usage_error(format!("{slug} already exists"));
     }
     let mut text = read(&examples.join(MANIFEST))?.replacen("../../", "", 1);
+    text = text.replacen(TITLE, &format!("{TITLE}{links}"), 1);
     if let Some(title) = title {
         // A JSON string is also a TOML string.
         text = text.replacen(TITLE, &json!(title).to_string(), 1);

@@ -12,6 +12,10 @@ use crate::size::Size;
 /// Reports tests that no data could refute, at every size but `smoke`. The manifest must be otherwise valid.
 pub(in crate::manifest) fn refutable(draft: &Draft<'_>, manifest: &Manifest) {
     for (item, claim) in draft.claims.iter().zip(&manifest.claims) {
+        // With too few runs, a one-line claim is inconclusive. A table that was not read has no runs at all.
+        if item.node.has("test") || draft.experiments.iter().any(|e| !e.replicates_valid) {
+            continue;
+        }
         let mut found: BTreeMap<String, Vec<Size>> = BTreeMap::new();
         let mut last: Option<(Size, Vec<String>)> = None;
         for size in Size::ALL.into_iter().filter(|size| *size != Size::Smoke) {

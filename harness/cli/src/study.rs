@@ -1,0 +1,36 @@
+//! Formats a study's table for the terminal.
+
+use harness_report::{Results, StudySummary};
+
+use crate::output;
+
+const MAX_SETTINGS: usize = 12;
+
+/// Returns the best settings and the notes on the runs; nothing for a paper that is no study.
+pub(crate) fn lines(results: &Results<'_>) -> Vec<String> {
+    let Some(summary) = StudySummary::new(results) else {
+        return Vec::new();
+    };
+    let mut lines = Vec::new();
+    if summary.settings() > 0 {
+        lines.push(match summary.settings() {
+            ..=MAX_SETTINGS => "Final mean [95 % confidence interval]:".to_owned(),
+            all => format!(
+                "Final mean [95 % confidence interval], best {MAX_SETTINGS} of {all} settings:"
+            ),
+        });
+        lines.push(output::columns(&summary.table(MAX_SETTINGS, 1)));
+    }
+    lines.extend(
+        summary
+            .notes()
+            .iter()
+            .map(|note| output::wrapped(note) + "\n"),
+    );
+    if results.manifest.claims.is_empty() {
+        lines.push(
+            "No claim is stated yet. Add a [[claim]] to paper.toml to get a verdict.".to_owned(),
+        );
+    }
+    lines
+}

@@ -1,0 +1,36 @@
+//! The keys of `[study]`.
+
+use super::common::AXIS;
+use super::form::Kind::{Either, Integer, Line, List, Map, OneOrMore, Sizes, Text, Words};
+use super::form::{Form, optional, required};
+
+/// `[study]`
+pub(in crate::manifest) static STUDY: Form = Form {
+    title: "[study]",
+    description: "An unchanged script or a table of results: [docs/studies.md](studies.md). It replaces \
+         `[worker]` and `[[experiment]]`, and defines the experiment `runs`.",
+    keys: &[
+        required("command", Text, "The command of one run, with `{seed}`, `{out}` and a placeholder \
+             for each axis.", "\"python3 train.py --lr {lr} --seed {seed}\"").unless("`results` is a table"),
+        optional("results", Line, "The CSV, JSON or JSON Lines file that a run writes; without \
+             `command`, the CSV or Parquet table of all runs.", "\"{out}/metrics.csv\"")
+            .or("the printed lines"),
+        optional("pattern", OneOrMore(&Text), "A printed line, with a placeholder for each number.",
+            "\"Average loss: {loss}\"").or("a metric's name, followed by a number"),
+        required("metrics", Map(&Words(&["lower", "higher"])), "The metrics, and which values are \
+             better. The first is the default of claims.", "{ val_loss = \"lower\" }"),
+        optional("axes", Either(&[OneOrMore(&Map(&AXIS)), OneOrMore(&Line)]), "For a command, one or \
+             more grids of values; for a table, the columns that identify a setting.", "{ lr = [0.01, 0.1] }"),
+        optional("step", Line, "The column of steps.", "\"epoch\"")
+            .or("a usual name for a command; one row per run in a table"),
+        optional("seed", Line, "A table's column of seeds or run identifiers.", "\"seed\"")
+            .or("runs are not paired"),
+        optional("replicates", Sizes(&Integer(1)), "The number of seeds of a command.", "10").or("5"),
+        optional("folder", Line, "The script's folder, relative to the manifest.", "\"..\"").or("`.`"),
+        optional("sources", OneOrMore(&Line), "Further files and folders that results depend on, \
+             relative to `folder`.", "\"../data\""),
+        optional("version", List(&Line), "As in `[worker]`.", "[\"python3\", \"-m\", \"pip\", \"freeze\"]")
+            .or("Python's version, if it is the program"),
+        optional("timeout", Integer(1), "How many seconds a run may take.", "3600").or("no limit"),
+    ],
+};

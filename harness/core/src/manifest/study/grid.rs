@@ -1,0 +1,104 @@
+//! Reads the grids of a study's command.
+
+use std::collections::BTreeMap;
+
+use toml::de::DeValue;
+
+use super::field;
+use crate::diagnostics::Problem;
+use crate::grid;
+use crate::manifest::axes::{free_values, per_size};
+use crate::manifest::range;
+use crate::manifest::reader::Node;
+use crate::manifest::rules::MAX_POINTS;
+use crate::model::{ExperimentSpec, Study};
+use crate::size::{PerSize, Size};
+use crate::value::Value;
+
+/// Returns a table's entries with dotted keys joined again, because `model.lr` is one name to a script.
+pub(super) fn flattened(node: Node<'_>) -> Vec<(String, Node<'_>)> {
+    let mut entries = Vec::new();
+    for entry in node.entries("names") {
+        let is_value =
+            range::is_range(entry) || Size::ALL.iter().any(|size| entry.has(size.name()));
+        if entry.value.is_table() && !is_value {
+            let below = flattened(entry).into_iter();
+            entries.extend(below.map(|(name, value)| (format!("{}.{name}", entry.key), value)));
+        } else {
+            entries.push((entry.key.to_owned(), entry));
+        }
+    }
+    entries
+}
+
+/// Reads one product grid, or the union of several.
+pub(super) fn read(node: Node<'_>, study: &mut Study, spec: &mut ExperimentSpec) {
+    if !node.value.is_array() {
+        spec.axes = product(node, study);
+        return;
+    }
+    for item in node.items() {
+        let part = ExperimentSpec {
+            axes: product(item, study),
+            ..ExperimentSpec::default()
+        };
+        let first = spec.cases.first();
+        if first.is_some_and(|first| !first.names().eq(part.axis_names())) {
+            item.problem("this grid has different axes from the first one");
+        } else if part
+            .axes
+            .values()
+            .any(|values| *values != PerSize::same(values.at(Size::Quick).clone()))
+        {
+            item.problem("values by size need a single grid");
+        } else if grid::count_points(&part, Size::Quick)
+            > MAX_POINTS.saturating_sub(spec.cases.len() as u64)
+        {
+            item.problem(format!("the grids have more than {MAX_POINTS} points"));
+        } else {
+            spec.cases.extend(grid::points(&part, Size::Quick));
+        }
+    }
+}
+
+fn product(node: Node<'_>, study: &mut Study) -> BTreeMap<String, PerSize<Vec<Value>>> {
+    let placeholders = Study::placeholders(&study.command);
+    let mut axes = BTreeMap::new();
+    for (column, entry) in flattened(node) {
+        if ["seed", "out"].contains(&column.as_str()) {
+            let problem = Problem::new(entry.key_span, format!("`{column}` cannot be an axis"));
+            entry.push(problem.note(
+                "each run gets its `{seed}` and `{out}`; `replicates` sets the number of seeds",
+            ));
+        } else if !placeholders.contains(&column) {
+            let message =
+                format!("the command has no `{{{column}}}`, so this axis would change nothing");
+            entry.push(Problem::new(entry.key_span, message));
+        }
+        let known = study.axes.iter().position(|axis| axis.column == column);
+        let index = known.unwrap_or_else(|| {
+            study.axes.push(field(&column, &study.axes));
+            study.axes.len() - 1
+        });
+        let axis = &mut study.axes[index];
+        for item in Size::ALL
+            .iter()
+            .flat_map(|size| entry.child(size.name()).items())
+        {
+            if let DeValue::Float(number) = item.value {
+                let text = number.as_str();
+                axis.spellings
+                    .insert(Value::parse(text).to_string(), text.to_owned());
+            }
+        }
+        let values = per_size(entry, |given| {
+            if range::is_range(given) {
+                range::values(given)
+            } else {
+                free_values(given)
+            }
+        });
+        axes.extend(values.map(|values| (axis.name.clone(), values)));
+    }
+    axes
+}

@@ -1,0 +1,298 @@
+//! Reads `[study]`, and derives a worker and an experiment from it.
+
+mod grid;
+
+use toml::de::{DeTable, DeValue};
+
+use super::axes::{RESERVED, per_size};
+use super::experiment::{ExperimentDraft, MAX_REPLICATES};
+use super::keys::STUDY;
+use super::reader::{Node, Problems, Table};
+use crate::diagnostics::Problem;
+use crate::model::{ExperimentSpec, Field, Figure, Imported, Study, Worker};
+use crate::seeds::Scope;
+use crate::size::{PerSize, Size};
+
+const DEFAULT_REPLICATES: u32 = 5;
+/// The number of metrics whose curves are drawn.
+const MAX_FIGURES: usize = 4;
+/// The keys that a table has no use for.
+const COMMAND_KEYS: [&str; 6] = [
+    "pattern",
+    "replicates",
+    "folder",
+    "sources",
+    "version",
+    "timeout",
+];
+
+/// Returns a manifest's `[study]`. The manifest need not be valid; [`check`](super::check) reports its problems.
+pub fn study(text: &str) -> Option<Study> {
+    let (document, _) = DeTable::parse_recoverable(text);
+    let root = DeValue::Table(document.into_inner());
+    let problems = Problems::default();
+    read(Node::file(&root, &problems), None).map(|(study, ..)| study)
+}
+
+/// Reads the study of a file, if it has one. A table's grid is unknown without `imported`.
+pub(super) fn read<'a>(
+    file: Node<'a>,
+    imported: Option<&Imported>,
+) -> Option<(Study, Worker, ExperimentDraft<'a>)> {
+    let table = file
+        .has("study")
+        .then(|| file.child("study"))?
+        .table(&STUDY)?;
+    forbid(
+        file,
+        &["worker", "experiment", "race"],
+        "cannot be combined with [study]",
+    );
+    let line = |key| table.get(key).and_then(Node::line).map(str::to_owned);
+    let mut study = Study {
+        folder: line("folder").unwrap_or_else(|| ".".to_owned()),
+        results: table.line("results"),
+        seed: line("seed"),
+        step: line("step"),
+        metrics: metrics(&table),
+        ..Study::default()
+    };
+    let mut spec = ExperimentSpec {
+        name: Study::EXPERIMENT.to_owned(),
+        runs: Study::EXPERIMENT.to_owned(),
+        ..ExperimentSpec::default()
+    };
+    let has_command = table.node.has("command");
+    let ((), is_valid) = file.problems.track(|| {
+        if has_command {
+            script(&table, &mut study, &mut spec);
+        } else {
+            columns(&table, imported, &mut study, &mut spec);
+        }
+    });
+    declare_metrics(&study, &mut spec);
+    let has_grid = is_valid && (has_command || imported.is_some());
+    let mut draft = ExperimentDraft::derived(spec, table.node, has_grid);
+    let higher = study
+        .metrics
+        .iter()
+        .filter(|metric| metric.higher_is_better);
+    draft.larger_is_better = higher.map(|metric| metric.name.clone()).collect();
+    let worker = worker(&table, &study);
+    Some((study, worker, draft))
+}
+
+/// Reports those of `keys` that are present.
+pub(super) fn forbid(node: Node<'_>, keys: &[&str], reason: &str) {
+    for key in keys.iter().filter(|key| node.has(key)) {
+        node.push(Problem::new(
+            node.child(key).key_span,
+            format!("`{key}` {reason}"),
+        ));
+    }
+}
+
+/// Creates a field whose name is neither reserved nor taken.
+fn field(column: &str, taken: &[Field]) -> Field {
+    let mut name = Study::name_of(column);
+    while ["", "step"].contains(&name.as_str())
+        || RESERVED.contains(&name.as_str())
+        || taken.iter().any(|other| other.name == name)
+    {
+        name = Study::name_of(&format!("{name} value"));
+    }
+    Field {
+        name,
+        column: column.to_owned(),
+        ..Field::default()
+    }
+}
+
+fn metrics(table: &Table<'_>) -> Vec<Field> {
+    let Some(node) = table.get("metrics") else {
+        return Vec::new();
+    };
+    if node.value.as_table().is_none_or(DeTable::is_empty) {
+        let problem = Problem::new(
+            node.span,
+            "`metrics` must name the metrics, and which values are better",
+        );
+        node.push(
+            problem.note("such as `metrics = { val_loss = \"lower\", \"test/acc\" = \"higher\" }`"),
+        );
+        return Vec::new();
+    }
+    let mut fields = Vec::new();
+    for (column, entry) in grid::flattened(node) {
+        let higher_is_better = entry.word(&[("lower", false), ("higher", true)]) == Some(true);
+        fields.push(Field {
+            higher_is_better,
+            ..field(&column, &fields)
+        });
+    }
+    fields
+}
+
+/// Reads the keys of a command.
+fn script(table: &Table<'_>, study: &mut Study, spec: &mut ExperimentSpec) {
+    let node = table.node.child("command");
+    forbid(
+        table.node,
+        &["seed"],
+        "names a table's column; a command takes `{seed}` and `replicates`",
+    );
+    let replicates = table.get("replicates").and_then(|given| {
+        per_size(given, |count| {
+            count.integer(1, MAX_REPLICATES).map(|count| count as u32)
+        })
+    });
+    spec.replicates = replicates.unwrap_or(PerSize::same(DEFAULT_REPLICATES));
+    spec.streams
+        .insert(Study::STREAM.to_owned(), Scope::Experiment);
+    match node.text().map(Study::split) {
+        Some(Ok(words)) => study.command = words,
+        Some(Err(message)) => return node.problem(message),
+        None => return,
+    }
+    if let Some(axes) = table.get("axes") {
+        grid::read(axes, study, spec);
+    }
+    spec.paired = spec.axis_names().into_iter().map(str::to_owned).collect();
+    let known = || {
+        study
+            .axes
+            .iter()
+            .map(|axis| axis.column.as_str())
+            .chain(["seed", "out"])
+    };
+    for (key, templates) in [
+        ("command", study.command.as_slice()),
+        ("results", std::slice::from_ref(&study.results)),
+    ] {
+        for name in Study::placeholders(templates) {
+            if !known().any(|other| other == name) {
+                let problem =
+                    Problem::unknown(table.node.child(key).span, "placeholder", &name, known());
+                node.push(problem.note("give its values in `axes`"));
+            }
+        }
+    }
+    if let Some(patterns) = table.get("pattern") {
+        forbid(
+            table.node,
+            &["results"],
+            "conflicts with `pattern`: metrics come from a file or from printed lines",
+        );
+        study.patterns = patterns.distinct_strings(Node::text);
+        for Field { column, .. } in &study.metrics {
+            let marks = [format!("{{{column}}}"), format!("<{column}>")];
+            if !marks
+                .iter()
+                .any(|mark| study.patterns.concat().contains(mark))
+            {
+                patterns.problem(format!(
+                    "`pattern` needs `{{{column}}}` where that metric is printed"
+                ));
+            }
+        }
+    }
+}
+
+/// Reads the keys of a table.
+fn columns(
+    table: &Table<'_>,
+    imported: Option<&Imported>,
+    study: &mut Study,
+    spec: &mut ExperimentSpec,
+) {
+    if !table.node.has("results") {
+        return table
+            .node
+            .problem("[study] needs a `command`, or a table in `results`");
+    }
+    forbid(table.node, &COMMAND_KEYS, "needs a `command`");
+    let axes = table
+        .get("axes")
+        .map(|node| node.distinct_strings(Node::line));
+    for column in axes.unwrap_or_default() {
+        study.axes.push(field(&column, &study.axes));
+    }
+    if let Some(Imported { runs, notes }) = imported {
+        spec.cases = runs
+            .keys()
+            .filter(|point| !point.is_empty())
+            .cloned()
+            .collect();
+        let last = runs.values().filter_map(|all| all.last()).max();
+        spec.replicates = PerSize::same(last.map_or(1, |last| last + 1));
+        study.notes.clone_from(notes);
+    }
+}
+
+/// Declares the metrics and their figures. A script chooses its steps, so each of its metrics is a curve, if only
+/// of one point.
+fn declare_metrics(study: &Study, spec: &mut ExperimentSpec) {
+    let metrics = study.metrics.iter();
+    spec.descriptions = metrics
+        .map(|metric| (metric.name.clone(), metric.column.clone()))
+        .collect();
+    let names = spec.descriptions.keys().cloned().collect();
+    if study.is_imported() && study.step.is_none() {
+        spec.metrics.scalars = names;
+        return;
+    }
+    spec.metrics.curves = names;
+    let varies = |axis: &&str| {
+        Size::ALL
+            .into_iter()
+            .any(|size| spec.axis_values(axis, size).len() > 1)
+    };
+    let series: Vec<String> = spec
+        .axis_names()
+        .into_iter()
+        .filter(varies)
+        .map(str::to_owned)
+        .collect();
+    let step = study.step.as_deref().unwrap_or("step");
+    let figure = |metric: &Field| Figure {
+        id: metric.name.clone(),
+        title: format!("{} by {step}", metric.column),
+        y: metric.name.clone(),
+        x_label: step.to_owned(),
+        y_label: metric.column.clone(),
+        series: series.clone(),
+        ..Figure::default()
+    };
+    spec.figures = study.metrics.iter().take(MAX_FIGURES).map(figure).collect();
+}
+
+fn worker(table: &Table<'_>, study: &Study) -> Worker {
+    let words = |key| -> Vec<String> {
+        let items = table.get(key).map(Node::items).unwrap_or_default();
+        items
+            .into_iter()
+            .filter_map(Node::line)
+            .map(str::to_owned)
+            .collect()
+    };
+    let mut version = words("version");
+    // Any other program may be the script itself, which would start training.
+    if let Some(program) = study.command.first().filter(|_| version.is_empty())
+        && let Some(suffix) = program
+            .rsplit('/')
+            .next()
+            .and_then(|name| name.strip_prefix("python"))
+        && !suffix.contains(char::is_alphabetic)
+    {
+        version = vec![program.clone(), "--version".to_owned()];
+    }
+    let timeout = table
+        .get("timeout")
+        .and_then(|node| node.integer(1, i64::MAX));
+    Worker {
+        command: study.command.clone(),
+        sources: words("sources"),
+        version,
+        timeout: timeout.map_or(u64::MAX, i64::unsigned_abs),
+    }
+}

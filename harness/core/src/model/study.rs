@@ -1,0 +1,178 @@
+//! Studies: experiments whose results come from an unchanged script or from a table.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+use super::Manifest;
+use crate::axes::Axes;
+
+/// The entry of `Manifest::units` that lists a table's runs. It can be large, so it is not among the annotations,
+/// which are decoded often.
+const RUNS: &str = "\0runs";
+
+/// The source of a study's results: `[study]`.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Study {
+    /// The program and its arguments, with placeholders; empty for a table.
+    pub command: Vec<String>,
+    /// The script's folder, relative to the manifest.
+    pub folder: String,
+    /// The table, or the file that a run writes; empty if the metrics are printed.
+    pub results: String,
+    /// The patterns of printed lines.
+    pub patterns: Vec<String>,
+    /// The axes, as placeholders or columns.
+    pub axes: Vec<Field>,
+    /// The metrics, most important first.
+    pub metrics: Vec<Field>,
+    /// The column that identifies a table's replicates.
+    pub seed: Option<String>,
+    /// The column of steps.
+    pub step: Option<String>,
+    /// What is missing, repeated or unfinished in the table, one sentence each.
+    pub notes: Vec<String>,
+}
+
+/// An axis or a metric of a study.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Field {
+    /// Its name in reports, such as `val-loss`.
+    pub name: String,
+    /// Its name in the script or table, such as `val/loss`.
+    pub column: String,
+    /// Whether higher values of a metric are better.
+    pub higher_is_better: bool,
+    /// The values of an axis as the manifest writes them, by canonical form: a script may reject `1` for `1.0`.
+    pub spellings: BTreeMap<String, String>,
+}
+
+impl Study {
+    /// The name of a study's experiment.
+    pub const EXPERIMENT: &str = "runs";
+    /// The random stream behind `{seed}`.
+    pub const STREAM: &str = "seed";
+    /// A scalar of the one cell that is run twice: 1 if both runs agree to the bit, else 0.
+    pub const REPEATS: &str = "study:repeats";
+    /// Separates a failed run's error from its command and log, which differ between runs.
+    pub const REPEAT_WITH: &str = "\n  to repeat it: ";
+
+    /// Returns whether the results come from a table.
+    pub const fn is_imported(&self) -> bool {
+        self.command.is_empty()
+    }
+
+    /// Converts a column's name to the form of manifests: `params.weight_decay` gives `weight-decay`.
+    pub fn name_of(column: &str) -> String {
+        let mut prefixes = ["params.", "metrics.", "config.", "summary."].into_iter();
+        let bare = prefixes.find_map(|prefix| column.strip_prefix(prefix));
+        let lower = bare.unwrap_or(column).to_lowercase();
+        let words = lower.split(|c: char| !c.is_alphanumeric());
+        let words: Vec<&str> = words.filter(|word| !word.is_empty()).collect();
+        words.join("-")
+    }
+
+    /// Replaces each `{name}` for which `value` returns a text. Other braces stay, as in JSON or Hydra's `${name}`.
+    pub fn fill(template: &str, mut value: impl FnMut(&str) -> Option<String>) -> String {
+        let is_name = |name: &str| {
+            name.starts_with(char::is_alphabetic)
+                && name
+                    .chars()
+                    .all(|c| c.is_alphanumeric() || "_-./".contains(c))
+        };
+        let mut parts = template.split('{');
+        let mut filled = parts.next().unwrap_or_default().to_owned();
+        for part in parts {
+            let found = part.split_once('}');
+            let found = found.filter(|(name, _)| is_name(name) && !filled.ends_with('$'));
+            match found.and_then(|(name, rest)| Some((value(name)?, rest))) {
+                Some((text, rest)) => filled.extend([text.as_str(), rest]),
+                None => filled.extend(["{", part]),
+            }
+        }
+        filled
+    }
+
+    /// Returns the distinct placeholders of some templates, in order.
+    pub fn placeholders(templates: &[String]) -> Vec<String> {
+        let mut names: Vec<String> = Vec::new();
+        for template in templates {
+            Self::fill(template, |name| {
+                if !names.iter().any(|known| known == name) {
+                    names.push(name.to_owned());
+                }
+                None
+            });
+        }
+        names
+    }
+
+    /// Splits a command into arguments at spaces and quotes, as a shell would.
+    ///
+    /// # Errors
+    /// The command is empty, has an open quote or needs a shell.
+    pub fn split(command: &str) -> Result<Vec<String>, String> {
+        const OPERATORS: [&str; 10] = ["|", "||", "&", "&&", ";", "<", ">", ">>", "2>", "2>&1"];
+        let mut words = shlex::split(&command.replace("\\\n", " "))
+            .ok_or("the command has an unclosed quote")?;
+        if let Some(word) = words.iter().find(|word| OPERATORS.contains(&word.as_str())) {
+            return Err(format!(
+                "`{word}` needs a shell, but the command is started directly; move it into a shell script"
+            ));
+        }
+        if words.first().ok_or("the command is empty")?.contains('=') {
+            words.insert(0, "env".to_owned());
+        }
+        Ok(words)
+    }
+}
+
+/// The runs that a study's table holds.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Imported {
+    /// The ascending replicates of each grid point. Runs have the same replicate only if they share a seed.
+    pub runs: BTreeMap<Axes, Vec<u32>>,
+    /// See [`Study::notes`].
+    pub notes: Vec<String>,
+}
+
+impl Manifest {
+    /// Returns the manifest's `[study]`, if it has one.
+    pub fn study(&self) -> Option<Study> {
+        self.worker.as_ref().and_then(|_| self.annotations().study)
+    }
+
+    pub(crate) fn set_imported(&mut self, imported: &Imported) {
+        let runs = imported.runs.iter();
+        let runs: BTreeMap<_, _> = runs.map(|(point, all)| (point.to_string(), all)).collect();
+        let text = serde_json::to_string(&runs).unwrap_or_default();
+        self.units.insert(RUNS.to_owned(), text);
+    }
+
+    pub(crate) fn replicates(&self) -> Replicates {
+        let text = self.units.get(RUNS);
+        Replicates(text.and_then(|text| serde_json::from_str(text).ok()))
+    }
+}
+
+/// The replicates that exist: those of a table, or else all.
+pub(crate) struct Replicates(Option<BTreeMap<String, Vec<u32>>>);
+
+impl Replicates {
+    /// Returns a point's replicates below `count`.
+    pub(crate) fn of(&self, point: &Axes, count: u32) -> Vec<u32> {
+        let Some(runs) = &self.0 else {
+            return (0..count).collect();
+        };
+        let listed = runs.get(&point.to_string()).into_iter().flatten();
+        listed.copied().filter(|index| *index < count).collect()
+    }
+
+    /// Returns the number of a table's runs.
+    pub(crate) fn imported(&self) -> Option<u64> {
+        Some(self.0.as_ref()?.values().map(|all| all.len() as u64).sum())
+    }
+}

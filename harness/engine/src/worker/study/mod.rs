@@ -1,0 +1,148 @@
+//! The sources of a study's results: an unchanged script, or a table (`docs/studies.md`).
+
+mod columns;
+mod kept;
+mod log;
+mod output;
+mod proposal;
+mod script;
+mod table;
+mod workspace;
+
+use std::path::Path;
+
+use harness_core::manifest::{ExperimentSpec, Study, Worker};
+use harness_core::running::CellContext;
+use harness_core::{Axes, Cell, CellResult};
+
+pub use self::kept::remove_outputs;
+pub use self::proposal::Proposal;
+use self::script::Script;
+use self::table::Table;
+use super::process::output_of;
+use crate::key::{Digest, PROTOCOL, PaperFacts, digest};
+use crate::plan::Point;
+
+/// The version of the readers in this module. Raise it when they read the same bytes as other numbers.
+const READERS: &str = "1";
+/// The usual names of a column of steps, most specific first.
+const STEPS: [&str; 9] = [
+    "step",
+    "global-step",
+    "trainer-global-step",
+    "epoch",
+    "iteration",
+    "iter",
+    "round",
+    "episode",
+    "timestep",
+];
+
+/// The source of a study's results.
+#[derive(Debug)]
+pub(super) enum Source {
+    Script(Script),
+    Table(Table),
+}
+
+impl Source {
+    /// Reads the table or lists the script's files, and computes the digests that cells depend on.
+    pub(super) fn open(
+        slug: &'static str,
+        folder: &Path,
+        worker: &Worker,
+        study: Study,
+        is_output: &dyn Fn(&Path) -> bool,
+    ) -> Result<(Self, PaperFacts), String> {
+        let facts = |sources: &str, packages: String| PaperFacts {
+            slug,
+            sources: sources.to_owned().leak(),
+            shared: PROTOCOL,
+            packages: packages.leak(),
+        };
+        if study.is_imported() {
+            let name = study.results.clone();
+            let table = Table::read(&folder.join(&name), study)
+                .map_err(|problem| format!("{name}: {problem}"))?;
+            let facts = facts(&table.digest, String::new());
+            return Ok((Self::Table(table), facts));
+        }
+        let version = match worker.version.as_slice() {
+            [] => String::new(),
+            command => output_of(command, &folder.join(&study.folder))?,
+        };
+        let script = Script::open(slug, folder, worker, study, &version, is_output)?;
+        let facts = facts(&script.digest, version);
+        Ok((Self::Script(script), facts))
+    }
+
+    /// Returns the part of a cache key that covers how output becomes metrics.
+    pub(super) fn reading(&self, experiment: &ExperimentSpec, point: &Axes) -> Digest {
+        let (study, details) = match self {
+            Self::Script(script) => {
+                let arguments = script.arguments(point, 0);
+                (
+                    &script.study,
+                    format!("{arguments:?} {}", script::is_repeated(experiment, point)),
+                )
+            }
+            Self::Table(table) => {
+                let axes: Vec<&String> = table.study.axes.iter().map(|axis| &axis.column).collect();
+                (&table.study, format!("{axes:?}"))
+            }
+        };
+        let keys = format!(
+            "{:?}",
+            (&study.results, &study.patterns, &study.seed, &study.step)
+        );
+        let metrics = study.metrics.iter().map(|metric| metric.column.as_str());
+        digest([READERS, &details, &keys].into_iter().chain(metrics))
+    }
+
+    pub(super) fn run(
+        &self,
+        cell: &Cell,
+        point: &Point<'_>,
+        context: &CellContext<'_>,
+    ) -> CellResult {
+        match self {
+            Self::Script(script) => script.run(cell, point, context),
+            Self::Table(table) => table.record(cell, context),
+        }
+    }
+}
+
+/// Turns values in the order of their distinct steps into a curve. If a step is no natural number, such as epoch
+/// 0.5, or if the steps start again, the values are numbered from 1.
+fn curve(points: &[(f64, f64)]) -> impl Iterator<Item = (u64, f64)> {
+    let is_natural = |step: f64| (0.0..1e18).contains(&step) && step.fract() == 0.0;
+    let keeps_steps =
+        points.iter().all(|(step, _)| is_natural(*step)) && points.is_sorted_by(|a, b| a.0 < b.0);
+    (1..).zip(points).map(move |(number, (step, value))| {
+        (if keeps_steps { *step as u64 } else { number }, *value)
+    })
+}
+
+/// Joins the first `shown` items for a message, and counts the rest.
+fn listed(mut items: impl Iterator<Item = String>, shown: usize, separator: &str) -> String {
+    let text = items
+        .by_ref()
+        .take(shown)
+        .collect::<Vec<_>>()
+        .join(separator);
+    match items.count() {
+        0 => text,
+        more => format!("{text}{separator}and {more} more"),
+    }
+}
+
+/// Says that a column is absent, and lists those that exist.
+fn unknown_column(name: &str, known: &[&str]) -> String {
+    let nearest = harness_core::diagnostics::nearest(name, known.iter().copied());
+    let hint = nearest.map_or_else(String::new, |other| format!(" (did you mean `{other}`?)"));
+    let known = listed(known.iter().map(|name| format!("`{name}`")), 40, ", ");
+    format!(
+        "no column `{name}`{hint}; found: {}",
+        if known.is_empty() { "none" } else { &known }
+    )
+}

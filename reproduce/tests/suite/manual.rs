@@ -14,7 +14,7 @@ use harness_testkit::tempfile::tempdir;
 use crate::world::{repository, script};
 
 /// Commands that are not run: a part of their text, and the reason.
-const SKIPPED: [(&str, &str); 13] = [
+const SKIPPED: &[(&str, &str)] = &[
     (
         "pytorch_optimizer:",
         "needs PyTorch; `test_pytorch.py` races classes",
@@ -24,6 +24,7 @@ const SKIPPED: [(&str, &str); 13] = [
     ("model.py", "needs PyTorch; the nightly workflow runs it"),
     ("pip install", "installs packages; `.ci/install` does that"),
     ("cargo test", "runs this test"),
+    ("just test", "runs this test"),
     ("cargo vendor", "downloads every dependency"),
     (".cargo/config.toml", "belongs to `cargo vendor`"),
     ("submit slurm", "needs Slurm; see `tests/slurm/run`"),
@@ -172,6 +173,7 @@ fn run_page(path: &Path, failures: &mut String) -> usize {
     write_inputs(&folder, &page);
     fs::create_dir(&tools).expect("a new folder");
     script(&tools, "reproduce", SMALL);
+    script(&tools, "just", "[ \"$1\" = reproduce ] && exec \"$@\"");
     script(&tools, "cargo", "[ \"$1\" = reproduce ] && exec \"$@\"");
     let mut count = 0;
     let has_numpy = has_numpy();

@@ -21,8 +21,13 @@ pub(crate) fn leaderboard_text(
         })
     });
     let heading = if board.has_loss() {
+        columns.extend(
+            board
+                .metric()
+                .map(|name| column(board, name, |row| row.metric_text().unwrap_or_default())),
+        );
         columns.extend(losses(board));
-        columns.extend(time);
+        columns.extend(run_times(board, times).or(time));
         columns.extend(relations(board));
         format!("{terms}, {replicates} replicates")
     } else {
@@ -38,7 +43,10 @@ pub(crate) fn leaderboard_text(
     };
     let row = |index: usize| columns.iter().map(|cells| cells[index].clone()).collect();
     let rows: Vec<Vec<String>> = (0..=board.standings.len()).map(row).collect();
-    let entries = board.standings.iter().filter(|standing| standing.is_entry);
+    let entries = board
+        .standings
+        .iter()
+        .filter(|standing| standing.is_entry || board.is_workload());
     let notes = entries
         .flat_map(|standing| board.warnings(standing))
         .chain(board.caveats())
@@ -49,6 +57,34 @@ pub(crate) fn leaderboard_text(
         output::columns(&rows),
         notes.join("\n"),
     )
+}
+
+/// Returns a method's speed-up over the reference in seconds instead of steps.
+pub(crate) fn time_speedup(
+    board: &Leaderboard<'_>,
+    times: &StepTimes,
+    row: &Standing,
+) -> Option<f64> {
+    let reference = times.get(board.reference()?.0)?;
+    Some(row.speedup.as_ref()?.estimate? * reference.seconds / times.get(&row.id)?.seconds)
+}
+
+/// Returns the column of the training times on a user's PyTorch model.
+fn run_times(board: &Leaderboard<'_>, times: &StepTimes) -> Option<Vec<String>> {
+    times.values().find_map(|time| time.run_seconds)?;
+    let heading = board
+        .reference()
+        .map_or("time per run", |_| "time per run (speed-up)");
+    Some(column(board, heading, |row| {
+        let seconds = times.get(&row.id).and_then(|time| time.run_seconds);
+        let time = seconds
+            .map(|seconds| StepTime::new(seconds, false).text())
+            .unwrap_or_default();
+        match time_speedup(board, times, row) {
+            Some(speedup) => format!("{time} ({speedup:.2}×)"),
+            None => time,
+        }
+    }))
 }
 
 /// Returns a heading followed by a cell for each method.

@@ -61,9 +61,12 @@ impl JobSettings<'_> {
         } else {
             ""
         };
-        let shard = format!(
-            " --shard \"$SLURM_ARRAY_TASK_ID/{shards}\" --jobs \"${{SLURM_CPUS_ON_NODE:-1}}\"{local}"
+        // Slurm may allocate more CPUs than were requested, such as a whole node.
+        let jobs = self.cpus.map_or_else(
+            || "\"${SLURM_CPUS_ON_NODE:-1}\"".to_owned(),
+            |count| count.to_string(),
         );
+        let shard = format!(" --shard \"$SLURM_ARRAY_TASK_ID/{shards}\" --jobs {jobs}{local}");
         self.job("%a", options, "work", &shard)
     }
 

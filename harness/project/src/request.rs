@@ -240,9 +240,8 @@ pub fn variant_name(text: &str) -> Result<String, String> {
     if Size::ALL.iter().any(|size| size.name() == text) {
         return Err("this name is reserved for a size".to_owned());
     }
-    let is_allowed = |c: char| c.is_ascii_alphanumeric() || "-_.".contains(c);
-    let is_name =
-        text.starts_with(|c: char| c.is_ascii_alphanumeric()) && text.chars().all(is_allowed);
+    let is_allowed = |c: char| c.is_alphanumeric() || "-_.".contains(c);
+    let is_name = text.starts_with(char::is_alphanumeric) && text.chars().all(is_allowed);
     let allowed = "expected letters, digits and any of - _ . starting with a letter or digit";
     is_name
         .then(|| text.to_owned())

@@ -6,6 +6,7 @@ import math
 from typing import Any, Callable
 
 import torch
+from _race.layers import as_real
 
 BETA_2 = 0.99
 EPSILON = 1e-8
@@ -34,11 +35,11 @@ def widened(tensor: Any) -> Any:
 
 
 class Optimiser:
-    """An optimiser that updates one parameter at a time."""
+    """An optimiser that updates one parameter at a time. Weight decay has the form of the authors' code."""
 
-    def __init__(self, parameters: list[Any], rate: float, momentum: float) -> None:
+    def __init__(self, parameters: list[Any], rate: float, momentum: float, weight_decay: float) -> None:
         self.param_groups: list[dict[str, Any]] = [{"params": parameters, "lr": rate}]
-        self.beta = momentum
+        self.beta, self.weight_decay = momentum, weight_decay
         self.state: dict[Any, Any] = {}
 
     def step(self) -> None:
@@ -46,15 +47,24 @@ class Optimiser:
         with torch.no_grad():
             for parameter in group["params"]:
                 if parameter.grad is not None:
+                    x = as_real(parameter)
+                    x.grad = as_real(parameter.grad)
                     if parameter not in self.state:
-                        self.state[parameter] = self.initial_state(parameter)
-                    self.update(parameter, self.state[parameter], group["lr"])
+                        self.state[parameter] = self.initial_state(x)
+                    self.update(x, self.state[parameter], group["lr"])
 
     def initial_state(self, parameter: Any) -> Any:
         return torch.zeros_like(parameter)
 
     def update(self, x: Any, state: Any, rate: float) -> None:
         raise NotImplementedError
+
+    def shrink(self, x: Any, rate: float) -> None:
+        if self.weight_decay:
+            x.mul_(1 - rate * self.weight_decay)
+
+    def penalised(self, direction: Any, x: Any) -> Any:
+        return direction.add_(x, alpha=self.weight_decay) if self.weight_decay else direction
 
 
 class Nesterov(Optimiser):
@@ -63,12 +73,13 @@ class Nesterov(Optimiser):
         super().step()
 
     def update(self, x: Any, state: Any, rate: float) -> None:
-        state.mul_(self.beta).add_(x.grad)
+        state.mul_(self.beta).add_(self.penalised(x.grad, x))
         x.sub_(x.grad.add_(state, alpha=self.beta), alpha=rate)
 
 
 class Lion(Optimiser):
     def update(self, x: Any, state: Any, rate: float) -> None:
+        self.shrink(x, rate)
         x.sub_(x.grad.lerp(state, self.beta**2).sign_(), alpha=rate)
         state.lerp_(x.grad, 1 - self.beta)
 
@@ -85,6 +96,7 @@ class ScheduleFree(Optimiser):
         weight = rate * rate / state["total_weight"]
         state["v"].mul_(BETA_2).addcmul_(x.grad, x.grad, value=1 - BETA_2)
         direction = x.grad.div_(state["v"].div(1 - BETA_2 ** state["steps"]).sqrt_().add_(EPSILON))
+        direction = self.penalised(direction, x)
         # The update of y = βx + (1 − β)z, with x eliminated.
         x.lerp_(state["z"], weight).sub_(direction, alpha=rate * (1 - self.beta * (1 - weight)))
         state["z"].sub_(direction, alpha=rate)
@@ -94,7 +106,7 @@ class ScheduleFree(Optimiser):
 
     def eval(self) -> None:
         for parameter, state in self.state.items():
-            parameter.detach().lerp_(state["z"], 1 - 1 / self.beta)
+            as_real(parameter).lerp_(state["z"], 1 - 1 / self.beta)
 
 
 class Muon(Optimiser):
@@ -107,6 +119,7 @@ class Muon(Optimiser):
         for _ in range(NEWTON_SCHULZ_STEPS):
             gram = wide @ wide.T
             wide = torch.addmm(wide, torch.addmm(gram, gram, gram, beta=b, alpha=c), wide, beta=a)
+        self.shrink(x, rate)
         x.sub_((wide.T if is_tall else wide).reshape(x.shape), alpha=rate * 0.2 * math.sqrt(max(matrix.shape)))
 
 
@@ -156,6 +169,7 @@ class Soap(Optimiser):
             state.v.mul_(SOAP_BETA_2).addcmul_(rotated, rotated, value=1 - SOAP_BETA_2)
             step = rate * math.sqrt(1 - SOAP_BETA_2**state.steps) / (1 - self.beta**state.steps)
             x.sub_(state.back(state.m / state.v.sqrt().add_(EPSILON)).reshape(x.shape), alpha=step)
+            self.shrink(x, rate)
         if state.bases:
             for preconditioner, side in zip(state.preconditioners, (gradient, gradient.T)):
                 preconditioner.addmm_(side, side.T, beta=SOAP_BETA_2, alpha=1 - SOAP_BETA_2)
@@ -163,18 +177,21 @@ class Soap(Optimiser):
                 state.refine()
 
 
-def adam(parameters: list[Any], rate: float, momentum: float) -> Any:
-    return torch.optim.AdamW(parameters, rate, betas=(momentum, BETA_2), eps=EPSILON, weight_decay=0.0)
+def adam(parameters: list[Any], rate: float, momentum: float, weight_decay: float) -> Any:
+    return torch.optim.AdamW(parameters, rate, betas=(momentum, BETA_2), eps=EPSILON, weight_decay=weight_decay)
 
 
-def muon(model: Any, steps: int, rate: float, momentum: float) -> Any:
-    is_hidden = {it: it.kind == "matrix" and is_matrix(it) for it in trainable(model)}
-    hidden, others = ([it for it in is_hidden if is_hidden[it] == wanted] for wanted in (True, False))
-    return [Muon(hidden, rate, momentum), *([adam(others, rate, 0.9)] if others else [])]
+def is_hidden(parameter: Any) -> bool:
+    return parameter.kind == "matrix" and is_matrix(parameter)
 
 
-def on_all_parameters(build: Callable[[list[Any], float, float], Any]) -> Callable[..., Any]:
-    return lambda model, steps, rate, momentum: build(trainable(model), rate, momentum)
+def muon(model: Any, steps: int, rate: float, momentum: float, weight_decay: float = 0.0) -> Any:
+    hidden, others = ([it for it in trainable(model) if is_hidden(it) == wanted] for wanted in (True, False))
+    return [Muon(hidden, rate, momentum, weight_decay), *([adam(others, rate, 0.9, weight_decay)] if others else [])]
+
+
+def on_all_parameters(build: Callable[[list[Any], float, float, float], Any]) -> Callable[..., Any]:
+    return lambda model, steps, rate, momentum, weight_decay=0.0: build(trainable(model), rate, momentum, weight_decay)
 
 
 BASELINES: dict[str, Callable[..., Any]] = {

@@ -3,11 +3,14 @@
 use harness_cell::ranges::{AtLeastOne, BoundedInt, Positive};
 use harness_cell::{CellContext, CellError, CellResult, Experiment, Setup, Shared};
 use kit_race::problem::Prepared;
+use kit_race::workload::WorkloadContest;
 use kit_race::{
-    Attempt, Baseline as _, Contest, Method, Parameter, Search, Settings, SharedTuning, Stop, names,
+    Attempt, Baseline as _, Contest, Entry, Method, Parameter, Search, Settings, SharedTuning,
+    Stop, names,
 };
 use optimisers::{Oracle, optimise};
-use serde::Deserialize;
+use serde::de::value::StringDeserializer;
+use serde::{Deserialize, Deserializer};
 
 use crate::baselines::Optimiser;
 use crate::pytorch;
@@ -17,8 +20,8 @@ use crate::workloads::{Model, Problem, ProblemId, ProblemSetup, Split, Training}
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct RaceCell {
-    #[serde(default = "reference")]
-    method: Method<Optimiser>,
+    #[serde(default)]
+    method: Competitor,
     problem: ProblemId,
     model: Model,
     /// The number of gradients, which also seeds the runs.
@@ -45,9 +48,30 @@ enum Tuning {
     Once,
 }
 
-/// Returns the baseline over which speed-ups are measured.
-fn reference() -> Method<Optimiser> {
-    Method::Baseline(&Optimiser::ALL[0])
+/// The value of the `method` axis.
+#[derive(Debug, Default)]
+enum Competitor {
+    /// The method over which speed-ups are measured: a workload's own recipe, or else AdamW.
+    #[default]
+    Reference,
+    Recipe,
+    Method(Method<Optimiser>),
+}
+
+impl<'de> Deserialize<'de> for Competitor {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let name = String::deserialize(deserializer)?;
+        if name == names::RECIPE {
+            return Ok(Self::Recipe);
+        }
+        Method::deserialize(StringDeserializer::<D::Error>::new(name)).map(Self::Method)
+    }
+}
+
+fn no_recipe() -> CellError {
+    CellError::Bug(
+        "the method `recipe` needs a `--problem` that defines `recipe(model, steps)`".to_owned(),
+    )
 }
 
 impl RaceCell {
@@ -66,11 +90,31 @@ impl RaceCell {
         Some([Parameter::log("rate", rate / 100.0, rate * 100.0), momentum])
     }
 
+    /// Runs the cell on a user's PyTorch model. Without a method, its own recipe trains.
+    fn run_on_model(
+        &self,
+        cell: &CellContext<'_>,
+        contest: Contest<'_>,
+        workload: &Entry,
+        method: Option<&Method<Optimiser>>,
+    ) -> CellResult {
+        let id = method.map_or(names::RECIPE, Method::id);
+        let shared = cell.shared::<TuningSetup>()?;
+        cell.scalar("margin", f64::NAN)?;
+        WorkloadContest::new(contest, workload, id, self.steps()).run(
+            cell,
+            &shared,
+            &|settings, spec| {
+                pytorch::train(workload, method, settings, spec, &|| cell.check_stop())
+            },
+        )
+    }
+
     /// Performs one run, and returns the loss on the data that its purpose calls for.
     fn train(
         &self,
         cell: &CellContext<'_>,
-        problem: &Problem,
+        (problem, method): (&Problem, &Method<Optimiser>),
         settings: &Settings<'_>,
         attempt: &mut Attempt<'_>,
     ) -> Result<f64, Stop> {
@@ -85,15 +129,12 @@ impl RaceCell {
                 };
                 Box::new(Training::new(workload.network(self.model), seed, split))
             }
-            Problem::Own(entry) if entry.traits().is_workload => {
-                return pytorch::train(entry, &self.method, settings, attempt, &check_stop);
-            }
             Problem::Own(entry) => Prepared::begin(entry, seed, &check_stop)?,
         };
         let baseline =
             |baseline: &Optimiser, oracle: &mut dyn Oracle| (baseline.method)(oracle, settings);
         optimise(
-            &self.method,
+            method,
             baseline,
             settings,
             &mut *objective,
@@ -106,6 +147,14 @@ impl RaceCell {
 impl Experiment for RaceCell {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let problem = cell.shared::<ProblemSetup>()?;
+        let adamw = Method::Baseline(&Optimiser::ALL[0]);
+        let workload = problem.pytorch_model();
+        let method = match &self.method {
+            Competitor::Method(method) => Some(method),
+            _ if workload.is_some_and(|it| it.traits().has_recipe) => None,
+            Competitor::Reference => Some(&adamw),
+            Competitor::Recipe => return Err(no_recipe()),
+        };
         let transferred = self.transferred();
         let contest = Contest {
             problem: self.problem.name(),
@@ -113,10 +162,15 @@ impl Experiment for RaceCell {
             trials: self.trials.size(),
             parameters: transferred
                 .as_ref()
-                .map_or(self.method.parameters(), |it| it),
+                .map_or(method.map_or(&[][..], Method::parameters), |it| it),
             range_test: problem.range_test(self.budget.get()),
         };
+        if let Some(workload) = workload {
+            return self.run_on_model(cell, contest, workload, method);
+        }
+        let method = method.ok_or_else(no_recipe)?;
         let mut search = Search::NARROWING;
+        search.records_untried = matches!(method, Method::Entry(_));
         if transferred.is_some() {
             search.narrowing = Some(2.0);
         }
@@ -130,7 +184,7 @@ impl Experiment for RaceCell {
         let outcome = contest.run_with(cell, search, |settings, attempt| {
             // A range test is shorter in proportion.
             attempt.budget = (attempt.budget * self.steps()).div_ceil(contest.budget);
-            let result = self.train(cell, &problem, settings, attempt);
+            let result = self.train(cell, (&problem, method), settings, attempt);
             // A run without progress scores 0, as if it had stayed at its start.
             let initial = attempt.initial_error();
             loss = result.as_ref().map_or(initial, |loss| loss.min(initial));

@@ -1,10 +1,13 @@
 //! Runs on a user's PyTorch model. The model and the optimiser share the problem's process, so only
 //! settings, seeds and losses cross the socket.
 
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 
+use harness_cell::CellError;
 use kit_race::entry::{CheckStop, Kind, Protocol, Traits};
-use kit_race::{Attempt, Baseline as _, Entry, Method, Settings, Stop};
+use kit_race::workload::{RunResult, RunSpec};
+use kit_race::{Baseline as _, Entry, Method, Settings, names};
 use serde::Serialize;
 
 use crate::baselines::{Optimiser, momentum};
@@ -13,85 +16,61 @@ const PROTOCOL: Protocol = Protocol::new(&[
     optimisers::PYTHON,
     ("baselines", include_str!("../python/baselines.py")),
     ("training", include_str!("../python/training.py")),
+    ("flat", include_str!("../python/flat.py")),
+    ("snippets", include_str!("../python/snippets.py")),
+    ("serving", include_str!("../python/serving.py")),
 ]);
 
 #[derive(Serialize)]
 struct Header<'a> {
-    /// Seeds the model's initialisation.
-    seed: u64,
-    /// Seeds the data loaders and dropout.
-    batch_seed: u64,
-    /// Seeds the method's own random numbers.
-    method_seed: u64,
-    budget: u64,
-    /// Whether the run is scored; otherwise it is a trial, which sees other validation data.
-    is_final: bool,
-    /// The gradients spent after which to report the validation loss, below the budget.
-    checkpoints: &'a [u64],
-    /// The name of a baseline, whose settings are its rate and its momentum.
+    #[serde(flatten)]
+    spec: &'a RunSpec,
+    /// The name of a baseline, or `recipe`.
     baseline: Option<&'static str>,
-    /// A user's file or class, whose settings follow its `TUNE`.
+    /// A baseline's settings. Those of an entry travel as values, in the order of its `TUNE`.
+    settings: BTreeMap<&'static str, f64>,
+    /// A user's file or class.
     entry: Option<PathBuf>,
     /// The entry's files and imports.
     #[serde(flatten)]
     traits: Option<&'a Traits>,
 }
 
-/// Trains the user's model once and returns its final validation loss.
+/// Trains the user's model once, with a method or else with the workload's own recipe.
 ///
-/// The process reports progress in `Gradient` frames (a training loss, or NaN as a heartbeat),
-/// the validation loss at the start and at each
-/// checkpoint of a scored run in `Loss` frames, and the final one in an `Answer`. The race acknowledges
-/// each, so that it can end the run.
+/// The process reports progress in `Gradient` frames, which hold a training loss or NaN as a heartbeat. The race
+/// acknowledges each, so that it can end the run. The result is a `Message`.
 pub(crate) fn train(
     workload: &Entry,
-    method: &Method<Optimiser>,
+    method: Option<&Method<Optimiser>>,
     settings: &Settings<'_>,
-    attempt: &mut Attempt<'_>,
+    spec: &RunSpec,
     check_stop: CheckStop<'_>,
-) -> Result<f64, Stop> {
-    let (baseline, entry, values) = match method {
-        Method::Baseline(it) => (
-            Some(it.name()),
-            None,
-            vec![settings["rate"], momentum(settings)],
-        ),
-        Method::Entry(it) => (
-            None,
-            Some(it.launch().absolute().file),
-            settings.values().to_vec(),
-        ),
-        Method::Absent(id) => return Err(Entry::absent(id).into()),
+) -> Result<RunResult, CellError> {
+    let mut header = Header {
+        spec,
+        baseline: None,
+        settings: BTreeMap::new(),
+        entry: None,
+        traits: None,
     };
-    let checkpoints = attempt.checkpoints();
-    let checkpoints = &checkpoints[..checkpoints.partition_point(|spent| *spent < attempt.budget)];
-    let header = Header {
-        seed: attempt.seeds.start,
-        batch_seed: attempt.seeds.batches,
-        method_seed: attempt.seeds.method,
-        budget: attempt.budget,
-        is_final: attempt.is_final(),
-        checkpoints,
-        baseline,
-        entry,
-        traits: match method {
-            Method::Entry(it) => Some(it.traits()),
-            _ => None,
-        },
-    };
-    let mut session = workload.begin_with(PROTOCOL, &header, &values, &[], check_stop)?;
-    let mut reported = std::iter::once(None).chain(checkpoints.iter().map(Some));
+    match method {
+        None => header.baseline = Some(names::RECIPE),
+        Some(Method::Baseline(baseline)) => {
+            header.baseline = Some(baseline.name());
+            header.settings = [("rate", settings["rate"]), ("momentum", momentum(settings))].into();
+        }
+        Some(Method::Entry(entry)) => {
+            header.entry = Some(entry.launch().absolute().file);
+            header.traits = Some(entry.traits());
+        }
+        Some(Method::Absent(id)) => return Err(Entry::absent(id)),
+    }
+    let mut session = workload.begin_with(PROTOCOL, &header, settings.values(), &[], check_stop)?;
     loop {
-        let frame = session.receive(&[Kind::Gradient, Kind::Loss, Kind::Answer])?;
-        let loss = frame.argument;
-        match frame.kind {
-            Kind::Answer => return Ok(loss),
-            Kind::Loss => match reported.next() {
-                Some(None) => attempt.begin(|| Ok(loss))?,
-                Some(Some(spent)) => attempt.observe(*spent as f64 + 0.5, || Ok(loss))?,
-                None => return Err(workload.refuse("more losses than checkpoints").into()),
-            },
-            _ => {}
+        let frame = session.receive(&[Kind::Gradient, Kind::Message])?;
+        if frame.kind == Kind::Message {
+            return RunResult::parse(frame.payload);
         }
         session.send(Kind::Values, 0.0, &[])?;
     }

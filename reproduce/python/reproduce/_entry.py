@@ -1,12 +1,11 @@
 """Writes objects of the running interpreter as Python files, such as the entries of a race.
 
-The program caches results under the bytes of such a file. The file must therefore hold all of the user's code, and
-stay the same while that code behaves the same, even in a new process.
+The program caches results under the bytes of such a file. It names a pickle by its digest, which must therefore hold all
+of the user's code, and stay the same while that code behaves the same, even in a new process.
 """
 
 from __future__ import annotations
 
-import base64
 import hashlib
 import os
 import pickle
@@ -33,12 +32,14 @@ import sys
 # This file must not shadow a module of the same name, such as `copy` or `random`.
 sys.path[:] = [path for path in sys.path if path != os.path.dirname(os.path.abspath(__file__))]
 
-import base64
 import pickle
 
 {constants}
-({names},) = pickle.loads(base64.b64decode("""
 '''
+_LOAD = """\
+with open(os.path.join(os.path.dirname(__file__), "{digest}.pickle"), "rb") as _file:
+    ({names},) = pickle.load(_file)
+"""
 
 
 def write_entry(race: str, name: str, objects: Mapping[str, object], tune: Mapping[str, object]) -> Path:
@@ -65,13 +66,16 @@ def write_module(kind: str, name: str, objects: Mapping[str, object], constants:
     head = _HEAD.format(
         version="{}.{}".format(*sys.version_info),
         constants="".join(f"{variable} = {value!r}\n" for variable, value in constants.items()),
-        names=", ".join(objects),
     ).encode()
+    names = ", ".join(objects)
     try:
         pickled = Pickled(tuple(objects.values()))
-        path = Path(_FOLDER, hashlib.sha256(head + pickled.digest.encode()).hexdigest()[:16], f"{name}.py")
+        path = Path(_FOLDER, hashlib.sha256(head + f"{names} {pickled.digest}".encode()).hexdigest()[:16], f"{name}.py")
         if path.with_suffix(_FAILED).exists() or not _is_intact(path):
-            source = head + base64.encodebytes(pickled.dumps()) + b'"""))\n'
+            content = pickled.dumps()
+            digest = hashlib.sha256(content).hexdigest()
+            _write(path.with_name(f"{digest}.pickle"), content)
+            source = head + _LOAD.format(digest=digest, names=names).encode()
             _write(path, source + _checksum(source))
     except pickle.PicklingError as error:
         raise InputError(f"{kind} `{name}` uses an object that cannot be sent to another process: {error}") from error
@@ -104,7 +108,11 @@ def _checksum(source: bytes) -> bytes:
 
 def _is_intact(path: Path) -> bool:
     content, length = path.read_bytes() if path.is_file() else b"", len(_checksum(b""))
-    return content[-length:] == _checksum(content[:-length])
+    named = re.findall(rb'"(\w{64}\.pickle)"', content)
+    if content[-length:] != _checksum(content[:-length]) or not named:
+        return False
+    pickled = path.with_name(named[-1].decode())
+    return pickled.is_file() and hashlib.sha256(pickled.read_bytes()).hexdigest() == pickled.stem
 
 
 def _write(path: Path, content: bytes) -> None:

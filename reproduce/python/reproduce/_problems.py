@@ -38,14 +38,26 @@ class Workload:
     model: Callable[[], Any]
     """Builds a new `torch.nn.Module`. It is called after the generators are seeded."""
     train: Iterable[Any] | Callable[[], Iterable[Any]]
-    """A `DataLoader`, a list of batches, or a function that returns an iterable of batches."""
+    """A `DataLoader`, a list of batches, or a function that returns a batch or an iterable of batches."""
     validation: Iterable[Any] | Callable[[], Iterable[Any]]
     """Like `train`. One half is used for tuning, and the other for scoring."""
     loss: Callable[[Any, Any], Any]
-    """`loss(model, batch)` returns the batch's mean loss."""
+    """`loss(model, batch)` returns the batch's mean loss, or a pair of that and its weight in validation."""
     steps: int
     """The number of gradients in a run."""
     name: str = "workload"
+    recipe: Callable[[Any, int], Any] | None = None
+    """`recipe(model, steps)` returns your current optimiser, or it and its scheduler. It becomes the reference."""
+    metric: Callable[[Any, Any], Any] | None = None
+    """Tunes and ranks the methods: `metric(model, batch)` like `loss`, or `metric(model, batches)` on all at once."""
+    higher_is_better: bool | None = None
+    """The direction of `metric`, which requires it."""
+    weight_decay: float = 0.0
+    """The weight decay of the baselines and classes."""
+    max_grad_norm: float | None = None
+    """The norm to which every method's gradients are clipped."""
+    accumulation: int = 1
+    """The number of batches that one gradient averages."""
 
 
 def problem_file(problem: Problem | Workload | StrPath) -> StrPath:
@@ -55,8 +67,10 @@ def problem_file(problem: Problem | Workload | StrPath) -> StrPath:
     if isinstance(problem, Workload):
         if hasattr(problem.model, "parameters") and not isinstance(problem.model, type):
             raise InputError("`model` must be a function that builds a new model, such as `lambda: MyNet()`")
+        if (problem.metric is None) != (problem.higher_is_better is None):
+            raise InputError("pass `metric` together with `higher_is_better=True` or `False`")
         data = {"train": _at_rest(problem.train), "validation": _at_rest(problem.validation)}
-        objects = {"model": problem.model, **data, "loss": problem.loss, "steps": problem.steps}
+        objects = {name: data.get(name, value) for name, value in vars(problem).items() if name != "name"}
         return write_module("workload", problem.name, objects, {})
     if not isinstance(problem, Problem):
         raise InputError(f"expected a `reproduce.Problem`, a `reproduce.Workload` or a file, found {problem!r}")

@@ -6,7 +6,7 @@ import functools
 import inspect
 import os
 import sys
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Callable, Tuple, Union
@@ -49,10 +49,14 @@ class Race:
     """One row for each method: `method`, `score`, its confidence interval `low` and `high`, `is_entry`.
 
     `networks` adds `loss`, `speedup`, `speedup_low` and `speedup_high`. A speed-up beyond the reference's budgets is
-    null, and `speedup_above` or `speedup_below` holds its bound.
+    null, and `speedup_above` or `speedup_below` holds its bound. A `Workload` adds its `metric`, the `seconds` of a
+    run and the `time_speedup`.
     """
     comparisons: pl.DataFrame
-    """One row for each pair: `entry`, `baseline`, the `ratio` of their errors, `low`, `high`, `verdict`."""
+    """One row for each pair: `entry`, `baseline`, the `ratio` of their errors, `low`, `high`, `verdict`.
+
+    For a metric or a negative loss, the ratio is null, and `lead`, `lead_low` and `lead_high` hold the difference.
+    """
     curves: pl.DataFrame
     """Convergence of the tuned methods: `problem`, `budget`, `method`, `spent`, `error`."""
     settings: pl.DataFrame = field(default_factory=pl.DataFrame)
@@ -63,6 +67,10 @@ class Race:
     """Like `comparisons`, for each entry against each other entry."""
     warnings: tuple[str, ...] = ()
     """What to know before trusting the leaderboard, such as runs that diverged."""
+    recipe_comparisons: pl.DataFrame = field(default_factory=pl.DataFrame)
+    """Like `comparisons`, for each method against a workload's recipe."""
+    code: Mapping[str, str] = field(default_factory=dict)
+    """Python code that trains a workload with each tuned method, best first."""
 
     def plot(self) -> Figure:
         """Returns the convergence curves, with a row for each budget and a column for each problem."""
@@ -81,7 +89,9 @@ class Race:
         for column, (problem, curves) in enumerate(panels.items()):
             for row, panel in enumerate(curves.partition_by("budget")):
                 axes = figure.add_subplot(rows, columns, row * columns + column + 1)
-                axes.set(xlabel="budget spent", ylabel="error", yscale="log")
+                axes.set(
+                    xlabel="budget spent", ylabel="error", yscale="linear" if (panel["error"] < 0).any() else "log"
+                )
                 axes.set_title(f"{problem}, budget {panel['budget'][0]:g}", fontsize="medium", parse_math=False)
                 methods = self.leaderboard.select("method", "is_entry").iter_rows()
                 for index, (method, is_entry) in enumerate(methods):
@@ -122,6 +132,10 @@ def race(
     jobs: int | None = None,
     timeout: float | None = None,
     progress: bool = True,
+    baselines: Sequence[str] | str | None = None,
+    speedups: bool = True,
+    replicates: int | None = None,
+    minutes: float | None = None,
 ) -> Race:
     """Tunes each entry and compares it with equally tuned baselines. Without entries, only the baselines run.
 
@@ -145,6 +159,10 @@ def race(
         jobs: The number of parallel jobs; by default one per core.
         timeout: The seconds that your code may compute between two gradients; 60 by default.
         progress: Whether to show progress on standard error.
+        baselines: The baselines to run; by default all.
+        speedups: Whether to include the runs that only measure speed-ups.
+        replicates: The number of scored runs of each method.
+        minutes: A time budget on a workload. The speed-ups and the slowest baselines are left out until it suffices.
 
     Raises:
         InputError: An argument or an entry was refused.
@@ -162,6 +180,8 @@ def race(
     tables, readers = data_files(race, data)
     flags = options(problem=problem, size=size, seed=seed, until_decided=until_decided, name=name, jobs=jobs)
     flags += data_options(tables) + set_options({**({"problem": readers} if readers else {}), **(set or {})})
+    chosen = baselines if baselines is None or isinstance(baselines, str) else ",".join(baselines)
+    flags += options(baselines=chosen, no_speedups=not speedups, replicates=replicates, minutes=minutes)
     written = [file.rpartition(":")[0] if isinstance(file, str) else file for file in files]
     with rewritten_after_failure([*written, problem or ""]):
         reply = call("race", [*flags, *options(timeout=timeout, python=sys.executable)], [race, *files], progress)
@@ -169,8 +189,9 @@ def race(
             raise RunError(reply.messages or "a cell of the race failed")
     found = reply.document
     interval = {"low": float, "high": float}
-    speedups = dict.fromkeys(_SPEEDUP_COLUMNS if "loss" in found["leaderboard"][0] else (), float)
+    numbers = dict.fromkeys(_SPEEDUP_COLUMNS if "loss" in found["leaderboard"][0] else (), float)
     pair = {"entry": str, "baseline": str, "ratio": float, **interval, "verdict": str}
+    numbers.update({name: float for name in ("metric", "seconds", "time_speedup") if name in found["leaderboard"][0]})
     run = {"method": str, "problem": str, "budget": int, "replicate": int}
     return Race(
         race=found["race"],
@@ -179,13 +200,15 @@ def race(
         report=Path(found["report"]).absolute(),
         replicates=found["replicates"],
         answer=found["answer"],
-        leaderboard=frame(found["leaderboard"], method=str, score=float, **interval, is_entry=bool, **speedups),
-        comparisons=frame(found["comparisons"], **pair),
+        leaderboard=frame(found["leaderboard"], method=str, score=float, **interval, is_entry=bool, **numbers),
+        comparisons=open_frame(found["comparisons"], **pair),
         curves=frame(found["curves"], problem=str, budget=int, method=str, spent=float, error=float),
         settings=open_frame(found["settings"], **run),
         trials=open_frame(found["trials"], **run, trial=int, loss=float),
-        entry_comparisons=frame(found["entry_comparisons"], **pair),
+        entry_comparisons=open_frame(found["entry_comparisons"], **pair),
         warnings=tuple(found["warnings"]),
+        recipe_comparisons=open_frame(found["recipe_comparisons"], **pair),
+        code={row["method"]: row["code"] for row in found["leaderboard"] if row.get("code")},
     )
 
 

@@ -5,10 +5,19 @@ from __future__ import annotations
 import importlib
 import os
 import shutil
+import sys
 from pathlib import Path
 from typing import Any
 
 import pytest
+
+
+def pytest_sessionfinish(session: pytest.Session) -> None:
+    """Fails the run if `FAIL_ON_SKIP` is set and a test or a module was skipped."""
+    reporter = session.config.pluginmanager.get_plugin("terminalreporter")
+    if os.environ.get("FAIL_ON_SKIP") and reporter.stats.get("skipped"):
+        reporter.write_line("\nFAIL_ON_SKIP is set, so the skipped tests below count as failures", red=True)
+        session.exitstatus = pytest.ExitCode.TESTS_FAILED
 
 
 @pytest.fixture(autouse=True)
@@ -31,3 +40,18 @@ def project(tmp_path: Path) -> Path:
 def torch() -> Any:
     """Returns PyTorch. Without it a test is skipped, or fails if `REQUIRE_TORCH` is set."""
     return importlib.import_module("torch") if os.environ.get("REQUIRE_TORCH") else pytest.importorskip("torch")
+
+
+@pytest.fixture(scope="session")
+def runtime(torch):
+    """Returns the package `_race` with the modules of the `networks` race, imported into this process."""
+    root = Path(__file__).parents[3]
+    with pytest.MonkeyPatch.context() as patch:
+        patch.syspath_prepend(root / "harness/kits/race/runtime")
+        patch.setattr(sys, "dont_write_bytecode", True)
+        package = importlib.import_module("_race")
+        package.__path__.append(str(root / "races/networks/python"))
+        package.install_module("optimisers", (root / "races/optimisers/protocol.py").read_text(encoding="utf-8"))
+        for name in ("serving", "inspecting"):
+            importlib.import_module(f"_race.{name}")
+    return package

@@ -232,6 +232,9 @@ def test_a_damaged_or_failed_file_is_written_again() -> None:
     source = path.read_bytes()
     path.write_bytes(source[:-100])
     assert write(0).read_bytes() == source
+    (pickled,) = path.parent.glob("*.pickle")
+    pickled.write_bytes(b"damaged")
+    assert runpy.run_path(str(write(0)))["loss"](3) == 3
     with pytest.raises(reproduce.RunError), rewritten_after_failure([path]):
         raise reproduce.RunError("line 1")
     problem = runpy.run_path(str(write(4)))

@@ -3,13 +3,7 @@
 from __future__ import annotations
 
 import functools
-import importlib
-import os
-import re
-import socket
-import sys
 import types
-from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
@@ -17,25 +11,6 @@ import numpy as np
 import pytest
 
 ROOT = Path(__file__).parents[3]
-MODULES = ("errors", "problems", "stepping", "classes", "batches", "workload", "baselines")
-
-
-@pytest.fixture(scope="module")
-def runtime(torch: Any) -> Iterator[Any]:
-    """Imports the runtime, which expects a socket as its standard input."""
-    package = types.ModuleType("_race")
-    package.__path__ = [str(ROOT / "harness/kits/race/runtime/_race"), str(ROOT / "races/networks/python")]
-    ours, theirs = socket.socketpair()
-    with ours, theirs, pytest.MonkeyPatch.context() as patch:
-        patch.setitem(sys.modules, "_race", package)
-        patch.setattr(sys, "argv", ["-c", "method", "entry.py"])
-        patch.setattr(sys, "dont_write_bytecode", True)
-        standard_input = os.dup(0)
-        os.dup2(theirs.fileno(), 0)
-        for name in MODULES:
-            importlib.import_module(f"_race.{name}")
-        os.dup2(standard_input, 0)
-        yield package
 
 
 class Linear:
@@ -69,10 +44,9 @@ SQUARE_LAYERS = [("matrix", (3, 3)), ("head", (3, 3)), ("bias", (5,))]
 
 @pytest.mark.parametrize("name", ["adamw", "nesterov", "lion", "schedule-free", "muon", "soap"])
 def test_a_baseline_matches_the_reference_of_its_rust_version(runtime: Any, torch: Any, name: str) -> None:
-    source = (ROOT / "races/networks/tests/reference.rs").read_text(encoding="utf-8")
-    pattern = rf'baselines::{name.replace("-", "_")},\s*(\w+),\s*([\de-]+),\s*"([^"]*)"'
-    ((layers, tolerance, expected),) = re.findall(pattern, source)
-    task = Linear(torch, globals()[layers])
+    rows = (ROOT / "races/networks/tests/reference.csv").read_text(encoding="utf-8").splitlines()
+    _, layers, tolerance, expected = next(row for row in rows if row.startswith(name)).split(",")
+    task = Linear(torch, SQUARE_LAYERS if layers == "square" else LAYERS)
     runtime.stepping.optimise(task, runtime.baselines.BASELINES[name], {"rate": 0.05, "momentum": 0.8})
     assert task.point().tolist() == pytest.approx([float(it) for it in expected.split()], abs=float(tolerance))
 
@@ -90,9 +64,11 @@ def test_every_class_of_pytorch_descends_or_is_refused(runtime: Any, torch: Any)
     assert len(names) > 10
     for name in sorted(names):
         entry = runtime.classes.adapt_class(getattr(torch.optim, name), {}, {})
-        bowl = runtime.classes.Bowl(24)
-        move = runtime.classes.rehearse(entry["optimizer"], {"lr": 1e3 * entry["TUNE"]["lr"][1]}, 24)
-        assert np.linalg.norm(bowl.start + move - bowl.target) < np.linalg.norm(bowl.start - bowl.target), name
+        problem = runtime.classes.Quadratic(24)
+        move = runtime.classes.dry_run(entry["optimizer"], {"lr": 1e3 * entry["TUNE"]["lr"][1]}, 24)
+        assert np.linalg.norm(problem.start + move - problem.target) < np.linalg.norm(problem.start - problem.target), (
+            name
+        )
 
     class Wrapper:
         def __init__(self, params: Any, base_optimizer: Any) -> None: ...
@@ -139,13 +115,13 @@ def test_kinds_follow_the_modules(runtime: Any, torch: Any) -> None:
     model = nn.Sequential(nn.Embedding(5, 4), nn.Conv1d(4, 4, 1), nn.LayerNorm((2, 4)), nn.Linear(4, 5, bias=False))
     model[1].bias.requires_grad = False
     model.position = nn.Parameter(torch.zeros(1, 2, 4))
-    kinds = {name: it.kind for name, it in runtime.workload.label_parameters(model).items()}
+    kinds = {name: it.kind for name, it in runtime.layers.label_parameters(model).items()}
     expected = {"0.weight": "embedding", "1.weight": "matrix", "2.weight": "gain", "2.bias": "bias", "3.weight": "head"}
     assert kinds == {**expected, "position": "embedding"}
 
     tied = nn.Sequential(nn.Embedding(5, 4), nn.Linear(4, 4, bias=False), nn.Linear(4, 5, bias=False))
     tied[2].weight = tied[0].weight
-    assert [it.kind for it in runtime.workload.label_parameters(tied).values()] == ["embedding", "matrix"]
+    assert [it.kind for it in runtime.layers.label_parameters(tied).values()] == ["embedding", "matrix"]
 
 
 def sources(torch: Any) -> dict[str, Any]:
@@ -156,27 +132,24 @@ def sources(torch: Any) -> dict[str, Any]:
         "workers": loader(rows, 4, shuffle=True, num_workers=1, persistent_workers=True),
         "function": lambda: iter(torch.randperm(21).split(4)),
         "NumPy": lambda: np.array_split(np.random.permutation(21), 6),
-        "one batch": lambda: [torch.randperm(21)],
     }
 
 
 def test_the_halves_partition_the_validation_data(runtime: Any, torch: Any) -> None:
     for name, source in sources(torch).items():
-        halves = [runtime.batches.Half(source, is_final, lambda: None) for is_final in (False, True)]
+        halves = [runtime.batches.Half(source, is_final, lambda: None, lambda _: False) for is_final in (False, True)]
         tuning, scoring = ([int(row) for batch in half for row in batch] for half in halves)
         assert sorted(tuning + scoring) == list(range(21)) and abs(len(tuning) - len(scoring)) <= 3, name
-    with pytest.raises(runtime.errors.EntryError, match="cannot be split"):
-        runtime.batches.Half([("text",)], True, lambda: None)
 
 
 def test_training_batches_depend_only_on_the_seed(runtime: Any, torch: Any) -> None:
     def rows(source: Any, seed: int, draws: int) -> list[int]:
         runtime.seeding.seed_globals(seed)
-        stream = runtime.batches.Stream(source, seed)
+        stream = runtime.batches.Stream(source, seed, lambda _: False)
         found: list[int] = []
         while len(found) < 42:
             found += stream.next().tolist()
-            torch.rand(draws)
+            torch.rand(draws), np.random.rand(draws)
         stream.close()
         return found
 
@@ -184,20 +157,3 @@ def test_training_batches_depend_only_on_the_seed(runtime: Any, torch: Any) -> N
         first = rows(source, 1, 0)
         assert first == rows(source, 1, 5) != rows(source, 1000, 0), name
         assert sorted(first[:21]) == sorted(first[21:]) and first[:21] != first[21:], name
-
-
-def test_validation_is_weighted_without_dropout_and_with_final_statistics(runtime: Any, torch: Any) -> None:
-    nn, rows = torch.nn, torch.tensor([[1.0], [3.0]])
-    module = types.SimpleNamespace(
-        model=lambda: nn.Sequential(nn.LazyBatchNorm1d(eps=1e-12), nn.Dropout(0.5)),
-        train=[rows],
-        validation=torch.utils.data.DataLoader(torch.arange(14.0).view(-1, 1), 5),
-        loss=lambda model, batch: model(batch).mean(),
-    )
-    workload = runtime.workload.Workload(module, 0, 0, True, lambda: None)
-    mean = float(torch.cat(list(workload.half)).mean())
-    assert workload.validation_loss() == pytest.approx(mean)
-    workload.renew_statistics(100)
-    # The training batch has mean 2 and unbiased variance 2.
-    assert workload.validation_loss() == pytest.approx((mean - 2) / 2**0.5)
-    assert workload.model.training

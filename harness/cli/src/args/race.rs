@@ -31,6 +31,12 @@ pub(crate) struct RaceArguments {
     /// Double the replicates (independent repetitions) until the comparison is conclusive, up to 8 times as many
     #[arg(long)]
     until_decided: bool,
+    /// Number of replicates (independent repetitions)
+    #[arg(long, value_parser = clap::value_parser!(u32).range(2..))]
+    replicates: Option<u32>,
+    /// Time budget on your PyTorch model: leave out the speed-ups and the slowest baselines until the estimate fits
+    #[arg(long, value_parser = positive)]
+    minutes: Option<f64>,
     /// Override the root random seed, to confirm a result on new randomness
     #[arg(long)]
     seed: Option<u64>,
@@ -54,6 +60,12 @@ pub(crate) struct EntryArguments {
     /// Race on the problem in this file instead of the built-in ones
     #[arg(long, value_name = "FILE.py")]
     problem: Option<PathBuf>,
+    /// Run only these baselines beside your entries [default: all]
+    #[arg(long, value_name = "NAME,NAME", value_delimiter = ',')]
+    baselines: Vec<String>,
+    /// Skip the runs that only measure speed-ups
+    #[arg(long)]
+    no_speedups: bool,
     /// Python interpreter [default: the one that this program is installed in, or python3]
     #[arg(long, value_name = "EXE")]
     python: Option<PathBuf>,
@@ -83,6 +95,8 @@ impl EntryArguments {
         request.run = run;
         request.entries = files.into_iter().map(PathBuf::from).collect();
         request.problem = self.problem;
+        request.baselines = self.baselines;
+        request.skips_speedups = self.no_speedups;
         request.python = self.python;
         request.timeout = self
             .timeout
@@ -103,6 +117,16 @@ impl RaceArguments {
         run.name = self.name;
         run.out = self.out;
         run.jobs = self.jobs;
-        self.entries.request(run, is_paper)
+        run.replicates = self.replicates;
+        let mut request = self.entries.request(run, is_paper);
+        request.minutes = self.minutes;
+        request
     }
+}
+
+fn positive(text: &str) -> Result<f64, &'static str> {
+    text.parse()
+        .ok()
+        .filter(|number| *number > 0.0)
+        .ok_or("expected a positive number")
 }

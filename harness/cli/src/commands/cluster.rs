@@ -19,7 +19,8 @@ pub(crate) fn submit(session: &Session, arguments: SubmitArguments) -> Result<St
     let race = arguments
         .entries
         .request(arguments.run.into(), |name| project.has_paper(name));
-    let run = if race.entries.is_empty() && race.problem.is_none() {
+    let is_whole = race.baselines.is_empty() && !race.skips_speedups;
+    let run = if race.entries.is_empty() && race.problem.is_none() && is_whole {
         race.run
     } else {
         project.prepare_race(&race)?.run

@@ -46,18 +46,27 @@ fn regressions_text(regressions: &Regressions, markdown: bool) -> String {
         let count = regressions.compared;
         return format!("\nNo regression; scores and verdicts compared: {count}.");
     }
-    if regressions.found.is_empty() {
+    if regressions.found.is_empty() && regressions.undecided.is_empty() {
         return "\nNothing was compared: the reports share no score and no tested claim."
             .to_owned();
     }
-    let items = regressions.found.iter().map(|text| {
+    let item = |text: &String| {
         if markdown {
             format!("\n- {}", prose(text))
         } else {
             format!("\n  {text}")
         }
-    });
-    format!("\nRegressions:{}", items.collect::<String>())
+    };
+    let lists = [
+        ("\nRegressions:", &regressions.found),
+        ("\nCould not be checked:", &regressions.undecided),
+    ];
+    let lists = lists.into_iter().filter(|(_, texts)| !texts.is_empty());
+    lists
+        .flat_map(|(heading, texts)| {
+            std::iter::once(heading.to_owned()).chain(texts.iter().map(item))
+        })
+        .collect()
 }
 
 fn as_json(comparison: &Comparison) -> Value {
@@ -69,10 +78,14 @@ fn as_json(comparison: &Comparison) -> Value {
         ..
     } = comparison;
     let Regressions {
-        found, compared, ..
+        found,
+        compared,
+        undecided,
+        ..
     } = &comparison.regressions;
     let mut value = json!({
         "was": was, "is": is, "reports": reports, "regressions": found, "compared": compared,
+        "undecided": undecided,
     });
     for table in tables {
         let names = table.columns();

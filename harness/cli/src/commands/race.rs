@@ -2,14 +2,14 @@
 
 use anyhow::{Result, bail};
 use harness_project::race::{Leaderboard, curves};
-use harness_project::{PaperRun, Project, Size};
+use harness_project::{PaperRun, Project, RunRequest, Size};
 use harness_report::race::{StepTimes, settings, trials};
 use serde_json::{Value, json};
 
 use super::plan::print_plan;
 use crate::args::RaceArguments;
 use crate::exit::Status;
-use crate::leaderboard::leaderboard_text;
+use crate::leaderboard::{leaderboard_text, time_speedup};
 use crate::output;
 use crate::session::Session;
 
@@ -42,6 +42,14 @@ pub(crate) fn race(session: &Session, arguments: RaceArguments) -> Result<Status
     } else if board.can_decide {
         lines.push("Add --until-decided to this command to run more replicates.".to_owned());
     }
+    if let Some(leader) = board.standings.first()
+        && let Some(code) = project.training_code(paper, &leader.id)
+    {
+        lines.push(format!(
+            "\n# {}, as tuned here\n{code}\n",
+            board.name(&leader.id)
+        ));
+    }
     for entry in race
         .entries
         .iter()
@@ -49,7 +57,7 @@ pub(crate) fn race(session: &Session, arguments: RaceArguments) -> Result<Status
     {
         lines.push(format!(
             "{} used {} of CPU time.",
-            entry.name(),
+            entry.label(),
             output::time(entry.cpu_time())
         ));
     }
@@ -65,21 +73,34 @@ pub(crate) fn race(session: &Session, arguments: RaceArguments) -> Result<Status
     });
     let value = session
         .json
-        .then(|| document(paper, name.unwrap_or(slug), &board, &step_times));
+        .then(|| document(project, &race.run, paper, &board, &step_times));
     session.print_result(&value.unwrap_or_default(), &lines.join("\n"))?;
     Ok(Status::success_if(outcome.is_success))
 }
 
 /// Returns the output of `--json`.
-fn document(paper: &PaperRun, name: &str, board: &Leaderboard<'_>, times: &StepTimes) -> Value {
+fn document(
+    project: &Project,
+    request: &RunRequest,
+    paper: &PaperRun,
+    board: &Leaderboard<'_>,
+    times: &StepTimes,
+) -> Value {
     let results = paper.results();
     let warnings = board.standings.iter().flat_map(|row| board.warnings(row));
-    let warnings: Vec<String> = warnings.chain(board.caveats()).collect();
+    let name = request.name.as_deref().unwrap_or(paper.paper.slug);
+    let earlier = request.entries.iter().flat_map(|it| it.warnings.clone());
+    let warnings: Vec<String> = earlier.chain(warnings).chain(board.caveats()).collect();
     let rows = board.standings.iter().map(|standing| {
         let mut row = json!(standing);
         if let Some(time) = times.get(&standing.id) {
             row["step_seconds"] = json!(time.seconds);
             row["is_recorded"] = json!(time.is_recorded);
+        }
+        if board.is_workload() {
+            row["seconds"] = json!(times.get(&standing.id).and_then(|time| time.run_seconds));
+            row["time_speedup"] = json!(time_speedup(board, times, standing));
+            row["code"] = json!(project.training_code(paper, &standing.id));
         }
         row
     });
@@ -91,6 +112,7 @@ fn document(paper: &PaperRun, name: &str, board: &Leaderboard<'_>, times: &StepT
         "leaderboard": rows.collect::<Value>(), "reference": reference, "comparisons": board.comparisons,
         "entry_comparisons": board.entry_comparisons, "warnings": warnings, "curves": curves(&results),
         "settings": settings(&results, &paper.runs), "trials": trials(&results, &paper.runs),
+        "recipe_comparisons": board.recipe_comparisons(), "metric": board.metric(),
     })
 }
 

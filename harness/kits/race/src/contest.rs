@@ -67,7 +67,7 @@ pub struct Seeds {
 }
 
 impl Seeds {
-    fn draw(mut rng: ChaCha8Rng) -> Self {
+    pub(crate) fn draw(mut rng: ChaCha8Rng) -> Self {
         Self {
             start: rng.next_u64(),
             batches: rng.next_u64(),
@@ -201,6 +201,8 @@ pub struct Search<'a> {
     pub narrowing: Option<f64>,
     /// Tunes once for all the cells that share this value, on seeds that are the same for every root seed.
     pub shared: Option<&'a SharedTuning>,
+    /// Records the parameters that the trials did not suffice to vary.
+    pub records_untried: bool,
 }
 
 impl Search<'_> {
@@ -208,6 +210,7 @@ impl Search<'_> {
     pub const NARROWING: Self = Self {
         narrowing: Some(4.0),
         shared: None,
+        records_untried: false,
     };
 }
 
@@ -215,10 +218,28 @@ impl Search<'_> {
 #[derive(Debug, Default)]
 pub struct SharedTuning(Mutex<Option<Tuning>>);
 
+impl SharedTuning {
+    pub(crate) fn get_or_tune(
+        &self,
+        tune: impl FnOnce() -> Result<Tuning, CellError>,
+    ) -> Result<Tuning, CellError> {
+        Ok(
+            match &mut *self.0.lock().unwrap_or_else(PoisonError::into_inner) {
+                Some(tuning) => tuning.clone(),
+                empty => empty.insert(tune()?).clone(),
+            },
+        )
+    }
+}
+
 #[derive(Clone, Debug)]
-struct Tuning {
-    trials: Vec<Trial>,
-    numerical_errors: usize,
+pub(crate) struct Tuning {
+    pub(crate) trials: Vec<Trial>,
+    /// The chosen values.
+    pub(crate) best: Vec<f64>,
+    pub(crate) numerical_errors: usize,
+    /// Further facts to record.
+    pub(crate) scalars: Vec<(String, f64)>,
 }
 
 impl Contest<'_> {
@@ -249,19 +270,20 @@ impl Contest<'_> {
     ) -> CellResult {
         let detail = format!("{}/{}", self.problem, self.budget);
         let mut tune = |streams| self.tune(cell, search, streams, &mut run);
-        let mut tuning = if let Some(SharedTuning(shared)) = search.shared {
+        let mut tuning = if let Some(shared) = search.shared {
             cell.scalar(names::TUNED_ONCE, 1.0)?;
-            match &mut *shared.lock().unwrap_or_else(PoisonError::into_inner) {
-                Some(tuning) => tuning.clone(),
-                empty => empty.insert(tune((seeded(0, 0), seeded(0, 1)))?).clone(),
-            }
+            shared.get_or_tune(|| tune((seeded(0, 0), seeded(0, 1))))?
         } else {
             let stream = |label| cell.substream(label, &detail);
             tune((stream("tuning")?, stream("trial")?))?
         };
-        record_tuning(cell, self.parameters, &tuning.trials)?;
+        let best = tuning.best.clone();
+        record_tuning(cell, self.parameters, &tuning.trials, &best)?;
+        if search.records_untried && self.trials > 1 {
+            record_untried(cell, self.parameters, &tuning.trials)?;
+        }
 
-        let best = Settings::new(self.parameters, best_trial(&tuning.trials).values.clone());
+        let best = Settings::new(self.parameters, best);
         let seeds = Seeds::draw(cell.substream("final", &detail)?);
         let mut attempt = Attempt::scored(self.budget, seeds, cell.checkpoints());
         let result = run(&best, &mut attempt);
@@ -320,8 +342,10 @@ impl Contest<'_> {
             }
         };
         Ok(Tuning {
+            best: best_trial(&trials).values.clone(),
             trials,
             numerical_errors,
+            scalars: Vec::new(),
         })
     }
 }
@@ -382,13 +406,13 @@ fn recentre(
 
 /// Records every trial that was run, the chosen value of each parameter, and whether that is the
 /// lowest (−1) or highest (1) that was tried.
-fn record_tuning(
+pub(crate) fn record_tuning(
     cell: &CellContext<'_>,
     parameters: &[Parameter],
     trials: &[Trial],
+    best: &[f64],
 ) -> Result<(), CellError> {
     let record = |scalar: Scalar<'_>, value| cell.scalar(&scalar.to_string(), value);
-    let best = &best_trial(trials).values;
     for (index, (Parameter { name, range }, value)) in parameters.iter().zip(best).enumerate() {
         if let Range::Choice(choices) = range {
             record(Scalar::Chosen(name, &choices[*value as usize]), 1.0)?;
@@ -419,6 +443,24 @@ fn record_tuning(
     Ok(())
 }
 
+fn record_untried(
+    cell: &CellContext<'_>,
+    parameters: &[Parameter],
+    trials: &[Trial],
+) -> Result<(), CellError> {
+    for index in narrowing::others(parameters) {
+        let is_first = |trial: &Trial| {
+            trial.values[index]
+                .total_cmp(&trials[0].values[index])
+                .is_eq()
+        };
+        if trials.iter().all(is_first) {
+            cell.scalar(&Scalar::Untried(&parameters[index].name).to_string(), 1.0)?;
+        }
+    }
+    Ok(())
+}
+
 fn record_score(cell: &CellContext<'_>, mut attempt: Attempt<'_>, error: f64) -> CellResult {
     attempt.errors.resize(cell.checkpoints().len(), error);
     for (spent, error) in cell.checkpoints().iter().zip(&attempt.errors) {
@@ -438,7 +480,7 @@ fn record_score(cell: &CellContext<'_>, mut attempt: Attempt<'_>, error: f64) ->
 }
 
 /// Returns log₁₀(initial error / final error), clamped to [0, [`MAX_SCORE`]].
-fn score(initial: f64, error: f64) -> f64 {
+pub(crate) fn score(initial: f64, error: f64) -> f64 {
     match error {
         ..=0.0 => MAX_SCORE,
         f64::INFINITY => 0.0,

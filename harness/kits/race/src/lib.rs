@@ -12,6 +12,7 @@ pub mod names;
 mod narrowing;
 pub mod problem;
 mod tuning;
+pub mod workload;
 
 pub use contest::{Attempt, Contest, MAX_SCORE, Search, Seeds, SharedTuning, Stop, finite, seeded};
 pub use entry::Entry;

@@ -32,6 +32,15 @@ pub enum Method<B: 'static> {
 }
 
 impl<B: Baseline> Method<B> {
+    /// Returns the axis value.
+    pub fn id(&self) -> &str {
+        match self {
+            Self::Baseline(baseline) => baseline.name(),
+            Self::Entry(entry) => entry.id(),
+            Self::Absent(id) => id,
+        }
+    }
+
     /// Returns the hyperparameters to tune.
     pub fn parameters(&self) -> &[Parameter] {
         match self {
@@ -58,10 +67,6 @@ impl<'de, B: Baseline> Deserialize<'de> for Method<B> {
 
 impl<B: Baseline> fmt::Debug for Method<B> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Self::Baseline(baseline) => baseline.name(),
-            Self::Entry(entry) => entry.id(),
-            Self::Absent(id) => id,
-        })
+        f.write_str(self.id())
     }
 }

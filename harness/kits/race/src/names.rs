@@ -26,6 +26,43 @@ pub const NUMERICAL_ERRORS: &str = "end:numerical-errors";
 /// 1 if all replicates share one tuning.
 pub const TUNED_ONCE: &str = "tuning:once";
 
+/// The final value of a workload's own metric.
+pub const METRIC: &str = "metric";
+
+/// The curve of a workload's validation loss.
+pub const VALIDATION: &str = "validation";
+
+/// The improvement of a workload's metric, or else of its loss, from the start of a run to its end.
+pub const GAIN: &str = "gain";
+
+/// 1 if a run has no logarithmic score, so that [`GAIN`] must score all runs of its race.
+pub const LINEAR: &str = "score:linear";
+
+/// The version of the rules for workloads. Scores under different rules are not comparable.
+pub const RULES: &str = "score:rules";
+
+/// The best trial's improvement as a fraction of the initial value, if it is suspiciously small.
+pub const BARELY_LEARNS: &str = "tuning:barely-learns";
+
+/// The [`Scalar::TrialResult`] that holds the step at which a hopeless trial was stopped.
+pub const STOPPED_AT: &str = "stopped_at";
+
+/// The method that runs a workload's own recipe.
+pub const RECIPE: &str = "recipe";
+
+/// Returns how clearly a setting's name marks the step size, with 0 for the clearest; `None` for other names.
+pub fn step_size_rank(name: &str) -> Option<u8> {
+    let name = name.to_lowercase().replace('-', "_");
+    let name = name.trim_end_matches(|c: char| c.is_ascii_digit() || c == '_');
+    let has_word = |word| name.split('_').any(|part| part == word);
+    match name.replace('_', "").as_str() {
+        "rate" | "lr" | "learningrate" | "stepsize" | "step" | "eta" | "η" => Some(0),
+        _ if has_word("lr") || name.ends_with("learning_rate") || has_word("step") => Some(1),
+        "alpha" | "α" | "gamma" | "γ" | "scale" | "baserate" | "maxrate" | "peakrate" => Some(2),
+        _ => None,
+    }
+}
+
 /// Separates the name of a user's method or problem from its digest.
 const SEPARATOR: char = '+';
 
@@ -60,6 +97,10 @@ pub enum Scalar<'a> {
     TrialValue(usize, &'a str),
     /// 1 for a trial's choice of a categorical parameter.
     TrialChoice(usize, &'a str, &'a str),
+    /// A further result of a trial: [`METRIC`] or [`STOPPED_AT`].
+    TrialResult(usize, &'a str),
+    /// 1 if all trials had the same value of a parameter that has several.
+    Untried(&'a str),
 }
 
 impl<'a> Scalar<'a> {
@@ -68,6 +109,11 @@ impl<'a> Scalar<'a> {
         Some(match text.split_once(':')? {
             ("tuned", name) => Self::Tuned(name),
             ("edge", name) => Self::Edge(name),
+            ("untried", name) => Self::Untried(name),
+            ("trial-result", rest) => {
+                let (trial, name) = rest.split_once(':')?;
+                Self::TrialResult(trial.parse().ok()?, name)
+            }
             ("chosen", setting) => {
                 let (name, choice) = setting.split_once('=')?;
                 Self::Chosen(name, choice)
@@ -93,6 +139,8 @@ impl fmt::Display for Scalar<'_> {
             Self::Tuned(name) => write!(f, "tuned:{name}"),
             Self::Edge(name) => write!(f, "edge:{name}"),
             Self::Chosen(name, choice) => write!(f, "chosen:{name}={choice}"),
+            Self::Untried(name) => write!(f, "untried:{name}"),
+            Self::TrialResult(trial, name) => write!(f, "trial-result:{trial}:{name}"),
             Self::TrialError(trial) => write!(f, "trial:{trial}"),
             Self::TrialValue(trial, name) => write!(f, "trial:{trial}:{name}"),
             Self::TrialChoice(trial, name, choice) => write!(f, "trial:{trial}:{name}={choice}"),
@@ -110,6 +158,8 @@ mod tests {
             ("tuned:rate", Scalar::Tuned("rate")),
             ("edge:rate", Scalar::Edge("rate")),
             ("chosen:kind=a=b:c", Scalar::Chosen("kind", "a=b:c")),
+            ("untried:eps", Scalar::Untried("eps")),
+            ("trial-result:2:metric", Scalar::TrialResult(2, METRIC)),
             ("trial:12", Scalar::TrialError(12)),
             ("trial:3:step-size", Scalar::TrialValue(3, "step-size")),
             ("trial:3:kind=1:2=", Scalar::TrialChoice(3, "kind", "1:2=")),

@@ -6,7 +6,8 @@
 
 use harness_cell::CellError;
 
-use crate::tuning::{Parameter, Range, Trial, best_trial, step_size_index};
+use crate::names::step_size_rank;
+use crate::tuning::{Parameter, Range, Trial, best_trial};
 
 /// The levels of a numeric parameter other than the step size, as quantiles of its range.
 const QUANTILES: [f64; 5] = [0.1, 0.3, 0.5, 0.7, 0.9];
@@ -22,22 +23,48 @@ pub(crate) fn search(
     (jitter, factor): (f64, f64),
     mut error_of: impl FnMut(&[f64]) -> Result<f64, CellError>,
 ) -> Result<Vec<Trial>, CellError> {
-    let is_log = |parameter: &Parameter| matches!(parameter.range, Range::Log(..));
-    let index = step_size_index(parameters).or_else(|| parameters.iter().position(is_log));
-    let line = index.and_then(|index| match parameters[index].range {
-        Range::Log(low, high) => Some(Line { index, low, high }),
-        _ => None,
-    });
-    let levels: Vec<Vec<f64>> = parameters.iter().map(|it| levels(&it.range)).collect();
-    let mut start: Vec<f64> = levels.iter().map(|all| all[all.len() / 2]).collect();
-    if let Some(Line { index, low, high }) = line {
-        start[index] = (start[index] * libm::pow(factor, jitter - 0.5)).clamp(low, high);
+    let mut values = middle(parameters);
+    if let Some(Line { index, low, high }) = Line::of(parameters) {
+        values[index] = (values[index] * libm::pow(factor, jitter - 0.5)).clamp(low, high);
     }
-    let others: Vec<usize> = (0..parameters.len())
-        .filter(|i| Some(*i) != index)
-        .collect();
+    let error = error_of(&values)?;
+    narrow(
+        parameters,
+        vec![Trial { values, error }],
+        [count.div_ceil(2), count],
+        factor,
+        error_of,
+    )
+}
 
-    let mut trials = Vec::new();
+/// Returns the middle level of each parameter.
+pub(crate) fn middle(parameters: &[Parameter]) -> Vec<f64> {
+    let levels = parameters.iter().map(|it| levels(&it.range));
+    levels.map(|all| all[all.len() / 2]).collect()
+}
+
+/// Returns the indices of the parameters that can vary, except the step size. They are sorted by name, so that the
+/// order of their declaration does not matter.
+pub(crate) fn others(parameters: &[Parameter]) -> Vec<usize> {
+    let step_size = Line::of(parameters).map(|line| line.index);
+    let can_vary =
+        |index: &usize| Some(*index) != step_size && levels(&parameters[*index].range).len() > 1;
+    let mut others: Vec<usize> = (0..parameters.len()).filter(can_vary).collect();
+    others.sort_by_key(|index| &parameters[*index].name);
+    others
+}
+
+/// Continues a search until it has `count` trials. Those up to number `bracketing` move only the step size, unless
+/// the other parameters need them.
+pub(crate) fn narrow(
+    parameters: &[Parameter],
+    mut trials: Vec<Trial>,
+    [bracketing, count]: [usize; 2],
+    factor: f64,
+    mut error_of: impl FnMut(&[f64]) -> Result<f64, CellError>,
+) -> Result<Vec<Trial>, CellError> {
+    let (line, others) = (Line::of(parameters), others(parameters));
+    let bracketing = bracketing.min(count.saturating_sub(others.len()));
     let mut attempt = |trials: &mut Vec<Trial>, values: Option<Vec<f64>>| {
         let Some(values) = values.filter(|_| trials.len() < count) else {
             return Ok::<_, CellError>(false);
@@ -46,20 +73,19 @@ pub(crate) fn search(
         trials.push(Trial { values, error });
         Ok(true)
     };
-    attempt(&mut trials, Some(start))?;
     while let Some((values, is_bracketed)) = line.and_then(|line| line.next(&trials, factor)) {
-        if is_bracketed && 2 * trials.len() >= count || !attempt(&mut trials, Some(values))? {
+        if is_bracketed && trials.len() >= bracketing || !attempt(&mut trials, Some(values))? {
             break;
         }
     }
     // The best step size depends on the other parameters, so it keeps the last trial if there is room.
-    let reserved = usize::from(line.is_some() && trials.len() + 2 < count);
+    let reserved = usize::from(line.is_some() && trials.len() + others.len().max(2) < count);
     let mut turns_without_move = 0;
     for index in others.iter().cycle() {
         if turns_without_move == others.len() || trials.len() + reserved >= count {
             break;
         }
-        let values = neighbour(&trials, *index, &levels[*index]);
+        let values = neighbour(&trials, *index, &levels(&parameters[*index].range));
         let has_moved = attempt(&mut trials, values)?;
         turns_without_move = if has_moved { 0 } else { turns_without_move + 1 };
     }
@@ -91,13 +117,28 @@ fn neighbour(trials: &[Trial], index: usize, levels: &[f64]) -> Option<Vec<f64>>
 
 /// The step size's position among the parameters, and its range.
 #[derive(Clone, Copy)]
-struct Line {
-    index: usize,
-    low: f64,
-    high: f64,
+pub(crate) struct Line {
+    pub(crate) index: usize,
+    pub(crate) low: f64,
+    pub(crate) high: f64,
 }
 
 impl Line {
+    /// Finds the step size by its name, or else takes the first logarithmic range by name.
+    pub(crate) fn of(parameters: &[Parameter]) -> Option<Self> {
+        let lines = parameters
+            .iter()
+            .enumerate()
+            .filter_map(|(index, it)| match it.range {
+                Range::Log(low, high) => Some(Self { index, low, high }),
+                _ => None,
+            });
+        lines.min_by_key(|line| {
+            let name = &parameters[line.index].name;
+            (step_size_rank(name).unwrap_or(u8::MAX), name)
+        })
+    }
+
     /// Returns the best setting with the next step size to try, and whether the best one is bracketed.
     fn next(self, trials: &[Trial], factor: f64) -> Option<(Vec<f64>, bool)> {
         let best = best_trial(trials);
@@ -199,6 +240,33 @@ mod tests {
         let error_of = |values: &[f64]| Ok(error(values, 0.02));
         let trials = search(&PARAMETERS, 8, (0.5, 4.0), error_of).expect("no failure");
         assert!((best_trial(&trials).values[0] - 0.3).abs() < 1e-12);
+    }
+
+    #[test]
+    fn five_settings_all_vary_and_their_order_changes_nothing() {
+        let mut parameters = PARAMETERS.to_vec();
+        parameters.extend(["z", "beta", "eps"].map(|name| Parameter::linear(name, 0.0, 1.0)));
+        let tried = |shift: usize| {
+            let (mut rotated, mut tried) = (parameters.clone(), Vec::new());
+            rotated.rotate_left(shift);
+            let error_of = |values: &[f64]| {
+                let mut values = values.to_vec();
+                values.rotate_right(shift);
+                tried.push(values.clone());
+                Ok(error(&values, 0.02) + values[2] - values[3])
+            };
+            search(&rotated, 8, (0.5, 4.0), error_of).expect("no failure");
+            tried
+        };
+        let first = tried(0);
+        for index in 0..5 {
+            assert_eq!(tried(index), first);
+            assert!(
+                first
+                    .iter()
+                    .any(|it| (it[index] - first[0][index]).abs() > 0.0)
+            );
+        }
     }
 
     #[test]

@@ -5,6 +5,8 @@ use std::ops::Index;
 
 use serde::{Deserialize, Serialize};
 
+use crate::names::step_size_rank;
+
 /// The Hammersley bases of all parameters but the first.
 const PRIMES: [usize; 7] = [2, 3, 5, 7, 11, 13, 17];
 
@@ -33,15 +35,15 @@ pub enum Range {
 }
 
 /// Serialises a number as text, because JSON parsers may round differently.
-mod exact {
+pub(crate) mod exact {
     use serde::{Deserialize as _, Deserializer, Serializer, de::Error as _};
 
     #[expect(clippy::trivially_copy_pass_by_ref, reason = "serde's signature")]
-    pub(super) fn serialize<S: Serializer>(value: &f64, serializer: S) -> Result<S::Ok, S::Error> {
+    pub(crate) fn serialize<S: Serializer>(value: &f64, serializer: S) -> Result<S::Ok, S::Error> {
         serializer.collect_str(value)
     }
 
-    pub(super) fn deserialize<'de, D: Deserializer<'de>>(input: D) -> Result<f64, D::Error> {
+    pub(crate) fn deserialize<'de, D: Deserializer<'de>>(input: D) -> Result<f64, D::Error> {
         String::deserialize(input)?
             .parse()
             .map_err(D::Error::custom)
@@ -155,22 +157,9 @@ pub(crate) fn best_trial(trials: &[Trial]) -> &Trial {
 
 /// Returns the position of the step size: the logarithmic range whose name most clearly says so.
 pub(crate) fn step_size_index(parameters: &[Parameter]) -> Option<usize> {
-    let rank = |name: &str| {
-        let name = name.to_lowercase().replace('-', "_");
-        let name = name.trim_end_matches(|c: char| c.is_ascii_digit() || c == '_');
-        let has_word = |word| name.split('_').any(|part| part == word);
-        match name.replace('_', "").as_str() {
-            "rate" | "lr" | "learningrate" | "stepsize" | "step" | "eta" | "η" => Some(0),
-            _ if has_word("lr") || name.ends_with("learning_rate") || has_word("step") => Some(1),
-            "alpha" | "α" | "gamma" | "γ" | "scale" | "baserate" | "maxrate" | "peakrate" => {
-                Some(2)
-            }
-            _ => None,
-        }
-    };
     let candidates = parameters.iter().enumerate();
     let candidates = candidates.filter(|(_, it)| matches!(it.range, Range::Log(..)));
-    let ranked = candidates.filter_map(|(index, it)| Some((rank(&it.name)?, index)));
+    let ranked = candidates.filter_map(|(index, it)| Some((step_size_rank(&it.name)?, index)));
     ranked.min().map(|(_, index)| index)
 }
 

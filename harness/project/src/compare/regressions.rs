@@ -13,6 +13,8 @@ pub struct Regressions {
     pub found: Vec<String>,
     /// The number of scores and verdicts that both sides have.
     pub compared: usize,
+    /// One sentence for each comparison that could not have found a regression.
+    pub undecided: Vec<String>,
 }
 
 impl Regressions {
@@ -29,9 +31,9 @@ impl Regressions {
         regressions
     }
 
-    /// Returns whether something was compared and nothing got worse.
+    /// Returns whether something was compared, every comparison could have failed, and nothing got worse.
     pub const fn is_success(&self) -> bool {
-        self.compared > 0 && self.found.is_empty()
+        self.compared > 0 && self.found.is_empty() && self.undecided.is_empty()
     }
 
     fn add_verdicts(&mut self, pair: &Pair<'_>, is_race: bool) {
@@ -54,6 +56,17 @@ impl Regressions {
 
     fn add_scores(&mut self, race: &str, scores: &ScoreChanges) {
         self.compared += scores.changes.len();
+        self.undecided.extend(scores.has_other_rules.then(|| {
+            format!("{race}: the two reports were scored by different rules; race both sides with one version of the program and one metric.")
+        }));
+        let undecided = scores.changes.iter().filter(|change| change.is_undecided());
+        self.undecided.extend(undecided.map(|change| {
+            format!(
+                "{race}: the score of {} went from {:.3} to {:.3}, and {} replicates cannot rule out a fall by half; \
+                 use a larger `--size` or more `--replicates`.",
+                change.method, change.was, change.is, change.replicates
+            )
+        }));
         let fallen = scores.changes.iter().filter(|change| change.has_fallen());
         self.found.extend(fallen.map(|change| {
             let drop = change.was - change.is;

@@ -15,8 +15,14 @@ use kit_race::{Entry, names};
 use serde::{Deserialize, Serialize};
 
 use crate::error::usage_error;
-use crate::project::LoadedPaper;
+use crate::project::{LoadedPaper, Project};
 use crate::variant::{prune_references, restrict};
+
+/// Replaces a race's summary, which describes its own problems and search.
+const WORKLOAD_RULES: &str = "Each method trains the model for a fixed number of gradients. It is tuned on one half of the \
+    validation data and scored on the other. The search scans the decades of the learning rate, which counts as one \
+    trial, and then varies the other settings and refines the rate. The baselines warm up for a tenth of the steps \
+    and then decay linearly to 0, unless they are schedule-free. A workload's own recipe runs as it is, without tuning.";
 
 /// A user's methods and problem. They are recorded with the run, so that `export`, `clean --stale` and
 /// cluster jobs see the same cells without the files.
@@ -29,6 +35,21 @@ pub struct Entrants {
     pub problem: Option<Entrant>,
     /// The command that repeats the race, which its report shows.
     pub command: String,
+    /// The baselines that run; `None` for all.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub baselines: Option<Vec<String>>,
+    /// Whether the runs that only measure speed-ups are left out.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub skips_speedups: bool,
+    /// What the preparation of the race found, such as a baseline that cannot run.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
+    /// The measured costs of runs, by the id of their method or problem.
+    #[serde(skip)]
+    pub(super) costs: BTreeMap<String, super::cost::Cost>,
+    /// The method of the cells that have no axis `method`.
+    #[serde(skip)]
+    pub(super) reference: Option<String>,
 }
 
 /// One user's method or problem.
@@ -51,9 +72,12 @@ pub struct Entrant {
     pub is_workload: bool,
     /// A remark for the report; may be empty.
     pub note: String,
-    /// The measured cost of a run, for the time estimate.
-    #[serde(skip)]
-    pub(super) cost: Option<super::probe::Cost>,
+    /// Whether a workload defines its current recipe, which becomes the reference.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_recipe: bool,
+    /// The name of a workload's own metric.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub metric: Option<String>,
 }
 
 impl Entrant {
@@ -67,7 +91,8 @@ impl Entrant {
             budgets: entry.declaration().budgets.clone(),
             is_workload: entry.traits().is_workload,
             note: entry.traits().note.clone(),
-            cost: None,
+            has_recipe: entry.traits().has_recipe,
+            metric: entry.traits().metric.clone(),
         }
     }
 
@@ -91,18 +116,39 @@ impl Entrants {
         self.methods.iter().chain(&self.problem)
     }
 
+    pub(super) fn warn(&mut self, project: &Project, warning: String) {
+        project.warn(&warning);
+        self.warnings.push(warning);
+    }
+
     /// Adds the entrants to a race's leaderboard, and replaces the race's claims by one for each method:
     /// that it beats every baseline. `data` holds the `--data` options.
     pub(crate) fn enter(&self, race: &mut LoadedPaper, size: Size, data: &[String]) -> Result<()> {
         let manifest = &mut race.manifest;
-        let Some(settings) = manifest.race() else {
+        let Some(mut settings) = manifest.race() else {
             return usage_error(format!("`{}` is not a race", race.paper.slug));
         };
-        let baselines = baselines(manifest, size);
+        let mut baselines = self
+            .baselines
+            .clone()
+            .unwrap_or_else(|| baselines(manifest, size));
+        if settings.reference.is_some() && self.problem.as_ref().is_some_and(|it| it.has_recipe) {
+            baselines.retain(|id| id != names::RECIPE);
+            baselines.insert(0, names::RECIPE.to_owned());
+            settings.reference = Some(names::RECIPE.to_owned());
+            manifest
+                .names
+                .insert(names::RECIPE.to_owned(), "your recipe".to_owned());
+        }
+        let has_speedups = !self.skips_speedups
+            && settings
+                .reference
+                .as_ref()
+                .is_none_or(|id| baselines.contains(id));
         let has_checks = manifest.experiments.len() > 2;
         manifest.claims.clear();
         restrict(manifest, |name| {
-            [Race::LEADERBOARD, Race::REFERENCE].contains(&name)
+            name == Race::LEADERBOARD || has_speedups && name == Race::REFERENCE
         });
         prune_references(manifest);
         let ids = self.methods.iter().map(|method| &method.id);
@@ -137,11 +183,13 @@ impl Entrants {
                 ..Claim::default()
             });
         }
+        manifest.claims.retain(|claim| !claim.tests.is_empty());
         let data = data
             .iter()
             .map(|option| format!("Replaced data: {}.", code(option)));
         let notes: Vec<String> = data
             .chain(self.all().filter_map(Entrant::describe))
+            .chain(self.warnings.iter().cloned())
             .collect();
         for spec in &mut manifest.experiments {
             let is_leaderboard = spec.name == Race::LEADERBOARD;
@@ -224,6 +272,13 @@ fn replace_problems(
         spec.datasets.clear();
         spec.later.clear();
     }
+    manifest.paper.title = format!("Race “{}” on {}", manifest.paper.slug, problem.name);
+    manifest.names.extend(
+        problem
+            .metric
+            .clone()
+            .map(|name| (names::METRIC.to_owned(), name)),
+    );
     race.problems = format!("The problem is {}.", code(&problem.name));
     if let Some(economy) = race.own_problem.filter(|_| size == Size::Quick) {
         set_axis(
@@ -237,7 +292,9 @@ fn replace_problems(
             spec.replicates.set(size, economy.replicates);
         }
     }
-    if !problem.is_workload {
+    if problem.is_workload {
+        WORKLOAD_RULES.clone_into(&mut manifest.paper.summary);
+    } else {
         race.problems.push_str(
             " Its scale is unknown, so every method first runs a short range test, which moves its \
              step-size range to the best of 15 decades.",

@@ -3,8 +3,11 @@
 //! A race with entries is a named variant of the race's own run. It therefore shares the baselines'
 //! cached results, and `open`, `export` and `submit` work on it.
 
+mod cost;
 mod entrants;
+pub(crate) mod journal;
 mod probe;
+pub(crate) mod scores;
 mod step_times;
 
 use std::path::{Path, PathBuf};
@@ -17,14 +20,15 @@ use harness_core::{Size, grid};
 pub use harness_report::race::{Comparison, CurvePoint, Leaderboard, Standing, curves, is_race};
 pub use kit_race::Entry;
 use kit_race::entry::Launch;
+use kit_race::names::{RECIPE, short_name};
 
+pub(crate) use self::cost::estimate;
 pub use self::entrants::{Entrant, Entrants};
-pub(crate) use self::probe::estimate;
 use crate::error::{unknown, usage_error};
 use crate::project::{LoadedPaper, Project};
 use crate::request::{RunRequest, variant_name};
 use crate::run::RunOutcome;
-use crate::text::quoted;
+use crate::text::{quoted, split};
 
 /// The longest default name of a run, which becomes part of a folder's name.
 const MAX_NAME: usize = 120;
@@ -46,6 +50,12 @@ pub struct RaceRequest {
     pub python: Option<PathBuf>,
     /// The time limit between two oracle calls of an entry; one minute by default.
     pub timeout: Option<Duration>,
+    /// The baselines to run; all if empty.
+    pub baselines: Vec<String>,
+    /// Whether to leave out the runs that only measure speed-ups.
+    pub skips_speedups: bool,
+    /// The time into which a race on a PyTorch model must fit, by its estimate.
+    pub minutes: Option<f64>,
 }
 
 /// A race whose entries are loaded. Their processes end when this is dropped.
@@ -97,7 +107,15 @@ impl Project {
         };
         let loaded = self.load_one(race)?;
         // A race's further experiments are about its own settings, so a variant leaves them out.
-        let is_reduced = run.is_variant() && loaded.manifest.experiments.len() > 1;
+        let is_reduced = run.is_variant() && loaded.manifest.experiments.len() > 1
+            || !request.baselines.is_empty()
+            || request.skips_speedups;
+        let is_workload = problem.as_ref().is_some_and(|it| it.traits().is_workload);
+        if request.minutes.is_some() && !is_workload {
+            return usage_error(
+                "--minutes needs a PyTorch model as `--problem`; `--plan` estimates any other race",
+            );
+        }
         if methods.is_empty() && problem.is_none() && !is_reduced {
             return Ok(PreparedRace {
                 run,
@@ -107,15 +125,32 @@ impl Project {
         if let Some(problem) = &problem {
             check_problem(&loaded, problem, &run)?;
         }
-        let problem = problem.map(|entry| probe::problem(self, &entry));
-        let (problem, problem_entrant) = problem.transpose()?.unzip();
+        let mut baselines = entrants::baselines(&loaded.manifest, run.size);
+        baselines.extend(
+            problem
+                .iter()
+                .filter(|it| it.traits().has_recipe)
+                .map(|_| RECIPE.to_owned()),
+        );
         let mut entrants = Entrants {
-            methods: named(&methods, &entrants::baselines(&loaded.manifest, run.size))?,
-            problem: problem_entrant,
+            methods: named(&methods, &baselines)?,
             command: self.race_command(race, request),
+            ..Entrants::default()
         };
-        run.entries = Some(entrants.clone());
-        entrants.methods = probe::methods(self, &run, &mut methods, problem.as_deref())?;
+        choose_baselines(request, &baselines, &mut run, &mut entrants)?;
+        let mut problem = problem
+            .map(|entry| probe::problem(self, entry, &mut entrants))
+            .transpose()?;
+        if !methods.is_empty() || is_workload {
+            let prober = probe::Prober::new(self, &run, &entrants)?;
+            prober.methods(&mut methods, problem.as_deref(), &mut entrants)?;
+            if let Some(workload) = problem.as_mut().filter(|_| is_workload) {
+                prober.baselines(workload, &mut entrants)?;
+            }
+        }
+        if let Some(minutes) = request.minutes {
+            cost::fit(self, &run, &mut entrants, minutes)?;
+        }
         run.entries = Some(entrants);
         let entries: Vec<_> = methods.into_iter().chain(problem).collect();
         if !entries.is_empty() {
@@ -125,7 +160,16 @@ impl Project {
     }
 
     fn default_name(&self, entries: &[Arc<Entry>]) -> String {
-        let names: Vec<&str> = entries.iter().map(|entry| entry.name()).collect();
+        let name_of = |entry: &Arc<Entry>| {
+            let label = entry.label().to_lowercase();
+            let is_kept = !label.is_ascii() && label.len() <= MAX_NAME / 2;
+            if is_kept {
+                label
+            } else {
+                entry.name().to_owned()
+            }
+        };
+        let names: Vec<String> = entries.iter().map(name_of).collect();
         let mut name = names.join("-");
         if name.len() > MAX_NAME {
             name = format!("{}-and-{}-more", names[0], names.len() - 1);
@@ -196,9 +240,58 @@ impl Project {
         );
         words.extend(["--size".to_owned(), request.run.size.word().to_owned()]);
         words.extend(request.run.flags());
+        if !request.baselines.is_empty() {
+            words.extend(["--baselines".to_owned(), request.baselines.join(",")]);
+        }
+        words.extend(request.skips_speedups.then(|| "--no-speedups".to_owned()));
+        words.extend(
+            request
+                .minutes
+                .iter()
+                .flat_map(|minutes| ["--minutes".to_owned(), minutes.to_string()]),
+        );
         let words: Vec<_> = words.iter().map(|word| quoted(word)).collect();
         format!("{} race {}", self.call(), words.join(" "))
     }
+}
+
+/// Chooses the baselines by `--baselines` or by `--set method=…`, which is taken out of the run. Entries always run.
+fn choose_baselines(
+    request: &RaceRequest,
+    known: &[String],
+    run: &mut RunRequest,
+    entrants: &mut Entrants,
+) -> Result<()> {
+    let is_entry = |name: &String| {
+        let mut entries = entrants.methods.iter();
+        !known.contains(name)
+            && entries.any(|it| it.name == *name || it.id == *name || short_name(&it.id) == name)
+    };
+    if let Some(name) = request
+        .baselines
+        .iter()
+        .find(|name| !known.contains(name) && !is_entry(name))
+    {
+        let known: Vec<&str> = known.iter().map(String::as_str).collect();
+        return usage_error(unknown("baseline", name, &known));
+    }
+    let mut names = request.baselines.clone();
+    run.set.retain(|text| {
+        let values = text
+            .trim_start_matches("leaderboard.")
+            .strip_prefix("method=");
+        let values = values.filter(|values| !values.is_empty());
+        names.extend(values.into_iter().flat_map(split));
+        values.is_none()
+    });
+    // `--set` runs only the experiments that have one of its axes.
+    let sets_only_methods = run.set.is_empty() && !request.run.set.is_empty();
+    entrants.skips_speedups = request.skips_speedups || sets_only_methods;
+    if !names.is_empty() {
+        names.retain(|name| !is_entry(name));
+        entrants.baselines = Some(names);
+    }
+    Ok(())
 }
 
 /// Refuses a problem that the race or the request has no place for.

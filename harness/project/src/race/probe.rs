@@ -2,152 +2,243 @@
 
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
-use std::time::Duration;
 
 use anyhow::Result;
+use harness_core::Cell;
 use harness_core::manifest::Race;
 use harness_core::seeds::ROOT_SEED;
-use harness_core::{Cell, Value};
-use harness_engine::{BuildFacts, Engine, Options, Plan, Work};
+use harness_engine::{BuildFacts, Engine, Options, Work};
 use kit_race::Entry;
 use kit_race::entry::Probe;
+use kit_race::problem::inspect;
 
+use super::cost::{Cost, steps, text};
 use super::entrants::{Entrant, Entrants};
+use super::journal::{RunCache, has_stale_data};
 use crate::error::usage_error;
 use crate::own_data;
 use crate::project::Project;
 use crate::request::RunRequest;
-use crate::selection::select;
+use crate::selection::{Selected, select};
 
 /// The frames of a probe. On a built-in problem they cover a whole run at size quick; a step of a
 /// user's problem may be slow.
 const FRAMES: usize = 2200;
 const FRAMES_ON_PROBLEM: usize = 70;
-const FRAMES_ON_WORKLOAD: usize = 8;
+/// These include one of the updates that SOAP makes every ten steps.
+const FRAMES_ON_WORKLOAD: usize = 12;
 
-/// The range test's 15 runs, each with a quarter of the budget.
-const RANGE_TEST_RUNS: f64 = 3.75;
-
-/// The seconds of one run: a fixed part, and a part for each step.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Cost {
-    fixed: f64,
-    per_step: f64,
-    has_range_test: bool,
-}
-
-/// Evaluates a problem, warns about its randomness, and returns it under its final id.
-pub(super) fn problem(project: &Project, entry: &Entry) -> Result<(Arc<Entry>, Entrant)> {
-    let inspection =
-        kit_race::problem::inspect(entry).or_else(|error| usage_error(error.to_string()))?;
-    for warning in &inspection.warnings {
-        project.warn(warning);
+/// Evaluates a problem, adds it and its warnings to the entrants, and returns it under its final id.
+pub(super) fn problem(
+    project: &Project,
+    mut entry: Arc<Entry>,
+    entrants: &mut Entrants,
+) -> Result<Arc<Entry>> {
+    let mut inspection = inspect(&entry);
+    if entry.has_changed() {
+        // A library may have cached the first import's data in a file.
+        entry = Entry::load(entry.launch().clone()).or_else(usage_error)?;
+        inspection = inspect(&entry);
     }
-    let entry = entry.with_fingerprint(&inspection.fingerprint);
-    let mut entrant = Entrant::new(&entry, entry.label());
-    entrant.fingerprint = inspection.fingerprint;
-    entrant.cost = Some(Cost {
+    let inspection = inspection.or_else(|error| usage_error(error.to_string()))?;
+    for warning in inspection.warnings {
+        entrants.warn(project, warning);
+    }
+    // Only its runs show which files a problem reads. It takes the first id whose runs saw today's files.
+    let mut fingerprint = inspection.fingerprint;
+    entry = entry.with_fingerprint(&fingerprint);
+    while has_stale_data(project, entry.id()) {
+        fingerprint = blake3::hash(fingerprint.as_bytes()).to_string();
+        entry = entry.with_fingerprint(&fingerprint);
+    }
+    let cost = Cost {
         fixed: inspection.other_seconds,
         per_step: inspection.step_seconds,
-        has_range_test: !entry.traits().is_workload,
+    };
+    entrants.costs.insert(entry.id().to_owned(), cost);
+    entrants.problem = Some(Entrant {
+        fingerprint,
+        ..Entrant::new(&entry, entry.label())
     });
-    Ok((entry, entrant))
+    Ok(entry)
 }
 
-/// Runs the start of one cell of each method, and gives the methods their final ids.
-///
-/// The cell is the one with the last problem and the smallest budget, since an entry need only work
-/// on what is raced.
-pub(super) fn methods(
-    project: &Project,
-    request: &RunRequest,
-    methods: &mut [Arc<Entry>],
-    problem: Option<&Entry>,
-) -> Result<Vec<Entrant>> {
-    let mut entrants = request.entries.clone().unwrap_or_default().methods;
-    if methods.is_empty() {
-        return Ok(entrants);
+/// Runs the start of single cells of a race.
+pub(super) struct Prober<'a> {
+    project: &'a Project,
+    request: RunRequest,
+    race: Selected,
+    engine: Engine,
+}
+
+impl<'a> Prober<'a> {
+    pub(super) fn new(
+        project: &'a Project,
+        request: &RunRequest,
+        entrants: &Entrants,
+    ) -> Result<Self> {
+        let request = RunRequest {
+            entries: Some(entrants.clone()),
+            ..request.clone()
+        };
+        let race = select(project, &request)?.papers.swap_remove(0);
+        let datasets = own_data::converted(project, &project.store(), &request, |_| ())?;
+        let engine = Engine::open(project.store(), datasets, BuildFacts::UNSTATED)?;
+        Ok(Self {
+            project,
+            request,
+            race,
+            engine,
+        })
     }
-    let race = select(project, request)?.papers.swap_remove(0);
-    let datasets = own_data::converted(project, &project.store(), request, |_| ())?;
-    let engine = Engine::open(project.store(), datasets, BuildFacts::UNSTATED)?;
-    let spec = race.manifest.experiment(Race::LEADERBOARD);
-    let last_problem = spec.and_then(|spec| spec.axes.get("problem")?.at(request.size).last());
-    let workload = problem.filter(|problem| problem.traits().is_workload);
-    let frames = match (problem, workload) {
-        (None, _) => FRAMES,
-        (_, None) => FRAMES_ON_PROBLEM,
-        _ => FRAMES_ON_WORKLOAD,
-    };
-    for (entry, entrant) in methods.iter_mut().zip(&mut entrants) {
+
+    /// Returns a method's cell with the last problem and the smallest budget, since an entry need only work on what is
+    /// raced.
+    fn cell(&self, method: &str) -> Option<&Cell> {
+        let spec = self.race.manifest.experiment(Race::LEADERBOARD)?;
+        let last_problem = spec
+            .axes
+            .get("problem")
+            .and_then(|it| it.at(self.request.size).last());
         let is_probed = |cell: &&Cell| {
-            cell.axes.get("method").and_then(Value::as_text) == Some(entry.id())
+            text(cell, "method") == Some(method)
                 && last_problem.is_none_or(|last| cell.axes.get("problem") == Some(last))
         };
-        // `--set method=…` may leave the entry out.
-        let Some(cell) = race.cells.iter().filter(is_probed).min() else {
-            continue;
-        };
-        // A workload runs the method in its own process.
-        let probe = Probe::attach(&[workload.unwrap_or(entry)], frames);
+        self.race.cells.iter().filter(is_probed).min()
+    }
+
+    fn run(&self, cell: &Cell, observed: &Entry, frames: usize) -> Result<Arc<Probe>> {
+        let probe = Probe::attach(&[observed], frames);
         let work = Work {
-            paper: &race.paper,
-            manifest: &race.manifest,
+            paper: &self.race.paper,
+            manifest: &self.race.manifest,
             cells: vec![cell.clone()],
             root_seed: ROOT_SEED,
         };
-        engine.execute(
-            &engine.plan([work])?,
+        self.engine.execute(
+            &self.engine.plan([work])?,
             &Options::new(&AtomicBool::new(false)),
         )?;
-        if let Some(failure) = entry.failure().or(problem.and_then(Entry::failure)) {
-            return usage_error(failure);
-        }
-        entrant.fingerprint = probe.fingerprint();
-        *entry = entry.with_fingerprint(&entrant.fingerprint);
-        entry.id().clone_into(&mut entrant.id);
-        let (duration, frames) = probe.longest_run();
-        // On a built-in problem the run was complete, though it may have had fewer frames than steps.
-        let steps = if problem.is_some() {
-            frames as f64
-        } else {
-            steps(cell)
-        };
-        entrant.cost = workload.is_none().then(|| Cost {
-            fixed: 0.0,
-            per_step: duration.as_secs_f64() / steps.max(1.0),
-            has_range_test: problem.is_some(),
-        });
+        Ok(probe)
     }
-    Ok(entrants)
-}
 
-fn number(cell: &Cell, axis: &str) -> Option<f64> {
-    cell.axes.get(axis)?.as_f64()
-}
+    /// Returns a method's cost on a workload. The first measurement is kept, so that a time budget selects the same
+    /// methods each time.
+    fn cost_on(&self, workload: &Entry, method: &str, probe: Option<&Probe>) -> Option<Cost> {
+        let (cache, key) = (
+            RunCache::new(self.project, self.race.paper.slug, workload.id()),
+            format!("cost {method}"),
+        );
+        cache
+            .read(&key)
+            .and_then(|text| serde_json::from_str(&text).ok())
+            .or_else(|| {
+                let (fixed, per_step) = probe?.pace()?;
+                let cost = Cost {
+                    fixed: fixed.as_secs_f64(),
+                    per_step: per_step.as_secs_f64(),
+                };
+                // Without it, the next command measures again.
+                drop(cache.write(&key, &serde_json::json!(cost).to_string()));
+                Some(cost)
+            })
+    }
 
-fn steps(cell: &Cell) -> f64 {
-    let steps = number(cell, "steps").or_else(|| number(cell, "budget"));
-    steps.unwrap_or(1.0) * number(cell, "factor").unwrap_or(1.0)
-}
-
-/// Estimates the cells of users' methods and problems from their measured cost.
-pub(crate) fn estimate(entrants: &Entrants, is_tuned_once: bool, plan: &mut Plan<'_>) {
-    // The store would estimate them from cells with other methods and problems.
-    plan.set_estimates(|cell| {
-        let cost_of = |axis| {
-            let id = cell.axes.get(axis)?.as_text()?;
-            entrants.all().find(|entrant| entrant.id == id)?.cost
+    /// Fingerprints the user's methods, and gives them their final ids.
+    pub(super) fn methods(
+        &self,
+        methods: &mut [Arc<Entry>],
+        problem: Option<&Entry>,
+        entrants: &mut Entrants,
+    ) -> Result<()> {
+        let workload = problem.filter(|problem| problem.traits().is_workload);
+        let frames = match (problem, workload) {
+            (None, _) => FRAMES,
+            (_, None) => FRAMES_ON_PROBLEM,
+            _ => FRAMES_ON_WORKLOAD,
         };
-        let cost = cost_of("method").or_else(|| cost_of("problem"))?;
-        let tuning = number(cell, "trials")? + f64::from(cost.has_range_test) * RANGE_TEST_RUNS;
-        let is_tuned_once =
-            is_tuned_once || cell.axes.get("tuning").and_then(Value::as_text) == Some("once");
-        let runs = if is_tuned_once && cell.replicate > 0 {
-            1.0
-        } else {
-            1.0 + tuning
-        };
-        Duration::try_from_secs_f64(runs * (cost.fixed + cost.per_step * steps(cell))).ok()
-    });
+        for (entry, entrant) in methods.iter_mut().zip(&mut entrants.methods) {
+            let Some(cell) = self.cell(entry.id()) else {
+                return usage_error(format!(
+                    "these options leave out `{}`; select a part of the leaderboard, or remove the entry",
+                    entrant.name
+                ));
+            };
+            // A workload runs the method in its own process.
+            let probe = self.run(cell, workload.unwrap_or(entry), frames)?;
+            if let Some(failure) = entry.failure().or(problem.and_then(Entry::failure)) {
+                return usage_error(failure);
+            }
+            entrant.fingerprint = probe.fingerprint();
+            *entry = entry.with_fingerprint(&entrant.fingerprint);
+            entry.id().clone_into(&mut entrant.id);
+            let (duration, frames) = probe.longest_run();
+            // On a built-in problem the run was complete, though it may have had fewer frames than steps.
+            let steps = if problem.is_some() {
+                frames as f64
+            } else {
+                steps(cell)
+            };
+            let cost = match workload {
+                Some(workload) => self.cost_on(workload, entry.id(), Some(&probe)),
+                None => Some(Cost {
+                    fixed: 0.0,
+                    per_step: duration.as_secs_f64() / steps.max(1.0),
+                }),
+            };
+            entrants
+                .costs
+                .extend(cost.map(|cost| (entrant.id.clone(), cost)));
+        }
+        Ok(())
+    }
+
+    /// Measures each baseline on a workload, and leaves out those that cannot train it.
+    pub(super) fn baselines(
+        &self,
+        workload: &mut Arc<Entry>,
+        entrants: &mut Entrants,
+    ) -> Result<()> {
+        entrants.reference = self.race.manifest.race().and_then(|race| race.reference);
+        let all = super::entrants::baselines(&self.race.manifest, self.request.size);
+        let (mut kept, mut failures) = (Vec::new(), Vec::new());
+        for id in all.into_iter().filter(|id| !kit_race::names::is_entry(id)) {
+            let unmeasured = self
+                .cell(&id)
+                .filter(|_| self.cost_on(workload, &id, None).is_none());
+            let probe = unmeasured
+                .map(|cell| self.run(cell, workload, FRAMES_ON_WORKLOAD))
+                .transpose()?;
+            let Some(failure) = workload.failure().map(str::to_owned) else {
+                let cost = self.cost_on(workload, &id, probe.as_deref());
+                entrants.costs.extend(cost.map(|cost| (id.clone(), cost)));
+                kept.push(id);
+                continue;
+            };
+            // What the reference cannot train is the workload's fault.
+            if entrants
+                .reference
+                .as_ref()
+                .is_none_or(|reference| *reference == id)
+            {
+                return usage_error(failure);
+            }
+            failures.push((id, failure));
+            // A new entry has no failure.
+            *workload = workload
+                .with_fingerprint(entrants.problem.as_ref().map_or("", |it| &it.fingerprint));
+        }
+        for (id, failure) in failures {
+            if kept.is_empty() {
+                return usage_error(failure);
+            }
+            let reason = failure.lines().next().unwrap_or_default();
+            entrants.warn(
+                self.project,
+                format!("The baseline {id} cannot train this model and is left out: {reason}"),
+            );
+        }
+        entrants.baselines = Some(kept);
+        Ok(())
+    }
 }

@@ -1,15 +1,18 @@
-//! The time that each method takes per step, from the durations of its cached cells.
+//! The time that each method takes per step, and its code, from the cache.
 
 use std::collections::BTreeMap;
 
 use anyhow::Result;
-use harness_core::Value;
 use harness_core::manifest::Race;
 use harness_core::seeds::ROOT_SEED;
+use harness_core::{Cell, Value};
 use harness_engine::{Identity, Work};
 use harness_report::race::{StepTime, StepTimes};
-use kit_race::names::{Scalar, TUNED_ONCE};
+use kit_race::names::{DIVERGED, RULES, Scalar, TUNED_ONCE};
+use kit_race::workload::{RunResult, result_key};
 
+use super::cost::{number, text};
+use super::journal::RunCache;
 use crate::own_data;
 use crate::project::Project;
 use crate::recorded;
@@ -17,7 +20,26 @@ use crate::request::RunRequest;
 use crate::run::PaperRun;
 
 impl Project {
-    /// Returns each method's time per step, including validation, in a finished race that measures speed-ups.
+    /// Returns the scored run of a leaderboard's cell on a user's PyTorch model.
+    fn run_result(&self, cell: &Cell) -> Option<RunResult> {
+        let (budget, trials) = (
+            number(cell, "budget")? as u64,
+            number(cell, "trials")? as usize,
+        );
+        let key = result_key(text(cell, "method")?, budget, trials, cell.replicate);
+        let json = RunCache::new(self, cell.paper.as_str(), text(cell, "problem")?).read(&key)?;
+        RunResult::parse(json.as_bytes()).ok()
+    }
+
+    /// Returns Python code that trains a user's PyTorch model with a tuned method, given by its id.
+    pub fn training_code(&self, race: &PaperRun, method: &str) -> Option<String> {
+        let cells = race.runs.runs().iter().rev().map(|run| &run.cell);
+        let mut cells = cells.filter(|cell| text(cell, "method") == Some(method));
+        Some(cells.find_map(|cell| self.run_result(cell))?.code).filter(|code| !code.is_empty())
+    }
+
+    /// Returns each method's time per step in a finished race that measures speed-ups. It includes validation,
+    /// except on a user's PyTorch model.
     pub fn step_times(&self, request: &RunRequest, race: &PaperRun) -> Result<StepTimes> {
         if race
             .manifest
@@ -63,10 +85,15 @@ impl Project {
                 scalars.keys().filter(is_trial).count()
             };
             let is_recorded = shipped.get(&Identity::from(&run.cell)) == Some(duration);
-            let time = StepTime::new(
+            let mut time = StepTime::new(
                 duration.as_secs_f64() / steps / (trials + 1) as f64,
                 is_recorded,
             );
+            if let Some(result) = self.run_result(&run.cell) {
+                (time.seconds, time.run_seconds) = (result.seconds / steps, Some(result.seconds));
+            } else if scalars.contains_key(DIVERGED) && scalars.contains_key(RULES) {
+                continue;
+            }
             let known = fastest
                 .entry((axis("method"), axis("problem")))
                 .or_insert(time);
@@ -82,6 +109,7 @@ impl Project {
                 .entry(method)
                 .or_insert(StepTime::new(0.0, time.is_recorded));
             total.seconds += time.seconds;
+            total.run_seconds = time.run_seconds;
         }
         Ok(times)
     }

@@ -5,10 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use harness_core::statistics::{mean, mean_interval};
 use kit_race::names;
 
-use super::RUNS;
 use super::comparison::corrected;
 use super::leaderboard::is_entry_claim;
 use super::runs::{Case, Runs, ScoredRun, differences, replicate_scores};
+use super::{NAME, RUNS};
 use crate::results::Report;
 
 /// The confidence level of all methods' changes together.
@@ -40,6 +40,11 @@ impl ScoreChange {
     pub fn has_fallen(&self) -> bool {
         self.high < -TOLERANCE
     }
+
+    /// Returns whether the score is lower, and the replicates can neither show that nor rule out a fall by half.
+    pub fn is_undecided(&self) -> bool {
+        !self.has_fallen() && self.is < self.was && self.low < -0.5 * self.was - TOLERANCE
+    }
 }
 
 /// The changes of the entries' scores, or of the baselines' if the earlier report has no entry.
@@ -50,6 +55,8 @@ pub struct ScoreChanges {
     pub changes: Vec<ScoreChange>,
     /// The methods of the earlier report that share fewer than two replicates with the later one.
     pub missing: Vec<String>,
+    /// Whether the reports were made under different rules, so that no score was compared.
+    pub has_other_rules: bool,
 }
 
 impl ScoreChanges {
@@ -57,16 +64,42 @@ impl ScoreChanges {
     /// matched by name, since every edit changes their digests.
     pub fn new(was: &Report, is: &Report) -> Option<Self> {
         let runs = |report: &Report| Some(Runs::new(report.tables.get(RUNS)?, "method"));
-        let (was, is) = (runs(was)?, runs(is).unwrap_or_default());
+        let (mut was, mut is) = (runs(was)?, runs(is).unwrap_or_default());
+        let rules = |runs: &Runs| {
+            runs.all()
+                .next()
+                .map(|run| (run.get(names::RULES), run.get(names::METRIC).is_some()))
+        };
+        if rules(&was)
+            .zip(rules(&is))
+            .is_some_and(|(was, is)| was != is)
+        {
+            return Some(Self {
+                has_other_rules: true,
+                ..Self::default()
+            });
+        }
+        // The loss may have become negative on one side only.
+        if was.all().chain(is.all()).any(|run| run.has(names::LINEAR)) {
+            for run in was.0.values_mut().chain(is.0.values_mut()).flatten() {
+                let gain = run.get(names::GAIN).unwrap_or(f64::NAN);
+                run.scalars.insert(names::SCORE.to_owned(), gain);
+            }
+        }
         let has_entries = was.0.keys().any(|id| names::is_entry(id));
         let watched = was.0.iter();
         let watched = watched.filter(|(id, _)| names::is_entry(id) == has_entries);
         let level = corrected(LEVEL, watched.clone().count());
         let mut found = Self::default();
         for (id, before) in watched {
-            let method = names::short_name(id).to_owned();
+            let slug = names::short_name(id);
+            let mut scalars = before.iter().flat_map(|run| run.scalars.keys());
+            let method = scalars
+                .find_map(|name| name.strip_prefix(NAME))
+                .unwrap_or(slug)
+                .to_owned();
             let is_same = |other: &&String| {
-                names::is_entry(other) == has_entries && names::short_name(other) == method
+                names::is_entry(other) == has_entries && names::short_name(other) == slug
             };
             let after = is.0.keys().find(is_same).map_or(&[][..], |id| is.of(id));
             let [before, after] = paired([before, after]);

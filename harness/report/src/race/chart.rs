@@ -3,6 +3,7 @@
 use super::tables::{confidence, intervals, ranked_replicates};
 use super::{Leaderboard, Standing, unit};
 use crate::figure::{Bar, BarChart, Role};
+use crate::number::significant;
 
 /// The chart's file name without folder and extension.
 pub(crate) const CHART: &str = "leaderboard-chart";
@@ -16,7 +17,11 @@ pub(crate) fn chart(board: &Leaderboard<'_>) -> BarChart {
             value: standing.score,
             interval: [standing.low, standing.high],
             is_open: [false; 2],
-            text: format!("{:.2}", standing.score),
+            text: if board.is_linear() {
+                significant(standing.score, 3)
+            } else {
+                format!("{:.2}", standing.score)
+            },
             role: match () {
                 () if standing.is_entry => Role::Entry,
                 () if reference == Some(&standing.id) => Role::Reference,
@@ -39,10 +44,17 @@ pub(crate) fn chart(board: &Leaderboard<'_>) -> BarChart {
         bar
     };
     let bars: Vec<Bar> = board.standings.iter().map(bar).collect();
-    let (title, x_label) = match reference.map(|id| board.name(id)) {
+    let (title, x_label) = match reference.map(|id| board.tuned_name(id)) {
         Some(name) => (
-            format!("Speed-up over tuned {name}"),
+            format!("Speed-up over {name}"),
             format!("speed-up in {} (higher is better)", unit(board.manifest)),
+        ),
+        None if board.is_linear() => (
+            "Improvement during training".to_owned(),
+            format!(
+                "improvement of the {} (higher is better)",
+                board.metric().unwrap_or("validation loss")
+            ),
         ),
         None => (
             "Scores with equal tuning".to_owned(),

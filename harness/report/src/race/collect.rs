@@ -8,11 +8,11 @@ use harness_core::manifest::{Manifest, Race};
 use harness_core::run::{Outcome, Run, RunTable};
 use harness_core::size::Size;
 use harness_core::value::Value;
-use kit_race::names::{LOSS, Scalar};
+use kit_race::names::{self, LOSS, METRIC, STOPPED_AT, Scalar, VALIDATION};
 
 use super::figures::{CURVES, ERROR};
 use super::tuning::trial_scalars;
-use super::{EXPERIMENT, REFERENCE_RUNS, RUNS, TRIALS};
+use super::{EXPERIMENT, NAME, REFERENCE_RUNS, RUNS, TRIALS};
 use crate::results::Report;
 use harness_formats::axes_text::{encode, encode_value};
 use harness_formats::summaries::{Band, FigureKind, FigureRow, Summary, TableRow, TableRows};
@@ -27,7 +27,7 @@ pub(crate) fn collect(manifest: &Manifest, size: Size, table: &RunTable, report:
     let axes = key_axes(&runs, "method");
     report
         .tables
-        .insert(RUNS.to_owned(), runs_table(&runs, &axes));
+        .insert(RUNS.to_owned(), runs_table(manifest, &runs, &axes));
     let trials = trials_table(&runs, &axes);
     if !trials.rows.is_empty() {
         report.tables.insert(TRIALS.to_owned(), trials);
@@ -35,7 +35,7 @@ pub(crate) fn collect(manifest: &Manifest, size: Size, table: &RunTable, report:
     report.figures.extend(curves(&runs));
     let reference = finished(manifest, Race::REFERENCE, size, table);
     if race.reference.is_some() && !reference.is_empty() {
-        let table = runs_table(&reference, &key_axes(&reference, "factor"));
+        let table = runs_table(manifest, &reference, &key_axes(&reference, "factor"));
         report.tables.insert(REFERENCE_RUNS.to_owned(), table);
     }
 }
@@ -98,11 +98,16 @@ pub(super) fn key(run: &Run, axes: &[String]) -> Axes {
 }
 
 /// Lists every scalar of every run, apart from those of its trials.
-fn runs_table(runs: &[&Run], axes: &[String]) -> TableRows {
+fn runs_table(manifest: &Manifest, runs: &[&Run], axes: &[String]) -> TableRows {
     let is_of_trial = |name: &str| {
         matches!(
             Scalar::parse(name),
-            Some(Scalar::TrialError(..) | Scalar::TrialValue(..) | Scalar::TrialChoice(..))
+            Some(
+                Scalar::TrialError(..)
+                    | Scalar::TrialValue(..)
+                    | Scalar::TrialChoice(..)
+                    | Scalar::TrialResult(..)
+            )
         )
     };
     let mut rows = Vec::new();
@@ -110,6 +115,16 @@ fn runs_table(runs: &[&Run], axes: &[String]) -> TableRows {
         let key = key(run, axes);
         let scalars = run.records.scalars.iter();
         let scalars = scalars.filter(|(name, _)| !is_of_trial(name));
+        // `compare` has no manifest to find it in.
+        let entry = key
+            .get("method")
+            .and_then(Value::as_text)
+            .filter(|id| names::is_entry(id));
+        let name = entry
+            .and_then(|id| manifest.names.get(id))
+            .filter(|name| !name.is_ascii());
+        let name = name.map(|name| format!("{NAME}{name}"));
+        let scalars = scalars.chain(name.iter().map(|name| (name, &1.0)));
         rows.extend(scalars.map(|(metric, value)| TableRow {
             axes: key.clone(),
             metric: metric.clone(),
@@ -129,7 +144,11 @@ fn trials_table(runs: &[&Run], axes: &[String]) -> TableRows {
         let key = key(run, axes);
         let scalars = trial_scalars(run).into_iter();
         rows.extend(scalars.map(|((metric, trial), value)| {
-            let decimals = if metric == LOSS { 4 } else { 2 };
+            let decimals = if [LOSS, METRIC, STOPPED_AT].contains(&metric.as_str()) {
+                4
+            } else {
+                2
+            };
             TableRow {
                 axes: key.clone().with(TRIAL, trial),
                 metric,
@@ -163,8 +182,16 @@ fn curves(runs: &[&Run]) -> BTreeMap<String, Vec<FigureRow>> {
             // The recorded loss is at most the initial one.
             last.map_or(f64::NAN, |(loss, error)| loss / error.min(1.0))
         });
-        let scales = [Some((ERROR, 1.0)), initial_loss.map(|loss| (LOSS, loss))];
-        for (metric, scale) in scales.into_iter().flatten() {
+        let losses = run
+            .records
+            .curves
+            .get(VALIDATION)
+            .map(|curve| (LOSS, 1.0, curve));
+        let scales = [
+            Some((ERROR, 1.0, curve)),
+            losses.or(initial_loss.map(|loss| (LOSS, loss, curve))),
+        ];
+        for (metric, scale, curve) in scales.into_iter().flatten() {
             let steps = groups.entry(([budget, problem, method], metric));
             let steps = steps.or_default();
             for (step, error) in curve.points() {

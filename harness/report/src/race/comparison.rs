@@ -22,11 +22,34 @@ pub struct Comparison {
     pub high: f64,
     /// `better`, `worse`, `tied` (identical scores) or `undecided`.
     pub verdict: &'static str,
+    /// The comparison in a race whose scores are not logarithms. The ratio is then NaN.
+    #[serde(flatten)]
+    pub lead: Option<Lead>,
+}
+
+/// The amount by which one method's metric or loss is better than another's.
+#[derive(Clone, Copy, Debug, PartialEq, Serialize)]
+#[non_exhaustive]
+pub struct Lead {
+    /// The mean over the replicates.
+    #[serde(rename = "lead")]
+    pub mean: f64,
+    /// The lower end of the confidence interval.
+    #[serde(rename = "lead_low")]
+    pub low: f64,
+    /// The upper end of the confidence interval.
+    #[serde(rename = "lead_high")]
+    pub high: f64,
 }
 
 impl Comparison {
     /// Compares two methods by the `leads` of the first one's score in each replicate.
-    pub(super) fn new([entry, baseline]: [&str; 2], leads: &[f64], level: f64) -> Self {
+    pub(super) fn new(
+        [entry, baseline]: [&str; 2],
+        leads: &[f64],
+        level: f64,
+        is_linear: bool,
+    ) -> Self {
         let interval = mean_interval(leads, level);
         let verdict = match () {
             () if leads.iter().all(|lead| lead.abs() <= 0.0) => "tied",
@@ -34,18 +57,35 @@ impl Comparison {
             () if interval.high < 0.0 => "worse",
             () => "undecided",
         };
+        let ratio = |lead: f64| {
+            if is_linear {
+                f64::NAN
+            } else {
+                libm::exp10(-lead)
+            }
+        };
         Self {
             entry: entry.to_owned(),
             baseline: baseline.to_owned(),
-            ratio: libm::exp10(-mean(leads)),
-            low: libm::exp10(-interval.high.min(MAX_SCORE)),
-            high: libm::exp10(-interval.low.max(-MAX_SCORE)),
+            ratio: ratio(mean(leads)),
+            low: ratio(interval.high.min(MAX_SCORE)),
+            high: ratio(interval.low.max(-MAX_SCORE)),
             verdict,
+            lead: is_linear.then(|| Lead {
+                mean: mean(leads),
+                low: interval.low,
+                high: interval.high,
+            }),
         }
     }
 
-    /// Formats the ratio with its interval, as in `0.83× [0.78, 0.90]`.
+    /// Formats the ratio with its interval, as in `0.83× [0.78, 0.90]`, or else the lead.
     pub fn ratio_text(&self) -> String {
+        if let Some(lead) = self.lead {
+            let [mean, low, high] =
+                [lead.mean, lead.low, lead.high].map(|value| significant(value, 2));
+            return format!("{mean} [{low}, {high}]");
+        }
         let is_narrow = self.verdict != "tied" && self.high - self.low < 0.05;
         let number = |value: f64| match value {
             0.8..1.25 if is_narrow => format!("{value:.3}"),

@@ -235,7 +235,11 @@ fn sensitivity(board: &Leaderboard<'_>, sweeps: &[Sweep<'_>]) -> Draft {
     let mut rows = Vec::new();
     for sweeps in sweeps.chunk_by(|a, b| a.problem == b.problem) {
         let lines: Vec<_> = sweeps.iter().map(|sweep| binned(&sweep.points)).collect();
-        let ceiling = ceiling(&lines);
+        let ceiling = if board.is_linear() {
+            ceiling(&lines, |y| y)
+        } else {
+            libm::exp10(ceiling(&lines, libm::log10))
+        };
         for (sweep, line) in sweeps.iter().zip(lines) {
             rows.extend(line.into_iter().map(|(x, mut y)| {
                 y.high = y.high.min(ceiling);
@@ -299,14 +303,14 @@ fn binned(points: &[(f64, f64)]) -> Vec<(f64, Summary)> {
     line.collect()
 }
 
-/// Returns the highest loss worth showing. It leaves every method's best in view, and on a logarithmic scale
+/// Returns the highest loss worth showing, on a scale. It leaves every method's best in view, and
 /// lies three times as far above the lowest loss as the typical loss does.
-fn ceiling(lines: &[Vec<(f64, Summary)>]) -> f64 {
-    let logarithms = |line: &Vec<(f64, Summary)>| -> Vec<f64> {
-        let medians = line.iter().map(|(_, y)| libm::log10(y.median));
+fn ceiling(lines: &[Vec<(f64, Summary)>], scale: fn(f64) -> f64) -> f64 {
+    let scaled = |line: &Vec<(f64, Summary)>| -> Vec<f64> {
+        let medians = line.iter().map(|(_, y)| scale(y.median));
         medians.filter(|y| y.is_finite()).collect()
     };
-    let lines: Vec<Vec<f64>> = lines.iter().map(logarithms).collect();
+    let lines: Vec<Vec<f64>> = lines.iter().map(scaled).collect();
     let bests = lines.iter();
     let bests = bests.filter_map(|line| line.iter().copied().reduce(f64::min));
     let Some(lowest) = bests.clone().reduce(f64::min) else {
@@ -315,5 +319,5 @@ fn ceiling(lines: &[Vec<(f64, Summary)>]) -> f64 {
     let typical = median(&lines.concat()) - lowest;
     let worst_best = bests.fold(lowest, f64::max) - lowest;
     // The last term keeps equal losses in view despite rounding.
-    libm::exp10(lowest + (3.0 * typical).max(1.2 * worst_best) + 1e-9)
+    lowest + (3.0 * typical).max(1.2 * worst_best) + 1e-9
 }

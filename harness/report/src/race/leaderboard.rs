@@ -1,21 +1,21 @@
-//! Standings, paired comparisons and the answers that they give.
+//! Standings and paired comparisons.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use harness_core::claims::Verdict;
-use harness_core::manifest::{Claim, Manifest, Statistic, Test};
+use harness_core::manifest::Manifest;
 use harness_core::statistics::{mean, mean_interval};
-use harness_core::value::Value;
 use kit_race::MAX_SCORE;
-use kit_race::names::{self, LOSS, TUNED_ONCE};
+use kit_race::names::{self, LINEAR, LOSS, METRIC, RECIPE, RULES, TUNED_ONCE};
 
 use super::collect::{control_points, has_results};
 use super::comparison::corrected;
 use super::runs::{Runs, ScoredRun, differences, replicate_scores};
 use super::speedup::ReferenceCurve;
+use super::tuning::{TriedChoices, tried_choices};
 use super::{
-    Comparison, EXPERIMENT, ProblemStanding, REFERENCE_RUNS, RUNS, Speedup, Standing, display_name,
-    list, short_name, unit,
+    Comparison, EXPERIMENT, ProblemStanding, REFERENCE_RUNS, RUNS, Speedup, Standing, TRIALS,
+    display_name, short_name,
 };
 use crate::results::Results;
 
@@ -23,7 +23,7 @@ use crate::results::Results;
 const ERROR_RATE: f64 = 0.05;
 
 /// With more methods under test, tables have a column of comparisons for the best one only.
-const MAX_COLUMNS: usize = 4;
+pub(super) const MAX_COLUMNS: usize = 4;
 
 /// Returns the id of the claim that entry number `index` beats every baseline.
 pub fn entry_claim(index: usize) -> String {
@@ -58,10 +58,11 @@ pub struct Leaderboard<'a> {
     pub terms: String,
     pub(super) manifest: &'a Manifest,
     pub(super) runs: Runs,
+    pub(super) tried_choices: TriedChoices,
     /// The ids of the problems.
     pub(super) problems: Vec<String>,
     /// Whether each entry beats every baseline, in the order of the standings.
-    verdicts: Vec<Verdict>,
+    pub(super) verdicts: Vec<Verdict>,
     /// The confidence level of one look.
     pub(super) level: f64,
     /// The reference's id and its scores over all problems, if it ran at several budgets.
@@ -95,6 +96,11 @@ impl<'a> Leaderboard<'a> {
             manifest,
             problems: problems.into_iter().cloned().collect(),
             runs,
+            tried_choices: report
+                .tables
+                .get(TRIALS)
+                .map(tried_choices)
+                .unwrap_or_default(),
             level: 1.0 - ERROR_RATE / f64::from(looks),
             verdicts: Vec::new(),
             reference: None,
@@ -111,6 +117,7 @@ impl<'a> Leaderboard<'a> {
 
     fn rank(&mut self) {
         let has_loss = self.runs.all().any(|run| run.get(LOSS).is_some());
+        let is_linear = self.is_linear();
         let standing = |(id, runs): (&String, &Vec<ScoredRun>)| {
             let on_problem = |problem: &String| {
                 let runs = self.runs.on(id, problem);
@@ -128,11 +135,17 @@ impl<'a> Leaderboard<'a> {
             let root = |product: f64| libm::pow(product, 1.0 / problems.len() as f64);
             let scores = replicate_scores(runs);
             let interval = mean_interval(&scores, self.level);
+            let metrics: Option<Vec<f64>> = runs.iter().map(|run| run.get(METRIC)).collect();
             Standing {
                 method: short_name(self.manifest, id).to_owned(),
                 score: mean(&scores),
                 low: interval.low.max(0.0),
-                high: interval.high.min(MAX_SCORE),
+                high: if is_linear {
+                    interval.high
+                } else {
+                    interval.high.min(MAX_SCORE)
+                },
+                metric: metrics.map(|metrics| mean(&metrics)),
                 is_entry: names::is_entry(id),
                 id: id.clone(),
                 loss: has_loss.then(|| root(losses.product())),
@@ -178,25 +191,37 @@ impl<'a> Leaderboard<'a> {
         differences(&first, &second)
     }
 
+    fn compare(&self, methods: [&Standing; 2], level: f64) -> Comparison {
+        let names = methods.map(|standing| standing.method.as_str());
+        Comparison::new(names, &self.leads(methods), level, self.is_linear())
+    }
+
+    /// Compares every other method with a workload's own recipe, at a level that is corrected for their number.
+    pub fn recipe_comparisons(&self) -> Vec<Comparison> {
+        let Some(recipe) = self.standings.iter().find(|row| row.id == RECIPE) else {
+            return Vec::new();
+        };
+        let level = corrected(self.level, self.standings.len() - 1);
+        let others = self.standings.iter().filter(|row| row.id != RECIPE);
+        others
+            .map(|row| self.compare([row, recipe], level))
+            .collect()
+    }
+
     fn compare_entries(&mut self) {
         let entries: Vec<&Standing> = self.entries().collect();
         let level = corrected(self.level, pairs(entries.len()));
         let mut rows = Vec::new();
         for entry in &entries {
             for other in entries.iter().filter(|other| other.id != entry.id) {
-                let leads = self.leads([entry, other]);
-                rows.push(Comparison::new(
-                    [&entry.method, &other.method],
-                    &leads,
-                    level,
-                ));
+                rows.push(self.compare([entry, other], level));
             }
         }
         self.entry_comparisons = rows;
     }
 
     /// Compares a method with the baselines, at the levels at which an entry's claim is evaluated.
-    fn compare_with_baselines(&self, candidate: &Standing) -> Vec<Comparison> {
+    pub(super) fn compare_with_baselines(&self, candidate: &Standing) -> Vec<Comparison> {
         let others = self.standings.iter();
         let others = others.filter(|other| !other.is_entry && other.id != candidate.id);
         let compare = |other: &Standing| {
@@ -207,84 +232,9 @@ impl<'a> Leaderboard<'a> {
             } else {
                 self.level
             };
-            Comparison::new([&candidate.method, &other.method], &leads, level)
+            self.compare([candidate, other], level)
         };
         others.clone().map(compare).collect()
-    }
-
-    fn answer(&mut self, results: &Results<'_>, looks: u32) {
-        let (mut comparisons, mut answers, mut verdicts) = (Vec::new(), Vec::new(), Vec::new());
-        for candidate in self.under_test() {
-            let rows = self.compare_with_baselines(candidate);
-            if candidate.is_entry {
-                let claim = claim_about(self.manifest, &candidate.id);
-                let finding = claim.and_then(|claim| results.finding(&claim.id));
-                let verdict = finding.map_or_else(|| verdict_of(&rows), |it| it.verdict);
-                let (name, word) = (&candidate.method, answer_word(verdict));
-                answers.push(format!("Does {name} beat every baseline? {word}."));
-                verdicts.push(verdict);
-            } else {
-                answers.push(leader_answer(self.manifest, candidate, &rows));
-            }
-            comparisons.extend(rows);
-        }
-        self.verdicts = verdicts;
-        // With entries or a user's problem, claims ask whether a method beats all others.
-        let findings = results.claims.iter();
-        let verdicts: Vec<Verdict> = findings
-            .filter(|finding| is_entry_claim(&finding.claim))
-            .map(|finding| finding.verdict)
-            .collect();
-        let is_open = verdicts.contains(&Verdict::Inconclusive);
-        let mut longest = self.manifest.clone();
-        longest.set_looks(looks);
-        self.can_decide = is_open
-            && longest
-                .experiment(EXPERIMENT)
-                .is_some_and(|spec| self.replicates < *spec.replicates.at(results.size) as usize);
-        self.is_decided = if verdicts.is_empty() {
-            comparisons.iter().all(|row| row.verdict != "undecided")
-        } else {
-            !is_open
-        };
-        (self.comparisons, self.answers) = (comparisons, answers);
-    }
-
-    fn terms(&self, trials: &BTreeSet<&Value>) -> String {
-        let unit = unit(self.manifest);
-        let mut budgets: BTreeMap<&str, BTreeSet<&Value>> = BTreeMap::new();
-        for case in self.runs.cases() {
-            let of_problem = budgets.entry(&case.problem).or_default();
-            of_problem.insert(&case.budget);
-        }
-        let distinct: BTreeSet<&BTreeSet<&Value>> = budgets.values().collect();
-        let name = |problem| display_name(self.manifest, problem);
-        let plural = |count: usize| if count == 1 { "" } else { "s" };
-        let problems =
-            match distinct.first().filter(|_| distinct.len() == 1) {
-                Some(shared) if self.has_loss() => {
-                    let problems = list(budgets.keys().copied().map(name));
-                    format!("{problems}, {} {unit}", list(*shared))
-                }
-                Some(shared) => format!(
-                    "{} problem{}, budget{} of {} {unit}",
-                    budgets.len(),
-                    plural(budgets.len()),
-                    plural(shared.len()),
-                    list(*shared)
-                ),
-                None => list(budgets.iter().map(|(problem, budgets)| {
-                    format!("{} ({} {unit})", name(problem), list(budgets))
-                })),
-            };
-        let count = list(trials);
-        let plural = if count == "1" { "" } else { "s" };
-        let once = if self.is_tuned_once() {
-            " shared by all replicates"
-        } else {
-            ""
-        };
-        format!("{problems}, {count} tuning trial{plural}{once}")
     }
 
     pub(super) fn entries(&self) -> impl Iterator<Item = &Standing> {
@@ -292,7 +242,7 @@ impl<'a> Leaderboard<'a> {
     }
 
     /// Returns the entries, or else the leader.
-    fn under_test(&self) -> Vec<&Standing> {
+    pub(super) fn under_test(&self) -> Vec<&Standing> {
         let entries: Vec<&Standing> = self.entries().collect();
         if entries.is_empty() {
             self.standings.iter().take(1).collect()
@@ -316,28 +266,6 @@ impl<'a> Leaderboard<'a> {
         methods
     }
 
-    /// Returns [`Self::answers`], or one answer for all entries if there are many.
-    pub fn short_answers(&self) -> Vec<String> {
-        if self.verdicts.len() <= MAX_COLUMNS {
-            return self.answers.clone();
-        }
-        let with = |wanted: Verdict| {
-            let entries = self.entries().zip(&self.verdicts);
-            let entries = entries.filter(|(_, verdict)| **verdict == wanted);
-            list(entries.map(|(entry, _)| &entry.method))
-        };
-        let (winners, open) = (with(Verdict::Reproduced), with(Verdict::Inconclusive));
-        let mut text = format!(
-            "Which of the {} entries beat every baseline? {}.",
-            self.verdicts.len(),
-            if winners.is_empty() { "None" } else { &winners }
-        );
-        if !open.is_empty() {
-            text.extend([" Undecided: ", &open, "."]);
-        }
-        vec![text]
-    }
-
     /// Returns the comparison of a method under test with any other, by their names.
     pub fn comparison(&self, entry: &str, baseline: &str) -> Option<&Comparison> {
         let mut rows = self.comparisons.iter().chain(&self.entry_comparisons);
@@ -347,6 +275,27 @@ impl<'a> Leaderboard<'a> {
     /// Returns whether the standings have validation losses.
     pub fn has_loss(&self) -> bool {
         self.standings.iter().any(|row| row.loss.is_some())
+    }
+
+    /// Returns whether the problem is a user's PyTorch model.
+    pub fn is_workload(&self) -> bool {
+        self.runs.all().any(|run| run.has(RULES))
+    }
+
+    /// Returns whether a score is a plain improvement and not a logarithm, as for a metric or a negative loss.
+    pub fn is_linear(&self) -> bool {
+        self.runs.all().any(|run| run.has(LINEAR))
+    }
+
+    /// Returns the name of the workload's own metric, if that ranks the methods.
+    pub fn metric(&self) -> Option<&str> {
+        self.standings.first()?.metric.map(|_| self.name(METRIC))
+    }
+
+    /// Returns a reference's name, as in `tuned AdamW`.
+    pub(super) fn tuned_name(&self, id: &str) -> String {
+        let prefix = if id == RECIPE { "" } else { "tuned " };
+        format!("{prefix}{}", self.name(id))
     }
 
     /// Returns whether the replicates share one tuning.
@@ -369,48 +318,4 @@ impl<'a> Leaderboard<'a> {
 /// Returns the number of unordered pairs.
 pub(super) const fn pairs(count: usize) -> usize {
     count * count.saturating_sub(1) / 2
-}
-
-/// Returns the claim that a method beats every baseline.
-fn claim_about<'a>(manifest: &'a Manifest, id: &str) -> Option<&'a Claim> {
-    let is_about = |test: &Test| {
-        matches!(&test.statistic, Statistic::Compare { numerator, .. }
-            if numerator.get("method").and_then(Value::as_text) == Some(id))
-    };
-    let mut claims = manifest.claims.iter();
-    claims.find(|claim| is_entry_claim(&claim.id) && claim.tests.iter().any(is_about))
-}
-
-/// Returns whether an entry without a claim beats every baseline.
-fn verdict_of(rows: &[Comparison]) -> Verdict {
-    let has = |verdict: &str| rows.iter().any(|row| row.verdict == verdict);
-    match () {
-        () if rows.is_empty() => Verdict::Untested,
-        () if has("worse") || has("tied") => Verdict::NotReproduced,
-        () if has("undecided") => Verdict::Inconclusive,
-        () => Verdict::Reproduced,
-    }
-}
-
-const fn answer_word(verdict: Verdict) -> &'static str {
-    match verdict {
-        Verdict::Reproduced => "Yes",
-        Verdict::NotReproduced => "No",
-        Verdict::Inconclusive => "Undecided",
-        Verdict::Untested => "Not tested",
-    }
-}
-
-fn leader_answer(manifest: &Manifest, leader: &Standing, rows: &[Comparison]) -> String {
-    let close = rows.iter().filter(|row| row.verdict != "better");
-    let close = list(close.map(|row| display_name(manifest, &row.baseline)));
-    let name = display_name(manifest, &leader.id);
-    let answer = if rows.is_empty() {
-        format!("Only {name} ran.")
-    } else if close.is_empty() {
-        format!("The leader is {name}. It is significantly ahead of all others.")
-    } else {
-        format!("The leader is {name}, but its lead over {close} is not significant.")
-    };
-    format!("Which method is best? {answer}")
 }

@@ -4,6 +4,7 @@
 //! computed from those rows. So a report can be rendered again without running anything, even after the
 //! race has gained a baseline or a problem.
 
+mod answers;
 mod changes;
 mod chart;
 mod citation;
@@ -26,7 +27,7 @@ pub use self::changes::{ScoreChange, ScoreChanges};
 pub(crate) use self::chart::{CHART, chart};
 pub(crate) use self::citation::{about, bibtex, made_by};
 pub(crate) use self::collect::collect;
-pub use self::comparison::Comparison;
+pub use self::comparison::{Comparison, Lead};
 pub(crate) use self::figures::figures;
 pub use self::figures::{CurvePoint, curves};
 pub use self::leaderboard::{Leaderboard, entry_claim};
@@ -44,6 +45,9 @@ pub const TOPIC: &str = Race::TOPIC;
 
 /// The report's table with one row per run and scalar.
 const RUNS: &str = "leaderboard-runs";
+
+/// The start of a scalar in that table whose name holds an entry's name, if its id cannot.
+const NAME: &str = "name:";
 
 /// The same table for the reference baseline at other budgets.
 const REFERENCE_RUNS: &str = "reference-runs";

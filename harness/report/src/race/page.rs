@@ -11,7 +11,7 @@ use super::{
 };
 use crate::figure::BarChart;
 use crate::results::Results;
-use crate::templates::{escape_literal, escape_markdown};
+use crate::templates::{escape_literal, escape_markdown, escape_outside_code};
 
 /// Returns what the template `race.md` shows, as Markdown.
 pub(crate) fn view(
@@ -24,7 +24,7 @@ pub(crate) fn view(
     let tables = tables(board);
     let table = |id: &str| tables.iter().find(|table| table.id == id).map(table_view);
     let picture = |title: &str, stem: &str, caption: &str| {
-        context! { title => escape_literal(title), stem, caption => escape_markdown(caption) }
+        context! { title => escape_literal(title), stem, caption => escape_outside_code(caption) }
     };
     let pictures = |kind: &str| -> Value {
         let figures = figures.iter().filter(|figure| figure.stem.contains(kind));
@@ -56,7 +56,7 @@ pub(crate) fn view(
         curves => pictures("curves"),
         profiles => pictures("profile"),
         sensitivities => pictures("tuning"),
-        warnings => warnings.map(|text| escape_markdown(&text)).collect::<Value>(),
+        warnings => warnings.map(|text| escape_outside_code(&text)).collect::<Value>(),
         problems => manifest.race().map(|race| escape_markdown(race.problems.trim())),
         checks => checks.collect::<Value>(),
         further => others.iter().map(|spec| &spec.name).collect::<Value>(),
@@ -77,7 +77,7 @@ fn table_view(table: &TextTable) -> Value {
     };
     let line = |cells: &Vec<String>| cells.iter().map(markdown).collect::<Value>();
     context! {
-        caption => escape_markdown(&table.caption),
+        caption => escape_outside_code(&table.caption),
         header => line(&table.header),
         rows => table.rows.iter().map(line).collect::<Value>(),
         labels => table.labels,

@@ -27,6 +27,9 @@ pub struct Standing {
     /// The geometric mean of the problems' losses, in a race that scores a validation loss.
     #[serde(skip_serializing_if = "Option::is_none", serialize_with = "loss")]
     pub loss: Option<f64>,
+    /// The mean of a workload's own metric.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub metric: Option<f64>,
     /// The speed-up over all problems, in a race with a reference.
     #[serde(flatten)]
     pub speedup: Option<Speedup>,
@@ -55,6 +58,13 @@ fn loss<S: Serializer>(value: &Option<f64>, serializer: S) -> Result<S::Ok, S::E
     value.map(JsonNumber).serialize(serializer)
 }
 
+impl Standing {
+    /// Formats the metric, if there is one.
+    pub fn metric_text(&self) -> Option<String> {
+        self.metric.map(|metric| significant(metric, 4))
+    }
+}
+
 impl ProblemStanding {
     /// Formats the loss with three decimals, or more if it is small; empty if there is none.
     pub fn loss_text(&self) -> String {
@@ -75,6 +85,8 @@ pub struct StepTime {
     pub seconds: f64,
     /// Whether it was shipped with the program and not measured on this machine.
     pub is_recorded: bool,
+    /// The seconds of a whole run on a user's PyTorch model.
+    pub run_seconds: Option<f64>,
 }
 
 impl StepTime {
@@ -83,6 +95,7 @@ impl StepTime {
         Self {
             seconds,
             is_recorded,
+            run_seconds: None,
         }
     }
 

@@ -133,19 +133,24 @@ fn standings(board: &Leaderboard<'_>) -> TextTable {
 
 fn losses(board: &Leaderboard<'_>) -> TextTable {
     let reference = board.reference();
-    let reference = reference.map(|(id, factors)| (board.name(id), list(factors)));
+    let reference =
+        reference.map(|(id, factors)| (board.name(id), board.tuned_name(id), list(factors)));
     let intervals = intervals(board, ranked_replicates(board));
     let method = match &reference {
-        Some((name, factors)) => format!(
-            "A speed-up of 2× means that tuned {name} needs twice as many {} to do as well. It is interpolated \
+        Some((name, tuned, factors)) => format!(
+            "A speed-up of 2× means that {tuned} needs twice as many {} to do as well. It is interpolated \
              between runs of {name} with {factors} times the budget, and is a bound outside that range. Brackets \
              are {intervals}.",
             unit(board.manifest)
         ),
         None => format!("Methods are compared by paired {intervals}."),
     };
+    let ranking = board
+        .metric()
+        .map(|name| format!("The methods are tuned and ranked by `{name}`. "))
+        .unwrap_or_default();
     let caption = format!(
-        "Losses are means over the replicates; lower is better. A run that diverges counts with its initial \
+        "{ranking}Losses are means over the replicates; lower is better. A run that diverges counts with its initial \
          loss. {method}"
     );
     let columns = board.columns();
@@ -154,8 +159,12 @@ fn losses(board: &Leaderboard<'_>) -> TextTable {
         _ => format!("Validation loss, {}", board.name(id)),
     });
     let comparisons = columns.iter();
-    let header = losses
-        .chain(reference.map(|(name, _)| format!("Speed-up over {name}")))
+    let header = board
+        .metric()
+        .map(|name| format!("Validation {name}"))
+        .into_iter()
+        .chain(losses)
+        .chain(reference.map(|(name, ..)| format!("Speed-up over {name}")))
         .chain(comparisons.map(|column| format!("Compared with {}", board.name(&column.id))));
     let table = table(board, ("leaderboard", caption), header, |standing| {
         let losses = standing.problems.iter().map(ProblemStanding::loss_text);
@@ -163,7 +172,10 @@ fn losses(board: &Leaderboard<'_>) -> TextTable {
             let row = board.comparison(&column.method, &standing.method);
             row.map_or_else(String::new, |row| row.baseline_text(board.name(&column.id)))
         });
-        losses
+        standing
+            .metric_text()
+            .into_iter()
+            .chain(losses)
             .chain(standing.speedup.as_ref().map(|it| unbroken(&it.text)))
             .chain(comparisons)
             .collect()
@@ -205,7 +217,11 @@ fn entries(board: &Leaderboard<'_>) -> Option<TextTable> {
         header: vec![
             "Entry".to_owned(),
             "Other entry".to_owned(),
-            format!("Entry's {quantity} relative to the other"),
+            if board.is_linear() {
+                "Entry's lead".to_owned()
+            } else {
+                format!("Entry's {quantity} relative to the other")
+            },
             "Verdict".to_owned(),
         ],
         rows,

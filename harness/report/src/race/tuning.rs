@@ -6,7 +6,7 @@ use harness_core::axes::Axes;
 use harness_core::run::{Run, RunTable};
 use harness_core::statistics::median;
 use harness_core::value::Value;
-use kit_race::names::{LOSS, Scalar};
+use kit_race::names::{LOSS, METRIC, STOPPED_AT, Scalar, step_size_rank};
 use serde_json::{Map, Value as Json};
 
 use super::collect::{finished, key, key_axes};
@@ -18,14 +18,12 @@ use crate::results::Results;
 use harness_formats::summaries::TableRows;
 use harness_formats::trials::TRIAL;
 
-/// The usual names of a learning rate, in order of preference.
-const RATE_NAMES: [&str; 5] = ["rate", "lr", "step-size", "step_size", "learning_rate"];
-
-/// Returns a run's trials by metric and trial. The metrics are [`LOSS`] and those of chosen settings.
+/// Returns a run's trials by metric and trial. The metrics are its results and those of chosen settings.
 pub(super) fn trial_scalars(run: &Run) -> BTreeMap<(String, i64), f64> {
     let scalars = run.records.scalars.iter().filter_map(|(name, value)| {
         let (metric, trial) = match Scalar::parse(name)? {
             Scalar::TrialError(trial) => (LOSS.to_owned(), trial),
+            Scalar::TrialResult(trial, name) => (name.to_owned(), trial),
             Scalar::TrialValue(trial, name) => (Scalar::Tuned(name).to_string(), trial),
             Scalar::TrialChoice(trial, name, choice) => {
                 (Scalar::Chosen(name, choice).to_string(), trial)
@@ -55,8 +53,8 @@ pub fn trials(results: &Results<'_>, table: &RunTable) -> Vec<Map<String, Json>>
         for ((metric, trial), value) in trial_scalars(run) {
             let row = trials.entry(trial).or_insert_with(|| keys.clone());
             row.insert(TRIAL.to_owned(), trial.into());
-            if metric == LOSS {
-                row.insert("loss".to_owned(), json_number(value));
+            if [LOSS, METRIC, STOPPED_AT].contains(&metric.as_str()) {
+                row.insert(metric.clone(), json_number(value));
             }
             insert_setting(row, &metric, value);
         }
@@ -133,6 +131,24 @@ pub(super) fn typical_settings<'a>(runs: impl Iterator<Item = &'a ScoredRun>) ->
     medians.chain(modes).collect()
 }
 
+/// The lowest and the highest number that was tried from a list, by method and parameter.
+pub(super) type TriedChoices = BTreeMap<(String, String), [f64; 2]>;
+
+pub(super) fn tried_choices(table: &TableRows) -> TriedChoices {
+    let mut tried = TriedChoices::new();
+    for row in &table.rows {
+        if let Some(Scalar::Chosen(name, choice)) = Scalar::parse(&row.metric)
+            && let (Some(method), Ok(value)) = (row.axes.get("method"), choice.parse::<f64>())
+        {
+            let [low, high] = tried
+                .entry((method.to_string(), name.to_owned()))
+                .or_insert([value; 2]);
+            (*low, *high) = (low.min(value), high.max(value));
+        }
+    }
+    tried
+}
+
 /// The trials of one method on one problem, as a function of its learning rate.
 pub(super) struct Sweep<'a> {
     pub(super) problem: &'a Value,
@@ -164,10 +180,12 @@ pub(super) fn sweeps(table: &TableRows) -> Vec<Sweep<'_>> {
                 _ => None,
             })
             .collect();
-        let rank = |name| RATE_NAMES.iter().position(|usual| *usual == name);
         let (parameter, metric) = (parameters.into_iter())
-            .min_by_key(|(name, _)| rank(*name).unwrap_or(RATE_NAMES.len()))?;
-        let points = trials.values().filter_map(|trial| {
+            .min_by_key(|(name, _)| step_size_rank(name).unwrap_or(u8::MAX))?;
+        let finished = trials
+            .values()
+            .filter(|trial| !trial.contains_key(STOPPED_AT));
+        let points = finished.filter_map(|trial| {
             let rate = trial.get(metric).filter(|rate| **rate > 0.0)?;
             Some((*rate, *trial.get(LOSS)?))
         });

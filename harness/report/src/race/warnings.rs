@@ -4,9 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use harness_core::statistics::mean;
 use kit_race::MAX_SCORE;
-use kit_race::names::{DIVERGED, NUMERICAL_ERRORS, OVERSPENT, Scalar, TRUNCATED};
+use kit_race::names::{BARELY_LEARNS, DIVERGED, NUMERICAL_ERRORS, OVERSPENT, Scalar, TRUNCATED};
 
-use super::runs::replicate_scores;
+use super::runs::{ScoredRun, replicate_scores};
 use super::{Leaderboard, Standing, list, short_name};
 
 impl Leaderboard<'_> {
@@ -42,18 +42,42 @@ impl Leaderboard<'_> {
                  diverged."
             ));
         }
+        if let Some(progress) = runs.iter().find_map(|run| run.get(BARELY_LEARNS)) {
+            warnings.push(format!(
+                "{method} barely learns: its best trial improves the initial {} by {:.1} %.",
+                self.metric().unwrap_or("loss"),
+                100.0 * progress
+            ));
+        }
+        warnings.extend(untried_warnings(method, runs));
         warnings.extend(self.edge_warnings(standing));
         warnings
+    }
+
+    /// Returns the parameter and its edge, if a run's scalar gives one. A choice among numbers that has no edge of its
+    /// own is compared with those that any of the method's trials had.
+    fn edge<'s>(&self, method: &str, run: &ScoredRun, scalar: &'s str) -> Option<(&'s str, f64)> {
+        match Scalar::parse(scalar)? {
+            Scalar::Edge(name) => Some((name, run.get(scalar)?)),
+            Scalar::Chosen(name, choice) if run.get(&Scalar::Edge(name).to_string()).is_none() => {
+                let [low, high] = *self
+                    .tried_choices
+                    .get(&(method.to_owned(), name.to_owned()))?;
+                let value = choice.parse().unwrap_or(f64::NAN);
+                Some((name, f64::from(value >= high) - f64::from(value <= low)))
+            }
+            _ => None,
+        }
     }
 
     fn edge_warnings(&self, standing: &Standing) -> Vec<String> {
         // An edge is −1 or 1 if the best value is the lowest or the highest one tried.
         let mut edges: BTreeMap<&str, BTreeMap<&str, Vec<f64>>> = BTreeMap::new();
         for run in self.runs.of(&standing.id) {
-            for (scalar, value) in &run.scalars {
-                if let Some(Scalar::Edge(name)) = Scalar::parse(scalar) {
+            for scalar in run.scalars.keys() {
+                if let Some((name, edge)) = self.edge(&standing.id, run, scalar) {
                     let problems = edges.entry(name).or_default();
-                    problems.entry(&run.case.problem).or_default().push(*value);
+                    problems.entry(&run.case.problem).or_default().push(edge);
                 }
             }
         }
@@ -140,7 +164,7 @@ impl Leaderboard<'_> {
                 counts.push(format!("{name} in {count} of {} runs", runs.len()));
             }
         }
-        (!counts.is_empty()).then(|| {
+        (!counts.is_empty() && !self.is_linear()).then(|| {
             format!(
                 "The score saturates at its limit of {MAX_SCORE} on {}: {}. Further progress in these runs \
                  does not count.",
@@ -149,4 +173,21 @@ impl Leaderboard<'_> {
             )
         })
     }
+}
+
+/// Names the parameters that the trials did not suffice to vary.
+fn untried_warnings(method: &str, runs: &[ScoredRun]) -> Vec<String> {
+    let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
+    for scalar in runs.iter().flat_map(|run| run.scalars.keys()) {
+        if let Some(Scalar::Untried(name)) = Scalar::parse(scalar) {
+            *counts.entry(name).or_default() += 1;
+        }
+    }
+    let total = runs.len();
+    let warning = |(name, count)| {
+        format!(
+            "{method}'s `{name}` was never varied for {count} of {total} runs. Tune fewer settings, or raise `--set trials=N`."
+        )
+    };
+    counts.into_iter().map(warning).collect()
 }

@@ -6,7 +6,7 @@ use optimisers::Oracle;
 
 use super::{BETA_2, EPSILON, Schedule, WARM_UP, iterate, momentum};
 
-/// The norm to which SGD clips gradients. On the transformer it gains 0.03 over the customary 1.
+/// The norm to which SGD clips gradients.
 const MAX_NORM: f64 = 0.25;
 
 /// SGD with Nesterov momentum in PyTorch's form, and gradient clipping.

@@ -100,6 +100,13 @@ pub(crate) enum Problem {
 }
 
 impl Problem {
+    pub(crate) fn pytorch_model(&self) -> Option<&Entry> {
+        match self {
+            Self::Own(entry) if entry.traits().is_workload => Some(entry),
+            _ => None,
+        }
+    }
+
     /// Returns the budget of a range test. Only a user's functions have an unknown scale.
     pub(crate) fn range_test(&self, budget: u64) -> Option<u64> {
         matches!(self, Self::Own(entry) if !entry.traits().is_workload)

@@ -2,40 +2,77 @@
 
 from __future__ import annotations
 
+import copy
+import dataclasses
+import hashlib
+import inspect
 import itertools
 import random
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Sized
 from typing import Any, Callable
 
-from .errors import EntryError
-from .seeding import seed_globals, seed_torch
+import numpy as np
 
-MAX_VALIDATION_BATCHES = 20_000
+from .errors import EntryError
+from .seeding import seeded
+
+# The validation batches that are taken from an iterator, which may be endless, and from a function that draws one.
+MAX_ITERATED_BATCHES = 1000
+DRAWN_BATCHES = 100
 END = object()
 
 
-def map_arrays(batch: Any, function: Callable[[Any], Any]) -> Any:
-    """Applies a function to every tensor and array in nested tuples, lists and dictionaries."""
-    if getattr(batch, "ndim", 0):
-        return function(batch)
-    if isinstance(batch, Mapping):
-        mapped = {key: map_arrays(value, function) for key, value in batch.items()}
+def is_record(value: object) -> bool:
+    return dataclasses.is_dataclass(value) and not isinstance(value, type)
+
+
+def moved(batch: Any, device: Any) -> Any:
+    """Returns a batch on a device. An object with a method `to`, such as a `PackedSequence`, moves itself."""
+    if callable(getattr(batch, "to", None)):
+        result = batch.to(device)
+        return batch if result is None else result
+    if is_record(batch):
+        batch = copy.copy(batch)
+        for field in dataclasses.fields(batch):
+            object.__setattr__(batch, field.name, moved(getattr(batch, field.name), device))
+    elif isinstance(batch, Mapping):
+        mapped = {key: moved(value, device) for key, value in batch.items()}
         return mapped if isinstance(batch, dict) else type(batch)(mapped)  # type: ignore[call-arg]
-    if isinstance(batch, (tuple, list)):
-        items = [map_arrays(item, function) for item in batch]
-        return getattr(batch, "_make", type(batch))(items)
+    elif isinstance(batch, (tuple, list)):
+        return getattr(batch, "_make", type(batch))([moved(item, device) for item in batch])
     return batch
 
 
-def lengths_of(batch: Any) -> list[int]:
-    lengths: list[int] = []
-    map_arrays(batch, lambda it: lengths.append(len(it)))
-    return lengths
+def leaves(batch: Any) -> Iterator[Any]:
+    """Yields the items of nested tuples, lists, dictionaries and dataclasses."""
+    if is_record(batch):
+        batch = [getattr(batch, field.name) for field in dataclasses.fields(batch)]
+    if isinstance(batch, (Mapping, tuple, list)):
+        for item in batch.values() if isinstance(batch, Mapping) else batch:
+            yield from leaves(item)
+    else:
+        yield batch
 
 
-def size_of(batch: Any) -> int | None:
-    """Returns the number of examples, if the batch has arrays: the length of the first."""
-    return next(iter(lengths_of(batch)), None)
+def size_of(batch: Any) -> int:
+    """Returns the number of examples: the length of the first array, or 1 without any."""
+    return next((len(it) for it in leaves(batch) if getattr(it, "ndim", 0)), 1)
+
+
+def batch_digest(batch: Any) -> str:
+    """Returns a digest of the dense arrays, numbers and texts in a batch."""
+    import torch
+
+    hasher = hashlib.sha256()
+    for it in leaves(batch):
+        if type(it) is torch.Tensor and it.layout == torch.strided and not (it.is_quantized or it.is_nested):
+            it = torch.empty(it.numel(), dtype=it.dtype, device="cpu").copy_(it.detach().reshape(-1))
+            hasher.update(it.view(torch.uint8).numpy() if len(it) else b"")
+        elif isinstance(it, np.ndarray) and not it.dtype.hasobject:
+            hasher.update(it.tobytes())
+        elif isinstance(it, (str, bytes, int, float)):
+            hasher.update(ascii(it).encode())
+    return hasher.hexdigest()
 
 
 def seed_loader(loader: Any, seed: int) -> None:
@@ -47,29 +84,54 @@ def seed_loader(loader: Any, seed: int) -> None:
             generator.manual_seed(seed % 2**63)  # type: ignore[union-attr]
 
 
-def opened(source: Any, name: str) -> Any:
-    """Returns the batches of `train` or `validation`, calling it if it is a function."""
-    batches = source() if callable(source) and not isinstance(source, Iterable) else source
+class Draws:
+    """The endless batches of a function that returns one for each call, like nanoGPT's `get_batch`."""
+
+    def __init__(self, first: Any, function: Callable[[], Any]) -> None:
+        self.first, self.function = first, function
+
+    def __iter__(self) -> Iterator[Any]:
+        yield self.first
+        while True:
+            yield self.function()
+
+
+def opened(source: Any, name: str, is_batch: Callable[[Any], bool]) -> Any:
+    """Returns the batches of `train` or `validation`. `is_batch` decides whether a few arrays are one batch."""
+    batches = source
+    if callable(source) and not isinstance(source, Iterable):
+        try:
+            inspect.signature(source).bind()
+        except TypeError:
+            raise EntryError(f"`{name}` must take no arguments, as in `lambda: get_batch(…)`", source) from None
+        batches = source()
+        is_ambiguous = isinstance(batches, (tuple, list)) and all(hasattr(it, "ndim") for it in batches)
+        is_single = isinstance(batches, Mapping) or hasattr(batches, "ndim") or is_record(batches)
+        if is_single or (is_ambiguous and is_batch(batches)):
+            return Draws(batches, source)
     if not isinstance(batches, Iterable) or isinstance(batches, (str, Mapping)) or hasattr(batches, "ndim"):
-        expected = "a DataLoader, a list of batches, or a function that returns an iterable of batches"
+        expected = "a DataLoader, a list of batches, or a function that returns a batch or an iterable of batches"
         raise EntryError(f"`{name}` gives {type(batches).__name__}; expected {expected}", source)
     return batches
 
 
 class Stream:
-    """The training batches, epoch after epoch. They do not depend on the method's use of PyTorch's generator."""
+    """The training batches, epoch after epoch. They do not depend on the method's use of the global generators."""
 
-    def __init__(self, source: Any, seed: int) -> None:
-        self.source, self.seed = source, seed
+    def __init__(self, source: Any, seed: int, is_batch: Callable[[Any], bool]) -> None:
+        self.source, self.seed, self.is_batch = source, seed, is_batch
         self.count = 0
         self.loader: Any = None
         self.epoch: Iterator[Any] = iter(())
 
     def next(self) -> Any:
-        seed_torch(self.seed + self.count)
+        with seeded(self.seed + self.count):
+            return self.draw()
+
+    def draw(self) -> Any:
         batch = next(self.epoch, END)
         if batch is END:
-            self.loader = opened(self.source, "train")
+            self.loader = opened(self.source, "train", self.is_batch)
             seed_loader(self.loader, self.seed + self.count)
             if hasattr(getattr(self.loader, "sampler", None), "set_epoch"):
                 self.loader.sampler.set_epoch((self.seed + self.count) % 2**31)
@@ -88,50 +150,63 @@ class Stream:
             self.loader._iterator = None
 
 
-def choose_half(count: int, is_final: bool) -> list[int]:
-    """Returns half of the indices in a fixed random order, so that sorted or periodic data is split evenly."""
+def shuffled(items: Iterable[Any]) -> list[Any]:
+    """Returns items in a fixed random order, so that sorted or periodic data is split evenly."""
     generator = random.Random(0)
-    return sorted(range(count), key=lambda _: generator.random())[is_final::2]
+    return sorted(items, key=lambda _: generator.random())
+
+
+def index_batches(loader: Any) -> list[list[Any]]:
+    """Groups a loader's examples at random, into batches of its own sizes unless it has fewer than two full ones."""
+    examples, size = shuffled(dict.fromkeys(loader.sampler)), loader.batch_size
+    if len(examples) < 2 * size:
+        return [examples[::2], examples[1::2]] if len(examples) >= 4 else list(loader.batch_sampler)
+    batches = [examples[start : start + size] for start in range(0, len(examples), size)]
+    return [batch for batch in batches if len(batch) == size or not loader.drop_last]
 
 
 class Half:
     """The half of the validation data that scores a run (`is_final`), or the half that tunes."""
 
-    def __init__(self, source: Any, is_final: bool, beat: Callable[[], None]) -> None:
+    def __init__(self, source: Any, is_final: bool, beat: Callable[[], None], is_batch: Callable[[Any], bool]) -> None:
         from torch.utils.data import DataLoader, IterableDataset
 
-        seed_globals(0)
-        loader = opened(source, "validation")
-        seed_loader(loader, 0)
-        self.batches: Iterable[Any]
-        if type(loader) is DataLoader and loader.batch_size and not isinstance(loader.dataset, IterableDataset):
-            examples = list(dict.fromkeys(loader.sampler))
-            self.batches = DataLoader(
-                loader.dataset,
-                loader.batch_size,
-                sampler=[examples[index] for index in choose_half(len(examples), is_final)],
-                drop_last=loader.drop_last and len(examples) >= 2 * loader.batch_size,
-                **{name: getattr(loader, name) for name in ("num_workers", "collate_fn", "worker_init_fn")},
+        self.warnings: list[str] = []
+        with seeded(0):
+            loader = opened(source, "validation", is_batch)
+            seed_loader(loader, 0)
+            is_plain = (
+                type(loader) is DataLoader and loader.batch_size and not isinstance(loader.dataset, IterableDataset)
             )
-            count = len(examples)
-        else:
-            # Another pass might come in another order, so the batches are kept.
-            batches = []
-            for batch in itertools.islice(loader, MAX_VALIDATION_BATCHES + 1):
-                batches.append(batch)
-                beat()
-            count = len(batches)
-            if count > MAX_VALIDATION_BATCHES:
-                message = f"`validation` has more than {MAX_VALIDATION_BATCHES} batches; it must end after one pass"
-                raise EntryError(message, source)
-            self.batches = [batches[index] for index in choose_half(count, is_final)]
-            if count == 1 and len(set(lengths_of(batches[0]))) == 1:
-                count = lengths_of(batches[0])[0]
-                rows = choose_half(count, is_final)
-                self.batches = [map_arrays(batches[0], lambda it: it[rows])]
-        if count < 2:
-            message = "`validation` cannot be split into one half for tuning and one for scoring"
-            raise EntryError(f"{message}; give it at least two batches", source)
+            batches = index_batches(loader) if is_plain else shuffled(self.read(loader, beat))
+        if not batches:
+            raise EntryError("`validation` has no batches", source)
+        if len(batches) == 1:
+            # Nothing says which axis holds the examples, or that they are independent.
+            self.warnings.append(
+                "`validation` is a single batch, which both tunes and scores the methods, so the results are"
+                " optimistic. Give it at least two batches."
+            )
+        self.batches: Iterable[Any] = batches[is_final::2] or batches
+        if is_plain:
+            names = ("num_workers", "collate_fn", "worker_init_fn", "multiprocessing_context")
+            options = {name: getattr(loader, name) for name in names}
+            self.batches = DataLoader(loader.dataset, batch_sampler=self.batches, **options)
+
+    def read(self, loader: Any, beat: Callable[[], None]) -> list[Any]:
+        """Returns all batches. They are kept, because another pass might come in another order."""
+        is_drawn = isinstance(loader, Draws)
+        is_finite = isinstance(getattr(loader, "dataset", loader), Sized)
+        batches: list[Any] = []
+        for batch in itertools.islice(loader, DRAWN_BATCHES if is_drawn else None):
+            if len(batches) == MAX_ITERATED_BATCHES and not is_finite:
+                self.warnings.append(
+                    f"only the first {len(batches)} batches of `validation` are used; a list has no limit."
+                )
+                break
+            batches.append(batch)
+            beat()
+        return batches[:1] if is_drawn and len(set(map(batch_digest, batches))) == 1 else batches
 
     def __iter__(self) -> Iterator[Any]:
         return iter(self.batches)

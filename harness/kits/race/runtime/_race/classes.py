@@ -70,7 +70,7 @@ class Flattened:
     """Runs an optimiser that takes only matrices, and shows it a convolution as one row for each output."""
 
     def __init__(self, parameters: list[Any], build: Any) -> None:
-        self.pairs = [(it, it.detach().view(len(it), -1).requires_grad_()) for it in parameters]
+        self.pairs = [(it, it.detach().flatten(1).requires_grad_()) for it in parameters]
         self.optimiser = build([view for _, view in self.pairs])
         self.param_groups = self.optimiser.param_groups
 
@@ -78,6 +78,10 @@ class Flattened:
         for parameter, view in self.pairs:
             view.grad = None if parameter.grad is None else parameter.grad.reshape(view.shape)
         self.optimiser.step()
+        for parameter, view in self.pairs:
+            # In the format `channels_last`, flattening has made a copy.
+            if view.data_ptr() != parameter.data_ptr():
+                parameter.detach().copy_(view.detach().reshape(parameter.shape))
 
 
 class ClassFactory:
@@ -93,15 +97,18 @@ class ClassFactory:
         self.takes_steps = [name for name in STEPS if self.defaults.get(name) is EMPTY and name not in self.fixed]
         self.layout = "plain"
         self.decays = True
+        self.weight_decay = 0.0
 
     def arguments(self, steps: int, settings: dict[str, Any]) -> dict[str, Any]:
         defaults = self.defaults
-        found: dict[str, Any] = {name: 0.0 for name in defaults if WEIGHT_DECAY.fullmatch(name)}
+        found: dict[str, Any] = {name: self.weight_decay for name in defaults if WEIGHT_DECAY.fullmatch(name)}
         found.update(dict.fromkeys(self.takes_steps, steps))
         if "lr" in settings:
             found.update({name: settings["lr"] for name in SECOND_RATE if name in defaults})
         if self.layout != "plain":
             found.update({name: value for name, value in MATCHED_UPDATES.items() if name in defaults})
+        if self.fixed.get("nesterov") and defaults.get("momentum") == 0:
+            found["momentum"] = 0.9  # PyTorch refuses Nesterov's method with its default momentum.
         found.update(self.fixed, **settings)
         if "momentum" in settings and self.momentum_name() == "betas":
             found["betas"] = (found.pop("momentum"), *found.get("betas", defaults["betas"])[1:])
@@ -116,13 +123,16 @@ class ClassFactory:
         arguments = self.arguments(steps, settings)
         parameters = [it for it in model.parameters() if it.requires_grad]
         rate = arguments.get("lr", DEFAULT_RATE)
-        is_hidden = {it: it.kind == "matrix" and it.is_contiguous() for it in parameters}
+        is_hidden = {it: it.kind == "matrix" for it in parameters}
         hidden, others = ([it for it in parameters if is_hidden[it] == wanted] for wanted in (True, False))
         if self.layout == "matrices":
             built = [Flattened(hidden, functools.partial(self.cls, **arguments))] if hidden else []
             if others:
-                built.append(torch.optim.AdamW(others, rate, betas=(0.9, 0.99), weight_decay=0.0))
+                built.append(torch.optim.AdamW(others, rate, betas=(0.9, 0.99), weight_decay=self.weight_decay))
         elif self.layout == "groups":
+            # These classes flatten convolutions with `view`.
+            for it in hidden:
+                it.data = it.data.contiguous()
             groups = [{"params": it, "use_muon": it is hidden, "lr": rate} for it in (hidden, others) if it]
             if "lr" not in self.defaults:
                 arguments.pop("lr", None)
@@ -139,7 +149,7 @@ class ClassFactory:
         return [*built, None] if self.takes_steps else built
 
 
-class Bowl:
+class Quadratic:
     """A small quadratic problem with every kind of layer, on which a class is tried before it races."""
 
     def __init__(self, budget: int) -> None:
@@ -156,12 +166,12 @@ class Bowl:
         return float(residual @ residual) / 2, residual
 
 
-def rehearse(factory: ClassFactory, settings: dict[str, Any], budget: int = 12) -> Any:
+def dry_run(factory: ClassFactory, settings: dict[str, Any], budget: int = 12) -> Any:
     """Returns the displacement in a short run."""
     seed_globals(0)
     with warnings.catch_warnings():
         warnings.simplefilter("ignore")
-        return as_method(factory)(Bowl(budget), **settings) - Bowl(budget).start.astype(np.float32)
+        return as_method(factory)(Quadratic(budget), **settings) - Quadratic(budget).start.astype(np.float32)
 
 
 def check_interface(factory: ClassFactory, tuned: list[str]) -> None:
@@ -188,7 +198,7 @@ def choose_layout(factory: ClassFactory, settings: dict[str, Any]) -> None:
     for layout in LAYOUTS:
         factory.layout = layout
         try:
-            has_moved = rehearse(factory, settings).any()
+            has_moved = dry_run(factory, settings).any()
         except Exception as error:  # noqa: BLE001 - reported below, unless another layout works
             errors.append(error)
             continue
@@ -214,7 +224,7 @@ def has_momentum(factory: ClassFactory, settings: dict[str, Any]) -> bool:
         return False
     try:
         for momentum in (MOMENTA[0], MOMENTA[-1]):
-            rehearse(factory, {**settings, "momentum": momentum}, 1)
+            dry_run(factory, {**settings, "momentum": momentum}, 1)
     except (ValueError, AssertionError):
         return False
     return True
@@ -230,7 +240,7 @@ def search_of(factory: ClassFactory) -> dict[str, Any]:
         settings = {"lr": rate}
     tune: dict[str, Any] = {}
     # Some classes accept a rate and ignore it.
-    if settings and (rehearse(factory, settings) != rehearse(factory, {"lr": 3 * rate})).any():
+    if settings and (dry_run(factory, settings) != dry_run(factory, {"lr": 3 * rate})).any():
         tune["lr"] = ("log", 1e-3 * rate, 1e5 * rate)
     if has_momentum(factory, settings):
         tune["momentum"] = MOMENTA

@@ -10,9 +10,10 @@ import sysconfig
 import traceback
 from typing import Any, ClassVar, NoReturn
 
+from . import ARGUMENTS
 from .frames import ERROR, leave, send
 
-ROLE, FILE = sys.argv[1:3]
+ROLE, FILE = ARGUMENTS
 LIBRARIES = tuple(
     os.path.join(os.path.realpath(folder), "")
     for folder in (sysconfig.get_path("stdlib"), site.getusersitepackages(), *site.getsitepackages())
@@ -39,6 +40,12 @@ class Subject:
 def is_local(path: str) -> bool:
     real = os.path.realpath(path)
     return os.path.isfile(real) and not real.startswith((*LIBRARIES, *SYSTEM))
+
+
+def importer() -> str:
+    """Returns the file of the innermost module that is being imported."""
+    codes = (frame.f_code for frame, _ in traceback.walk_stack(sys._getframe(1)))
+    return next((code.co_filename for code in codes if code.co_name == "<module>"), "")
 
 
 def fail(message: str) -> NoReturn:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import functools
 import os
 import socket
 import struct
@@ -12,9 +13,13 @@ from typing import NoReturn
 HELLO, ERROR, RUN, STOP, EXIT, VALUES, ANSWER, GRADIENT, GOSSIP, LOSS, ENCODE, MESSAGE = range(1, 13)
 HEADER = struct.Struct("<IId")
 
-# The socket arrives as standard input. The user's code gets an empty one.
-SOCKET = socket.socket(fileno=os.dup(0))
-os.dup2(os.open(os.devnull, os.O_RDONLY), 0)
+
+@functools.lru_cache(maxsize=None)
+def connection() -> socket.socket:
+    """Takes over the socket, which arrives as standard input. The user's code gets an empty one."""
+    taken = socket.socket(fileno=os.dup(0))
+    os.dup2(os.open(os.devnull, os.O_RDONLY), 0)
+    return taken
 
 
 class RunEnded(BaseException):
@@ -35,7 +40,7 @@ def send(kind: int, argument: float = 0, payload: bytes = b"") -> None:
         # The method has caught the end of its run.
         retire()
     try:
-        SOCKET.sendall(HEADER.pack(kind, len(payload), argument) + payload)
+        connection().sendall(HEADER.pack(kind, len(payload), argument) + payload)
     except OSError:
         leave()
 
@@ -45,7 +50,7 @@ def read(size: int) -> bytearray:
     view = memoryview(buffer)
     while view:
         try:
-            count = SOCKET.recv_into(view, 0, socket.MSG_WAITALL)
+            count = connection().recv_into(view, 0, socket.MSG_WAITALL)
         except OSError:
             count = 0
         if count == 0:

@@ -1,8 +1,9 @@
-"""Imports the user's file and validates what it declares."""
+"""Imports the user's file or class."""
 
 from __future__ import annotations
 
 import difflib
+import gc
 import importlib
 import inspect
 import os
@@ -11,14 +12,13 @@ import sys
 import types
 from typing import Any
 
-import numpy as np
-
 from .classes import adapt_class, is_class
 from .errors import FILE, ROLE, EntryError, fail
+from .ranges import is_range, tuned_parameters
 from .seeding import seed_globals
 from .sources import import_deferred, local_modules
 from .stepping import as_method
-from .workload import NAMES, is_workload
+from .workload import is_workload
 
 
 def prepare_torch() -> None:
@@ -40,8 +40,6 @@ def execute(path: str, name: str) -> Any:
     with open(path, "rb") as file:
         source = file.read()
     code = compile(source, path, "exec", dont_inherit=True)
-    if re.search(rb"(import|from) +torch\b", source):
-        prepare_torch()
     seed_globals(0)
     exec(code, module.__dict__)  # noqa: S102 - running the user's file is the point
     import_deferred()
@@ -64,7 +62,6 @@ def import_class(path: str, module_name: str) -> Any:
         package = source.partition(".")[0]
         if (os.path.isfile(f"{package}.py") or os.path.isdir(package)) and os.getcwd() not in sys.path:
             sys.path.insert(0, os.getcwd())
-        prepare_torch()
         seed_globals(0)
         module = importlib.import_module(source)
         import_deferred()
@@ -109,10 +106,8 @@ def load_method(path: str, name: str) -> Any:
 
 def load() -> Any:
     """Loads the entry or problem of this process."""
-    if ROLE == "method":
-        return load_method(FILE, "__entry__")
-    module = execute(FILE, "__entry__")
-    if is_workload(module):
+    module = load_method(FILE, "__entry__") if ROLE == "method" else execute(FILE, "__entry__")
+    if "torch" in sys.modules or (ROLE == "problem" and is_workload(module)):
         prepare_torch()
     return module
 
@@ -122,104 +117,6 @@ def reload() -> Any:
     for name, path in local_modules().items():
         if path.endswith(".py"):
             del sys.modules[name]
+    # The old module's data must be freed before the new one loads its own.
+    gc.collect()
     return load()
-
-
-def line_of(name: str) -> str:
-    """Returns FILE:LINE of a top-level assignment."""
-    with open(FILE, errors="replace") as file:
-        lines = (number for number, line in enumerate(file, 1) if re.match(rf"{name}\b", line))
-        return next((f"{FILE}:{number}" for number in lines), FILE)
-
-
-def is_range(spec: Any) -> bool:
-    if not (isinstance(spec, (tuple, list)) and len(spec) == 3 and isinstance(spec[0], str)):
-        return False
-    # A list of three words is a list of choices, even if the first is "log".
-    return spec[0] in ("log", "linear") and (isinstance(spec, tuple) or not isinstance(spec[1], str))
-
-
-def is_choice(spec: Any) -> bool:
-    if isinstance(spec, tuple) and spec and isinstance(spec[0], str):
-        # ("logarithmic", 0.1, 1) is a misspelt range.
-        return not any(isinstance(item, (int, float)) for item in spec)
-    return isinstance(spec, (list, range))
-
-
-def choice_name(choice: Any) -> str:
-    return str(getattr(choice, "__name__", choice)).split(" at 0x")[0]
-
-
-def tuned_parameters(tune: Any) -> list[dict[str, Any]]:
-    usage = 'write TUNE = {"rate": ("log", 1e-3, 3)}, with ("log", low, high), ("linear", low, high) or a list'
-    if not isinstance(tune, dict):
-        fail(f"{line_of('TUNE')}: TUNE is not a dict; {usage}")
-    parameters = []
-    for name, spec in tune.items():
-        search: dict[str, list[str]] = {}
-        if is_range(spec):
-            if all(isinstance(bound, (int, float, np.integer, np.floating)) for bound in spec[1:]):
-                low, high = map(float, spec[1:])
-                if (0 if spec[0] == "log" else -np.inf) < low < high < np.inf:
-                    search = {spec[0]: [repr(low), repr(high)]}
-        elif is_choice(spec) and 0 < len(spec) <= 1000:
-            search = {"choice": [choice_name(choice) for choice in spec]}
-        if not (search and isinstance(name, str) and name.isidentifier()):
-            fail(f"{line_of('TUNE')}: invalid range {spec!r} for {name!r}; {usage} (0 < low < high for log)")
-        parameters.append({"name": name, "range": search})
-    return parameters
-
-
-def settings_of(module: Any, values: list[float]) -> dict[str, Any]:
-    """Pairs the names in TUNE with their values; a choice travels as its index."""
-    pairs = zip(getattr(module, "TUNE", {}).items(), values)
-    return {name: value if is_range(spec) else spec[int(value)] for (name, spec), value in pairs}
-
-
-def is_outside_ranges(module: Any, settings: dict[str, Any]) -> bool:
-    ranges = {name: spec for name, spec in getattr(module, "TUNE", {}).items() if is_range(spec)}
-    return any(not low <= settings.get(name, low) <= high for name, (_, low, high) in ranges.items())
-
-
-def declare_workload(module: Any) -> dict[str, Any]:
-    for name in NAMES:
-        if not hasattr(module, name):
-            fail(
-                f"{FILE}: `{name}` is not defined; a PyTorch workload defines {', '.join(NAMES)} (see docs/pytorch.md)"
-            )
-    if not callable(module.model) or (hasattr(module.model, "parameters") and not isinstance(module.model, type)):
-        fail(f"{line_of('model')}: `model` must be a function that builds a new model, such as `lambda: MyNet()`")
-    try:
-        inspect.signature(module.loss).bind(None, None)
-    except TypeError:
-        fail(f"{line_of('(def )?loss')}: `loss` must be a function of (model, batch)")
-    if hasattr(module.loss, "parameters"):
-        fail(f"{line_of('loss')}: `loss` must be a function of (model, batch), which calls the model and the criterion")
-    if not isinstance(module.steps, (int, np.integer)) or not 0 < module.steps <= 10**9:
-        fail(f"{line_of('steps')}: `steps` must be an integer from 1 to 10**9")
-    return {"budgets": [int(module.steps)], "is_workload": True}
-
-
-def declare_problem(module: Any) -> dict[str, Any]:
-    if is_workload(module):
-        return declare_workload(module)
-    for name in ("start", "gradient", "loss"):
-        if not callable(getattr(module, name, None)):
-            fail(f"{FILE}: `{name}` is not defined; a problem file defines start, gradient, loss (see docs/races.md)")
-    budgets = getattr(module, "BUDGETS", [])
-    if not isinstance(budgets, (list, tuple)) or not all(type(n) is int and 0 < n <= 10**9 for n in budgets):
-        fail(f"{line_of('BUDGETS')}: BUDGETS must be a list of integers from 1 to 10**9, such as [500]")
-    if not isinstance(getattr(module, "MINIMUM", 0.0), (int, float, np.floating)):
-        fail(f"{line_of('MINIMUM')}: MINIMUM must be a number")
-    return {"budgets": sorted(set(budgets))}
-
-
-def declare(module: Any) -> dict[str, Any]:
-    """Returns the fields of `Declaration` and `Traits` that the file itself states."""
-    if ROLE == "problem":
-        return declare_problem(module)
-    race = getattr(module, "RACE", None)
-    if race is None and hasattr(module, "Encoder") and not hasattr(module, "method"):
-        race = "compression"
-    tune = tuned_parameters(getattr(module, "TUNE", {}))
-    return {"race": None if race is None else str(race), "tune": tune, **getattr(module, "__traits__", {})}

@@ -2,16 +2,22 @@
 
 from __future__ import annotations
 
+import contextlib
 import functools
 import importlib.machinery
 import random
 import sys
+from collections.abc import Iterator
 from typing import Any
 
 import numpy as np
 
+from .errors import LIBRARIES, importer
+
 # Replaces the operating system's entropy for generators that are created without a seed.
 ENTROPY = random.Random(0)
+# A library is imported only once, so its draws must not shift those of a file that is executed again.
+LIBRARY_ENTROPY = random.Random(1)
 
 
 class TorchSeeder:
@@ -34,16 +40,20 @@ class TorchSeeder:
         return None
 
 
+def entropy(bits: int) -> int:
+    return (LIBRARY_ENTROPY if importer().startswith(LIBRARIES) else ENTROPY).getrandbits(bits)
+
+
 def replace_entropy() -> None:
     """Makes `np.random.default_rng()`, `random.Random()` and a later `import torch` follow `seed_globals`."""
     sys.meta_path.insert(0, TorchSeeder)
     seed = random.Random.seed
 
     def seed_from_entropy(self: random.Random, a: Any = None, version: int = 2) -> None:
-        seed(self, ENTROPY.getrandbits(128) if a is None else a, version)
+        seed(self, entropy(128) if a is None else a, version)
 
     random.Random.seed = seed_from_entropy  # type: ignore[method-assign]
-    vars(np.random.bit_generator)["randbits"] = ENTROPY.getrandbits
+    vars(np.random.bit_generator)["randbits"] = entropy
 
 
 def seed_globals(seed: int) -> None:
@@ -58,8 +68,25 @@ def seed_globals(seed: int) -> None:
 def seed_torch(seed: int) -> None:
     torch = sys.modules.get("torch")
     if torch is not None:
-        # `torch.manual_seed` also seeds the devices, but takes a millisecond without any.
-        (torch.manual_seed if has_device() else torch.default_generator.manual_seed)(seed % 2**63)
+        # `torch.manual_seed` also seeds the devices, but takes a millisecond without any. Looking for them starts
+        # their driver, which must wait until the user's file has set its environment variables.
+        has_none = finds_accelerator.cache_info().currsize and not finds_accelerator()
+        (torch.default_generator.manual_seed if has_none else torch.manual_seed)(seed % 2**63)
+
+
+@contextlib.contextmanager
+def seeded(seed: int) -> Iterator[None]:
+    """Seeds the global generators for a block, and then restores those of the CPU for the method's own use."""
+    generator = sys.modules["torch"].default_generator
+    states = ENTROPY.getstate(), random.getstate(), np.random.get_state(), generator.get_state()
+    seed_globals(seed % 2**63)
+    try:
+        yield
+    finally:
+        ENTROPY.setstate(states[0])
+        random.setstate(states[1])
+        np.random.set_state(states[2])
+        generator.set_state(states[3])
 
 
 def has_device() -> bool:

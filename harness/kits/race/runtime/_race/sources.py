@@ -8,10 +8,10 @@ import importlib
 import os
 import re
 import sys
-import traceback
 from pathlib import Path
 from typing import Any
 
+from .data_files import file_digest
 from .errors import is_local
 
 ENVIRONMENT = dict(os.environ)
@@ -19,27 +19,6 @@ VARIABLE = re.compile(rb"""(?:environ(?:\.get)?\s*[\[(]|getenv\s*\()\s*["'](\w+)
 # These differ between the jobs of one race on a cluster.
 PER_JOB = re.compile(r"SLURM\w*|\w*VISIBLE_DEVICES|HOSTNAME|TMPDIR|PWD")
 PACKAGE_FOLDER = re.compile(r"(.*/(?:site|dist)-packages)/([^/.]+)")
-
-
-class OpenedFiles:
-    """Collects the local data files that the user's own code reads while it is imported."""
-
-    def __init__(self) -> None:
-        self.paths: set[str] = set()
-        self.is_active = True
-        sys.addaudithook(self.audit)
-
-    def audit(self, event: str, arguments: tuple[Any, ...]) -> None:
-        if self.is_active and event == "open" and isinstance(arguments[0], (str, os.PathLike)):
-            # Libraries also probe the system on import, so the importing module must be the user's.
-            frames = [frame.f_code for frame, _ in traceback.walk_stack(sys._getframe(1))]
-            importer = next((code.co_filename for code in frames if code.co_name == "<module>"), "")
-            if arguments[2] & os.O_ACCMODE == os.O_RDONLY and is_local(importer):
-                self.paths.add(os.fspath(arguments[0]))
-
-    def finish(self) -> set[str]:
-        self.is_active = False
-        return {path for path in self.paths if is_local(path) and not path.endswith((".py", ".pyc"))}
 
 
 def import_deferred() -> None:
@@ -87,7 +66,8 @@ def describe_sources(data_files: set[str]) -> dict[str, Any]:
     """Returns the versions of Python and the imported packages, and a digest of all that is tracked."""
     versions = {"python": sys.version.split()[0]}
     local = {path: Path(path).read_bytes() for path in local_modules().values()}
-    digests = [*map(digest, local.values()), *(digest(Path(path).read_bytes()) for path in data_files)]
+    files = {os.path.abspath(path): file_digest(path) for path in (*local, *data_files)}
+    digests = list(files.values())
     for name in {name.decode() for source in local.values() for name in VARIABLE.findall(source)}:
         if not PER_JOB.fullmatch(name):
             digests.append(digest(ascii((name, ENVIRONMENT.get(name))).encode()))
@@ -105,6 +85,6 @@ def describe_sources(data_files: set[str]) -> dict[str, Any]:
     return {
         "sources": digest(" ".join(sorted(digests)).encode()),
         "versions": versions,
-        "files": {os.path.abspath(path): digest(Path(path).read_bytes()) for path in (*local, *data_files)},
+        "files": files,
         "imports": [name for name in packaged if name.count(".") < 2 and "._" not in f".{name}"],
     }

@@ -78,6 +78,7 @@ class Closure:
         self.task = task
         self.batch = -1
         self.loss: Any = None
+        self.latest: Any = None
         self.versions: list[object] = []
         self.values: list[Any] = []
         self.moves_first = False
@@ -86,7 +87,7 @@ class Closure:
         return [(it._version, None if it.grad is None else it.grad._version) for it in self.task.parameters]
 
     def fill(self) -> None:
-        self.loss = self.task.backward(self.batch)
+        self.loss = self.latest = self.task.backward(self.batch)
         self.versions = self.current_versions()
         self.values = [it.detach().clone() for it in self.task.parameters] if self.batch < COMPARED_STEPS else []
 
@@ -98,7 +99,8 @@ class Closure:
                 return loss
         if self.task.spent >= self.task.budget:
             raise BudgetSpent
-        return self.task.backward(self.batch)
+        self.latest = self.task.backward(self.batch)
+        return self.latest
 
 
 def rate_factor(step: int, steps: int, decays: bool) -> float:
@@ -133,16 +135,23 @@ class Schedule:
                 group["lr"] = self.rates[index] = peak * factor
 
 
-def optimise(task: Task, factory: Callable[..., Any], settings: dict[str, Any]) -> None:
-    """Spends the task's budget with what `factory` returns: optimisers, and perhaps their schedulers."""
+def optimise(task: Task, factory: Callable[..., Any], settings: dict[str, Any], schedule: bool = True) -> bool:
+    """Spends the task's budget with what `factory` returns: optimisers, and perhaps their schedulers.
+
+    Optimisers alone get the race's `schedule`. Returns whether the result is an average of the iterates.
+    """
     built = factory(task.model, task.budget, **settings)
     parts = list(built) if isinstance(built, (tuple, list)) else [built]
     optimisers = [part for part in parts if hasattr(part, "param_groups")]
     schedulers = [part for part in parts if part is not None and not hasattr(part, "param_groups")]
     if not optimisers or not all(hasattr(part, "step") for part in (*optimisers, *schedulers)):
         expected = "an optimiser, or a tuple of optimisers and schedulers"
-        raise EntryError(f"`optimizer` returned {type(built).__name__}; expected {expected}", factory)
-    schedules = [Schedule(it, task.budget) for it in optimisers] if len(optimisers) == len(parts) else []
+        raise EntryError(
+            f"`{'optimizer' if schedule else 'recipe'}` returned {type(built).__name__}; expected {expected}", factory
+        )
+    schedules = [Schedule(it, task.budget) for it in optimisers] if schedule and len(optimisers) == len(parts) else []
+    # `ReduceLROnPlateau` is one of these.
+    takes_loss = ["metrics" in inspect.signature(it.step).parameters for it in schedulers]
 
     argument = inspect.signature(optimisers[0].step).parameters.get("closure") if len(optimisers) == 1 else None
     # An optimiser that requires a closure chooses the point itself, but SAM first needs the gradient here.
@@ -155,20 +164,21 @@ def optimise(task: Task, factory: Callable[..., Any], settings: dict[str, Any]) 
     with contextlib.suppress(BudgetSpent):
         while task.spent + cost <= task.budget:
             before = task.spent
-            for schedule in schedules:
-                schedule.apply(before)
+            for it in schedules:
+                it.apply(before)
             closure.batch += 1
             if fills:
                 closure.fill()
             for optimiser in optimisers:
                 optimiser.step(**arguments)
-            for scheduler in schedulers:
-                scheduler.step()
+            for scheduler, with_loss in zip(schedulers, takes_loss):
+                scheduler.step(*[closure.latest] if with_loss else [])
             cost = task.spent - before
             if cost == 0:
                 raise EntryError("the optimiser's `step` requires a closure but did not call it", factory)
     for optimiser in filter(has_modes, optimisers):
         optimiser.eval()
+    return not all(map(has_decay, optimisers))
 
 
 def as_method(factory: Callable[..., Any]) -> Callable[..., Any]:

@@ -11,9 +11,10 @@ import numpy as np
 
 from .errors import FILE, EntryError
 from .frames import LOSS, MESSAGE, VALUES, receive, send
+from .inspecting import inspect_workload
 from .problems import to_bytes, to_float
 from .seeding import has_device, rounded, seed_globals
-from .workload import inspect_workload, is_workload
+from .workload import is_workload
 
 
 class UserProblem:

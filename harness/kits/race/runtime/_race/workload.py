@@ -3,66 +3,53 @@
 from __future__ import annotations
 
 import contextlib
-import hashlib
+import inspect
 import itertools
 import math
-import random
-import re
-import time
-from collections.abc import Iterable, Iterator
-from typing import Any, Callable
+from collections.abc import Iterator
+from typing import Any, Callable, NamedTuple
 
-import numpy as np
-
-from .batches import Half, Stream, map_arrays, size_of
+from .batches import Half, Stream, moved, size_of
 from .errors import EntryError
-from .seeding import has_device, rounded, seed_globals, seed_torch
+from .layers import has_statistics, kept_in_eval, label_parameters
+from .measuring import as_float, loss_observer, split_weight
+from .seeding import seed_globals, seeded
 
 NAMES = ("model", "train", "validation", "loss", "steps")
 
-# Batch normalisation gets new statistics from this fraction of the steps, and a point of a curve from that
-# fraction in validation batches. Together they add a few per cent to a run.
-STATISTICS_FRACTION = 0.05
-CURVE_FRACTION = 0.02
-
-INSPECTED_STEPS = 6
-# The typical time to start and end a process that has imported PyTorch.
-FORK_SECONDS = 0.05
+# The number that the authors of schedule-free AdamW recommend.
+STATISTICS_BATCHES = 50
 
 
 def is_workload(module: Any) -> bool:
     return not hasattr(module, "gradient") and any(hasattr(module, name) for name in ("train", "validation", "steps"))
 
 
-def kind_of(name: str, parameter: Any, owner: Any) -> str:
-    """Infers the role of a parameter other than the head from its module, name and shape."""
-    if "norm" in type(owner).__name__.lower() or parameter.squeeze().ndim < 2 and not name.endswith("weight"):
-        return "gain" if re.search(r"(weight|gain|scale|gamma|\bg)$", name) else "bias"
-    if parameter.ndim < 2:
-        return "gain"
-    is_table = not name.endswith("weight") and re.search(r"emb|pos|token", name.rpartition(".")[2])
-    return "embedding" if is_table else "matrix"
+class Options(NamedTuple):
+    """The optional variables of a workload."""
+
+    recipe: Any = None
+    metric: Any = None
+    higher_is_better: bool | None = None
+    weight_decay: float = 0.0
+    max_grad_norm: float | None = None
+    accumulation: int = 1
+
+    @classmethod
+    def of(cls, module: Any) -> Options:
+        options = cls(**{name: getattr(module, name) for name in cls._fields if hasattr(module, name)})
+        return options._replace(metric=None) if options.higher_is_better is None else options
+
+    def note(self) -> str:
+        """Describes the settings that all methods share, for the report."""
+        values = {name: getattr(self, name) for name in ("weight_decay", "max_grad_norm", "accumulation")}
+        changed = [f"`{name} = {value}`" for name, value in values.items() if value != self._field_defaults[name]]
+        return f"It sets {', '.join(changed)}, in place of the methods' defaults." if changed else ""
 
 
-def label_parameters(model: Any) -> dict[str, Any]:
-    """Gives each trainable parameter a `kind`, unless it has one. Returns them by name, tied ones once."""
-    from torch import nn
-
-    modules = list(model.modules())
-    tables = [it for it in modules if isinstance(it, (nn.Embedding, nn.EmbeddingBag))]
-    outputs = [it for it in modules if isinstance(it, nn.Linear)]
-    outputs = outputs or [it for it in modules if isinstance(it, nn.modules.conv._ConvNd)]
-    # A head that is tied to an embedding stays an embedding.
-    kinds = {id(it): "head" for output in outputs[-1:] for it in output.parameters() if it.ndim > 1}
-    for table in tables:
-        table.sparse = False
-        kinds[id(table.weight)] = "embedding"
-    owners = {id(it): module for module in modules for it in module.parameters(recurse=False)}
-    parameters = {name: it for name, it in model.named_parameters() if it.requires_grad}
-    for name, it in parameters.items():
-        if not hasattr(it, "kind"):
-            it.kind = kinds.get(id(it)) or kind_of(name, it, owners[id(it)])
-    return parameters
+def weighted_mean(pairs: list[tuple[float, float]]) -> float:
+    pairs = [(value, weight) for value, weight in pairs if weight]
+    return sum(value * weight for value, weight in pairs) / sum(weight for _, weight in pairs) if pairs else math.nan
 
 
 class Workload:
@@ -71,124 +58,140 @@ class Workload:
     def __init__(self, module: Any, seed: int, batch_seed: int, is_final: bool, beat: Callable[[], None]) -> None:
         import torch
 
-        self.torch, self.function, self.batch_seed, self.beat = torch, module.loss, batch_seed, beat
-        self.half = Half(module.validation, is_final, beat)
+        self.torch, self.function, self.beat, self.options = torch, module.loss, beat, Options.of(module)
+        self.seed, self.batch_seed = seed, batch_seed
         seed_globals(seed)
         self.model = module.model()
         if not isinstance(self.model, torch.nn.Module):
             raise EntryError(f"`model` returned {type(self.model).__name__}; expected a torch.nn.Module", module.model)
         self.device = next((it.device for it in self.model.parameters()), torch.device("cpu"))
+        self.kept_in_eval = kept_in_eval(self.model)
+        self.needs_autograd: set[int] = set()
+        self.has_loss_weights = False
+        # The positions of the validation batches that have nothing to predict.
+        self.masked: set[int] = set()
+        self.half = Half(module.validation, is_final, beat, self.is_batch)
         if any(map(torch.nn.parameter.is_lazy, self.model.parameters())):
-            with self.evaluating():
-                self.loss(next(iter(self.half)))
+            with self.evaluating(seed + 1):
+                self.evaluate(self.function, next(self.validation_batches()))
         self.named = label_parameters(self.model)
         self.parameters = list(self.named.values())
         if not self.parameters:
             raise EntryError("`model` returned a module without trainable parameters", module.model)
-        seed_globals(batch_seed)
-        self.stream = Stream(module.train, batch_seed)
+        self.stream = Stream(module.train, batch_seed, self.is_batch)
+        self.resume_training()
+
+    def resume_training(self) -> None:
         self.model.train()
+        for module in self.kept_in_eval:
+            module.training = False
 
-    def loss(self, batch: Any) -> Any:
-        if self.device.type != "cpu":
-            batch = map_arrays(batch, lambda it: it.to(self.device) if self.torch.is_tensor(it) else it)
-        loss = self.function(self.model, batch)
-        if not self.torch.is_tensor(loss) or loss.numel() != 1:
-            found = f"shape {tuple(loss.shape)}" if self.torch.is_tensor(loss) else type(loss).__name__
-            raise EntryError(f"`loss` returned {found}; expected the batch's mean loss as a tensor", self.function)
-        return loss
+    def on_device(self, batch: Any) -> Any:
+        return batch if self.device.type == "cpu" else moved(batch, self.device)
 
-    def backward(self, batch: Any, number: int) -> Any:
-        """Replaces every `.grad` by a batch's gradient and returns its loss. The batch's number seeds dropout."""
+    def is_batch(self, arrays: Any) -> bool:
+        """Returns whether the loss accepts these arrays as one batch."""
+        with contextlib.suppress(Exception), self.evaluating(self.seed + 1):
+            self.evaluate(self.function, self.on_device(arrays))
+            return True
+        return False
+
+    def next_batches(self) -> list[Any]:
+        """Returns the batches of one step."""
+        return [self.stream.next() for _ in range(self.options.accumulation)]
+
+    def backward(self, batches: list[Any], number: int) -> Any:
+        """Replaces every `.grad` by a step's gradient and returns its loss. The step's number seeds the loss."""
         for parameter in self.parameters:
             parameter.grad = None
-        seed_torch(~self.batch_seed - number)
-        with self.torch.enable_grad():
-            loss = self.loss(batch)
-            if not loss.requires_grad:
-                raise EntryError("the value of `loss` does not depend on the model; do not detach it", self.function)
-            loss.backward()
-        return loss.detach()
+        total: Any = 0
+        with seeded(~self.batch_seed - number), self.torch.enable_grad():
+            for batch in batches:
+                loss, weight = split_weight(self.function(self.model, self.on_device(batch)), "loss", self.function)
+                self.has_loss_weights = weight is not None
+                if not getattr(loss, "requires_grad", False):
+                    raise EntryError(
+                        "the value of `loss` does not depend on the model; do not detach it", self.function
+                    )
+                loss = loss / len(batches)
+                loss.backward()
+                total = total + loss.detach()
+                self.beat()
+        if self.options.max_grad_norm is not None:
+            self.torch.nn.utils.clip_grad_norm_(self.parameters, self.options.max_grad_norm)
+        return total
 
     @contextlib.contextmanager
-    def evaluating(self) -> Iterator[None]:
-        """Switches to evaluation, with the same random numbers each time, and leaves those of training alone."""
-        states = random.getstate(), np.random.get_state()
-        seed_globals(0)
+    def evaluating(self, seed: int = 0) -> Iterator[None]:
+        """Switches to evaluation, with the same random numbers each time."""
         self.model.eval()
-        with self.torch.no_grad():
-            yield
-        self.model.train()
-        random.setstate(states[0])
-        np.random.set_state(states[1])
+        try:
+            with seeded(seed):
+                yield
+        finally:
+            self.resume_training()
 
-    def validation_loss(self, batches: int | None = None) -> float:
-        """Returns the mean loss on this run's half, or on its first batches, weighted by their sizes."""
-        total = weight = 0.0
+    def evaluate(self, function: Any, batch: Any) -> Any:
+        """Calls the loss or the metric without autograd, unless it differentiates the model itself."""
+        if id(function) not in self.needs_autograd:
+            try:
+                with self.torch.no_grad():
+                    return function(self.model, batch)
+            except RuntimeError as error:
+                if "grad" not in str(error):
+                    raise
+            self.needs_autograd.add(id(function))
+        with self.torch.enable_grad():
+            return function(self.model, batch)
+
+    def validation_batches(self, count: int | None = None) -> Iterator[Any]:
+        for batch in itertools.islice(self.half, count):
+            yield self.on_device(batch)
+            self.beat()
+
+    def __iter__(self) -> Iterator[Any]:
+        """Starts a pass over the validation batches, of which a metric may make several."""
+        return self.validation_batches()
+
+    def measure(self, name: str, function: Any, batch: Any) -> tuple[float, float]:
+        """Returns a batch's mean and its weight: the function's own, that of PyTorch's loss, or the examples."""
+        with loss_observer()() as observer:
+            result = self.evaluate(function, batch)
+        value, weight = split_weight(result, name, function)
+        if weight is None:
+            weight = observer.counts.pop() if len(observer.counts) == 1 else size_of(batch)
+        return as_float(value), as_float(weight)
+
+    def validation_loss(self, count: int | None = None, is_start: bool = False) -> float:
+        """Returns the weighted mean loss on this run's half, or on its first batches."""
         with self.evaluating():
-            for batch in itertools.islice(self.half, batches):
-                size = size_of(batch) or 1
-                total, weight = total + size * float(self.loss(batch)), weight + size
-                self.beat()
-        return total / weight
+            pairs = [self.measure("loss", self.function, batch) for batch in self.validation_batches(count)]
+        if is_start:
+            self.masked = {index for index, (loss, weight) in enumerate(pairs) if math.isnan(loss) and weight}
+        return self.unmasked_mean(pairs)
+
+    def unmasked_mean(self, pairs: list[tuple[float, float]]) -> float:
+        return weighted_mean([pair for index, pair in enumerate(pairs) if index not in self.masked])
+
+    def validation_metric(self) -> float:
+        """Returns the user's metric on this run's half; NaN if there is none."""
+        metric = self.options.metric
+        if metric is None:
+            return math.nan
+        with self.evaluating():
+            if "batches" in inspect.signature(metric).parameters:
+                return self.measure("metric", metric, self)[0]
+            return self.unmasked_mean([self.measure("metric", metric, batch) for batch in self])
+
+    def learns_statistics(self) -> bool:
+        return any(it.training and has_statistics(it) for it in self.model.modules())
 
     def renew_statistics(self, steps: int) -> None:
-        """Estimates batch normalisation's statistics at the final parameters.
-
-        Those from training belong to other points if a method averages its iterates or perturbs them.
-        """
-        modules: Iterable[Any] = self.model.modules()
-        norms = [it for it in modules if isinstance(it, self.torch.nn.modules.batchnorm._BatchNorm)]
-        norms = [it for it in norms if it.training and it.track_running_stats]
-        for norm in norms:
-            norm.reset_running_stats()
-            norm.momentum = None  # A plain mean.
-        with self.torch.no_grad():
-            for _ in range(statistics_batches(steps) if norms else 0):
-                self.loss(self.stream.next())
+        """Adapts batch normalisation to parameters at which no gradient was taken, such as an average."""
+        with seeded(self.batch_seed), contextlib.suppress(EntryError):  # The training data may have ended.
+            for _ in range(min(steps, STATISTICS_BATCHES) if self.learns_statistics() else 0):
+                self.evaluate(self.function, self.on_device(self.stream.next()))
                 self.beat()
 
     def is_finite(self) -> bool:
         return all(bool(it.isfinite().all()) for it in self.parameters)
-
-
-def statistics_batches(steps: int) -> int:
-    return min(max(int(STATISTICS_FRACTION * steps), 4), 50)
-
-
-def curve_batches(steps: int) -> int:
-    return max(int(CURVE_FRACTION * steps), 1)
-
-
-def inspect_workload(module: Any) -> dict[str, Any]:
-    """Takes a few steps of AdamW, and returns the fields of `Inspection`."""
-    import torch
-
-    # CPU time ignores the machine's other load, but also devices and a loader's workers.
-    is_remote = has_device() or getattr(module.train, "num_workers", 0) > 0
-    clock = time.perf_counter if is_remote else time.process_time
-    started = clock()
-    workload = Workload(module, 0, 0, True, lambda: None)
-    losses = [workload.validation_loss()]
-    other_seconds = clock() - started
-    if not 0 < losses[0] < math.inf:
-        message = f"the validation loss of a new model is {losses[0]}; it must be finite, and stay above 0"
-        raise EntryError(f"{message} (add a constant if necessary)", module.loss)
-    optimiser = torch.optim.AdamW(workload.parameters, 1e-5)
-    seconds = []
-    for number in range(INSPECTED_STEPS):
-        started = clock()
-        loss = workload.backward(workload.stream.next(), number)
-        optimiser.step()
-        losses.append(float(loss))
-        seconds.append(clock() - started)
-    workload.stream.close()
-    values = rounded(np.array(losses)) if has_device() else repr(losses).encode()
-    layers = [(name, it.kind, tuple(it.shape)) for name, it in workload.named.items()]
-    return {
-        "fingerprint": hashlib.sha256(values + repr(layers).encode()).hexdigest(),
-        "warnings": [],
-        # The first step allocates memory and starts the workers.
-        "step_seconds": float(np.mean(seconds[1:])),
-        "other_seconds": other_seconds + seconds[0] + FORK_SECONDS,
-    }

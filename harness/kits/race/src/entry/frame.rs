@@ -37,7 +37,8 @@ pub enum Kind {
     Loss,
     /// Requests the message for a gradient.
     Encode,
-    /// An encoded gradient. When sent to a decoder, the argument is the node.
+    /// An encoded gradient. When sent to a decoder, the argument is the node. A Python process
+    /// first receives its runtime in such a frame.
     Message,
 }
 

@@ -8,6 +8,7 @@
 //! Messages are [`Frame`]s. Each race sends the Python side of its [`Protocol`] with a header of its own.
 
 mod frame;
+mod journal;
 mod launch;
 mod probe;
 mod process;
@@ -24,6 +25,7 @@ use harness_cell::CellError;
 use serde::{Deserialize, Serialize};
 
 pub use self::frame::{Frame, Kind, MAX_PAYLOAD};
+pub use self::journal::Journal;
 pub use self::launch::Launch;
 pub use self::probe::Probe;
 pub use self::process::CheckStop;
@@ -59,6 +61,7 @@ pub struct Declaration {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 #[non_exhaustive]
+#[expect(clippy::struct_excessive_bools, reason = "independent facts")]
 pub struct Traits {
     /// Whether the problem is a PyTorch model with data loaders, which trains in its own process.
     pub is_workload: bool,
@@ -70,6 +73,14 @@ pub struct Traits {
     pub files: BTreeMap<String, String>,
     /// The installed modules that it imports. A workload imports them once for all its runs.
     pub imports: Vec<String>,
+    /// Whether its import created files, which the next import may read.
+    pub has_created_files: bool,
+    /// Whether the workload defines its current recipe.
+    pub has_recipe: bool,
+    /// The name of the workload's metric, which ranks the methods in place of its loss.
+    pub metric: Option<String>,
+    /// Whether that metric is maximised.
+    pub is_higher_better: bool,
 }
 
 /// A user's method or problem. Dropping it ends its processes.
@@ -85,6 +96,7 @@ pub struct Entry {
     numerical_error: OnceLock<String>,
     cpu_time: Mutex<Duration>,
     probe: Mutex<Weak<Probe>>,
+    journal: Mutex<Option<Weak<dyn Journal>>>,
 }
 
 impl Entry {
@@ -93,8 +105,13 @@ impl Entry {
     /// # Errors
     /// A message for the user that names the file, and the line if it is known.
     pub fn load(launch: Launch) -> Result<Arc<Self>, String> {
-        let (process, declaration, traits) =
-            Process::start(&launch, &|| Ok(())).map_err(|error| error.to_string())?;
+        let start = || Process::start(&launch, &|| Ok(())).map_err(|error| error.to_string());
+        let mut started = start()?;
+        if started.2.has_created_files {
+            drop(started);
+            started = start()?;
+        }
+        let (process, declaration, traits) = started;
         let file = launch.file.display();
         if declaration.tune.len() > MAX_PARAMETERS {
             return Err(format!(
@@ -149,6 +166,7 @@ impl Entry {
             numerical_error: OnceLock::new(),
             cpu_time: Mutex::default(),
             probe: Mutex::default(),
+            journal: Mutex::default(),
         });
         let mut loaded = lock(&LOADED);
         loaded.retain(|entry| entry.strong_count() > 0);

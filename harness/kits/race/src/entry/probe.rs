@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 
 use harness_cell::CellError;
 
-use super::{Entry, Frame, lock};
+use super::{Entry, Frame, Kind, lock};
 
 /// A probe ends before this many sessions, or this many bytes of payload, are exceeded.
 const MAX_SESSIONS: usize = 5;
@@ -30,6 +30,8 @@ struct State {
     bytes: usize,
     /// The duration and the frames of the session that sent the most frames; the last of equals.
     longest: (Duration, usize),
+    /// The times of that session's second and last frames.
+    span: [Duration; 2],
 }
 
 impl Probe {
@@ -55,32 +57,47 @@ impl Probe {
     pub fn longest_run(&self) -> (Duration, usize) {
         lock(&self.state).longest
     }
+
+    /// Returns the longest run's time up to its second frame, which includes all initialisation, and the mean time
+    /// between its later frames.
+    pub fn pace(&self) -> Option<(Duration, Duration)> {
+        let state = lock(&self.state);
+        let ([second, last], intervals) = (state.span, state.longest.1.saturating_sub(2));
+        Some((
+            second,
+            last.saturating_sub(second).checked_div(intervals as u32)?,
+        ))
+    }
+
+    pub(super) fn admit_session(&self) -> Result<(), CellError> {
+        let mut state = lock(&self.state);
+        state.sessions += 1;
+        continue_if(state.sessions <= MAX_SESSIONS)
+    }
 }
 
 /// One session under a probe.
 pub(super) struct ProbedSession {
     probe: Arc<Probe>,
     started: Instant,
+    span: [Duration; 2],
     frames: usize,
 }
 
 impl ProbedSession {
     #[expect(clippy::disallowed_methods, reason = "the time only feeds an estimate")]
-    pub(super) fn begin(probe: Arc<Probe>) -> Result<Self, CellError> {
-        let mut state = lock(&probe.state);
-        state.sessions += 1;
-        continue_if(state.sessions <= MAX_SESSIONS)?;
-        drop(state);
-        Ok(Self {
+    pub(super) fn begin(probe: Arc<Probe>) -> Self {
+        Self {
             probe,
             started: Instant::now(),
+            span: [Duration::ZERO; 2],
             frames: 0,
-        })
+        }
     }
 
     pub(super) fn observe(&mut self, frame: Frame<'_>) -> Result<(), CellError> {
-        // The number of heartbeats depends on the machine's speed.
-        if frame.argument.is_nan() && frame.payload.is_empty() {
+        // The number of heartbeats depends on the machine's speed, and a workload's result holds its time.
+        if frame.argument.is_nan() && (frame.payload.is_empty() || frame.kind == Kind::Message) {
             return Ok(());
         }
         let mut state = lock(&self.probe.state);
@@ -90,15 +107,17 @@ impl ProbedSession {
         state.frames += 1;
         state.bytes += frame.payload.len();
         self.frames += 1;
+        self.span[usize::from(self.frames > 2)] = self.started.elapsed();
         continue_if(state.frames < self.probe.max_frames && state.bytes < MAX_BYTES)
     }
 }
 
 impl Drop for ProbedSession {
     fn drop(&mut self) {
-        let longest = &mut lock(&self.probe.state).longest;
-        if self.frames >= longest.1 {
-            *longest = (self.started.elapsed(), self.frames);
+        let mut state = lock(&self.probe.state);
+        if self.frames >= state.longest.1 {
+            state.span = self.span;
+            state.longest = (self.started.elapsed(), self.frames);
         }
     }
 }

@@ -18,19 +18,38 @@ const POLL: Duration = Duration::from_millis(50);
 /// The time allowed for a failing process to report its error and exit.
 const GRACE: Duration = Duration::from_secs(2);
 
-/// The Python runtime: the script that installs the modules, and the modules in import order.
-const BOOTSTRAP: &str = include_str!("../../runtime/_race/__init__.py");
-const MODULES: [(&str, &str); 11] = [
+/// The Python runtime in import order. The first module also runs as a script, and installs them all.
+const MODULES: &[(&str, &str)] = &[
+    ("__init__", include_str!("../../runtime/_race/__init__.py")),
     ("frames", include_str!("../../runtime/_race/frames.py")),
     ("errors", include_str!("../../runtime/_race/errors.py")),
     ("seeding", include_str!("../../runtime/_race/seeding.py")),
+    (
+        "data_files",
+        include_str!("../../runtime/_race/data_files.py"),
+    ),
     ("sources", include_str!("../../runtime/_race/sources.py")),
     ("problems", include_str!("../../runtime/_race/problems.py")),
     ("stepping", include_str!("../../runtime/_race/stepping.py")),
     ("classes", include_str!("../../runtime/_race/classes.py")),
     ("batches", include_str!("../../runtime/_race/batches.py")),
+    ("layers", include_str!("../../runtime/_race/layers.py")),
+    (
+        "measuring",
+        include_str!("../../runtime/_race/measuring.py"),
+    ),
     ("workload", include_str!("../../runtime/_race/workload.py")),
+    (
+        "inspecting",
+        include_str!("../../runtime/_race/inspecting.py"),
+    ),
+    ("ranges", include_str!("../../runtime/_race/ranges.py")),
+    (
+        "declaring",
+        include_str!("../../runtime/_race/declaring.py"),
+    ),
     ("loading", include_str!("../../runtime/_race/loading.py")),
+    ("workers", include_str!("../../runtime/_race/workers.py")),
     ("runs", include_str!("../../runtime/_race/runs.py")),
 ];
 
@@ -62,6 +81,11 @@ impl Process {
         let failed =
             |problem: String| CellError::Bug(format!("{}: {problem}", launch.file.display()));
         let mut process = Self::spawn(launch).map_err(failed)?;
+        if launch.is_python() {
+            let sources = serde_json::json!(MODULES).to_string();
+            // If the interpreter has exited, waiting for its reply gives the better message.
+            drop(process.channel.send(Kind::Message, 0.0, sources.as_bytes()));
+        }
         process.receive(launch, launch.start_timeout(), check_stop)?;
         let frame = process.channel.frame();
         let declaration = serde_json::from_slice(frame.payload).ok();
@@ -97,8 +121,7 @@ impl Process {
             } else {
                 "method"
             };
-            command.args(["-c", BOOTSTRAP, role]).arg(&launch.file);
-            command.env("REPRODUCE_RUNTIME", serde_json::json!(MODULES).to_string());
+            command.args(["-c", MODULES[0].1, role]).arg(&launch.file);
         }
         let connect = || {
             let (ours, theirs) = without_spawning(UnixStream::pair)?;

@@ -11,6 +11,9 @@ use super::probe::ProbedSession;
 use super::process::{CheckStop, NUMERICAL, Process};
 use super::{Entry, Protocol, lock};
 
+const CHANGED: &str =
+    "the file, or one that it reads, changed during the race; run the command again";
+
 /// The role of an entry in a run. A new race adds no role; it defines a header of its own.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
@@ -57,6 +60,8 @@ struct RunFrame<'a, H> {
     #[serde(flatten)]
     header: &'a H,
     protocol: Option<Protocol>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    read_log: Option<&'a str>,
 }
 
 /// One run of an entry, whose global variables have seen no other run.
@@ -107,7 +112,7 @@ impl Entry {
             return Err(CellError::Bug(failure.to_owned()));
         }
         let probe = lock(&self.probe).upgrade();
-        let probe = probe.map(ProbedSession::begin).transpose()?;
+        probe.iter().try_for_each(|probe| probe.admit_session())?;
         let idle = lock(&self.idle).pop();
         let process = idle.map_or_else(|| self.restart(check_stop), Ok);
         let mut session = Session {
@@ -120,11 +125,17 @@ impl Entry {
             } else {
                 self.launch.timeout
             },
-            probe,
+            probe: probe.map(ProbedSession::begin),
         };
         let protocol = self.launch.is_python().then_some(protocol);
-        let json =
-            serde_json::to_vec(&RunFrame { header, protocol }).expect("a struct of plain data");
+        let read_log = self.journal().and_then(|journal| journal.read_log());
+        let read_log = read_log.as_ref().and_then(|path| path.to_str());
+        let json = serde_json::to_vec(&RunFrame {
+            header,
+            protocol,
+            read_log,
+        })
+        .expect("a struct of plain data");
         session.send(Kind::Run, 0.0, &json)?;
         session.send_values(Kind::Values, 0.0, settings)?;
         session.send_values(Kind::Values, 0.0, data)?;
@@ -139,6 +150,11 @@ impl Entry {
         )))
     }
 
+    /// Returns whether the entry failed because a second import read other files than the first.
+    pub fn has_changed(&self) -> bool {
+        self.failure().is_some_and(|text| text.ends_with(CHANGED))
+    }
+
     fn record_failure(&self, error: CellError) -> CellError {
         match error {
             CellError::Bug(text) => CellError::Bug(self.failure.get_or_init(|| text).clone()),
@@ -151,9 +167,7 @@ impl Entry {
         if declaration == self.declaration {
             Ok(process)
         } else {
-            Err(self.refuse(
-                "the file, or one that it reads, changed during the race; run the command again",
-            ))
+            Err(self.refuse(CHANGED))
         }
     }
 }

@@ -1,0 +1,33 @@
+//! Storage and display for single runs on a user's problem, which may take hours each.
+
+use std::fmt::Debug;
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use super::{Entry, lock};
+
+/// A cache of one problem's finished runs, which is finer than that of cells.
+pub trait Journal: Debug + Send + Sync {
+    /// Returns the text that was written under a key.
+    fn read(&self, key: &str) -> Option<String>;
+
+    /// Stores a text.
+    fn write(&self, key: &str, text: &str);
+
+    /// Shows a line of progress.
+    fn show(&self, line: String);
+
+    /// Returns the file to which the problem's processes append the data files that they read.
+    fn read_log(&self) -> Option<PathBuf>;
+}
+
+impl Entry {
+    /// Uses a journal for this problem until the journal is dropped.
+    pub fn attach_journal(&self, journal: &Arc<dyn Journal>) {
+        *lock(&self.journal) = Some(Arc::downgrade(journal));
+    }
+
+    pub(crate) fn journal(&self) -> Option<Arc<dyn Journal>> {
+        lock(&self.journal).as_ref()?.upgrade()
+    }
+}

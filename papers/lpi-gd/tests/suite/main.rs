@@ -2,8 +2,10 @@
 
 mod axes;
 mod kernels;
+mod method;
 mod oracles;
 mod reference;
+mod vectors;
 
 fn near(found: &[f64], expected: &[f64], tolerance: f64) {
     assert_eq!(found.len(), expected.len());

@@ -5,6 +5,7 @@ mod method;
 mod oracles;
 mod own_tables;
 mod reference;
+mod vectors;
 
 use harness_cell::record::Records;
 use harness_cell::{Axes, Cell, CheckView, Outcome, Run};

@@ -1,7 +1,9 @@
 //! Tests against reference values, closed forms and naive implementations, and of invalid axis values.
 
 mod limits;
+mod method;
 mod reference;
+mod vectors;
 
 use harness_cell::Dataset;
 use harness_numerics::random::uniform;

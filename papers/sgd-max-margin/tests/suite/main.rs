@@ -2,7 +2,9 @@
 
 mod descent;
 mod geometry;
+mod method;
 mod reference;
+mod vectors;
 
 use harness_core::grid;
 use harness_core::manifest::read;

@@ -4,6 +4,7 @@ mod kernels;
 mod method;
 mod oracles;
 mod reference;
+mod vectors;
 
 use harness_cell::Dataset;
 use harness_testkit::one::{point, refuses_nonsense, run};

@@ -1,11 +1,15 @@
 //! A paper's `EXAMPLE.md`, prepared for its page.
 
+const MANUAL_FROM_PAPER: &str = "](../../docs/";
+const MANUAL_FROM_REPORT: &str = "](../../../docs/";
+
 /// Returns the example without its title and without the lines that rustdoc hides in Rust code.
+/// Links to the manual become relative to a committed report.
 pub(super) fn example(text: &str) -> String {
-    let text = text.trim();
+    let text = text.trim().replace(MANUAL_FROM_PAPER, MANUAL_FROM_REPORT);
     let body = match text.strip_prefix("# ") {
         Some(titled) => titled.split_once('\n').map_or("", |(_, body)| body),
-        None => text,
+        None => text.as_str(),
     };
     // Inside a code block: whether it is Rust.
     let mut code = None;
@@ -29,9 +33,32 @@ pub(super) fn example(text: &str) -> String {
     lines.join("\n")
 }
 
+/// Replaces the links to the manual by text, for a page that is written outside the repository's reports.
+pub(super) fn unlink_manual(example: &str) -> String {
+    let mut parts = example.split(MANUAL_FROM_REPORT);
+    let mut text = parts.next().unwrap_or_default().to_owned();
+    for part in parts {
+        if let (Some(bracket), Some((target, rest))) = (text.rfind('['), part.split_once(')')) {
+            text.remove(bracket);
+            let page = target.split_once('#').map_or(target, |(page, _)| page);
+            text.extend([" (`docs/", page, "`)", rest]);
+        } else {
+            text.extend([MANUAL_FROM_REPORT, part]);
+        }
+    }
+    text
+}
+
 #[cfg(test)]
 mod tests {
-    use super::example;
+    use super::{example, unlink_manual};
+
+    #[test]
+    fn links_to_the_manual_follow_the_page() {
+        let page = example("[a](b) and [c](../../docs/d.md#e).");
+        assert_eq!(page, "[a](b) and [c](../../../docs/d.md#e).");
+        assert_eq!(unlink_manual(&page), "[a](b) and c (`docs/d.md`).");
+    }
 
     #[test]
     fn only_the_title_and_hidden_rust_lines_are_removed() {

@@ -1,0 +1,128 @@
+"""The multi-step primal–dual method for non-smooth decentralised optimisation (Scaman et al., 2018 and 2019)."""
+
+from __future__ import annotations
+
+import math
+import warnings
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass, field
+from typing import Any, Callable, Literal
+
+import numpy as np
+
+from .._program import InputError
+from ._checks import Array, check_integer, check_positive, finite_array
+from ._gossip import Gossip, read_graph
+
+MAX_CALLS = 10**8
+
+
+@dataclass(frozen=True, eq=False)
+class MspdResult:
+    """The solution of MSPD and its cost."""
+
+    solution: Array
+    """The mean over nodes and iterations, which the theorem bounds. The counts exclude this last averaging."""
+    local_solutions: Array = field(repr=False)
+    """Each node's own mean over the iterations."""
+    history: Array = field(repr=False)
+    """`solution` after each outer iteration."""
+    rounds: int
+    """The communication rounds. In each, every node sends one vector to each neighbour."""
+    messages: int
+    """The vectors sent by all nodes together."""
+    evaluations: int
+    """The subgradients evaluated by each node."""
+    eigengap: float
+    """γ: the smallest non-zero eigenvalue of the graph's Laplacian, divided by the largest."""
+
+
+def mspd(
+    subgradients: Iterable[Callable[[Array], Any]] | Mapping[Any, Callable[[Array], Any]],
+    graph: Any,
+    *,
+    dimension: int,
+    radius: float,
+    lipschitz: float,
+    accuracy: float | None = None,
+    outer: int | None = None,
+    inner: int | None = None,
+    version: Literal["journal", "conference"] = "journal",
+    step_factor: float = 1.0,
+) -> MspdResult:
+    """Minimises the mean of the nodes' convex functions over a ball around 0, simulating the network in this process.
+
+    Args:
+        subgradients: For each node, a function from x to a subgradient: in the graph's order, or keyed by node.
+        graph: A connected, undirected networkx graph or adjacency matrix.
+        dimension: The length of x.
+        radius: The radius R of the ball.
+        lipschitz: A bound L on the root mean square of the functions' Lipschitz constants.
+        accuracy: The excess loss ε to guarantee, which takes at least 4 (RL/ε)² subgradients per node.
+        outer: The number of gossip steps T, instead of `accuracy`.
+        inner: The number of subgradient steps M after each, instead of `accuracy`.
+        version: "journal" gossips once per outer iteration; "conference" uses Chebyshev acceleration.
+        step_factor: A factor on the theorem's primal step size. The guarantee needs 1.
+    """
+    check_integer(1, dimension=dimension, outer=outer, inner=inner)
+    check_positive(radius=radius, lipschitz=lipschitz, accuracy=accuracy, step_factor=step_factor)
+    if version not in ("journal", "conference"):
+        raise InputError(f"version must be 'journal' or 'conference', found {version!r}")
+    nodes, adjacency = read_graph(graph)
+    functions = _named_functions(subgradients, nodes)
+    plain = Gossip.plain(adjacency)
+    if accuracy is not None and outer is None and inner is None:
+        outer, inner = _schedule(version, radius * lipschitz / accuracy, plain.eigengap, len(nodes))
+    elif accuracy is not None or outer is None or inner is None:
+        raise InputError("pass either accuracy, or both outer and inner")
+    gossip = plain if version == "journal" else plain.accelerated()
+
+    # Row i belongs to node i. `step` is the paper's η/n, and `dual` its ηY.
+    step = step_factor * radius / lipschitz * math.sqrt(gossip.eigengap)
+    x, previous, dual, total, g = np.zeros((5, len(nodes), dimension))
+    history, largest_squares = np.empty((outer, dimension)), np.zeros(len(nodes))
+    for t in range(outer):
+        dual -= gossip.matrix @ (2 * x - previous)
+        previous = x
+        for m in range(inner):
+            for i, (name, function) in enumerate(functions):
+                g[i] = finite_array(name, function(x[i].copy()), (dimension,))
+            x = (m * x + 2 * (previous + dual - step * g)) / (m + 2)
+            x *= radius / np.maximum(radius, np.linalg.norm(x, axis=1, keepdims=True))
+            largest_squares = np.maximum(largest_squares, (g * g).sum(axis=1))
+        total += x
+        history[t] = total.mean(axis=0) / (t + 1)
+
+    observed = math.sqrt(largest_squares.mean())
+    if accuracy is not None and observed > lipschitz * (1 + 1e-6):
+        message = f"the accuracy is not guaranteed: the subgradients show that lipschitz is at least {observed:.4g}"
+        warnings.warn(message, stacklevel=2)
+    rounds = outer * gossip.rounds
+    messages = rounds * int(adjacency.sum())
+    return MspdResult(history[-1], total / outer, history, rounds, messages, outer * inner, plain.eigengap)
+
+
+def _schedule(version: str, ratio: float, eigengap: float, nodes: int) -> tuple[int, int]:
+    """Returns the published T and M for `ratio` = RL/ε."""
+    root_gap = math.sqrt(eigengap)
+    outer, inner = (2 * ratio / root_gap, 2 * ratio * root_gap) if version == "journal" else (4 * ratio, 4 * ratio)
+    if (calls := nodes * outer * max(inner, 1)) > MAX_CALLS:
+        raise InputError(
+            f"this accuracy needs {calls:.1e} subgradients, above the limit of {MAX_CALLS:.0e}; "
+            "allow a larger error, reduce the radius, or pass outer and inner instead"
+        )
+    # Rounding in the eigengap must not add an iteration.
+    return math.ceil(outer * (1 - 1e-12)), math.ceil(inner * (1 - 1e-12))
+
+
+def _named_functions(subgradients: Any, nodes: list[Any]) -> list[tuple[str, Callable[[Array], Any]]]:
+    """Returns each node's function, with its name in error messages."""
+    functions = list(subgradients) if isinstance(subgradients, Iterable) else [subgradients]
+    if len(functions) != len(nodes):
+        raise InputError(f"expected one subgradient function for each of {len(nodes)} nodes, found {len(functions)}")
+    if isinstance(subgradients, Mapping):
+        functions = [subgradients.get(node) for node in nodes]
+    for node, function in zip(nodes, functions):
+        if not callable(function):
+            raise InputError(f"node {node!r} has no subgradient function")
+    return [(f"the subgradient of node {node!r}", function) for node, function in zip(nodes, functions)]

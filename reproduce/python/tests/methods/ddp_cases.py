@@ -1,0 +1,208 @@
+"""Runs every `check_` function on each rank of one group of two processes, and of one of four."""
+
+import datetime
+import json
+from pathlib import Path
+
+import numpy as np
+import pytest
+import torch
+import torch._dynamo  # DDP imports this lazily; before the fork, that happens only once.
+import torch.distributed as dist
+from torch import nn
+from torch.nn.parallel import DistributedDataParallel
+from torch.nn.utils import parameters_to_vector, vector_to_parameters
+
+from reproduce import InputError
+from reproduce.methods import ErrorFeedback, TopKState, top_k_hook
+
+RATE, SIZE, K = 0.1, 216, 11
+SMALL_BUCKETS = 1e-4
+
+
+def network(dtype):
+    # The layers have equal shapes, so that a permuted residual would still fit.
+    torch.manual_seed(0)
+    return nn.Sequential(nn.Linear(8, 8), nn.Tanh(), nn.Linear(8, 8), nn.Tanh(), nn.Linear(8, 8)).to(dtype)
+
+
+def loss(model, step, rank):
+    x = torch.randn(4, 8, generator=torch.Generator().manual_seed(10 * step + rank)).to(next(model.parameters()).dtype)
+    return (model(x) - x.sin()).square().mean()
+
+
+class Training:
+    def __init__(self, density=0.05, dtype=torch.float32, scaler=None, momentum=0, **options):
+        self.model = DistributedDataParallel(network(dtype), **{"bucket_cap_mb": SMALL_BUCKETS, **options})
+        self.optimiser = torch.optim.SGD(self.model.parameters(), lr=RATE, momentum=momentum)
+        self.scaler = scaler or torch.amp.GradScaler("cpu", enabled=False)
+        self.group, self.bucket_counts = options.get("process_group"), []
+        if density is not None:
+            self.state = TopKState(density, scaler=scaler, process_group=self.group)
+            self.model.register_comm_hook(self.state, self.hook)
+
+    def hook(self, state, bucket):
+        if bucket.is_last():
+            self.bucket_counts.append(bucket.index() + 1)
+        return top_k_hook(state, bucket)
+
+    def run(self, steps, factor=1.0):
+        """Trains, checks that the replicas are identical, and returns their parameters."""
+        for step in steps:
+            self.scaler.scale(factor * loss(self.model, step, dist.get_rank())).backward()
+            self.scaler.step(self.optimiser)
+            self.scaler.update()
+            self.optimiser.zero_grad()
+        own = parameters_to_vector(self.model.parameters()).detach().double()
+        replicas = [torch.empty_like(own) for _ in range(dist.get_world_size(self.group))]
+        dist.all_gather(replicas, own, group=self.group)
+        assert all(torch.equal(own, replica) for replica in replicas)
+        return own
+
+
+def recursion(steps, ranks):
+    """Returns the paper's iterate, from the `ErrorFeedback` that is tested against Rust."""
+    model, workers = network(torch.float64), {rank: ErrorFeedback(K, SIZE) for rank in ranks}
+    x = parameters_to_vector(model.parameters()).detach().numpy()
+    for step in range(steps):
+        vector_to_parameters(torch.tensor(x), model.parameters())
+        for rank, worker in workers.items():
+            gradient = parameters_to_vector(torch.autograd.grad(loss(model, step, rank), model.parameters()))
+            indices, values = worker.compress(RATE, gradient)
+            x[indices] -= values / len(workers)
+    return x
+
+
+def check_the_recursion_survives_rebuilt_buckets(rank, ranks):
+    training = Training(dtype=torch.float64)
+    np.testing.assert_allclose(training.run(range(40)), recursion(40, range(ranks)), rtol=0, atol=1e-13)
+    assert training.bucket_counts[0] < training.bucket_counts[-1]
+
+
+def check_the_bucket_layout_changes_nothing(rank, ranks):
+    expected = Training(bucket_cap_mb=25).run(range(8))
+    for options in [{}, {"gradient_as_bucket_view": True}, {"find_unused_parameters": True}, {"static_graph": True}]:
+        assert torch.equal(Training(**options).run(range(8)), expected), options
+
+
+def check_density_one_is_plain_ddp(rank, ranks):
+    expected, training = Training(None).run(range(8)), Training(1)
+    assert torch.equal(training.run(range(8)), expected)
+    assert training.state.bytes_sent == training.state.dense_bytes
+    # This sends every entry too, but with its index.
+    np.testing.assert_allclose(Training(0.9999).run(range(8)), expected, rtol=0, atol=1e-6)
+
+
+def check_the_bytes(rank, ranks):
+    training = Training()
+    training.run(range(3))
+    assert training.state.bytes_sent == 3 * 8 * K * (ranks - 1)
+    assert training.state.dense_bytes == 3 * 2 * 4 * SIZE * (ranks - 1) / ranks
+    training.state.density = 1
+    training.run([3])
+    assert not training.state.state_dict()["residual"].any()
+
+
+def check_a_restart_is_exact(rank, ranks):
+    first, parts = Training(momentum=0.9), ["model", "optimiser", "state"]
+    first.run(range(5))
+    torch.save({part: getattr(first, part).state_dict() for part in parts}, f"rank-{rank}.pt")
+    expected, sent = first.run(range(5, 10)), first.state.bytes_sent
+    for restarted in [Training(), Training(bucket_cap_mb=25), Training(find_unused_parameters=True), first]:
+        for part, saved in torch.load(f"rank-{rank}.pt", weights_only=True).items():
+            getattr(restarted, part).load_state_dict(saved)
+        assert torch.equal(restarted.run(range(5, 10)), expected)
+        assert restarted.state.bytes_sent == sent
+    if rank > 0:
+        with pytest.raises(InputError, match="from rank 0.*one state per rank"):
+            TopKState().load_state_dict(torch.load("rank-0.pt", weights_only=True)["state"])
+
+
+def check_a_changing_loss_scale_changes_nothing(rank, ranks):
+    scaler = torch.amp.GradScaler("cpu", init_scale=4, growth_interval=2)
+    assert torch.equal(Training(scaler=scaler).run(range(10)), Training().run(range(10)))
+    assert scaler.get_scale() == 128
+
+
+def check_an_overflow_on_one_rank_skips_one_step(rank, ranks):
+    expected = Training().run([0, 1, 2, 4, 5, 6])
+    for overflow in [np.inf, np.nan]:
+        training = Training(scaler=torch.amp.GradScaler("cpu"))
+        training.run([0, 1, 2])
+        bias = training.model.module[2].bias
+        poison = torch.tensor([0.0] * 7 + [overflow if rank == 1 else 0.0])
+        with bias.register_hook(poison.add):
+            training.run([3])
+        assert torch.equal(training.run([4, 5, 6]), expected)
+
+
+def check_gradient_accumulation(rank, ranks):
+    training = Training()
+    for step in range(4):
+        with training.model.no_sync():
+            (0.5 * loss(training.model, step, rank)).backward()
+        result = training.run([step], factor=0.5)
+    assert torch.equal(result, Training().run(range(4)))
+
+
+def check_half_precision_has_a_single_precision_residual(rank, ranks):
+    training = Training(dtype=torch.bfloat16)
+    start = training.run([])
+    assert torch.cosine_similarity(training.run(range(20)) - start, Training().run(range(20)) - start, dim=0) > 0.9
+    assert training.state.state_dict()["residual"].dtype == torch.float32
+
+
+def check_subgroups(rank, ranks):
+    group, _ = dist.new_subgroups(ranks // 2)
+    result = Training(dtype=torch.float64, process_group=group).run(range(5))
+    np.testing.assert_allclose(result, recursion(5, dist.get_process_group_ranks(group)), rtol=0, atol=1e-13)
+
+
+def check_an_unused_parameter_loses_nothing(rank, ranks):
+    class Branches(nn.Module):
+        def __init__(self):
+            super().__init__()
+            self.branches = nn.ParameterList([torch.zeros(4), torch.zeros(4)])
+
+        def forward(self, branch):
+            return self.branches[branch].sum()
+
+    model, state = DistributedDataParallel(Branches(), find_unused_parameters=True), TopKState(0.25)
+    model.register_comm_hook(state, top_k_hook)
+    optimiser = torch.optim.SGD(model.parameters(), lr=1)
+    for step in range(6):
+        optimiser.zero_grad()
+        model(step % 2).backward()
+        optimiser.step()
+    assert (state.state_dict()["residual"] - parameters_to_vector(model.parameters())).tolist() == [3] * 8
+
+
+def check_misuse_is_named(rank, ranks):
+    training, loaded = Training(), TopKState()
+    training.run([0])
+    loaded.load_state_dict(training.state.state_dict())
+    for state, sparse, cause in [
+        (training.state, False, "another model"),
+        (loaded, False, "other parameter shapes"),
+        (None, False, "registered with a TopKState"),
+        (TopKState(), True, "sparse=False"),
+    ]:
+        model = DistributedDataParallel(nn.Embedding(3, 2, sparse=sparse))
+        model.register_comm_hook(state, top_k_hook)
+        with pytest.raises((InputError, RuntimeError), match=cause):
+            model(torch.tensor([0])).sum().backward()
+
+
+def run_rank(rank, ranks):
+    store = dist.FileStore(f"store-{ranks}", ranks)
+    dist.init_process_group("gloo", store=store, rank=rank, world_size=ranks, timeout=datetime.timedelta(minutes=3))
+    checks = {name: check for name, check in globals().items() if name.startswith("check_")}
+    for check in checks.values():
+        check(rank, ranks)
+    dist.barrier()
+    Path(f"passed-{rank}-of-{ranks}.json").write_text(json.dumps(list(checks)))
+
+
+if __name__ == "__main__":
+    for count in [2, 4]:
+        torch.multiprocessing.start_processes(run_rank, (count,), count, start_method="fork")

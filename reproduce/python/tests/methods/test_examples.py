@@ -1,0 +1,78 @@
+"""The Python examples of the core pages and of the manual run as printed. The Rust ones are documentation tests."""
+
+import os
+import re
+import socket
+import subprocess
+import sys
+from pathlib import Path
+
+import numpy as np
+import pytest
+
+ROOT = Path(__file__).parents[4]
+
+
+def blocks(page):
+    return re.findall(r"(?s)```python\n(.*?)```", (ROOT / page).read_text(encoding="utf-8"))
+
+
+def example(paper):
+    return blocks(f"papers/{paper}/EXAMPLE.md")[0]
+
+
+def manual(word):
+    return next(block for block in blocks("docs/methods.md") if word in block)
+
+
+def run(code):
+    variables = {}
+    exec(code, variables)  # noqa: S102
+    return variables
+
+
+def test_mspd():
+    variables = run(example("mspd"))
+    data = np.array(variables["data"])
+    assert np.abs(data - variables["result"].solution).mean() <= np.abs(data - np.median(data)).mean() + 0.02
+
+
+def test_lpi_gd():
+    variables = run(example("lpi-gd"))
+    result, data = variables["result"], variables["data"]
+    error = result.solution[::-1] - np.polyfit(data, np.exp(data), 2)
+    assert np.mean(np.polyval(error, data) ** 2) / 2 <= 1e-8 and result.saving > 10
+
+
+def test_sgd_max_margin():
+    result = run(example("sgd-max-margin"))["result"]
+    assert result.angles[-1] < result.angles[9] and result.margins[9] < result.margins[-1] < result.margin
+
+
+def test_resnet_scaling(capsys):
+    hub = pytest.importorskip("huggingface_hub")
+    try:
+        run(example("resnet-scaling"))
+    except (hub.errors.LocalEntryNotFoundError, hub.errors.HfHubHTTPError) as error:
+        pytest.skip(f"the models cannot be downloaded: {error}")
+    roughness = [float(line.split()[0]) for line in capsys.readouterr().out.splitlines()]
+    assert roughness == pytest.approx([0.997, 0.986, 0.447], abs=1e-3)  # As in the manual.
+
+
+def test_scaling_with_depth():
+    assert run(manual("depth_scaling"))["fit"].regime == "linear ODE"
+
+
+@pytest.mark.skipif(sys.platform != "linux", reason="the loopback interface has another name")
+def test_sparsified_sgd_under_torchrun(torch):
+    *training, shutdown = example("sparsified-sgd").splitlines()
+    checks = "assert loss < 0.05 and state.bytes_sent == 500 * 10 * 8"
+    Path("train.py").write_text("\n".join([*training, manual("state_dict"), checks, shutdown]), encoding="utf-8")
+    with socket.create_server(("127.0.0.1", 0)) as server:
+        port = server.getsockname()[1]
+    options = ["--nproc-per-node=2", "--master-addr=127.0.0.1", f"--master-port={port}"]
+    command = [sys.executable, "-m", "torch.distributed.run", *options, "train.py"]
+    subprocess.run(command, env={**os.environ, "GLOO_SOCKET_IFNAME": "lo"}, check=True, timeout=600)
+    first, second = (torch.load(f"rank-{rank}.pt", weights_only=True) for rank in range(2))
+    assert torch.equal(first["model"]["module.weight"], second["model"]["module.weight"])
+    assert not torch.equal(first["hook"]["residual"], second["hook"]["residual"])

@@ -1,0 +1,116 @@
+"""Exponents and smoothness of constructed weights, and the checkpoint readers."""
+
+import os
+from pathlib import Path
+
+import numpy as np
+import pytest
+from safetensors.numpy import save_file
+from scipy import stats
+
+from reproduce import InputError
+from reproduce.methods import depth_scaling, layer_smoothness, read_layers
+
+DEPTHS = [16, 32, 64, 128, 256]
+
+
+def smooth(depth):
+    return np.sin(np.arange(depth)[:, None] / depth + np.arange(100))
+
+
+def noise(depth):
+    return np.random.default_rng(depth).normal(size=(depth, 100))
+
+
+@pytest.mark.parametrize(
+    ("weights", "alpha", "beta", "regime"),
+    [
+        (smooth, 1, 0, "neural ODE"),
+        (np.ones, 1, 0, "neural ODE"),
+        (smooth, 0.7, 0.2, "linear ODE"),
+        (smooth, 1, 0.5, "identity"),
+        (smooth, 0.5, 0, "unbounded"),
+        (noise, 0, 0.5, "diffusive"),
+        (noise, 1, 0, "rough"),
+    ],
+)
+def test_regimes(weights, alpha, beta, regime):
+    fit = depth_scaling((weights(depth) / depth**beta for depth in DEPTHS), scale=lambda depth: depth**-alpha)
+    assert (fit.alpha.value, fit.beta.value) == pytest.approx((alpha, beta), abs=0.05)
+    assert fit.regime == regime
+
+
+def test_two_models_decide_nothing():
+    fit = depth_scaling([smooth(8), smooth(16)])
+    assert fit.regime == "inconclusive" and fit.beta.high == np.inf
+
+
+@pytest.mark.parametrize("count", [3, 4, 40])
+def test_intervals_agree_with_scipy(count):
+    fit = depth_scaling({depth: noise(depth) for depth in range(2, 2 + count)})
+    line = stats.linregress(np.log(fit.depths), np.log(fit.measurements["maximum norm"]))
+    assert fit.beta[1:] == pytest.approx(stats.t.interval(0.95, count - 2, -line.slope, line.stderr), rel=1e-5)
+
+
+def test_the_plot_shows_the_fit():
+    figure = depth_scaling([np.ones(depth) / depth for depth in DEPTHS]).plot("fit.png")
+    points, line = figure.axes[1].lines
+    np.testing.assert_allclose(points.get_xydata(), line.get_xydata())
+    assert Path("fit.png").is_file()
+
+
+def test_smoothness_of_a_line_and_of_noise():
+    line = layer_smoothness(100 + np.arange(4))
+    assert line.roughness == pytest.approx(6 / (4 * 5))
+    assert line.p_value == pytest.approx(2 / 24, abs=0.01)  # Only the reversed order is as smooth.
+    control = layer_smoothness(noise(30))
+    assert control.shuffled[0] < control.roughness < control.shuffled[1] < 1.1
+
+
+def test_shards_are_read_in_numerical_order():
+    for shard in range(2):
+        save_file({f"h.{k}.w": np.full(2, k, np.float16) for k in range(shard, 12, 2)}, f"{shard}.safetensors")
+    assert [layer[0] for layer in read_layers(".", "h.*.w")] == list(range(12))
+    save_file({"h.0.w": np.ones(2)}, "other.safetensors")
+    with pytest.raises(InputError, match="several files contain h.0.w"):
+        read_layers(".", "h.*.w")
+
+
+def test_all_forms_of_a_model_agree(torch):
+    from safetensors.torch import save_model
+
+    model = torch.nn.Sequential(*(torch.nn.Linear(2, 2) for _ in range(3))).bfloat16()
+    save_model(model, "model.safetensors")
+    torch.save(model.state_dict(), "model.pt")
+    for source in [model, model.state_dict(), "model.safetensors", Path("model.pt")]:
+        np.testing.assert_array_equal(read_layers(source, "*.weight"), [layer.weight.tolist() for layer in model])
+
+
+def test_a_checkpoint_is_not_executed(torch):
+    class MakesFolder:
+        def __reduce__(self):
+            return os.mkdir, ("executed",)
+
+    torch.save({"0.weight": MakesFolder()}, "model.pt")
+    with pytest.raises(InputError, match="model.pt.*execute code"):
+        read_layers("model.pt", "*.weight")
+    assert not Path("executed").exists()
+
+
+@pytest.mark.parametrize(
+    ("model", "cause"),
+    [
+        ({"h.0.weight": 1}, r"try 'h\.\*\.weight'"),
+        ({"h.0.w": [1], "h.1.w": [1, 2]}, r"h.1.w has shape \(2,\)"),
+        ({"h.0.w": 1, "h.1.w": np.nan}, "h.1.w contains NaN"),
+        ({"h.0.w": 0, "h.1.w": 0}, "are zero"),
+        ({"h.0.w": 1}, "at least 2 layers"),
+        ({"h.0.w": 1, "h.1.w": 2}, "use layer_smoothness"),
+        ("absent.safetensors", "no such file"),
+        ("damaged.safetensors", "damaged.safetensors: not a readable"),
+    ],
+)
+def test_bad_input(model, cause):
+    Path("damaged.safetensors").write_text("version 1")
+    with pytest.raises(InputError, match=cause):
+        depth_scaling([model], "h.*.w")

@@ -1,0 +1,54 @@
+"""Selection, and the hook on two and four gloo processes."""
+
+import json
+import os
+import subprocess
+import sys
+from pathlib import Path
+
+import numpy as np
+import pytest
+
+from reproduce import InputError, methods
+
+CASES = Path(__file__).with_name("ddp_cases.py")
+
+
+@pytest.mark.parametrize("size", [1, 50, 20_000])
+def test_selection_equals_a_stable_sort(size):
+    normal, index = np.random.default_rng(0).normal(size=size), np.arange(size)
+    misleading_sample = np.where(index % 127 == 0, 100, 1) * normal
+    overflowed = np.where(normal > 2, np.nan, normal)
+    for values in [normal, normal.round(), normal * (normal > 2), 0 * normal, misleading_sample, overflowed]:
+        order = np.argsort(-np.nan_to_num(np.abs(values), nan=np.inf), kind="stable")
+        for k in [1, 7, 200, 2000, size, size + 1]:
+            np.testing.assert_array_equal(methods.top_k(values, k), np.sort(order[:k]))
+
+
+@pytest.mark.parametrize(("gradient", "cause"), [([1, np.nan], r"NaN.*index \[1\]"), ([1], r"expected \(2,\)")])
+def test_a_bad_gradient_leaves_the_residual(gradient, cause):
+    worker = methods.ErrorFeedback(1, 2)
+    with pytest.raises(InputError, match=cause):
+        worker.compress(0.1, gradient)
+    assert not worker.residual.any()
+
+
+def test_only_the_hook_needs_pytorch():
+    code = "import sys; sys.modules['torch'] = None\nfrom reproduce.methods import *\n"
+    code += "from reproduce.methods import top_k_hook"
+    process = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=False)
+    assert "top_k_hook needs torch: pip install torch" in process.stderr
+
+
+@pytest.mark.parametrize("density", [0, 5, float("nan"), "1%", None])
+def test_the_density_is_a_fraction(torch, density):
+    with pytest.raises(InputError, match="density must be a fraction"):
+        methods.TopKState(density)
+
+
+@pytest.mark.skipif(sys.platform != "linux", reason="the ranks are forked")
+def test_the_hook_on_two_and_four_processes(torch):
+    environment = {**os.environ, "GLOO_SOCKET_IFNAME": "lo", "OMP_NUM_THREADS": "1"}
+    subprocess.run([sys.executable, CASES], env=environment, check=True, timeout=900)
+    passed = [json.loads(path.read_text()) for path in Path().glob("passed-*.json")]
+    assert [len(names) for names in passed] == [CASES.read_text().count("\ndef check_")] * (2 + 4)

@@ -76,7 +76,7 @@ fn an_experiment_waits_for_its_data() {
     assert_verdict(&finding, Verdict::Untested);
     assert!(
         finding.reason.starts_with(
-            "data set `images` is read from size paper on; `cargo reproduce data fetch images`"
+            "it needs `--size full` and the dataset `images`; `cargo reproduce data fetch images`"
         ),
         "{}",
         finding.reason

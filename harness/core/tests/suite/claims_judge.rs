@@ -330,7 +330,7 @@ fn a_claim_without_all_its_cells_is_untested_with_the_reason() {
     });
     assert_reason(
         &skipped,
-        "skipped: data set `iris` is absent (p/e method=a n=1 replicate=0) (and 1 more)",
+        "skipped: data set `iris` is absent (p/e method=a n=1 replicate=0) (and 1 more problem)",
     );
     let failed = untested_reason(|cell| {
         let outcome = match cell.replicate {
@@ -346,7 +346,7 @@ fn a_claim_without_all_its_cells_is_untested_with_the_reason() {
     });
     assert_reason(
         &failed,
-        "failed: p/e method=a n=1 replicate=1: panicked (and 1 more)",
+        "failed: p/e method=a n=1 replicate=1: panicked (and 1 more problem)",
     );
 }
 

@@ -91,7 +91,13 @@ fn pairs<'a>(one: &'a ReportSet, other: &'a ReportSet) -> Vec<Pair<'a>> {
             was: one.counterpart(other, key)?,
             is,
             paper: if sizes.count() > 1 {
-                format!("{paper} {size}")
+                format!(
+                    "{paper} {}",
+                    size.parse()
+                        .map_or(size.clone(), |size: harness_core::Size| size
+                            .word()
+                            .to_owned())
+                )
             } else {
                 paper.clone()
             },

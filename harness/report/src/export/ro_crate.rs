@@ -48,7 +48,7 @@ pub(super) fn description(
     let mut root = json!({
         "@id": "./",
         "@type": "Dataset",
-        "name": format!("{}, run again at size {}", paper.title, results.size),
+        "name": format!("{}, run again at size {}", paper.title, results.size.word()),
         "description": format!("Measurements and verdicts of `{}`.", about.command),
         "datePublished": about.date,
         "about": id("#paper"),

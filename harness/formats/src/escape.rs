@@ -102,14 +102,41 @@ pub fn code(text: &str) -> String {
 /// Escapes text so that Markdown shows it literally.
 pub fn escape_literal(text: &str) -> String {
     let mut result = String::new();
-    for c in text.chars() {
-        let is_link = c == '(' && result.ends_with(']');
-        if is_link || matches!(c, '\\' | '`' | '*' | '<') {
+    for (offset, c) in text.char_indices() {
+        let (before, after) = (&text[..offset], &text[offset + c.len_utf8()..]);
+        let is_markup = match c {
+            '(' => before.ends_with(']'),
+            // An underscore inside a word starts no emphasis.
+            '_' => {
+                !(before.ends_with(char::is_alphanumeric)
+                    && after.starts_with(char::is_alphanumeric))
+            }
+            '&' => !after.starts_with(' ') && after.contains(';'),
+            _ => matches!(c, '\\' | '`' | '*' | '<' | '$' | '~'),
+        };
+        if is_markup {
             result.push('\\');
         }
         result.push(c);
     }
     result
+}
+
+/// Like [`escape_literal`], but keeps code spans. It suits names, and sentences that contain them.
+pub fn escape_outside_code(text: &str) -> String {
+    let pieces: Vec<&str> = text.split('`').collect();
+    // Unpaired or doubled backticks are part of a name.
+    if pieces.len().is_multiple_of(2) || text.contains("``") {
+        return escape_literal(text);
+    }
+    let escaped = pieces
+        .iter()
+        .enumerate()
+        .map(|(index, piece)| match index % 2 {
+            0 => escape_literal(piece).replace(" %", "\u{a0}%"),
+            _ => (*piece).to_owned(),
+        });
+    escaped.collect::<Vec<_>>().join("`")
 }
 
 #[cfg(test)]
@@ -154,6 +181,12 @@ mod tests {
         assert_eq!(code("a``b`"), "``` a``b` ```");
         assert_eq!(escape_literal(r"*a` <b>\"), r"\*a\` \<b>\\");
         assert_eq!(escape_literal("[1](2), [3]"), r"[1]\(2), [3]");
+        assert_eq!(
+            escape_literal("$x$ _t_ a_b ~s~ &lt; R&D"),
+            r"\$x\$ \_t\_ a_b \~s\~ \&lt; R&D"
+        );
+        assert_eq!(escape_outside_code("_t_ has `_a_`"), r"\_t\_ has `_a_`");
+        assert_eq!(escape_outside_code("a`<b"), r"a\`\<b");
         assert_eq!(comment("a-->b--!>"), "a--&gt;b--!&gt;");
     }
 }

@@ -38,7 +38,7 @@ pub use export::{
 pub use figure::LARGEST_SVG;
 pub use files::{Files, Synced, check_place, is_same_file, write_atomically};
 pub use harness_formats::error::ReportError;
-pub use harness_formats::escape::{code, escape_markdown as prose};
+pub use harness_formats::escape::{code, escape_markdown as prose, escape_outside_code};
 pub use harness_formats::outcomes::CellRow;
 pub use harness_formats::parquet_table::{ParquetTable, ParquetValue, parquet_as_csv};
 pub use harness_formats::runs::{CELLS_FILE, VALUES_FILE, cells_frame, values_frame};

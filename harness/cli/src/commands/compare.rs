@@ -2,7 +2,7 @@
 
 use anyhow::Result;
 use harness_project::{Comparison, Regressions};
-use harness_report::prose;
+use harness_report::escape_outside_code;
 use serde_json::{Map, Value, json};
 
 use crate::exit::Status;
@@ -52,7 +52,7 @@ fn regressions_text(regressions: &Regressions, markdown: bool) -> String {
     }
     let item = |text: &String| {
         if markdown {
-            format!("\n- {}", prose(text))
+            format!("\n- {}", escape_outside_code(text))
         } else {
             format!("\n  {text}")
         }
@@ -152,7 +152,10 @@ fn as_text(comparison: &Comparison, markdown: bool) -> String {
             };
             text.extend([open, table.title, close]);
             for (index, row) in rows.iter().enumerate() {
-                let fields: Vec<String> = row.iter().map(|text| text.replace('|', "\\|")).collect();
+                let fields: Vec<String> = row
+                    .iter()
+                    .map(|text| escape_outside_code(text).replace('|', "\\|"))
+                    .collect();
                 text.extend(["| ", &fields.join(" | "), " |\n"]);
                 if index == 0 {
                     text.extend(["|", &" --- |".repeat(row.len()), "\n"]);

@@ -25,6 +25,7 @@ impl Plot {
         rows: &[FigureRow],
         styles: &Styles,
     ) -> Self {
+        let (x_log, y_log) = super::log_axes(manifest, experiment, figure, rows);
         let distinct: BTreeSet<&str> = rows.iter().map(|row| row.series.as_str()).collect();
         let mut series: Vec<(String, &str)> = distinct
             .into_iter()
@@ -62,7 +63,7 @@ impl Plot {
             let numbers = figure.overlays.len()..;
             let lines: Vec<Curve> = numbers
                 .zip(&figure.lines)
-                .map(|(number, line)| reference(line, number, panel, figure.x_log))
+                .map(|(number, line)| reference(line, number, panel, x_log))
                 .collect();
             panel.curves.extend(lines);
         }
@@ -84,8 +85,8 @@ impl Plot {
             title: figure.title.clone(),
             x_label: x_label(manifest, experiment, figure, x_name),
             y_label: label_or(&figure.y_label, experiment, &figure.y),
-            x_log: figure.x_log,
-            y_log: figure.y_log,
+            x_log,
+            y_log,
             x_limits: figure.x_limits,
             y_limits: figure.y_limits,
             x_values,

@@ -1,0 +1,45 @@
+//! Chooses between a logarithmic and a linear axis where the manifest does not.
+
+use harness_core::manifest::{ExperimentSpec, Figure, FigureX, Manifest};
+use harness_formats::summaries::{FigureKind, FigureRow};
+
+/// A negative value below this fraction of the largest value is taken for rounding in a converged gap.
+const ROUNDING: f64 = 1e-6;
+
+/// Returns whether the horizontal and the vertical axis are logarithmic. The default gives way to a linear
+/// axis if it would hide negative values, a whole curve or a grid point.
+pub(crate) fn log_axes(
+    manifest: &Manifest,
+    experiment: &ExperimentSpec,
+    figure: &Figure,
+    rows: &[FigureRow],
+) -> (bool, bool) {
+    let rows: Vec<&FigureRow> = rows
+        .iter()
+        .filter(|row| row.kind == FigureKind::Measured)
+        .collect();
+    let is_grid = matches!(figure.x, FigureX::Axis(_));
+    let hides_x = rows
+        .iter()
+        .any(|row| row.x < 0.0 || is_grid && row.x <= 0.0);
+    let mut curves = rows.chunk_by(|a, b| (&a.panel, &a.series) == (&b.panel, &b.series));
+    let hides_y = curves.any(|curve| {
+        let values = || {
+            curve
+                .iter()
+                .map(|row| row.y.median)
+                .filter(|y| y.is_finite())
+        };
+        let largest = values().fold(0.0, f64::max);
+        values().any(|y| y <= -ROUNDING * largest)
+    });
+    let is_declared = |key| {
+        manifest
+            .annotations()
+            .declares_log(&experiment.name, &figure.id, key)
+    };
+    (
+        figure.x_log && (!hides_x || is_declared("x-scale")),
+        figure.y_log && (!hides_y || is_declared("y-scale")),
+    )
+}

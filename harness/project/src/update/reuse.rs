@@ -89,6 +89,23 @@ impl ReusePlan {
                 _ => needed.extend(key.1.into_iter().filter(|cell| planned.contains(cell))),
             }
         }
+        // A table of failed runs covers its whole experiment.
+        for (stem, table) in &report.tables {
+            let Some(spec) = stem
+                .strip_suffix(".suspect")
+                .and_then(|name| manifest.experiment(name))
+            else {
+                continue;
+            };
+            let all = cells(manifest, spec, grid::points(spec, SIZE));
+            if earlier.experiment(&spec.name) == Some(spec)
+                && !all.iter().any(|cell| missing.contains(cell))
+            {
+                kept.tables.insert(stem.clone(), table.clone());
+            } else {
+                needed.extend(all.into_iter().filter(|cell| planned.contains(cell)));
+            }
+        }
         Self { kept, needed }
     }
 

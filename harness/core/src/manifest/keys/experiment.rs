@@ -98,6 +98,8 @@ pub(in crate::manifest) static EXPERIMENT: Form = Form {
              of names of the paper's `[metrics]` and of tables with metrics of its own.",
             "[\"loss\", { distance = \"‖w − w*‖\" }]"),
         optional("scalars", METRICS, "What it records once, in the same way.", "[\"gap\"]"),
+        optional("chance", Map(&Number), "The value of a metric under guessing. A claim that reads a run at this \
+             level gets a warning.", "{ accuracy = 0.5 }"),
         required("record", Table(&RECORD), "The steps recorded.", "{ per-decade = 10 }")
             .unless("there are no `metrics`"),
         optional("figures", List(&Table(&FIGURE)), "The figures of its section.",
@@ -119,8 +121,8 @@ pub(in crate::manifest) static FIGURE: Form = Form {
         required("y", Name, "The metric drawn.", "\"loss\""),
         optional("x-label", Text, "The label of the x axis.", "\"epoch\"").or("the name of `x`"),
         optional("y-label", Text, "The label of the y axis.", "\"loss\"").or("the description of `y`"),
-        optional("x-scale", SCALE, "The scale.", "\"linear\"").or("log"),
-        optional("y-scale", SCALE, "The scale.", "\"linear\"").or("log"),
+        optional("x-scale", SCALE, "The scale.", "\"linear\"").or("log, or linear if that would hide data"),
+        optional("y-scale", SCALE, "The scale.", "\"linear\"").or("log, or linear if that would hide data"),
         optional("x-limits", LIMITS, "The minimum range of the x axis.", "[1, 1e4]")
             .or("those of the data"),
         optional("y-limits", LIMITS, "The minimum range of the y axis.",

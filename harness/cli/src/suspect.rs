@@ -1,0 +1,28 @@
+//! Warnings about claims that include failed runs.
+
+use harness_core::Size;
+use harness_project::PaperRun;
+use harness_report::suspect_runs;
+
+use crate::output::{self, Colour};
+
+const ADVICE: &str =
+    "Check these runs. If a claim is meant to include them, say why in its `expects-failed-runs`.";
+
+/// Returns one warning for each such claim, and the advice.
+pub(crate) fn warnings(papers: &[PaperRun]) -> Vec<String> {
+    let mut lines = Vec::new();
+    // A smoke test is too short to leave chance level.
+    for paper in papers.iter().filter(|paper| paper.size != Size::Smoke) {
+        let suspects = suspect_runs(&paper.manifest, paper.size, &paper.report);
+        for suspect in suspects.iter().filter(|suspect| suspect.expected.is_none()) {
+            let (slug, claim, runs) = (paper.paper.slug, &suspect.claim, suspect.summary());
+            let text = format!("warning: {slug} {claim} includes failed runs in {runs}");
+            lines.push(output::paint(Colour::Yellow, &output::wrapped(&text)));
+        }
+    }
+    if !lines.is_empty() {
+        lines.push(output::wrapped(ADVICE));
+    }
+    lines
+}

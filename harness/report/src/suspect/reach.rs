@@ -1,0 +1,95 @@
+//! Decides which failed runs affect a test.
+
+use std::collections::BTreeMap;
+
+use harness_core::axes::Axes;
+use harness_core::claims::{At, Combine, Statistic};
+
+use super::Failure;
+use super::symptom::{Quantity, Symptom};
+
+/// Returns the failures among `points` that enter a statistic.
+///
+/// Where it takes the best of several settings, the losing ones do not count.
+pub(super) fn affecting<'a>(
+    statistic: &Statistic,
+    points: &[Axes],
+    failures: &'a [Failure],
+) -> Vec<&'a Failure> {
+    let is_relevant = |failure: &&Failure| {
+        failure.symptom == Symptom::AtChance
+            || Quantity::of(&failure.metric) == Some(Quantity::Loss)
+            || statistic.metric() == Some(&failure.metric)
+    };
+    let at = |point: &&Axes| {
+        failures
+            .iter()
+            .filter(|failure| failure.point == **point)
+            .find(is_relevant)
+    };
+    let mut found = Vec::new();
+    for (pool, takes_best) in pools(statistic, points) {
+        let failed: Vec<&Failure> = pool.iter().filter_map(at).collect();
+        let typical = failed.iter().filter(|failure| failure.is_typical);
+        if !takes_best || typical.count() == pool.len() {
+            found.extend(failed);
+        }
+    }
+    found
+}
+
+/// Splits the points into the sets that are reduced to one number, each with whether only its best counts.
+fn pools<'a>(statistic: &Statistic, points: &'a [Axes]) -> Vec<(Vec<&'a Axes>, bool)> {
+    let quantity = statistic.metric().and_then(Quantity::of);
+    let takes_best = |combine: Combine| match combine {
+        Combine::Min => quantity != Some(Quantity::Accuracy),
+        Combine::Max => matches!(quantity, None | Some(Quantity::Accuracy)),
+        _ => false,
+    };
+    let along = |axis: Option<&String>, combine: Combine| {
+        let mut pools: BTreeMap<_, Vec<&Axes>> = BTreeMap::new();
+        for point in points {
+            pools
+                .entry(axis.and_then(|axis| point.get(axis)))
+                .or_default()
+                .push(point);
+        }
+        pools
+            .into_values()
+            .map(|pool| (pool, takes_best(combine)))
+            .collect()
+    };
+    match statistic {
+        // How a run ends says nothing about an earlier step or its best checkpoint.
+        Statistic::Value(reading)
+        | Statistic::SlopeOverAxis { reading, .. }
+        | Statistic::Compare { reading, .. }
+            if !matches!(reading.at, At::Last | At::RatioFrom(_)) =>
+        {
+            Vec::new()
+        }
+        Statistic::Value(reading) => along(None, reading.combine),
+        Statistic::SlopeOverAxis { reading, axis, .. } => along(Some(axis), reading.combine),
+        Statistic::Slope { combine, .. } | Statistic::Bound { combine, .. } => {
+            along(None, *combine)
+        }
+        Statistic::Trend { axis, combine, .. } => along(axis.as_ref(), *combine),
+        Statistic::Compare {
+            reading,
+            numerator,
+            denominators,
+            ..
+        } => {
+            let (method, baselines) = points
+                .iter()
+                .partition(|point| point.overlaid(numerator) == **point);
+            let is_tuned = takes_best(reading.combine);
+            vec![
+                (method, is_tuned),
+                (baselines, is_tuned || denominators.len() > 1),
+            ]
+        }
+        // A paper's own statistic may tune over its cells.
+        Statistic::Custom { .. } => vec![(points.iter().collect(), true)],
+    }
+}

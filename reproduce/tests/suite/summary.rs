@@ -170,3 +170,35 @@ fn open_builds_the_site_only_after_a_change() {
     fs::remove_file(folder.path().join("scratch/site/site.css")).expect("a file");
     assert!(builds() && !builds(), "a file of the site is missing");
 }
+
+#[test]
+fn open_updates_the_site_to_what_a_full_build_gives() {
+    let folder = alternating(MANIFEST);
+    let open = |name: &str| {
+        let output = folder
+            .command(&["open", name])
+            .env("BROWSER", "true")
+            .output();
+        assert!(output.expect("it starts").status.success());
+    };
+    folder.succeed(&["run"]);
+    open("halving");
+    folder.write("paper.toml", &MANIFEST.replace("C2", "C3"));
+    folder.succeed(&["run"]);
+    open("halving");
+    folder.write("docs/glossary.md", "# Changed\n");
+    open("halving");
+    folder.succeed(&["site", "--out", "fresh"]);
+    let list =
+        |site: &str| fs::read_to_string(folder.path().join(site).join("site.b3")).expect(site);
+    assert_eq!(list("scratch/site"), list("fresh"));
+    folder.succeed(&["run", "--set", "centre=2", "--name", "two"]);
+    open("two");
+    let with_variant = list("scratch/site");
+    assert!(with_variant.contains("variant-two/halving/index.html"));
+    assert!(
+        list("fresh")
+            .lines()
+            .all(|line| with_variant.contains(line))
+    );
+}

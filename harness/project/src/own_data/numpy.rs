@@ -183,3 +183,33 @@ fn split_header(bytes: &[u8]) -> Option<(String, &[u8])> {
     let (header, data) = rest.split_at_checked(u32::from_le_bytes(length) as usize)?;
     Some((std::str::from_utf8(header).ok()?.replace(' ', ""), data))
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn damage_never_causes_a_panic() {
+        let header = b"{'descr': '<i2', 'fortran_order': False, 'shape': (2, 1), }";
+        let file = [
+            MAGIC,
+            &[1, 0, header.len() as u8, 0],
+            header,
+            &[0xfe, 0xff, 0, 1],
+        ]
+        .concat();
+        let values = |bytes: &[u8]| {
+            Array::parse(bytes)
+                .map(|array| [0, array.rows - 1].map(|row| array.get(row, array.width - 1)))
+        };
+        assert_eq!(values(&file), Ok([-2.0, 256.0]));
+        for offset in 0..file.len() {
+            assert!(values(&file[..offset]).is_err());
+            for byte in 0..=u8::MAX {
+                let mut damaged = file.clone();
+                damaged[offset] = byte;
+                drop(values(&damaged));
+            }
+        }
+    }
+}

@@ -1,54 +1,113 @@
-# Shortcuts; each is one command. `just --list` shows them.
+# `just` lists these recipes.
 
-# Run all papers, or one: `just reproduce mspd`, with options: `just reproduce mspd --size full`.
+[private]
+default:
+    @just --list --unsorted
+
+# Run the five core papers (`just reproduce core`), one (`just reproduce mspd --size full`) or all.
+[group("1. Run")]
 reproduce *ARGS:
     cargo reproduce {{ARGS}}
 
 # Race your method against tuned baselines: `just race examples/races/lion.py`.
+[group("1. Run")]
 race *ARGS:
     cargo reproduce race {{ARGS}}
 
-# Run all tests, or those of one paper: `just test -p mspd`.
-test *ARGS:
-    cargo test --release {{ARGS}}
-
-# Validate every manifest and report; run nothing.
-check:
-    cargo reproduce check
-
 # Build the website and open it.
+[group("1. Run")]
 site:
     cargo reproduce open
 
 # Install the program for use in any folder.
+[group("1. Run")]
 install:
     cargo install --locked --path reproduce
 
-# Format and lint.
+# Run the Rust and Python tests, installing their packages, or some Rust tests: `just test -p mspd`.
+[group("2. Develop")]
+test *ARGS:
+    cargo test --release {{ARGS}}
+    {{ if ARGS == "" { "bash .ci/python clone" } else { "" } }}
+
+# Run the Python tests, with pytest's options: `just test-python -k released`.
+[group("2. Develop")]
+[positional-arguments]
+test-python *ARGS:
+    @bash .ci/python clone "$@"
+
+# Check formatting, lints and Python types.
+[group("2. Develop")]
 lint:
     cargo fmt --all --check
     cargo clippy --release --workspace --all-targets -- -D warnings
+    bash .ci/python lint
 
-# Run all benchmarks (or those whose name contains FILTER).
-bench *FILTER:
-    cargo bench --workspace --bench calibration --bench kernels --bench overhead --bench reading -- --noplot {{FILTER}}
+# Validate manifests and find stale reports, for all papers or those named.
+[group("2. Develop")]
+check *PAPERS:
+    cargo reproduce check {{PAPERS}}
+    cargo reproduce report --check {{PAPERS}}
+
+# Regenerate whatever `just check` names, for all papers or one.
+[group("2. Develop")]
+refresh PAPER="":
+    @# A changed verdict gives exit code 1, and is no reason to stop.
+    cargo reproduce run --quiet {{PAPER}} || [ $? = 1 ]
+    cargo reproduce check --fix {{PAPER}}
+    cargo reproduce report {{PAPER}}
+
+# Everything that continuous integration runs.
+[group("2. Develop")]
+ci:
+    bash .ci/run
+
+# Run randomised fault tests: corrupt texts, rounds of other faults, seed. Writes reports/reliability.
+[group("2. Develop")]
+attack TEXTS="100000" ROUNDS="5" SEED="1":
+    ATTACK_TEXTS={{TEXTS}} ATTACK_ROUNDS={{ROUNDS}} ATTACK_SEED={{SEED}} ATTACK_PAGE=1 \
+      cargo test --release -p reproduce --test suite -- --ignored --exact attack::attack --nocapture
+
+# Run all benchmarks, or those matching FILTER: `just bench mspd` or `mspd/outer` builds only that paper.
+[group("3. Measure")]
+[positional-arguments]
+bench FILTER="" *OPTIONS:
+    #!/usr/bin/env bash
+    set -euo pipefail
+    name=${1%%/*}
+    case $name in
+      machine) targets=(-p harness-numerics --bench calibration) ;;
+      numerics) targets=(-p harness-numerics --bench kernels) ;;
+      layers) targets=(-p kit-layers --bench kernels) ;;
+      harness) targets=(-p harness-engine --bench overhead) ;;
+      reading) targets=(-p kit-files --bench reading) ;;
+      *) targets=(--workspace --bench calibration --bench kernels --bench overhead --bench reading) ;;
+    esac
+    if [ -f "papers/$name/benches/kernels.rs" ] || [ -f "races/$name/benches/kernels.rs" ]; then
+      targets=(-p "$name" --bench kernels)
+    fi
+    cargo bench "${targets[@]}" -- --noplot ${1:+"$1"} "${@:2}"
 
 # Compare the working tree's benchmarks with a revision's: `just bench-compare main mspd`. Exits 1 on a regression.
+[group("3. Measure")]
 [positional-arguments]
 bench-compare *ARGS:
     @python3 harness/performance/compare.py "$@"
 
 # Time the optimised Python peers against this program, for all papers or those named.
+[group("3. Measure")]
 bench-peers *ARGS:
     cargo build --release --bin reproduce
     python3 harness/performance/peers/run.py {{ARGS}}
     cargo reproduce report
 
 # Time a training step of kit-layers against PyTorch and JAX; needs harness/performance/peers/networks/requirements.txt.
+[group("3. Measure")]
 bench-networks *ARGS:
     python3 harness/performance/peers/networks/run.py {{ARGS}}
 
 # Time a race's first look, a rerun after an edit, and one oracle call; needs python3 with NumPy.
+[group("3. Measure")]
 bench-races:
     #!/usr/bin/env bash
     set -euo pipefail
@@ -60,20 +119,13 @@ bench-races:
     echo "# edited" >> lion.py
     time race
 
-# Race the published PyTorch optimisers again and rewrite reports/published; needs the packages in its requirements.txt.
-published *CLASSES:
-    cargo build --release --bin reproduce
-    python3 races/networks/published/renew.py {{CLASSES}}
-
 # Count instructions and check them against their limits; needs valgrind.
+[group("3. Measure")]
 instructions:
     bash .ci/instructions
 
-# Run randomised fault tests: corrupt texts, rounds of other faults, seed. Writes reports/reliability.
-attack TEXTS="100000" ROUNDS="5" SEED="1":
-    ATTACK_TEXTS={{TEXTS}} ATTACK_ROUNDS={{ROUNDS}} ATTACK_SEED={{SEED}} ATTACK_PAGE=1 \
-      cargo test --release -p reproduce --test suite -- --ignored --exact attack::attack --nocapture
-
-# Everything that continuous integration runs.
-ci:
-    bash .ci/run
+# Race the published PyTorch optimisers again and rewrite reports/published; needs the packages in its requirements.txt.
+[group("3. Measure")]
+published *CLASSES:
+    cargo build --release --bin reproduce
+    python3 races/networks/published/renew.py {{CLASSES}}

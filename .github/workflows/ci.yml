@@ -20,6 +20,10 @@ jobs:
           # Verdicts are compared with those of the branch that the change goes to.
           fetch-depth: 0
       - run: rustup show
+      # No test may be skipped, and those of pickled entries need this version.
+      - uses: actions/setup-python@v6
+        with:
+          python-version: "3.11"
       - run: bash .ci/run rest
         env:
           CI: "true"

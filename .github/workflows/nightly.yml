@@ -34,7 +34,7 @@ jobs:
     steps:
       - uses: actions/checkout@v6
       - run: rustup show
-      - run: cargo build --release --workspace
+      - run: cargo build --release --workspace --all-targets
       - name: a paper in a workspace of its own
         run: bash .ci/new outside
       - name: a million damaged tables
@@ -97,15 +97,17 @@ jobs:
       - run: sudo apt-get update -qq && sudo apt-get install -y -qq python3-numpy
       - run: bash .ci/released
 
-  # The tests and race examples that need PyTorch.
+  # The tests and race examples under the newest PyTorch; `.ci/run` uses a pinned one.
   pytorch:
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     steps:
       - uses: actions/checkout@v6
       - run: rustup show
-      - run: python3 -m venv /tmp/env && /tmp/env/bin/pip install . torch pytorch_optimizer
-      - run: REQUIRE_TORCH=1 bash .ci/python test /tmp/env
+      - run: sed 's/==[^;]*//' reproduce/python/tests/requirements-pytorch.txt >/tmp/newest.txt
+      - run: python3 -m venv /tmp/env && /tmp/env/bin/pip install . -r /tmp/newest.txt
+      - run: /tmp/env/bin/python -c 'import torch'
+      - run: bash .ci/python test /tmp/env
       - run: |
           for files in "adamw.py" "optimisers --problem convnet.py" "compression --problem convnet.py"; do
             # shellcheck disable=SC2086

@@ -20,6 +20,8 @@ jobs:
     steps:
       - uses: actions/checkout@v6
       - run: rustup show
+      - run: cargo reproduce check --strict
+        if: matrix.runner == 'ubuntu-24.04'
       - run: bash .ci/platform packages
       - name: the same program without Python
         run: |

@@ -1,0 +1,61 @@
+"""Checks on the working folders and caches of earlier releases, which are in `reproduce/tests/released`."""
+
+import json
+import os
+import re
+import shutil
+import subprocess
+from pathlib import Path
+from typing import Any
+
+RELEASED = Path(__file__).parents[2] / "tests/released"
+PROGRAM = os.environ.get("REPRODUCE_PROGRAM", "reproduce")
+
+
+def enter_copy(revision, tmp_path, monkeypatch):
+    folder = shutil.copytree(RELEASED / revision, tmp_path / "disk")
+    monkeypatch.chdir(folder / "work")
+    monkeypatch.setenv("XDG_CACHE_HOME", str(folder / "cache"))
+    monkeypatch.setenv("BROWSER", "true")
+    return folder
+
+
+def succeed(line: str, code: int = 0) -> str:
+    done = subprocess.run([PROGRAM, *line.split()], capture_output=True, text=True, check=False)
+    assert done.returncode == code, f"{line}: {done.stderr}"
+    return done.stdout
+
+
+def assert_has_keys(old: Any, new: Any, path: str) -> None:
+    if isinstance(old, dict):
+        for key, value in old.items():
+            assert key in new, f"{path}.{key}"
+            assert_has_keys(value, new[key], f"{path}.{key}")
+    elif isinstance(old, list):
+        if old and path.split(".")[-1] != "warnings":
+            assert_has_keys(old[0], new[0], path)
+    elif not ("speedup" in path and None in (old, new)):
+        assert type(old) is type(new) or {type(old), type(new)} <= {int, float}, path
+
+
+def assert_stored_runs_work(disk, runs):
+    segments = disk / "cache/reproduce/runs/segments"
+    before = {file.name: file.read_bytes() for file in segments.iterdir()}
+    for name in runs:
+        assert f"variant-{name}" in succeed(f"open {name}")
+        assert "reports compared: 1" in succeed(f"compare {name} {name}")
+        assert re.search(r"wrote [1-9]\d* cells", succeed(f"export {name} first-{name}"))
+    assert {file.name: file.read_bytes() for file in segments.iterdir()} == before
+    assert json.loads(succeed("clean --stale --json"))["removed"] == 0
+    for name in runs:
+        succeed(f"export {name} second-{name} --format latex")
+
+
+def assert_latex_keeps_its_names(run):
+    succeed(f"export {run} tex --format latex")
+    names = r"\\label\{[^}]*\}|\\definecolor\{[^}]*\}|[\w ]+(?=/\.style)"
+    for old in Path("latex").rglob("*.tex"):
+        new_text = Path("tex", old.relative_to("latex")).read_text(encoding="utf-8")
+        assert set(re.findall(names, old.read_text(encoding="utf-8"))) <= set(re.findall(names, new_text)), old
+    for old in Path("latex").rglob("*"):
+        assert Path("tex", old.relative_to("latex")).exists(), old

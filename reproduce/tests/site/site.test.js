@@ -10,6 +10,7 @@ const { chromium } = require("playwright-core");
 const SITE = resolve(process.env.SITE);
 const FRONT = "index.html";
 const PAPER = "reports/paper/sparsified-sgd/index.html";
+const EVIDENCE = "reports/paper/sparsified-sgd/evidence.html";
 const CLAIM = "reports/paper/sparsified-sgd/claims/C1.html";
 const EXPERIMENT = "reports/paper/sparsified-sgd/experiments/text-methods.html";
 const PHONE = { width: 360, height: 780 };
@@ -131,7 +132,7 @@ test("a claim's numbers: methods, scales, values, the other size, a file", async
 });
 
 test("pages fit a phone and a desk, light and dark", async () => {
-  for (const path of [FRONT, PAPER, CLAIM, EXPERIMENT]) {
+  for (const path of [FRONT, PAPER, EVIDENCE, CLAIM, EXPERIMENT]) {
     for (const viewport of [PHONE, DESK]) {
       for (const [colorScheme, expected] of [["light", "rgb(255, 255, 255)"], ["dark", "rgb(13, 17, 23)"]]) {
         const page = await open(path, { viewport, colorScheme });
@@ -145,40 +146,53 @@ test("pages fit a phone and a desk, light and dark", async () => {
   }
 });
 
+/** The vertical position of each selector's first match. */
+const tops = (page, selectors) => Promise.all(selectors.map(async part => (await page.locator(part).first().boundingBox()).y));
+
 /** All papers' pages at their largest size. */
 const papers = async page => page.locator("#cards a").evaluateAll(links => links.map(link => link.getAttribute("href")));
 
-test("the start page answers first", async () => {
+test("the start page has the order of the README, then every paper and race", async () => {
   const page = await open(FRONT);
   const cards = page.locator("#cards li");
   assert.ok(await cards.count() >= 13);
   for (const card of await cards.all()) {
-    assert.match(await card.textContent(), /Does it hold\? (Yes|Partly|No|Undecided)[^]*Main claims reproduced: \d+ (of \d+|untested)/);
+    assert.match(await card.textContent(), /Does it hold\? (Yes|Partly|No|Undecided)[^]*\d/);
     assert.ok(await card.locator("img").evaluate(image => image.naturalWidth > 0 || !image.complete), "a figure");
   }
-  const [search, card, command] = await Promise.all(["#filters", "#cards", "pre.commands"]
-    .map(async part => (await page.locator(part).first().boundingBox()).y));
-  assert.ok(search < card && card < command, "search, then papers, then installation");
+  const order = await tops(page, ["pre.commands", "main img", "main table", "#your-own-paper", "#your-own-optimiser", "#use-a-method", "#filters", "#cards"]);
+  assert.deepEqual(order, [...order].sort((a, b) => a - b));
+  assert.equal(await page.locator("main table").first().locator("tbody tr").count(), 5);
+  assert.match(await page.locator("#shortcuts").textContent(), /compression, decentralised, networks, optimisers/);
+  await page.getByRole("navigation").getByRole("link", { name: "Performance" }).click();
+  await page.waitForURL(/reports\/performance/);
 });
 
-test("a paper's first screen ends with the figure that shows the answer", async () => {
+test("a paper's page shows its method, its statements and then a figure", async () => {
   const front = await open(FRONT);
   const page = await open(PAPER);
   for (const path of await papers(front)) {
     await page.goto(pathToFileURL(join(SITE, path)).href);
     const lead = await page.locator("main img").first().boundingBox();
     const column = await page.locator("main").boundingBox();
-    assert.ok(lead.y + lead.height <= 1100, `${path}: ${lead.y + lead.height} px`);
+    const [method, table] = await tops(page, ["main pre", "main table"]);
+    assert.ok(method < table && table < lead.y && table < 1100, `${path}: ${[method, table, lead.y]} px`);
     assert.ok(lead.width > 0.95 * column.width, `${path}: the figure fills the column`);
   }
 });
 
 test("formulas are typeset with the font of the site", async () => {
-  const page = await open(PAPER);
+  const page = await open(EVIDENCE);
   const formula = page.locator("math").first();
   assert.ok((await formula.boundingBox()).height > 30);
   await page.evaluate(() => document.fonts.ready);
   assert.ok(await page.evaluate(() => document.fonts.check("16px 'Latin Modern Math'") && document.fonts.size > 0));
+});
+
+test("exponents are superscripts", async () => {
+  const page = await open("reports/paper/resnet-scaling/index.html");
+  assert.ok(await page.locator("main table sup").count() > 0);
+  assert.doesNotMatch(await page.locator("main").textContent(), /<sup>/);
 });
 
 test("without scripts everything can be read", async () => {
@@ -195,7 +209,7 @@ test("without scripts everything can be read", async () => {
 
 test("no barrier of WCAG level A or AA", async () => {
   const axe = readFileSync(require.resolve("axe-core/axe.min.js"), "utf8");
-  for (const path of [FRONT, PAPER, CLAIM, EXPERIMENT]) {
+  for (const path of [FRONT, PAPER, EVIDENCE, CLAIM, EXPERIMENT]) {
     for (const [colorScheme, viewport] of [["light", DESK], ["dark", PHONE]]) {
       const page = await open(path, { colorScheme, viewport });
       if (path === CLAIM) await page.locator("details.numbers > summary").first().click();

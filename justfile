@@ -106,6 +106,12 @@ bench-peers *ARGS:
 bench-networks *ARGS:
     python3 harness/performance/peers/networks/run.py {{ARGS}}
 
+# Import a million rows into a study, and count its false positives on pure noise.
+[group("3. Measure")]
+bench-studies *PARTS:
+    cargo build --release --bin reproduce
+    python3 harness/performance/studies.py target/release/reproduce {{PARTS}}
+
 # Time a race's first look, a rerun after an edit, and one oracle call; needs python3 with NumPy.
 [group("3. Measure")]
 bench-races:

@@ -292,7 +292,9 @@ impl ProgressDisplay {
 
     /// Returns whether this is the first cell of its experiment to end with this message.
     fn is_new(&self, cell: &Cell, text: &str) -> bool {
-        let text = text.split(Study::REPEAT_WITH).next().unwrap_or_default();
+        // A script's failures differ in their seeds and losses.
+        let short = Study::short_failure(text).map(|short| short.replace(char::is_numeric, ""));
+        let text = short.as_deref().unwrap_or(text);
         let text = format!("{}/{}: {text}", cell.paper, cell.experiment);
         self.reported
             .lock()

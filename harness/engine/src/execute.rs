@@ -261,7 +261,9 @@ impl<'a> Shared<'a> {
     }
 
     fn read(&self, job: &'a Job, reader: &mut Reader<'_>, part: &mut ThreadResults) {
-        let Some(location) = job.location else { return };
+        let Some(location) = job.location else {
+            return self.import(job, part);
+        };
         match reader.read(&job.key, location) {
             Ok(stored) => {
                 part.summary.cached += 1;
@@ -288,6 +290,22 @@ impl<'a> Shared<'a> {
                 let mut corrupt = self.corrupt.lock().unwrap_or_else(PoisonError::into_inner);
                 corrupt.push(job);
             }
+        }
+    }
+
+    /// Reads one run of a study's table. It may lack a metric, which the study's notes then say.
+    fn import(&self, job: &Job, part: &mut ThreadResults) {
+        let point = self.plan.point(job);
+        let setups = self.setups.of_cell(job, point);
+        if let Some((outcome, records)) =
+            run_cell(job, point, self.datasets, None, &setups, self.options.stop).ending
+        {
+            part.summary.ran += 1;
+            part.runs.push(Run {
+                cell: job.cell.clone(),
+                outcome,
+                records,
+            });
         }
     }
 
@@ -365,13 +383,8 @@ fn with_requested_metrics(
     mut records: Records,
 ) -> Run {
     let missing = point.experiment.metrics.pick(&mut records);
-    let is_imported = point
-        .program
-        .as_ref()
-        .is_some_and(|program| program.imported().is_some());
+
     let problem = match outcome {
-        // A table's notes name the runs that lack a metric.
-        _ if is_imported => None,
         Outcome::Done | Outcome::Converged { .. } if !missing.is_empty() => Some(format!(
             "declared but never recorded: {}",
             missing.join(", ")

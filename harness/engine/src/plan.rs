@@ -80,12 +80,14 @@ pub struct Job {
     pub estimate: Option<Duration>,
     /// Whether the estimate was [assumed](Plan::assume).
     is_assumed: bool,
+    /// Whether the result is a run of a study's table, which is read directly and never stored.
+    is_imported: bool,
 }
 
 impl Job {
-    /// Returns whether the result is cached.
+    /// Returns whether the result is cached or imported.
     pub const fn is_hit(&self) -> bool {
-        self.location.is_some()
+        self.location.is_some() || self.is_imported
     }
 }
 
@@ -217,19 +219,25 @@ impl<'a> Plan<'a> {
         for cells in cells.chunk_by(|a, b| a.experiment == b.experiment && a.axes == b.axes) {
             let point = builder.point(&cells[0])?;
             let digests = point.digests(&cells[0]);
+            let keyed = |replicate| {
+                let digests = digests(replicate);
+                (digests.key(), digests.parts())
+            };
+            // Imported runs need no keys of their own, which would take longer than reading them.
+            let imported = point.is_imported().then(|| keyed(u32::MAX));
             plan.jobs.extend(cells.iter().map(|cell| {
-                let digests = digests(cell.replicate);
-                let key = digests.key();
+                let (key, parts) = imported.unwrap_or_else(|| keyed(cell.replicate));
                 let location = index.locations.get(&key).copied();
                 let known = location.map(|location| Duration::from_nanos(location.duration_ns));
                 Job {
                     cell: cell.clone(),
                     key,
-                    parts: digests.parts(),
+                    parts,
                     point: plan.points.len(),
                     location,
                     estimate: known.or_else(|| index.estimate(point.work)),
                     is_assumed: false,
+                    is_imported: imported.is_some(),
                 }
             }));
             drop(digests);

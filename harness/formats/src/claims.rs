@@ -8,7 +8,7 @@ use harness_core::manifest::Manifest;
 use polars::prelude::DataFrame;
 
 use crate::axes_text::{ColumnDecoder, encode, encode_all};
-use crate::csv::{self, Audience, rows};
+use crate::csv::{self, rows};
 use crate::error::ReportError;
 use crate::{column, table, text};
 
@@ -51,7 +51,21 @@ pub fn frame(measurements: &[Measurement]) -> DataFrame {
 
 /// Encodes measurements as `claims.csv`.
 pub fn write(measurements: &[Measurement]) -> Vec<u8> {
-    csv::write([frame(measurements)], Audience::Report)
+    let groups = encode_all(measurements.iter().map(|row| &row.group));
+    let rows = measurements.iter().zip(groups).map(|(row, group)| {
+        let (state, value, reason) = state_columns(&row.value);
+        [
+            row.claim.as_str().into(),
+            text(row.control.as_deref()).into(),
+            row.test.as_str().into(),
+            group.into(),
+            row.replicate.to_string().into(),
+            state.into(),
+            value.map_or_else(String::new, csv::number).into(),
+            reason.into(),
+        ]
+    });
+    csv::write_rows(COLUMNS, rows)
 }
 
 /// Decodes `claims.csv`.

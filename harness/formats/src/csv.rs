@@ -65,6 +65,18 @@ pub fn write(parts: impl IntoIterator<Item = DataFrame>, audience: Audience) -> 
     file.into_inner().unwrap_or_default()
 }
 
+/// Encodes rows of text. For a long table this takes less time and memory than a data frame.
+pub(crate) fn write_rows<'a, const N: usize>(
+    header: [&str; N],
+    rows: impl Iterator<Item = [Cow<'a, str>; N]>,
+) -> Vec<u8> {
+    let mut file = csv::Writer::from_writer(Vec::new());
+    record(&mut file, header.into_iter());
+    rows.for_each(|row| record(&mut file, row.into_iter()));
+    // Flushing to a vector cannot fail.
+    file.into_inner().unwrap_or_default()
+}
+
 /// Returns whether a field is a formula after any apostrophes. Counting those keeps escaping reversible.
 fn needs_escape(field: &str) -> bool {
     let rest = field.trim_start_matches('\'');

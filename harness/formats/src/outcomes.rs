@@ -7,9 +7,9 @@ use harness_core::cell::Cell;
 use harness_core::run::{Outcome, Run};
 
 use crate::axes_text::{ColumnDecoder, encode_all};
-use crate::csv::{self, Audience, rows};
+use crate::csv::{self, rows};
 use crate::error::ReportError;
-use crate::{column, table, text};
+use crate::text;
 
 /// The header of a report's `cells.csv`.
 pub const COLUMNS: [&str; 7] = [
@@ -81,17 +81,21 @@ impl CellRow {
 
 /// Encodes a report's `cells.csv`.
 pub fn write(cells: &[CellRow]) -> Vec<u8> {
-    let all = || cells.iter();
-    let cells = table(vec![
-        column("experiment", all().map(|row| row.experiment.as_str())),
-        column("axes", encode_all(all().map(|row| &row.axes))),
-        column("replicate", all().map(|row| row.replicate)),
-        column("outcome", all().map(|row| row.outcome.name())),
-        column("step", all().map(|row| step(&row.outcome))),
-        column("reason", all().map(|row| text(reason(&row.outcome)))),
-        column("digest", all().map(|row| row.digest.as_str())),
-    ]);
-    csv::write([cells], Audience::Report)
+    let axes = encode_all(cells.iter().map(|row| &row.axes));
+    let rows = cells.iter().zip(axes).map(|(row, axes)| {
+        [
+            row.experiment.as_str().into(),
+            axes.into(),
+            row.replicate.to_string().into(),
+            row.outcome.name().into(),
+            step(&row.outcome)
+                .map_or_else(String::new, |step| step.to_string())
+                .into(),
+            text(reason(&row.outcome)).into(),
+            row.digest.as_str().into(),
+        ]
+    });
+    csv::write_rows(COLUMNS, rows)
 }
 
 /// Decodes a report's `cells.csv`.

@@ -31,6 +31,7 @@ mod repository;
 mod revisions;
 mod signals;
 mod stale_workers;
+mod studies;
 mod submitting;
 mod summary;
 mod unwritable;

@@ -20,6 +20,7 @@ const SKIPPED: &[(&str, &str)] = &[
         "needs PyTorch; `test_pytorch.py` races classes",
     ),
     ("mine.py:", "needs PyTorch"),
+    ("finetune.py", "needs PyTorch and downloads a model"),
     ("sam.py", "needs PyTorch; `test_manual.py` runs that page"),
     ("model.py", "needs PyTorch; the nightly workflow runs it"),
     ("pip install", "installs packages; `.ci/install` does that"),
@@ -144,6 +145,7 @@ fn write_inputs(folder: &Path, page: &str) {
         writeln!(table, "{length},{width},{kind}").expect("a string");
     }
     write("mine.csv", &table);
+    write("runs.csv", "method,seed,loss\na,0,1\na,1,2\nb,0,3\nb,1,5\n");
     for variant in ["full.py", "no-momentum.py", "no-decay.py"] {
         write(variant, include_str!("../../../examples/races/lion.py"));
     }

@@ -12,7 +12,7 @@ pub const DOING_NOTHING: &str = "doing nothing";
 
 /// The control name of a measurement that marks a part whose replicates are copies of one run.
 pub(super) const IDENTICAL: &str = "identical replicates";
-pub(super) const IDENTICAL_CAUSE: &str = "the likely cause is a fixed seed in the script, such as seed(42), or a seed that is not passed to it";
+pub(super) const IDENTICAL_CAUSE: &str = "the likely cause is a fixed seed in the script, such as seed(42), or else a metric at its limit";
 
 /// One measured number: a row of `claims.csv`.
 #[derive(Clone, Debug, PartialEq)]

@@ -316,7 +316,7 @@ impl<'a> Source<'a> {
         let describe_end = |step: u64| format!("{name} at step {step}: {cell}");
         match &run.outcome {
             Outcome::Failed { message } => {
-                let error = message.split(Study::REPEAT_WITH).next().unwrap_or_default();
+                let error = Study::short_failure(message).unwrap_or_else(|| message.clone());
                 Err(Measured::Failed(format!("{cell}: {error}")))
             }
             Outcome::Skipped { reason } => {

@@ -96,7 +96,7 @@ pub(super) fn complete_one_line(
     }
     if let Some(test) = one_line::test(table, experiments, study) {
         if claim.says.is_empty() {
-            claim.says = one_line::statement(table, &test);
+            claim.says = one_line::statement(table, &test, study.is_some());
         }
         claim.tests.push(test);
     }

@@ -134,7 +134,7 @@ pub(super) fn test(
 }
 
 /// Returns the default statement of a claim: its sentence, with everything that the sentence leaves implicit.
-pub(super) fn statement(table: &Table<'_>, test: &Test) -> String {
+pub(super) fn statement(table: &Table<'_>, test: &Test, is_study: bool) -> String {
     let mut parts = vec![table.text("test")];
     for (axis, choice) in &test.select.0 {
         if table.node.has("where")
@@ -151,6 +151,20 @@ pub(super) fn statement(table: &Table<'_>, test: &Test) -> String {
     }
     if !test.each.is_empty() {
         parts.push(format!("for every {}", test.each.join(" and ")));
+    }
+    if let Statistic::Value(reading) | Statistic::Compare { reading, .. } = &test.statistic {
+        parts.extend(match reading.at {
+            At::Max => Some("at each run's maximum".to_owned()),
+            At::Min => Some("at each run's minimum".to_owned()),
+            At::Step(step) => Some(format!("at step {step}")),
+            At::Share(fraction) => Some(format!("at {fraction} of each run")),
+            At::RatioFrom(step) => Some(format!("relative to step {step}")),
+            At::Last => None,
+        });
+        // Outside a study, this direction is a default that the author may have overlooked.
+        if !is_study && reading.combine == Combine::Min {
+            parts.push(format!("where lower {} is better", reading.metric));
+        }
     }
     parts.join(", ") + "."
 }
@@ -176,7 +190,7 @@ impl Names<'_> {
             sentence.metric = Some(std::mem::take(&mut sentence.subject));
         }
         let metric = self.metric(sentence.metric.as_deref())?;
-        let larger_is_better = self.larger_is_better(&metric);
+        let larger_is_better = self.experiment.larger_is_better.contains(&metric);
         let label = self
             .study
             .map_or(&metric, |_| &self.experiment.spec.descriptions[&metric])
@@ -220,10 +234,6 @@ impl Names<'_> {
         };
         self.range_over_untuned(&mut test, &self.axes(table.get("tune"))?)?;
         Ok(test)
-    }
-
-    fn larger_is_better(&self, metric: &str) -> bool {
-        self.experiment.larger_is_better.contains(metric)
     }
 
     fn problem<T>(&self, message: String) -> Resolved<T> {

@@ -64,6 +64,21 @@ impl Study {
         self.command.is_empty()
     }
 
+    /// Shortens a script's failure to its first line and the script's last; `None` for any other message.
+    pub fn short_failure(message: &str) -> Option<String> {
+        let mut lines = message.rsplit_once(Self::REPEAT_WITH)?.0.lines();
+        let first = lines.next()?;
+        // Hydra ends with advice, after the error.
+        let error = lines
+            .clone()
+            .rfind(|line| line.contains("Error"))
+            .or_else(|| lines.next_back());
+        Some(error.map_or_else(
+            || first.to_owned(),
+            |line| format!("{first}; it printed: {}", line.trim()),
+        ))
+    }
+
     /// Converts a column's name to the form of manifests: `params.weight_decay` gives `weight-decay`.
     pub fn name_of(column: &str) -> String {
         let mut prefixes = ["params.", "metrics.", "config.", "summary."].into_iter();

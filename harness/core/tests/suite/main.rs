@@ -6,6 +6,7 @@ mod claims_controls;
 mod claims_evidence;
 mod claims_judge;
 mod claims_looks;
+mod claims_one_line;
 mod claims_properties;
 mod claims_statistics;
 mod manifest;

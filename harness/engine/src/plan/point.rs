@@ -39,6 +39,13 @@ pub(crate) struct Point<'a> {
 }
 
 impl Point<'_> {
+    /// Returns whether the point's runs come from a study's table.
+    pub(crate) fn is_imported(&self) -> bool {
+        self.program
+            .as_ref()
+            .is_some_and(|program| program.imported().is_some())
+    }
+
     /// Returns the keys of the set-ups that a cell of this point may share.
     pub(crate) fn setup_keys<'b>(&'b self, job: &'b Job) -> impl Iterator<Item = SetupKey> + 'b {
         let streams = Streams {

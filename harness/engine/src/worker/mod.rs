@@ -157,7 +157,7 @@ impl Program {
 
     /// Returns the digest that replaces the recording schedule in a study's cache keys.
     pub(crate) fn reading(&self, experiment: &ExperimentSpec, cell: &Cell) -> Option<Digest> {
-        Some(self.study.as_ref()?.reading(experiment, &cell.axes))
+        self.study.as_ref()?.reading(experiment, &cell.axes)
     }
 
     /// Returns the digests under which this store holds the paper's current results.

@@ -60,7 +60,11 @@ impl Destination<'_> {
             results.write_with_seeds(&folder, &origin, context.other_seeds.as_deref())?;
             anyhow::Ok((results.report, results.claims))
         };
-        let tables = || write_parquet(&self.tables_folder(slug), table);
+        let tables = || match manifest.study() {
+            // The user has these numbers as a table already.
+            Some(study) if study.is_imported() => Ok(()),
+            _ => write_parquet(&self.tables_folder(slug), table),
+        };
         let (tables, results) = join(tables, report);
         let (report, findings) = results?;
         Ok(WrittenReport {

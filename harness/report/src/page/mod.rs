@@ -253,7 +253,13 @@ fn lead(manifest: &Manifest) -> Option<(String, String)> {
             .as_ref()
             .and_then(|_| manifest.experiments.iter().find_map(first))
     };
-    manifest.paper.lead.clone().or_else(default)
+    // A study's page shows all of its figures.
+    manifest
+        .paper
+        .lead
+        .clone()
+        .or_else(default)
+        .filter(|_| manifest.study().is_none())
 }
 
 /// Finds a figure by experiment and id.

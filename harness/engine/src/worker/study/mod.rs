@@ -76,27 +76,18 @@ impl Source {
         Ok((Self::Script(script), facts))
     }
 
-    /// Returns the part of a cache key that covers how output becomes metrics.
-    pub(super) fn reading(&self, experiment: &ExperimentSpec, point: &Axes) -> Digest {
-        let (study, details) = match self {
-            Self::Script(script) => {
-                let arguments = script.arguments(point, 0);
-                (
-                    &script.study,
-                    format!("{arguments:?} {}", script::is_repeated(experiment, point)),
-                )
-            }
-            Self::Table(table) => {
-                let axes: Vec<&String> = table.study.axes.iter().map(|axis| &axis.column).collect();
-                (&table.study, format!("{axes:?}"))
-            }
+    /// Returns the part of a cache key that covers how a script's output becomes metrics.
+    pub(super) fn reading(&self, experiment: &ExperimentSpec, point: &Axes) -> Option<Digest> {
+        let Self::Script(script) = self else {
+            return None;
         };
-        let keys = format!(
-            "{:?}",
-            (&study.results, &study.patterns, &study.seed, &study.step)
-        );
+        let (study, arguments) = (&script.study, script.arguments(point, 0));
+        let details = format!("{arguments:?} {}", script::is_repeated(experiment, point));
+        let keys = format!("{:?}", (&study.results, &study.patterns, &study.step));
         let metrics = study.metrics.iter().map(|metric| metric.column.as_str());
-        digest([READERS, &details, &keys].into_iter().chain(metrics))
+        Some(digest(
+            [READERS, &details, &keys].into_iter().chain(metrics),
+        ))
     }
 
     pub(super) fn run(

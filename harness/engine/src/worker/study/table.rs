@@ -47,7 +47,7 @@ struct Row {
 /// A table of results.
 #[derive(Debug)]
 pub(in crate::worker) struct Table {
-    pub(super) study: Study,
+    study: Study,
     pub(super) digest: String,
     pub(in crate::worker) imported: Imported,
     /// Sorted by setting, replicate and step.

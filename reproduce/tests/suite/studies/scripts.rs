@@ -1,0 +1,186 @@
+//! Studies of scripts, and workers that wrap one.
+
+use super::{CLAIM, RUN, assert_contains, edit, page, read, study};
+use crate::own_programs::{Folder, MANIFEST};
+use crate::world::script;
+
+/// Sets `loss` to about 1 for method `a` and about 5 for `b`, and counts the call.
+const START: &str =
+    "set -e; echo >>../calls; [ $2 -lt 2147483648 ]; [ $1 = a ] && loss=1.$2 || loss=5.$2\n";
+
+fn shell(body: &str, options: &[&str]) -> Folder {
+    study(
+        &[("train.sh", &format!("{START}{body}")), ("../calls", "")],
+        &[&["--command", "sh train.sh {method} {seed} {out}"], options].concat(),
+        &[("method = []", "method = [\"a\", \"b\"]"), CLAIM],
+    )
+}
+
+#[test]
+fn printed_metrics_give_a_verdict_and_are_read_again_without_a_rerun() {
+    let folder = shell("echo loss: 9; echo loss: $loss other=7", &[]);
+    assert_contains(
+        &page(&folder),
+        &[
+            "hold? Yes",
+            "paired by seed",
+            "means.svg",
+            "runs-loss.svg",
+            "identical results",
+        ],
+    );
+    assert_eq!(read(&folder, "../calls").len(), 11);
+    edit(&folder, "\"lower\" }", "\"lower\", other = \"lower\" }");
+    assert_contains(&page(&folder), &["| 7.000 |"]);
+    assert_eq!(
+        read(&folder, "../calls").len(),
+        12,
+        "only the check for stale results"
+    );
+    folder.succeed(&["--root", "study", "verify"]);
+    folder.succeed(&["--root", "study", "report", "--check"]);
+    folder.succeed(&["--root", "study", "clean"]);
+    page(&folder);
+    assert_eq!(read(&folder, "../calls").len(), 34);
+}
+
+#[test]
+fn runs_that_write_to_a_fixed_path_never_see_each_other() {
+    let means = |results: &str| {
+        let body = format!(
+            "[ -f best ] || echo $loss >best; sleep 0.02; file={}; [ -f $file ] || echo loss >$file; cat best >>$file",
+            results.replace("{out}", "$3")
+        );
+        let folder = shell(&body, &["--results", results]);
+        ["m.csv", "../m.csv"]
+            .iter()
+            .for_each(|name| folder.write(name, "loss\n0\n"));
+        assert!(
+            !page(&folder).contains("runs-loss.svg"),
+            "each run has one value"
+        );
+        assert_eq!(read(&folder, "m.csv"), "loss\n0\n");
+        read(&folder, "study/reports/quick/study/claims.csv")
+    };
+    let expected = means("{out}/m.csv");
+    assert_eq!(means("m.csv"), expected);
+    assert_eq!(means("../m.csv"), expected);
+}
+
+#[test]
+fn a_change_that_one_method_sees_reruns_it() {
+    let folder = shell(
+        "[ $1 = b ] || loss=$(cat shift.txt)$loss; echo loss $loss",
+        &[],
+    );
+    folder.write("shift.txt", "0");
+    assert_contains(&page(&folder), &["hold? Yes"]);
+    folder.write("shift.txt", "9");
+    assert_contains(&page(&folder), &["hold? No."]);
+}
+
+#[test]
+fn a_failure_shows_the_error_once_with_a_command_that_repeats_it() {
+    let folder = shell("echo seed $2; echo 'ValueError: no data' >&2; exit 3", &[]);
+    edit(&folder, "\"b\"]", "\"b\", \"$(touch${IFS}injected)\"]");
+    let (code, _, errors) = folder.run(&RUN);
+    assert_eq!(
+        (code, errors.matches("ValueError: no data").count()),
+        (Some(1), 1),
+        "{errors}"
+    );
+    let command = errors
+        .lines()
+        .find_map(|line| line.strip_prefix("  to repeat it: "))
+        .unwrap();
+    let again = std::process::Command::new("sh")
+        .args(["-c", command])
+        .output()
+        .unwrap();
+    assert_eq!(again.status.code(), Some(3));
+    assert!(
+        !crate::world::files(&folder.path())
+            .keys()
+            .any(|name| name.ends_with("/injected"))
+    );
+}
+
+#[test]
+fn a_fixed_seed_decides_nothing_and_jitter_is_reported() {
+    assert_contains(
+        &page(&shell("echo loss ${loss%.*}", &[])),
+        &["hold? Undecided", "fixed seed"],
+    );
+    let jitter = shell("echo loss ${loss%.*}.$((99 - $(wc -l <../calls)))$2", &[]);
+    assert_contains(
+        &page(&jitter),
+        &["hold? Yes", "does not repeat bit for bit"],
+    );
+}
+
+#[test]
+fn finished_runs_survive_a_kill() {
+    let folder = shell(
+        "[ $(wc -l <../calls) -ne 6 ] || kill -9 $PPID; echo loss $loss",
+        &[],
+    );
+    assert_eq!(
+        folder.run(&["--root", "study", "run", "--jobs", "1"]).0,
+        None
+    );
+    assert_contains(&folder.run(&RUN).2, &["4 cached, 6 to run"]);
+}
+
+#[test]
+fn slurm_jobs_give_the_same_page() {
+    let folder = shell("echo loss $loss", &[]);
+    let tools = folder.path().with_file_name("");
+    let sbatch = "job=$(cat); for task in 1 2; do SLURM_ARRAY_TASK_ID=$task sh -c \"$job\" >&2; done; echo 7";
+    script(&tools, "sbatch", sbatch);
+    script(&tools, "scontrol", "echo MaxArraySize = 1001");
+    let mut submit = folder.command(&[
+        "--root", "study", "submit", "slurm", "study", "--shards", "2",
+    ]);
+    let output = submit
+        .env("PATH", format!("{}:/usr/bin:/bin", tools.display()))
+        .output()
+        .unwrap();
+    assert!(output.status.success(), "{output:?}");
+    assert_eq!(
+        read(&folder, "study/reports/quick/study/README.md"),
+        page(&shell("echo loss $loss", &[]))
+    );
+}
+
+fn worker(body: &str) -> Folder {
+    let folder = Folder::new();
+    let (start, _) = MANIFEST.split_once("estimand").expect("a claim");
+    let test = "estimand = \"mean\"\nall = [{ metric = \"noise\", below = 9 }]";
+    folder.write(
+        "paper.toml",
+        &(start.replace("smoke = 2", "smoke = 5") + test),
+    );
+    let program = format!(
+        "import subprocess, worker\ndef halves(cell, start, steps):\n    for step in cell.checkpoints: cell.at(step, rest=0)\n    {body}\nworker.serve(halves)"
+    );
+    folder.write("experiment.py", &program);
+    folder
+}
+
+#[test]
+fn a_worker_cannot_hide_a_fixed_seed_a_changed_file_or_an_error() {
+    assert_contains(
+        &worker("cell.once(noise=1)").succeed(&["run"]),
+        &["inconclusive", "identical"],
+    );
+    let child = worker("subprocess.run('printf %s cau se >&2; false', shell=True, check=True)");
+    assert_contains(&child.run(&["run"]).2, &["standard error: cause"]);
+    let reader = worker("cell.once(noise=open('rows').read().split()[cell.replicate])");
+    for (rows, verdict) in [
+        ("1 2 1 2 1", "C1  reproduced"),
+        ("1 2 1 80 1", "C1  inconclusive"),
+    ] {
+        reader.write("rows", rows);
+        assert_contains(&reader.run(&["run"]).1, &[verdict]);
+    }
+}

@@ -45,7 +45,7 @@ impl Sentence {
             match clause[0].as_str() {
                 "on" if metric.is_none() => metric = Some(rest),
                 word if word == margin_word && margin.is_none() => {
-                    margin = Some(Value::parse(&rest).as_f64()?)
+                    margin = Some(Value::parse(&rest).as_f64()?);
                 }
                 _ => return None,
             }

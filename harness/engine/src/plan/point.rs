@@ -351,6 +351,7 @@ mod tests {
         let point = Point {
             runner: &EXTERNAL_RUNNER,
             program: None,
+            store: Path::new("").into(),
             experiment: &experiment,
             root_seed: 7,
             checkpoints: Arc::new([]),

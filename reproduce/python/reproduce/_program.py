@@ -21,6 +21,7 @@ StrPath = Union[str, "os.PathLike[str]"]
 
 _ESTIMATE_LINE = re.compile(r"[\d,]+ cells?: .* to run, (about|at least) ")
 _PROGRESS_LINE = re.compile(r"\S+: \d+/\d+ cells")
+_RUN_LINE = re.compile(r"\S+, \d+ steps, (trial|replicate) \d+[,:]")
 _USAGE_ERROR = 2
 # polars installs a signal handler that restarts system calls, so a wait without a timeout would not see Ctrl-C.
 _POLL_SECONDS = 0.1
@@ -141,7 +142,9 @@ def _relay(lines: Iterable[str], progress: bool) -> str:
     width = 0
     try:
         for line in lines:
-            if not _PROGRESS_LINE.match(line):
+            if progress and _RUN_LINE.match(line):
+                print("\r" + line.ljust(width), file=sys.stderr, flush=True)
+            elif not _PROGRESS_LINE.match(line):
                 messages.append(line)
                 if progress and _ESTIMATE_LINE.match(line):
                     print(line, file=sys.stderr, flush=True)

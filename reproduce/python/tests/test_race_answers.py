@@ -74,6 +74,42 @@ def test_a_problem_whose_data_change_is_run_again() -> None:
     assert found[0] != found[1]
 
 
+def test_a_file_that_only_later_steps_read_is_in_the_key() -> None:
+    late = "(np.loadtxt('shard') if next(calls) > 4 else 1)"
+    arguments = least_squares("import itertools; TARGET, calls = np.ones(3), itertools.count()", late)
+    found = []
+    for factor in ("+1", "-1"):
+        write("shard", factor, "")
+        found.append(scores(*arguments)["adam"])
+    assert found[0] != found[1]
+    write("shard", "+1", "")
+    assert all(cell["stored"] for cell in race(*arguments, "--plan")["cells"])
+    assert scores(*arguments)["adam"] == found[0]
+
+
+@pytest.mark.parametrize("saving", ["np.savetxt('t', [1])", "os.system('echo 1 > t')"])
+def test_a_problem_may_cache_its_data_on_its_first_import(saving: str) -> None:
+    assert scores(*least_squares(f"import os; TARGET = np.loadtxt('t') if os.path.exists('t') else {saving} or 1"))
+
+
+@pytest.mark.parametrize("option", ["--set=method=adam", "--set=method=adam,mine", "--baselines=adam"])
+def test_choosing_baselines_keeps_the_entry(option: str) -> None:
+    result = race(new("mine", "optimisers"), option, *ONE_CELL)
+    assert [(row["entry"], row["baseline"]) for row in result["comparisons"]] == [("mine", "adam")]
+    assert "Not tested" not in result["answer"]
+
+
+def test_the_end_of_a_list_and_a_setting_that_never_varied_are_named() -> None:
+    source = """
+        TUNE = {"z": [1, 2], "y": [1, 2], "a": [0.01, 1e4, 1e5]}
+        def method(problem, a, y, z):
+            return problem.start - a * problem.gradient(problem.start)[1]
+    """
+    warnings = " ".join(race("networks", write("few.py", source), "--set=method=adamw")["warnings"])
+    assert "few's `z` was never varied" in warnings and "`y` was never" not in warnings
+    assert "few's best `a` is mostly at the lower edge" in warnings
+
+
 def test_generators_without_a_seed_are_seeded() -> None:
     arguments = least_squares(
         "import random; TARGET = np.random.default_rng().normal(size=3) * random.Random().random()"

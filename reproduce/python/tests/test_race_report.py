@@ -80,6 +80,21 @@ def test_compare_fails_on_a_regression_or_if_it_compares_nothing() -> None:
     program("compare", "good", "paper", flag, code=1)
 
 
+def test_a_race_and_its_regression_name_an_entry_as_its_user_does() -> None:
+    options = [f"--python={sys.executable}", "--size=smoke", "--set=method=adamw"]
+    printed = program("race", "networks", entry("löwe-β.py", 0.5), *options)
+    program("race", "networks", entry("löwe-β.py", 0), *options, "--name=broken")
+    printed += program("compare", "löwe-β", "broken", "--fail-on-regression", code=1)
+    assert "open löwe-β" in printed and "the score of löwe-β" in printed
+    # Only the table of differing inputs has the stored ids, NAME+DIGEST.
+    assert all("+" in word for word in printed.split() if "l-we" in word)
+
+
+def test_a_slurm_task_runs_the_requested_jobs_however_many_cpus_it_gets() -> None:
+    script = program("submit", "slurm", "networks", "--size=smoke", "--shards=2", "--jobs=1", "--plan", "--store=new")
+    assert "--jobs 1" in script and "SLURM_CPUS_ON_NODE" not in script
+
+
 def test_the_order_of_the_entries_changes_no_number_and_no_figure() -> None:
     files = [entry("slow.py", 0.001), entry("fast.py", 0.5)]
     found = []

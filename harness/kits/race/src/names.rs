@@ -27,13 +27,16 @@ pub const NUMERICAL_ERRORS: &str = "end:numerical-errors";
 pub const TUNED_ONCE: &str = "tuning:once";
 
 /// The final value of a workload's own metric.
+pub const FINAL_METRIC: &str = "end:metric";
+
+/// The [`Scalar::TrialResult`] that holds that metric, and the key of its display name.
 pub const METRIC: &str = "metric";
 
-/// The curve of a workload's validation loss.
-pub const VALIDATION: &str = "validation";
+/// A workload's validation loss before training.
+pub const INITIAL_LOSS: &str = "start:loss";
 
 /// The improvement of a workload's metric, or else of its loss, from the start of a run to its end.
-pub const GAIN: &str = "gain";
+pub const GAIN: &str = "score:gain";
 
 /// 1 if a run has no logarithmic score, so that [`GAIN`] must score all runs of its race.
 pub const LINEAR: &str = "score:linear";

@@ -271,6 +271,9 @@ fn replace_problems(
     for spec in &mut manifest.experiments {
         spec.datasets.clear();
         spec.later.clear();
+        if problem.has_recipe && spec.name == Race::REFERENCE {
+            "How well does your recipe do with fewer or more steps?".clone_into(&mut spec.question);
+        }
     }
     manifest.paper.title = format!("Race “{}” on {}", manifest.paper.slug, problem.name);
     manifest.names.extend(

@@ -79,7 +79,7 @@ impl Journal for StoreJournal {
             self.failure.call_once(|| {
                 self.show(format!(
                     "{error}; an interruption will lose the current trials"
-                ))
+                ));
             });
         }
     }

@@ -66,9 +66,12 @@ impl ScoreChanges {
         let runs = |report: &Report| Some(Runs::new(report.tables.get(RUNS)?, "method"));
         let (mut was, mut is) = (runs(was)?, runs(is).unwrap_or_default());
         let rules = |runs: &Runs| {
-            runs.all()
-                .next()
-                .map(|run| (run.get(names::RULES), run.get(names::METRIC).is_some()))
+            runs.all().next().map(|run| {
+                (
+                    run.get(names::RULES),
+                    run.get(names::FINAL_METRIC).is_some(),
+                )
+            })
         };
         if rules(&was)
             .zip(rules(&is))

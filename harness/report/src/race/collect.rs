@@ -8,7 +8,8 @@ use harness_core::manifest::{Manifest, Race};
 use harness_core::run::{Outcome, Run, RunTable};
 use harness_core::size::Size;
 use harness_core::value::Value;
-use kit_race::names::{self, LOSS, METRIC, STOPPED_AT, Scalar, VALIDATION};
+use kit_race::names::{self, INITIAL_LOSS, LOSS, METRIC, STOPPED_AT, Scalar};
+use kit_race::workload::loss_unit;
 
 use super::figures::{CURVES, ERROR};
 use super::tuning::trial_scalars;
@@ -182,20 +183,15 @@ fn curves(runs: &[&Run]) -> BTreeMap<String, Vec<FigureRow>> {
             // The recorded loss is at most the initial one.
             last.map_or(f64::NAN, |(loss, error)| loss / error.min(1.0))
         });
-        let losses = run
-            .records
-            .curves
-            .get(VALIDATION)
-            .map(|curve| (LOSS, 1.0, curve));
-        let scales = [
-            Some((ERROR, 1.0, curve)),
-            losses.or(initial_loss.map(|loss| (LOSS, loss, curve))),
-        ];
-        for (metric, scale, curve) in scales.into_iter().flatten() {
+        let losses = match run.records.scalars.get(INITIAL_LOSS) {
+            Some(&loss) => Some((LOSS, loss_unit(loss), loss - loss_unit(loss))),
+            None => initial_loss.map(|loss| (LOSS, loss, 0.0)),
+        };
+        for (metric, scale, offset) in std::iter::once((ERROR, 1.0, 0.0)).chain(losses) {
             let steps = groups.entry(([budget, problem, method], metric));
             let steps = steps.or_default();
             for (step, error) in curve.points() {
-                let value = Some(scale * error).filter(|value| !value.is_nan());
+                let value = Some(scale * error + offset).filter(|value| !value.is_nan());
                 let values = steps.entry(step).or_default();
                 values.push(value.unwrap_or(f64::INFINITY));
             }

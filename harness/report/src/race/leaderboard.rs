@@ -6,7 +6,7 @@ use harness_core::claims::Verdict;
 use harness_core::manifest::Manifest;
 use harness_core::statistics::{mean, mean_interval};
 use kit_race::MAX_SCORE;
-use kit_race::names::{self, LINEAR, LOSS, METRIC, RECIPE, RULES, TUNED_ONCE};
+use kit_race::names::{self, FINAL_METRIC, LINEAR, LOSS, METRIC, RECIPE, RULES, TUNED_ONCE};
 
 use super::collect::{control_points, has_results};
 use super::comparison::corrected;
@@ -135,7 +135,7 @@ impl<'a> Leaderboard<'a> {
             let root = |product: f64| libm::pow(product, 1.0 / problems.len() as f64);
             let scores = replicate_scores(runs);
             let interval = mean_interval(&scores, self.level);
-            let metrics: Option<Vec<f64>> = runs.iter().map(|run| run.get(METRIC)).collect();
+            let metrics: Option<Vec<f64>> = runs.iter().map(|run| run.get(FINAL_METRIC)).collect();
             Standing {
                 method: short_name(self.manifest, id).to_owned(),
                 score: mean(&scores),

@@ -12,7 +12,7 @@ use harness_report::{
 use harness_testkit::near;
 use harness_testkit::tempfile::tempdir;
 use harness_tools::insta;
-use kit_race::names::{LOSS, NUMERICAL_ERRORS, SCORE, Scalar, TRUNCATED, TUNED_ONCE};
+use kit_race::names::{LOSS, NUMERICAL_ERRORS, RULES, SCORE, Scalar, TRUNCATED, TUNED_ONCE};
 
 use crate::drawing::{assert_clear, assert_legible};
 use crate::synthetic::SIZE;
@@ -331,4 +331,29 @@ fn an_entry_is_matched_by_name_and_falls_only_beyond_its_noise() {
     assert_eq!(fallen(-0.0108), ["mine"]);
     assert!(fallen(-0.0107).is_empty() && fallen(1.0).is_empty());
     assert_eq!(changes("other+01", 0.0).missing, ["mine"]);
+}
+
+#[test]
+fn a_fall_within_wide_noise_is_undecided_and_other_rules_are_not_compared() {
+    let manifest = parse(MANIFEST);
+    let before = results(&manifest, runs(&manifest)).report;
+    let changes = |after: Results<'_>| ScoreChanges::new(&before, &after.report).expect("a race");
+    let is_undecided = |factors: [f64; 2]| {
+        let after = edited(&manifest, "mine+01", |run| {
+            *run.records.scalars.get_mut(SCORE).expect("a score") *=
+                factors[run.cell.replicate as usize % 2];
+        });
+        changes(after).changes.iter().any(ScoreChange::is_undecided)
+    };
+    assert_eq!(
+        [[0.0, 1.5], [0.9, 1.05], [0.1, 0.1]].map(is_undecided),
+        [true, false, false]
+    );
+
+    let mut runs = runs(&manifest);
+    for run in &mut runs {
+        run.records.scalars.insert(RULES.to_owned(), 2.0);
+    }
+    let changes = changes(results(&manifest, runs));
+    assert!(changes.has_other_rules && changes.changes.is_empty());
 }

@@ -19,6 +19,7 @@ from .seeding import seeded
 # The validation batches that are taken from an iterator, which may be endless, and from a function that draws one.
 MAX_ITERATED_BATCHES = 1000
 DRAWN_BATCHES = 100
+MAX_ARRAYS_IN_BATCH = 8
 END = object()
 
 
@@ -105,7 +106,8 @@ def opened(source: Any, name: str, is_batch: Callable[[Any], bool]) -> Any:
         except TypeError:
             raise EntryError(f"`{name}` must take no arguments, as in `lambda: get_batch(…)`", source) from None
         batches = source()
-        is_ambiguous = isinstance(batches, (tuple, list)) and all(hasattr(it, "ndim") for it in batches)
+        is_few = isinstance(batches, (tuple, list)) and len(batches) <= MAX_ARRAYS_IN_BATCH
+        is_ambiguous = is_few and all(hasattr(it, "ndim") for it in batches)
         is_single = isinstance(batches, Mapping) or hasattr(batches, "ndim") or is_record(batches)
         if is_single or (is_ambiguous and is_batch(batches)):
             return Draws(batches, source)

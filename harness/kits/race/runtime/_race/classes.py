@@ -259,7 +259,7 @@ def describe_search(factory: ClassFactory, tune: dict[str, Any]) -> str:
     elif "lr" in tune or "lr" in factory.fixed:
         sentences.append(f"The rate {schedule}.")
     if not any(WEIGHT_DECAY.fullmatch(name) for name in (*tune, *factory.fixed)):
-        sentences.append("There is no weight decay.")
+        sentences.append("It uses no weight decay of its own.")
     return " ".join(filter(None, sentences))
 
 

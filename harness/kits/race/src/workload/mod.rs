@@ -26,6 +26,16 @@ pub fn result_key(method: &str, budget: u64, trials: usize, replicate: u32) -> S
     format!("{method} {budget} {trials} {replicate}")
 }
 
+/// Returns the unit of the curve `error`, which is 1 + (loss − initial loss) / unit. For a positive initial loss, that
+/// is their ratio.
+pub fn loss_unit(initial_loss: f64) -> f64 {
+    if initial_loss == 0.0 {
+        1.0
+    } else {
+        initial_loss.abs()
+    }
+}
+
 /// A method on a workload.
 #[derive(Clone, Copy, Debug)]
 pub struct WorkloadContest<'a> {
@@ -203,8 +213,8 @@ impl<'a> WorkloadContest<'a> {
             } else {
                 f64::INFINITY
             };
-            let relative = 1.0 + (loss - start.loss) / start.loss.abs().max(f64::MIN_POSITIVE);
-            cell.at(*step, &[("error", relative), (names::VALIDATION, loss)])?;
+            let relative = 1.0 + (loss - start.loss) / loss_unit(start.loss);
+            cell.at(*step, &[("error", relative)])?;
         }
         // A run without progress counts as if it had stayed at its start.
         let gain = |end: &Validation| start.objective(traits) - end.objective(traits);
@@ -221,7 +231,8 @@ impl<'a> WorkloadContest<'a> {
             (names::GAIN, gain(&end), true),
             (names::RULES, RULES, true),
             (names::TUNED_ONCE, 1.0, true),
-            (names::METRIC, end.metric, traits.metric.is_some()),
+            (names::INITIAL_LOSS, start.loss, true),
+            (names::FINAL_METRIC, end.metric, traits.metric.is_some()),
             (names::LINEAR, 1.0, is_linear),
             (names::DIVERGED, 1.0, result.end.is_none()),
         ] {

@@ -173,6 +173,7 @@ fn every_link_of_the_unpacked_release_leads_to_a_file() {
             continue;
         }
         let text = String::from_utf8_lossy(&bytes);
+        let text: String = text.split('`').step_by(2).collect();
         let links = ["](", " src=\"", " href=\""].map(|start| text.split(start).skip(1));
         for link in links
             .into_iter()

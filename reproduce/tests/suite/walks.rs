@@ -156,7 +156,7 @@ fn a_maintainer_with_a_new_paper() {
     let (_, step) = page.split_once("**7. Look at it.**").expect("a step");
     let commands = blocks(step, "sh").swap_remove(0);
     let steps = walk(&folder.path(), commands.lines());
-    ended(&steps, &[0; 4]);
+    ended(&steps, &[0; 5]);
     for size in ["scratch/smoke", "reports/quick", "reports/paper"] {
         assert!(
             folder.path().join(size).join("halving/README.md").is_file(),

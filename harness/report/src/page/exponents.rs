@@ -77,8 +77,8 @@ fn exponent(text: &str) -> Option<(&str, &str)> {
 
 #[cfg(test)]
 mod tests {
-    use proptest::prelude::*;
-    use proptest::test_runner::RngSeed;
+    use harness_testkit::proptest::prelude::*;
+    use harness_testkit::proptest::test_runner::RngSeed;
 
     use super::typeset;
 

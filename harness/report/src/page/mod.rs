@@ -13,7 +13,7 @@ mod words;
 
 use std::collections::BTreeMap;
 
-use harness_core::manifest::{ExperimentSpec, Figure, Manifest};
+use harness_core::manifest::{Claim, ExperimentSpec, Figure, Manifest};
 use harness_core::seeds::ROOT_SEED;
 use harness_core::size::Size;
 use minijinja::{Value, context};
@@ -35,7 +35,7 @@ use crate::figure::{self, Plot, Styles, WIDE, WIDTH, forest, series_names, value
 use crate::files::{EVIDENCE_PAGE, Files};
 use crate::json;
 use crate::race::{self, Leaderboard};
-use crate::results::{Report, Results, file_stem};
+use crate::results::{JudgedClaim, Report, Results, file_stem};
 use crate::stability::JudgedSeeds;
 use crate::study::StudySummary;
 use crate::templates;
@@ -84,7 +84,7 @@ pub(crate) fn render(
     let (manifest, size) = (results.manifest, results.size);
     let environment = templates::environment()?;
     let mut files = Files::new();
-    let mut add_file = |name: String, text: String| files.insert(name, text.into_bytes());
+    let mut add_file = |name: String, text: String| drop(files.insert(name, text.into_bytes()));
     let plots = plots(manifest, &results.report);
     for (stem, plot) in &plots {
         let svg = figure::svg(environment, plot, WIDTH)?;
@@ -140,38 +140,20 @@ pub(crate) fn render(
     // The cells of one claim are no leaderboard.
     if let Some(board) = Leaderboard::new(results).filter(|_| !command.is_partial()) {
         let (chart, figures) = (race::chart(&board), race::figures(results, &board));
-        for (suffix, width) in [("", WIDTH), ("-wide", WIDE)] {
-            let svg = chart.scene(width).svg(environment)?;
-            add_file(format!("figures/{}{suffix}.svg", race::CHART), svg);
-        }
-        for figure in &figures {
-            let svg = figure::svg(environment, &figure.plot, WIDTH)?;
-            add_file(format!("figures/{}.svg", figure.stem), svg);
-            // The site draws wide versions for the race's own reports, which keeps those small.
-            if board.standings.iter().any(|row| row.is_entry) {
-                let svg = figure::svg(environment, &figure.plot, WIDE)?;
-                add_file(format!("figures/{}-wide.svg", figure.stem), svg);
-            }
-        }
+        draw_race(&board, (&chart, &figures), &mut add_file)?;
         let view = race::view(results, &board, (&chart, &figures), &origin.command);
         add_file("README.md".to_owned(), page("race.md", view)?);
     } else if let Some(study) = StudySummary::new(results) {
         if let Some(chart) = study.chart() {
-            add_file(
-                "figures/means.svg".to_owned(),
-                chart.scene(WIDTH).svg(environment)?,
-            );
+            let svg = chart.scene(WIDTH).svg(environment)?;
+            add_file("figures/means.svg".to_owned(), svg);
         }
         let study = study.view(results);
-        add_file(
-            "README.md".to_owned(),
-            page("study.md", context! { study })?,
-        );
+        let text = page("study.md", context! { study })?;
+        add_file("README.md".to_owned(), text);
     } else if has_statements && paper::answers(results).is_some() {
-        add_file(
-            "README.md".to_owned(),
-            page("summary.md", context! { figures })?,
-        );
+        let text = page("summary.md", context! { figures })?;
+        add_file("README.md".to_owned(), text);
         add_file(
             EVIDENCE_PAGE.to_owned(),
             page("paper.md", context! { is_evidence => true })?,
@@ -190,23 +172,8 @@ pub(crate) fn render(
     add_file("verdicts.svg".to_owned(), scene);
     for ((claim, finding), view) in results.judged().zip(&claims) {
         let id = &claim.id;
-        let scene = values(manifest, claim, finding, WIDTH);
-        if let Some(scene) = &scene {
-            add_file(format!("claims/{id}.svg"), scene.svg(environment)?);
-        }
-        // The figure that the manifest names for the claim, with its criterion if that can be drawn.
-        let mut shown = None;
-        if let Some((experiment, figure)) = named_figure(manifest, claim.figure.as_ref()) {
-            let mut view = figure_view(results, experiment, figure);
-            let plot = plots.get(&file_stem(&experiment.name, &figure.id));
-            if let Some(plot) = plot.and_then(|plot| plot.with_criterion(claim, figure)) {
-                let file = format!("claims/{id}-figure.svg");
-                add_file(file.clone(), figure::svg(environment, &plot, WIDTH)?);
-                view = context! { file, ..view };
-            }
-            shown = Some(view);
-        }
-        let page_data = context! { claim => view, figure => shown, is_drawn => scene.is_some() };
+        let pictures = draw_claim(results, (claim, finding), &plots, &mut add_file)?;
+        let page_data = context! { claim => view, ..pictures };
         add_file(format!("claims/{id}.md"), page("claim.md", page_data)?);
     }
     for (spec, experiment) in manifest.experiments.iter().zip(&experiments) {
@@ -216,6 +183,56 @@ pub(crate) fn render(
     add_file("claims.json".to_owned(), json::claims(results)?);
     add_file("conclusion.json".to_owned(), json::conclusion(results)?);
     Ok(files)
+}
+
+/// Adds the chart and the figures of a leaderboard.
+fn draw_race(
+    board: &Leaderboard<'_>,
+    (chart, figures): (&figure::BarChart, &[race::RaceFigure]),
+    add_file: &mut impl FnMut(String, String),
+) -> Result<(), ReportError> {
+    let environment = templates::environment()?;
+    for (suffix, width) in [("", WIDTH), ("-wide", WIDE)] {
+        let svg = chart.scene(width).svg(environment)?;
+        add_file(format!("figures/{}{suffix}.svg", race::CHART), svg);
+    }
+    for figure in figures {
+        let svg = figure::svg(environment, &figure.plot, WIDTH)?;
+        add_file(format!("figures/{}.svg", figure.stem), svg);
+        // The site draws wide versions for the race's own reports, which keeps those small.
+        if board.standings.iter().any(|row| row.is_entry) {
+            let svg = figure::svg(environment, &figure.plot, WIDE)?;
+            add_file(format!("figures/{}-wide.svg", figure.stem), svg);
+        }
+    }
+    Ok(())
+}
+
+/// Adds the figures of a claim, and returns what its page needs to show them.
+fn draw_claim(
+    results: &Results<'_>,
+    (claim, finding): (&Claim, &JudgedClaim),
+    plots: &BTreeMap<String, Plot>,
+    add_file: &mut impl FnMut(String, String),
+) -> Result<Value, ReportError> {
+    let (environment, manifest, id) = (templates::environment()?, results.manifest, &claim.id);
+    let scene = values(manifest, claim, finding, WIDTH);
+    if let Some(scene) = &scene {
+        add_file(format!("claims/{id}.svg"), scene.svg(environment)?);
+    }
+    // The figure that the manifest names for the claim, with its criterion if that can be drawn.
+    let mut shown = None;
+    if let Some((experiment, figure)) = named_figure(manifest, claim.figure.as_ref()) {
+        let mut view = figure_view(results, experiment, figure);
+        let plot = plots.get(&file_stem(&experiment.name, &figure.id));
+        if let Some(plot) = plot.and_then(|plot| plot.with_criterion(claim, figure)) {
+            let file = format!("claims/{id}-figure.svg");
+            add_file(file.clone(), figure::svg(environment, &plot, WIDTH)?);
+            view = context! { file, ..view };
+        }
+        shown = Some(view);
+    }
+    Ok(context! { figure => shown, is_drawn => scene.is_some() })
 }
 
 /// Returns the figures that have data, by file name.

@@ -41,7 +41,8 @@ fn no_link_is_dead() {
     let (mut links, mut dead) = (0, Vec::new());
     for page in &pages {
         let text = fs::read_to_string(page).expect("a page");
-        let targets = text.split("](").skip(1);
+        let prose = text.split('`').step_by(2);
+        let targets = prose.flat_map(|text| text.split("](").skip(1));
         for target in targets.filter_map(|rest| rest.split([')', ' ']).next()) {
             if target.contains("://") {
                 continue;

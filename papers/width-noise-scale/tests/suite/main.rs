@@ -214,6 +214,7 @@ fn nonsense_is_refused_by_name() {
             ("tests", &[0.0, 1.5]),
             ("epochs", &[0.0, 15.0]),
             ("width", &[0.0, 1.5]),
+            ("hidden-layers", &[0.0, 1.5]),
             ("variance", &[0.0, -1.0]),
             ("batch", &[0.0, 1.5]),
             ("smallest", &[0.0, -1.0]),

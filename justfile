@@ -112,6 +112,11 @@ bench-studies *PARTS:
     cargo build --release --bin reproduce
     python3 harness/performance/studies.py target/release/reproduce {{PARTS}}
 
+# Compare the search on PyTorch models with a dense grid and TPE; needs this package, PyTorch, scikit-learn and Optuna.
+[group("3. Measure")]
+bench-search *SPLITS:
+    python3 harness/performance/search/run.py {{SPLITS}}
+
 # Time a race's first look, a rerun after an edit, and one oracle call; needs python3 with NumPy.
 [group("3. Measure")]
 bench-races:

@@ -80,7 +80,9 @@ class Training:
         return loss
 
     def validate(self, is_start: bool = False) -> dict[str, float]:
-        return {"loss": self.workload.validation_loss(is_start=is_start), "metric": self.workload.validation_metric()}
+        loss = self.workload.validation_loss(is_start=is_start)
+        metric, error = self.workload.validation_metric()
+        return {"loss": loss, "metric": metric, "standard_error": error}
 
     def run(self, method: Callable[[Training], bool]) -> dict[str, Any]:
         """Trains with a method that returns whether it averages. Returns the fields of `RunResult`."""

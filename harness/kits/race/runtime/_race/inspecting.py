@@ -44,7 +44,7 @@ def inspect_workload(module: Any) -> dict[str, Any]:
     workload = Workload(module, 0, 0, True, lambda: None)
     started = time.perf_counter()
     losses = [workload.validation_loss(is_start=True)]
-    metric = workload.validation_metric()
+    metric, _ = workload.validation_metric()
     other_seconds = time.perf_counter() - started
     for name, value in (("loss", losses[0]), ("metric", metric if workload.options.metric else 0)):
         if not math.isfinite(value):

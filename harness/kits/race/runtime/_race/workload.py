@@ -52,6 +52,15 @@ def weighted_mean(pairs: list[tuple[float, float]]) -> float:
     return sum(value * weight for value, weight in pairs) / sum(weight for _, weight in pairs) if pairs else math.nan
 
 
+def standard_error(pairs: list[tuple[float, float]]) -> float:
+    """Returns the standard error of the weighted mean; 0 for a single value."""
+    pairs, mean = [pair for pair in pairs if pair[1]], weighted_mean(pairs)
+    if len(pairs) < 2:
+        return 0.0
+    spread = math.hypot(*(weight * (value - mean) for value, weight in pairs))
+    return spread * math.sqrt(len(pairs) / (len(pairs) - 1)) / sum(weight for _, weight in pairs)
+
+
 class Workload:
     """One run's model, training batches and half of the validation data."""
 
@@ -168,20 +177,21 @@ class Workload:
             pairs = [self.measure("loss", self.function, batch) for batch in self.validation_batches(count)]
         if is_start:
             self.masked = {index for index, (loss, weight) in enumerate(pairs) if math.isnan(loss) and weight}
-        return self.unmasked_mean(pairs)
+        return weighted_mean(self.unmasked(pairs))
 
-    def unmasked_mean(self, pairs: list[tuple[float, float]]) -> float:
-        return weighted_mean([pair for index, pair in enumerate(pairs) if index not in self.masked])
+    def unmasked(self, pairs: list[tuple[float, float]]) -> list[tuple[float, float]]:
+        return [pair for index, pair in enumerate(pairs) if index not in self.masked]
 
-    def validation_metric(self) -> float:
-        """Returns the user's metric on this run's half; NaN if there is none."""
+    def validation_metric(self) -> tuple[float, float]:
+        """Returns the user's metric on this run's half, or NaN, and its standard error over the batches, or 0."""
         metric = self.options.metric
         if metric is None:
-            return math.nan
+            return math.nan, 0.0
         with self.evaluating():
             if "batches" in inspect.signature(metric).parameters:
-                return self.measure("metric", metric, self)[0]
-            return self.unmasked_mean([self.measure("metric", metric, batch) for batch in self])
+                return self.measure("metric", metric, self)[0], 0.0
+            pairs = self.unmasked([self.measure("metric", metric, batch) for batch in self])
+        return weighted_mean(pairs), standard_error(pairs)
 
     def learns_statistics(self) -> bool:
         return any(it.training and has_statistics(it) for it in self.model.modules())

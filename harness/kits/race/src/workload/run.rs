@@ -55,6 +55,9 @@ pub(super) struct Validation {
     /// NaN if the workload has no metric.
     #[serde(with = "crate::tuning::exact")]
     pub(super) metric: f64,
+    /// That of the metric; 0 if it is unknown.
+    #[serde(default, with = "crate::tuning::exact")]
+    pub(super) standard_error: f64,
 }
 
 impl Validation {

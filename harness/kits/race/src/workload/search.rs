@@ -10,7 +10,7 @@ use crate::contest::{Contest, Tuning};
 use crate::entry::Traits;
 use crate::names::{self, Scalar};
 use crate::narrowing::{self, Line};
-use crate::tuning::{Parameter, Range, Trial, best_trial};
+use crate::tuning::{Parameter, Range, Trial};
 
 /// The scan always descends to within half a decade of this rate, if the range allows it.
 const LOWEST_RATE: f64 = 1e-6;
@@ -67,12 +67,28 @@ pub(super) fn tune(
         results: Vec::new(),
     };
     tuner.scan(&first)?;
-    let (scanned, further) = (tuner.trials.clone(), (contest.trials - 1).max(others));
+    // On a small validation set, the noise of a metric such as accuracy would lead the narrowing astray. If the loss
+    // agrees with it on the decade, the loss places the further trials, and decides among those that the metric cannot.
+    let lowest = (0..tuner.trials.len()).min_by(|a, b| tuner.loss(*a).total_cmp(&tuner.loss(*b)));
+    let follows_loss = tuner.trials.len() > 2 && lowest == tuner.best();
+    let (mut scanned, further) = (tuner.trials.clone(), (contest.trials - 1).max(others));
+    for (index, trial) in scanned.iter_mut().enumerate().filter(|_| follows_loss) {
+        trial.error = tuner.loss(index);
+    }
     let counts = [scanned.len() + further / 2, scanned.len() + further];
     narrowing::narrow(&ranges, scanned, counts, HALF_DECADE, |values| {
-        tuner.attempt(values)
+        let error = tuner.attempt(values)?;
+        Ok(if follows_loss {
+            tuner.loss(tuner.trials.len() - 1)
+        } else {
+            error
+        })
     })?;
-    Ok(tuner.finish(&ranges))
+    let chosen = tuner
+        .best_within_noise()
+        .filter(|_| follows_loss)
+        .or(tuner.best());
+    Ok(tuner.finish(&ranges, chosen.unwrap_or_default()))
 }
 
 struct Tuner<'a> {
@@ -109,10 +125,25 @@ impl Tuner<'_> {
         self.results.iter().find_map(|result| result.start)
     }
 
+    /// Returns a trial's final loss; infinite if it did not finish.
+    fn loss(&self, index: usize) -> f64 {
+        self.results[index]
+            .end
+            .map_or(f64::INFINITY, |end| end.loss)
+    }
+
     /// Returns the index of the best trial, if any has finished.
     fn best(&self) -> Option<usize> {
         let finished = (0..self.trials.len()).filter(|index| self.trials[*index].error.is_finite());
         finished.min_by(|a, b| self.trials[*a].error.total_cmp(&self.trials[*b].error))
+    }
+
+    /// Returns the trial with the lowest loss among those within a standard error of the best metric.
+    fn best_within_noise(&self) -> Option<usize> {
+        let best = self.best()?;
+        let limit = self.trials[best].error + self.results[best].end?.standard_error;
+        let close = (0..self.trials.len()).filter(|index| self.trials[*index].error <= limit);
+        close.min_by(|a, b| self.loss(*a).total_cmp(&self.loss(*b)))
     }
 
     /// Returns the fraction by which a finished trial has lowered the loss.
@@ -193,8 +224,8 @@ impl Tuner<'_> {
             .then(|| start.max(reached) + MAX_RISE * start.abs().max(final_gain))
     }
 
-    fn finish(mut self, parameters: &[Parameter]) -> Tuning {
-        let best = best_trial(&self.trials).values.clone();
+    fn finish(mut self, parameters: &[Parameter], chosen: usize) -> Tuning {
+        let best = self.trials[chosen].values.clone();
         let mut scalars: Vec<_> = parameters
             .iter()
             .zip(&best)
@@ -258,14 +289,23 @@ mod tests {
     use super::*;
     use crate::contest::{Seeds, seeded};
 
-    /// Tunes on losses that fall linearly from 2 to their final value.
     fn tuned(parameters: &[Parameter], final_loss: impl Fn(&[f64]) -> f64) -> Tuning {
+        tuned_by(parameters, final_loss, None)
+    }
+
+    /// Tunes on losses that fall linearly from 2 to their final value, and perhaps on a metric of the first setting.
+    fn tuned_by(
+        parameters: &[Parameter],
+        final_loss: impl Fn(&[f64]) -> f64,
+        metric: Option<fn(f64) -> f64>,
+    ) -> Tuning {
         let run = |_: usize, values: &[f64], spec: &RunSpec| {
             let at = |step: u64| 2.0 + (final_loss(values) - 2.0) * step as f64 / 100.0;
             let validation = |step| {
                 Some(Validation {
                     loss: at(step),
-                    metric: f64::NAN,
+                    metric: metric.map_or(f64::NAN, |metric| metric(values[0])),
+                    standard_error: metric.map_or(0.0, |_| 1.0),
                 })
             };
             let stop = spec
@@ -292,7 +332,11 @@ mod tests {
             range_test: None,
         };
         let spec = RunSpec::new(Seeds::draw(seeded(0, 0)), 100, false);
-        tune(&contest, true, &Traits::default(), spec, &run).expect("no failure")
+        let traits = Traits {
+            metric: metric.map(|_| "error".to_owned()),
+            ..Traits::default()
+        };
+        tune(&contest, true, &traits, spec, &run).expect("no failure")
     }
 
     /// A valley around the best rate, and a noisy plateau from five times that rate.
@@ -326,6 +370,19 @@ mod tests {
             assert!(best < 1e-4 || has(&tuning, names::STOPPED_AT));
             assert!(!has(&tuning, names::BARELY_LEARNS));
         }
+    }
+
+    #[test]
+    fn the_loss_guides_the_search_only_if_the_metric_agrees_on_the_decade() {
+        let loss = |values: &[f64]| collapsing(values[0], 2e-3);
+        let rate = |tuning: Tuning| tuning.best[0].to_bits();
+        let noisy = |rate| collapsing(rate, 2e-3) + 0.5 * libm::sin(1e3 * libm::log(rate));
+        assert_eq!(
+            rate(tuned_by(&[RATE], loss, Some(noisy))),
+            rate(tuned(&[RATE], loss))
+        );
+        let elsewhere = tuned_by(&[RATE], loss, Some(|rate| collapsing(rate, 0.02)));
+        assert!((0.014..0.03).contains(&elsewhere.best[0]), "{elsewhere:?}");
     }
 
     #[test]

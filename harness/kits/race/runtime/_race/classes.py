@@ -12,6 +12,7 @@ from typing import Any
 import numpy as np
 
 from .errors import EntryError, is_local
+from .prescriptions import REMARKS, family, is_lion, prescribed
 from .problems import Layer
 from .seeding import seed_globals
 from .stepping import as_method, has_decay
@@ -102,7 +103,7 @@ class ClassFactory:
     def arguments(self, steps: int, settings: dict[str, Any]) -> dict[str, Any]:
         defaults = self.defaults
         found: dict[str, Any] = {name: self.weight_decay for name in defaults if WEIGHT_DECAY.fullmatch(name)}
-        found.update(dict.fromkeys(self.takes_steps, steps))
+        found.update(dict.fromkeys(self.takes_steps, steps), **prescribed(self.cls, defaults, steps))
         if "lr" in settings:
             found.update({name: settings["lr"] for name in SECOND_RATE if name in defaults})
         if self.layout != "plain":
@@ -111,8 +112,13 @@ class ClassFactory:
             found["momentum"] = 0.9  # PyTorch refuses Nesterov's method with its default momentum.
         found.update(self.fixed, **settings)
         if "momentum" in settings and self.momentum_name() == "betas":
-            found["betas"] = (found.pop("momentum"), *found.get("betas", defaults["betas"])[1:])
+            momentum, betas = found.pop("momentum"), found.get("betas", defaults["betas"])
+            first = (momentum**2, momentum) if self.tunes_second_beta() else (momentum,)
+            found["betas"] = (*first, *betas[len(first) :])
         return found
+
+    def tunes_second_beta(self) -> bool:
+        return is_lion(self.cls) and "betas" not in self.fixed
 
     def momentum_name(self) -> str:
         return "betas" if isinstance(self.defaults.get("betas"), (tuple, list)) else "momentum"
@@ -250,10 +256,11 @@ def search_of(factory: ClassFactory) -> dict[str, Any]:
 def describe_search(factory: ClassFactory, tune: dict[str, Any]) -> str:
     names = [f"`{name}`" for name in tune]
     if "momentum" in tune and factory.momentum_name() == "betas":
-        names[names.index("`momentum`")] += " (its `betas[0]`)"
+        role = "`betas[1]`, whose square is `betas[0]`" if factory.tunes_second_beta() else "`betas[0]`"
+        names[names.index("`momentum`")] += f" (its {role})"
     tuned = "rate only" if list(tune) == ["lr"] else " and ".join(names) or "nothing"
     schedule = "warms up and then decays" if factory.decays else "warms up and does not decay"
-    sentences = [f"Tuned: {tuned}.", LAYOUTS[factory.layout]]
+    sentences = [f"Tuned: {tuned}.", LAYOUTS[factory.layout], REMARKS.get(family(factory.cls), "")]
     if factory.takes_steps:
         sentences.append("It follows its own schedule.")
     elif "lr" in tune or "lr" in factory.fixed:

@@ -31,6 +31,10 @@ const MODULES: &[(&str, &str)] = &[
     ("sources", include_str!("../../runtime/_race/sources.py")),
     ("problems", include_str!("../../runtime/_race/problems.py")),
     ("stepping", include_str!("../../runtime/_race/stepping.py")),
+    (
+        "prescriptions",
+        include_str!("../../runtime/_race/prescriptions.py"),
+    ),
     ("classes", include_str!("../../runtime/_race/classes.py")),
     ("batches", include_str!("../../runtime/_race/batches.py")),
     ("layers", include_str!("../../runtime/_race/layers.py")),

@@ -20,7 +20,7 @@ pub(crate) use self::run::RunArguments;
 #[derive(Debug, Parser)]
 #[command(
     name = "reproduce",
-    version,
+    version = harness_core::VERSION,
     disable_help_subcommand = true,
     after_help = "Without a command, runs every paper at size quick and rewrites reports/quick.\n\
         `reproduce PAPER` is short for `reproduce run PAPER`.\n\

@@ -12,6 +12,10 @@ BETA_2 = 0.99
 EPSILON = 1e-8
 MAX_NORM = 0.25
 
+STRONG_BETA_2 = 0.95
+# NAdam's momentum is constant if its schedule decays at once.
+MOMENTUM_DECAY = 1e6
+
 NEWTON_SCHULZ = (3.4445, -4.7750, 2.0315)
 NEWTON_SCHULZ_STEPS = 5
 
@@ -181,6 +185,26 @@ def adam(parameters: list[Any], rate: float, momentum: float, weight_decay: floa
     return torch.optim.AdamW(parameters, rate, betas=(momentum, BETA_2), eps=EPSILON, weight_decay=weight_decay)
 
 
+def strong_adam_arguments(rate: float, momentum: float, weight_decay: float) -> dict[str, Any]:
+    # Older versions of PyTorch have no decoupled weight decay.
+    decay = {"weight_decay": weight_decay, "decoupled_weight_decay": True} if weight_decay else {}
+    return {"lr": rate, "betas": (momentum, STRONG_BETA_2), "momentum_decay": MOMENTUM_DECAY, **decay}
+
+
+class ClippedNAdam(torch.optim.NAdam):  # type: ignore[misc]
+    def step(self) -> None:
+        torch.nn.utils.clip_grad_norm_(self.param_groups[0]["params"], MAX_NORM)
+        super().step()
+
+
+def strong_adam(model: Any, steps: int, rate: float, momentum: float, weight_decay: float = 0.0) -> Any:
+    def factor(step: int) -> float:
+        return min((step + 1) / max(steps // 100, 1), 1, 2 * (steps - step) / steps)
+
+    optimiser = ClippedNAdam(trainable(model), **strong_adam_arguments(rate, momentum, weight_decay))
+    return optimiser, torch.optim.lr_scheduler.LambdaLR(optimiser, factor)
+
+
 def is_hidden(parameter: Any) -> bool:
     return parameter.kind == "matrix" and is_matrix(parameter)
 
@@ -201,4 +225,5 @@ BASELINES: dict[str, Callable[..., Any]] = {
     "nesterov": on_all_parameters(Nesterov),
     "schedule-free": on_all_parameters(ScheduleFree),
     "soap": on_all_parameters(Soap),
+    "strong-adam": strong_adam,
 }

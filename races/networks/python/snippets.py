@@ -10,7 +10,7 @@ from _race.classes import ClassFactory
 from _race.stepping import has_modes
 from _race.workload import STATISTICS_BATCHES
 
-from .baselines import BETA_2, MAX_NORM, SOAP_BETA_2, is_hidden
+from .baselines import BETA_2, MAX_NORM, SOAP_BETA_2, is_hidden, strong_adam_arguments
 from .training import Training
 
 PARAMETERS = "parameters = [p for p in model.parameters() if p.requires_grad]"
@@ -40,7 +40,7 @@ def partition(training: Training) -> list[str]:
 def loop(
     training: Training, optimisers: list[str], schedule: str = "decay", max_norm: float | None = None
 ) -> list[str]:
-    """Returns the lines that train. The schedule is `decay`, `warm-up`, `own`, or `modes` for schedule-free ones."""
+    """Returns the training loop. The schedule is `decay`, `trapezoid`, `warm-up`, `own` or `modes` (schedule-free)."""
     options, steps = training.workload.options, training.budget
     suffixes = ["", "_2"][: len(optimisers)]
     lines = [f"optimiser{suffix} = {it}" for suffix, it in zip(suffixes, optimisers)]
@@ -48,6 +48,8 @@ def loop(
     if schedule != "own":
         warm_up = max(steps // 10, 1)
         limit = f"({steps} - step) / {max(steps - warm_up, 1)}" if schedule == "decay" else "1"
+        if schedule == "trapezoid":
+            warm_up, limit = max(steps // 100, 1), f"1, 2 * ({steps} - step) / {steps}"
         lines.append(f"factor = lambda step: min((step + 1) / {warm_up}, {limit})")
         lines += [f"schedule{it} = torch.optim.lr_scheduler.LambdaLR(optimiser{it}, factor)" for it in suffixes]
         updates += [f"schedule{suffix}.step()" for suffix in suffixes]
@@ -89,6 +91,7 @@ def baseline_code(training: Training, name: str, rate: float, momentum: float, w
         imports = [] if cls.startswith("torch.") else [f"import {cls.partition('.')[0]}"]
         return [*imports, *loop(training, [optimiser], schedule, max_norm)]
 
+    nadam = call("torch.optim.NAdam", "parameters", **strong_adam_arguments(rate, momentum, weight_decay))
     code = {
         "adamw": lines("torch.optim.AdamW", betas=(momentum, BETA_2)),
         "lion": lines("pytorch_optimizer.Lion", betas=(momentum**2, momentum)),
@@ -96,6 +99,7 @@ def baseline_code(training: Training, name: str, rate: float, momentum: float, w
         "nesterov": lines("torch.optim.SGD", max_norm=MAX_NORM, momentum=momentum, nesterov=True),
         "schedule-free": lines("schedulefree.AdamWScheduleFree", "modes", betas=(momentum, BETA_2)),
         "soap": lines("pytorch_optimizer.SOAP", betas=(momentum, SOAP_BETA_2)),
+        "strong-adam": loop(training, [nadam], "trapezoid", MAX_NORM),
     }[name]
     if name == "soap" and any(it.ndim > 2 for it in training.parameters):
         code.insert(

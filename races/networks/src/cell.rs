@@ -16,6 +16,9 @@ use crate::baselines::Optimiser;
 use crate::pytorch;
 use crate::workloads::{Model, Problem, ProblemId, ProblemSetup, Split, Training};
 
+/// The value of [`names::RULES`] on the leaderboard. Raise it with any change that alters an unchanged entry's score.
+const RULES: f64 = 2.0;
+
 /// One method on one problem and budget.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -32,6 +35,10 @@ pub(crate) struct RaceCell {
     trials: BoundedInt<1, 1000>,
     #[serde(default)]
     tuning: Tuning,
+    /// The scored runs of a replicate; 1 by default, and on a user's problem.
+    runs: Option<BoundedInt<1, 1000>>,
+    #[serde(default)]
+    initialisation: Initialisation,
     /// A baseline's settings from a smaller model. The search starts at this rate and keeps this momentum.
     rate: Option<Positive>,
     momentum: Option<Positive>,
@@ -46,6 +53,17 @@ enum Tuning {
     Each,
     /// Once for all replicates. This is always so on a user's problem, whose runs may be slow.
     Once,
+}
+
+/// The scales of a built-in network's initial parameters.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+enum Initialisation {
+    /// Those of `kit-layers`.
+    #[default]
+    Standard,
+    /// Tuned for Adam, so that no entry gains by rescaling them.
+    Tuned,
 }
 
 /// The value of the `method` axis.
@@ -127,7 +145,16 @@ impl RaceCell {
                 } else {
                     Split::Tuning
                 };
-                Box::new(Training::new(workload.network(self.model), seed, split))
+                let scales = match self.initialisation {
+                    Initialisation::Standard => &[],
+                    Initialisation::Tuned => workload.tuned_scales(),
+                };
+                Box::new(Training::new(
+                    workload.network(self.model),
+                    scales,
+                    seed,
+                    split,
+                ))
             }
             Problem::Own(entry) => Prepared::begin(entry, seed, &check_stop)?,
         };
@@ -179,17 +206,26 @@ impl Experiment for RaceCell {
             .then(|| cell.shared::<TuningSetup>())
             .transpose()?;
         search.shared = shared.as_deref();
+        if matches!(*problem, Problem::BuiltIn(_)) {
+            search.further_runs = self.runs.map_or(0, |runs| runs.size() - 1);
+            if self.initialisation == Initialisation::Tuned {
+                cell.scalar(names::RULES, RULES)?;
+            }
+        }
 
-        let mut loss = f64::NAN;
+        let mut total_loss = 0.0;
         let outcome = contest.run_with(cell, search, |settings, attempt| {
             // A range test is shorter in proportion.
             attempt.budget = (attempt.budget * self.steps()).div_ceil(contest.budget);
             let result = self.train(cell, (&problem, method), settings, attempt);
-            // A run without progress scores 0, as if it had stayed at its start.
-            let initial = attempt.initial_error();
-            loss = result.as_ref().map_or(initial, |loss| loss.min(initial));
+            if attempt.is_final() {
+                // A run without progress scores 0, as if it had stayed at its start.
+                let initial = attempt.initial_error();
+                total_loss += result.as_ref().map_or(initial, |loss| loss.min(initial));
+            }
             result
         })?;
+        let loss = total_loss / (search.further_runs + 1) as f64;
         cell.scalars(&[
             (names::LOSS, loss),
             ("margin", problem.trivial_loss() - loss),
@@ -211,6 +247,7 @@ pub(crate) struct TuningSetup {
     budget: AtLeastOne,
     factor: Option<Positive>,
     trials: AtLeastOne,
+    initialisation: Option<Initialisation>,
     rate: Option<Positive>,
     momentum: Option<Positive>,
 }

@@ -112,3 +112,9 @@ fn muon_matches_its_reference() {
 fn soap_matches_its_reference() {
     check(baselines::soap, "soap");
 }
+
+/// PyTorch 2.16.0, `NAdam` with constant momentum after `clip_grad_norm_`.
+#[test]
+fn strong_adam_matches_its_reference() {
+    check(baselines::strong_adam, "strong-adam");
+}

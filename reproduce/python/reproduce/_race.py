@@ -136,6 +136,7 @@ def race(
     speedups: bool = True,
     replicates: int | None = None,
     minutes: float | None = None,
+    confirm: bool = False,
 ) -> Race:
     """Tunes each entry and compares it with equally tuned baselines. Without entries, only the baselines run.
 
@@ -163,6 +164,7 @@ def race(
         speedups: Whether to include the runs that only measure speed-ups.
         replicates: The number of scored runs of each method.
         minutes: A time budget on a workload. The speed-ups and the slowest baselines are left out until it suffices.
+        confirm: Whether to race `networks` at eight times the steps, with one tuning and without speed-ups.
 
     Raises:
         InputError: An argument or an entry was refused.
@@ -181,7 +183,9 @@ def race(
     flags = options(problem=problem, size=size, seed=seed, until_decided=until_decided, name=name, jobs=jobs)
     flags += data_options(tables) + set_options({**({"problem": readers} if readers else {}), **(set or {})})
     chosen = baselines if baselines is None or isinstance(baselines, str) else ",".join(baselines)
-    flags += options(baselines=chosen, no_speedups=not speedups, replicates=replicates, minutes=minutes)
+    flags += options(
+        baselines=chosen, no_speedups=not speedups, replicates=replicates, minutes=minutes, confirm=confirm
+    )
     written = [file.rpartition(":")[0] if isinstance(file, str) else file for file in files]
     with rewritten_after_failure([*written, problem or ""]):
         reply = call("race", [*flags, *options(timeout=timeout, python=sys.executable)], [race, *files], progress)

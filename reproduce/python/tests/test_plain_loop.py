@@ -148,7 +148,7 @@ def test_a_recipe_runs_as_it_is(runtime):
         assert_same(race_run(runtime, module, "recipe").model, plain_loop(module, expected))
 
 
-@pytest.mark.parametrize("name", ["adamw", "lion", "muon", "nesterov", "schedule-free", "soap", "class"])
+@pytest.mark.parametrize("name", ["adamw", "lion", "muon", "nesterov", "schedule-free", "soap", "strong-adam", "class"])
 @pytest.mark.parametrize("is_convolutional", [False, True])
 def test_the_code_to_paste_trains_like_the_race(runtime, name, is_convolutional):
     pytest.importorskip("pytorch_optimizer"), pytest.importorskip("schedulefree")
@@ -203,9 +203,16 @@ def test_validation_averages_over_tokens_and_skips_masked_batches(runtime, loss)
     it = runtime.workload.Workload(module, 0, 0, True, lambda: None)
     x, y = map(torch.cat, zip(*it.half))
     assert {int((labels >= 0).sum()) for _, labels in it.half} == {0, 1, 2}
-    assert [it.validation_loss(), it.validation_metric()] == pytest.approx([F.cross_entropy(it.model(x), y).item()] * 2)
+    assert [it.validation_loss(), it.validation_metric()[0]] == pytest.approx(
+        [F.cross_entropy(it.model(x), y).item()] * 2
+    )
     it.function = lambda model, batch: masked_mean(model, batch)[0]
     assert np.isnan(it.validation_loss()) and it.validation_loss(is_start=True) == it.validation_loss()
+
+
+def test_the_standard_error_of_equal_batches_is_that_of_their_mean(runtime):
+    pairs = [(1.0, 5), (2.0, 5), (6.0, 5), (float("nan"), 0)]
+    assert runtime.workload.standard_error(pairs) == pytest.approx((7 / 3) ** 0.5)
 
 
 def test_a_metric_can_read_all_batches_at_once(runtime):

@@ -42,7 +42,7 @@ LAYERS = [("matrix", (3, 3)), ("matrix", (2, 3)), ("head", (3, 2)), ("bias", (2,
 SQUARE_LAYERS = [("matrix", (3, 3)), ("head", (3, 3)), ("bias", (5,))]
 
 
-@pytest.mark.parametrize("name", ["adamw", "nesterov", "lion", "schedule-free", "muon", "soap"])
+@pytest.mark.parametrize("name", ["adamw", "nesterov", "lion", "schedule-free", "muon", "soap", "strong-adam"])
 def test_a_baseline_matches_the_reference_of_its_rust_version(runtime: Any, torch: Any, name: str) -> None:
     rows = (ROOT / "races/networks/tests/reference.csv").read_text(encoding="utf-8").splitlines()
     _, layers, tolerance, expected = next(row for row in rows if row.startswith(name)).split(",")
@@ -57,6 +57,26 @@ def test_a_class_gets_the_search_and_policy_of_the_baselines(runtime: Any, torch
     group = entry["optimizer"](Linear(torch, LAYERS).model, 24, lr=0.05, momentum=0.8)[0].param_groups[0]
     assert (group["lr"], group["betas"], group["weight_decay"]) == (0.05, (0.8, 0.999), 0)
     assert "rate only" in runtime.classes.adapt_class(torch.optim.Adagrad, {}, {})["__traits__"]["note"]
+
+
+def test_the_class_of_lion_equals_the_baseline(runtime, torch):
+    cls = pytest.importorskip("pytorch_optimizer").Lion
+    ours, theirs = Linear(torch, LAYERS), Linear(torch, LAYERS)
+    runtime.stepping.optimise(ours, runtime.baselines.BASELINES["lion"], {"rate": 0.05, "momentum": 0.8})
+    runtime.stepping.optimise(theirs, runtime.classes.ClassFactory(cls), {"lr": 0.05, "momentum": 0.8})
+    assert theirs.point().tolist() == pytest.approx(ours.point().tolist())
+
+
+def test_slow_averages_fit_the_run_unless_the_user_fixes_them(runtime):
+    cls = pytest.importorskip("pytorch_optimizer").AdEMAMix
+
+    def arguments(steps, **fixed):
+        found = runtime.classes.ClassFactory(functools.partial(cls, **fixed)).arguments(steps, {"momentum": 0.6})
+        return found["betas"], found.get("alpha"), found["t_alpha_beta3"]
+
+    assert arguments(100) == ((0.6, 0.99, 0.98), 2, 100)
+    assert arguments(10**6) == ((0.6, 0.999, 0.9999), None, 10**6)
+    assert arguments(100, betas=(0.6, 0.5, 0.4), alpha=8) == ((0.6, 0.5, 0.4), 8, 100)
 
 
 def test_every_class_of_pytorch_descends_or_is_refused(runtime: Any, torch: Any) -> None:

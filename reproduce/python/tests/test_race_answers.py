@@ -268,4 +268,4 @@ def test_numpy_adamw_ties_with_the_baseline_and_an_entry_of_optimisers_runs_unch
 def test_a_first_race_on_networks_runs_only_the_entry() -> None:
     plan = [RACE[0], "race", new("mine", "networks"), "--plan", "--json", "--store=empty", f"--python={sys.executable}"]
     cells = json.loads(subprocess.run(plan, capture_output=True, check=True).stdout)["cells"]
-    assert ["method=mine+" in cell["cell"] for cell in cells if not cell["stored"]] == [True] * 8
+    assert ["method=mine+" in cell["cell"] for cell in cells if not cell["stored"]] == [True] * 6

@@ -66,6 +66,9 @@ pub(crate) struct EntryArguments {
     /// Skip the runs that only measure speed-ups
     #[arg(long)]
     no_speedups: bool,
+    /// Confirm a result of `networks` at eight times the steps, with one tuning and without speed-ups
+    #[arg(long)]
+    confirm: bool,
     /// Python interpreter [default: the one that this program is installed in, or python3]
     #[arg(long, value_name = "EXE")]
     python: Option<PathBuf>,
@@ -97,6 +100,7 @@ impl EntryArguments {
         request.problem = self.problem;
         request.baselines = self.baselines;
         request.skips_speedups = self.no_speedups;
+        request.is_confirmation = self.confirm;
         request.python = self.python;
         request.timeout = self
             .timeout

@@ -108,7 +108,7 @@ fn document(
     let reference = reference.map(|(id, factors)| json!({ "method": id, "factors": factors }));
     json!({
         "schema": 1, "race": paper.paper.slug, "name": name, "size": paper.size.name(), "report": paper.folder,
-        "version": env!("CARGO_PKG_VERSION"), "replicates": board.replicates, "answer": board.answers.join(" "),
+        "version": harness_core::VERSION, "replicates": board.replicates, "answer": board.answers.join(" "),
         "leaderboard": rows.collect::<Value>(), "reference": reference, "comparisons": board.comparisons,
         "entry_comparisons": board.entry_comparisons, "warnings": warnings, "curves": curves(&results),
         "settings": settings(&results, &paper.runs), "trials": trials(&results, &paper.runs),

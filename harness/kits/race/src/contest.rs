@@ -1,15 +1,16 @@
-//! One cell of a race: tune a method, then score one run on fresh seeds.
+//! One cell of a race: tune a method, then score its best setting on fresh seeds.
 
 use std::sync::{Mutex, PoisonError};
 
-use harness_cell::{CellContext, CellError, CellResult, Outcome};
+use harness_cell::{CellContext, CellError, CellResult};
 use harness_numerics::random::unit;
-use rand::{Rng as _, SeedableRng as _};
+use rand::{Rng, SeedableRng as _};
 use rand_chacha::ChaCha8Rng;
 
 use crate::entry::is_numerical_error;
 use crate::names::{self, Scalar};
 use crate::narrowing;
+use crate::scoring::{ScoredRun, record_runs};
 use crate::tuning::{
     HammersleyShift, Parameter, Range, Settings, Trial, best_trial, step_size_index, trial_values,
 };
@@ -67,7 +68,7 @@ pub struct Seeds {
 }
 
 impl Seeds {
-    pub(crate) fn draw(mut rng: ChaCha8Rng) -> Self {
+    pub(crate) fn draw(mut rng: impl Rng) -> Self {
         Self {
             start: rng.next_u64(),
             batches: rng.next_u64(),
@@ -86,9 +87,9 @@ pub struct Attempt<'a> {
     /// The budgets spent at which the error is recorded; `None` in a trial.
     checkpoints: Option<&'a [u64]>,
     initial_error: f64,
-    errors: Vec<f64>,
-    accuracy: Option<f64>,
-    is_truncated: bool,
+    pub(crate) errors: Vec<f64>,
+    pub(crate) accuracy: Option<f64>,
+    pub(crate) is_truncated: bool,
 }
 
 impl<'a> Attempt<'a> {
@@ -105,7 +106,7 @@ impl<'a> Attempt<'a> {
         }
     }
 
-    fn scored(budget: u64, seeds: Seeds, checkpoints: &'a [u64]) -> Self {
+    pub(crate) fn scored(budget: u64, seeds: Seeds, checkpoints: &'a [u64]) -> Self {
         Self {
             checkpoints: Some(checkpoints),
             ..Self::trial(budget, seeds)
@@ -203,6 +204,8 @@ pub struct Search<'a> {
     pub shared: Option<&'a SharedTuning>,
     /// Records the parameters that the trials did not suffice to vary.
     pub records_untried: bool,
+    /// The scored runs of the best setting beyond the first, each on its own seeds. The cell records their mean.
+    pub further_runs: usize,
 }
 
 impl Search<'_> {
@@ -211,6 +214,7 @@ impl Search<'_> {
         narrowing: Some(4.0),
         shared: None,
         records_untried: false,
+        further_runs: 0,
     };
 }
 
@@ -284,24 +288,18 @@ impl Contest<'_> {
         }
 
         let best = Settings::new(self.parameters, best);
-        let seeds = Seeds::draw(cell.substream("final", &detail)?);
-        let mut attempt = Attempt::scored(self.budget, seeds, cell.checkpoints());
-        let result = run(&best, &mut attempt);
-        let is_overspent = result == Err(Stop::Overspent);
-        let error = final_error(result, &mut tuning.numerical_errors)?;
-        let counts = [
-            (names::OVERSPENT, usize::from(is_overspent)),
-            (
-                names::DIVERGED,
-                usize::from(error.is_infinite() && !is_overspent),
-            ),
-            (names::TRUNCATED, usize::from(attempt.is_truncated)),
-            (names::NUMERICAL_ERRORS, tuning.numerical_errors),
-        ];
-        for (name, count) in counts.into_iter().filter(|(_, count)| *count > 0) {
-            cell.scalar(name, count as f64)?;
+        let (mut rng, mut runs) = (cell.substream("final", &detail)?, Vec::new());
+        for _ in 0..=search.further_runs {
+            let seeds = Seeds::draw(&mut rng);
+            let mut attempt = Attempt::scored(self.budget, seeds, cell.checkpoints());
+            let result = run(&best, &mut attempt);
+            runs.push(ScoredRun {
+                attempt,
+                is_overspent: result == Err(Stop::Overspent),
+                error: final_error(result, &mut tuning.numerical_errors)?,
+            });
         }
-        record_score(cell, attempt, error)
+        record_runs(cell, &runs, tuning.numerical_errors)
     }
 
     /// Runs the range test, if any, and the trials.
@@ -461,47 +459,11 @@ fn record_untried(
     Ok(())
 }
 
-fn record_score(cell: &CellContext<'_>, mut attempt: Attempt<'_>, error: f64) -> CellResult {
-    attempt.errors.resize(cell.checkpoints().len(), error);
-    for (spent, error) in cell.checkpoints().iter().zip(&attempt.errors) {
-        let relative = error / attempt.initial_error;
-        let relative = if relative.is_nan() {
-            f64::INFINITY
-        } else {
-            relative.max(0.0)
-        };
-        cell.at(*spent, &[("error", relative)])?;
-    }
-    cell.scalar(names::SCORE, score(attempt.initial_error, error))?;
-    if let Some(accuracy) = attempt.accuracy {
-        cell.scalar(names::ACCURACY, accuracy)?;
-    }
-    Ok(Outcome::Done)
-}
-
-/// Returns log₁₀(initial error / final error), clamped to [0, [`MAX_SCORE`]].
-pub(crate) fn score(initial: f64, error: f64) -> f64 {
-    match error {
-        ..=0.0 => MAX_SCORE,
-        f64::INFINITY => 0.0,
-        _ => libm::log10(initial / error).clamp(0.0, MAX_SCORE),
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use harness_testkit::near;
 
     use super::*;
-
-    #[test]
-    fn the_score_counts_decades_and_is_clamped() {
-        let scores = [0.02, 20.0, f64::INFINITY, 1e-30, -1e-17].map(|error| score(2.0, error));
-        assert_eq!(
-            scores.map(f64::to_bits),
-            [2.0, 0.0, 0.0, 6.0, 6.0].map(f64::to_bits)
-        );
-    }
 
     #[test]
     fn the_range_test_finds_a_step_size_far_from_the_declared_range() {

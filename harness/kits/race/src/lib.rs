@@ -11,6 +11,7 @@ mod method;
 pub mod names;
 mod narrowing;
 pub mod problem;
+mod scoring;
 mod tuning;
 pub mod workload;
 

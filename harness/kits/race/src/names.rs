@@ -11,13 +11,16 @@ pub const LOSS: &str = "loss";
 /// The test accuracy of the answer.
 pub const ACCURACY: &str = "test:accuracy";
 
-/// 1 if the final run diverged.
+/// The number of final runs beyond the first. The score, the loss and the curve are means over all.
+pub const FURTHER_RUNS: &str = "score:further-runs";
+
+/// The number of final runs that diverged.
 pub const DIVERGED: &str = "end:diverged";
 
-/// 1 if the final run exceeded its budget before it had a point to score.
+/// The number of final runs that exceeded their budget before they had a point to score.
 pub const OVERSPENT: &str = "end:overspent";
 
-/// 1 if the final run asked for more than its budget, and the last point that it paid for was scored.
+/// The number of final runs that asked for more than their budget, and were scored at the last point paid for.
 pub const TRUNCATED: &str = "end:truncated";
 
 /// The number of the cell's runs that ended in a numerical exception.
@@ -41,7 +44,7 @@ pub const GAIN: &str = "score:gain";
 /// 1 if a run has no logarithmic score, so that [`GAIN`] must score all runs of its race.
 pub const LINEAR: &str = "score:linear";
 
-/// The version of the rules for workloads. Scores under different rules are not comparable.
+/// The version of the rules. Scores under different rules are not comparable.
 pub const RULES: &str = "score:rules";
 
 /// The best trial's improvement as a fraction of the initial value, if it is suspiciously small.
@@ -52,6 +55,9 @@ pub const STOPPED_AT: &str = "stopped_at";
 
 /// The method that runs a workload's own recipe.
 pub const RECIPE: &str = "recipe";
+
+/// The baseline with the best known recipe for Adam. A race that has it says first whether an entry beats it.
+pub const STRONG_ADAM: &str = "strong-adam";
 
 /// Returns how clearly a setting's name marks the step size, with 0 for the clearest; `None` for other names.
 pub fn step_size_rank(name: &str) -> Option<u8> {

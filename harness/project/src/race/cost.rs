@@ -56,7 +56,8 @@ fn seconds(entrants: &Entrants, is_tuned_once: bool, cell: &Cell) -> Option<f64>
         Some(_) => trials + RANGE_TEST_RUNS,
         None => trials,
     };
-    Some((1.0 + tuning) * (cost.fixed + cost.per_step * steps(cell)))
+    let runs = number(cell, "runs").filter(|_| entrants.problem.is_none());
+    Some((runs.unwrap_or(1.0) + tuning) * (cost.fixed + cost.per_step * steps(cell)))
 }
 
 /// Estimates the cells of users' methods and problems from their measured cost.

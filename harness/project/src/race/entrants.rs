@@ -22,7 +22,7 @@ use crate::variant::{prune_references, restrict};
 const WORKLOAD_RULES: &str = "Each method trains the model for a fixed number of gradients. It is tuned on one half of the \
     validation data and scored on the other. The search scans the decades of the learning rate, which counts as one \
     trial, and then varies the other settings and refines the rate. The baselines warm up for a tenth of the steps \
-    and then decay linearly to 0, unless they are schedule-free. A workload's own recipe runs as it is, without tuning.";
+    and then decay linearly to 0, except schedule-free AdamW and strong Adam. A workload's own recipe runs as it is, without tuning.";
 
 /// A user's methods and problem. They are recorded with the run, so that `export`, `clean --stale` and
 /// cluster jobs see the same cells without the files.

@@ -3,6 +3,7 @@
 //! A race with entries is a named variant of the race's own run. It therefore shares the baselines'
 //! cached results, and `open`, `export` and `submit` work on it.
 
+mod confirmation;
 mod cost;
 mod entrants;
 pub(crate) mod journal;
@@ -56,6 +57,8 @@ pub struct RaceRequest {
     pub skips_speedups: bool,
     /// The time into which a race on a PyTorch model must fit, by its estimate.
     pub minutes: Option<f64>,
+    /// Whether to race at eight times the steps, with one tuning and without speed-ups.
+    pub is_confirmation: bool,
 }
 
 /// A race whose entries are loaded. Their processes end when this is dropped.
@@ -106,6 +109,9 @@ impl Project {
             ..request.run.clone()
         };
         let loaded = self.load_one(race)?;
+        if request.is_confirmation {
+            confirmation::lengthen(&loaded.manifest, problem.as_deref(), &mut run)?;
+        }
         // A race's further experiments are about its own settings, so a variant leaves them out.
         let is_reduced = run.is_variant() && loaded.manifest.experiments.len() > 1
             || !request.baselines.is_empty()
@@ -154,7 +160,13 @@ impl Project {
         run.entries = Some(entrants);
         let entries: Vec<_> = methods.into_iter().chain(problem).collect();
         if !entries.is_empty() {
-            run.name.get_or_insert_with(|| self.default_name(&entries));
+            let suffix = if request.is_confirmation {
+                "-confirmation"
+            } else {
+                ""
+            };
+            run.name
+                .get_or_insert_with(|| self.default_name(&entries) + suffix);
         }
         Ok(PreparedRace { run, entries })
     }
@@ -243,6 +255,7 @@ impl Project {
         if !request.baselines.is_empty() {
             words.extend(["--baselines".to_owned(), request.baselines.join(",")]);
         }
+        words.extend(request.is_confirmation.then(|| "--confirm".to_owned()));
         words.extend(request.skips_speedups.then(|| "--no-speedups".to_owned()));
         words.extend(
             request
@@ -286,7 +299,8 @@ fn choose_baselines(
     });
     // `--set` runs only the experiments that have one of its axes.
     let sets_only_methods = run.set.is_empty() && !request.run.set.is_empty();
-    entrants.skips_speedups = request.skips_speedups || sets_only_methods;
+    entrants.skips_speedups =
+        request.skips_speedups || request.is_confirmation || sets_only_methods;
     if !names.is_empty() {
         names.retain(|name| !is_entry(name));
         entrants.baselines = Some(names);

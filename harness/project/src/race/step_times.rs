@@ -8,7 +8,7 @@ use harness_core::seeds::ROOT_SEED;
 use harness_core::{Cell, Value};
 use harness_engine::{Identity, Work};
 use harness_report::race::{StepTime, StepTimes};
-use kit_race::names::{DIVERGED, RULES, Scalar, TUNED_ONCE};
+use kit_race::names::{DIVERGED, FURTHER_RUNS, INITIAL_LOSS, Scalar, TUNED_ONCE};
 use kit_race::workload::{RunResult, result_key};
 
 use super::cost::{number, text};
@@ -86,12 +86,14 @@ impl Project {
             };
             let is_recorded = shipped.get(&Identity::from(&run.cell)) == Some(duration);
             let mut time = StepTime::new(
-                duration.as_secs_f64() / steps / (trials + 1) as f64,
+                duration.as_secs_f64()
+                    / steps
+                    / ((trials + 1) as f64 + scalars.get(FURTHER_RUNS).unwrap_or(&0.0)),
                 is_recorded,
             );
             if let Some(result) = self.run_result(&run.cell) {
                 (time.seconds, time.run_seconds) = (result.seconds / steps, Some(result.seconds));
-            } else if scalars.contains_key(DIVERGED) && scalars.contains_key(RULES) {
+            } else if scalars.contains_key(DIVERGED) && scalars.contains_key(INITIAL_LOSS) {
                 continue;
             }
             let known = fastest

@@ -161,7 +161,7 @@ fn from_tables(
         let provenance = Provenance::read(&folder.join(slug));
         if provenance.is_ok_and(|stored| stored.source_digest != project.source_digest(slug)) {
             project.notice(&format!(
-                "these results come from an earlier version of {slug}; claims are judged as defined today"
+                "these results come from an earlier version of {slug}; claims are judged as defined today, and an export cites today's version"
             ));
         }
         Some(table)

@@ -94,7 +94,7 @@ pub(super) fn description(
             "@id": "#reproduce",
             "@type": "SoftwareApplication",
             "name": "reproduce",
-            "version": env!("CARGO_PKG_VERSION"),
+            "version": harness_core::VERSION,
             "softwareRequirements": about.toolchain,
         }),
     ];

@@ -5,8 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use harness_core::claims::Verdict;
 use harness_core::manifest::{Claim, Manifest, Statistic, Test};
 use harness_core::value::Value;
+use kit_race::names::STRONG_ADAM;
 
 use super::leaderboard::{MAX_COLUMNS, is_entry_claim};
+use super::runs::ScoredRun;
 use super::{Comparison, EXPERIMENT, Leaderboard, Standing, display_name, list, unit};
 use crate::results::Results;
 
@@ -21,6 +23,13 @@ impl Leaderboard<'_> {
                 let finding = claim.and_then(|claim| results.finding(&claim.id));
                 let verdict = finding.map_or_else(|| verdict_of(&rows), |it| it.verdict);
                 let (name, word) = (&candidate.method, answer_word(verdict));
+                if let Some(row) = rows.iter().find(|row| row.baseline == STRONG_ADAM) {
+                    let word = answer_word(verdict_of(std::slice::from_ref(row)));
+                    answers.push(format!(
+                        "Does {name} beat {}? {word}.",
+                        self.name(STRONG_ADAM)
+                    ));
+                }
                 answers.push(format!("Does {name} beat every baseline? {word}."));
                 verdicts.push(verdict);
             } else {
@@ -84,7 +93,16 @@ impl Leaderboard<'_> {
         } else {
             ""
         };
-        format!("{problems}, {count} tuning trial{plural}{once}")
+        let averaged = self
+            .runs
+            .all()
+            .next()
+            .map(ScoredRun::final_runs)
+            .filter(|runs| *runs > 1.0);
+        let averaged = averaged
+            .map(|runs| format!(" and {runs} scored runs per replicate"))
+            .unwrap_or_default();
+        format!("{problems}, {count} tuning trial{plural}{once}{averaged}")
     }
 
     /// Says which methods beat a workload's own recipe, if it has one.
@@ -108,21 +126,36 @@ impl Leaderboard<'_> {
         if self.verdicts.len() <= MAX_COLUMNS {
             return self.answers.clone();
         }
+        let against_adam = |entry: &Standing| {
+            let row = self.comparison(&entry.method, STRONG_ADAM)?;
+            Some(verdict_of(std::slice::from_ref(row)))
+        };
+        let verdicts: Option<Vec<Verdict>> = self.entries().map(against_adam).collect();
+        let answers = [
+            self.recipe_answer(),
+            verdicts.map(|verdicts| self.joint_answer(self.name(STRONG_ADAM), &verdicts)),
+            Some(self.joint_answer("every baseline", &self.verdicts)),
+        ];
+        answers.into_iter().flatten().collect()
+    }
+
+    /// Says which entries beat an opponent, given a verdict for each.
+    fn joint_answer(&self, opponent: &str, verdicts: &[Verdict]) -> String {
         let with = |wanted: Verdict| {
-            let entries = self.entries().zip(&self.verdicts);
+            let entries = self.entries().zip(verdicts);
             let entries = entries.filter(|(_, verdict)| **verdict == wanted);
             list(entries.map(|(entry, _)| &entry.method))
         };
         let (winners, open) = (with(Verdict::Reproduced), with(Verdict::Inconclusive));
         let mut text = format!(
-            "Which of the {} entries beat every baseline? {}.",
-            self.verdicts.len(),
+            "Which of the {} entries beat {opponent}? {}.",
+            verdicts.len(),
             if winners.is_empty() { "None" } else { &winners }
         );
         if !open.is_empty() {
             text.extend([" Undecided: ", &open, "."]);
         }
-        self.recipe_answer().into_iter().chain([text]).collect()
+        text
     }
 }
 

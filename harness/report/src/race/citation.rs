@@ -1,10 +1,10 @@
 //! The program and the options that produced a race's results, for those who repeat or cite them.
 
+use harness_core::VERSION;
+
 use crate::command::Command;
 use crate::files::Files;
 use crate::templates::code;
-
-const VERSION: &str = env!("CARGO_PKG_VERSION");
 
 /// Returns a sentence that names the program's version and the overrides in a command.
 pub(crate) fn made_by(command: &str) -> String {

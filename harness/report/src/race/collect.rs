@@ -13,7 +13,7 @@ use kit_race::workload::loss_unit;
 
 use super::figures::{CURVES, ERROR};
 use super::tuning::trial_scalars;
-use super::{EXPERIMENT, NAME, REFERENCE_RUNS, RUNS, TRIALS};
+use super::{EXPERIMENT, NAME, RECIPE_RUNS, RECIPES_REFERENCE_RUNS, REFERENCE_RUNS, RUNS, TRIALS};
 use crate::results::Report;
 use harness_formats::axes_text::{encode, encode_value};
 use harness_formats::summaries::{Band, FigureKind, FigureRow, Summary, TableRow, TableRows};
@@ -34,10 +34,16 @@ pub(crate) fn collect(manifest: &Manifest, size: Size, table: &RunTable, report:
         report.tables.insert(TRIALS.to_owned(), trials);
     }
     report.figures.extend(curves(&runs));
-    let reference = finished(manifest, Race::REFERENCE, size, table);
-    if race.reference.is_some() && !reference.is_empty() {
-        let table = runs_table(manifest, &reference, &key_axes(&reference, "factor"));
-        report.tables.insert(REFERENCE_RUNS.to_owned(), table);
+    for (experiment, owner, name) in [
+        (Race::REFERENCE, "factor", REFERENCE_RUNS),
+        ("recipes", "method", RECIPE_RUNS),
+        ("recipes-reference", "factor", RECIPES_REFERENCE_RUNS),
+    ] {
+        let runs = finished(manifest, experiment, size, table);
+        if race.reference.is_some() && !runs.is_empty() {
+            let table = runs_table(manifest, &runs, &key_axes(&runs, owner));
+            report.tables.insert(name.to_owned(), table);
+        }
     }
 }
 

@@ -6,7 +6,7 @@ use harness_core::claims::Verdict;
 use harness_core::manifest::Manifest;
 use harness_core::statistics::{mean, mean_interval};
 use kit_race::MAX_SCORE;
-use kit_race::names::{self, FINAL_METRIC, LINEAR, LOSS, METRIC, RECIPE, RULES, TUNED_ONCE};
+use kit_race::names::{self, FINAL_METRIC, INITIAL_LOSS, LINEAR, LOSS, METRIC, RECIPE, TUNED_ONCE};
 
 use super::collect::{control_points, has_results};
 use super::comparison::corrected;
@@ -279,7 +279,7 @@ impl<'a> Leaderboard<'a> {
 
     /// Returns whether the problem is a user's PyTorch model.
     pub fn is_workload(&self) -> bool {
-        self.runs.all().any(|run| run.has(RULES))
+        self.runs.all().any(|run| run.get(INITIAL_LOSS).is_some())
     }
 
     /// Returns whether a score is a plain improvement and not a logarithm, as for a metric or a negative loss.

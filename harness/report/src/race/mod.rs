@@ -13,6 +13,7 @@ mod comparison;
 mod figures;
 mod leaderboard;
 mod page;
+mod resolution;
 mod runs;
 mod speedup;
 mod standing;
@@ -28,8 +29,8 @@ pub(crate) use self::chart::{CHART, chart};
 pub(crate) use self::citation::{about, bibtex, made_by};
 pub(crate) use self::collect::collect;
 pub use self::comparison::{Comparison, Lead};
-pub(crate) use self::figures::figures;
 pub use self::figures::{CurvePoint, curves};
+pub(crate) use self::figures::{RaceFigure, figures};
 pub use self::leaderboard::{Leaderboard, entry_claim};
 pub(crate) use self::page::view;
 pub use self::speedup::Speedup;
@@ -51,6 +52,10 @@ const NAME: &str = "name:";
 
 /// The same table for the reference baseline at other budgets.
 const REFERENCE_RUNS: &str = "reference-runs";
+
+/// The same tables for the experiments `recipes` and `recipes-reference`, which measure a race's resolution.
+const RECIPE_RUNS: &str = "recipes-runs";
+const RECIPES_REFERENCE_RUNS: &str = "recipes-reference-runs";
 
 /// The report's table with the settings and the loss of every tuning trial.
 pub(crate) const TRIALS: &str = "leaderboard-trials";

@@ -47,6 +47,7 @@ pub(crate) fn view(
         settings => table("settings"),
         answers => board.short_answers().iter().map(answer).collect::<Value>(),
         caveats => board.caveats().iter().map(|text| escape_literal(text)).collect::<Value>(),
+        resolution => board.resolution(&results.report).map(|text| escape_literal(&text)),
         can_decide => board.can_decide,
         has_loss => board.has_loss(),
         terms => escape_literal(&board.terms),

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use harness_core::axes::Axes;
 use harness_core::statistics::mean;
 use harness_core::value::Value;
-use kit_race::names::SCORE;
+use kit_race::names::{FURTHER_RUNS, SCORE};
 
 use harness_formats::summaries::TableRows;
 
@@ -33,6 +33,11 @@ impl ScoredRun {
 
     pub(super) fn score(&self) -> f64 {
         self.get(SCORE).unwrap_or(f64::NAN)
+    }
+
+    /// Returns the number of final runs that the score averages.
+    pub(super) fn final_runs(&self) -> f64 {
+        1.0 + self.get(FURTHER_RUNS).unwrap_or_default()
     }
 
     /// Returns whether a flag or a count is positive.

@@ -204,6 +204,7 @@ fn critical_fractions(start: &[f64], end: &[f64], level: f64) -> impl Iterator<I
 
 #[cfg(test)]
 mod tests {
+    use harness_numerics::normal::normal_vector;
     use harness_testkit::near;
 
     use super::*;
@@ -230,6 +231,30 @@ mod tests {
             let expected = [centre - half, centre, centre + half].map(libm::exp2);
             near(&numbers(&speedup), &expected, 1e-9);
         }
+    }
+
+    /// Each replicate has a shared effect of its seeds, a skewed loss from tuning, and the mean noise of its runs.
+    #[test]
+    fn the_interval_covers_the_speedup_with_the_luck_of_tuning() {
+        const RACES: usize = 4000;
+        let mut rng = kit_race::seeded(1, 0);
+        let mut covered = 0;
+        for _ in 0..RACES {
+            let shared = normal_vector(&mut rng, 0.05, 6);
+            let mut scores = |factor: f64| -> Vec<f64> {
+                let replicate = |shared: &f64| {
+                    let miss = normal_vector(&mut rng, 0.2, 1)[0];
+                    libm::log(factor) + shared - miss * miss
+                        + mean(&normal_vector(&mut rng, 0.06, 4))
+                };
+                shared.iter().map(replicate).collect()
+            };
+            let curve = ReferenceCurve(FACTORS.map(|factor| (factor, scores(factor))).into());
+            let [low, high] = curve.speedup(&scores(1.2), 0.9875).limited;
+            covered += usize::from((low..=high).contains(&1.2));
+        }
+        // Four standard errors of the simulation.
+        near(&[covered as f64 / RACES as f64], &[0.9875], 0.007);
     }
 
     #[test]

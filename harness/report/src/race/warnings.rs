@@ -24,9 +24,9 @@ impl Leaderboard<'_> {
                 "; the last point that it paid for was scored",
             ),
         ] {
-            let count = runs.iter().filter(|run| run.has(flag)).count();
-            if count > 0 {
-                let total = runs.len();
+            let count: f64 = runs.iter().filter_map(|run| run.get(flag)).sum();
+            if count > 0.0 {
+                let total: f64 = runs.iter().map(ScoredRun::final_runs).sum();
                 warnings.push(format!(
                     "{method} {event} in {count} of {total} runs{consequence}."
                 ));

@@ -271,7 +271,7 @@ fn the_report_is_read_back_exactly_and_its_figures_are_legible() {
     assert_clear(&numbers(&results).expect("drawn")["figures/leaderboard-tuning"].wide);
     insta::assert_snapshot!(
         "page",
-        text(&files, "README.md").replace(env!("CARGO_PKG_VERSION"), "VERSION")
+        text(&files, "README.md").replace(harness_core::VERSION, "VERSION")
     );
 }
 
@@ -284,7 +284,7 @@ fn latex_names_the_version_and_the_overrides() {
     };
     let (results, table) = (results(&manifest, runs(&manifest)), RunTable::default());
     let files = export_as(&results, &table, ExportFormat::Latex, &about).expect("an export");
-    let version = env!("CARGO_PKG_VERSION");
+    let version = harness_core::VERSION;
     let expected = format!("reproduce {version} and \\texttt{{-{{}}-set steps=23}}.");
     assert!(text(&files, "tables/leaderboard.tex").contains(&expected));
     assert!(text(&files, "reproduce.bib").contains(version));

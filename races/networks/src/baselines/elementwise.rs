@@ -4,10 +4,7 @@ use harness_numerics::kernels::norm;
 use kit_race::{Settings, Stop};
 use optimisers::Oracle;
 
-use super::{BETA_2, EPSILON, Schedule, WARM_UP, iterate, momentum};
-
-/// The norm to which SGD clips gradients.
-const MAX_NORM: f64 = 0.25;
+use super::{BETA_2, EPSILON, MAX_NORM, Schedule, WARM_UP, iterate, momentum};
 
 /// SGD with Nesterov momentum in PyTorch's form, and gradient clipping.
 pub fn nesterov(oracle: &mut dyn Oracle, settings: &Settings<'_>) -> Result<Vec<f64>, Stop> {

@@ -1,6 +1,6 @@
 //! The built-in optimisers.
 //!
-//! All tune the learning rate and the momentum, warm up for a tenth of the steps and use no weight decay.
+//! All tune the learning rate and the momentum, and the leaderboard's use no weight decay.
 //! Their search is that of a PyTorch class: it starts at ten times the authors' default rate.
 
 #![expect(
@@ -13,12 +13,13 @@ mod elementwise;
 mod muon;
 mod qr;
 mod soap;
+mod strong_adam;
 
 use std::borrow::Cow;
 
 use harness_numerics::kernels::vectorised_call;
 use kit_optimisers::{Adam, Betas};
-use kit_race::{Baseline, Parameter, Range, Settings, Stop};
+use kit_race::{Baseline, Parameter, Range, Settings, Stop, names};
 use optimisers::{Layer, LayerKind, MethodFn, Oracle};
 
 pub use self::adamw::adamw;
@@ -26,12 +27,17 @@ use self::adamw::{Change, changed_adamw};
 pub use self::elementwise::{lion, nesterov, schedule_free};
 pub use self::muon::muon;
 pub use self::soap::soap;
+use self::strong_adam::Recipe;
+pub use self::strong_adam::strong_adam;
 
 /// The fraction of the steps during which the learning rate rises.
 const WARM_UP: f64 = 0.1;
 
 const BETA_2: f64 = 0.99;
 const EPSILON: f64 = 1e-8;
+
+/// The norm to which SGD and strong Adam clip gradients.
+const MAX_NORM: f64 = 0.25;
 
 /// The search starts in the middle.
 const MOMENTA: &[Cow<'static, str>] = &[
@@ -78,6 +84,17 @@ macro_rules! changed {
     };
 }
 
+/// Declares strong Adam with further changes.
+macro_rules! recipe {
+    ($name:literal, $recipe:ident) => {
+        Optimiser::new(
+            $name,
+            |oracle, settings| Recipe::$recipe.run(oracle, settings),
+            2e-3,
+        )
+    };
+}
+
 impl Baseline for Optimiser {
     const ALL: &'static [Self] = &[
         Self::new("adamw", adamw, 1e-3),
@@ -86,6 +103,10 @@ impl Baseline for Optimiser {
         Self::new("nesterov", nesterov, 0.1),
         Self::new("schedule-free", schedule_free, 2.5e-3),
         Self::new("soap", soap, 3e-3),
+        Self::new(names::STRONG_ADAM, strong_adam, 2e-3),
+        recipe!("adam-averaged", AVERAGED),
+        recipe!("adam-layerwise", LAYERWISE),
+        recipe!("adam-searched", SEARCHED),
         changed!(
             "adamw-embedding-up",
             Change::Rate(LayerKind::Embedding, 3.0)
@@ -160,9 +181,19 @@ impl Schedule {
 #[inline(always)]
 fn iterate(
     oracle: &mut dyn Oracle,
+    update: impl FnMut(u64, &mut [f64], &[f64]),
+) -> Result<Vec<f64>, Stop> {
+    let start = oracle.start();
+    iterate_from(oracle, start, update)
+}
+
+#[inline(always)]
+fn iterate_from(
+    oracle: &mut dyn Oracle,
+    mut x: Vec<f64>,
     mut update: impl FnMut(u64, &mut [f64], &[f64]),
 ) -> Result<Vec<f64>, Stop> {
-    let (mut x, mut gradient) = (oracle.start(), oracle.start());
+    let mut gradient = x.clone();
     for t in 0..oracle.budget() {
         if oracle.gradient(&x, &mut gradient)?.is_nan() {
             return Err(Stop::Diverged);

@@ -42,10 +42,23 @@ pub(crate) enum Split {
     Scoring,
 }
 
+/// Factors for the initial parameters, by the end of a tensor's name. The first match applies.
+pub(crate) type Scales = &'static [(&'static str, f64)];
+
+pub(crate) fn scale_of(scales: Scales, tensor: &str) -> f64 {
+    let found = scales.iter().find(|(ending, _)| tensor.ends_with(ending));
+    found.map_or(1.0, |(_, scale)| *scale)
+}
+
 /// The data of a workload, which all its runs share.
 pub(crate) trait Workload: Send + Sync {
     /// Creates a network with its buffers.
     fn network(&self, model: Model) -> Box<dyn Network + '_>;
+
+    /// Returns the rescaling of the initial parameters with which Adam does best.
+    fn tuned_scales(&self) -> Scales {
+        &[]
+    }
 
     /// Returns the scoring loss of a model without hidden layers.
     fn trivial_loss(&self) -> f64;

@@ -5,7 +5,7 @@ use kit_layers::{Kind, Tensor};
 use kit_race::problem::{Batch, Layer, LayerKind, Objective};
 use kit_race::seeded;
 
-use super::{Network, Split};
+use super::{Network, Scales, Split, scale_of};
 
 /// One training run.
 pub(crate) struct Training<'a> {
@@ -18,8 +18,19 @@ pub(crate) struct Training<'a> {
 }
 
 impl<'a> Training<'a> {
-    pub(crate) fn new(network: Box<dyn Network + 'a>, seed: u64, split: Split) -> Self {
-        let parameters = network.initial(&mut seeded(seed, 0));
+    pub(crate) fn new(
+        network: Box<dyn Network + 'a>,
+        scales: Scales,
+        seed: u64,
+        split: Split,
+    ) -> Self {
+        let mut parameters = network.initial(&mut seeded(seed, 0));
+        for tensor in network.tensors() {
+            let scale = scale_of(scales, &tensor.name) as f32;
+            parameters[tensor.range.clone()]
+                .iter_mut()
+                .for_each(|x| *x *= scale);
+        }
         Self {
             shapes: network
                 .tensors()

@@ -7,7 +7,7 @@ use harness_numerics::random::uniform_below;
 use kit_layers::{Tensor, Transformer};
 use rand_chacha::ChaCha8Rng;
 
-use super::{Model, Network, Split, Workload, WorkloadSpec};
+use super::{Model, Network, Scales, Split, Workload, WorkloadSpec};
 
 pub(super) const SPEC: WorkloadSpec = WorkloadSpec {
     name: "transformer",
@@ -83,6 +83,20 @@ impl Workload for Text {
             model: Transformer::new(self.vocabulary, width, layers, heads, CONTEXT),
             batch: vec![0; rows * ROW],
         })
+    }
+
+    fn tuned_scales(&self) -> Scales {
+        &[
+            ("embedding", 1.5),
+            ("query", 0.25),
+            ("key", 0.25),
+            ("value", 2.5),
+            ("up", 1.4),
+            ("down", 0.15),
+            (".gain", 0.7),
+            ("gain", 3.5),
+            ("head", 0.1),
+        ]
     }
 
     /// Predicts each character from the one before it, with add-one smoothing of the counts.

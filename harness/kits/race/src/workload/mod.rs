@@ -10,9 +10,10 @@ use harness_cell::{CellContext, CellError, CellResult, Outcome};
 
 use self::run::{Checkpoint, Validation};
 pub use self::run::{RunResult, RunSpec};
-use crate::contest::{Contest, Seeds, SharedTuning, record_tuning, score, seeded};
+use crate::contest::{Contest, Seeds, SharedTuning, record_tuning, seeded};
 use crate::entry::{Entry, is_numerical_error};
 use crate::names;
+use crate::scoring::score;
 use crate::tuning::Settings;
 
 /// The value of [`names::RULES`]. Raise it with any change that alters the scores of an unchanged workload.

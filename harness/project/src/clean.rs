@@ -50,7 +50,7 @@ impl Project {
                 &directory,
                 |key| needed.keys.contains(key),
                 &needed.unfinished,
-                Some(&|cell: &Identity| needed.is_unknown(cell)),
+                Some(&|cell: &Identity| needed.is_unknown(cell) || needed.predates_axes(cell)),
             )?
         } else {
             Store::clean(&directory)?
@@ -135,6 +135,22 @@ impl NeededCells {
             record.may_have_run(&cell.paper) && only.is_none_or(|only| *only == cell.experiment)
         };
         !self.papers.contains(&cell.paper) || self.unplanned.iter().any(may_need)
+    }
+
+    /// Returns whether a result is that of an unfinished cell from before its experiment gained axes.
+    fn predates_axes(&self, cell: &Identity) -> bool {
+        let first = Identity {
+            axes: Vec::new(),
+            replicate: 0,
+            ..cell.clone()
+        };
+        self.unfinished
+            .range(first..)
+            .take_while(|it| it.paper == cell.paper && it.experiment == cell.experiment)
+            .any(|it| {
+                it.axes.len() > cell.axes.len()
+                    && cell.axes.iter().all(|axis| it.axes.contains(axis))
+            })
     }
 }
 

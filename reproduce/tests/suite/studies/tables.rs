@@ -74,12 +74,13 @@ fn the_export_of_a_chart_has_one_column_for_each_run() {
 #[test]
 fn irregular_runs_are_named() {
     let text = rows("method,seed,acc,state", "M,S,Y,done")
-        + "a,4,92,done\nb,0,90.3,done\nb,7,99,crashed\na,5,,done\n";
+        + "a,4,92,done\nb,0,90.3,done\nb,7,99,crashed\na,5,,done\na,0,,done\n";
     let notes = [
         "Missing runs: method=b seed 4",
         "method=b seed 0 (line 11)",
         "seed 7 (line 12), crashed",
         "method=a seed 5 (line 13)",
+        "method=a seed 0 (line 2) has 1 of 2",
         "| b | 4 | 90.1",
     ];
     assert_contains(&page(&imported(&text)), &notes);

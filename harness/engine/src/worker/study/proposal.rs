@@ -18,9 +18,9 @@ const RUN_IDS: &str = "run-id run-uuid run run-idx run-index run-number id name 
 const BOOKKEEPING: &str = "state status notes user tags created updated sweep hostname description commit github \
     source-type source-name experiment-id index index-level-0 unnamed-0 wandb";
 // Words within names.
-const INCIDENTAL: &str = "timestamp date datetime uri dir mlflow std stdev sd stderr";
+const INCIDENTAL: &str = "timestamp utc date datetime uri dir mlflow std stdev sd stderr";
 const COSTS: &str = "time runtime duration seconds elapsed latency memory";
-const LOWER: &str = "loss error err mse rmse mae mape nll perplexity ppl bpc bpb wer cer fid ece regret gap cost residual";
+const LOWER: &str = "loss logloss brier error err mse rmse mae mape nll perplexity ppl bpc bpb wer cer fid ece regret gap cost residual";
 const HIGHER: &str = "accuracy acc acc1 acc5 top1 top5 f1 auc auroc precision recall score reward return bleu rouge \
     iou miou dice psnr ssim map mrr ndcg r2 success correct fitness";
 const SETTINGS: &str = "lr learning batch size decay wd momentum dropout layers hidden width depth dim alpha beta gamma \

@@ -301,6 +301,22 @@ impl Table {
                 metric.column
             );
             notes.push(note(&title, lacking.map(|run| self.name(&run[0], points))));
+            // With steps, a metric need not be logged in every row.
+            let partial = runs(&self.rows).filter(|run| {
+                self.study.step.is_none() && (1..run.len()).contains(&count(run, values))
+            });
+            let names = partial.map(|run| {
+                format!(
+                    "{} has {} of {}",
+                    self.name(&run[0], points),
+                    count(run, values),
+                    run.len()
+                )
+            });
+            notes.push(note(
+                &format!("Some rows of a run lack {}", metric.column),
+                names,
+            ));
         }
         notes.into_iter().flatten().collect()
     }

@@ -39,7 +39,7 @@ def test_the_guide_to_pytorch(torch: Any) -> None:
     pytest.importorskip("pytorch_optimizer")
     variables = run_examples("pytorch.md")
     assert "NAdam" in variables["result"].leaderboard["method"]
-    assert "NAdam(parameters, lr=" in variables["result"].code["NAdam"]
+    assert "NAdam(parameters, weight_decay=0.0, lr=" in variables["result"].code["NAdam"]
 
 
 def test_reading_an_export() -> None:

@@ -64,7 +64,7 @@ def test_all_kinds_of_entry_train_a_model_on_the_same_batches(torch: Any) -> Non
     result = reproduce.race("networks", *entries, problem=write("model.py", MODEL), **SMALL)
     found = losses(result)
     assert found["factory"] == pytest.approx(found["descent"], rel=1e-4)
-    assert len(found) == 10 and result.leaderboard["score"].min() > 0  # type: ignore[operator]
+    assert len(found) == 11 and result.leaderboard["score"].min() > 0  # type: ignore[operator]
     assert result.settings.filter(method="Adagrad")["lr"].n_unique() == 1
 
 
@@ -81,7 +81,7 @@ def test_a_workload_in_memory_gives_the_same_losses_in_any_order(torch: Any) -> 
     with pytest.MonkeyPatch.context() as patch:
         patch.setenv("XDG_CACHE_HOME", str(Path("other").absolute()))
         second = reproduce.race("networks", problem=workload, set={"trials": 1}, **{**SMALL, "jobs": 2})
-    assert losses(first) == losses(second) and len(set(losses(first).values())) == 6
+    assert losses(first) == losses(second) and len(set(losses(first).values())) == 7
 
 
 @pytest.mark.parametrize(
@@ -108,4 +108,4 @@ def test_a_mistake_is_blamed_on_its_file(torch: Any, race: str, model: str, entr
 def test_the_examples_run(torch: Any) -> None:
     quickly: dict[str, Any] = {"set": {"trials": 1, "budget": 4}, **SMALL}
     assert reproduce.race("optimisers", EXAMPLES / "adamw.py", **quickly).leaderboard["is_entry"].any()
-    assert reproduce.race("networks", problem=EXAMPLES / "model.py", **quickly).leaderboard.height == 6
+    assert reproduce.race("networks", problem=EXAMPLES / "model.py", **quickly).leaderboard.height == 7

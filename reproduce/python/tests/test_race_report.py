@@ -82,7 +82,7 @@ def test_compare_fails_on_a_regression_or_if_it_compares_nothing() -> None:
 
 def test_a_race_and_its_regression_name_an_entry_as_its_user_does() -> None:
     options = [f"--python={sys.executable}", "--size=smoke", "--set=method=adamw"]
-    printed = program("race", "networks", entry("löwe-β.py", 0.5), *options)
+    printed = program("race", "networks", entry("löwe-β.py", 0.05), *options)
     program("race", "networks", entry("löwe-β.py", 0), *options, "--name=broken")
     printed += program("compare", "löwe-β", "broken", "--fail-on-regression", code=1)
     assert "open löwe-β" in printed and "the score of löwe-β" in printed

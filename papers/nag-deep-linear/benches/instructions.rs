@@ -9,14 +9,14 @@
 use std::hint::black_box;
 
 use harness_tools::gungraun::{self, library_benchmark, library_benchmark_group, main};
-use nag_deep_linear::descent::{Memory, Method, Training};
+use nag_deep_linear::descent::{Method, MomentumKind, Training};
 use nag_deep_linear::start::{Architecture, Data};
 use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
 
 fn setting() -> Training {
     let method = Method {
-        memory: Memory::Nesterov,
+        memory: MomentumKind::Nesterov,
         step_size: 0.1,
         momentum: 0.9,
     };

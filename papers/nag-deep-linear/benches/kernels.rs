@@ -1,7 +1,7 @@
 //! Cost of a step of training.
 
 use harness_tools::criterion::{Criterion, Throughput, criterion_group, criterion_main};
-use nag_deep_linear::descent::{Memory, Method, Training};
+use nag_deep_linear::descent::{Method, MomentumKind, Training};
 use nag_deep_linear::start::{Architecture, Data};
 use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
@@ -18,7 +18,7 @@ fn steps(criterion: &mut Criterion) {
         target: vec![1.0; 6],
     };
     let method = Method {
-        memory: Memory::Nesterov,
+        memory: MomentumKind::Nesterov,
         step_size: 0.1,
         momentum: 0.9,
     };

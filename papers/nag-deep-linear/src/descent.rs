@@ -8,12 +8,13 @@
 
 use harness_numerics::kernels::{matrix_vector, norm, transposed_vector};
 
+pub use crate::compat::Memory;
 use crate::network::Network;
 use crate::passes::{Layer, backward};
 
 /// The type of momentum.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Memory {
+pub enum MomentumKind {
     /// Gradient descent: W⁺ = W − ηg.
     None,
     /// Heavy ball: W⁺ = W − ηg + β(W − W⁻) (Polyak 1964).
@@ -26,7 +27,7 @@ pub enum Memory {
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Method {
     /// The type of momentum.
-    pub memory: Memory,
+    pub memory: MomentumKind,
     /// The step size η.
     pub step_size: f64,
     /// The momentum coefficient β.
@@ -34,27 +35,27 @@ pub struct Method {
 }
 
 impl Method {
-    /// Updates `weights`, given the gradient g at them. `memory` holds W⁻ or V, and initially
+    /// Updates `weights`, given the gradient g at them. `previous` holds W⁻ or V, and initially
     /// equals the weights.
     #[inline(always)]
-    pub fn step(&self, weights: &mut [f64], memory: &mut [f64], gradient: &[f64]) {
+    pub fn step(&self, weights: &mut [f64], previous: &mut [f64], gradient: &[f64]) {
         let (step_size, momentum) = (self.step_size, self.momentum);
         let entries = weights.iter_mut().zip(gradient);
         match self.memory {
-            Memory::None => {
+            MomentumKind::None => {
                 for (w, g) in entries {
                     *w -= step_size * g;
                 }
             }
-            Memory::HeavyBall => {
-                for ((w, g), before) in entries.zip(memory) {
+            MomentumKind::HeavyBall => {
+                for ((w, g), before) in entries.zip(previous) {
                     let next = *w - step_size * g + momentum * (*w - *before);
                     *before = *w;
                     *w = next;
                 }
             }
-            Memory::Nesterov => {
-                for ((w, g), point) in entries.zip(memory) {
+            MomentumKind::Nesterov => {
+                for ((w, g), point) in entries.zip(previous) {
                     let next = *w - step_size * g;
                     *w = next + momentum * (next - *point);
                     *point = next;
@@ -73,7 +74,7 @@ pub struct Training {
     pub residual: Vec<f64>,
     initial_norm: f64,
     method: Method,
-    memory: Vec<Vec<f64>>,
+    previous: Vec<Vec<f64>>,
     values: Vec<Vec<f64>>,
     upstream: Vec<f64>,
     next: Vec<f64>,
@@ -89,7 +90,7 @@ impl Training {
             initial_norm: norm(&residual),
             residual,
             method,
-            memory: network.weights.clone(),
+            previous: network.weights.clone(),
             values,
             upstream: Vec::new(),
             next: Vec::new(),
@@ -117,7 +118,7 @@ impl Training {
         for (index, weights) in network.weights.iter_mut().enumerate().rev() {
             let mut layer = Layer {
                 weights,
-                memory: &mut self.memory[index],
+                previous: &mut self.previous[index],
                 inputs: &self.values[index],
             };
             next.resize(layer.inputs.len(), 0.0);
@@ -137,7 +138,7 @@ pub struct Recursion<'a> {
     method: Method,
     /// The residual E.
     pub residual: Vec<f64>,
-    memory: Vec<f64>,
+    previous: Vec<f64>,
     gradient: Vec<f64>,
 }
 
@@ -148,7 +149,7 @@ impl<'a> Recursion<'a> {
             gram,
             method,
             residual: initial_residual.to_vec(),
-            memory: initial_residual.to_vec(),
+            previous: initial_residual.to_vec(),
             gradient: initial_residual.to_vec(),
         }
     }
@@ -157,7 +158,7 @@ impl<'a> Recursion<'a> {
     pub fn step(&mut self) {
         matrix_vector(self.gram, &self.residual, &mut self.gradient);
         self.method
-            .step(&mut self.residual, &mut self.memory, &self.gradient);
+            .step(&mut self.residual, &mut self.previous, &self.gradient);
     }
 }
 

@@ -4,7 +4,7 @@
 use harness_cell::AxisError;
 use serde::Deserialize;
 
-use crate::descent::{Memory as MomentumKind, Method};
+use crate::descent::{Method, MomentumKind};
 
 /// The quantities from which step sizes are chosen.
 #[derive(Clone, Copy, Debug)]

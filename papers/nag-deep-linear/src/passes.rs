@@ -11,7 +11,7 @@ use std::hint::black_box;
 
 use harness_numerics::kernels::{inlined, vectorised_call};
 
-use crate::descent::{Memory as MomentumKind, Method};
+use crate::descent::{Method, MomentumKind};
 
 /// The maximum number of examples, which equals the rank of the data.
 const MAX_EXAMPLES: usize = 6;
@@ -62,7 +62,7 @@ pub(crate) struct Layer<'a> {
     /// Wᵀ, row-major.
     pub(crate) weights: &'a mut [f64],
     /// The momentum state, as in [`Method::step`].
-    pub(crate) memory: &'a mut [f64],
+    pub(crate) previous: &'a mut [f64],
     /// The layer's input vectors, concatenated.
     pub(crate) inputs: &'a [f64],
 }
@@ -129,20 +129,20 @@ fn backward_rows<const N: usize>(
     let upstream: [_; N] =
         from_fn(|example| upstream[example * columns..][..columns].as_chunks::<LANES>());
     let weights = layer.weights.chunks_exact_mut(columns);
-    let rows = weights.zip(layer.memory.chunks_exact_mut(columns));
-    for (row, (weights, memory)) in rows.enumerate() {
+    let rows = weights.zip(layer.previous.chunks_exact_mut(columns));
+    for (row, (weights, previous)) in rows.enumerate() {
         let inputs = from_fn(|example| layer.inputs[example * width + row]);
         let (mut sums, mut rest) = ([[0.0; LANES]; N], [[0.0; 1]; N]);
         let (weights, last_weights) = weights.as_chunks_mut();
-        let (memory, last_memory) = memory.as_chunks_mut();
-        for (index, (weights, memory)) in weights.iter_mut().zip(memory).enumerate() {
+        let (previous, last_previous) = previous.as_chunks_mut();
+        for (index, (weights, previous)) in weights.iter_mut().zip(previous).enumerate() {
             let upstream = from_fn(|example| upstream[example].0[index]);
-            backward_tile(method, weights, memory, &upstream, &inputs, &mut sums);
+            backward_tile(method, weights, previous, &upstream, &inputs, &mut sums);
         }
-        for (index, (weight, memory)) in last_weights.iter_mut().zip(last_memory).enumerate() {
+        for (index, (weight, previous)) in last_weights.iter_mut().zip(last_previous).enumerate() {
             let upstream = from_fn(|example| [upstream[example].1[index]]);
-            let (weight, memory) = (from_mut(weight), from_mut(memory));
-            backward_tile(method, weight, memory, &upstream, &inputs, &mut rest);
+            let (weight, previous) = (from_mut(weight), from_mut(previous));
+            backward_tile(method, weight, previous, &upstream, &inputs, &mut rest);
         }
         if columns < LANES {
             for example in 0..N {
@@ -165,13 +165,13 @@ fn backward_rows<const N: usize>(
 fn backward_tile<const N: usize, const C: usize>(
     method: Method,
     weights: &mut [f64; C],
-    memory: &mut [f64; C],
+    previous: &mut [f64; C],
     upstream: &[[f64; C]; N],
     inputs: &[f64; N],
     sums: &mut [[f64; C]; N],
 ) {
-    // Work on copies, so that the compiler need not assume that weights and memory alias.
-    let (mut new_weights, mut new_memory) = (*weights, *memory);
+    // Work on copies, so that the compiler need not assume that weights and previous alias.
+    let (mut new_weights, mut new_previous) = (*weights, *previous);
     let mut gradient = [0.0; C];
     for example in 0..N {
         for lane in 0..C {
@@ -181,7 +181,7 @@ fn backward_tile<const N: usize, const C: usize>(
             gradient[lane] += inputs[example] * upstream[example][lane];
         }
     }
-    method.step(&mut new_weights, &mut new_memory, &gradient);
-    *memory = new_memory;
+    method.step(&mut new_weights, &mut new_previous, &gradient);
+    *previous = new_previous;
     *weights = new_weights;
 }

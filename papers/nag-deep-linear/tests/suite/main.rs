@@ -10,20 +10,24 @@ use kit_nets::{Activation, Layer, Targets, Workspace};
 use kit_optimisers::{HeavyBall, Nesterov, descend};
 use libm::{cos, pow, sin};
 use nag_deep_linear::PAPER;
-use nag_deep_linear::descent::{Memory, Method, Recursion, Training};
+use nag_deep_linear::descent::{Method, MomentumKind, Recursion, Training};
 use nag_deep_linear::network::Network;
 use nag_deep_linear::parameters::critical_momentum;
 use nag_deep_linear::start::{Architecture, Data, coordinates, residual};
 use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
 
-const ALL: [Memory; 3] = [Memory::Nesterov, Memory::HeavyBall, Memory::None];
+const ALL: [MomentumKind; 3] = [
+    MomentumKind::Nesterov,
+    MomentumKind::HeavyBall,
+    MomentumKind::None,
+];
 
 fn seeded_rng(seed: u64) -> ChaCha8Rng {
     ChaCha8Rng::seed_from_u64(seed)
 }
 
-const fn method(memory: Memory, step_size: f64, momentum: f64) -> Method {
+const fn method(memory: MomentumKind, step_size: f64, momentum: f64) -> Method {
     Method {
         memory,
         step_size,
@@ -114,7 +118,7 @@ fn a_small_fully_connected_network_has_its_golden_values() {
         let errors = errors(&network, method(memory, 0.2, 0.6), 20);
         same(&[1, 2, 5, 20].map(|step| errors[step]), &golden, 1e-8);
     }
-    let nesterov = method(Memory::Nesterov, 0.2, 0.6);
+    let nesterov = method(MomentumKind::Nesterov, 0.2, 0.6);
     let first = Training::new(&network, nesterov).residual;
     near(norm(&first), 0.594_397_902_3, 1e-9);
     let errors = linear(&gram, &first, nesterov, 20);
@@ -136,7 +140,7 @@ fn a_small_resnet_has_its_golden_values_at_both_widths() {
     let reduced = residual(&plane(), 4, &vectors, width);
     let values = symmetric_eigenvalues(&full.gram(), 2).expect("finite");
     same(&values, &[5.223_352_2, 26.252_577_9], 1e-7);
-    let nesterov = method(Memory::Nesterov, 0.02, 0.7);
+    let nesterov = method(MomentumKind::Nesterov, 0.02, 0.7);
     let errors = [full, reduced].map(|network| errors(&network, nesterov, 20));
     let golden = [0.336_042_368, 0.184_536_263, 0.179_071_879, 0.003_236_163];
     same(&[1, 2, 5, 20].map(|step| errors[0][step]), &golden, 1e-8);
@@ -161,7 +165,7 @@ fn one_layer_is_exactly_linear() {
 #[test]
 fn modes_decay_as_their_roots_say() {
     // ηλ = 1/k has the double root z = 1 − 1/√k: e_t = z^t (1 + t/(√k + 1)).
-    let double = method(Memory::Nesterov, 1.0 / 16.0, critical_momentum(16.0));
+    let double = method(MomentumKind::Nesterov, 1.0 / 16.0, critical_momentum(16.0));
     let errors = linear(&[1.0], &[1.0], double, 40);
     let golden = [0.9, 0.7875, 0.168_940_544_128_417_97, 9.050_926_6e-5];
     same(&[1, 2, 10, 40].map(|step| errors[step]), &golden, 1e-12);
@@ -170,7 +174,7 @@ fn modes_decay_as_their_roots_say() {
         (100.0, 0.914_386_053_0, 0.046_16),
     ] {
         near(critical_momentum(5.0 * condition), momentum, 1e-10);
-        let nesterov = method(Memory::Nesterov, 0.5, momentum);
+        let nesterov = method(MomentumKind::Nesterov, 0.5, momentum);
         let e = linear(&[1.0 / condition], &[1.0], nesterov, 3);
         // For complex roots, E_{t+1}E_{t−1} − E_t² shrinks by the factor |z|² per step.
         let falls = (e[3] * e[1] - e[2] * e[2]) / (e[2] * e[0] - e[1] * e[1]);
@@ -191,7 +195,7 @@ fn the_bounds_have_constants_below_two_and_a_half() {
         let mut worst = 0.0_f64;
         for index in 0..=200 {
             let eigenvalue = 1.25 * pow(1.25 * condition / least, -f64::from(index) / 200.0);
-            let nesterov = method(Memory::Nesterov, 1.0, critical_momentum(condition));
+            let nesterov = method(MomentumKind::Nesterov, 1.0, critical_momentum(condition));
             let errors = linear(&[eigenvalue], &[1.0], nesterov, 200);
             let ratios = errors.iter().enumerate();
             worst = ratios.fold(worst, |most, (t, e)| most.max(e / pow(decay, t as f64)));
@@ -233,9 +237,11 @@ fn training_does_what_general_networks_and_optimisers_do() {
             let (buffers, targets) = (&mut workspace, Targets::Values(&network.target));
             general.add_gradient(&weights, &inputs, targets, 1.0, buffers, &mut gradient);
             match memory {
-                Memory::None => descend(step_size, &mut weights, &gradient),
-                Memory::HeavyBall => heavy_ball.step(step_size, &mut weights, &gradient),
-                Memory::Nesterov => nesterov.step(step_size, momentum, &mut weights, &gradient),
+                MomentumKind::None => descend(step_size, &mut weights, &gradient),
+                MomentumKind::HeavyBall => heavy_ball.step(step_size, &mut weights, &gradient),
+                MomentumKind::Nesterov => {
+                    nesterov.step(step_size, momentum, &mut weights, &gradient)
+                }
             }
         }
         same(&training.network.weights.concat(), &weights, 1e-12);
@@ -299,7 +305,7 @@ fn without_momentum_all_methods_are_one_and_scales_do_not_matter() {
         let mut scaled = network.clone();
         scaled.inputs.iter_mut().for_each(|x| *x *= 4.0);
         scaled.target.iter_mut().for_each(|y| *y *= 4.0);
-        let nesterov = |step_size| method(Memory::Nesterov, step_size, 0.6);
+        let nesterov = |step_size| method(MomentumKind::Nesterov, step_size, 0.6);
         let small = errors(&scaled, nesterov(step_size / 16.0), 50);
         assert_eq!(errors(&network, nesterov(step_size), 50), small);
     }
@@ -326,7 +332,7 @@ fn rotations_and_what_cannot_be_fitted_change_nothing() {
     let pairs = || first.iter().zip(second);
     let columns = pairs().map(|(a, b)| c * a - s * b);
     rotated.weights[0] = columns.chain(pairs().map(|(a, b)| s * a + c * b)).collect();
-    let nesterov = method(Memory::Nesterov, 0.15, 0.6);
+    let nesterov = method(MomentumKind::Nesterov, 0.15, 0.6);
     let mut trainings = [&network, &rotated].map(|network| Training::new(network, nesterov));
     for _ in 0..40 {
         let [plain, rotated] = trainings.each_ref().map(|training| &training.residual);

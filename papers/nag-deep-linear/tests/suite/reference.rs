@@ -1,7 +1,7 @@
 //! Residuals computed by PyTorch 2.13 in double precision, with autograd and `torch.optim.SGD`.
 
 use libm::sin;
-use nag_deep_linear::descent::{Memory, Training};
+use nag_deep_linear::descent::{MomentumKind, Training};
 use nag_deep_linear::network::Network;
 
 use crate::{method, same};
@@ -32,14 +32,17 @@ fn network() -> Network {
 fn all_three_methods_match_pytorch() {
     for (memory, theirs) in [
         (
-            Memory::Nesterov,
+            MomentumKind::Nesterov,
             [0.016_059_133_552_507, 0.042_847_961_329_49],
         ),
         (
-            Memory::HeavyBall,
+            MomentumKind::HeavyBall,
             [0.020_560_976_050_923, 0.035_767_070_600_193],
         ),
-        (Memory::None, [0.044_294_616_309_517, 0.179_929_795_519_9]),
+        (
+            MomentumKind::None,
+            [0.044_294_616_309_517, 0.179_929_795_519_9],
+        ),
     ] {
         let mut training = Training::new(&network(), method(memory, 0.2, 0.6));
         for _ in 0..10 {

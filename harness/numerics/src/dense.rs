@@ -1,4 +1,6 @@
 //! Small dense factorisations with a fixed order of operations, safe to use inside iterations.
+//!
+//! For set-up and reference solutions, prefer `kit-linalg`, which is more accurate.
 
 use crate::kernels;
 

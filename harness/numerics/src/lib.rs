@@ -4,12 +4,13 @@
 //! fixed sequences of IEEE operations: [`elementary`] functions, vector [`kernels`], matrix
 //! [`products`], small [`dense`] factorisations, [`newton`], [`mod@line`] fitting, [`statistics`],
 //! comparators that [`order`] NaN, and [`random`] and [`normal`] sampling. Some are generic over
-//! both precisions through [`real`].
+//! both precisions through [`real`]. Only [`fused`] uses fused multiply-add.
 //! [`spectrum`] is for set-up only: it calls a linear-algebra library and rounds the results.
 
 mod compat;
 pub mod dense;
 pub mod elementary;
+pub mod fused;
 pub mod kernels;
 pub mod line;
 pub mod newton;

@@ -24,6 +24,15 @@ pub trait Smooth {
 ///
 /// Returns `None` if the Hessian at an iterate is not positive definite.
 pub fn minimise(function: &mut impl Smooth, start: Vec<f64>) -> Option<Vec<f64>> {
+    minimise_with(function, start, solve_positive_definite)
+}
+
+/// Like [`minimise`], with a replacement for [`solve_positive_definite`].
+pub fn minimise_with(
+    function: &mut impl Smooth,
+    start: Vec<f64>,
+    solve: impl Fn(&[f64], &mut [f64]) -> bool,
+) -> Option<Vec<f64>> {
     let mut point = start;
     let mut trial = point.clone();
     let mut gradient = point.clone();
@@ -34,7 +43,7 @@ pub fn minimise(function: &mut impl Smooth, start: Vec<f64>) -> Option<Vec<f64>>
         function.gradient(&point, &mut gradient);
         function.hessian(&point, &mut hessian);
         step.copy_from_slice(&gradient);
-        if !solve_positive_definite(&hessian, &mut step) {
+        if !solve(&hessian, &mut step) {
             return None;
         }
         let length = norm(&step);

@@ -3,6 +3,7 @@
 mod compat;
 mod dense;
 mod elementary;
+mod fused;
 mod kernels;
 mod newton;
 mod products;

@@ -3,9 +3,11 @@
 use std::f64::consts::{PI, SQRT_2};
 
 use harness_numerics::elementary::{exp_of_nonpositive, ln, sigmoid};
+use harness_numerics::fused;
 use harness_numerics::kernels::inlined::{axpy, dot, transposed_vector};
 use harness_numerics::kernels::{matrix_vector, norm, vectorised_call};
-use harness_numerics::newton::{Smooth, minimise};
+use harness_numerics::newton::{Smooth, minimise_with};
+use kit_linalg::solve_positive_definite;
 use libm::{cos, pow, sin};
 
 use crate::field::Field;
@@ -120,16 +122,32 @@ impl Logistic {
     }
 
     /// Returns the objective Σ_i w_i f(x_i; ·).
+    ///
+    /// The loss is linear in the label, so consecutive points with equal features become one term.
+    /// That saves time, and does not change how oracle calls are counted.
     pub fn sum(&self, rows: &Rows, weights: &[f64]) -> Sum {
         let total: f64 = weights.iter().sum();
         let [smoothness, convexity] = self.constants();
-        let labels = rows.labels.chunks(BLOCK).zip(weights.chunks(BLOCK));
-        let blocks = rows.features.chunks(BLOCK * rows.width).zip(labels);
+        let labels: Vec<f64> = (rows.labels.iter().zip(weights))
+            .map(|(label, weight)| label * weight)
+            .collect();
+        let merged = run_length_encoded(&rows.features, rows.width).map(|(features, lengths)| {
+            [
+                features,
+                run_sums(&labels, &lengths),
+                run_sums(weights, &lengths),
+            ]
+        });
+        let [features, labels, weights] = match &merged {
+            Some(merged) => merged.each_ref().map(Vec::as_slice),
+            None => [&rows.features, &labels, weights],
+        };
+        let labels = labels.chunks(BLOCK).zip(weights.chunks(BLOCK));
+        let blocks = features.chunks(BLOCK * rows.width).zip(labels);
         let blocks = blocks.map(|(features, (labels, weights))| {
             let is_first = |weight: &f64| weight.to_bits() == weights[0].to_bits();
             Block {
                 columns: transposed(features, rows.width),
-                repeats: Repeats::new(features, rows.width),
                 labels: labels.to_vec(),
                 is_uniform: weights.iter().all(is_first),
                 weights: weights.to_vec(),
@@ -141,6 +159,13 @@ impl Logistic {
             max_norm: 2.0 * (smoothness - convexity).sqrt(),
         }
     }
+}
+
+/// Returns the sums of consecutive runs of `values` with the given lengths.
+fn run_sums(values: &[f64], lengths: &[u32]) -> Vec<f64> {
+    let mut values = values.iter();
+    let sum = |length: &u32| values.by_ref().take(*length as usize).sum();
+    lengths.iter().map(sum).collect()
 }
 
 /// Converts a row-major matrix with `width` columns to column-major order.
@@ -193,44 +218,12 @@ pub struct Rows {
 /// The number of points per block, chosen to fit in the L1 cache.
 const BLOCK: usize = 256;
 
-/// The features of a block in which most points differ from the previous one only in their label.
-#[derive(Clone, Debug)]
-struct Repeats {
-    /// The distinct features in column-major order.
-    columns: Vec<f64>,
-    /// The number of consecutive points that have each of them.
-    lengths: Vec<u32>,
-}
-
-impl Repeats {
-    fn new(features: &[f64], width: usize) -> Option<Self> {
-        let (distinct, lengths) = run_length_encoded(features, width)?;
-        let columns = transposed(&distinct, width);
-        Some(Self { columns, lengths })
-    }
-
-    /// Writes `link(z)` for each point to `out`, with one evaluation per distinct row.
-    #[inline(always)]
-    fn map(&self, theta: &[f64], mut out: &mut [f64], link: impl Fn(f64) -> f64) {
-        let values = &mut [0.0; BLOCK / 2][..self.lengths.len()];
-        transposed_vector(&self.columns, theta, values);
-        for z in &mut *values {
-            *z = link(*z);
-        }
-        for (value, length) in values.iter().zip(&self.lengths) {
-            let (run, rest) = out.split_at_mut(*length as usize);
-            run.fill(*value);
-            out = rest;
-        }
-    }
-}
-
 /// Up to [`BLOCK`] weighted points.
 #[derive(Clone, Debug)]
 struct Block {
     /// The features in column-major order.
     columns: Vec<f64>,
-    repeats: Option<Repeats>,
+    /// The labels times their weights.
     labels: Vec<f64>,
     weights: Vec<f64>,
     /// Whether all weights are equal.
@@ -247,21 +240,19 @@ pub struct Sum {
 }
 
 impl Block {
-    /// Writes `term(sigmoid(z), label) · weight` for each point to `out`, and returns the number of
-    /// points.
+    /// Writes `term(sigmoid(z), weight, weight · label)` for each point to `out`, and returns the
+    /// number of points.
     #[inline(always)]
-    fn map(&self, theta: &[f64], out: &mut [f64; BLOCK], term: impl Fn(f64, f64) -> f64) -> usize {
-        let (count, data) = (self.labels.len(), self.labels.iter().zip(&self.weights));
-        if let Some(repeats) = &self.repeats {
-            repeats.map(theta, out, sigmoid);
-            for (value, (label, weight)) in out.iter_mut().zip(data) {
-                *value = weight * term(*value, *label);
-            }
-        } else {
-            transposed_vector(&self.columns, theta, &mut out[..count]);
-            for (z, (label, weight)) in out.iter_mut().zip(data) {
-                *z = weight * term(sigmoid(*z), *label);
-            }
+    fn map(
+        &self,
+        theta: &[f64],
+        out: &mut [f64; BLOCK],
+        term: impl Fn(f64, f64, f64) -> f64,
+    ) -> usize {
+        let (count, data) = (self.labels.len(), self.weights.iter().zip(&self.labels));
+        transposed_vector(&self.columns, theta, &mut out[..count]);
+        for (z, (weight, label)) in out.iter_mut().zip(data) {
+            *z = term(fused::sigmoid(*z), *weight, *label);
         }
         count
     }
@@ -276,25 +267,12 @@ impl Sum {
             || {
                 for block in &self.blocks {
                     let (mut linear, mut powers) = ([0.0; BLOCK], [1.0; BLOCK]);
-                    if let (Some(repeats), false) = (&block.repeats, block.is_uniform) {
-                        let mut logarithms = powers;
-                        repeats.map(theta, &mut linear, |z| z);
-                        repeats.map(theta, &mut logarithms, |z| {
-                            ln(1.0 + exp_of_nonpositive(-z.abs()))
-                        });
-                        let terms = linear.iter_mut().zip(&logarithms);
-                        for ((z, logarithm), label) in terms.zip(&block.labels) {
-                            *z = (if *z > 0.0 { *z } else { 0.0 }) - label * *z + logarithm;
-                        }
-                        sum += dot(&block.weights, &linear);
-                        continue;
-                    }
                     let count = block.labels.len();
                     transposed_vector(&block.columns, theta, &mut linear[..count]);
-                    let terms = linear.iter_mut().zip(&mut powers);
-                    for ((z, power), label) in terms.zip(&block.labels) {
+                    sum -= dot(&block.labels, &linear);
+                    for (z, power) in linear[..count].iter_mut().zip(&mut powers) {
                         *power = 1.0 + exp_of_nonpositive(-z.abs());
-                        *z = (if *z > 0.0 { *z } else { 0.0 }) - label * *z;
+                        *z = if *z > 0.0 { *z } else { 0.0 };
                     }
                     // With equal weights, take logarithms of partial products, which stay below
                     // 2³².
@@ -326,7 +304,8 @@ impl Sum {
                 out.fill(0.0);
                 let mut residuals = [0.0; BLOCK];
                 for block in &self.blocks {
-                    let count = block.map(theta, &mut residuals, |p, label| p - label);
+                    let count =
+                        block.map(theta, &mut residuals, |p, weight, label| weight * p - label);
                     for (out, column) in out.iter_mut().zip(block.columns.chunks_exact(count)) {
                         *out += dot(column, &residuals[..count]);
                     }
@@ -355,7 +334,9 @@ impl Smooth for Sum {
                 out.fill(0.0);
                 let (mut curvatures, mut scaled) = ([0.0; BLOCK], [0.0; BLOCK]);
                 for block in &self.blocks {
-                    let count = block.map(point, &mut curvatures, |p, _| p * (1.0 - p));
+                    let count = block.map(point, &mut curvatures, |p, weight, _| {
+                        weight * p * (1.0 - p)
+                    });
                     for (row, left) in block.columns.chunks_exact(count).enumerate() {
                         for (scaled, (c, x)) in scaled.iter_mut().zip(curvatures.iter().zip(left)) {
                             *scaled = c * x;
@@ -393,7 +374,11 @@ pub struct Mean {
 impl Mean {
     /// Returns `None` if the sum is not convex or Newton's method does not converge.
     pub fn new(mut sum: Sum, parameters: usize) -> Option<Self> {
-        let minimiser = minimise(&mut sum, vec![0.0; parameters])?;
+        let solve = |hessian: &[f64], step: &mut [f64]| {
+            let solution = solve_positive_definite(hessian, step);
+            solution.map(|x| step.copy_from_slice(&x)).is_ok()
+        };
+        let minimiser = minimise_with(&mut sum, vec![0.0; parameters], solve)?;
         let mut gradient = vec![0.0; parameters];
         Smooth::gradient(&mut sum, &minimiser, &mut gradient);
         (norm(&gradient) <= 1e-7).then_some(())?;
@@ -447,7 +432,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn repeated_features_do_not_change_the_bits_of_a_sum() {
+    fn merged_points_give_the_sum_over_single_points() {
         let field = Field::cosines(&mut ChaCha8Rng::seed_from_u64(1), 3, 1);
         let loss = Logistic::even(field, Label::Coordinate, 20.0);
         let point = |i: u32| [f64::from(i / 7) / 100.0, f64::from(i % 7) / 7.0];
@@ -457,15 +442,24 @@ mod tests {
             out[0] = Sum::value(sum, &theta);
             Sum::gradient(sum, &theta, &mut out[1..4]);
             sum.hessian(&theta, &mut out[4..]);
-            out.map(f64::to_bits)
+            out
         };
-        for weights in [points.equal_weights(), (1..=600).map(f64::from).collect()] {
+        for weights in [
+            points.equal_weights(),
+            (0..600).map(|i| f64::from(i % 7 - 3) / 600.0).collect(),
+        ] {
             let mut sum = loss.sum(&loss.rows(&points), &weights);
-            let found = evaluate(&mut sum);
-            for block in &mut sum.blocks {
-                assert!(block.repeats.take().is_some());
+            assert_eq!(sum.blocks[0].weights.len(), 86);
+            let mut expected = [0.0; 13];
+            for (index, weight) in weights.iter().enumerate() {
+                let row = loss.rows(&points.select(index..=index));
+                axpy(
+                    *weight,
+                    &evaluate(&mut loss.sum(&row, &[1.0])),
+                    &mut expected,
+                );
             }
-            assert_eq!(found, evaluate(&mut sum));
+            harness_testkit::near(&evaluate(&mut sum), &expected, 1e-12);
         }
     }
 }

@@ -5,7 +5,7 @@ pub(crate) mod tuning;
 
 use std::hint::black_box;
 
-use harness_numerics::elementary::{sigmoid, sigmoids};
+use harness_numerics::fused::{mul_add, sigmoid};
 use harness_numerics::kernels::inlined::{axpy, dot};
 use harness_numerics::kernels::vectorised_call;
 use libm::pow;
@@ -38,12 +38,12 @@ pub const UNTUNED: usize = 2;
 /// The number of iterates of an [`Sgd`]: the last and the averaged one of each schedule.
 pub const ITERATES: usize = 2 * LANES;
 
-/// One parameter under every schedule, and its average with weights proportional to t.
+/// One parameter under every schedule, and the sum of t times its value after step t.
 #[derive(Clone, Copy, Debug, Default)]
 #[repr(align(64))]
 struct State {
     theta: [f64; LANES],
-    mean: [f64; LANES],
+    sum: [f64; LANES],
 }
 
 /// The coefficients of one step, which all runs share.
@@ -54,7 +54,7 @@ struct Schedule {
     rates: [f64; LANES],
     /// The factors 1 − ημ.
     decay: [f64; LANES],
-    /// The weight of the new iterate in the average.
+    /// The weight of the new iterate in the sum.
     weight: f64,
 }
 
@@ -70,7 +70,7 @@ impl Schedule {
         Self {
             rates,
             decay,
-            weight: 2.0 / (t + 2.0),
+            weight: t + 1.0,
         }
     }
 }
@@ -157,7 +157,13 @@ impl Sgd {
             *schedule = Schedule::new(runs[0].constants, black_box(calls));
         }
         for (step, schedule) in schedules[..count].iter().enumerate() {
-            sigmoids(margins.as_flattened(), predictions.as_flattened_mut());
+            for (prediction, margin) in predictions
+                .as_flattened_mut()
+                .iter_mut()
+                .zip(margins.as_flattened())
+            {
+                *prediction = sigmoid(*margin);
+            }
             // The last step has no next sample, and its margins are not used.
             let next = (step + 1).min(count - 1);
             let buffers = margins.iter_mut().zip(&*predictions);
@@ -175,7 +181,7 @@ impl Sgd {
         let mut margins = [0.0; LANES];
         for (feature, State { theta, .. }) in row.iter().zip(&self.states) {
             for lane in 0..LANES {
-                margins[lane] += feature * theta[lane];
+                margins[lane] = mul_add(*feature, theta[lane], margins[lane]);
             }
         }
         margins
@@ -213,30 +219,29 @@ impl Sgd {
         }
         let mut margins = [0.0; LANES];
         for (state, (&feature, &next)) in states.iter_mut().zip(row.iter().zip(next_row)) {
-            let State {
-                mut theta,
-                mut mean,
-            } = *state;
+            let State { mut theta, mut sum } = *state;
             for lane in 0..LANES {
-                theta[lane] = decay[lane] * theta[lane] - increment[lane] * feature;
+                theta[lane] = mul_add(-increment[lane], feature, decay[lane] * theta[lane]);
             }
             for lane in 0..LANES {
-                mean[lane] += weight * (theta[lane] - mean[lane]);
+                sum[lane] = mul_add(weight, theta[lane], sum[lane]);
             }
             for lane in 0..LANES {
-                margins[lane] += next * theta[lane];
+                margins[lane] = mul_add(next, theta[lane], margins[lane]);
             }
-            *state = State { theta, mean };
+            *state = State { theta, sum };
         }
         margins
     }
 
     /// Returns one iterate. The last iterates of all schedules come first, then their averages.
     pub fn iterate(&self, index: usize) -> Vec<f64> {
-        let states = self.states.iter();
-        states
-            .map(|state| [state.theta, state.mean].as_flattened()[index])
-            .collect()
+        let t = self.calls.max(1) as f64;
+        let value = |state: &State| match index.checked_sub(LANES) {
+            None => state.theta[index],
+            Some(lane) => state.sum[lane] / (0.5 * t * (t + 1.0)),
+        };
+        self.states.iter().map(value).collect()
     }
 }
 
@@ -410,8 +415,7 @@ mod tests {
     }
 
     #[test]
-    fn interleaved_runs_have_the_bits_of_scalar_runs() {
-        let bits = |values: Vec<f64>| values.into_iter().map(f64::to_bits).collect::<Vec<_>>();
+    fn interleaved_runs_agree_with_scalar_runs() {
         for width in [1, 3, 5, 10, 19] {
             let row = |i: usize| (0..width).map(move |j| libm::cos((i * width + j) as f64) / 3.0);
             let rows = Rows {
@@ -436,7 +440,7 @@ mod tests {
                     for lane in 0..LANES {
                         let found = [lane, LANES + lane].map(|index| run.iterate(index));
                         let expected = naive_sgd(&terms, seed, lane, 150);
-                        assert_eq!(found.map(bits), expected.map(bits), "{width} features");
+                        harness_testkit::near(&found.concat(), &expected.concat(), 1e-12);
                     }
                 }
             }

@@ -5,15 +5,16 @@
 use harness_cell::ranges::BoundedInt;
 use harness_cell::setup::{Setup, Shared};
 use harness_cell::{AxisError, CellError};
-use harness_numerics::dense::{cholesky, solve_lower};
+use harness_numerics::dense::solve_lower;
 use harness_numerics::elementary::{exp, ln};
 use harness_numerics::kernels::{axpy, dot, norm};
 use harness_numerics::random::{standard_normal, uniform, uniform_below};
 use harness_numerics::spectrum::largest_singular_value;
+use kit_linalg::{cholesky, qr};
 use rand::Rng;
 use serde::Deserialize;
 
-use crate::separator::{NoSeparator, Rows, Separator, separate};
+use crate::separator::{NoSeparator, Rows, Separator, separate, transposed};
 
 /// The number of datasets that a cell processes in SIMD lanes.
 pub const SETS: usize = 8;
@@ -295,23 +296,13 @@ pub fn planted([d, k, count]: [usize; 3], curvatures: [f64; 2], rng: &mut impl R
     }
 }
 
-/// Draws an orthonormal basis by Gram–Schmidt with reorthogonalisation.
+/// Draws a uniformly random orthonormal basis.
 fn orthonormal(dimension: usize, rng: &mut impl Rng) -> Vec<Vec<f64>> {
-    let mut basis: Vec<Vec<f64>> = Vec::new();
-    for _ in 0..dimension {
-        let mut next = normals(dimension, rng);
-        for _ in 0..2 {
-            for direction in &basis {
-                axpy(-dot(direction, &next), direction, &mut next);
-            }
-            let length = norm(&next);
-            for entry in &mut next {
-                *entry /= length;
-            }
-        }
-        basis.push(next);
-    }
-    basis
+    let vectors = (0..dimension).flat_map(|_| normals(dimension, rng));
+    let columns = transposed(&vectors.collect::<Vec<_>>(), dimension);
+    let factors = qr(&columns, dimension, dimension).expect("Gaussian vectors are independent");
+    let basis = transposed(&factors.q, dimension);
+    basis.chunks(dimension).map(<[f64]>::to_vec).collect()
 }
 
 /// Transforms the offsets so that Σ αₙzₙzₙᵀ = I, which is almost surely possible for Gaussian
@@ -325,7 +316,7 @@ fn whiten(offsets: &mut [Vec<f64>], multipliers: &[f64]) {
             axpy(multiplier * height, offset, row);
         }
     }
-    if let Some(factor) = cholesky(&covariance, width) {
+    if let Ok(factor) = cholesky(&covariance, width) {
         for offset in offsets {
             solve_lower(&factor, offset);
         }

@@ -11,15 +11,16 @@
 
 use harness_cell::AxisError;
 use harness_numerics::elementary::exp;
+use harness_numerics::fused::mul_add;
 use harness_numerics::kernels::{axpy, dot, inlined, vectorised_call};
 use harness_numerics::random::{select_front, shuffle, uniform, uniform_below};
 use rand_chacha::ChaCha8Rng;
 use serde::{Deserialize, Serialize};
 
 use crate::data::{Eight, Instance, SETS};
+use crate::lookahead;
 use crate::losses::{Loss, with_pull};
 use crate::separator::Rows;
-use crate::speculation;
 
 /// The sampling order. All but the first two use every row once per epoch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -217,7 +218,7 @@ impl Descent {
         let products = &self.products[position * count..][..count];
         for (margin, product) in self.margins.iter_mut().zip(products) {
             let (old, product) = (*margin, *product);
-            *margin = each(|set| old[set] + increment[set] * product[set]);
+            *margin = each(|set| mul_add(increment[set], product[set], old[set]));
         }
     }
 
@@ -329,25 +330,22 @@ pub fn divided_step(rows: &Rows, step: f64, softmax: &mut [f64], weights: &mut [
 /// Runs one epoch on one dataset, visiting the rows in `order`.
 pub fn epoch(rows: &Rows, loss: Loss, step: f64, batch: usize, order: &[u32], weights: &mut [f64]) {
     let values = &rows.values[..];
-    let (order, increments) = match batch {
-        1 => (
-            speculation::take_steps(values, loss, step, order, weights),
-            &mut Vec::new(),
-        ),
-        _ => (order, &mut vec![0.0; batch]),
-    };
+    let increments = &mut vec![0.0; if batch > 1 { batch } else { 0 }];
     with_pull!(loss, pull => vectorised_call(
         #[inline(always)]
         // Constant lengths let the compiler keep a single increment, and the four weights of iris,
         // in registers.
         || match (<[f64; 4]>::try_from(&*weights), batch) {
             (Ok(mut four), 1) => {
-                sweep(values, order, step, pull, &mut [0.0], &mut four);
+                lookahead::take_steps(values, order, step, pull, &mut four);
                 weights.copy_from_slice(&four);
             }
             (Ok(mut four), _) => {
                 sweep(values, order, step, pull, increments, &mut four);
                 weights.copy_from_slice(&four);
+            }
+            (_, 1) if weights.len() <= lookahead::MAX_DIMENSION => {
+                lookahead::take_steps(values, order, step, pull, weights);
             }
             (_, 1) => sweep(values, order, step, pull, &mut [0.0], weights),
             _ => sweep(values, order, step, pull, increments, weights),

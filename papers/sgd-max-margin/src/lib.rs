@@ -6,6 +6,7 @@ mod convnet;
 pub mod data;
 pub mod descent;
 pub mod flow;
+mod lookahead;
 pub mod losses;
 pub mod method;
 pub mod network;
@@ -14,7 +15,6 @@ pub mod plane;
 mod pool;
 pub mod separator;
 pub mod single;
-mod speculation;
 mod stochastic;
 pub mod theory;
 

@@ -41,7 +41,9 @@ fn positive(u: f64) -> f64 {
 
 /// The negative derivative −ℓ′ of each loss, for inlining into inner loops.
 pub(crate) mod pulls {
-    use super::{exp, exp_of_nonpositive, positive, sigmoid};
+    use harness_numerics::fused::sigmoid;
+
+    use super::{exp, exp_of_nonpositive, positive};
 
     #[inline(always)]
     pub(crate) fn logistic(u: f64) -> f64 {

@@ -7,7 +7,8 @@
 
 use harness_cell::ranges::{AtLeastOne, BoundedInt, Positive};
 use harness_cell::{AxisError, CellContext, CellResult, Experiment};
-use harness_numerics::elementary::{sigmoid, softplus};
+use harness_numerics::elementary::softplus;
+use harness_numerics::fused::{mul_add, sigmoid};
 use harness_numerics::kernels::{inlined, vectorised_call};
 use harness_numerics::random::standard_normal;
 use kit_training::digits;
@@ -107,7 +108,7 @@ impl Network {
                         let deltas: Units = std::array::from_fn(delta);
                         for (index, x) in &images[*row as usize] {
                             let old = self.hidden[*index];
-                            self.hidden[*index] = each(|unit| old[unit] + x * deltas[unit]);
+                            self.hidden[*index] = each(|unit| mul_add(*x, deltas[unit], old[unit]));
                         }
                         inlined::axpy(*coefficient, units, &mut self.outer);
                     }

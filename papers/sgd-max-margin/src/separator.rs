@@ -2,11 +2,12 @@
 //!
 //! One non-negative least-squares problem (least-distance programming; Lawson and Hanson 1974,
 //! chapter 23) yields either the support of ŵ = argmin ‖w‖² subject to w·xₙ ≥ 1, or a convex
-//! combination of the rows that equals 0 (Gordan's theorem). The order of operations is fixed.
+//! combination of the rows that equals 0 (Gordan's theorem).
 
-use harness_numerics::dense::LeastSquares;
+use harness_numerics::dense::{LeastSquares, solve_lower};
 use harness_numerics::elementary::ln;
-use harness_numerics::kernels::{axpy, dot, norm};
+use harness_numerics::kernels::{axpy, dot, matrix_vector, norm};
+use kit_linalg::{least_squares, qr};
 
 /// The rows y·x of a labelled dataset. With the labels absorbed, a row's margin is w·row.
 #[derive(Clone, Debug, PartialEq)]
@@ -49,7 +50,31 @@ pub struct Separator {
     /// The support vectors' row indices with their positive multipliers αₙ. Duplicate rows appear
     /// once.
     pub support: Vec<(usize, f64)>,
-    support_basis: LeastSquares,
+    support_basis: Basis,
+}
+
+/// The factors QR of the matrix whose columns are the support vectors.
+#[derive(Clone, Debug)]
+struct Basis {
+    q: Vec<f64>,
+    r_transposed: Vec<f64>,
+}
+
+impl Basis {
+    /// Returns the w of minimum norm that gives the support vectors these margins.
+    fn shortest_solution(&self, margins: &[f64]) -> Vec<f64> {
+        let mut coordinates = margins.to_vec();
+        solve_lower(&self.r_transposed, &mut coordinates);
+        let mut solution = vec![0.0; self.q.len() / margins.len()];
+        matrix_vector(&self.q, &coordinates, &mut solution);
+        solution
+    }
+}
+
+/// Returns the transpose of a row-major matrix.
+pub(crate) fn transposed(matrix: &[f64], columns: usize) -> Vec<f64> {
+    let column = |column| matrix.iter().skip(column).step_by(columns);
+    (0..columns).flat_map(column).copied().collect()
 }
 
 /// The reason why no separator was found.
@@ -76,28 +101,34 @@ pub fn separate(rows: &Rows) -> Result<Separator, NoSeparator> {
     if norm(&residual(&columns, &solution, &target)) < 1e-9 {
         return Err(NoSeparator::Combination(solution));
     }
-    // Solve the optimality conditions exactly on the support.
-    let mut support_basis = LeastSquares::new(rows.dimension, 1e-13);
-    let positive = (0..rows.count()).filter(|row| solution[*row] > 0.0);
-    let support: Vec<usize> = positive
-        .filter(|row| support_basis.push(rows.row(*row)))
-        .collect();
-    let ones = vec![1.0; support.len()];
-    let weights = support_basis.shortest_solution(&ones);
-    let separator = Separator {
-        margin: 1.0 / norm(&weights),
-        support: support
-            .into_iter()
-            .zip(support_basis.solve_gram(&ones))
-            .collect(),
-        weights,
-        support_basis,
-    };
-    let is_optimal = separator.is_optimal(rows);
-    is_optimal.then_some(separator).ok_or(NoSeparator::Rounding)
+    let support = (0..rows.count()).filter(|row| solution[*row] > 0.0);
+    Separator::on_support(rows, support.collect())
+        .filter(|separator| separator.is_optimal(rows))
+        .ok_or(NoSeparator::Rounding)
 }
 
 impl Separator {
+    /// Solves the optimality conditions for the given support vectors. Returns `None` if there are
+    /// none, or if they are linearly dependent.
+    fn on_support(rows: &Rows, support: Vec<usize>) -> Option<Self> {
+        let count = Some(support.len()).filter(|count| *count > 0)?;
+        let vectors = support.iter().flat_map(|row| rows.row(*row)).copied();
+        let columns = transposed(&vectors.collect::<Vec<_>>(), rows.dimension);
+        let factors = qr(&columns, rows.dimension, count).ok()?;
+        let support_basis = Basis {
+            r_transposed: transposed(&factors.r, count),
+            q: factors.q,
+        };
+        let weights = support_basis.shortest_solution(&vec![1.0; count]);
+        let multipliers = least_squares(&columns, count, &weights).ok()?;
+        Some(Self {
+            margin: 1.0 / norm(&weights),
+            support: support.into_iter().zip(multipliers).collect(),
+            weights,
+            support_basis,
+        })
+    }
+
     /// Returns whether w·xₙ ≥ 1, αₙ ≥ 0 and ŵ = Σ αₙxₙ.
     pub fn is_optimal(&self, rows: &Rows) -> bool {
         let mut remainder = self.weights.clone();

@@ -3,7 +3,7 @@
 //! Runs with the same epoch length draw the same samples, so their step sizes share SIMD lanes. The
 //! run with the fewest oracle calls always goes next, so none continues beyond the winner.
 
-use harness_numerics::elementary::sigmoid;
+use harness_numerics::fused::sigmoid;
 use harness_numerics::kernels::vectorised_call;
 use rand_chacha::ChaCha8Rng;
 

@@ -17,6 +17,7 @@ use rand::Rng;
 use serde::Deserialize;
 
 use crate::hinge_minimum::minimum;
+use crate::hinge_screen::Screen;
 use crate::network::{Graph, Network};
 use crate::problems::LocalFunctions;
 
@@ -96,6 +97,8 @@ pub struct Hinge {
     dimension: usize,
     /// y a, divided by the square root of the number of features, for the rows of all nodes.
     rows: Vec<f64>,
+    /// One per node.
+    screens: Vec<Screen>,
     optimum: f64,
 }
 
@@ -149,12 +152,16 @@ impl Hinge {
         for (row, index) in rows.chunks_exact_mut(dimension).zip(order) {
             row[..width].copy_from_slice(&inputs[index * width..][..width]);
         }
-        Ok(Self {
+        let mut problem = Self {
             nodes,
             dimension,
             rows,
+            screens: Vec::new(),
             optimum,
-        })
+        };
+        let screen = |node| Screen::new(problem.rows(node), dimension);
+        problem.screens = (0..nodes).map(screen).collect();
+        Ok(problem)
     }
 
     /// Returns y a for all rows, scaled and padded to [`LocalFunctions::dimension`] numbers each.
@@ -201,11 +208,12 @@ impl LocalFunctions for Hinge {
     fn subgradient(&self, node: usize, x: &[f64], out: &mut [f64]) {
         out.fill(0.0);
         let factor = -1.0 / self.rows_per_node();
-        for row in self.rows(node).chunks_exact(self.dimension) {
-            if dot(row, x) < 1.0 {
-                axpy(factor, row, out);
-            }
-        }
+        self.screens[node].for_each_active(
+            self.rows(node),
+            x,
+            #[inline(always)]
+            |row| axpy(factor, row, out),
+        );
     }
 
     fn lipschitz(&self, node: usize) -> f64 {
@@ -251,7 +259,7 @@ impl Shared for RealData {
     }
 
     fn bytes((graph, problem): &Self::Made) -> usize {
-        8 * (graph.nodes * graph.nodes + problem.rows.len())
+        8 * (graph.nodes * graph.nodes + 2 * problem.rows.len())
     }
 }
 

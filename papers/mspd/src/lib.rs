@@ -20,6 +20,7 @@ pub mod gossip;
 pub mod hard_path;
 pub mod hinge;
 pub mod hinge_minimum;
+mod hinge_screen;
 mod journal;
 mod medians;
 pub mod method;

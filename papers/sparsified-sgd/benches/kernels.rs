@@ -9,7 +9,7 @@ use harness_tools::criterion::{
 use kit_tables::Labelled;
 use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
-use sparsified_sgd::cluster::{Cluster, Gradients, dealt};
+use sparsified_sgd::cluster::{Cluster, Gradients, partition_randomly};
 use sparsified_sgd::compressors::Method;
 use sparsified_sgd::documents::text_like;
 use sparsified_sgd::logistic::SparseLogistic;
@@ -54,7 +54,7 @@ fn corrected_step(criterion: &mut Criterion) {
     let model = SparseLogistic { features, labels };
     group.throughput(Throughput::Elements(terms as u64));
     for method in [Method::TopkEf, Method::RandkEf, Method::Dense] {
-        let parts = dealt(documents, 1, &mut stream(2));
+        let parts = partition_randomly(documents, 1, &mut stream(2));
         let start = vec![0.0; terms];
         let cluster = Cluster::new(start, &parts, method, 14, &|_, _| Ok(stream(3)));
         let mut cluster = cluster.expect("streams");

@@ -14,6 +14,8 @@ use kit_tables::shuffled;
 use rand_chacha::ChaCha8Rng;
 use serde::Deserialize;
 
+#[expect(deprecated, reason = "released names")]
+pub use crate::compat::{Seen, dealt, dealt_sorted};
 use crate::compressors::{Compressor, Message, Method, VALUE_BITS, index_bits};
 pub use crate::gradients::{Clipped, Gradients};
 
@@ -102,7 +104,7 @@ pub struct Cluster {
 
 /// The means over nodes of the vectors in one step.
 #[derive(Clone, Debug, Default)]
-pub struct Seen {
+pub struct StepMeans {
     /// The residual ε^p before the step.
     pub residual: Vec<f64>,
     /// The compressor input ε^p + α G^p.
@@ -190,7 +192,12 @@ impl Cluster {
     }
 
     /// Takes one step and writes its means over nodes to `means`.
-    pub fn seen_step(&mut self, model: &mut impl Gradients, step_size: f64, means: &mut Seen) {
+    pub fn step_with_means(
+        &mut self,
+        model: &mut impl Gradients,
+        step_size: f64,
+        means: &mut StepMeans,
+    ) {
         for sum in [&mut means.residual, &mut means.wanted, &mut means.sent] {
             sum.clear();
             sum.resize(self.parameters.len(), 0.0);
@@ -200,7 +207,12 @@ impl Cluster {
     }
 
     /// Computes and compresses each node's gradient.
-    fn send(&mut self, model: &mut impl Gradients, step_size: f64, mut means: Option<&mut Seen>) {
+    fn send(
+        &mut self,
+        model: &mut impl Gradients,
+        step_size: f64,
+        mut means: Option<&mut StepMeans>,
+    ) {
         let count = self.nodes.len();
         let weight = 1.0 / count as f64;
         for (node_index, node) in self.nodes.iter_mut().enumerate() {
@@ -281,7 +293,7 @@ impl Cluster {
     }
 
     /// Marks the coordinates whose residual is zero, so that they do not count as delayed.
-    pub fn note_settled(&mut self) {
+    pub fn mark_zero_residuals(&mut self) {
         let now = self.steps;
         kernels::vectorised_call(
             #[inline(always)]
@@ -310,7 +322,7 @@ impl Cluster {
 
     /// Writes v − x to `out`, where x is dense SGD with gradients evaluated at v. This is the mean
     /// over nodes of everything that has not been sent.
-    pub fn withheld(&self, out: &mut Vec<f64>) {
+    pub fn mean_residual(&self, out: &mut Vec<f64>) {
         out.clone_from(&self.dropped);
         for node in &self.nodes {
             kernels::axpy(1.0 / self.nodes.len() as f64, &node.residual, out);
@@ -347,12 +359,12 @@ pub(crate) fn scale(factor: f64, x: &mut [f64]) {
 }
 
 /// Partitions rows across nodes at random.
-pub fn dealt(rows: usize, nodes: usize, rng: &mut ChaCha8Rng) -> Vec<Vec<u32>> {
+pub fn partition_randomly(rows: usize, nodes: usize, rng: &mut ChaCha8Rng) -> Vec<Vec<u32>> {
     cut(&shuffled(rows, rng), nodes)
 }
 
 /// Partitions rows across nodes in order of their labels, using a stable sort.
-pub fn dealt_sorted(labels: &[f64], nodes: usize) -> Vec<Vec<u32>> {
+pub fn partition_by_label(labels: &[f64], nodes: usize) -> Vec<Vec<u32>> {
     let mut order: Vec<u32> = (0..labels.len() as u32).collect();
     order.sort_by(|a, b| labels[*a as usize].total_cmp(&labels[*b as usize]));
     cut(&order, nodes)

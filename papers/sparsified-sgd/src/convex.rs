@@ -13,7 +13,7 @@ use harness_numerics::{random, spectrum};
 use kit_optimisers::StepSizes;
 use serde::Deserialize;
 
-use crate::cluster::{Cluster, Streams, dealt};
+use crate::cluster::{Cluster, Streams, partition_randomly};
 use crate::compressors::{Method, kept};
 use crate::regression::Regression;
 use crate::watch::{Watch, Watched};
@@ -78,7 +78,7 @@ impl Experiment for Residuals {
         let kept = (self.dimension.size() / self.sparsity.size()).max(1);
         let streams: Streams<'_> = &|label, name| cell.substream(label, name);
         let mut rng = cell.stream("split")?;
-        let partitions = dealt(problem.rows(), self.nodes.size(), &mut rng);
+        let partitions = partition_randomly(problem.rows(), self.nodes.size(), &mut rng);
         let start = &problem.minimiser;
         let cluster = Cluster::new(start.clone(), &partitions, self.method, kept, streams)?;
         let watched = Watched {
@@ -131,7 +131,7 @@ impl Shared for BallSetup {
         let dimension = self.smallest.size() + random::uniform_below(&mut rng, choices) as usize;
         let problem = Regression::drawn(dimension, 16 * dimension, 0.3, 0.05, &mut rng);
         let mut rng = setup.stream("split")?;
-        let partitions = dealt(problem.rows(), self.nodes.size(), &mut rng);
+        let partitions = partition_randomly(problem.rows(), self.nodes.size(), &mut rng);
         let eigenvalues = spectrum::symmetric_eigenvalues(&problem.hessian(), dimension)
             .map_err(|error| CellError::Bug(error.to_string()))?;
         let mut rng = setup.stream("start")?;
@@ -215,7 +215,7 @@ impl Experiment for Ball {
             cell.check_stop()?;
             cluster.step(&mut &start.problem, step_size);
             if self.rule == Rule::Bound {
-                cluster.withheld(&mut residual);
+                cluster.mean_residual(&mut residual);
             }
             let points = cluster.parameters.iter().zip(&start.problem.minimiser);
             let squares = points
@@ -294,7 +294,7 @@ impl Shared for NoisySetup {
         let mut noisy = NoisyProblem {
             setting: *self,
             hessian: problem.hessian(),
-            partitions: dealt(problem.rows(), self.nodes.size(), &mut rng),
+            partitions: partition_randomly(problem.rows(), self.nodes.size(), &mut rng),
             problem,
             dense_loss: f64::NAN,
         };

@@ -6,7 +6,7 @@ use kit_optimisers::StepSizes;
 use kit_vision::Images;
 use serde::Deserialize;
 
-use crate::cluster::{Cluster, Streams, dealt};
+use crate::cluster::{Cluster, Streams, partition_randomly};
 use crate::compressors::{Method, Percent, kept};
 use crate::convnet_model::ConvNetModel;
 
@@ -44,7 +44,7 @@ impl Experiment for Training {
         // The loss on all training images would cost a third of an epoch at every checkpoint.
         let sample = training.slice(0..test.rows());
         let streams: Streams<'_> = &|label, name| cell.substream(label, name);
-        let partitions = dealt(training.rows(), NODES, &mut streams("split", "")?);
+        let partitions = partition_randomly(training.rows(), NODES, &mut streams("split", "")?);
         let channels = [1, 2, 4, 8].map(|factor| factor * self.channels.size());
         let model = ConvNetModel::new(training, &channels);
         let start = model.initial(&mut streams("start", "")?);

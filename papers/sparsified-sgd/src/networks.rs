@@ -8,7 +8,7 @@ use kit_tables::{Labelled, every_nth};
 use serde::Deserialize;
 
 pub use crate::classifier::NetworkModel;
-use crate::cluster::{Clipped, Cluster, Streams, dealt};
+use crate::cluster::{Clipped, Cluster, Streams, partition_randomly};
 use crate::compressors::{Method, Percent, TopK, kept};
 use crate::watch::{Watch, Watched};
 
@@ -106,7 +106,7 @@ impl Training {
         let model = NetworkModel::<f32>::new(&images.select(&training), self.hidden.size());
         let start = model.network.normal(2.0, &mut streams("start", "")?);
         let start: Vec<f64> = start.into_iter().map(f64::from).collect();
-        let partitions = dealt(training.len(), NODES, &mut streams("split", "")?);
+        let partitions = partition_randomly(training.len(), NODES, &mut streams("split", "")?);
         let kept = kept(self.percent.map_or(100.0, Percent::get), start.len());
         let mut cluster = Cluster::new(start, &partitions, self.method, kept, streams)?;
         let batch_factor = self.larger.map_or(1, BoundedInt::get);

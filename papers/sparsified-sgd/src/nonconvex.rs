@@ -11,7 +11,7 @@ use kit_tables::{View, unit_rows, views};
 use rand_chacha::ChaCha8Rng;
 use serde::Deserialize;
 
-use crate::cluster::{Cluster, Gradients, Streams, dealt, scale};
+use crate::cluster::{Cluster, Gradients, Streams, partition_randomly, scale};
 use crate::compressors::{Method, kept};
 use crate::watch::Watch;
 
@@ -178,7 +178,7 @@ impl Experiment for Stationary {
         };
         let kept = kept(100.0 / 30.0, dimension);
         let streams: Streams<'_> = &|label, name| cell.substream(label, name);
-        let partitions = dealt(model.rows(), NODES, &mut cell.stream("split")?);
+        let partitions = partition_randomly(model.rows(), NODES, &mut cell.stream("split")?);
         let start = vec![0.0; dimension];
         let mut cluster = Cluster::new(start, &partitions, self.method, kept, streams)?;
         let (mut squares, mut gradient) = (Vec::new(), Vec::new());
@@ -219,7 +219,7 @@ impl Experiment for GradientBound {
         let (dimension, kept) = (model.dimension, kept(10.0, model.dimension));
         let (horizon, step_size) = (*self.horizon as f64, 1.0 / (*self.horizon as f64).sqrt());
         let streams: Streams<'_> = &|label, name| cell.substream(label, name);
-        let partitions = dealt(model.rows(), NODES, &mut cell.stream("split")?);
+        let partitions = partition_randomly(model.rows(), NODES, &mut cell.stream("split")?);
         let start = vec![0.0; dimension];
         let mut watch = Watch::new(self.method, kept, &start, streams("compressor", "watch")?);
         let mut cluster = Cluster::new(start, &partitions, self.method, kept, streams)?;

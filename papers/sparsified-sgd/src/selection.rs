@@ -14,6 +14,8 @@ const WORD_BITS: usize = 64;
 const LINEAR_SCAN_LIMIT: usize = 400;
 /// Up to this K, the threshold comes from the maxima of blocks, if there are enough blocks.
 const BLOCK_MAXIMA_LIMIT: usize = 8;
+/// The largest relative gap between the previous cutoff and the next threshold.
+const MAX_GAP: f64 = 0.3;
 
 /// A selector of the K entries of largest magnitude. Ties go to the lowest index.
 ///
@@ -21,7 +23,11 @@ const BLOCK_MAXIMA_LIMIT: usize = 8;
 /// threshold cached from the previous call speeds up the next one but cannot change its result.
 #[derive(Clone, Debug, Default)]
 pub struct Selector {
-    threshold: u64,
+    /// The K-th largest magnitude of the previous call.
+    cutoff: f64,
+    /// The threshold lies below `cutoff` by a relative gap of [`MAX_GAP`] / (1 + `tightness`). The
+    /// gap narrows while candidates abound, and doubles when they are too few.
+    tightness: f64,
     /// One bit per entry: whether its magnitude reaches the current threshold.
     mask: Vec<u64>,
     /// The indices of those entries in increasing order; `keys` holds their magnitudes.
@@ -61,7 +67,6 @@ impl Selector {
             self.mark_candidates(values, k);
         }
         self.collect_candidates(values);
-        let has_many_candidates = self.candidates.len() > 4 * k + 8;
         self.ranked.clear();
         self.ranked.extend_from_slice(&self.keys);
         let position = self.ranked.len() - k;
@@ -81,8 +86,10 @@ impl Selector {
             ties -= usize::from(tied);
         }
         selected.truncate(k);
-        if has_many_candidates || self.threshold == 0 {
-            self.threshold = magnitude(0.7 * f64::from_bits(smallest));
+        self.cutoff = f64::from_bits(smallest);
+        // This many surplus candidates cost a fraction of another pass over the values.
+        if self.candidates.len() > k + 4 + values.len() / 256 {
+            self.tightness = (1.08 * (self.tightness + 1.0) - 1.0).min(60.0);
         }
     }
 
@@ -150,13 +157,14 @@ impl Selector {
 
     /// Marks at least `k` entries, including the `k` largest.
     fn mark_candidates(&mut self, values: &[f64], k: usize) {
-        for _ in 0..8 {
-            if self.threshold > 0 && mark(values, self.threshold, &mut self.mask) >= k {
+        let mut threshold = self.cutoff;
+        for _ in 0..12 {
+            threshold *= 1.0 - MAX_GAP / (1.0 + self.tightness);
+            if threshold > 0.0 && mark(values, magnitude(threshold), &mut self.mask) >= k {
                 return;
             }
-            self.threshold = magnitude(0.7 * f64::from_bits(self.threshold));
+            self.tightness = (0.5 * (self.tightness - 1.0)).max(0.0);
         }
-        self.threshold = 0;
         if values.len() >= MIN_SAMPLING_LENGTH
             && let Some(threshold) = self.sampled_threshold(values, k)
             && mark(values, threshold, &mut self.mask) >= k

@@ -6,7 +6,7 @@ use harness_cell::{AxisError, CellContext, CellError, CellResult, Experiment, Se
 use kit_optimisers::StepSizes;
 use serde::Deserialize;
 
-use crate::cluster::{Cluster, Draws, Streams, dealt, dealt_sorted};
+use crate::cluster::{Cluster, Draws, Streams, partition_by_label, partition_randomly};
 use crate::compressors::{Method, Percent, VALUE_BITS, index_bits, kept};
 use crate::documents::{corpus, read, text_like};
 use crate::logistic::SparseLogistic;
@@ -148,8 +148,8 @@ fn cluster(
     streams: Streams<'_>,
 ) -> Result<Cluster, CellError> {
     let partitions = match split {
-        Split::Uniform => dealt(model.labels.len(), NODES, &mut streams("split", "")?),
-        Split::Sorted => dealt_sorted(&model.labels, NODES),
+        Split::Uniform => partition_randomly(model.labels.len(), NODES, &mut streams("split", "")?),
+        Split::Sorted => partition_by_label(&model.labels, NODES),
     };
     Cluster::new(start, &partitions, method, kept, streams)
 }

@@ -10,7 +10,7 @@ use harness_numerics::statistics::quantile;
 use kit_optimisers::StepSizes;
 use rand_chacha::ChaCha8Rng;
 
-use crate::cluster::{Cluster, Gradients, Seen};
+use crate::cluster::{Cluster, Gradients, StepMeans};
 use crate::compressors::{Compressor, Message, Method};
 use crate::selection::Selector;
 
@@ -35,7 +35,7 @@ pub struct Watch {
     selector: Selector,
     compressor: Box<dyn Compressor>,
     rng: ChaCha8Rng,
-    means: Seen,
+    means: StepMeans,
     selected: Vec<u32>,
     message: Message,
     gradient: Vec<f64>,
@@ -107,7 +107,7 @@ impl Watch {
             selector: Selector::new(),
             compressor: method.compressor(kept),
             rng,
-            means: Seen::default(),
+            means: StepMeans::default(),
             selected: Vec::new(),
             message: Message::default(),
             gradient: Vec::new(),
@@ -121,8 +121,8 @@ impl Watch {
     /// Advances the cluster by one step and records a [`Reading`].
     pub fn step(&mut self, cluster: &mut Cluster, model: &mut impl Gradients, step_size: f64) {
         let means = &mut self.means;
-        cluster.note_settled();
-        cluster.seen_step(model, step_size, means);
+        cluster.mark_zero_residuals();
+        cluster.step_with_means(model, step_size, means);
         self.gradient.clone_from(&means.wanted);
         axpy(-1.0, &means.residual, &mut self.gradient);
         let length = norm(&self.gradient);
@@ -135,7 +135,7 @@ impl Watch {
         self.compressor.compress(&self.gradient, rng, message);
         self.difference.clone_from(&self.gradient);
         message.subtract_from(&mut self.difference);
-        cluster.withheld(&mut self.residual);
+        cluster.mean_residual(&mut self.residual);
         let dropped_fraction = 1.0 - self.kept as f64 / self.gradient.len() as f64;
         let worst_case_error = dropped_fraction.max(f64::MIN_POSITIVE).sqrt();
         let reading = Reading {

@@ -6,7 +6,9 @@ use harness_testkit::near;
 use harness_testkit::one::run;
 use rand_chacha::ChaCha8Rng;
 use sparsified_sgd::PAPER;
-use sparsified_sgd::cluster::{Cluster, Draws, Gradients, Streams, dealt, dealt_sorted};
+use sparsified_sgd::cluster::{
+    Cluster, Draws, Gradients, Streams, partition_by_label, partition_randomly,
+};
 use sparsified_sgd::compressors::Method;
 use sparsified_sgd::documents::text_like;
 use sparsified_sgd::logistic::SparseLogistic;
@@ -24,7 +26,7 @@ const STREAMS: Streams<'_> = &|label, name| {
 #[test]
 fn the_cluster_does_what_stands_on_the_whiteboard() {
     let problem = Regression::drawn(20, 80, 0.1, 0.05, &mut stream(2));
-    let parts = dealt(80, 4, &mut stream(9));
+    let parts = partition_randomly(80, 4, &mut stream(9));
     for kept in [1, 3, 20] {
         let start = vec![0.0; 20];
         let mut cluster =
@@ -49,7 +51,7 @@ fn the_cluster_does_what_stands_on_the_whiteboard() {
             v.iter_mut().zip(&sum).for_each(|(v, sum)| *v -= sum / 4.0);
         }
         let mut withheld = Vec::new();
-        cluster.withheld(&mut withheld);
+        cluster.mean_residual(&mut withheld);
         for ((found, v), (withheld, x)) in cluster
             .parameters
             .iter()
@@ -71,7 +73,7 @@ fn the_cluster_does_what_stands_on_the_whiteboard() {
 fn plain_sgd_is_topk_that_keeps_everything() {
     let (features, labels) = text_like(40, 60, 9.0, &mut stream(1));
     let text = SparseLogistic { features, labels };
-    let parts = dealt(60, 3, &mut stream(9));
+    let parts = partition_randomly(60, 3, &mut stream(9));
     let end = |method| {
         let mut cluster =
             Cluster::new(vec![0.1; 40], &parts, method, 40, STREAMS).expect("streams");
@@ -93,7 +95,7 @@ impl Gradients for Rows {
 
 #[test]
 fn a_reshuffled_epoch_has_every_row_once() {
-    let parts = dealt(60, 3, &mut stream(9));
+    let parts = partition_randomly(60, 3, &mut stream(9));
     for method in [Method::Dense, Method::TopkEf] {
         let mut cluster = Cluster::new(vec![0.0; 4], &parts, method, 1, STREAMS).expect("streams");
         cluster.draws = Draws::Reshuffled;
@@ -147,7 +149,10 @@ fn residuals_of_noise_have_their_closed_forms() {
 #[test]
 fn exact_numbers_of_a_regression() {
     let problem = Regression::drawn(6, 24, 0.1, 0.05, &mut stream(4));
-    let (rows, parts) = ((0..24).collect::<Vec<u32>>(), dealt(24, 2, &mut stream(2)));
+    let (rows, parts) = (
+        (0..24).collect::<Vec<u32>>(),
+        partition_randomly(24, 2, &mut stream(2)),
+    );
     let gradient = |at: &[f64], rows: &[u32]| {
         let mut out = vec![0.0; 6];
         (&mut &problem).add_gradient(at, rows, 1.0, &mut out);
@@ -173,14 +178,14 @@ fn exact_numbers_of_a_regression() {
     }
     assert_close(problem.second_moment(&at, &parts), total, 1e-12);
     assert_eq!(
-        dealt(11, 3, &mut stream(1))
+        partition_randomly(11, 3, &mut stream(1))
             .iter()
             .map(Vec::len)
             .collect::<Vec<_>>(),
         [4, 4, 3]
     );
     assert_eq!(
-        dealt_sorted(&[1.0, -1.0, 1.0, -1.0, -1.0], 2),
+        partition_by_label(&[1.0, -1.0, 1.0, -1.0, -1.0], 2),
         [vec![1, 3, 4], vec![0, 2]]
     );
 }

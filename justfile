@@ -79,6 +79,7 @@ bench FILTER="" *OPTIONS:
       machine) targets=(-p harness-numerics --bench calibration) ;;
       numerics) targets=(-p harness-numerics --bench kernels) ;;
       layers) targets=(-p kit-layers --bench kernels) ;;
+      linalg) targets=(-p kit-linalg --bench kernels) ;;
       harness) targets=(-p harness-engine --bench overhead) ;;
       reading) targets=(-p kit-files --bench reading) ;;
       *) targets=(--workspace --bench calibration --bench kernels --bench overhead --bench reading) ;;
@@ -93,6 +94,12 @@ bench FILTER="" *OPTIONS:
 [positional-arguments]
 bench-compare *ARGS:
     @python3 harness/performance/compare.py "$@"
+
+# Time the core papers at the released revisions and the last commit, in alternation, and draw their charts.
+[group("3. Measure")]
+bench-history *OPTIONS:
+    python3 harness/performance/history.py f50c675 0f4b328 9408df16 8a7bd516 HEAD {{OPTIONS}}
+    cargo reproduce report
 
 # Time the optimised Python peers against this program, for all papers or those named.
 [group("3. Measure")]

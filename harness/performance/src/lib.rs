@@ -5,7 +5,7 @@
 //! performance, and [`page`] renders the report. [`instructions`] checks instruction counts against
 //! committed limits, free of timing noise, and [`trend`] keeps their history. [`seconds`] holds
 //! each experiment's running time, for estimating the remaining time of a first run. [`peers`]
-//! holds timings of the same work in other programs.
+//! holds timings of the same work in other programs, and [`revisions`] paired timings of releases.
 //!
 //! None of this affects a paper's report.
 
@@ -22,6 +22,7 @@ pub mod origin;
 pub mod page;
 pub mod peers;
 mod quantity;
+pub mod revisions;
 pub mod seconds;
 mod table;
 mod template;

@@ -32,9 +32,10 @@ pub use folder::{listed, write, write_part};
 pub type Pictures = BTreeMap<String, Numbers>;
 
 /// The pages in the navigation bar, if the repository has them.
-const NAVIGATION: [(&str, &str); 4] = [
+const NAVIGATION: [(&str, &str); 5] = [
     ("reports/README.md", "Reports"),
     ("reports/performance/README.md", "Performance"),
+    ("reports/performance/history.md", "Benchmarks"),
     ("docs/methodology.md", "Methodology"),
     ("docs/glossary.md", "Glossary"),
 ];

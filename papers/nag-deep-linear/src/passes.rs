@@ -170,7 +170,7 @@ fn backward_tile<const N: usize, const C: usize>(
     inputs: &[f64; N],
     sums: &mut [[f64; C]; N],
 ) {
-    // Work on copies, so that the compiler need not assume that weights and previous alias.
+    // Work on copies, so that the compiler need not assume that the two arrays alias.
     let (mut new_weights, mut new_previous) = (*weights, *previous);
     let mut gradient = [0.0; C];
     for example in 0..N {

@@ -62,7 +62,7 @@ enum Initialisation {
     /// Those of `kit-layers`.
     #[default]
     Standard,
-    /// Tuned for Adam, so that no entry gains by rescaling them.
+    /// Tuned for Adam. Other methods may prefer other scales.
     Tuned,
 }
 

@@ -8,7 +8,7 @@ use harness_performance::history::{History, Point};
 use harness_performance::notes::Note;
 use harness_performance::page::{Input, Report, render_report};
 use harness_performance::trend::Trend;
-use harness_performance::{instructions, peers, seconds as recorded};
+use harness_performance::{instructions, peers, revisions, seconds as recorded};
 
 use crate::committed::write_or_check;
 use crate::error::usage_error;
@@ -50,6 +50,8 @@ pub fn performance_page(project: &Project, check: bool) -> Result<Vec<PathBuf>> 
         return Ok(Vec::new());
     }
     let files = page(project)?.files.into_iter();
+    let files = files.map(|(name, text)| (name.to_owned(), text));
+    let files = files.chain(revisions::render(&folder)?);
     write_or_check(files.map(|(name, text)| (folder.join(name), text)), check)
 }
 

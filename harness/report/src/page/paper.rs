@@ -96,6 +96,7 @@ pub(super) fn paper_view(results: &Results<'_>, seeds: Option<&JudgedSeeds>) -> 
         validated => annotations.validated.iter().map(|text| escape_markdown(text.trim())).collect::<Value>(),
         example => example(&annotations.example),
         unlinked_example => unlink_manual(&example(&annotations.example)),
+        is_core => annotations.featured.is_some(),
         races => &annotations.races,
         coverage => coverage.collect::<Value>(),
         deviations => deviations.collect::<Value>(),

@@ -14,7 +14,7 @@ use kit_tables::Labelled;
 use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
 use sparsified_sgd::cluster::Gradients;
-use sparsified_sgd::networks::NetworkModel;
+use sparsified_sgd::networks::FusedClassifier;
 use sparsified_sgd::selection::Selector;
 
 fn normals(count: usize) -> Vec<f64> {
@@ -30,19 +30,19 @@ fn selection(values: Vec<f64>) -> Vec<u32> {
     chosen
 }
 
-fn digits() -> (NetworkModel<f32>, Vec<f64>) {
+fn digits() -> (FusedClassifier, Vec<f64>) {
     let mut rng = ChaCha8Rng::seed_from_u64(2);
     let rows = Labelled {
         width: 64,
         inputs: (0..8 * 64).map(|_| unit(&mut rng)).collect(),
         classes: (0..8).collect(),
     };
-    (NetworkModel::new(&rows, 32), normals(2410))
+    (FusedClassifier::new(&rows, 32), normals(2410))
 }
 
 #[library_benchmark]
 #[bench::digits(args = (), setup = digits)]
-fn gradients((mut model, parameters): (NetworkModel<f32>, Vec<f64>)) -> Vec<f64> {
+fn gradients((mut model, parameters): (FusedClassifier, Vec<f64>)) -> Vec<f64> {
     let mut out = vec![0.0; parameters.len()];
     for _ in 0..20 {
         let rows = [0, 1, 2, 3, 4, 5, 6, 7];

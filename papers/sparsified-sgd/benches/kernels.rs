@@ -13,7 +13,7 @@ use sparsified_sgd::cluster::{Cluster, Gradients, partition_randomly};
 use sparsified_sgd::compressors::Method;
 use sparsified_sgd::documents::text_like;
 use sparsified_sgd::logistic::SparseLogistic;
-use sparsified_sgd::networks::NetworkModel;
+use sparsified_sgd::networks::FusedClassifier;
 use sparsified_sgd::selection::Selector;
 
 fn stream(seed: u64) -> ChaCha8Rng {
@@ -77,7 +77,7 @@ fn gradient(criterion: &mut Criterion) {
         };
         let length = (inputs + 1) * hidden + (hidden + 1) * 10;
         let parameters: Vec<f64> = (0..length).map(|_| 0.1 * unit(&mut rng)).collect();
-        let mut model = NetworkModel::<f32>::new(&rows, hidden);
+        let mut model = FusedClassifier::new(&rows, hidden);
         let mut out = vec![0.0; length];
         let rows: Vec<u32> = (0..batch as u32).collect();
         // Two products in both layers, and one more backwards through the second.

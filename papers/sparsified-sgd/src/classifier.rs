@@ -10,7 +10,7 @@ use crate::cluster::Gradients;
 /// The mean cross-entropy of a classifier, computed in the precision `T`.
 #[derive(Clone, Debug)]
 pub struct NetworkModel<T> {
-    pub(crate) network: Network<T>,
+    network: Network<T>,
     inputs: Vec<T>,
     classes: Vec<u32>,
     workspace: Workspace<T>,

@@ -12,6 +12,7 @@ mod convnet;
 mod convnet_model;
 pub mod documents;
 pub mod exact;
+mod fused_classifier;
 mod gradients;
 pub mod logistic;
 pub mod method;

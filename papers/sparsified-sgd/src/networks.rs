@@ -10,6 +10,7 @@ use serde::Deserialize;
 pub use crate::classifier::NetworkModel;
 use crate::cluster::{Clipped, Cluster, Streams, partition_randomly};
 use crate::compressors::{Method, Percent, TopK, kept};
+pub use crate::fused_classifier::FusedClassifier;
 use crate::watch::{Watch, Watched};
 
 /// The step-size schedule.
@@ -84,8 +85,8 @@ const NODES: usize = 8;
 
 /// The state of a training run.
 struct Run {
-    model: Clipped<NetworkModel<f32>>,
-    test_model: NetworkModel<f32>,
+    model: Clipped<FusedClassifier>,
+    test_model: FusedClassifier,
     cluster: Cluster,
     kept: usize,
     step_sizes: StepSizes,
@@ -103,9 +104,8 @@ impl Training {
         let (_, max_pixel, batch) = self.images();
         let images = Labelled::of(data, max_pixel);
         let (training, test_rows) = every_nth(images.rows(), 5);
-        let model = NetworkModel::<f32>::new(&images.select(&training), self.hidden.size());
-        let start = model.network.normal(2.0, &mut streams("start", "")?);
-        let start: Vec<f64> = start.into_iter().map(f64::from).collect();
+        let model = FusedClassifier::new(&images.select(&training), self.hidden.size());
+        let start = model.initial(&mut streams("start", "")?);
         let partitions = partition_randomly(training.len(), NODES, &mut streams("split", "")?);
         let kept = kept(self.percent.map_or(100.0, Percent::get), start.len());
         let mut cluster = Cluster::new(start, &partitions, self.method, kept, streams)?;
@@ -132,7 +132,7 @@ impl Training {
         let is_clipped = self.heuristic == Some(Heuristic::Clipping);
         Ok(Run {
             model: Clipped::new(model, if is_clipped { 0.5 } else { f64::INFINITY }),
-            test_model: NetworkModel::new(&images.select(&test_rows), self.hidden.size()),
+            test_model: FusedClassifier::new(&images.select(&test_rows), self.hidden.size()),
             cluster,
             kept,
             step_sizes,

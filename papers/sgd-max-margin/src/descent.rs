@@ -18,9 +18,9 @@ use rand_chacha::ChaCha8Rng;
 use serde::{Deserialize, Serialize};
 
 use crate::data::{Eight, Instance, SETS};
-use crate::lookahead;
 use crate::losses::{Loss, with_pull};
 use crate::separator::Rows;
+use crate::{lookahead, speculation};
 
 /// The sampling order. All but the first two use every row once per epoch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -330,7 +330,13 @@ pub fn divided_step(rows: &Rows, step: f64, softmax: &mut [f64], weights: &mut [
 /// Runs one epoch on one dataset, visiting the rows in `order`.
 pub fn epoch(rows: &Rows, loss: Loss, step: f64, batch: usize, order: &[u32], weights: &mut [f64]) {
     let values = &rows.values[..];
-    let increments = &mut vec![0.0; if batch > 1 { batch } else { 0 }];
+    let (order, increments) = match batch {
+        1 => (
+            speculation::take_steps(values, loss, step, order, weights),
+            &mut Vec::new(),
+        ),
+        _ => (order, &mut vec![0.0; batch]),
+    };
     with_pull!(loss, pull => vectorised_call(
         #[inline(always)]
         // Constant lengths let the compiler keep a single increment, and the four weights of iris,

@@ -84,11 +84,15 @@ impl Smooth for Proximal<'_> {
         let sum: f64 = vectorised_call(
             #[inline(always)]
             || {
-                let losses = self.each(point, |u| {
-                    // For u > 30, the logarithm of the loss equals −u to machine precision.
-                    let logarithm = ln(softplus(-u));
-                    exp(log_weight + if u > 30.0 { -u } else { logarithm })
-                });
+                let losses = self.each(
+                    point,
+                    #[inline(always)]
+                    |u| {
+                        // For u > 30, the logarithm of the loss equals −u to machine precision.
+                        let logarithm = ln(softplus(-u));
+                        exp(log_weight + if u > 30.0 { -u } else { logarithm })
+                    },
+                );
                 losses.iter().sum()
             },
         );

@@ -15,6 +15,7 @@ pub mod plane;
 mod pool;
 pub mod separator;
 pub mod single;
+mod speculation;
 mod stochastic;
 pub mod theory;
 

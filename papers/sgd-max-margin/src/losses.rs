@@ -35,7 +35,7 @@ pub enum Loss {
 
 /// Returns max(u, 0), propagating NaN.
 #[inline(always)]
-fn positive(u: f64) -> f64 {
+pub(crate) fn positive(u: f64) -> f64 {
     if u < 0.0 { 0.0 } else { u }
 }
 

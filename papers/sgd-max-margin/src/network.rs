@@ -9,13 +9,14 @@ use harness_cell::ranges::{AtLeastOne, BoundedInt, Positive};
 use harness_cell::{AxisError, CellContext, CellResult, Experiment};
 use harness_numerics::elementary::softplus;
 use harness_numerics::fused::{mul_add, sigmoid};
-use harness_numerics::kernels::{inlined, vectorised_call};
+use harness_numerics::kernels::vectorised_call;
 use harness_numerics::random::standard_normal;
 use kit_training::digits;
 use rand::Rng;
 use serde::{Deserialize, Serialize};
 
 use crate::descent::{Order, Sampler, each};
+use crate::losses::positive;
 use crate::stochastic::Scaling;
 
 /// The width of the hidden layer.
@@ -56,24 +57,19 @@ impl Network {
         }
     }
 
-    /// Returns the output f(x) and the activations max(vⱼ·x, 0).
-    #[inline(always)]
-    fn forward(&self, image: &Image) -> (f64, Units) {
-        let mut units = [0.0; UNITS];
-        for (index, x) in image {
-            let (sums, weights) = (units, self.hidden[*index]);
-            units = each(|unit| sums[unit] + x * weights[unit]);
-        }
-        for unit in &mut units {
-            *unit = if *unit < 0.0 { 0.0 } else { *unit };
-        }
-        (inlined::dot(&units, &self.outer), units)
-    }
-
     /// Returns the loss Σ ln(1 + e^(−y f(x))).
     pub fn loss(&self, images: &[Image], labels: &[f64]) -> f64 {
-        let loss = |(image, label): (&Image, &f64)| softplus(-label * self.forward(image).0);
-        images.iter().zip(labels).map(loss).sum()
+        vectorised_call(
+            #[inline(always)]
+            || {
+                let mut sum = 0.0;
+                for (image, label) in images.iter().zip(labels) {
+                    sum +=
+                        softplus(-label * output(&activations(&self.hidden, image), &self.outer));
+                }
+                sum
+            },
+        )
     }
 
     /// Runs one epoch of minibatch SGD on the logistic loss.
@@ -85,37 +81,57 @@ impl Network {
         batch: usize,
         order: &[u32],
     ) {
-        // For each image of a batch, the coefficient s(−ℓ′(y f(x))) y and the activations.
-        let mut updates = vec![(0.0, [0.0; UNITS]); batch];
+        // For each image of a batch, the change of the hidden weights per unit of a pixel.
+        let mut deltas = vec![[0.0; UNITS]; batch];
         vectorised_call(
             #[inline(always)]
             || {
+                let (hidden, mut outer) = (&mut self.hidden[..], self.outer);
                 for batch in order.chunks_exact(batch) {
-                    for (coefficient, row) in updates.iter_mut().zip(batch) {
+                    let before = outer;
+                    for (deltas, row) in deltas.iter_mut().zip(batch) {
                         let label = labels[*row as usize];
-                        let (output, units) = self.forward(&images[*row as usize]);
-                        *coefficient = (step * sigmoid(-label * output) * label, units);
+                        let units = activations(hidden, &images[*row as usize]);
+                        let pull = step * label * sigmoid(-label * output(&units, &before));
+                        let active: Units = each(|unit| if units[unit] > 0.0 { 1.0 } else { 0.0 });
+                        *deltas = each(|unit| pull * (active[unit] * before[unit]));
+                        outer = each(|unit| mul_add(pull, units[unit], outer[unit]));
                     }
-                    let outer = self.outer;
-                    for ((coefficient, units), row) in updates.iter().zip(batch) {
-                        let delta = |unit: usize| {
-                            if units[unit] > 0.0 {
-                                coefficient * outer[unit]
-                            } else {
-                                0.0
-                            }
-                        };
-                        let deltas: Units = std::array::from_fn(delta);
-                        for (index, x) in &images[*row as usize] {
-                            let old = self.hidden[*index];
-                            self.hidden[*index] = each(|unit| mul_add(*x, deltas[unit], old[unit]));
+                    for (&deltas, row) in deltas.iter().zip(batch) {
+                        for &(index, x) in &images[*row as usize] {
+                            let old = hidden[index];
+                            hidden[index] = each(|unit| mul_add(x, deltas[unit], old[unit]));
                         }
-                        inlined::axpy(*coefficient, units, &mut self.outer);
                     }
                 }
+                self.outer = outer;
             },
         );
     }
+}
+
+/// Returns the activations max(vⱼ·x, 0). Two partial sums hide the latency of an FMA.
+#[inline(always)]
+fn activations(hidden: &[Units], image: &Image) -> Units {
+    let (mut even, mut odd) = ([0.0; UNITS], [0.0; UNITS]);
+    let (pairs, rest) = image.as_chunks();
+    for &[(i, x), (j, y)] in pairs {
+        let (first, second) = (&hidden[i], &hidden[j]);
+        even = each(|unit| mul_add(x, first[unit], even[unit]));
+        odd = each(|unit| mul_add(y, second[unit], odd[unit]));
+    }
+    for &(i, x) in rest {
+        even = each(|unit| mul_add(x, hidden[i][unit], even[unit]));
+    }
+    each(|unit| positive(even[unit] + odd[unit]))
+}
+
+/// Returns the output f(x), summed pairwise.
+#[inline(always)]
+fn output(units: &Units, outer: &Units) -> f64 {
+    let terms: Units = each(|unit| units[unit] * outer[unit]);
+    let [a, b, c, d] = each(|i| (terms[i] + terms[i + 4]) + (terms[i + 8] + terms[i + 12]));
+    (a + c) + (b + d)
 }
 
 /// Trains the network on 200 digits.

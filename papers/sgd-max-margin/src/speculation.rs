@@ -11,7 +11,6 @@
     reason = "must be inlined into loops that are compiled for wider vectors"
 )]
 
-use harness_numerics::elementary::sigmoids;
 use harness_numerics::kernels::inlined::axpy;
 use harness_numerics::kernels::vectorised_call;
 
@@ -124,17 +123,6 @@ impl<const D: usize> Block<D> {
     /// Computes the increment s(−ℓ′) at each margin.
     #[inline(always)]
     fn update_increments(&mut self, loss: Loss, step: f64) {
-        if loss == Loss::Logistic {
-            let mut negated = self.margins;
-            for margin in &mut negated {
-                *margin = -*margin;
-            }
-            sigmoids(&negated, &mut self.increments);
-            for increment in &mut self.increments {
-                *increment *= step;
-            }
-            return;
-        }
         let pairs = self.increments.iter_mut().zip(&self.margins);
         with_pull!(loss, pull => for (increment, margin) in pairs {
             *increment = step * pull(*margin);

@@ -144,9 +144,14 @@ impl Grid {
             count: 1,
             factors: start.map(|factor| [factor; LANES]),
         }; MOST_DIMENSION];
+        let mut centres = [None; MOST_DIMENSION];
         for (index, x) in points.enumerate() {
-            for (axis, x) in axes[MOST_DIMENSION - x.len()..].iter_mut().zip(x) {
-                axis.centre_at(self, *x);
+            let used = axes[MOST_DIMENSION - x.len()..].iter_mut();
+            for ((axis, centre), x) in used.zip(&mut centres).zip(x) {
+                // The colours of a photograph are sorted, so their first coordinate repeats.
+                if centre.replace(x.to_bits()) != Some(x.to_bits()) {
+                    axis.centre_at(self, *x);
+                }
             }
             let [a, b, c, last] = &axes;
             for i in 0..a.count {
@@ -170,6 +175,7 @@ impl<const DEGREES: usize, const LANES: usize> Axis<DEGREES, LANES> {
     /// Stieltjes procedure.
     #[inline(always)]
     fn centre_at(&mut self, grid: &Grid, x: f64) {
+        const { assert!(LANES.is_multiple_of(4)) };
         let (nodes, half_width) = (grid.per_axis as f64, (grid.degree + 2) as f64);
         let position = nodes * x;
         let first = ((position - half_width).floor() + 1.0).max(1.0);
@@ -189,7 +195,7 @@ impl<const DEGREES: usize, const LANES: usize> Axis<DEGREES, LANES> {
             let weighted: [f64; LANES] = from_fn(|lane| kernel[lane] * current[lane]);
             let squares: [f64; LANES] = from_fn(|lane| weighted[lane] * current[lane]);
             let moments: [f64; LANES] = from_fn(|lane| squares[lane] * offset[lane]);
-            let (norm, moment) = (squares.iter().sum::<f64>(), moments.iter().sum::<f64>());
+            let (norm, moment) = (total(&squares), total(&moments));
             let (alpha, beta, scale) = (moment / norm, norm / previous_norm, at_zero / norm);
             for lane in 0..LANES {
                 factors[lane] = weighted[lane] * scale;
@@ -217,17 +223,22 @@ impl<const DEGREES: usize, const LANES: usize> Axis<DEGREES, LANES> {
     #[inline(always)]
     fn row(&self, products: &[f64; DEGREES]) -> [f64; LANES] {
         let mut row = [0.0; LANES];
-        for total in 0..DEGREES {
-            let mut sum = [0.0; LANES];
-            for degree in 0..=total {
-                for (sum, factor) in sum.iter_mut().zip(&self.factors[degree]) {
-                    *sum += products[total - degree] * factor;
-                }
-            }
-            for lane in 0..LANES {
-                row[lane] += sum[lane];
+        // A factor meets all products that keep the total degree within the limit.
+        let mut sum = 0.0;
+        for (factors, product) in self.factors.iter().rev().zip(products) {
+            sum += product;
+            for (weight, factor) in row.iter_mut().zip(factors) {
+                *weight += sum * factor;
             }
         }
         row
     }
+}
+
+/// Sums a multiple of four values, in four interleaved partial sums.
+#[inline(always)]
+fn total(values: &[f64]) -> f64 {
+    let add = |sums: [f64; 4], chunk: &[f64; 4]| from_fn(|lane| sums[lane] + chunk[lane]);
+    let [a, b, c, d] = values.as_chunks().0.iter().fold([-0.0; 4], add);
+    (a + c) + (b + d)
 }

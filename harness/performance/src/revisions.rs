@@ -108,10 +108,10 @@ impl<'a> Page<'a> {
             |ratio| (250.0 - 210.0 * (libm::log2(ratio) - bottom) / (top - bottom)).round() as i32;
         let mut groups: BTreeMap<&str, Vec<_>> = BTreeMap::new();
         for (name, rows) in series {
-            let point = |(column, row): (usize, &Option<&Row>)| {
+            let point = |(column, row): (usize, Option<&Row>)| {
                 row.map(|row| [x(column), y(row.ratio), y(row.low), y(row.high)])
             };
-            let curve = rows.iter().enumerate().filter_map(point).collect();
+            let curve = rows.iter().copied().enumerate().filter_map(point).collect();
             let group = name.split('/').next().unwrap_or(name);
             groups.entry(group).or_default().push(curve);
         }

@@ -1,7 +1,8 @@
-"""The exit codes of the script that `git bisect` runs. Only a regression may give 1."""
+"""The scripts that time revisions against each other."""
 
 from __future__ import annotations
 
+import csv
 import os
 import subprocess
 import sys
@@ -14,7 +15,7 @@ SCRIPT = Path(__file__).parents[3] / "harness/performance/compare.py"
 CARGO = """\
 import json, os, pathlib, sys
 if sys.argv[1] == "metadata":
-    targets = [{"name": "kernels", "kind": ["bench"], "src_path": "time"}]
+    targets = [{"name": "kernels", "kind": ["bench"], "src_path": __file__}]
     print(json.dumps({"target_directory": os.path.abspath("target"), "packages": [{"name": "p", "targets": targets}]}))
 elif sys.argv[1] == "bench":
     built = pathlib.Path("benchmark").absolute()
@@ -30,15 +31,37 @@ else:
 """
 
 
-@pytest.mark.parametrize(("time", "code"), [("100", 0), ("200", 1), ("not JSON", 128)])
-def test_exit_codes(tmp_path: Path, time: str, code: int) -> None:
+def commit(time: str) -> None:
+    Path("time").write_text(time)
+    for command in ("init -q", "add .", "-c user.name=A -c user.email=a@example.org commit -qm Time"):
+        subprocess.run(["git", *command.split()], check=True)
+
+
+@pytest.fixture
+def repository(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("PATH", str(tmp_path), prepend=os.pathsep)
     Path("cargo").write_text(f"#!{sys.executable} -S\n{CARGO}")
     Path("cargo").chmod(0o755)
-    Path("time").write_text("100")
     Path(".gitignore").write_text("target\n")
-    for command in ("init -q", "add .", "-c user.name=A -c user.email=a@example.org commit -qm First"):
-        subprocess.run(["git", *command.split()], check=True)
+    commit("100")
+
+
+@pytest.mark.usefixtures("repository")
+@pytest.mark.parametrize(("time", "code"), [("100", 0), ("200", 1), ("not JSON", 128)])
+def test_only_a_regression_exits_with_1(time: str, code: int) -> None:
     Path("time").write_text(time)
-    environment = {**os.environ, "PATH": f"{tmp_path}{os.pathsep}{os.environ['PATH']}"}
-    done = subprocess.run([sys.executable, SCRIPT, "HEAD", "--rounds", "5"], env=environment, check=False)
+    done = subprocess.run([sys.executable, SCRIPT, "HEAD", "--rounds", "5"], check=False)
     assert done.returncode == code
+
+
+@pytest.mark.usefixtures("repository")
+def test_the_history_is_relative_to_the_last_revision_and_needs_a_benchmark() -> None:
+    commit("400")
+    commit("50")
+    command = [sys.executable, SCRIPT.with_name("history.py"), "HEAD~2", "HEAD~", "HEAD", "--rounds", "5"]
+    assert subprocess.run(command, check=False).returncode == 128
+    Path("papers/p").mkdir(parents=True)
+    Path("papers/p/paper.toml").write_text("[paper]\nfeatured = 1\n")
+    subprocess.run(command, check=True)
+    rows = csv.DictReader(Path("reports/performance/revisions.csv").read_text().splitlines())
+    assert [(row["seconds"], row["ratio"]) for row in rows] == [("1e-07", "2"), ("4e-07", "8"), ("5e-08", "1")]

@@ -1,5 +1,7 @@
 //! Tests that the page is a function of its data files.
 
+mod revisions;
+
 use harness_performance::estimates::{Estimate, Interval};
 use harness_performance::history::{History, Point};
 use harness_performance::instructions::Counts;

@@ -25,6 +25,7 @@ pub use {proptest, statrs, tempfile};
 #[doc = include_str!("../../cli/README.md")]
 #[doc = include_str!("../../core/README.md")]
 #[doc = include_str!("../../engine/README.md")]
+#[doc = include_str!("../../kits/linalg/README.md")]
 #[doc = include_str!("../../kits/nets/README.md")]
 #[doc = include_str!("../../kits/optimisers/README.md")]
 #[doc = include_str!("../../kits/spectra/README.md")]

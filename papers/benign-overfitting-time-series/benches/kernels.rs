@@ -3,6 +3,7 @@
 use benign_overfitting_time_series::interpolation::wishart_factor;
 use benign_overfitting_time_series::matrices::{Lower, gram};
 use benign_overfitting_time_series::processes::{Process, whitening};
+use faer::{MatRef, Side};
 use harness_tools::criterion::{Criterion, Throughput, criterion_group, criterion_main};
 use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
@@ -22,6 +23,14 @@ fn triangles(criterion: &mut Criterion) {
         });
         group.bench_function(format!("n={order}/gram"), |bencher| {
             bencher.iter(|| gram(&factor, order));
+        });
+        let matrix = gram(&factor, order);
+        group.bench_function(format!("n={order}/Cholesky"), |bencher| {
+            bencher.iter(|| Lower::cholesky(&matrix, order).expect("positive definite"));
+        });
+        group.bench_function(format!("n={order}/Cholesky by faer"), |bencher| {
+            let view = MatRef::from_column_major_slice(&matrix, order, order);
+            bencher.iter(|| view.llt(Side::Lower).expect("positive definite"));
         });
         group.throughput(Throughput::Elements(2 * work));
         group.bench_function(format!("n={order}/inverse"), |bencher| {

@@ -1,8 +1,14 @@
-//! Cost of an evaluation of the cell.
+//! Cost of an evaluation of the cell, and of Anderson acceleration's linear solve.
+
+use std::array::from_fn;
+use std::hint::black_box;
 
 use deq_fixed_point::frames::{Frames, Scenes};
 use deq_fixed_point::lanes::LANES;
 use deq_fixed_point::network::Network;
+use deq_fixed_point::solvers::{HISTORY, solve_for_ones};
+use faer::linalg::solvers::Solve;
+use faer::{Col, Mat, Side};
 use harness_tools::criterion::{Criterion, Throughput, criterion_group, criterion_main};
 use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
@@ -24,5 +30,19 @@ fn cell(criterion: &mut Criterion) {
     group.finish();
 }
 
-criterion_group!(benches, cell);
+fn solves(criterion: &mut Criterion) {
+    let mut group = criterion.benchmark_group("deq-fixed-point/eight systems of order 6");
+    group.throughput(Throughput::Elements(LANES as u64));
+    let matrix = Mat::from_fn(HISTORY, HISTORY, |i, j| 1.0 / (1 + i.abs_diff(j)) as f64);
+    let lanes = from_fn(|i| from_fn(|j| [matrix[(i, j)]; LANES]));
+    group.bench_function("fixed order", |bencher| {
+        bencher.iter(|| solve_for_ones(&mut black_box(lanes), HISTORY));
+    });
+    let ones = Col::<f64>::ones(HISTORY);
+    let solve = |()| matrix.llt(Side::Lower).map(|factor| factor.solve(&ones));
+    group.bench_function("faer", |bencher| bencher.iter(|| [(); LANES].map(solve)));
+    group.finish();
+}
+
+criterion_group!(benches, cell, solves);
 criterion_main!(benches);

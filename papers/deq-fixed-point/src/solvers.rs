@@ -12,7 +12,7 @@ use serde::Deserialize;
 use crate::lanes::{Lanes, add, dot, lanes};
 
 /// The number of past evaluations that Anderson acceleration combines.
-const HISTORY: usize = 6;
+pub const HISTORY: usize = 6;
 
 /// The rule that computes the next x from f(x).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
@@ -175,7 +175,7 @@ impl<T: Real> Anderson<T> {
 /// Solves A x = 1 by Gaussian elimination, for the leading `order` × `order` block of a positive
 /// definite A.
 #[inline(always)]
-fn solve_for_ones(
+pub fn solve_for_ones(
     matrix: &mut [[Lanes<f64>; HISTORY]; HISTORY],
     order: usize,
 ) -> [Lanes<f64>; HISTORY] {

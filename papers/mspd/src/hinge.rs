@@ -5,12 +5,14 @@
     reason = "must be inlined into loops that are compiled for wider vectors"
 )]
 
+use std::borrow::Cow;
+
 use harness_cell::ranges::BoundedInt;
 use harness_cell::{
     AxisError, CellContext, CellError, CellResult, Dataset, Experiment, Outcome, Setup, Shared,
 };
 use harness_numerics::kernels::inlined::{axpy, dot};
-use harness_numerics::kernels::norm;
+use harness_numerics::kernels::{norm, vectorised_call};
 use harness_numerics::random::shuffle;
 use kit_tables::{Scaling, View, views};
 use rand::Rng;
@@ -177,6 +179,27 @@ impl Hinge {
         &self.rows[first(node)..first(node + 1)]
     }
 
+    /// Returns x with the length of a row, for callers that leave out the padding.
+    #[inline(always)]
+    fn padded<'a>(&self, x: &'a [f64]) -> Cow<'a, [f64]> {
+        let mut x = Cow::Borrowed(x);
+        if x.len() != self.dimension {
+            x.to_mut().resize(self.dimension, 0.0);
+        }
+        x
+    }
+
+    #[inline(always)]
+    fn add_subgradient(&self, node: usize, x: &[f64], out: &mut [f64]) {
+        let factor = -1.0 / self.rows_per_node();
+        self.screens[node].for_each_active(
+            self.rows(node),
+            x,
+            #[inline(always)]
+            |row| axpy(factor, row, out),
+        );
+    }
+
     /// Returns the mean number of rows per node.
     #[inline(always)]
     fn rows_per_node(&self) -> f64 {
@@ -197,23 +220,35 @@ impl LocalFunctions for Hinge {
         RADIUS
     }
 
-    #[inline(always)]
     fn value(&self, node: usize, x: &[f64]) -> f64 {
-        let rows = self.rows(node).chunks_exact(self.dimension);
-        let losses = rows.map(|row| (1.0 - dot(row, x)).max(0.0));
-        losses.sum::<f64>() / self.rows_per_node()
+        let x = &*self.padded(x);
+        let mut sum = 0.0;
+        vectorised_call(
+            #[inline(always)]
+            || {
+                self.screens[node].for_each_active(
+                    self.rows(node),
+                    x,
+                    #[inline(always)]
+                    |row| sum += 1.0 - dot(row, x),
+                );
+            },
+        );
+        sum / self.rows_per_node()
     }
 
     #[inline(always)]
     fn subgradient(&self, node: usize, x: &[f64], out: &mut [f64]) {
-        out.fill(0.0);
-        let factor = -1.0 / self.rows_per_node();
-        self.screens[node].for_each_active(
-            self.rows(node),
-            x,
-            #[inline(always)]
-            |row| axpy(factor, row, out),
-        );
+        let x = &*self.padded(x);
+        // A constant length keeps the sum in registers for the breast-cancer table.
+        if let (Ok(x), 32) = (<&[f64; 32]>::try_from(x), out.len()) {
+            let mut sum = [0.0; 32];
+            self.add_subgradient(node, x, &mut sum);
+            out.copy_from_slice(&sum);
+        } else {
+            out.fill(0.0);
+            self.add_subgradient(node, x, out);
+        }
     }
 
     fn lipschitz(&self, node: usize) -> f64 {

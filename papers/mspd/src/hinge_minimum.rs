@@ -198,3 +198,16 @@ impl<'a> Barrier<'a> {
         sizes.take(200).find(is_descending).unwrap_or(0.0)
     }
 }
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn row_space_coordinates_are_the_triangular_factor_of_faer() {
+        let entry = |index: u32| libm::cos(f64::from(index * index));
+        let rows: Vec<f64> = (0..5 * 9).map(entry).collect();
+        let columns: Vec<f64> = (0..9 * 5).map(|i| rows[i % 5 * 9 + i / 5]).collect();
+        let r = kit_linalg::qr(&columns, 9, 5).expect("full rank").r;
+        let expected: Vec<f64> = (0..5 * 5).map(|i| r[i % 5 * 5 + i / 5]).collect();
+        harness_testkit::near(&super::in_row_space(&rows, 9), &expected, 1e-13);
+    }
+}

@@ -8,6 +8,8 @@
     reason = "must be inlined into loops that are compiled for wider vectors"
 )]
 
+use std::hint::black_box;
+
 use harness_numerics::kernels::inlined::dot;
 use harness_numerics::kernels::norm;
 
@@ -40,7 +42,7 @@ impl Screen {
         Self { columns, error }
     }
 
-    /// Passes each of the original `rows` with `dot(row, x) < 1` to `visit`, in order.
+    /// Passes each of the original `rows` with `dot(row, x) < 1` to `visit`, in order. x must be as long as a row.
     #[inline(always)]
     pub(crate) fn for_each_active(&self, rows: &[f64], x: &[f64], mut visit: impl FnMut(&[f64])) {
         let dimension = x.len();
@@ -49,7 +51,8 @@ impl Screen {
         let error = if error < 1.0 { error } else { f32::NAN };
         let blocks = rows.chunks(BLOCK * dimension);
         for (index, rows) in blocks.enumerate() {
-            let margins = margins(&self.columns[index * dimension..][..dimension], x);
+            // Without the barrier, the comparisons below keep part of the sums scalar.
+            let margins = black_box(margins(&self.columns[index * dimension..][..dimension], x));
             // Bit 0 stays unused, so that all rows take the same operations and vectorise.
             let mut inactive = 0_u32;
             for (row, margin) in margins.iter().enumerate() {

@@ -1,9 +1,9 @@
 //! The QR and Cholesky factorisations, and the solves that use them.
 
-use faer::{Mat, MatRef, Side, fx128};
+use faer::{Mat, MatRef, fx128};
 
-use crate::LinalgError;
 use crate::precision::{max_abs, rounded, rounded_columns, rounded_rows, widened};
+use crate::{LinalgError, unblocked};
 
 /// The relative size below which a pivot cannot be told from the rounding errors of the input.
 const MIN_PIVOT: f64 = 1e-14;
@@ -72,7 +72,7 @@ pub fn solve_positive_definite(matrix: &[f64], target: &[f64]) -> Result<Vec<f64
 
 fn lower_factor(matrix: &[f64], order: usize) -> Result<Mat<fx128>, LinalgError> {
     let a = widened(matrix, order, order)?;
-    let factor = a.llt(Side::Lower).ok().map(|llt| llt.L().to_owned());
+    let factor = unblocked::cholesky(a.as_ref());
     let is_regular =
         |l: &Mat<fx128>| (0..order).all(|k| l[(k, k)].0 * l[(k, k)].0 > MIN_PIVOT * a[(k, k)].0);
     factor
@@ -85,8 +85,7 @@ pub(crate) fn unique_qr(a: MatRef<'_, fx128>) -> Result<[Mat<fx128>; 2], LinalgE
     if a.nrows() < a.ncols() {
         return Err(LinalgError::RankDeficient);
     }
-    let factors = a.qr();
-    let (mut q, mut r) = (factors.compute_thin_Q(), factors.thin_R().to_owned());
+    let [mut q, mut r] = unblocked::qr(a);
     for k in 0..a.ncols() {
         let pivot = r[(k, k)].0;
         if pivot.is_nan() || pivot.abs() <= MIN_PIVOT * max_abs(a.subcols(k, 1)) {

@@ -9,6 +9,7 @@ mod eigen;
 mod error;
 mod factors;
 mod precision;
+mod unblocked;
 
 pub use eigen::{Eigen, symmetric_eigen};
 pub use error::LinalgError;

@@ -150,6 +150,8 @@ fn panels_do_what_the_formulae_say() {
         // The factor of L Lᵀ is L, and the inverses undo it.
         let full = gram(&factor, order);
         let again = Lower::cholesky(&full, order).expect("positive definite");
+        let by_faer = kit_linalg::cholesky(&full, order).expect("positive definite");
+        harness_testkit::near(&again.dense(), &by_faer, 1e-10);
         let unit = toeplitz(&process("white", order));
         let inverse = again.inverse();
         let products = [&unit, &full, &unit, &inverse].map(Vec::as_slice);

@@ -305,3 +305,24 @@ fn nonsense_is_refused_by_name() {
         ],
     );
 }
+
+#[test]
+fn elimination_agrees_with_faer_in_every_lane() {
+    use deq_fixed_point::solvers::{HISTORY, solve_for_ones};
+    use std::array::from_fn;
+
+    let entry = |i: usize, j: usize, lane: usize| 1.0 / (1 + i.abs_diff(j) + lane) as f64;
+    for order in 1..=HISTORY {
+        let mut matrix = from_fn(|i| from_fn(|j| from_fn(|lane| entry(i, j, lane))));
+        let x = solve_for_ones(&mut matrix, order);
+        for lane in 0..x[0].len() {
+            let plain = (0..order * order).map(|k| entry(k / order, k % order, lane));
+            let expected = kit_linalg::solve(&plain.collect::<Vec<_>>(), &vec![1.0; order]);
+            near(
+                &x.map(|x| x[lane])[..order],
+                &expected.expect("regular"),
+                1e-12,
+            );
+        }
+    }
+}

@@ -240,7 +240,7 @@ fn training_does_what_general_networks_and_optimisers_do() {
                 MomentumKind::None => descend(step_size, &mut weights, &gradient),
                 MomentumKind::HeavyBall => heavy_ball.step(step_size, &mut weights, &gradient),
                 MomentumKind::Nesterov => {
-                    nesterov.step(step_size, momentum, &mut weights, &gradient)
+                    nesterov.step(step_size, momentum, &mut weights, &gradient);
                 }
             }
         }

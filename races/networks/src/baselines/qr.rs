@@ -94,6 +94,17 @@ mod tests {
     use super::*;
 
     #[test]
+    fn the_factor_is_that_of_faer_up_to_signs() {
+        let matrix = normal_vector(&mut kit_race::seeded(1, 0), 1.0, 45 * 45);
+        let expected = kit_linalg::qr(&matrix, 45, 45).expect("full rank").q;
+        let mut q: Vec<f32> = matrix.iter().map(|entry| *entry as f32).collect();
+        Householder::new(45).orthonormalise(&mut q);
+        for (found, expected) in q.iter().zip(expected) {
+            assert!((f64::from(found.abs()) - expected.abs()).abs() < 1e-4);
+        }
+    }
+
+    #[test]
     fn the_factor_is_orthogonal_and_leaves_a_triangle_even_without_full_rank() {
         for (n, rank) in [(1, 1), (5, 5), (45, 45), (45, 7), (6, 0)] {
             let draws = normal_vector(&mut kit_race::seeded(n as u64, 0), 1.0, n * n);

@@ -79,7 +79,9 @@ def main() -> None:
     rows = []
     for name, newest in built[points[-1]].items():
         # An id includes the work per element, so another id means another workload.
-        versions = {point: found[name] for point, found in built.items() if name in found and found[name].id == newest.id}
+        versions = {
+            point: found[name] for point, found in built.items() if name in found and found[name].id == newest.id
+        }
         times = alternate(list(versions.values()), arguments.rounds, arguments.seconds)
         for point, seconds in zip(versions, times):
             ratios = [1 + value for value in change(list(zip(times[-1], seconds)))]

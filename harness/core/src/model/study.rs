@@ -27,6 +27,12 @@ pub struct Study {
     pub axes: Vec<Field>,
     /// The metrics, most important first.
     pub metrics: Vec<Field>,
+    /// The column of the axis over which claims aggregate, such as datasets. It is among `axes`.
+    pub tasks: Option<String>,
+    /// The column of cross-validation folds. It is among `axes`.
+    pub folds: Option<String>,
+    /// Whether scores are already comparable between tasks.
+    pub is_normalised: bool,
     /// The column that identifies a table's replicates.
     pub seed: Option<String>,
     /// The column of steps.
@@ -62,6 +68,20 @@ impl Study {
     /// Returns whether the results come from a table.
     pub const fn is_imported(&self) -> bool {
         self.command.is_empty()
+    }
+
+    /// Returns the axis of tasks, if there is one.
+    pub fn task_axis(&self) -> Option<&Field> {
+        self.axis(self.tasks.as_deref()?)
+    }
+
+    /// Returns the axis of cross-validation folds, if there is one.
+    pub fn fold_axis(&self) -> Option<&Field> {
+        self.axis(self.folds.as_deref()?)
+    }
+
+    fn axis(&self, column: &str) -> Option<&Field> {
+        self.axes.iter().find(|axis| axis.column == column)
     }
 
     /// Shortens a script's failure to its first line and the script's last; `None` for any other message.

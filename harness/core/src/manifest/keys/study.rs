@@ -1,7 +1,7 @@
 //! The keys of `[study]`.
 
 use super::common::AXIS;
-use super::form::Kind::{Either, Integer, Line, List, Map, OneOrMore, Sizes, Text, Words};
+use super::form::Kind::{Either, Flag, Integer, Line, List, Map, OneOrMore, Sizes, Text, Words};
 use super::form::{Form, optional, required};
 
 /// `[study]`
@@ -21,6 +21,9 @@ pub(in crate::manifest) static STUDY: Form = Form {
              better. The first is the default of claims.", "{ val_loss = \"lower\" }"),
         optional("axes", Either(&[OneOrMore(&Map(&AXIS)), OneOrMore(&Line)]), "For a command, one or \
              more grids of values; for a table, the columns that identify a setting.", "{ lr = [0.01, 0.1] }"),
+        optional("tasks", Line, "The axis over which claims [aggregate](study-tasks.md).", "\"dataset\""),
+        optional("normalised", Flag, "Whether scores are already comparable between tasks.", "true").or("false"),
+        optional("folds", Line, "The axis of cross-validation folds; seeds are its repeats.", "\"fold\""),
         optional("step", Line, "The column of steps.", "\"epoch\"")
             .or("a usual name for a command; one row per run in a table"),
         optional("seed", Line, "A table's column of seeds or run identifiers.", "\"seed\"")

@@ -53,6 +53,9 @@ axes = { lr = [1, 2] }
 step = "epoch"
 seed = "seed"
 replicates = 3
+tasks = "lr"
+normalised = true
+folds = "fold"
 folder = ".."
 sources = "data"
 version = ["python3", "--version"]

@@ -19,6 +19,10 @@ pub(super) fn figure(
     figure: &Figure,
     node: Node<'_>,
 ) {
+    // A study's figures are generated, and pool its folds on purpose.
+    if draft.node.has("study") {
+        return;
+    }
     check_against_experiment(subject, figure, node);
     let location = node.child("with");
     let shown = figure.series.iter().chain(&figure.panels);

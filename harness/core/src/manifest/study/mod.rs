@@ -1,6 +1,7 @@
 //! Reads `[study]`, and derives a worker and an experiment from it.
 
 mod grid;
+mod tasks;
 
 use toml::de::{DeTable, DeValue};
 
@@ -69,6 +70,7 @@ pub(super) fn read<'a>(
         } else {
             columns(&table, imported, &mut study, &mut spec);
         }
+        tasks::read(&table, &mut study);
     });
     declare_metrics(&study, &mut spec);
     let has_grid = is_valid && (has_command || imported.is_some());
@@ -247,12 +249,21 @@ fn declare_metrics(study: &Study, spec: &mut ExperimentSpec) {
             .into_iter()
             .any(|size| spec.axis_values(axis, size).len() > 1)
     };
-    let series: Vec<String> = spec
+    let mut series: Vec<String> = spec
         .axis_names()
         .into_iter()
         .filter(varies)
         .map(str::to_owned)
         .collect();
+    let mut take = |axis: Option<&Field>| {
+        let index = series
+            .iter()
+            .position(|name| Some(name) == axis.map(|axis| &axis.name))?;
+        Some(series.remove(index))
+    };
+    // Each task has a panel, and folds are pooled like seeds.
+    let panels = take(study.task_axis());
+    take(study.fold_axis());
     let step = study.step.as_deref().unwrap_or("step");
     let figure = |metric: &Field| Figure {
         id: metric.name.clone(),
@@ -261,6 +272,7 @@ fn declare_metrics(study: &Study, spec: &mut ExperimentSpec) {
         x_label: step.to_owned(),
         y_label: metric.column.clone(),
         series: series.clone(),
+        panels: panels.clone(),
         ..Figure::default()
     };
     spec.figures = study.metrics.iter().take(MAX_FIGURES).map(figure).collect();

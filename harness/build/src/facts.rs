@@ -12,7 +12,7 @@ const CORE_CRATE: &str = "harness-core";
 /// The crate on which every cell depends.
 const CELL_CRATE: &str = "harness-cell";
 /// The crate and directory of the dataset readers.
-const DATASET_READERS: (&str, &str) = ("harness-engine", "src/datasets");
+const DATASET_READERS: (&str, &str) = ("harness-scheduler", "src/datasets");
 /// The crate that reads data files whose path is an axis value. Only cells with such an axis call it.
 const FILES_CRATE: &str = "kit-files";
 
@@ -79,9 +79,9 @@ pub fn facts_of(cargo: &Path, manifest: &Path, target: &str) -> Result<Facts, Bu
             .watched
             .extend(core.root_file("lib").map(Path::to_owned));
     }
-    if let Some(engine) = metadata.find(|package| package.name == DATASET_READERS.0) {
-        let folder = engine.folder().join(DATASET_READERS.1);
-        builder.readers = folder_digest(engine.folder(), &folder)?;
+    if let Some(scheduler) = metadata.find(|package| package.name == DATASET_READERS.0) {
+        let folder = scheduler.folder().join(DATASET_READERS.1);
+        builder.readers = folder_digest(scheduler.folder(), &folder)?;
         builder.watched.push(folder);
     }
     let mut papers = Vec::new();

@@ -1,6 +1,6 @@
 //! Deprecated names from earlier releases.
 
-use crate::parallel::{join, par_map};
+use harness_scheduler::{join, par_map};
 
 /// Former name of [`par_map`].
 #[deprecated(note = "renamed to `par_map`")]

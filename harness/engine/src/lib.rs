@@ -1,46 +1,15 @@
-//! Runs cells in parallel and caches their results.
+//! Runs the cells of any paper: `harness-scheduler`, joined with the scripts and tables of `harness-study`.
 //!
-//! [`Engine::plan`] computes the cells' cache keys and looks them up in the [`store`](Store).
-//! [`Engine::execute`] reads the hits, runs the misses in parallel, and returns one
-//! [`RunTable`](harness_core::RunTable) per paper. The clock is used only for durations and
-//! snapshot intervals, and never affects a result.
+//! They are separate crates so that a paper's tests, which need only the scheduler, do not compile polars.
 
-mod clock;
 mod compat;
-mod datasets;
-mod engine;
-mod error;
-mod execute;
-mod explain;
-mod fallback;
-mod fetch;
-mod key;
-mod last_run;
-mod local_paths;
-mod parallel;
-mod plan;
-mod progress;
-mod recorded;
-mod run_cell;
-mod sharing;
-mod sizes;
-mod snapshots;
-mod store;
-mod worker;
+mod program;
 
 #[expect(deprecated, reason = "released names")]
 pub use compat::{both, each};
-pub use datasets::{Archive, DataFile, Datasets, Format, Manager, Meta, Origin, Package};
-pub use engine::Engine;
-pub use error::{EngineError, PlanError, StoreError};
-pub use execute::{Execution, Options, Order, Summary};
-pub use explain::{AxisDifference, Explanation, Reason};
-pub use fetch::{Clients, FetchError};
-pub use key::{BuildFacts, Component, Key, KeyParts, PaperFacts};
-pub use last_run::LastRun;
-pub use parallel::{join, par_map};
-pub use plan::{Estimate, Job, Plan, Work, check_data};
-pub use progress::{Finished, Progress, Quiet};
-pub use recorded::Recorded;
-pub use store::{Cleaned, Damage, Identity, Merged, Store, Stored, dead_link};
-pub use worker::{Program, Proposal, remove_outputs};
+pub use harness_scheduler::*;
+pub use harness_study::{Proposal, remove_outputs};
+pub use program::Program;
+
+/// The planner and executor of cells, over a run store, a dataset directory and the build facts.
+pub type Engine = harness_scheduler::Engine<Program>;

@@ -11,7 +11,7 @@ use harness_core::claims::{self, Measured};
 use harness_core::manifest::{self, Manifest};
 use harness_core::seeds::{ROOT_SEED, Streams};
 use harness_core::{Cell, CellId, Dataset, Outcome, Paper, RunTable, Size, Value, grid};
-use harness_engine::{BuildFacts, Datasets, Engine, Options, Order, Work};
+use harness_scheduler::{BuildFacts, Datasets, Engine, Options, Order, Work};
 
 use crate::one;
 
@@ -49,7 +49,7 @@ pub fn valid_manifest(paper: &Paper) -> Manifest {
 /// # Panics
 /// If the cells cannot be planned or run at all.
 pub fn smoke_table(paper: &Paper, manifest: &Manifest, threads: usize, order: Order) -> RunTable {
-    let engine = Engine::open("", datasets_folder(), BuildFacts::UNSTATED)
+    let engine = <Engine>::open("", datasets_folder(), BuildFacts::UNSTATED)
         .expect("a temporary store can be made");
     let plan = engine
         .plan([Work::whole(paper, manifest, Size::Smoke, ROOT_SEED)])

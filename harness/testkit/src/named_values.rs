@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use harness_core::{Paper, Size};
-use harness_engine::{Datasets, par_map};
+use harness_scheduler::{Datasets, par_map};
 
 use crate::conformance::{datasets_folder, valid_manifest};
 use crate::probe::{Group, Point, SetupCache, Tables, digest, points};

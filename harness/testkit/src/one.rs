@@ -10,7 +10,7 @@ use harness_core::seeds::{ROOT_SEED, Streams};
 use harness_core::setup::Unshared;
 use harness_core::snapshots::Snapshots;
 use harness_core::{Axes, Cell, CellError, Outcome, Paper, Recorder, Run, Size, Value, grid};
-use harness_engine::Datasets;
+use harness_scheduler::Datasets;
 
 use crate::conformance::datasets_folder;
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use harness_core::{Dataset, Paper, Run, Size};
-use harness_engine::{Datasets, check_data, par_map};
+use harness_scheduler::{Datasets, check_data, par_map};
 
 use crate::conformance::{dataset, datasets_folder, valid_manifest};
 use crate::probe::{Group, Point, SetupCache, Tables, digest, points};

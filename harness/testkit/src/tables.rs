@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use harness_core::Dataset;
-use harness_engine::{Datasets, Format};
+use harness_scheduler::{Datasets, Format};
 
 use crate::conformance::{dataset, datasets_folder};
 

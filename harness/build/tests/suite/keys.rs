@@ -57,7 +57,7 @@ fn workspace() -> Workspace {
         ("harness/cell", &[][..], ""),
         ("harness/numerics", &[], ""),
         ("harness/core", &["harness/cell"], "words = \"=1.0.0\"\n"),
-        ("harness/engine", &["harness/core"], ""),
+        ("harness/scheduler", &["harness/core"], ""),
         (
             "harness/report",
             &["harness/core"],
@@ -76,7 +76,7 @@ fn workspace() -> Workspace {
                 "papers/alpha",
                 "papers/beta",
                 "harness/report",
-                "harness/engine",
+                "harness/scheduler",
             ],
             "",
         ),
@@ -106,7 +106,7 @@ fn workspace() -> Workspace {
         "harness/core/src/claims.rs",
         "pub fn judge() -> &'static str { \"holds\" }",
     );
-    tree.write("harness/engine/src/datasets/mod.rs", "pub fn read() {}");
+    tree.write("harness/scheduler/src/datasets/mod.rs", "pub fn read() {}");
     for paper in ["alpha", "beta"] {
         tree.write(&format!("papers/{paper}/paper.toml"), "");
     }
@@ -185,7 +185,7 @@ fn unrelated_edits_change_no_key() {
     assert_eq!(manifest, NOTHING);
     let tests = affected_by(|tree| tree.write("papers/alpha/tests/suite.rs", "#[test] fn t() {}"));
     assert_eq!(tests, NOTHING);
-    let engine = affected_by(|tree| tree.append("harness/engine/src/lib.rs", "fn more() {}"));
+    let engine = affected_by(|tree| tree.append("harness/scheduler/src/lib.rs", "fn more() {}"));
     assert_eq!(engine, NOTHING);
     let for_tests = affected_by(|tree| {
         tree.append(
@@ -232,7 +232,7 @@ fn editing_a_dependency_changes_the_keys_of_its_users() {
         ["alpha shared", "beta shared"]
     );
     assert_eq!(
-        append("harness/engine/src/datasets/mod.rs"),
+        append("harness/scheduler/src/datasets/mod.rs"),
         ["alpha shared", "beta shared"]
     );
     let included = affected_by(|tree| tree.append("papers/alpha/data/table.csv", "3,4\n"));

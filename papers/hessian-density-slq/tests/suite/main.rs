@@ -5,9 +5,9 @@ mod reference;
 
 use std::collections::VecDeque;
 
-use harness_engine::Datasets;
 use harness_numerics::kernels::{dot, norm};
 use harness_numerics::normal::normal_vector;
+use harness_scheduler::Datasets;
 use harness_testkit::conformance::datasets_folder;
 use harness_testkit::one::{refuses_nonsense, run};
 use hessian_density_slq::PAPER;

@@ -132,7 +132,7 @@ fn touching_rows_have_multiplier_zero() {
 #[test]
 fn iris_has_the_known_separator() {
     let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../../datasets");
-    let data = harness_engine::Datasets::new(folder)
+    let data = harness_scheduler::Datasets::new(folder)
         .load("iris")
         .expect("shipped");
     let rows = |view: View| {

@@ -2,7 +2,7 @@
 //! is 16-6-5-10 with tanh. Parameter k is sin(1 + k), times √(2/fan-in) for weights and 0.1
 //! otherwise, plus 1 for scales.
 
-use harness_engine::Datasets;
+use harness_scheduler::Datasets;
 use harness_testkit::conformance::datasets_folder;
 use kit_nets::{Activation, Network, Normalisation, Targets, Workspace};
 use kit_tables::Labelled;

@@ -400,7 +400,7 @@ impl<T: Real + Default> Objective for ClassifierRun<'_, T> {
 
 #[cfg(test)]
 mod tests {
-    use harness_engine::Datasets;
+    use harness_scheduler::Datasets;
 
     use super::*;
 

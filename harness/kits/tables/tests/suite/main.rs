@@ -1,7 +1,7 @@
 //! Tests against closed-form examples and the shapes of the bundled datasets.
 
 use harness_cell::Dataset;
-use harness_engine::Datasets;
+use harness_scheduler::Datasets;
 use harness_testkit::conformance::datasets_folder;
 use kit_tables::{
     Labelled, Moments, Scaling, View, every_nth, one_hot, shuffled, unit_rows, views,

@@ -1,7 +1,7 @@
 //! Tests that sampling is uniform and that mini-batch gradients are means over examples.
 
-use harness_engine::Datasets;
 use harness_numerics::normal::normal_vector;
+use harness_scheduler::Datasets;
 use harness_testkit::conformance::datasets_folder;
 use kit_nets::{Activation, Network, Targets, Workspace};
 use kit_optimisers::descend;

@@ -1,4 +1,6 @@
 //! The sources of a study's results: an unchanged script, or a table (`docs/studies.md`).
+//!
+//! Use it through `harness-engine`; its own interface is not stable.
 
 mod columns;
 mod kept;
@@ -11,19 +13,18 @@ mod workspace;
 
 use std::path::Path;
 
-use harness_core::manifest::{ExperimentSpec, Study, Worker};
+use harness_core::manifest::{ExperimentSpec, Imported, Study, Worker};
 use harness_core::running::CellContext;
 use harness_core::{Axes, Cell, CellResult};
+use harness_scheduler::PaperFacts;
+use harness_scheduler::source::{Digest, PROTOCOL, Recheck, Source, digest, output_of};
 
 pub use self::kept::remove_outputs;
 pub use self::proposal::Proposal;
 use self::script::Script;
 use self::table::Table;
-use super::process::output_of;
-use crate::key::{Digest, PROTOCOL, PaperFacts, digest};
-use crate::plan::Point;
 
-/// The version of the readers in this module. Raise it when they read the same bytes as other numbers.
+/// The version of the readers in this crate. Raise it when they read the same bytes as other numbers.
 const READERS: &str = "1";
 /// The usual names of a column of steps, most specific first.
 const STEPS: [&str; 9] = [
@@ -38,50 +39,47 @@ const STEPS: [&str; 9] = [
     "timestep",
 ];
 
-/// The source of a study's results.
-#[derive(Debug)]
-pub(super) enum Source {
-    Script(Script),
-    Table(Table),
+/// Reads the table or lists the script's files, and computes the digests that cells depend on.
+///
+/// # Errors
+/// The table, the script's files or its versions could not be read.
+pub fn open(
+    slug: &'static str,
+    folder: &Path,
+    worker: &Worker,
+    study: Study,
+    is_output: &dyn Fn(&Path) -> bool,
+) -> Result<(Box<dyn Source>, PaperFacts), String> {
+    let facts = |sources: &str, packages: String| PaperFacts {
+        slug,
+        sources: sources.to_owned().leak(),
+        shared: PROTOCOL,
+        packages: packages.leak(),
+    };
+    if study.is_imported() {
+        let name = study.results.clone();
+        let table = Table::read(&folder.join(&name), study)
+            .map_err(|problem| format!("{name}: {problem}"))?;
+        let facts = facts(&table.digest, String::new());
+        return Ok((Box::new(table), facts));
+    }
+    let version = match worker.version.as_slice() {
+        [] => String::new(),
+        command => output_of(command, &folder.join(&study.folder))?,
+    };
+    let script = Script::open(slug, folder, worker, study, &version, is_output)?;
+    let facts = facts(&script.digest, version);
+    Ok((Box::new(script), facts))
 }
 
-impl Source {
-    /// Reads the table or lists the script's files, and computes the digests that cells depend on.
-    pub(super) fn open(
-        slug: &'static str,
-        folder: &Path,
-        worker: &Worker,
-        study: Study,
-        is_output: &dyn Fn(&Path) -> bool,
-    ) -> Result<(Self, PaperFacts), String> {
-        let facts = |sources: &str, packages: String| PaperFacts {
-            slug,
-            sources: sources.to_owned().leak(),
-            shared: PROTOCOL,
-            packages: packages.leak(),
-        };
-        if study.is_imported() {
-            let name = study.results.clone();
-            let table = Table::read(&folder.join(&name), study)
-                .map_err(|problem| format!("{name}: {problem}"))?;
-            let facts = facts(&table.digest, String::new());
-            return Ok((Self::Table(table), facts));
-        }
-        let version = match worker.version.as_slice() {
-            [] => String::new(),
-            command => output_of(command, &folder.join(&study.folder))?,
-        };
-        let script = Script::open(slug, folder, worker, study, &version, is_output)?;
-        let facts = facts(&script.digest, version);
-        Ok((Self::Script(script), facts))
+impl Source for Script {
+    fn imported(&self) -> Option<&Imported> {
+        None
     }
 
-    /// Returns the part of a cache key that covers how a script's output becomes metrics.
-    pub(super) fn reading(&self, experiment: &ExperimentSpec, point: &Axes) -> Option<Digest> {
-        let Self::Script(script) = self else {
-            return None;
-        };
-        let (study, arguments) = (&script.study, script.arguments(point, 0));
+    /// Covers how the script's output becomes metrics.
+    fn reading(&self, experiment: &ExperimentSpec, point: &Axes) -> Option<Digest> {
+        let (study, arguments) = (&self.study, self.arguments(point, 0));
         let details = format!("{arguments:?} {}", script::is_repeated(experiment, point));
         let keys = format!("{:?}", (&study.results, &study.patterns, &study.step));
         let metrics = study.metrics.iter().map(|metric| metric.column.as_str());
@@ -90,16 +88,42 @@ impl Source {
         ))
     }
 
-    pub(super) fn run(
+    fn recheck(&self, store: &Path, has_cached: bool) -> Recheck {
+        Self::recheck(self, store, has_cached)
+    }
+
+    fn run(
         &self,
         cell: &Cell,
-        point: &Point<'_>,
+        experiment: &ExperimentSpec,
+        store: &Path,
         context: &CellContext<'_>,
     ) -> CellResult {
-        match self {
-            Self::Script(script) => script.run(cell, point, context),
-            Self::Table(table) => table.record(cell, context),
-        }
+        Self::run(self, cell, experiment, store, context)
+    }
+}
+
+impl Source for Table {
+    fn imported(&self) -> Option<&Imported> {
+        Some(&self.imported)
+    }
+
+    fn reading(&self, _: &ExperimentSpec, _: &Axes) -> Option<Digest> {
+        None
+    }
+
+    fn recheck(&self, _: &Path, _: bool) -> Recheck {
+        Recheck::default()
+    }
+
+    fn run(
+        &self,
+        cell: &Cell,
+        _: &ExperimentSpec,
+        _: &Path,
+        context: &CellContext<'_>,
+    ) -> CellResult {
+        self.record(cell, context)
     }
 }
 

@@ -23,10 +23,11 @@ const BUDGET_DIVISOR: u32 = 20;
 
 /// The result of checking one paper.
 #[derive(Debug, Default)]
-pub(crate) struct Recheck {
+pub struct Recheck {
     /// The new digest of a result that has changed.
-    pub(crate) changed: Option<String>,
-    pub(crate) warnings: Vec<String>,
+    pub changed: Option<String>,
+    /// The warnings for the user.
+    pub warnings: Vec<String>,
 }
 
 /// Runs a sample of a paper's cached cells again, until one differs.
@@ -110,7 +111,7 @@ fn rerun(job: &Job, plan: &Plan<'_>, datasets: &Datasets) -> Result<String, Stri
 }
 
 /// Returns the time that a sample may take if all cached cells took `total`.
-pub(super) fn budget(total: Duration) -> Duration {
+pub fn budget(total: Duration) -> Duration {
     MIN_BUDGET.max(total / BUDGET_DIVISOR)
 }
 

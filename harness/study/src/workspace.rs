@@ -10,8 +10,7 @@ use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use crate::key::short_digest;
-use crate::worker::sources::names;
+use harness_scheduler::source::{names, short_digest};
 
 /// The bytes that are copied, smallest files first. The remaining files are linked.
 const MAX_COPIED_BYTES: u64 = 256 << 20;

@@ -5,11 +5,10 @@
 //! next cell starts a new one.
 
 mod generation;
-mod process;
-mod protocol;
-mod recheck;
-mod sources;
-mod study;
+pub(crate) mod process;
+pub(crate) mod protocol;
+pub(crate) mod recheck;
+pub(crate) mod sources;
 mod unlisted;
 #[cfg_attr(not(target_os = "linux"), path = "no_watch.rs")]
 mod watch;
@@ -21,7 +20,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use harness_core::experiment::Runner;
-use harness_core::manifest::{ExperimentSpec, Imported, Study, Worker};
+use harness_core::manifest::{ExperimentSpec, Imported, Worker};
 use harness_core::running::CellContext;
 use harness_core::seeds::ROOT_SEED;
 use harness_core::{Cell, CellError, CellResult};
@@ -30,14 +29,13 @@ use self::process::{Process, RequestError};
 use self::protocol::{Reply, Request};
 use self::recheck::{Recheck, recheck};
 use self::sources::Sources;
-use self::study::Source;
-pub use self::study::{Proposal, remove_outputs};
 use self::unlisted::Unlisted;
 use crate::datasets::Datasets;
 use crate::error::{PlanError, StoreError};
 use crate::key::{Digest, PaperFacts};
 use crate::local_paths::strip_local_paths;
 use crate::plan::{Job, Plan, Point, Work};
+use crate::source::Source;
 use crate::store::Store;
 
 /// The placeholder runner of an external paper. It accepts any axes, because only the worker can validate them.
@@ -49,8 +47,10 @@ pub(crate) static EXTERNAL_RUNNER: Runner = Runner {
     shares: [None; 4],
 };
 
+type IsOutput = dyn Fn(&Path) -> bool + Send + Sync + RefUnwindSafe + UnwindSafe;
+
 /// Recognises the files and folders that the harness itself writes.
-struct OutputFilter(Box<dyn Fn(&Path) -> bool + Send + Sync + RefUnwindSafe + UnwindSafe>);
+struct OutputFilter(Box<IsOutput>);
 
 impl fmt::Debug for OutputFilter {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -73,7 +73,7 @@ pub struct Program {
     idle: Mutex<Vec<Process>>,
     unlisted: Unlisted,
     /// The script or table that replaces the processes.
-    study: Option<Source>,
+    study: Option<Box<dyn Source>>,
 }
 
 impl Program {
@@ -84,47 +84,45 @@ impl Program {
         slug: &'static str,
         folder: impl Into<PathBuf>,
         worker: Worker,
-        is_output: fn(&Path) -> bool,
-    ) -> Self {
-        Self::with_output_filter(slug, folder, worker, is_output)
-    }
-
-    /// Like [`Self::new`], with a closure, so that the outputs can differ between projects.
-    pub fn with_output_filter(
-        slug: &'static str,
-        folder: impl Into<PathBuf>,
-        worker: Worker,
-        is_output: impl Fn(&Path) -> bool + Send + Sync + RefUnwindSafe + UnwindSafe + 'static,
-    ) -> Self {
-        Self::with_study(slug, folder, worker, None, is_output)
-    }
-
-    /// Like [`Self::with_output_filter`], but takes the results from a study's script or table if there is one.
-    pub fn with_study(
-        slug: &'static str,
-        folder: impl Into<PathBuf>,
-        worker: Worker,
-        study: Option<Study>,
         is_output: impl Fn(&Path) -> bool + Send + Sync + RefUnwindSafe + UnwindSafe + 'static,
     ) -> Self {
         let folder = folder.into();
-        let (study, sources) =
-            match study.map(|study| Source::open(slug, &folder, &worker, study, &is_output)) {
-                Some(Ok((source, facts))) => (Some(source), Ok((Sources::default(), facts))),
-                Some(Err(problem)) => (None, Err(problem)),
-                None => (
-                    None,
-                    Sources::read(&folder, &worker, &is_output).and_then(|sources| {
-                        let facts = sources::facts(slug, &folder, &worker, &sources)?;
-                        Ok((sources, facts))
-                    }),
-                ),
-            };
+        let sources = Sources::read(&folder, &worker, &is_output).and_then(|sources| {
+            let facts = sources::facts(slug, &folder, &worker, &sources)?;
+            Ok((sources, facts))
+        });
+        Self::assemble(slug, folder, worker, Box::new(is_output), sources, None)
+    }
+
+    /// Creates a program whose results come from `source`, or which reports why that could not be opened.
+    #[doc(hidden)]
+    pub fn with_source(
+        slug: &'static str,
+        folder: PathBuf,
+        worker: Worker,
+        source: Result<(Box<dyn Source>, PaperFacts), String>,
+    ) -> Self {
+        let (study, sources) = match source {
+            Ok((source, facts)) => (Some(source), Ok((Sources::default(), facts))),
+            Err(problem) => (None, Err(problem)),
+        };
+        // Only worker processes are watched, so nothing consults the filter.
+        Self::assemble(slug, folder, worker, Box::new(|_| false), sources, study)
+    }
+
+    fn assemble(
+        slug: &'static str,
+        folder: PathBuf,
+        worker: Worker,
+        is_output: Box<IsOutput>,
+        sources: Result<(Sources, PaperFacts), String>,
+        study: Option<Box<dyn Source>>,
+    ) -> Self {
         Self {
             slug,
             folder,
             worker,
-            is_output: OutputFilter(Box::new(is_output)),
+            is_output: OutputFilter(is_output),
             sources,
             datasets: Mutex::default(),
             idle: Mutex::default(),
@@ -148,11 +146,8 @@ impl Program {
     }
 
     /// Returns the runs of a study's table, if it could be read.
-    pub const fn imported(&self) -> Option<&Imported> {
-        match &self.study {
-            Some(Source::Table(table)) => Some(&table.imported),
-            _ => None,
-        }
+    pub fn imported(&self) -> Option<&Imported> {
+        self.study.as_ref()?.imported()
     }
 
     /// Returns the digest that replaces the recording schedule in a study's cache keys.
@@ -181,10 +176,7 @@ impl Program {
             changed,
             mut warnings,
         } = match &self.study {
-            Some(Source::Script(script)) => {
-                script.recheck(store.directory(), jobs.iter().any(Job::is_hit))
-            }
-            Some(Source::Table(_)) => Recheck::default(),
+            Some(study) => study.recheck(store.directory(), jobs.iter().any(Job::is_hit)),
             None => match unlisted::changed(store, self.slug, &self.folder, sources) {
                 None => recheck(self, plan, store, datasets),
                 changed => Recheck {
@@ -268,7 +260,7 @@ impl Program {
         context: &CellContext<'_>,
     ) -> CellResult {
         if let Some(study) = &self.study {
-            return study.run(cell, point, context);
+            return study.run(cell, point.experiment, &point.store, context);
         }
         let line = Request::new(cell, point, datasets, context)?.line()?;
         let id = cell.id().short();

@@ -8,14 +8,12 @@ use std::process::Stdio;
 use std::time::Duration;
 
 use harness_core::CellError;
+use harness_scheduler::source::now;
 use kit_process::{Group, cannot_start, prepared};
 
 use super::Script;
-use crate::clock;
-use crate::worker::study::kept::{
-    Call, Kept, POLL_INTERVAL, Receipt, Stop, glob, is_outside, lock,
-};
-use crate::worker::study::workspace::{Inputs, is_current, stamp};
+use crate::kept::{Call, Kept, POLL_INTERVAL, Receipt, Stop, glob, is_outside, lock};
+use crate::workspace::{Inputs, is_current, stamp};
 
 /// The folder of a run that holds its copy of the script's folder.
 pub(super) const COPY: &str = "files";
@@ -84,7 +82,7 @@ impl Script {
         let earlier: BTreeMap<_, _> = shared().into_iter().map(snapshot).collect();
         let mut inputs = self.files_in_arguments(call);
 
-        let begin = clock::now();
+        let begin = now();
         self.wait(
             &command(kept, call),
             &directory,

@@ -36,7 +36,7 @@ pub struct PaperFacts {
 
 /// The worker protocol, which replaces the shared sources for papers run by external
 /// programs.
-pub(crate) const PROTOCOL: &str = "worker protocol 1";
+pub const PROTOCOL: &str = "worker protocol 1";
 
 impl PaperFacts {
     /// Returns whether an external worker runs the cells, in which case this program's build is
@@ -142,10 +142,10 @@ impl fmt::Display for Component {
 }
 
 /// The digest of one component's content.
-pub(crate) type Digest = [u8; 32];
+pub type Digest = [u8; 32];
 
 /// Hashes strings with length prefixes, so that different lists never yield the same bytes.
-pub(crate) fn digest<'a>(texts: impl IntoIterator<Item = &'a str>) -> Digest {
+pub fn digest<'a>(texts: impl IntoIterator<Item = &'a str>) -> Digest {
     let mut hasher = blake3::Hasher::new();
     for text in texts {
         hasher.update(&(text.len() as u64).to_le_bytes());
@@ -175,7 +175,7 @@ pub(crate) fn named_files(axes: &Axes, readers: Option<&str>) -> Option<Digest> 
 }
 
 /// Returns a 64-bit digest, short enough to store in every record.
-pub(crate) fn short_digest<'a>(texts: impl IntoIterator<Item = &'a str>) -> u64 {
+pub fn short_digest<'a>(texts: impl IntoIterator<Item = &'a str>) -> u64 {
     u64::from_le_bytes(first_eight(&digest(texts)))
 }
 

@@ -8,13 +8,13 @@ use std::time::Duration;
 use harness_core::CellError;
 use harness_core::manifest::Study;
 use harness_core::user_file;
+use harness_scheduler::source::matches_pattern;
 use serde::{Deserialize, Serialize};
 
 use super::log::Patterns;
 use super::output::{Output, is_called};
 use super::workspace::{Inputs, entries, modified};
 use super::{listed, unknown_column};
-use crate::worker::sources::matches_pattern;
 
 /// The store's folder of all kept runs.
 pub(super) const OUTPUTS: &str = "script-runs";

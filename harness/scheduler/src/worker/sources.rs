@@ -29,16 +29,16 @@ pub(super) fn facts(
 
 /// A snapshot of a worker's source files.
 #[derive(Debug, Default)]
-pub(super) struct Sources {
+pub struct Sources {
     /// A digest of the command and of all file names and contents.
-    pub(super) digest: String,
+    pub digest: String,
     /// The length and modification time of each file, by canonical path.
     files: BTreeMap<PathBuf, (u64, Option<SystemTime>)>,
 }
 
 impl Sources {
     /// Reads all sources. `is_output` identifies the harness's own output folders.
-    pub(super) fn read(
+    pub fn read(
         folder: &Path,
         worker: &Worker,
         is_output: &dyn Fn(&Path) -> bool,
@@ -137,7 +137,7 @@ fn files(
 }
 
 /// Lists a folder, without hidden and generated files.
-pub(super) fn names(folder: &Path) -> Vec<String> {
+pub fn names(folder: &Path) -> Vec<String> {
     let entries = fs::read_dir(folder).into_iter().flatten().flatten();
     let names = entries.filter_map(|entry| entry.file_name().into_string().ok());
     names
@@ -146,7 +146,7 @@ pub(super) fn names(folder: &Path) -> Vec<String> {
 }
 
 /// Returns whether a name matches a pattern, in which `*` matches any characters.
-pub(super) fn matches_pattern(name: &str, pattern: &str) -> bool {
+pub fn matches_pattern(name: &str, pattern: &str) -> bool {
     let Some((start, rest)) = pattern.split_once('*') else {
         return name == pattern;
     };

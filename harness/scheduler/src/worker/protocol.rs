@@ -59,7 +59,7 @@ impl<'a> Request<'a> {
 }
 
 /// Derives from a stream's seed an integer that every language represents exactly.
-pub(super) fn seed(context: &CellContext<'_>, label: &str) -> Result<u64, CellError> {
+pub fn seed(context: &CellContext<'_>, label: &str) -> Result<u64, CellError> {
     let seed = context.stream(label)?.get_seed();
     let mut first = [0; 8];
     first.copy_from_slice(&seed[..8]);

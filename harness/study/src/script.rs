@@ -10,20 +10,16 @@ use std::time::Duration;
 use harness_core::manifest::{ExperimentSpec, Study, Worker};
 use harness_core::running::CellContext;
 use harness_core::{Axes, Cell, CellError, CellResult, Outcome, Size};
+use harness_scheduler::source::{self, Recheck, Sources, budget, short_digest};
 
 use super::kept::{Call, Curves, Kept, OUTPUTS, Receipt, Stop, lock};
 use super::listed;
 use super::log::{Patterns, tail};
 use super::workspace::{Listing, entries, is_current, is_tooling};
-use crate::key::short_digest;
-use crate::plan::Point;
-use crate::worker::protocol;
-use crate::worker::recheck::{Recheck, budget};
-use crate::worker::sources::Sources;
 
 /// A script with its folder.
 #[derive(Debug)]
-pub(in crate::worker) struct Script {
+pub(crate) struct Script {
     pub(super) study: Study,
     /// A digest of the command, the code, the `sources` and the versions.
     pub(super) digest: String,
@@ -132,11 +128,12 @@ impl Script {
     pub(super) fn run(
         &self,
         cell: &Cell,
-        point: &Point<'_>,
+        experiment: &ExperimentSpec,
+        store: &Path,
         context: &CellContext<'_>,
     ) -> CellResult {
         // 31 of a worker's 53 bits, which every library accepts.
-        let seed = protocol::seed(context, Study::STREAM)? >> 22;
+        let seed = source::seed(context, Study::STREAM)? >> 22;
         let call = Call {
             arguments: self.arguments(&cell.axes, seed),
             results: self.fill(&self.study.results, &cell.axes, seed),
@@ -149,10 +146,10 @@ impl Script {
             .collect();
         let digest = short_digest(call.arguments.iter().map(String::as_str)) >> 16;
         let name = Study::name_of(&format!("{setting} seed {seed} {digest:012x}"));
-        let (folder, stop) = (self.folder(&point.store), || context.check_stop());
+        let (folder, stop) = (self.folder(store), || context.check_stop());
         let _lock = lock(&folder, &name, &stop)?;
         let curves = self.kept_or_new(&Kept(folder.join(&name)), &call, &stop)?;
-        if cell.replicate == 0 && is_repeated(point.experiment, &cell.axes) {
+        if cell.replicate == 0 && is_repeated(experiment, &cell.axes) {
             let again = self.kept_or_new(&Kept(folder.join(name + "-again")), &call, &stop)?;
             context.scalar(Study::REPEATS, f64::from(is_same(&curves, &again)))?;
         }
@@ -241,7 +238,7 @@ impl Script {
     }
 
     /// Finds out whether finished runs are outdated: by the files that they read, or else by repeating the fastest.
-    pub(in crate::worker) fn recheck(&self, store: &Path, has_cached: bool) -> Recheck {
+    pub(crate) fn recheck(&self, store: &Path, has_cached: bool) -> Recheck {
         let folder = self.folder(store);
         let kept = entries(&folder).map(|entry| Kept(entry.path()));
         let mut runs: Vec<(Receipt, Kept)> = kept

@@ -219,7 +219,7 @@ fn read_errors(mut output: ChildStderr, errors: &Mutex<Vec<u8>>) {
 }
 
 /// Runs a command and returns its output.
-pub(super) fn output_of(command: &[String], folder: &Path) -> Result<String, String> {
+pub fn output_of(command: &[String], folder: &Path) -> Result<String, String> {
     // Use a file instead of a pipe, so that nothing can block.
     let mut file = tempfile::tempfile().map_err(|error| {
         let folder = std::env::temp_dir();

@@ -1,6 +1,7 @@
 //! The crate's entry point, [`Engine`].
 
 use std::collections::BTreeMap;
+use std::marker::PhantomData;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -17,8 +18,10 @@ use crate::store::{Merged, Store};
 use crate::worker::Program;
 
 /// The planner and executor of cells, over a run store, a dataset directory and the build facts.
+///
+/// `P` is the type that [`Self::with_programs`] takes: `harness-engine` has one that also opens studies.
 #[derive(Debug)]
-pub struct Engine {
+pub struct Engine<P = ()> {
     store: Store,
     /// Whether results are written to a temporary store until the end of a run.
     uses_temporary_store: bool,
@@ -26,9 +29,10 @@ pub struct Engine {
     facts: BuildFacts,
     programs: Vec<Arc<Program>>,
     recorded: Vec<Recorded>,
+    program_type: PhantomData<fn(P)>,
 }
 
-impl Engine {
+impl<P> Engine<P> {
     /// Opens a run store and a dataset directory. Nothing is created and no dataset is loaded yet.
     ///
     /// With [`BuildFacts::UNSTATED`], the store's directory is not used, because its results cannot
@@ -53,13 +57,18 @@ impl Engine {
             facts,
             programs: Vec::new(),
             recorded: Vec::new(),
+            program_type: PhantomData,
         })
     }
 
     /// Adds papers whose cells are run by external worker programs.
     #[must_use]
-    pub fn with_programs(mut self, programs: &[Arc<Program>]) -> Self {
-        self.programs = programs.to_vec();
+    pub fn with_programs(mut self, programs: &[Arc<P>]) -> Self
+    where
+        P: AsRef<Arc<Program>>,
+    {
+        let inner = programs.iter().map(|program| P::as_ref(program));
+        self.programs = inner.cloned().collect();
         self.add_worker_facts();
         self
     }

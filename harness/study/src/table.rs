@@ -46,10 +46,10 @@ struct Row {
 
 /// A table of results.
 #[derive(Debug)]
-pub(in crate::worker) struct Table {
+pub(crate) struct Table {
     study: Study,
     pub(super) digest: String,
-    pub(in crate::worker) imported: Imported,
+    pub(crate) imported: Imported,
     /// Sorted by setting, replicate and step.
     rows: Vec<Row>,
     settings: BTreeMap<Axes, Range<usize>>,

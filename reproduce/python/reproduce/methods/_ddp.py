@@ -1,16 +1,22 @@
-"""Top-k SGD as a communication hook of PyTorch's `DistributedDataParallel` (DDP)."""
+"""Top-k SGD as a communication hook of PyTorch's `DistributedDataParallel` (DDP). See docs/top-k-hook.md."""
 
 from __future__ import annotations
 
+import weakref
 from collections.abc import Mapping
 from numbers import Real
-from typing import Any, get_type_hints
+from typing import Any, Callable, get_type_hints
 
 import torch
 import torch.distributed as dist
 
 from .._program import InputError
+from ._ddp_exchange import agree, gather_entries
+from ._ddp_model import counts_joined_ranks, find_model, has_joined, parameter_count
 from ._sparsified_sgd import top_k
+
+_SAVED_KEYS = ("rank", "world_size", "density", "shapes", "residual", "bytes_sent", "dense_bytes")
+_PICKLED_FIELDS = ("_density", "_shapes", "_residual", "_is_in_model_order", "bytes_sent", "dense_bytes")
 
 
 class TopKState:
@@ -20,7 +26,7 @@ class TopKState:
 
     Args:
         density: The fraction of the model's gradient entries that each rank sends in a step.
-        process_group: The model's process group, if it is not the default one.
+        process_group: The ranks that average their gradients; by default those of the model.
         scaler: The `torch.amp.GradScaler`, if the loss is scaled.
     """
 
@@ -33,9 +39,17 @@ class TopKState:
         self.dense_bytes = 0
         """The bytes that plain DDP would have uploaded."""
         self._shapes: list[list[int]] = []
-        self._ranges: dict[torch.Tensor, slice] = {}
         self._residual = self._accumulated = self._mean = torch.zeros(0)
+        # Version 0.2 saved the residual in the order of the first step's buckets.
+        self._is_in_model_order = True
+        self._first_order: list[torch.Tensor] = []
+        self._ranges: dict[torch.Tensor, slice] = {}
+        self._model: Callable[[], Any] = lambda: None
         self._pending: list[tuple[dist.GradBucket, torch.futures.Future[torch.Tensor]]] = []
+        self._missing_parameters = 0
+        # What an unpickled state must check at its first step.
+        self._pickled_by: tuple[int, int] | None = None
+        self._needs_scaler = False
 
     @property
     def density(self) -> float:
@@ -50,108 +64,186 @@ class TopKState:
 
     def state_dict(self) -> dict[str, Any]:
         """Returns a copy of this rank's state. Residuals differ between ranks, so every rank must save its own."""
+        rank, world_size = _position(self.process_group)
         return {
-            "rank": dist.get_rank(self.process_group),
-            "world_size": dist.get_world_size(self.process_group),
+            "rank": rank,
+            "world_size": world_size,
             "density": self.density,
             "shapes": self._shapes,
             "residual": self._residual.clone(),
+            "is_in_model_order": self._is_in_model_order,
             "bytes_sent": self.bytes_sent,
             "dense_bytes": self.dense_bytes,
         }
 
     def load_state_dict(self, saved: Mapping[str, Any]) -> None:
         """Restores what `state_dict` returned on the same rank, including the density."""
-        own = self.state_dict()
-        if missing := sorted(set(own) - set(saved)):
+        if missing := sorted(set(_SAVED_KEYS) - set(saved)):
             raise InputError(f"expected the result of TopKState.state_dict(), but {', '.join(missing)} are missing")
-        if (saved["rank"], saved["world_size"]) != (own["rank"], own["world_size"]):
-            raise InputError(
-                f"this is rank {own['rank']} of {own['world_size']}, but the state is from rank {saved['rank']} of "
-                f"{saved['world_size']}; save one state per rank, and start a new one if the number of ranks changes"
-            )
+        _check_position((saved["rank"], saved["world_size"]), self.process_group)
         self.density, self.bytes_sent, self.dense_bytes = saved["density"], saved["bytes_sent"], saved["dense_bytes"]
         self._shapes, self._residual = saved["shapes"], saved["residual"].clone()
+        self._is_in_model_order, self._pickled_by = saved.get("is_in_model_order", False), None
         if self._ranges:
             self._allocate(list(self._ranges))
 
+    def __getstate__(self) -> dict[str, Any]:
+        """Leaves out the model and the process group, and the scaler, whose copy would keep an outdated scale."""
+        return {
+            **{name: getattr(self, name) for name in _PICKLED_FIELDS},
+            "_pickled_by": _position(None) if self._ranges and dist.is_initialized() else self._pickled_by,
+            "_needs_scaler": self._needs_scaler or (self.scaler is not None and self.scaler.is_enabled()),
+        }
+
+    def __setstate__(self, fields: dict[str, Any]) -> None:
+        TopKState.__init__(self)
+        self._is_in_model_order, self._needs_scaler = False, fields.get("scaler") is not None
+        names = (*_PICKLED_FIELDS, "_pickled_by", "_needs_scaler")
+        vars(self).update({name: fields[name] for name in names if name in fields})
+
+    def _add(self, bucket: dist.GradBucket, future: torch.futures.Future[torch.Tensor]) -> None:
+        """Holds a bucket back until all parameters of the step have arrived, and then completes all futures."""
+        parameters = bucket.parameters()
+        if self._ranges and parameters[0] not in self._ranges:
+            raise InputError("this TopKState belongs to another model; create one for each model")
+        if (model := self._model()) is None:
+            model = find_model(self, parameters[0])
+            self._model = weakref.ref(model)
+        # If the first bucket comes again, the previous backward pass was aborted.
+        if not self._pending or self._pending[0][0].parameters()[0] is parameters[0]:
+            self._pending, self._missing_parameters = [], parameter_count(model)
+        self._pending.append((bucket, future))
+        self._missing_parameters -= len(parameters)
+        if self._missing_parameters <= 0 or bucket.is_last():
+            pending, self._pending = self._pending, []
+            self._reduce(model, [waiting for waiting, _ in pending])
+            for waiting, result in pending:
+                result.set_result(waiting.buffer())
+
+    def _prepare(self, model: Any, parameters: list[torch.Tensor]) -> None:
+        """Checks that this rank's state fits the model, and allocates it at the first step."""
+        if self._pickled_by is not None:
+            _check_position(self._pickled_by, None)
+        if self._needs_scaler and self.scaler is None:
+            raise InputError("a pickled TopKState loses its GradScaler; set state.scaler again, or use state_dict()")
+        if not self._ranges:
+            self._first_order, reduced = parameters, set(parameters)
+            self._allocate([parameter for parameter in model.parameters() if parameter in reduced])
+        if set(parameters) != self._ranges.keys():
+            raise InputError("this TopKState belongs to another model; create one for each model")
+
     def _allocate(self, parameters: list[torch.Tensor]) -> None:
         """Gives each parameter a fixed range of the residual, because DDP rebuilds its buckets after the first step."""
-        shapes = [list(parameter.shape) for parameter in parameters]
-        if self._shapes and self._shapes != shapes:
+        saved_order = parameters if self._is_in_model_order else self._first_order
+        if self._shapes and self._shapes != [list(parameter.shape) for parameter in saved_order]:
+            self._ranges = {}
             raise InputError("the loaded TopKState has other parameter shapes; load it with the model that saved it")
-        size = 0
+        self._ranges, size = {}, 0
         for parameter in parameters:
             self._ranges[parameter] = slice(size, size + parameter.numel())
             size += parameter.numel()
         # Half precision would round small gradients away when they are added to a large residual.
         dtype = torch.float64 if any(parameter.dtype == torch.float64 for parameter in parameters) else torch.float32
-        residual = self._residual if self._shapes else torch.zeros(size)
-        self._shapes, self._residual = shapes, residual.to(parameters[0].device, dtype)
-        self._accumulated, self._mean = torch.empty_like(self._residual), torch.empty_like(self._residual)
+        residual = torch.zeros(size, dtype=dtype, device=parameters[0].device)
+        if self._shapes:
+            for parameter, part in zip(saved_order, self._residual.split([it.numel() for it in saved_order])):
+                residual[self._ranges[parameter]] = part
+        self._shapes, self._is_in_model_order = [list(parameter.shape) for parameter in parameters], True
+        self._residual, self._accumulated, self._mean = residual, torch.empty_like(residual), torch.empty_like(residual)
 
-    def _reduce(self, buckets: list[dist.GradBucket]) -> None:
+    def _reduce(self, model: Any, buckets: list[dist.GradBucket]) -> None:
         """Replaces the local gradients in all buckets by the mean of the ranks' messages."""
-        # In the first step, this is the order of `model.parameters()`.
         parameters = [parameter for bucket in reversed(buckets) for parameter in bucket.parameters()]
         buffers = [bucket.buffer() for bucket in buckets]
         if any(buffer.is_sparse for buffer in buffers) or any(parameter.is_complex() for parameter in parameters):
             raise InputError("top_k_hook needs dense, real gradients; create embeddings with sparse=False")
-        if not self._ranges:
-            self._allocate(parameters)
-        if set(parameters) != self._ranges.keys():
-            raise InputError("this TopKState belongs to another model; create one for each model")
+        fault = None
+        try:
+            self._prepare(model, parameters)
+        except InputError as error:
+            fault = str(error)  # Raising it on this rank alone would leave the others waiting.
+        group = model.process_group if self.process_group is None else self.process_group
+        ranks, is_active = dist.get_world_size(group), not has_joined(model)
+        density, active_ranks = agree(self.density, is_active, fault, group, buffers[0].device)
+        divisor = ranks if counts_joined_ranks(model) else active_ranks
 
-        ranks = dist.get_world_size(self.process_group)
+        gradients = dict(zip(parameters, (gradient for bucket in reversed(buckets) for gradient in bucket.gradients())))
+        # DDP discards what is sent for an unused parameter, so its residual waits.
+        used = {parameter for parameter in parameters if is_active and parameter.grad is not None}
         dense_bytes = 2 * sum(buffer.nbytes for buffer in buffers) * (ranks - 1) // ranks
         self.dense_bytes += dense_bytes
-        if self.density == 1 and not self._residual.any():
-            for buffer in buffers:
-                dist.all_reduce(buffer.mul_(1 / ranks), group=self.process_group)
+        if density == 1:
+            self._dense_step(gradients, used, buffers, divisor, group)
             self.bytes_sent += dense_bytes
         else:
-            gradients = [gradient for bucket in reversed(buckets) for gradient in bucket.gradients()]
-            self._sparse_step(dict(zip(parameters, gradients)), ranks)
+            k = max(1, round(density * len(self._residual)))
+            self.bytes_sent += self._sparse_step(gradients, used, k, divisor, group) * (ranks - 1)
 
-    def _sparse_step(self, gradients: dict[torch.Tensor, torch.Tensor], ranks: int) -> None:
-        """Sends s = top-k(ε + g), keeps ε ← ε + g − s, and overwrites g with the mean of s over the ranks."""
-        residual, accumulated, mean = self._residual, self._accumulated, self._mean
-        # The residual is stored unscaled, because the loss scale changes.
-        scale = 1.0 if self.scaler is None else self.scaler.get_scale()
+    def _scale(self) -> float:
+        """Returns the loss scale. It changes, so the residual is stored unscaled."""
+        return 1.0 if self.scaler is None else float(self.scaler.get_scale())
+
+    def _dense_step(
+        self,
+        gradients: dict[torch.Tensor, torch.Tensor],
+        used: set[torch.Tensor],
+        buffers: list[torch.Tensor],
+        divisor: int,
+        group: Any,
+    ) -> None:
+        """Overwrites g with the mean of ε + g over the ranks, and sets ε ← 0."""
+        residuals = {it: self._residual[self._ranges[it]] for it in used} if self._residual.any() else {}
+        scale = self._scale()
+        for parameter, residual in residuals.items():
+            gradients[parameter].view(-1).add_(residual, alpha=scale)
+        for buffer in buffers:
+            dist.all_reduce(buffer.mul_(1 / divisor), group=group)
+        if residuals and self._is_finite(gradients):
+            for residual in residuals.values():
+                residual.zero_()
+
+    def _sparse_step(
+        self, gradients: dict[torch.Tensor, torch.Tensor], used: set[torch.Tensor], k: int, divisor: int, group: Any
+    ) -> int:
+        """Sends s = top-k(ε + g), keeps ε ← ε + g − s, and overwrites g with the mean of s. Returns the bytes of s."""
+        residual, accumulated, mean, scale = self._residual, self._accumulated, self._mean, self._scale()
         for parameter, span in self._ranges.items():
-            torch.add(residual[span], gradients[parameter].flatten(), alpha=1 / scale, out=accumulated[span])
-        # DDP discards what is sent for an unused parameter, so its residual waits.
-        unused = [span for parameter, span in self._ranges.items() if parameter.grad is None]
-        for span in unused:
-            accumulated[span] = 0
+            if parameter in used:
+                torch.add(residual[span], gradients[parameter].flatten(), alpha=1 / scale, out=accumulated[span])
+            else:
+                accumulated[span] = 0
 
-        indices = _select(accumulated, max(1, round(self.density * len(accumulated))))
+        indices = _select(accumulated, k)
+        message = indices.to(torch.int32 if len(residual) <= 2**31 else torch.int64), accumulated[indices]
         mean.zero_()
         # Summing in rank order keeps the replicas identical.
-        for their_indices, their_values in self._all_gather(indices, accumulated[indices], ranks):
-            mean.index_add_(0, their_indices, their_values * (scale / ranks))
+        for their_indices, their_values in gather_entries(*message, group):
+            mean.index_add_(0, their_indices, their_values * (scale / divisor))
         for parameter, span in self._ranges.items():
             gradients[parameter].copy_(mean[span].view_as(gradients[parameter]))
 
-        # After an overflow on any rank, all ranks see a non-finite gradient and keep their old residual.
-        if torch.stack([gradient.sum(dtype=mean.dtype) for gradient in gradients.values()]).isfinite().all():
+        if self._is_finite(gradients):
             accumulated[indices] = 0
-            for span in unused:
-                accumulated[span] = residual[span]
+            for parameter in self._ranges.keys() - used:
+                accumulated[self._ranges[parameter]] = residual[self._ranges[parameter]]
             self._residual, self._accumulated = accumulated, residual
+        return sum(part.nbytes for part in message)
 
-    def _all_gather(
-        self, indices: torch.Tensor, values: torch.Tensor, ranks: int
-    ) -> list[tuple[torch.Tensor, torch.Tensor]]:
-        """Returns every rank's indices and values, which travel as one message."""
-        index_type = torch.int32 if len(self._residual) <= 2**31 else torch.int64
-        message = torch.cat([values.view(torch.uint8), indices.to(index_type).view(torch.uint8)])
-        messages = [torch.empty_like(message) for _ in range(ranks)]
-        dist.all_gather(messages, message, group=self.process_group)
-        self.bytes_sent += len(message) * (ranks - 1)
-        split = values.nbytes
-        # The copy aligns the indices.
-        return [(each[split:].clone().view(index_type), each[:split].view(values.dtype)) for each in messages]
+    def _is_finite(self, gradients: dict[torch.Tensor, torch.Tensor]) -> bool:
+        """Returns whether to update the residual. After an overflow on any rank, all keep their old one."""
+        return bool(torch.stack([it.sum(dtype=self._residual.dtype) for it in gradients.values()]).isfinite().all())
+
+
+def _position(group: Any) -> tuple[int, int]:
+    return dist.get_rank(group), dist.get_world_size(group)
+
+
+def _check_position(saved: tuple[int, int], group: Any) -> None:
+    if saved != (own := _position(group)):
+        raise InputError(
+            f"this is rank {own[0]} of {own[1]}, but the state is from rank {saved[0]} of {saved[1]}; save one state "
+            "per rank with state_dict() (see docs/top-k-hook.md), and start a new one if the number of ranks changes"
+        )
 
 
 def _select(values: torch.Tensor, k: int) -> torch.Tensor:
@@ -168,15 +260,12 @@ def top_k_hook(state: TopKState, bucket: dist.GradBucket) -> torch.futures.Futur
     """
     if not isinstance(state, TopKState):
         raise InputError(f"top_k_hook must be registered with a TopKState, found {type(state).__name__}")
+    if isinstance(bucket, tuple):
+        raise InputError("top_k_hook needs DDP's buckets; do not set torch._dynamo's optimize_ddp to 'python_reducer'")
     device = bucket.buffer().device
     future = torch.futures.Future(devices=[] if device.type == "cpu" else [device])
-    state._pending.append((bucket, future))
-    if bucket.is_last():
-        pending, state._pending = state._pending, []
-        with torch.no_grad():
-            state._reduce([waiting for waiting, _ in pending])
-        for waiting, result in pending:
-            result.set_result(waiting.buffer())
+    with torch.no_grad():
+        state._add(bucket, future)
     return future
 
 

@@ -1,15 +1,21 @@
-"""Runs every `check_` function on each rank of one group of two processes, and of one of four."""
+"""Runs every `check_` function here and in `ddp_options` on each rank of two processes, and then of four."""
 
+import copy
 import datetime
+import faulthandler
+import gc
 import json
+import pickle
 from pathlib import Path
 
+import ddp_options
 import numpy as np
 import pytest
 import torch
 import torch._dynamo  # DDP imports this lazily; before the fork, that happens only once.
 import torch.distributed as dist
 from torch import nn
+from torch.distributed.algorithms.ddp_comm_hooks.default_hooks import fp16_compress_wrapper
 from torch.nn.parallel import DistributedDataParallel
 from torch.nn.utils import parameters_to_vector, vector_to_parameters
 
@@ -18,6 +24,7 @@ from reproduce.methods import ErrorFeedback, TopKState, top_k_hook
 
 RATE, SIZE, K = 0.1, 216, 11
 SMALL_BUCKETS = 1e-4
+CHECK_SECONDS = 300
 
 
 def network(dtype):
@@ -32,13 +39,13 @@ def loss(model, step, rank):
 
 
 class Training:
-    def __init__(self, density=0.05, dtype=torch.float32, scaler=None, momentum=0, **options):
+    def __init__(self, density=0.05, dtype=torch.float32, scaler=None, momentum=0, state=None, **options):
         self.model = DistributedDataParallel(network(dtype), **{"bucket_cap_mb": SMALL_BUCKETS, **options})
         self.optimiser = torch.optim.SGD(self.model.parameters(), lr=RATE, momentum=momentum)
         self.scaler = scaler or torch.amp.GradScaler("cpu", enabled=False)
         self.group, self.bucket_counts = options.get("process_group"), []
         if density is not None:
-            self.state = TopKState(density, scaler=scaler, process_group=self.group)
+            self.state = state or TopKState(density, scaler=scaler, process_group=self.group)
             self.model.register_comm_hook(self.state, self.hook)
 
     def hook(self, state, bucket):
@@ -118,7 +125,43 @@ def check_a_restart_is_exact(rank, ranks):
             TopKState().load_state_dict(torch.load("rank-0.pt", weights_only=True)["state"])
 
 
+def check_a_pickled_state_resumes(rank, ranks):
+    first = Training(process_group=dist.new_group())
+    first.run(range(3))
+    weights, pickled = copy.deepcopy(first.model.state_dict()), pickle.dumps(first.state)
+    restarted = Training(state=pickle.loads(pickled))
+    restarted.model.load_state_dict(weights)
+    assert torch.equal(restarted.run(range(3, 6)), first.run(range(3, 6)))
+
+    dist.broadcast_object_list(of_rank_0 := [pickled])
+    with pytest.raises((InputError, RuntimeError), match=r"state_dict\(\)"):
+        Training(state=pickle.loads(of_rank_0[0])).run([0])
+    with pytest.raises((InputError, RuntimeError), match="set state.scaler again"):
+        Training(state=copy.deepcopy(TopKState(scaler=torch.amp.GradScaler("cpu")))).run([0])
+
+
+def check_a_checkpoint_of_version_0_2_loads(rank, ranks):
+    # That version stored the parts in the order of DDP's first buckets, which group equal dtypes.
+    parts = torch.arange(40.0).view(5, 8)
+    saved = {"rank": rank, "world_size": ranks, "density": 0.01, "shapes": [[8]] * 5, "bytes_sent": 1, "dense_bytes": 2}
+    saved["residual"] = parts[[0, 1, 3, 2, 4]].flatten()
+    model, state = DistributedDataParallel(ddp_options.Linear(ddp_options.MIXED)), TopKState()
+    model.register_comm_hook(state, top_k_hook)
+    for _ in ["before the first step", "after it"]:
+        state.load_state_dict(saved)
+        model.zero_grad()
+        (0 * model(0, rank, ddp_options.USAGE["all"])).backward()
+        assert state.state_dict()["residual"].tolist() == [*range(39), 0]
+
+
 def check_a_changing_loss_scale_changes_nothing(rank, ranks):
+    results = []
+    for scaler in [None, torch.amp.GradScaler("cpu", init_scale=4, growth_interval=2)]:
+        training = Training(scaler=scaler)
+        training.run(range(3))
+        training.state.density = 1
+        results.append(training.run([3]))
+    assert torch.equal(*results)
     scaler = torch.amp.GradScaler("cpu", init_scale=4, growth_interval=2)
     assert torch.equal(Training(scaler=scaler).run(range(10)), Training().run(range(10)))
     assert scaler.get_scale() == 128
@@ -126,13 +169,15 @@ def check_a_changing_loss_scale_changes_nothing(rank, ranks):
 
 def check_an_overflow_on_one_rank_skips_one_step(rank, ranks):
     expected = Training().run([0, 1, 2, 4, 5, 6])
-    for overflow in [np.inf, np.nan]:
+    for overflow, density in [(np.inf, 0.05), (np.nan, 0.05), (np.inf, 1)]:
         training = Training(scaler=torch.amp.GradScaler("cpu"))
         training.run([0, 1, 2])
         bias = training.model.module[2].bias
         poison = torch.tensor([0.0] * 7 + [overflow if rank == 1 else 0.0])
         with bias.register_hook(poison.add):
+            training.state.density = density
             training.run([3])
+            training.state.density = 0.05
         assert torch.equal(training.run([4, 5, 6]), expected)
 
 
@@ -154,8 +199,17 @@ def check_half_precision_has_a_single_precision_residual(rank, ranks):
 
 def check_subgroups(rank, ranks):
     group, _ = dist.new_subgroups(ranks // 2)
-    result = Training(dtype=torch.float64, process_group=group).run(range(5))
-    np.testing.assert_allclose(result, recursion(5, dist.get_process_group_ranks(group)), rtol=0, atol=1e-13)
+    for state in [None, TopKState(0.05)]:
+        result = Training(dtype=torch.float64, state=state, process_group=group).run(range(5))
+        np.testing.assert_allclose(result, recursion(5, dist.get_process_group_ranks(group)), rtol=0, atol=1e-13)
+
+
+def check_a_wrapped_hook_finds_its_model_among_frozen_objects(rank, ranks):
+    training, state = Training(None), TopKState(0.05)
+    wrapped = fp16_compress_wrapper(top_k_hook)
+    training.model.register_comm_hook(None, lambda _, bucket: wrapped(state, bucket))
+    gc.freeze()
+    np.testing.assert_allclose(training.run(range(3)), Training().run(range(3)), rtol=0, atol=1e-4)
 
 
 def check_an_unused_parameter_loses_nothing(rank, ranks):
@@ -193,11 +247,24 @@ def check_misuse_is_named(rank, ranks):
             model(torch.tensor([0])).sum().backward()
 
 
+def check_all_ranks_refuse_what_would_hang(rank, ranks):
+    for cause, density, options in [
+        ("equal on all ranks", 0.5 if rank else 1, {}),
+        ("equal on all ranks", 0.5 if rank else 0.25, {}),
+        ("skip_all_reduce_unused_params", 0.5, {"find_unused_parameters": True, "skip_all_reduce_unused_params": True}),
+    ]:
+        with pytest.raises((InputError, RuntimeError), match=cause):
+            Training(density, **options).run([0])
+
+
 def run_rank(rank, ranks):
+    gc.freeze()  # Shortens the hook's search for each new model.
     store = dist.FileStore(f"store-{ranks}", ranks)
     dist.init_process_group("gloo", store=store, rank=rank, world_size=ranks, timeout=datetime.timedelta(minutes=3))
-    checks = {name: check for name, check in globals().items() if name.startswith("check_")}
+    checks = {name: check for name, check in {**globals(), **vars(ddp_options)}.items() if name.startswith("check_")}
     for check in checks.values():
+        # The group's time-out does not end a wait for a future.
+        faulthandler.dump_traceback_later(CHECK_SECONDS, exit=True)
         check(rank, ranks)
     dist.barrier()
     Path(f"passed-{rank}-of-{ranks}.json").write_text(json.dumps(list(checks)))

@@ -67,7 +67,9 @@ def test_scaling_with_depth():
 def test_sparsified_sgd_under_torchrun(torch):
     *training, shutdown = example("sparsified-sgd").splitlines()
     checks = "assert loss < 0.05 and state.bytes_sent == 500 * 10 * 8"
-    Path("train.py").write_text("\n".join([*training, manual("state_dict"), checks, shutdown]), encoding="utf-8")
+    Path("train.py").write_text(
+        "\n".join([*training, blocks("docs/top-k-hook.md")[0], checks, shutdown]), encoding="utf-8"
+    )
     with socket.create_server(("127.0.0.1", 0)) as server:
         port = server.getsockname()[1]
     options = ["--nproc-per-node=2", "--master-addr=127.0.0.1", f"--master-port={port}"]

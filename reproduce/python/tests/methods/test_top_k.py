@@ -1,5 +1,6 @@
 """Selection, and the hook on two and four gloo processes."""
 
+import importlib.util
 import json
 import os
 import subprocess
@@ -51,4 +52,14 @@ def test_the_hook_on_two_and_four_processes(torch):
     environment = {**os.environ, "GLOO_SOCKET_IFNAME": "lo", "OMP_NUM_THREADS": "1"}
     subprocess.run([sys.executable, CASES], env=environment, check=True, timeout=900)
     passed = [json.loads(path.read_text()) for path in Path().glob("passed-*.json")]
-    assert [len(names) for names in passed] == [CASES.read_text().count("\ndef check_")] * (2 + 4)
+    count = sum(path.read_text().count("\ndef check_") for path in [CASES, CASES.with_name("ddp_options.py")])
+    assert [len(names) for names in passed] == [count] * (2 + 4)
+
+
+@pytest.mark.skipif(sys.platform != "linux", reason="the ranks are forked")
+def test_the_recipes_for_lightning_accelerate_and_the_trainer(torch):
+    if not all(map(importlib.util.find_spec, ["accelerate", "lightning", "transformers"])):
+        pytest.skip("the packages of requirements-pytorch.txt are missing")
+    environment = {**os.environ, "GLOO_SOCKET_IFNAME": "lo", "OMP_NUM_THREADS": "1", "HF_HUB_OFFLINE": "1"}
+    subprocess.run([sys.executable, CASES.with_name("ddp_recipes.py")], env=environment, check=True, timeout=900)
+    assert len(list(Path().glob("passed-*"))) == 2

@@ -1,0 +1,62 @@
+"""What the top-k hook needs to know about its `DistributedDataParallel` (DDP) model.
+
+DDP gives a hook only buckets, and these do not say when a step is complete. PyTorch's reducer
+(`torch/csrc/distributed/c10d/reducer.cpp`) behaves as follows:
+
+- It passes every parameter once in each step, in the same buckets and order on all ranks. The exception is
+  `skip_all_reduce_unused_params`, which omits buckets.
+- In the first step of a static graph, every bucket has index 0, so `is_last()` may never be true.
+- A rank that has run out of inputs under `join()` passes buckets of zeros, outside any backward pass.
+- It holds its lock during the hook, and then waits for the hook's futures without a time-out.
+"""
+
+from __future__ import annotations
+
+import gc
+from typing import Any
+
+import torch
+from torch.nn.parallel import DistributedDataParallel
+
+from .._program import InputError
+
+
+def find_model(state: object, parameter: torch.Tensor) -> Any:
+    """Returns the DDP model that has this parameter. Nothing refers to it, so this searches all objects."""
+    models = _models_with(parameter)
+    if not models and gc.get_freeze_count():
+        gc.unfreeze()
+        models = _models_with(parameter)
+        gc.freeze()
+    if len(models) > 1:  # The module was wrapped again, and the earlier wrapper may be garbage.
+        del models
+        gc.collect()
+        models = _models_with(parameter)
+    if not models:
+        raise InputError("top_k_hook must be registered with a DistributedDataParallel model")
+    model = max(models, key=lambda it: any(other is state for _, other in getattr(it, "_comm_hooks", ())))
+    if getattr(model, "skip_all_reduce_unused_params", False):
+        raise InputError("top_k_hook selects among all gradients, so it needs skip_all_reduce_unused_params=False")
+    return model
+
+
+def _models_with(parameter: torch.Tensor) -> list[Any]:
+    # Unlike `isinstance`, this runs no code of the objects. A model whose constructor failed has no reducer.
+    models = [it for it in gc.get_objects() if issubclass(type(it), DistributedDataParallel) and "reducer" in vars(it)]
+    return [model for model in models if any(it is parameter for it in model.parameters())]
+
+
+def parameter_count(model: Any) -> int:
+    """Returns the number of parameters in all buckets, even if `requires_grad` has changed since they were built."""
+    # The reducer's other accessors take its lock.
+    return len(model.reducer.get_backward_stats())
+
+
+def has_joined(model: Any) -> bool:
+    """Returns whether this rank has run out of inputs, and only accompanies the others."""
+    return bool(model._join_config.enable and torch._C._current_graph_task_id() == -1)
+
+
+def counts_joined_ranks(model: Any) -> bool:
+    """Returns whether the mean of the gradients also divides by the ranks that have joined."""
+    return bool(getattr(model, "_divide_by_initial_world_size", True))

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use harness_core::claims::{Claim, Conclusion, Kind, Verdict};
+use harness_core::claims::{Claim, Conclusion, Holds, Kind, Verdict};
 use harness_core::manifest::Manifest;
 use harness_core::size::Size;
 use minijinja::{Value, context};
@@ -53,57 +53,13 @@ pub fn overview_with_seeds(
     entries: &[IndexEntry<'_>],
     seeds: &SeedsByPaper,
 ) -> Result<String, ReportError> {
-    let environment = templates::environment()?;
-    let annotations: Vec<_> = entries
-        .iter()
-        .map(|entry| entry.manifest.annotations())
-        .collect();
-    let has_core = annotations
-        .iter()
-        .any(|paper| paper.featured.is_some() && !paper.statements.is_empty());
-    let name = match which {
-        Overview::Papers if has_core => "core.md",
-        Overview::Index => "index.md",
-        Overview::Papers => "papers.md",
-        Overview::Claims => "claims.md",
-    };
-    let papers: Vec<Value> = entries
-        .iter()
-        .map(|entry| paper(which, entry, seeds))
-        .collect();
-    let groups = topics(entries).into_iter().map(|(heading, indices)| {
-        let members = indices.into_iter().map(|index| papers[index].clone());
-        context! { heading => escape_markdown(&heading), papers => members.collect::<Value>() }
-    });
-    let groups: Value = groups.collect();
-    let values = context! { papers, groups };
-    let extra = match which {
-        Overview::Papers if has_core => other_answers(entries),
-        // The table of all papers is here if the README has only the core papers.
-        Overview::Index if has_core => {
-            let table = templates::render(environment, "papers.md", values.clone())?;
-            context! { table => table.replace("](reports/", "](") }
-        }
-        _ => context! { table => "" },
-    };
-    let text = templates::render(environment, name, context! { ..extra, ..values })?;
-    Ok(if has_core { typeset(&text) } else { text })
-}
-
-/// Counts the papers that are not core papers, by answer and with the best answer first.
-fn other_answers(entries: &[IndexEntry<'_>]) -> Value {
-    let others = entries
-        .iter()
-        .filter(|entry| entry.manifest.annotations().featured.is_none());
-    let mut counts = BTreeMap::new();
-    for results in others.filter_map(|entry| entry.results.values().next_back()) {
-        *counts.entry(results.conclusion().answer).or_insert(0_usize) += 1;
+    let list = List::new(which, entries, seeds);
+    match which {
+        Overview::Index => list.index(&OtherReports::default()),
+        Overview::Papers if list.has_core => list.render("core.md", other_answers(entries)),
+        Overview::Papers => list.render("papers.md", context! {}),
+        Overview::Claims => list.render("claims.md", context! {}),
     }
-    let answers = counts
-        .iter()
-        .rev()
-        .map(|(answer, count)| format!("{count} “{}”", answer.name()));
-    context! { others => counts.values().sum::<usize>(), answers => answers.collect::<Value>() }
 }
 
 /// Renders `reports/claims.md`, the table of all main claims.
@@ -111,9 +67,136 @@ fn other_answers(entries: &[IndexEntry<'_>]) -> Value {
 /// # Errors
 /// [`ReportError::Template`], which is a bug.
 pub fn claims_page(entries: &[IndexEntry<'_>]) -> Result<String, ReportError> {
-    let table = overview(Overview::Claims, entries)?.replace("](reports/", "](");
-    let values = context! { table => table.trim_end() };
-    templates::render(templates::environment()?, "all-claims.md", values)
+    List::new(Overview::Index, entries, &SeedsByPaper::new()).claims_page()
+}
+
+/// The reports that are no papers, to which the index links.
+#[doc(hidden)]
+#[derive(Clone, Debug, Default)]
+pub struct OtherReports {
+    /// Each race's name and page, relative to `reports`.
+    pub races: Vec<(String, String)>,
+    /// Whether there is a performance page.
+    pub has_performance: bool,
+}
+
+/// Renders `reports/README.md` and `reports/claims.md`.
+#[doc(hidden)]
+pub fn index_pages(
+    entries: &[IndexEntry<'_>],
+    seeds: &SeedsByPaper,
+    others: &OtherReports,
+) -> Result<[String; 2], ReportError> {
+    let list = List::new(Overview::Index, entries, seeds);
+    Ok([list.index(others)?, list.claims_page()?])
+}
+
+/// The template data of all papers.
+struct List<'a> {
+    entries: &'a [IndexEntry<'a>],
+    /// Whether there are core papers with statements. The README then shows only those, and the index only answers.
+    has_core: bool,
+    values: Value,
+}
+
+impl<'a> List<'a> {
+    fn new(which: Overview, entries: &'a [IndexEntry<'a>], seeds: &SeedsByPaper) -> Self {
+        let mut annotations = entries.iter().map(|entry| entry.manifest.annotations());
+        let has_core =
+            annotations.any(|paper| paper.featured.is_some() && !paper.statements.is_empty());
+        let papers: Vec<Value> = entries
+            .iter()
+            .map(|entry| paper(which, entry, seeds))
+            .collect();
+        let groups = topics(entries).into_iter().map(|(heading, indices)| {
+            let members = indices.into_iter().map(|index| papers[index].clone());
+            context! { heading => escape_markdown(&heading), papers => members.collect::<Value>() }
+        });
+        let groups: Value = groups.collect();
+        Self {
+            entries,
+            has_core,
+            values: context! { papers, groups, has_core },
+        }
+    }
+
+    fn render(&self, template: &str, extra: Value) -> Result<String, ReportError> {
+        let values = context! { ..extra, ..self.values.clone() };
+        let text = templates::render(templates::environment()?, template, values)?;
+        Ok(if self.has_core { typeset(&text) } else { text })
+    }
+
+    fn index(&self, others: &OtherReports) -> Result<String, ReportError> {
+        if !self.has_core {
+            let every_claim = self.render("every-claim.md", context! {})?;
+            return self.render("index.md", context! { every_claim });
+        }
+        let totals = answer_counts(self.entries.iter()).map(|(answer, count)| {
+            context! { answer => answer.name(), count, meaning => meaning(answer) }
+        });
+        let races = others
+            .races
+            .iter()
+            .map(|(name, page)| Value::from_iter([name, page]));
+        let values = context! {
+            table => self.render("papers.md", context! {})?.replace("](reports/", "]("),
+            totals => totals.collect::<Value>(),
+            races => races.collect::<Value>(),
+            has_performance => others.has_performance,
+        };
+        self.render("index.md", values)
+    }
+
+    fn claims_page(&self) -> Result<String, ReportError> {
+        let table = overview(Overview::Claims, self.entries)?.replace("](reports/", "](");
+        let every_claim = self
+            .has_core
+            .then(|| self.render("every-claim.md", context! {}));
+        let values =
+            context! { table => table.trim_end(), every_claim => every_claim.transpose()? };
+        templates::render(templates::environment()?, "all-claims.md", values)
+    }
+}
+
+/// Counts papers by the answer of their largest report, with the best answer first.
+fn answer_counts<'a>(
+    entries: impl Iterator<Item = &'a IndexEntry<'a>>,
+) -> impl Iterator<Item = (Holds, usize)> {
+    let mut counts = BTreeMap::new();
+    for results in entries.filter_map(|entry| entry.results.values().next_back()) {
+        *counts.entry(results.conclusion().answer).or_insert(0) += 1;
+    }
+    counts.into_iter().rev()
+}
+
+const fn meaning(answer: Holds) -> &'static str {
+    match answer {
+        Holds::Yes => "Every statement held in the paper's own experiments or constructions.",
+        Holds::YesOnSmallerProblems => {
+            "Every tested statement held, but some on stand-in problems, or some were not tested."
+        }
+        Holds::YesInTheseTests => "Every tested statement held.",
+        Holds::Undecided => "A statement is inconclusive, or most were not tested.",
+        Holds::Partly => "A statement failed, but not the central one.",
+        Holds::No => "The central statement failed.",
+        Holds::NotTestedAsPublished => {
+            "The central statement was not tested; the page says what was run instead."
+        }
+        _ => "No main claim was tested.",
+    }
+}
+
+/// Counts the papers that are not core papers, by answer.
+fn other_answers(entries: &[IndexEntry<'_>]) -> Value {
+    let others = entries
+        .iter()
+        .filter(|entry| entry.manifest.annotations().featured.is_none());
+    let counts: Vec<(Holds, usize)> = answer_counts(others).collect();
+    let answers = counts
+        .iter()
+        .map(|(answer, count)| format!("{count} “{}”", answer.name()));
+    let others: usize = counts.iter().map(|(_, count)| count).sum();
+    context! { others, answers => answers.collect::<Value>() }
 }
 
 /// Groups papers under headings and returns their indices.

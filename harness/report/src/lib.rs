@@ -45,7 +45,8 @@ pub use harness_formats::runs::{CELLS_FILE, VALUES_FILE, cells_frame, values_fra
 pub use harness_formats::stored::read_runs;
 pub use harness_formats::summaries::{FigureKind, FigureRow, Summary, TableRow, TableRows};
 pub use index::{
-    Card, IndexEntry, Overview, cards, claims_page, overview, overview_with_seeds, topics,
+    Card, IndexEntry, OtherReports, Overview, cards, claims_page, index_pages, overview,
+    overview_with_seeds, topics,
 };
 pub use json::json_number;
 pub use page::{Numbers, Origin, StatementRow, kind_word, numbers, seen, symbol, verdict_word};

@@ -42,6 +42,10 @@ const TEMPLATES: &[(&str, &str)] = &[
     ),
     ("index.md", include_str!("../templates/index.md.j2")),
     ("papers.md", include_str!("../templates/papers.md.j2")),
+    (
+        "every-claim.md",
+        include_str!("../templates/every-claim.md.j2"),
+    ),
     ("claims.md", include_str!("../templates/claims.md.j2")),
     (
         "all-claims.md",

@@ -52,6 +52,10 @@ pub(crate) fn statement_rows(statements: &[StatementRow]) -> Vec<Vec<String>> {
         ]);
         let measured = match row.judged.verdict {
             Verdict::Untested => "Here".to_owned(),
+            _ if row.judged.at_full_size.is_some() => row
+                .result
+                .replacen(word, "Decided at full size,", 1)
+                .replace(", decided at full size", ""),
             _ => row.result.replacen(word, "Measured", 1),
         };
         for (label, text) in [

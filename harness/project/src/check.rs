@@ -87,6 +87,7 @@ fn check(project: &Project, slugs: &[String], rule: Staleness) -> Result<Checked
                 TableState::Missing | TableState::Current => {}
             }
         }
+        problems.extend(contradictions(project, loaded));
         let folder = committed_folder(project, Size::Paper, slug);
         if folder.is_dir() && !Provenance::read(&folder)?.stands_for(&project.source_digest(slug)) {
             match stale_reason(project, loaded, rule)? {
@@ -149,6 +150,23 @@ fn report_problems(project: &Project, loaded: &LoadedPaper, size: Size) -> Resul
         found.map(|problem| format!("{slug} at size {word}: {problem}", word = size.word())),
     );
     Ok(problems)
+}
+
+/// Returns the statements to which the two committed reports give opposite results, without an explanation.
+fn contradictions(project: &Project, loaded: &LoadedPaper) -> Vec<String> {
+    let (slug, manifest) = (loaded.paper.slug, &loaded.manifest);
+    let [Ok(quick), Ok(full)] = [Size::Quick, Size::Paper].map(|size| {
+        let folder = committed_folder(project, size, slug);
+        Results::read_claims(manifest, size, &folder, &Context::default())
+    }) else {
+        return Vec::new();
+    };
+    let found = manifest.contradictions(&quick.claims, &full.claims);
+    let file = project.manifest_name(slug);
+    found
+        .iter()
+        .map(|problem| format!("{file}: {problem}"))
+        .collect()
 }
 
 /// Returns why a full-size report from other sources is stale, with the remedy.

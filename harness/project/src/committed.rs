@@ -101,6 +101,21 @@ pub(crate) fn committed_results<'a>(
     Ok(Results::read(manifest, size, &folder, &context)?)
 }
 
+/// Returns the manifest with which a paper's own run is judged: at size quick, its statements know their results in
+/// the committed full-size report. A damaged report is ignored here, and named by `check`.
+pub(crate) fn with_full_size(project: &Project, manifest: &Manifest, size: Size) -> Manifest {
+    let mut completed = manifest.clone();
+    if size != Size::Quick || manifest.annotations().statements.is_empty() {
+        return completed;
+    }
+    let folder = committed_folder(project, Size::Paper, &manifest.paper.slug);
+    if let Ok(full) = Results::read(manifest, Size::Paper, &folder, &Context::default()) {
+        let rows = full.statements().into_iter();
+        completed.set_full_size(rows.map(|row| (row.judged, row.measured)));
+    }
+    completed
+}
+
 /// Writes the report of a paper's own cells into `folder`, with the links that it has at its committed place.
 pub(crate) fn write_committed(
     project: &Project,

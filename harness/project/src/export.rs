@@ -13,7 +13,7 @@ use harness_report::{
     Context, ExportFormat, Files, Format, Origin, Results, RoCrate, export_as, write_export,
 };
 
-use crate::committed::{committed_origin, context, methodology_link};
+use crate::committed::{committed_origin, context, methodology_link, with_full_size};
 use crate::error::usage_error;
 use crate::execution::stored;
 use crate::project::Project;
@@ -90,7 +90,7 @@ fn export(project: &Project, request: &ExportRequest) -> Result<Exported> {
     let no_folder = Path::new("");
     let origin = committed_origin(project, no_folder, loaded.paper.slug, *size);
     let table = stored(project, &work, &origin.command)?;
-    let manifest = &loaded.manifest;
+    let manifest = &with_full_size(project, &loaded.manifest, *size);
     let context = context(project, manifest, *size)?;
     let results = Results::of_runs(manifest, loaded.paper.checks, *size, &table, &context);
     let metadata = metadata(

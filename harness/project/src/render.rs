@@ -7,8 +7,8 @@ use harness_core::Size;
 use harness_engine::par_map;
 
 use crate::committed::{
-    committed_folder, committed_origin, committed_results, other_seeds, write_committed,
-    write_or_check,
+    committed_folder, committed_origin, committed_results, other_seeds, with_full_size,
+    write_committed, write_or_check,
 };
 use crate::error::usage_error;
 use crate::layout::COMMITTED;
@@ -64,7 +64,8 @@ pub(crate) fn render_report(
 ) -> Result<Vec<PathBuf>> {
     let slug = loaded.paper.slug;
     let folder = &committed_folder(project, size, slug);
-    let results = committed_results(project, &loaded.manifest, size)?;
+    let manifest = with_full_size(project, &loaded.manifest, size);
+    let results = committed_results(project, &manifest, size)?;
     if !check {
         let synced = write_committed(project, &results, folder, folder)?;
         let names = synced.written.into_iter().chain(synced.removed);

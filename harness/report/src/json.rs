@@ -104,6 +104,7 @@ pub(crate) fn conclusion(results: &Results<'_>) -> Result<String, ReportError> {
             central => statement.is_central,
             result => row.judged.result(),
             partial => row.judged.is_partial,
+            decided_at_full_size => row.judged.at_full_size.is_some().then_some(true),
             setting => statement.setting.map(Setting::name),
             published => &statement.published,
             measured => &row.measured,
@@ -118,6 +119,10 @@ pub(crate) fn conclusion(results: &Results<'_>) -> Result<String, ReportError> {
         .withdrawn
         .iter()
         .map(|claim| context! { claim, reason => &annotations.withdrawn[claim] });
+    let detached = conclusion
+        .detached
+        .iter()
+        .map(|claim| context! { claim, reason => &annotations.detached[claim] });
     // Manifests without these keys keep their bytes.
     let unless_empty = |list: Value| list.is_true().then_some(list);
     let document = context! {
@@ -129,6 +134,7 @@ pub(crate) fn conclusion(results: &Results<'_>) -> Result<String, ReportError> {
         statements => unless_empty(statements.collect()),
         superseded => unless_empty(superseded.collect()),
         withdrawn => unless_empty(withdrawn.collect()),
+        detached => unless_empty(detached.collect()),
         main => counts(&conclusion.main),
         other => counts(&conclusion.other),
         revisions => revisions.collect::<Value>(),

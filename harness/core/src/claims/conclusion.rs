@@ -182,6 +182,8 @@ pub struct Conclusion {
     pub superseded: Vec<String>,
     /// The ids of the claims whose run is invalid.
     pub withdrawn: Vec<String>,
+    /// The ids of the claims that decide no statement, because they test our own variant or a precondition.
+    pub detached: Vec<String>,
 }
 
 impl Conclusion {
@@ -198,10 +200,11 @@ impl Conclusion {
             }
             counts
         };
-        let scope = manifest.scope(size);
         let main = count(&[Kind::Headline]);
         let borrowed: Vec<&Finding> = findings.iter().map(Borrow::borrow).collect();
         let statements = statement::judge(manifest, &annotations, &borrowed);
+        let is_from_full_size = statements.iter().any(|one| one.at_full_size.is_some());
+        let scope = manifest.scope(if is_from_full_size { Size::Paper } else { size });
         let answer = match main.total() {
             _ if !statements.is_empty() => Holds::of_statements(&statements, scope.as_ref()),
             0 => Holds::new(&count(&[Kind::Secondary]), scope.as_ref()),
@@ -220,6 +223,7 @@ impl Conclusion {
             statements,
             superseded: ids_in(&annotations.superseded),
             withdrawn: ids_in(&annotations.withdrawn),
+            detached: ids_in(&annotations.detached),
         }
     }
 
@@ -265,7 +269,15 @@ impl Conclusion {
                 parts.push(format!("{} {}", count(verdict), result_name(verdict)));
             }
         }
-        (total > 0).then(|| parts.join(", "))
+        let from_full_size = self
+            .statements
+            .iter()
+            .filter(|one| one.at_full_size.is_some());
+        let source = match from_full_size.count() {
+            0 => String::new(),
+            count => format!(" ({count} decided at full size)"),
+        };
+        (total > 0).then(|| parts.join(", ") + &source)
     }
 
     /// Returns a sentence that counts the claims that were changed after their results were seen, if there are any.
@@ -278,6 +290,7 @@ impl Conclusion {
             (self.reclassified.len(), "failed and reclassified"),
             (self.superseded.len(), "superseded"),
             (self.withdrawn.len(), "withdrawn"),
+            (self.detached.len(), "detached from their statement"),
         ];
         let counts = counts.iter().filter(|(count, _)| *count > 0);
         let parts: Vec<String> = counts

@@ -1,7 +1,9 @@
 //! Judges a paper's statements by their claims. The kind of a claim plays no part.
 
+use std::borrow::Borrow;
+
 use super::finding::{Finding, Verdict};
-use crate::model::{Annotations, Manifest, Statement};
+use crate::model::{Annotations, FullSize, Manifest, Statement};
 
 /// A statement with its result.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -13,6 +15,8 @@ pub struct JudgedStatement {
     pub verdict: Verdict,
     /// Whether it held although some of its claims did not run, for example because they need a larger size.
     pub is_partial: bool,
+    /// The numbers of the committed full-size report, if the verdict is that report's.
+    pub at_full_size: Option<String>,
 }
 
 impl JudgedStatement {
@@ -53,56 +57,169 @@ impl Evidence {
     }
 }
 
+/// The evidence of a claim and its successors.
+#[derive(Clone, Copy, Debug)]
+struct Lineage {
+    combined: Evidence,
+    /// That of the newest claim with a valid test.
+    newest: Evidence,
+    has_failed_cell: bool,
+}
+
+/// Returns the evidence of each of a statement's claims; `None` if the manifest has lost one of them.
+fn lineages(
+    manifest: &Manifest,
+    annotations: &Annotations,
+    statement: &Statement,
+    findings: &[&Finding],
+) -> Option<Vec<Lineage>> {
+    let single = |id: &str| {
+        let claim = manifest.claims.iter().find(|claim| claim.id == id)?;
+        let finding = findings.iter().find(|finding| finding.claim == id);
+        let has_failed_cell = finding.is_some_and(|finding| finding.has_failed);
+        let evidence = match finding.map_or(Verdict::Untested, |finding| finding.verdict) {
+            _ if annotations.withdrawn.contains_key(id) => Evidence::Void,
+            Verdict::Reproduced => Evidence::Passed,
+            Verdict::NotReproduced => Evidence::Failed,
+            Verdict::Inconclusive => Evidence::Inconclusive,
+            // Removing the tests of a failed claim does not remove the failure.
+            _ if claim.untested.is_some() && annotations.reclassified.contains_key(id) => {
+                Evidence::Failed
+            }
+            _ if claim.untested.is_some() || has_failed_cell => Evidence::Void,
+            Verdict::Untested => Evidence::NotRun,
+        };
+        Some(Lineage {
+            combined: evidence,
+            newest: evidence,
+            has_failed_cell,
+        })
+    };
+    let with_successors = |first: &str, successors: &[&str]| {
+        successors.iter().try_fold(single(first)?, |earlier, id| {
+            let successor = single(id)?;
+            Some(Lineage {
+                combined: earlier.combined.followed_by(successor.combined),
+                newest: match successor.newest {
+                    Evidence::Void => earlier.newest,
+                    evidence => evidence,
+                },
+                has_failed_cell: earlier.has_failed_cell || successor.has_failed_cell,
+            })
+        })
+    };
+    // A superseded failure counts even if the statement lists only its successor.
+    let is_listed = |id: &&str| statement.claims.iter().any(|listed| listed == id);
+    let predecessors = annotations.superseded.keys();
+    let predecessors = predecessors.filter(|id| annotations.lineage(id).iter().any(is_listed));
+    let ids = statement.claims.iter().chain(predecessors);
+    let deciding = ids.filter_map(|id| {
+        let mut lineage = annotations.lineage(id);
+        lineage.retain(|id| !annotations.detached.contains_key(*id));
+        let (first, successors) = lineage.split_first()?;
+        Some(with_successors(first, successors))
+    });
+    deciding.collect()
+}
+
+fn verdict_of(lineages: &[Lineage]) -> Verdict {
+    match lineages.iter().map(|one| one.combined).max() {
+        Some(Evidence::Failed) => Verdict::NotReproduced,
+        Some(Evidence::Inconclusive) => Verdict::Inconclusive,
+        Some(Evidence::Passed) => Verdict::Reproduced,
+        Some(Evidence::Void | Evidence::NotRun) | None => Verdict::Untested,
+    }
+}
+
+/// Judges one statement. It takes the full size's result if this run lacks the evidence to give that result.
+fn judge_one(statement: &Statement, lineages: &[Lineage]) -> JudgedStatement {
+    let verdict = verdict_of(lineages);
+    let is_partial = verdict == Verdict::Reproduced
+        && lineages.iter().any(|one| one.combined == Evidence::NotRun);
+    // A committed result must not hide that this run is broken, or that it refutes the statement.
+    let is_binding = lineages.iter().any(|one| {
+        one.has_failed_cell || one.newest == Evidence::Failed && statement.size_note.is_empty()
+    });
+    let full = statement.full_size.as_ref();
+    let full = full.filter(|_| !is_binding).and_then(|full| {
+        let tested = [
+            Verdict::Reproduced,
+            Verdict::NotReproduced,
+            Verdict::Inconclusive,
+        ];
+        let decided = tested
+            .into_iter()
+            .find(|one| result_name(*one) == full.result)?;
+        ((decided, full.is_partial) != (verdict, is_partial)).then_some((decided, full))
+    });
+    JudgedStatement {
+        statement: statement.clone(),
+        verdict: full.map_or(verdict, |(decided, _)| decided),
+        is_partial: full.map_or(is_partial, |(_, full)| full.is_partial),
+        at_full_size: full.map(|(_, full)| full.measured.clone()),
+    }
+}
+
 /// Judges every statement. Returns none if the manifest was restricted to some of their claims.
 pub(super) fn judge(
     manifest: &Manifest,
     annotations: &Annotations,
     findings: &[&Finding],
 ) -> Vec<JudgedStatement> {
-    let own = |id: &str| {
-        let claim = manifest.claims.iter().find(|claim| claim.id == id)?;
-        let finding = findings.iter().find(|finding| finding.claim == id);
-        Some(
-            match finding.map_or(Verdict::Untested, |finding| finding.verdict) {
-                _ if annotations.withdrawn.contains_key(id) => Evidence::Void,
-                Verdict::Reproduced => Evidence::Passed,
-                Verdict::NotReproduced => Evidence::Failed,
-                Verdict::Inconclusive => Evidence::Inconclusive,
-                // Removing the tests of a failed claim does not remove the failure.
-                _ if claim.untested.is_some() && annotations.reclassified.contains_key(id) => {
-                    Evidence::Failed
-                }
-                _ if claim.untested.is_some()
-                    || finding.is_some_and(|finding| finding.has_failed) =>
-                {
-                    Evidence::Void
-                }
-                Verdict::Untested => Evidence::NotRun,
-            },
-        )
-    };
-    let with_successors = |id: &String| {
-        let mut lineage = annotations.lineage(id).into_iter().skip(1);
-        lineage.try_fold(own(id)?, |earlier, id| Some(earlier.followed_by(own(id)?)))
-    };
     let judged = annotations.statements.iter().map(|statement| {
-        // A superseded failure counts even if the statement lists only its successor.
-        let is_listed = |id: &&str| statement.claims.iter().any(|listed| listed == id);
-        let predecessors = annotations.superseded.keys();
-        let predecessors = predecessors.filter(|id| annotations.lineage(id).iter().any(is_listed));
-        let ids = statement.claims.iter().chain(predecessors);
-        let evidence: Vec<Evidence> = ids.map(with_successors).collect::<Option<_>>()?;
-        let verdict = match evidence.iter().max() {
-            Some(Evidence::Failed) => Verdict::NotReproduced,
-            Some(Evidence::Inconclusive) => Verdict::Inconclusive,
-            Some(Evidence::Passed) => Verdict::Reproduced,
-            Some(Evidence::Void | Evidence::NotRun) | None => Verdict::Untested,
-        };
-        Some(JudgedStatement {
-            statement: statement.clone(),
-            verdict,
-            is_partial: verdict == Verdict::Reproduced && evidence.contains(&Evidence::NotRun),
-        })
+        let lineages = lineages(manifest, annotations, statement, findings)?;
+        Some(judge_one(statement, &lineages))
     });
     judged.collect::<Option<_>>().unwrap_or_default()
+}
+
+impl Manifest {
+    /// Gives the statements their committed full-size results and numbers, in order, for judging a smaller run.
+    #[doc(hidden)]
+    pub fn set_full_size(&mut self, results: impl IntoIterator<Item = (JudgedStatement, String)>) {
+        let mut annotations = self.annotations();
+        for (statement, (judged, measured)) in annotations.statements.iter_mut().zip(results) {
+            statement.full_size = Some(FullSize {
+                result: judged.result().to_owned(),
+                is_partial: judged.is_partial,
+                measured,
+            });
+        }
+        self.set_annotations(&annotations);
+    }
+
+    /// Describes each statement that held at one size and failed at the other, by a test that both ran, and that has
+    /// no `size-note`.
+    #[doc(hidden)]
+    pub fn contradictions<F: Borrow<Finding>>(&self, quick: &[F], full: &[F]) -> Vec<String> {
+        let annotations = self.annotations();
+        let contradiction = |statement: &Statement| {
+            let at = |findings: &[F]| {
+                let findings: Vec<&Finding> = findings.iter().map(Borrow::borrow).collect();
+                lineages(self, &annotations, statement, &findings)
+            };
+            let (quick, full) = (at(quick)?, at(full)?);
+            let (small, large) = (verdict_of(&quick), verdict_of(&full));
+            let mut pairs = quick.iter().zip(&full);
+            let is_opposite = match (small, large) {
+                (Verdict::NotReproduced, Verdict::Reproduced) => {
+                    pairs.any(|(quick, _)| quick.newest == Evidence::Failed)
+                }
+                (Verdict::Reproduced, Verdict::NotReproduced) => pairs.any(|(quick, full)| {
+                    (quick.newest, full.combined) == (Evidence::Passed, Evidence::Failed)
+                }),
+                _ => false,
+            };
+            (is_opposite && statement.size_note.is_empty()).then(|| {
+                format!(
+                    "the statement “{}” {} at size quick but {} at size full; explain why in its `size-note`",
+                    statement.says.trim_end_matches('.'),
+                    result_name(small),
+                    result_name(large),
+                )
+            })
+        };
+        let statements = annotations.statements.iter();
+        statements.filter_map(contradiction).collect()
+    }
 }

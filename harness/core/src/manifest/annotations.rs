@@ -92,7 +92,7 @@ fn tolerance(node: Node<'_>) -> Option<[u64; 2]> {
     }
 }
 
-/// Reads `revised`, `reclassified`, `superseded-by` and `withdrawn` of the claim `id`.
+/// Reads `revised`, `reclassified`, `superseded-by`, `withdrawn` and `detached` of the claim `id`.
 pub(super) fn claim(table: &Table<'_>, id: &str, into: &mut Annotations) {
     let items = table.get("revised").map(Node::items).unwrap_or_default();
     for item in items.into_iter().filter_map(|item| item.table(&REVISION)) {
@@ -108,6 +108,9 @@ pub(super) fn claim(table: &Table<'_>, id: &str, into: &mut Annotations) {
     }
     if let Some(reason) = table.optional_text("withdrawn") {
         into.withdrawn.insert(id.to_owned(), reason);
+    }
+    if let Some(reason) = table.optional_text("detached") {
+        into.detached.insert(id.to_owned(), reason);
     }
     if let Some(reason) = table.optional_text("expects-failed-runs") {
         into.expects_failed_runs.insert(id.to_owned(), reason);

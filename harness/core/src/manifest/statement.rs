@@ -35,7 +35,9 @@ fn statement(table: &Table<'_>) -> Statement {
         claims,
         untested: table.text("untested").trim().to_owned(),
         published: table.line("published"),
+        size_note: table.text("size-note").trim().to_owned(),
         measured: sentences(table, "measured"),
+        full_size: None,
     }
 }
 

@@ -51,6 +51,9 @@ pub struct Annotations {
     /// The reason that a claim's run is invalid, by claim id.
     #[serde(default)]
     pub withdrawn: BTreeMap<String, String>,
+    /// The reason that a claim decides no statement, by claim id.
+    #[serde(default)]
+    pub detached: BTreeMap<String, String>,
     /// The pseudo-code, further figures and limits on the paper's page.
     #[serde(default)]
     pub explanation: Explanation,

@@ -24,6 +24,7 @@ pub use experiment::*;
 pub use figure::*;
 pub use race::{Economy, Race};
 pub use selection::*;
+pub(crate) use statement::FullSize;
 pub use statement::{Explanation, Setting, Statement};
 pub use statistic::*;
 pub use study::{Field, Imported, Study};

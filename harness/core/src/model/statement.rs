@@ -20,7 +20,21 @@ pub struct Statement {
     pub untested: String,
     /// The authors' number or rate; may be empty.
     pub published: String,
+    /// Why sizes quick and full give different results; may be empty.
+    #[serde(default)]
+    pub size_note: String,
     pub(crate) measured: Vec<String>,
+    #[serde(default)]
+    pub(crate) full_size: Option<FullSize>,
+}
+
+/// A statement's row in the committed full-size report.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct FullSize {
+    /// `held`, `failed`, `inconclusive` or `not tested`.
+    pub(crate) result: String,
+    pub(crate) is_partial: bool,
+    pub(crate) measured: String,
 }
 
 impl Statement {

@@ -10,7 +10,7 @@ use harness_report::Provenance;
 use super::destination::Destination;
 use super::outcome::{PaperRun, RunOutcome};
 use super::writing::WrittenReport;
-use crate::committed::committed_origin;
+use crate::committed::{committed_origin, with_full_size};
 use crate::error::error_text;
 use crate::execution::{Executed, threads};
 use crate::overview::overview;
@@ -41,6 +41,7 @@ pub(super) fn conclude(
         None => verdicts(&project.reports(size).join(paper.paper.slug)),
     };
     let committed: Vec<Verdicts> = selection.papers.iter().map(committed).collect();
+    let selection = quoting_full_size(destination, selection);
     let write = |paper| destination.write(paper, selection.root_seed, &execution);
     let ((revision, dirty), written) =
         join(|| project.revision(), || par_map(&selection.papers, write));
@@ -134,10 +135,26 @@ pub(super) fn conclude(
     })
 }
 
+/// Gives the statements of the papers' own run their committed full-size results.
+fn quoting_full_size(destination: &Destination<'_>, mut selection: Selection) -> Selection {
+    if destination.is_committed {
+        let (project, size) = (destination.project, destination.request.size);
+        for paper in &mut selection.papers {
+            paper.manifest = with_full_size(project, &paper.manifest, size);
+        }
+    }
+    selection
+}
+
 /// Regenerates the pages that refer to the new reports. Returns whether that succeeded.
 fn update_other_pages(project: &Project, size: Size, papers: &[PaperRun]) -> Result<bool> {
-    // The report of the other size links to a report that is new.
-    for paper in papers.iter().filter(|paper| paper.committed.is_empty()) {
+    // The report of the other size links to a report that is new, and a quick one quotes the full size's statements.
+    let is_quoted =
+        |paper: &PaperRun| size == Size::Paper && !paper.conclusion().statements.is_empty();
+    for paper in papers
+        .iter()
+        .filter(|paper| paper.committed.is_empty() || is_quoted(paper))
+    {
         let slug = &paper.manifest.paper.slug;
         let folder = project.reports(size).join(slug);
         if let Some(other) = committed_origin(project, &folder, slug, size).also {

@@ -20,6 +20,7 @@ use crate::observer::Purpose;
 use crate::overview::overview;
 use crate::project::{LoadedPaper, Project, experiment};
 use crate::provenance::report_with_manifest;
+use crate::render::render_report;
 use crate::run::RunPlan;
 use crate::scratch::Scratch;
 use crate::smoke::{Drift, SmokeDigests};
@@ -108,6 +109,9 @@ impl Project {
         provenance.write(&folder)?;
         smoke.except(&drift, update.smoke).write(&folder)?;
         let check_only = false;
+        if self.reports(Size::Quick).join(slug).is_dir() {
+            render_report(self, &update.loaded, Size::Quick, check_only)?;
+        }
         overview(self, check_only)?;
         Ok(Updated {
             read: runs.runs().len(),

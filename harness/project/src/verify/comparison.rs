@@ -10,7 +10,7 @@ use harness_core::{Cell, Outcome, RunTable, Size};
 use harness_engine::Execution;
 use harness_report::{PROVENANCE_FILE, Report, Results};
 
-use crate::committed::{committed_folder, context, write_committed};
+use crate::committed::{committed_folder, context, with_full_size, write_committed};
 use crate::project::{LoadedPaper, Project};
 use crate::smoke::SMOKE_FILE;
 
@@ -94,7 +94,10 @@ impl DifferenceLog {
         let slug = loaded.paper.slug;
         let fresh = scratch.join("reports").join(slug);
         let empty = RunTable::default();
-        let (paper, manifest) = (&loaded.paper, &loaded.manifest);
+        let (paper, manifest) = (
+            &loaded.paper,
+            &with_full_size(project, &loaded.manifest, size),
+        );
         let table = execution.tables.get(slug).unwrap_or(&empty);
         let context = context(project, manifest, size)?;
         let committed = committed_folder(project, size, slug);

@@ -91,6 +91,7 @@ pub(crate) fn claim_view(
         revisions => revisions.collect::<Value>(),
         reclassified => reclassified.map(|reason| escape_markdown(reason.trim())),
         successor => annotations.superseded.get(&claim.id).filter(|id| manifest.claims.iter().any(|other| other.id == **id)),
+        detached => annotations.detached.get(&claim.id).map(|reason| escape_markdown(reason.trim())),
         withdrawn => annotations.withdrawn.get(&claim.id).map(|reason| escape_markdown(reason.trim())),
         is_reproduced => verdict == Verdict::Reproduced,
         looks,

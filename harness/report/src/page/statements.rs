@@ -1,5 +1,6 @@
 //! A paper's statements and published numbers in words, for its pages, the terminal and `conclusion.json`.
 
+use harness_core::Size;
 use harness_core::claims::{JudgedStatement, Verdict};
 use harness_core::manifest::Published;
 
@@ -23,15 +24,19 @@ impl Results<'_> {
     pub fn statements(&self) -> Vec<StatementRow> {
         let row = |judged: JudgedStatement| {
             let setting = judged.statement.setting;
-            let result = match setting.filter(|_| judged.verdict != Verdict::Untested) {
-                Some(setting) if judged.is_partial => {
+            let mut result = match setting.filter(|_| judged.verdict != Verdict::Untested) {
+                Some(setting) if judged.is_partial && judged.at_full_size.is_none() => {
                     format!("held {}, as far as tested in this run", setting.phrase())
                 }
                 Some(setting) => format!("{} {}", judged.result(), setting.phrase()),
                 None => judged.result().to_owned(),
             };
+            if judged.at_full_size.is_some() {
+                result.push_str(", decided at full size");
+            }
+            let at_full_size = judged.at_full_size.clone();
             StatementRow {
-                measured: measured(self, &judged),
+                measured: at_full_size.unwrap_or_else(|| measured(self, &judged)),
                 result,
                 judged,
             }
@@ -39,11 +44,17 @@ impl Results<'_> {
         self.conclusion().statements.into_iter().map(row).collect()
     }
 
-    /// Returns the sentences that qualify the answer: missed published numbers, and claims that were changed after
-    /// their results were seen.
+    /// Returns the sentences that qualify the answer: differences between the sizes, missed published numbers, and
+    /// claims that were changed after their results were seen.
     pub fn caveats(&self) -> Vec<String> {
-        let published = self.manifest.annotations().published;
-        let matches: Vec<bool> = published
+        let annotations = self.manifest.annotations();
+        let size_notes = annotations
+            .statements
+            .iter()
+            .map(|one| one.size_note.clone());
+        let size_notes = size_notes.filter(|note| self.size == Size::Quick && !note.is_empty());
+        let matches: Vec<bool> = annotations
+            .published
             .iter()
             .filter_map(|row| is_matched(self, row))
             .collect();
@@ -51,8 +62,8 @@ impl Results<'_> {
         let missed = matches.len() - matched;
         let numbers = (!matches.is_empty())
             .then(|| format!("Published numbers: {matched} matched, {missed} missed."));
-        numbers
-            .into_iter()
+        size_notes
+            .chain(numbers)
             .chain(self.conclusion().changes())
             .collect()
     }

@@ -66,5 +66,7 @@ pub(in crate::manifest) static STATEMENT: Form = Form {
         optional("published", Line, "The authors' number or rate.", "\"97.8 %\""),
         optional("measured", OneOrMore(&Text), "Short phrases with our numbers in braces. A phrase is omitted at a \
              size where one of its numbers was not measured.", "\"{C2.accuracy:%}\""),
+        optional("size-note", Text, "Why sizes quick and full give different results. `check` requires it if they \
+             are opposite.", "\"Quick trains too briefly.\""),
     ],
 };

@@ -54,6 +54,8 @@ pub(in crate::manifest) static CLAIM: Form = Form {
              until that claim passes.", "\"C9\""),
         optional("withdrawn", Text, "Why the run is invalid. Without a successor, its statement is not tested.",
             "\"The network did not train.\""),
+        optional("detached", Text, "Why it decides no statement that lists it: it tests our own variant, or it or \
+             its guard is a precondition that failed.", "\"The authors clip gradients.\""),
         optional("expects-failed-runs", Text, "Why it reads runs that diverge or stay at chance level. This replaces \
              the warning about them.", "\"It tests stability.\""),
         optional("figure", Line, "The figure that shows it: an id of the claim's experiment, or \

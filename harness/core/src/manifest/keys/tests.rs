@@ -93,6 +93,7 @@ says = "It converges."
 central = true
 claims = "C1"
 untested = "No data."
+size-note = "Too short."
 setting = "ours"
 published = "1"
 measured = "{C1.loss}"
@@ -113,6 +114,7 @@ reclassified = "It claims less."
 expects-failed-runs = "It tests stability."
 superseded-by = "C2"
 withdrawn = "It diverged."
+detached = "It is our variant."
 where = { step = 1 }
 each = ["size"]
 estimand = "median"

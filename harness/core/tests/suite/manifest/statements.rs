@@ -41,13 +41,24 @@ fn central_claim_with(keys: &str) -> Manifest {
     manifest(&[("id = \"C0\"", &format!("id = \"C0\"\n{keys}"))])
 }
 
-fn conclude(manifest: &Manifest, verdicts: [Verdict; 4]) -> Conclusion {
-    let findings = [0, 1, 2, 3].map(|id| Finding {
+fn findings(verdicts: [Verdict; 4]) -> [Finding; 4] {
+    [0, 1, 2, 3].map(|id| Finding {
         claim: format!("C{id}"),
         verdict: verdicts[id],
         ..Finding::default()
-    });
-    Conclusion::new(manifest, &findings, Size::Paper)
+    })
+}
+
+fn conclude(manifest: &Manifest, verdicts: [Verdict; 4]) -> Conclusion {
+    Conclusion::new(manifest, &findings(verdicts), Size::Paper)
+}
+
+/// Concludes a quick run, given the verdicts of the committed full-size report.
+fn conclude_quick(manifest: &Manifest, quick: &[Finding], full: [Verdict; 4]) -> Conclusion {
+    let rows = conclude(manifest, full).statements.into_iter();
+    let mut manifest = manifest.clone();
+    manifest.set_full_size(rows.map(|row| (row, "numbers".to_owned())));
+    Conclusion::new(&manifest, quick, Size::Quick)
 }
 
 #[test]
@@ -136,11 +147,94 @@ fn a_withdrawn_run_is_no_evidence_either_way() {
 }
 
 #[test]
+fn a_detached_claim_decides_nothing_but_is_counted() {
+    let alone = central_claim_with("detached = \"Our variant.\"");
+    let succeeded = central_claim_with("detached = \"Our variant.\"\nsuperseded-by = \"C3\"");
+    for own in [PASS, FAIL] {
+        let conclusion = conclude(&alone, [own, PASS, PASS, PASS]);
+        assert_eq!(conclusion.answer, Holds::NotTestedAsPublished);
+        assert!(
+            conclusion
+                .changes()
+                .is_some_and(|text| text.contains("1 detached"))
+        );
+        assert_eq!(
+            conclude(&succeeded, [own, PASS, PASS, OPEN]).answer,
+            Holds::Undecided
+        );
+    }
+}
+
+#[test]
 fn a_claim_that_did_not_run_prevents_a_plain_yes() {
     let manifest = manifest(&[("claims = \"C0\"", "claims = [\"C0\", \"C3\"]")]);
     let conclusion = conclude(&manifest, [PASS, PASS, PASS, ABSENT]);
     assert!(conclusion.statements[0].is_partial);
     assert_eq!(conclusion.answer, Holds::YesOnSmallerProblems);
+}
+
+#[test]
+fn a_superseded_failure_does_not_return_at_a_smaller_size() {
+    let manifest = central_claim_with("superseded-by = \"C3\"");
+    let full = [FAIL, PASS, PASS, PASS];
+    for successor in [ABSENT, OPEN] {
+        let quick = findings([FAIL, PASS, PASS, successor]);
+        let conclusion = conclude_quick(&manifest, &quick, full);
+        assert_eq!(conclusion.answer, Holds::Yes);
+        assert_eq!(
+            conclusion.statement_counts().as_deref(),
+            Some("3 of 3 statements held (1 decided at full size)")
+        );
+        assert_eq!(
+            conclusion.statements[0].at_full_size.as_deref(),
+            Some("numbers")
+        );
+        assert!(manifest.contradictions(&quick, &findings(full)).is_empty());
+    }
+}
+
+#[test]
+fn the_full_size_also_decides_against_a_statement() {
+    let manifest = manifest(&[("claims = \"C0\"", "claims = [\"C0\", \"C3\"]")]);
+    let quick = findings([PASS, PASS, PASS, ABSENT]);
+    for (deciding, answer) in [(FAIL, Holds::No), (OPEN, Holds::Undecided)] {
+        let full = [PASS, PASS, PASS, deciding];
+        assert_eq!(conclude_quick(&manifest, &quick, full).answer, answer);
+        assert!(manifest.contradictions(&quick, &findings(full)).is_empty());
+    }
+}
+
+#[test]
+fn a_committed_result_hides_no_failure_of_this_run() {
+    let manifest = manifest(&[]);
+    let mut quick = findings([FAIL, PASS, PASS, PASS]);
+    assert_eq!(
+        conclude_quick(&manifest, &quick, [PASS; 4]).answer,
+        Holds::No
+    );
+    (quick[0].verdict, quick[0].has_failed) = (ABSENT, true);
+    assert_eq!(
+        conclude_quick(&manifest, &quick, [PASS; 4]).answer,
+        Holds::NotTestedAsPublished
+    );
+}
+
+#[test]
+fn opposite_results_need_an_explanation() {
+    let (held, failed) = (findings([PASS; 4]), findings([PASS, FAIL, PASS, PASS]));
+    let explained = manifest(&[("\"B.\"", "\"B.\", size-note = \"Too short.\"")]);
+    for (quick, full) in [(&held, &failed), (&failed, &held)] {
+        let problems = manifest(&[]).contradictions(quick, full);
+        assert!(
+            matches!(&problems[..], [only] if only.contains("“B”")),
+            "{problems:?}"
+        );
+        assert!(explained.contradictions(quick, full).is_empty());
+    }
+    assert_eq!(
+        conclude_quick(&explained, &failed, [PASS; 4]).answer,
+        Holds::Yes
+    );
 }
 
 #[test]

@@ -7,6 +7,7 @@ mod linear;
 mod networks;
 pub mod penalty;
 pub mod relu;
+mod relu_penalty;
 pub mod tasks;
 
 use harness_cell::{Paper, Runner};

@@ -10,12 +10,16 @@ use serde::Deserialize;
 
 use crate::linear::INITIAL_SCALE;
 use crate::relu::{
-    Examples, fitted_readout, random_weights, relative_error, train, train_weighted,
+    Examples, fitted_readout, random_weights, relative_error, train, train_towards, train_weighted,
 };
+use crate::relu_penalty::network_penalty;
 use crate::tasks::on_sphere;
 
 /// The mean squared error at which training stops.
 const TOLERANCE: f32 = 1e-4;
+
+/// The decreasing weights λ of the explicit penalty, each with four times the steps in which it decays a weight by e.
+const PENALTY_PATH: [(f32, usize); 2] = [(5e-3, 4000), (1e-3, 20_000)];
 
 const TEST_SAMPLES: usize = 2000;
 
@@ -99,6 +103,8 @@ enum Method {
     /// Multi-task learning with each task weighted by its number of samples, as in the authors' code.
     MultiTaskPooled,
     Finetuned,
+    /// Finetuning, followed by an explicit minimisation of its penalty among the networks that fit the samples.
+    MinimumPenalty,
     ReadoutOnly,
 }
 
@@ -157,13 +163,20 @@ impl Experiment for ReluLearning {
                 let readouts = [&mut main_readout, &mut auxiliary_readout];
                 train_weighted(&mut hidden, readouts, tasks, weights, TOLERANCE);
             }
-            Method::Finetuned => {
+            Method::Finetuned | Method::MinimumPenalty => {
                 let scaling = *self.scaling as f32;
                 hidden = pretrained.hidden.iter().map(|w| scaling * w).collect();
                 for weight in &mut main_readout {
                     *weight *= scaling;
                 }
+                let start = hidden.clone();
                 train(&mut hidden, [&mut main_readout], [&main], TOLERANCE);
+                if self.method == Method::MinimumPenalty {
+                    for stage in PENALTY_PATH {
+                        train_towards(&mut hidden, &mut main_readout, &start, &main, stage);
+                    }
+                    train(&mut hidden, [&mut main_readout], [&main], TOLERANCE);
+                }
             }
             Method::ReadoutOnly => {
                 hidden.clone_from(&pretrained.hidden);
@@ -172,6 +185,16 @@ impl Experiment for ReluLearning {
         }
         let error = relative_error(&hidden, &main_readout, &examples("test", TEST_SAMPLES)?);
         cell.scalar("error", error)?;
+        let start: Vec<f32> = pretrained
+            .hidden
+            .iter()
+            .map(|w| *self.scaling as f32 * w)
+            .collect();
+        cell.scalar("penalty", network_penalty(&hidden, &main_readout, &start))?;
+        cell.scalar(
+            "training-error",
+            relative_error(&hidden, &main_readout, &main),
+        )?;
         Ok(Outcome::Done)
     }
 }

@@ -13,6 +13,8 @@ use rand::Rng;
 /// whose weights stay 0.
 const LANES: usize = 8;
 
+const STEP_SIZE: f32 = 0.2;
+
 /// Inputs and their teacher's outputs.
 #[derive(Clone, Debug)]
 pub struct Examples {
@@ -84,14 +86,56 @@ pub fn train<const TASKS: usize>(
 /// weighted, and the step limit grows so that every task can train as long as in [`train`].
 pub fn train_weighted<const TASKS: usize>(
     hidden: &mut [f32],
-    mut readouts: [&mut Vec<f32>; TASKS],
+    readouts: [&mut Vec<f32>; TASKS],
     tasks: [&Examples; TASKS],
     task_weights: [f32; TASKS],
     tolerance: f32,
 ) {
-    const STEP_SIZE: f32 = 0.2;
     const MAX_STEPS: f32 = 2000.0;
     let max_steps = (MAX_STEPS / task_weights.into_iter().fold(1.0, f32::min)) as usize;
+    descend(
+        hidden,
+        readouts,
+        tasks,
+        task_weights,
+        (tolerance, max_steps),
+        |_, _| {},
+    );
+}
+
+/// Runs gradient descent on the mean squared error plus (λ/2)(‖w − w₀‖² + ‖m‖²), for `steps` steps.
+pub(crate) fn train_towards(
+    hidden: &mut [f32],
+    readout: &mut Vec<f32>,
+    pretrained: &[f32],
+    task: &Examples,
+    (lambda, steps): (f32, usize),
+) {
+    let decay = |hidden: &mut [f32], [readout]: &mut [&mut Vec<f32>; 1]| {
+        for (w, w0) in hidden.iter_mut().zip(pretrained) {
+            *w -= STEP_SIZE * lambda * (*w - w0);
+        }
+        for m in readout.iter_mut() {
+            // Unused readouts would otherwise become subnormal, which is slow.
+            *m = if m.abs() < 1e-12 {
+                0.0
+            } else {
+                *m * (1.0 - STEP_SIZE * lambda)
+            };
+        }
+    };
+    descend(hidden, [readout], [task], [1.0], (0.0, steps), decay);
+}
+
+/// Runs gradient descent until the tolerance or the step limit, and calls `after_step` on the weights.
+fn descend<const TASKS: usize>(
+    hidden: &mut [f32],
+    mut readouts: [&mut Vec<f32>; TASKS],
+    tasks: [&Examples; TASKS],
+    task_weights: [f32; TASKS],
+    (tolerance, max_steps): (f32, usize),
+    after_step: impl Fn(&mut [f32], &mut [&mut Vec<f32>; TASKS]),
+) {
     let mut pre_activations = Vec::new();
     let mut hidden_gradient = vec![0.0; hidden.len()];
     let mut gradients = readouts.each_ref().map(|readout| vec![0.0; readout.len()]);
@@ -125,6 +169,7 @@ pub fn train_weighted<const TASKS: usize>(
         for (readout, gradient) in readouts.iter_mut().zip(&gradients) {
             step(readout, gradient);
         }
+        after_step(hidden, &mut readouts);
     }
 }
 

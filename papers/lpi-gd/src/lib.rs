@@ -4,29 +4,23 @@
 #![expect(clippy::doc_markdown, reason = "formulas are not names in the code")]
 #![expect(clippy::inline_always, reason = "compiled for the widest vectors")]
 
-mod bounds;
-mod catalyst;
 mod compat;
-mod cosine;
-mod data;
-pub mod field;
-pub mod grids;
-mod instance;
-pub mod interpolation;
-pub mod logistic;
+mod experiments;
+mod fast;
 pub mod method;
-pub mod methods;
-pub mod points;
-pub mod quadratic;
-mod race;
-pub mod stochastic;
-pub mod tasks;
-mod weights;
+mod problems;
 
 use harness_cell::{CellError, Paper, Runner};
 
-use crate::instance::Setting;
-use crate::tasks::Family;
+pub use crate::compat::{
+    field, grids, interpolation, logistic, methods, points, quadratic, stochastic, tasks,
+};
+use crate::experiments::grids::Floors;
+use crate::experiments::instance::Setting;
+use crate::experiments::quadratic::{Descent, Priori};
+use crate::experiments::{bounds, race, weights};
+use crate::problems::data::DataCheck;
+use crate::problems::tasks::Family;
 
 /// The paper's manifest and experiments.
 pub static PAPER: Paper = Paper {
@@ -35,13 +29,13 @@ pub static PAPER: Paper = Paper {
     experiments: &[
         Runner::with_setup::<Setting, race::Race>("race").sharing::<weights::FixedData>(),
         Runner::with_setup::<Setting, race::Stochastic>("stochastic"),
-        Runner::with_setup::<Setting, grids::Floors<Setting>>("labels"),
-        Runner::with_setup::<Family, grids::Floors<Family>>("nodes"),
+        Runner::with_setup::<Setting, Floors<Setting>>("labels"),
+        Runner::with_setup::<Family, Floors<Family>>("nodes"),
         Runner::of::<bounds::Errors>("errors"),
         Runner::with_setup::<Setting, bounds::Bounds>("bounds"),
-        Runner::of::<quadratic::Descent>("descent"),
-        Runner::of::<quadratic::Priori>("priori"),
-        Runner::of::<data::DataCheck>("check-data"),
+        Runner::of::<Descent>("descent"),
+        Runner::of::<Priori>("priori"),
+        Runner::of::<DataCheck>("check-data"),
     ],
     checks: &[],
 };

@@ -11,7 +11,7 @@ use std::array::from_fn;
 
 use harness_numerics::kernels::vectorised_call;
 
-use crate::points::{MOST_DIMENSION, Points};
+use crate::problems::points::{MOST_DIMENSION, Points};
 
 /// The maximum degree of the local polynomials.
 pub const MOST_DEGREE: usize = 5;

@@ -5,10 +5,10 @@ use std::sync::{Mutex, PoisonError};
 use harness_cell::{CellError, Setup, Shared};
 use serde::Deserialize;
 
-use crate::data::Data;
-use crate::instance::Samples;
-use crate::interpolation::Grid;
-use crate::points::Points;
+use crate::fast::interpolation::Grid;
+use crate::problems::axes::Samples;
+use crate::problems::data::Data;
+use crate::problems::points::Points;
 
 /// The weights of each grid used so far, for one dataset.
 #[derive(Debug, Default)]

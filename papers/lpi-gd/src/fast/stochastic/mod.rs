@@ -12,7 +12,7 @@ use libm::pow;
 use rand_chacha::ChaCha8Rng;
 
 use self::sampling::{Compressed, DRAWS, Draws};
-use crate::logistic::{Rows, Sum};
+use crate::problems::logistic::{Rows, Sum};
 
 /// The terms of the mean loss, for sampling.
 #[derive(Clone, Debug)]

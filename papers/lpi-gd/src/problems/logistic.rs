@@ -10,8 +10,8 @@ use harness_numerics::newton::{Smooth, minimise_with};
 use kit_linalg::solve_positive_definite;
 use libm::{cos, pow, sin};
 
-use crate::field::Field;
-use crate::points::{MARGIN, Points};
+use crate::problems::field::Field;
+use crate::problems::points::{MARGIN, Points};
 
 /// The soft label q(x) of a point, which is a probability.
 #[derive(Clone, Debug, PartialEq)]

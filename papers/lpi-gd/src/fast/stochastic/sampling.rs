@@ -6,7 +6,7 @@ use harness_numerics::random::uniform_below;
 use rand_chacha::ChaCha8Rng;
 
 use super::{Terms, with_width};
-use crate::logistic::{Rows, run_length_encoded};
+use crate::problems::logistic::{Rows, run_length_encoded};
 
 /// The number of samples that are drawn together.
 pub(super) const DRAWS: usize = 64;

@@ -10,12 +10,13 @@ use libm::pow;
 use serde::Deserialize;
 
 use crate::bug;
-use crate::field::{Field, hoelder_constant};
-use crate::grids::{Degree, Dimension, PerAxis, grid, grids};
-use crate::instance::{Samples, Setting};
-use crate::interpolation::Grid;
-use crate::methods::{Method, Rule};
-use crate::points::Points;
+use crate::experiments::grids::{grid, grids};
+use crate::experiments::instance::Setting;
+use crate::fast::interpolation::Grid;
+use crate::fast::optimisers::{Method, Rule};
+use crate::problems::axes::{Degree, Dimension, PerAxis, Samples};
+use crate::problems::field::{Field, hoelder_constant};
+use crate::problems::points::Points;
 
 /// Measures the pointwise interpolation error against m.
 #[derive(Debug, Deserialize)]

@@ -4,7 +4,7 @@ use std::f64::consts::TAU;
 use std::iter::repeat_n;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use harness_cell::ranges::{AtLeastOne, BoundedInt, Within};
+use harness_cell::ranges::AtLeastOne;
 use harness_cell::{AxisError, CellContext, CellError, Setup, Shared};
 use harness_numerics::elementary::sigmoid;
 use harness_numerics::newton::minimise;
@@ -15,22 +15,19 @@ use rand::Rng;
 use serde::Deserialize;
 
 use crate::bug;
-use crate::catalyst::Catalyst;
-use crate::data::{Data, colours, read};
-use crate::field::Field;
-use crate::grids::Smoothed;
-use crate::logistic::{Label, Logistic, Mean, Sum};
-use crate::methods::{Method, Pursuit, Rule, until_next_test};
-use crate::points::{MARGIN, Points};
-use crate::stochastic::sampling::Compressed;
-use crate::stochastic::tuning::SvrgGrid;
-use crate::stochastic::{ITERATES, Sgd, Svrg, Terms, checkpoints};
-use crate::weights::Weights;
-
-/// The number of samples n. Each takes about 400 bytes.
-pub(crate) type Samples = BoundedInt<2, 2_000_000>;
-/// The condition number σ = L/μ.
-pub(crate) type Condition = Within<2, 1_000_000>;
+use crate::experiments::pursuit::{Pursuit, until_next_test};
+use crate::experiments::weights::Weights;
+use crate::fast::catalyst::Catalyst;
+use crate::fast::optimisers::{Method, Rule};
+use crate::fast::stochastic::sampling::Compressed;
+use crate::fast::stochastic::tuning::SvrgGrid;
+use crate::fast::stochastic::{ITERATES, Sgd, Svrg, Terms, checkpoints};
+use crate::problems::Smoothed;
+use crate::problems::axes::{Condition, Samples};
+use crate::problems::data::{Data, colours, read};
+use crate::problems::field::Field;
+use crate::problems::logistic::{Label, Logistic, Mean, Sum};
+use crate::problems::points::{MARGIN, Points};
 
 /// The choice of features and labels.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]

@@ -7,8 +7,8 @@ use harness_numerics::random::{standard_normal, unit};
 use libm::{cos, exp2, pow, sin, sincos};
 use rand::Rng;
 
-use crate::cosine::cos_in_place;
-use crate::points::Points;
+use crate::fast::cosine::cos_in_place;
+use crate::problems::points::Points;
 
 /// The number of terms in a Weierstrass sum.
 const TERMS: usize = 24;

@@ -8,7 +8,7 @@ use harness_numerics::kernels::vectorised_call;
 use rand_chacha::ChaCha8Rng;
 
 use super::{Progress, STEP_SIZES, Svrg, Terms};
-use crate::logistic::Sum;
+use crate::problems::logistic::Sum;
 
 const LANES: usize = STEP_SIZES.len();
 /// The number of interleaved partial sums of a dot product.
@@ -199,9 +199,9 @@ mod tests {
     use rand::SeedableRng;
 
     use super::*;
-    use crate::field::Field;
-    use crate::logistic::{Label, Logistic};
-    use crate::points::Points;
+    use crate::problems::field::Field;
+    use crate::problems::logistic::{Label, Logistic};
+    use crate::problems::points::Points;
 
     #[test]
     fn the_grid_returns_the_iterates_of_all_runs_in_the_order_of_their_calls() {

@@ -1,14 +1,10 @@
-//! Gradient descent with local polynomial interpolation (LPI-GD) on your own data and loss.
-//!
-#![doc = include_str!("../EXAMPLE.md")]
+//! LPI-GD on a user's data and loss.
 
 use harness_numerics::kernels::axpy;
 
-use crate::interpolation::Grid;
-pub use crate::interpolation::GridError;
-use crate::methods::Method;
-pub use crate::methods::Rule;
-use crate::points::{MARGIN, Points};
+use crate::fast::interpolation::{Grid, GridError};
+use crate::fast::optimisers::{Method, Rule};
+use crate::problems::points::{MARGIN, Points};
 
 /// Weighted grid nodes that replace a dataset in the gradient of a mean loss.
 ///

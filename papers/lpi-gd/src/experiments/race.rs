@@ -8,15 +8,17 @@ use libm::{ceil, pow};
 use serde::Deserialize;
 
 use crate::bug;
-use crate::catalyst::{self, Catalyst};
-use crate::data::Data;
-use crate::grids::{Degree, grid};
-use crate::instance::{Condition, Instance, Loss, Samples, Setting, dimension};
-use crate::interpolation::Grid;
-use crate::methods::{Method, Pursuit, Rule};
-use crate::points::Points;
-use crate::stochastic::{UNTUNED, checkpoints};
-use crate::weights::FixedData;
+use crate::experiments::grids::grid;
+use crate::experiments::instance::{Instance, Loss, Setting, dimension};
+use crate::experiments::pursuit::Pursuit;
+use crate::experiments::weights::FixedData;
+use crate::fast::catalyst::{self, Catalyst};
+use crate::fast::interpolation::Grid;
+use crate::fast::optimisers::{Method, Rule};
+use crate::fast::stochastic::{UNTUNED, checkpoints};
+use crate::problems::axes::{Condition, Degree, Samples};
+use crate::problems::data::Data;
+use crate::problems::points::Points;
 
 /// The methods. The prefix `lpi-` means interpolated gradients, `subset-` a random subset of the
 /// same size as the grid, and `coreset-` the means of the data around the nodes.

@@ -120,7 +120,7 @@ impl Catalyst {
 #[cfg(test)]
 mod tests {
     use super::{Catalyst, Inner, THEORY};
-    use crate::methods::{Method, Rule};
+    use crate::fast::optimisers::{Method, Rule};
 
     /// The curvatures of `F(θ) = Σ λ_i (θ_i − 1)²/2`.
     const CURVATURES: [f64; 3] = [1.0, 0.1, 0.001];

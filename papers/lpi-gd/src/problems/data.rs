@@ -5,7 +5,7 @@ use harness_cell::{AxisError, CellContext, CellResult, Dataset, Experiment, Outc
 use kit_files::axis::{Numbers, numbers};
 use serde::Deserialize;
 
-use crate::points::{MARGIN, MOST_DIMENSION, Points};
+use crate::problems::points::{MARGIN, MOST_DIMENSION, Points};
 
 /// The valid values, for error messages.
 const ALLOWED: &str = "uniform, clusters, china, flower, file:PATH";

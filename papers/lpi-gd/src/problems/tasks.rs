@@ -8,10 +8,10 @@ use harness_numerics::kernels::vectorised_call;
 use serde::Deserialize;
 
 use crate::bug;
-use crate::field::Field;
-use crate::grids::{Dimension, Smoothed};
-use crate::instance::{Condition, Samples};
-use crate::points::Points;
+use crate::problems::Smoothed;
+use crate::problems::axes::{Condition, Dimension, Samples};
+use crate::problems::field::Field;
+use crate::problems::points::Points;
 
 /// The kind of loss.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]

@@ -10,28 +10,9 @@ use libm::{exp, log, pow};
 use serde::Deserialize;
 
 use crate::bug;
-use crate::interpolation::{Grid, MOST_DEGREE};
-use crate::points::Points;
-
-/// The polynomial degree l.
-pub(crate) type Degree = BoundedInt<0, { MOST_DEGREE as u64 }>;
-/// The number of nodes per axis m.
-pub(crate) type PerAxis = BoundedInt<2, 100_000>;
-/// The dimension d of synthetic data.
-pub(crate) type Dimension = BoundedInt<1, 3>;
-
-/// A mean loss over data that can be approximated by a sum over other weighted points.
-pub trait Smoothed {
-    /// Returns the data points and their weights in the mean.
-    fn data(&self) -> (&Points, &[f64]);
-
-    /// Returns the initial suboptimality Δ₀ = F(0) − F*.
-    fn first(&self) -> f64;
-
-    /// Returns the error floor F(θ̃) − F*, where θ̃ minimises the sum over the given points. It is
-    /// infinite if there is no minimiser.
-    fn floor(&self, points: &Points, weights: &[f64]) -> f64;
-}
+use crate::fast::interpolation::Grid;
+use crate::problems::Smoothed;
+use crate::problems::axes::{Degree, Dimension, PerAxis};
 
 /// Creates a grid with m nodes per axis.
 ///

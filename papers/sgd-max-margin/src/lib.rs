@@ -2,26 +2,21 @@
 //! your own data, see [`method`].
 #![doc = include_str!("../README.md")]
 
-mod convnet;
-pub mod data;
-pub mod descent;
-pub mod flow;
-mod lookahead;
-pub mod losses;
+mod compat;
+mod experiments;
+mod fast;
 pub mod method;
-pub mod network;
-mod noise_floor;
-pub mod plane;
-mod pool;
-pub mod separator;
-pub mod single;
-mod speculation;
-mod stochastic;
-pub mod theory;
+mod problems;
 
 use harness_cell::{Paper, Runner};
 
-use crate::data::Sets;
+pub use crate::compat::{data, descent, flow, losses, network, plane, separator, single, theory};
+use crate::experiments::network::Digits;
+use crate::experiments::{
+    convnet, full_batch, inequalities, log_time, noise_floor, real_data, stochastic,
+};
+use crate::problems::data::Sets;
+use crate::problems::tables::{DataCheck, Separated};
 
 /// The paper's manifest and experiments.
 pub static PAPER: Paper = Paper {
@@ -31,14 +26,14 @@ pub static PAPER: Paper = Paper {
         Runner::with_setup::<Sets, stochastic::Stochastic<false>>("stochastic"),
         Runner::with_setup::<Sets, stochastic::Stochastic<true>>("beside-gradient-descent"),
         Runner::with_setup::<Sets, noise_floor::NoiseFloor>("noise-floor"),
-        Runner::with_setup::<Sets, plane::FullBatch>("full-batch"),
-        Runner::with_setup::<Sets, plane::LateAdam>("late-adam"),
-        Runner::with_setup::<Sets, flow::LogTime>("log-time"),
-        Runner::with_setup::<Sets, single::Inequalities>("inequalities"),
-        Runner::with_setup::<single::Separated, single::RealData>("real-data"),
-        Runner::of::<network::Digits>("network"),
+        Runner::with_setup::<Sets, full_batch::FullBatch>("full-batch"),
+        Runner::with_setup::<Sets, full_batch::LateAdam>("late-adam"),
+        Runner::with_setup::<Sets, log_time::LogTime>("log-time"),
+        Runner::with_setup::<Sets, inequalities::Inequalities>("inequalities"),
+        Runner::with_setup::<Separated, real_data::RealData>("real-data"),
+        Runner::of::<Digits>("network"),
         Runner::of::<convnet::Training>("convnet"),
-        Runner::of::<single::DataCheck>("check-data"),
+        Runner::of::<DataCheck>("check-data"),
     ],
     checks: &[],
 };

@@ -11,7 +11,7 @@ use kit_vision::{Batch, Images, Layer, Score, Sequential};
 use rand_chacha::ChaCha8Rng;
 use serde::Deserialize;
 
-use crate::descent::{Order, Sampler};
+use crate::problems::sampler::{Order, Sampler};
 
 const DATASET: &str = "fashion-mnist";
 /// The index of the output layer in [`layers`].

@@ -5,11 +5,12 @@ use harness_cell::{AxisError, CellContext, CellError, CellResult, Experiment, Ou
 use harness_numerics::kernels::squared_norm;
 use serde::Deserialize;
 
-use crate::data::{Change, Kind, SETS, Sets};
-use crate::descent::{Descent, Order, Sampler};
-use crate::flow::{Proximal, converged_minimiser};
-use crate::losses::Loss;
-use crate::separator::{Rows, separate};
+use crate::fast::descent::Descent;
+use crate::problems::data::{Change, Kind, SETS, Sets};
+use crate::problems::flow::{Proximal, converged_minimiser};
+use crate::problems::losses::Loss;
+use crate::problems::sampler::{Order, Sampler};
+use crate::problems::separator::{Rows, separate};
 
 /// Runs single-sample SGD with replacement on eight datasets.
 #[derive(Clone, Copy, Debug, Deserialize)]

@@ -2,7 +2,7 @@
 
 use harness_numerics::statistics::median;
 
-use crate::data::SETS;
+use crate::problems::data::SETS;
 
 /// One measurement on one dataset: the metric, its aggregation rule and its value.
 pub(crate) type Measurement = (&'static str, Pool, f64);

@@ -8,11 +8,12 @@ use harness_numerics::elementary::ln;
 use harness_numerics::kernels::{dot, norm};
 use serde::{Deserialize, Serialize};
 
-use crate::data::{Eight, Instance, SETS, Sets, normals};
-use crate::descent::{Descent, Order, Sampler};
-use crate::losses::Loss;
-use crate::pool::{Measurement, Pool, error, pooled, typical};
-use crate::theory::{Schedule, StepUnit, apart, distance, limit};
+use crate::experiments::pool::{Measurement, Pool, error, pooled, typical};
+use crate::fast::descent::Descent;
+use crate::problems::data::{Eight, Instance, SETS, Sets, normals};
+use crate::problems::losses::Loss;
+use crate::problems::sampler::{Order, Sampler};
+use crate::problems::theory::{Schedule, StepUnit, apart, distance, limit};
 
 /// The number of steps between interruption checks and snapshots.
 const CHECK_INTERVAL: u64 = 1 << 20;

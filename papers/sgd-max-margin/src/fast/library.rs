@@ -1,16 +1,15 @@
-//! SGD with a constant step size, and the exact maximum-margin classifier, on your own data.
-//!
-#![doc = include_str!("../EXAMPLE.md")]
+//! SGD and the exact maximum-margin classifier on a user's data.
 
 use harness_numerics::kernels::norm;
 use harness_numerics::spectrum::largest_singular_value;
 use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
 
-use crate::descent::{Order, Sampler, epoch};
-pub use crate::losses::Loss;
-pub use crate::separator::NoSeparator;
-use crate::separator::{Rows, separate};
+use crate::fast::epoch::full_epoch;
+use crate::problems::losses::Loss;
+use crate::problems::sampler::{Order, Sampler};
+use crate::problems::separator::{NoSeparator, Rows, separate};
+use crate::problems::theory::practical_step;
 
 /// A binary classification dataset. Classifiers have no bias; add a column of ones for one.
 #[derive(Clone, Debug)]
@@ -131,27 +130,6 @@ impl Sgd {
         }
         weights
     }
-}
-
-/// Like [`epoch`], with a shorter last batch if `batch` does not divide the number of rows.
-pub(crate) fn full_epoch(
-    rows: &Rows,
-    loss: Loss,
-    step: f64,
-    batch: usize,
-    order: &[u32],
-    weights: &mut [f64],
-) {
-    let (complete, rest) = order.split_at(order.len() - order.len() % batch);
-    epoch(rows, loss, step, batch, complete, weights);
-    if !rest.is_empty() {
-        epoch(rows, loss, step, rest.len(), rest, weights);
-    }
-}
-
-/// Returns 1/(βσ²), with β at least ¼.
-pub(crate) fn practical_step(loss: Loss, sigma: f64) -> f64 {
-    1.0 / (loss.smoothness().max(0.25) * sigma * sigma)
 }
 
 #[cfg(test)]

@@ -44,8 +44,8 @@ mod tests {
     use rand_chacha::ChaCha8Rng;
 
     use super::*;
-    use crate::data::normals;
-    use crate::losses::pulls::logistic;
+    use crate::problems::data::normals;
+    use crate::problems::losses::pulls::logistic;
 
     #[test]
     fn agrees_with_the_plain_loop() {

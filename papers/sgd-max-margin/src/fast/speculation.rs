@@ -14,7 +14,7 @@
 use harness_numerics::kernels::inlined::axpy;
 use harness_numerics::kernels::vectorised_call;
 
-use crate::losses::{Loss, with_pull};
+use crate::problems::losses::{Loss, with_pull};
 
 /// The number of steps in a block.
 const BLOCK: usize = 32;
@@ -160,7 +160,7 @@ mod tests {
     use rand_chacha::ChaCha8Rng;
 
     use super::*;
-    use crate::data::normals;
+    use crate::problems::data::normals;
 
     /// Asserts that the prefix has the bits of the plain loop, and returns its length.
     fn checked_prefix(dimension: usize, loss: Loss, step: f64, steps: usize) -> usize {

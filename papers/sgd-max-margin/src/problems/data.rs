@@ -14,7 +14,7 @@ use kit_linalg::{cholesky, qr};
 use rand::Rng;
 use serde::Deserialize;
 
-use crate::separator::{NoSeparator, Rows, Separator, separate, transposed};
+use crate::problems::separator::{NoSeparator, Rows, Separator, separate, transposed};
 
 /// The number of datasets that a cell processes in SIMD lanes.
 pub const SETS: usize = 8;

@@ -94,15 +94,15 @@ pub(crate) mod pulls {
 /// per loss.
 macro_rules! with_pull {
     ($loss:expr, $pull:ident => $body:expr) => {
-        $crate::losses::with_pull!($loss, $pull => $body;
+        $crate::problems::losses::with_pull!($loss, $pull => $body;
             Logistic logistic, SteepLogistic steep_logistic, Sigmoid of_sigmoid,
             SmoothExponential smooth_exponential, Exponential exponential,
             PolynomialTail polynomial_tail, GaussianTail gaussian_tail, Squared squared)
     };
     ($loss:expr, $pull:ident => $body:expr; $($name:ident $function:ident),+) => {
         match $loss {
-            $($crate::losses::Loss::$name => {
-                let $pull = $crate::losses::pulls::$function;
+            $($crate::problems::losses::Loss::$name => {
+                let $pull = $crate::problems::losses::pulls::$function;
                 $body
             })+
         }

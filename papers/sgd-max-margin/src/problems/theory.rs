@@ -8,10 +8,9 @@ use harness_numerics::elementary::ln;
 use harness_numerics::kernels::{axpy, dot, norm};
 use serde::Deserialize;
 
-use crate::data::Instance;
-use crate::descent::Order;
-use crate::losses::Loss;
-use crate::method::practical_step;
+use crate::problems::data::Instance;
+use crate::problems::losses::Loss;
+use crate::problems::sampler::Order;
 
 /// The unit of the axis `step-factor`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
@@ -37,6 +36,11 @@ impl StepUnit {
             Self::One => 1.0,
         }
     }
+}
+
+/// Returns 1/(βσ²), with β at least ¼.
+pub(crate) fn practical_step(loss: Loss, sigma: f64) -> f64 {
+    1.0 / (loss.smoothness().max(0.25) * sigma * sigma)
 }
 
 /// The step-size schedule.

@@ -1,0 +1,11 @@
+//! The experiments that `paper.toml` runs.
+
+pub(crate) mod convnet;
+pub(crate) mod full_batch;
+pub(crate) mod inequalities;
+pub(crate) mod log_time;
+pub(crate) mod network;
+pub(crate) mod noise_floor;
+mod pool;
+pub(crate) mod real_data;
+pub(crate) mod stochastic;

@@ -1,4 +1,4 @@
-//! Deprecated names from earlier releases.
+//! The released module paths, and deprecated names.
 
 #![expect(deprecated, reason = "implements the deprecated items")]
 
@@ -7,9 +7,52 @@ use harness_numerics::kernels::{axpy, dot, norm};
 use kit_files::network::Network as EdgeList;
 use kit_tables::views::BREAST_CANCER;
 
-use crate::methods::Descent;
-use crate::network::connected;
+use crate::fast::fused::Descent;
+use crate::problems::network::connected;
 use crate::problems::{LocalFunctions, scale};
+
+/// Precomputed gossip matrices.
+pub mod gossip {
+    pub use crate::fast::gossip::Gossip;
+}
+
+/// An instance that needs both many subgradients and many communication rounds.
+pub mod hard_path {
+    pub use crate::problems::hard_path::HardPath;
+}
+
+/// The mean hinge loss of a table whose rows are partitioned across the nodes.
+pub mod hinge {
+    pub use crate::problems::hinge::{Hinge, Split, Table};
+}
+
+/// The minimum of the mean hinge loss over a ball.
+pub mod hinge_minimum {
+    pub use crate::problems::hinge_minimum::{MAX_GAP, minimum};
+}
+
+/// MSPD and subgradient descent on problems with a known minimum, one iteration at a time.
+pub mod methods {
+    pub use crate::fast::fused::{Descent, PrimalDual, bound, decreasing};
+    pub use crate::fast::iterates::Iterates;
+    pub use crate::problems::errors::Errors;
+}
+
+/// Graphs and the extreme eigenvalues of their Laplacians.
+pub mod network {
+    pub use crate::compat::parse;
+    pub use crate::problems::network::{Family, Graph, GraphError, Network};
+}
+
+/// Distributed randomised smoothing.
+pub mod smoothing {
+    pub use crate::fast::smoothing::RandomisedSmoothing;
+}
+
+/// The paper's worst-case function.
+pub mod worst_case {
+    pub use crate::problems::worst_case::WorstCase;
+}
 
 /// Returns the number of nodes and the edges of an edge list.
 ///

@@ -14,33 +14,24 @@
 //! | `L_ℓ`, `L_g` | local, global Lipschitz | `√((1/n) Σ L_i²)`, and the constant of f̄ |
 
 mod compat;
-mod equal_time;
-mod frontier;
-pub mod gossip;
-pub mod hard_path;
-pub mod hinge;
-pub mod hinge_minimum;
-mod hinge_screen;
-mod journal;
-mod medians;
+mod experiments;
+mod fast;
 pub mod method;
-pub mod methods;
-pub mod network;
 pub mod problems;
-mod reaching;
-mod schedules;
-pub mod smoothing;
 mod statistics;
-mod tiled_row;
-pub mod worst_case;
 
 use harness_cell::{Paper, Runner};
 
-use crate::equal_time::EqualTime;
-use crate::hinge::RealData;
-use crate::journal::{JournalSchedule, WorstCasePath};
-use crate::medians::Medians;
-use crate::reaching::Hard;
+pub use crate::compat::{
+    gossip, hard_path, hinge, hinge_minimum, methods, network, smoothing, worst_case,
+};
+use crate::experiments::equal_time::EqualTime;
+use crate::experiments::journal::{self, JournalSchedule, WorstCasePath};
+use crate::experiments::medians::{self, Medians};
+use crate::experiments::reaching::{self, Hard};
+use crate::experiments::smoothing::{Rounds, Tilts};
+use crate::experiments::{frontier, schedules};
+use crate::problems::hinge::{DataCheck, RealData};
 
 /// The paper's manifest and experiments.
 pub static PAPER: Paper = Paper {
@@ -58,9 +49,9 @@ pub static PAPER: Paper = Paper {
         Runner::with_setup::<Medians, medians::EqualWork>("equal-work"),
         Runner::with_setup::<Medians, EqualTime<Medians>>("equal-time"),
         Runner::with_setup::<RealData, EqualTime<RealData>>("real-data"),
-        Runner::of::<smoothing::Rounds>("smoothing"),
-        Runner::of::<smoothing::Tilts>("tilts"),
-        Runner::of::<hinge::DataCheck>("check-data"),
+        Runner::of::<Rounds>("smoothing"),
+        Runner::of::<Tilts>("tilts"),
+        Runner::of::<DataCheck>("check-data"),
     ],
     checks: statistics::CUSTOM_STATISTICS,
 };

@@ -7,12 +7,12 @@ use harness_cell::{CellContext, CellError, CellResult, Experiment, Outcome, Shar
 use kit_optimisers::StepSizes;
 use serde::Deserialize;
 
-use crate::gossip::Gossip;
+use crate::fast::fused::{Descent, PrimalDual, decreasing, simulation};
+use crate::fast::gossip::Gossip;
+use crate::fast::primal_dual::{equal_counts, iterations_within};
 use crate::method::Mspd;
-use crate::method::primal_dual::{equal_counts, iterations_within};
-use crate::methods::{Descent, PrimalDual, decreasing, simulation};
-use crate::network::Graph;
 use crate::problems::LocalFunctions;
+use crate::problems::network::Graph;
 
 /// Measures the worst node's error on the problem `S`. The time budget is that of `descent_steps`
 /// steps of plain decentralised descent.

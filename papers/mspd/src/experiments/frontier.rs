@@ -7,11 +7,11 @@ use harness_cell::{
 };
 use serde::Deserialize;
 
-use crate::gossip::Gossip;
-use crate::hard_path::HardPath;
-use crate::network::{Family, Graph, Network};
+use crate::experiments::reaching::{Nodes, Pairs, check_thirds, outer_iterations};
+use crate::fast::gossip::Gossip;
 use crate::problems::LocalFunctions;
-use crate::reaching::{Nodes, Pairs, check_thirds, outer_iterations};
+use crate::problems::hard_path::HardPath;
+use crate::problems::network::{Family, Graph, Network};
 
 /// The iteration counts of MSPD on a path, which do not depend on the delay.
 #[derive(Debug, Deserialize)]

@@ -6,14 +6,14 @@ use harness_cell::ranges::{BoundedInt, Within};
 use harness_cell::{CellContext, CellError, CellResult, Experiment, Outcome, Setup, Shared};
 use serde::Deserialize;
 
-use crate::gossip::Gossip;
-use crate::hard_path::HardPath;
-use crate::method::primal_dual::iterations_within;
+use crate::experiments::reaching::Nodes;
+use crate::fast::fused::{Descent, PrimalDual, decreasing, simulation};
+use crate::fast::gossip::Gossip;
+use crate::fast::primal_dual::iterations_within;
 use crate::method::{Graph, Iterates, Mspd};
-use crate::methods::{Descent, PrimalDual, decreasing, simulation};
 use crate::problems::LocalFunctions;
-use crate::reaching::Nodes;
-use crate::worst_case::WorstCase;
+use crate::problems::hard_path::HardPath;
+use crate::problems::worst_case::WorstCase;
 
 /// A problem with a target accuracy below its lower bound.
 pub(crate) trait Target: LocalFunctions {

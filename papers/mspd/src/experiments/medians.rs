@@ -6,9 +6,9 @@ use harness_cell::{
 };
 use serde::Deserialize;
 
-use crate::gossip::Gossip;
-use crate::methods::PrimalDual;
-use crate::network::{Graph, Network};
+use crate::fast::fused::PrimalDual;
+use crate::fast::gossip::Gossip;
+use crate::problems::network::{Graph, Network};
 use crate::problems::{LocalFunctions, Median};
 
 /// A graph with a random weighted-median problem.

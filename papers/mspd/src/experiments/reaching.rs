@@ -7,11 +7,11 @@ use harness_cell::{
 use kit_optimisers::StepSizes;
 use serde::Deserialize;
 
-use crate::gossip::Gossip;
-use crate::hard_path::HardPath;
-use crate::methods::{Descent, PrimalDual, decreasing};
-use crate::network::{Graph, Network};
+use crate::fast::fused::{Descent, PrimalDual, decreasing};
+use crate::fast::gossip::Gossip;
 use crate::problems::LocalFunctions;
+use crate::problems::hard_path::HardPath;
+use crate::problems::network::{Graph, Network};
 
 pub(crate) type Nodes = BoundedInt<3, 99>;
 /// The number of coordinate pairs k. Larger values take minutes per run.

@@ -6,13 +6,13 @@ use harness_cell::ranges::{BoundedInt, Positive};
 use harness_cell::{AxisError, CellContext, CellResult, Experiment, Outcome};
 use serde::Deserialize;
 
-use crate::gossip::Gossip;
-use crate::hard_path::HardPath;
-use crate::hinge::{Hinge, Split, Table};
-use crate::methods::{Descent, PrimalDual, bound, decreasing};
-use crate::network::{Family, Graph, Network};
+use crate::experiments::reaching::{Hard, Method, Pairs, outer_iterations};
+use crate::fast::fused::{Descent, PrimalDual, bound, decreasing};
+use crate::fast::gossip::Gossip;
 use crate::problems::LocalFunctions;
-use crate::reaching::{Hard, Method, Pairs, outer_iterations};
+use crate::problems::hard_path::HardPath;
+use crate::problems::hinge::{Hinge, Split, Table};
+use crate::problems::network::{Family, Graph, Network};
 
 type Inner = BoundedInt<1, 10_000>;
 

@@ -2,10 +2,10 @@
 
 use harness_numerics::kernels::axpy;
 
-use super::iterates::{Iterates, blend, project};
-use super::mixing::{Mixing, Polynomial, averaging_weight};
-use super::oracle::Oracle;
-use super::primal_dual::iterations_within;
+use crate::fast::iterates::{Iterates, blend, project};
+use crate::fast::mixing::{Mixing, Polynomial, averaging_weight};
+use crate::fast::primal_dual::iterations_within;
+use crate::problems::oracle::Oracle;
 
 /// The settings of decentralised subgradient descent.
 ///

@@ -5,8 +5,8 @@ use std::ops::Range;
 
 use harness_numerics::products::{View, add_product};
 
-use crate::method::mixing::{Mixing, Polynomial, averaging_weight};
-use crate::network::{Graph, identity};
+use crate::fast::mixing::{Mixing, Polynomial, averaging_weight};
+use crate::problems::network::{Graph, identity};
 
 /// The number of matrix rows in one block of the product.
 const ROWS: usize = 4;

@@ -12,9 +12,9 @@
 use harness_numerics::kernels::inlined::axpy;
 use harness_numerics::kernels::vectorised_call;
 
-use super::iterates::{Iterates, blend, project};
-use super::mixing::{Mixing, Polynomial};
-use super::oracle::Oracle;
+use crate::fast::iterates::{Iterates, blend, project};
+use crate::fast::mixing::{Mixing, Polynomial};
+use crate::problems::oracle::Oracle;
 
 /// The settings of MSPD. The constructors give the published schedules; any field may be changed.
 ///

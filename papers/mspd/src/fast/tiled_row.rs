@@ -224,10 +224,10 @@ mod tests {
     use rand::SeedableRng;
     use rand_chacha::ChaCha8Rng;
 
-    use crate::hard_path::HardPath;
-    use crate::method::iterates::project;
-    use crate::method::primal_dual::inner_weights;
+    use crate::fast::iterates::project;
+    use crate::fast::primal_dual::inner_weights;
     use crate::problems::LocalFunctions;
+    use crate::problems::hard_path::HardPath;
 
     /// Asserts that the tiled and the plain steps agree on rows and anchors whose entries are drawn.
     fn assert_same_bits(mut draw: impl FnMut(&mut ChaCha8Rng) -> f64) {

@@ -6,16 +6,9 @@
 //!
 #![doc = include_str!("../../EXAMPLE.md")]
 
-mod descent;
-pub(crate) mod iterates;
-pub(crate) mod mixing;
-mod oracle;
-pub(crate) mod primal_dual;
-
-pub use descent::SubgradientDescent;
-pub use iterates::Iterates;
-pub use mixing::Mixing;
-pub use oracle::{Oracle, Simulation};
-pub use primal_dual::Mspd;
-
-pub use crate::network::{Graph, GraphError};
+pub use crate::fast::descent::SubgradientDescent;
+pub use crate::fast::iterates::Iterates;
+pub use crate::fast::mixing::Mixing;
+pub use crate::fast::primal_dual::Mspd;
+pub use crate::problems::network::{Graph, GraphError};
+pub use crate::problems::oracle::{Oracle, Simulation};

@@ -1,20 +1,15 @@
 //! An instance on which every method needs both many subgradients and many communication rounds.
 
-#![expect(
-    clippy::inline_always,
-    reason = "must be inlined into loops that are compiled for wider vectors"
-)]
-
 use std::f64::consts::FRAC_1_SQRT_2;
 
 use harness_numerics::kernels::inlined::axpy;
 use harness_numerics::random::uniform;
 use rand::Rng;
 
-use crate::method::primal_dual::inner_weights;
-use crate::methods::INTERLEAVED;
+use crate::fast::fused::INTERLEAVED;
+use crate::fast::primal_dual::inner_weights;
+use crate::fast::tiled_row::TiledRow;
 use crate::problems::{LocalFunctions, first_maximum, scale};
-use crate::tiled_row::TiledRow;
 
 /// The number of inner steps from which copying a row into tiles pays off.
 const MIN_TILED_STEPS: u64 = 4;

@@ -1,10 +1,5 @@
 //! Real data: the mean hinge loss of a table whose rows are spread over the nodes.
 
-#![expect(
-    clippy::inline_always,
-    reason = "must be inlined into loops that are compiled for wider vectors"
-)]
-
 use std::borrow::Cow;
 
 use harness_cell::ranges::BoundedInt;
@@ -18,10 +13,10 @@ use kit_tables::{Scaling, View, views};
 use rand::Rng;
 use serde::Deserialize;
 
-use crate::hinge_minimum::minimum;
-use crate::hinge_screen::Screen;
-use crate::network::{Graph, Network};
+use crate::fast::hinge_screen::Screen;
 use crate::problems::LocalFunctions;
+use crate::problems::hinge_minimum::minimum;
+use crate::problems::network::{Graph, Network};
 
 /// A table with two classes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]

@@ -15,8 +15,6 @@ use rand::Rng;
 use serde::Deserialize;
 use serde::de::{IntoDeserializer, value};
 
-#[expect(deprecated, reason = "released name")]
-pub use crate::compat::parse;
 use crate::problems::scale;
 
 /// The value of the axis `graph`: an undirected, simple, connected graph.

@@ -1,6 +1,6 @@
 //! The interface between a method and a decentralised problem.
 
-use crate::network::Graph;
+use crate::problems::network::Graph;
 
 /// A decentralised problem, as the methods see it. Matrices are n × d, with one row per node.
 pub trait Oracle {

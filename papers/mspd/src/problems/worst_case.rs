@@ -1,10 +1,5 @@
 //! The paper's own worst-case function (JMLR 20, 2019, equation 18 and Appendix C.1).
 
-#![expect(
-    clippy::inline_always,
-    reason = "must be inlined into loops that are compiled for wider vectors"
-)]
-
 use harness_numerics::kernels::inlined::dot;
 
 use crate::problems::{LocalFunctions, first_maximum};

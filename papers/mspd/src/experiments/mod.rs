@@ -1,0 +1,9 @@
+//! The experiments that `paper.toml` runs.
+
+pub(crate) mod equal_time;
+pub(crate) mod frontier;
+pub(crate) mod journal;
+pub(crate) mod medians;
+pub(crate) mod reaching;
+pub(crate) mod schedules;
+pub(crate) mod smoothing;

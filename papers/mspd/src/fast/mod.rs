@@ -1,0 +1,11 @@
+//! Optimised forms of the methods, which the experiments and the library call.
+
+pub(crate) mod descent;
+pub(crate) mod fused;
+pub(crate) mod gossip;
+pub(crate) mod hinge_screen;
+pub(crate) mod iterates;
+pub(crate) mod mixing;
+pub(crate) mod primal_dual;
+pub(crate) mod smoothing;
+pub(crate) mod tiled_row;

@@ -4,6 +4,7 @@ mod compat;
 mod method;
 mod oracles;
 mod own_tables;
+mod plain;
 mod reference;
 mod vectors;
 

@@ -10,17 +10,17 @@ use mspd::problems::{LocalFunctions, Median};
 use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
 
-fn path(nodes: usize) -> Graph {
+pub(crate) fn path(nodes: usize) -> Graph {
     let edges: Vec<_> = (1..nodes).map(|node| (node - 1, node)).collect();
     Graph::from_edges(nodes, &edges).expect("connected")
 }
 
-fn medians(nodes: usize) -> Median {
+pub(crate) fn medians(nodes: usize) -> Median {
     let heavy: Vec<bool> = (0..nodes).map(|node| node < nodes / 2).collect();
     Median::random(&heavy, 4, &mut ChaCha8Rng::seed_from_u64(1))
 }
 
-fn simulate<'a>(
+pub(crate) fn simulate<'a>(
     graph: &'a Graph,
     problem: &'a impl LocalFunctions,
 ) -> Simulation<'a, impl FnMut(usize, &[f64], &mut [f64])> {

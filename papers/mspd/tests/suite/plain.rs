@@ -1,0 +1,165 @@
+//! Every optimised form against the plain methods.
+
+use harness_numerics::normal::fill_inverted;
+use harness_testkit::conformance::dataset;
+use harness_testkit::near;
+use mspd::PAPER;
+use mspd::gossip::Gossip;
+use mspd::hard_path::HardPath;
+use mspd::hinge::{Hinge, Split, Table};
+use mspd::method::drs::randomised_smoothing;
+use mspd::method::plain::{self, Schedule};
+use mspd::method::{Mixing, Mspd, SubgradientDescent};
+use mspd::methods::PrimalDual;
+use mspd::problems::{LocalFunctions, Tilted};
+use mspd::smoothing::RandomisedSmoothing;
+use mspd::worst_case::WorstCase;
+use rand::SeedableRng;
+use rand_chacha::ChaCha8Rng;
+
+use crate::method::{medians, path, simulate};
+
+fn subgradient(problem: &impl LocalFunctions) -> impl Fn(usize, &[f64]) -> Vec<f64> {
+    |node, x| {
+        let mut out = vec![0.0; x.len()];
+        problem.subgradient(node, x, &mut out);
+        out
+    }
+}
+
+/// Returns the rows of a symmetric gossip matrix, divided by `divisor`.
+fn rows(gossip: &Gossip, nodes: usize, divisor: f64) -> Vec<Vec<f64>> {
+    let row = |node: usize| {
+        let (mut unit, mut row) = (vec![0.0; nodes], vec![0.0; nodes]);
+        unit[node] = 1.0 / divisor;
+        gossip.apply(&unit, &mut row);
+        row
+    };
+    (0..nodes).map(row).collect()
+}
+
+/// Asserts that the library's and the experiments' MSPD agree with the plain one, under both kinds
+/// of gossip.
+fn assert_mspd_agrees(problem: &impl LocalFunctions) {
+    let (graph, radius) = (path(problem.nodes()), problem.radius());
+    for (mixing, gossip) in [
+        (Mixing::Plain, Gossip::plain(&graph)),
+        (Mixing::Chebyshev, Gossip::chebyshev(&graph)),
+    ] {
+        let (outer, inner) = (12, 7);
+        let eta = radius / problem.local_lipschitz() * gossip.root_gap;
+        let (w, schedule) = (
+            rows(&gossip, graph.nodes, gossip.largest),
+            Schedule { eta, outer, inner },
+        );
+        let expected = plain::mspd(
+            &w,
+            subgradient(problem),
+            problem.dimension(),
+            radius,
+            schedule,
+        );
+        assert!(expected.iter().any(|x| x.abs() > 1e-3));
+
+        let library = Mspd::new(mixing, outer, inner).run(&mut simulate(&graph, problem));
+        near(&library.mean(), &expected, 1e-10);
+        let mut fused = PrimalDual::new(problem, &gossip, inner);
+        (0..outer).for_each(|_| fused.step());
+        near(&fused.iterates.mean(), &expected, 1e-10);
+    }
+}
+
+#[test]
+fn the_plain_method_quotes_every_line_of_the_pseudocode() {
+    let (_, rest) = PAPER.manifest.split_once("pseudocode = '''\n").unwrap();
+    let source = include_str!("../../src/method/plain.rs");
+    for (number, line) in (1..).zip(rest.lines().take_while(|line| *line != "'''")) {
+        let quote = format!("// {number}: {}\n", line.split('#').next().unwrap().trim());
+        assert!(source.contains(&quote), "missing: {quote}");
+    }
+}
+
+#[test]
+fn mspd_agrees_on_medians() {
+    assert_mspd_agrees(&medians(8));
+}
+
+#[test]
+fn mspd_agrees_on_the_tiled_hard_instance() {
+    assert_mspd_agrees(&HardPath::random(
+        6,
+        2,
+        false,
+        &mut ChaCha8Rng::seed_from_u64(2),
+    ));
+}
+
+#[test]
+fn mspd_agrees_on_the_screened_hinge_loss() {
+    let (data, rng) = (dataset("breast-cancer"), &mut ChaCha8Rng::seed_from_u64(3));
+    assert_mspd_agrees(&Hinge::new(
+        Table::BreastCancer,
+        &data,
+        8,
+        Split::ByClass,
+        rng,
+    ));
+}
+
+#[test]
+fn the_journal_schedule_agrees_and_reaches_its_accuracy() {
+    let (graph, problem) = (path(6), WorstCase::new(6, 2, 10, 1.0));
+    let (radius, accuracy) = (problem.radius(), -0.5 * problem.optimum());
+    let schedule = Schedule::new(radius, problem.local_lipschitz(), graph.gap, accuracy);
+    let library = Mspd::journal(&simulate(&graph, &problem), accuracy);
+    assert_eq!(
+        (library.outer, library.inner),
+        (schedule.outer, schedule.inner)
+    );
+    let w = rows(&Gossip::plain(&graph), 6, graph.largest);
+    let x = plain::mspd(
+        &w,
+        subgradient(&problem),
+        problem.dimension(),
+        radius,
+        schedule,
+    );
+    assert!(problem.average(&x) - problem.optimum() <= accuracy);
+}
+
+#[test]
+fn randomised_smoothing_agrees() {
+    let mut rng = ChaCha8Rng::seed_from_u64(4);
+    let problem = Tilted::cones(3, 16, 1.0, &mut rng);
+    // The smoothing radius is d^−¼ = ½.
+    let (mut method, mut same_rng) = (RandomisedSmoothing::new(&problem, 5, 0.5), rng.clone());
+    (0..40).for_each(|_| method.step(&mut same_rng));
+    let draw = || {
+        let mut normals = [0.0; 5 * 16];
+        fill_inverted(&mut rng, &mut normals);
+        normals.chunks(16).map(<[f64]>::to_vec).collect()
+    };
+    let expected = randomised_smoothing(3, subgradient(&problem), 16, 40, draw);
+    near(&method.point, &expected, 1e-10);
+}
+
+/// The baseline is X ← QX − α·G(X), with each row projected onto the ball.
+#[test]
+fn subgradient_descent_agrees_with_its_formula() {
+    let (graph, problem) = (path(8), medians(8));
+    let q = rows(&Gossip::plain(&graph).averaging(), 8, 1.0);
+    let mut x = vec![vec![0.0; 4]; 8];
+    for _ in 0..20 {
+        let step = |i: usize| {
+            let g = subgradient(&problem)(i, &x[i]);
+            let mixed = |j: usize| (0..8).map(|k| q[i][k] * x[k][j]).sum::<f64>();
+            let row = [0, 1, 2, 3].map(|j| mixed(j) - 0.9 / problem.local_lipschitz() * g[j]);
+            let norm = row.iter().map(|x| x * x).sum::<f64>().sqrt();
+            row.map(|x| x / norm.max(1.0)).to_vec()
+        };
+        x = (0..8).map(step).collect();
+    }
+    let descent = SubgradientDescent::new(Mixing::Plain, 20, 1);
+    let iterates = descent.run(&mut simulate(&graph, &problem), |_| 0.9);
+    near(&iterates.last, &x.concat(), 1e-10);
+}

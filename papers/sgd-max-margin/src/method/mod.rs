@@ -1,6 +1,9 @@
 //! SGD with a constant step size, and the exact maximum-margin classifier, on your own data.
+//! [`plain`] is the algorithm as on a whiteboard; [`Sgd`] calls optimised forms of it.
 //!
 #![doc = include_str!("../../EXAMPLE.md")]
+
+pub mod plain;
 
 pub use crate::fast::library::{Dataset, DatasetError, Sgd};
 pub use crate::problems::losses::Loss;

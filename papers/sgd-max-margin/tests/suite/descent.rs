@@ -1,23 +1,12 @@
 use harness_numerics::random::uniform;
-use sgd_max_margin::data::{Change, Instance, SETS, planted};
-use sgd_max_margin::descent::{Descent, Order, Sampler, divided_step, epoch};
+use sgd_max_margin::data::SETS;
+use sgd_max_margin::descent::{Descent, Order, Sampler};
 use sgd_max_margin::losses::Loss;
 use sgd_max_margin::network::{Network, UNITS, images};
 use sgd_max_margin::plane::Plane;
 use sgd_max_margin::single::Inequality;
 
-use crate::{close, fixed, seeded_rng, vectors_close};
-
-const LOSSES: [Loss; 8] = [
-    Loss::Logistic,
-    Loss::SteepLogistic,
-    Loss::Sigmoid,
-    Loss::SmoothExponential,
-    Loss::Exponential,
-    Loss::PolynomialTail,
-    Loss::GaussianTail,
-    Loss::Squared,
-];
+use crate::{LOSSES, close, fixed, seeded_rng, vectors_close};
 
 #[test]
 fn pulls_are_the_slopes_of_the_losses() {
@@ -44,88 +33,6 @@ fn pulls_are_the_slopes_of_the_losses() {
         let pull = loss.pull(30.0) * libm::exp(30.0 * loss.tail());
         assert!(close(pull, 1.0, 1e-10), "{loss:?}");
     }
-}
-
-fn eight(seed: u64, rows: [usize; 2]) -> Vec<Instance> {
-    let set = |set: usize| {
-        let rng = &mut seeded_rng(10 * seed + set as u64);
-        let d = 2 + set % (rows[0] - 1);
-        let rows = planted([d, d, rows[1]], [0.5, 2.0], rng);
-        Instance::new(rows, Change::None, rng).expect("separable")
-    };
-    (0..SETS).map(set).collect()
-}
-
-/// Training on eight datasets at once matches a naive implementation on each.
-#[test]
-fn side_by_side_is_one_by_one() {
-    let sets = eight(1, [6, 12]);
-    let starts = sets.iter().map(|set| vec![0.3; set.rows.dimension]);
-    let starts: Vec<Vec<f64>> = starts.collect();
-    let steps = std::array::from_fn(|set| 0.02 + 0.001 * set as f64);
-    for (order, batch) in [
-        (Order::WithReplacement, 1),
-        (Order::WithReplacement, 3),
-        (Order::Skewed, 1),
-        (Order::Reshuffled, 4),
-        (Order::Cyclic, 1),
-        (Order::Adverse, 1),
-        (Order::FullBatch, 1),
-    ] {
-        for loss in LOSSES {
-            let mut descent = Descent::new(&sets, starts.clone());
-            let mut sampler = Sampler::new(order, 12, batch, seeded_rng(5));
-            let mut again = sampler.clone();
-            descent.advance(&mut sampler, loss, &steps, 50);
-            let mut alone = starts.clone();
-            for _ in 0..50 {
-                let rows = again.next_epoch().to_vec();
-                for (set, weights) in alone.iter_mut().enumerate() {
-                    let mut rows = rows.clone();
-                    if order == Order::Adverse {
-                        let margins = sets[set].rows.margins(weights);
-                        rows.sort_by(|a, b| margins[*b as usize].total_cmp(&margins[*a as usize]));
-                    }
-                    let batch = if order == Order::FullBatch { 12 } else { batch };
-                    epoch(&sets[set].rows, loss, steps[set], batch, &rows, weights);
-                }
-            }
-            for (set, weights) in alone.iter().enumerate() {
-                let found = descent.weights(set, &sets[set].rows);
-                assert!(
-                    vectors_close(&found, weights, 1e-10),
-                    "{order:?} {batch} {loss:?} {set}"
-                );
-                let margins = sets[set].rows.margins(weights).into_iter();
-                let total: f64 = margins.map(|u| loss.value(u)).sum();
-                assert!(close(descent.loss(set, loss), total, 1e-9));
-            }
-        }
-    }
-}
-
-#[test]
-fn a_divided_step_is_one_on_the_exponential_loss_over_the_loss() {
-    let set = fixed();
-    let order: [u32; 8] = std::array::from_fn(|row| row as u32);
-    let start = [0.3, -0.2];
-    let margins = set.rows.margins(&start).into_iter();
-    let total: f64 = margins.map(|u| Loss::Exponential.value(u)).sum();
-    let (mut divided, mut plain) = (start, start);
-    divided_step(&set.rows, 0.1, &mut [0.0; 8], &mut divided);
-    epoch(
-        &set.rows,
-        Loss::Exponential,
-        0.1 / total,
-        8,
-        &order,
-        &mut plain,
-    );
-    assert!(vectors_close(&divided, &plain, 1e-13));
-    // Far out, where the loss itself is 0 in floating point, steps are as long as ever.
-    let mut far = [1e4, 1e4];
-    divided_step(&set.rows, 0.1, &mut [0.0; 8], &mut far);
-    assert!(far[0] + far[1] > 2e4 + 0.1);
 }
 
 #[test]

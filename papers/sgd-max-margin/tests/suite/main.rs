@@ -3,6 +3,7 @@
 mod descent;
 mod geometry;
 mod method;
+mod plain;
 mod reference;
 mod vectors;
 
@@ -14,7 +15,19 @@ use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
 use sgd_max_margin::PAPER;
 use sgd_max_margin::data::{Change, Instance};
+use sgd_max_margin::losses::Loss;
 use sgd_max_margin::separator::Rows;
+
+const LOSSES: [Loss; 8] = [
+    Loss::Logistic,
+    Loss::SteepLogistic,
+    Loss::Sigmoid,
+    Loss::SmoothExponential,
+    Loss::Exponential,
+    Loss::PolynomialTail,
+    Loss::GaussianTail,
+    Loss::Squared,
+];
 
 fn seeded_rng(seed: u64) -> ChaCha8Rng {
     ChaCha8Rng::seed_from_u64(seed)

@@ -1,7 +1,10 @@
 //! LPI-GD on a user's data and loss.
 
+use std::num::NonZeroU64;
+
 use harness_numerics::kernels::axpy;
 
+use crate::fast::catalyst::{self, Inner};
 use crate::fast::interpolation::{Grid, GridError};
 use crate::fast::optimisers::{Method, Rule};
 use crate::problems::points::{MARGIN, Points};
@@ -29,6 +32,26 @@ pub enum LpiError {
     /// The grid is not supported.
     #[error(transparent)]
     Grid(#[from] GridError),
+}
+
+/// The settings of Catalyst, which runs LPI-GD on a sequence of losses F(z) + (κ/2)‖z − y‖² and
+/// extrapolates their centres y. The defaults are those of its theory.
+#[derive(Clone, Copy, Debug, PartialEq)]
+#[non_exhaustive]
+pub struct Catalyst {
+    /// A factor on the theoretical κ = max(L − 2μ, μ); 1 by default.
+    pub kappa_factor: f64,
+    /// The number of steps on each loss. By default, Catalyst's relative criterion decides.
+    pub inner_steps: Option<NonZeroU64>,
+}
+
+impl Default for Catalyst {
+    fn default() -> Self {
+        Self {
+            kappa_factor: 1.0,
+            inner_steps: None,
+        }
+    }
 }
 
 impl LpiGd {
@@ -85,7 +108,8 @@ impl LpiGd {
             .zip(self.weights.iter().copied())
     }
 
-    /// Takes `steps` steps from θ = 0 and returns θ.
+    /// Takes `steps` steps from θ = 0 and returns θ. [`Rule::Gd`] is plain LPI-GD, [`Rule::Agd`] adds
+    /// Nesterov momentum, and [`Rule::Stm`] is the method of similar triangles.
     ///
     /// `constants` holds the smoothness L and the strong convexity μ of the mean loss.
     /// `gradient(x, θ, out)` must overwrite `out` with the gradient in θ of the loss at the point x.
@@ -100,24 +124,66 @@ impl LpiGd {
         steps: u64,
         mut gradient: impl FnMut(&[f64], &[f64], &mut [f64]),
     ) -> Vec<f64> {
-        let [smoothness, convexity] = constants;
-        assert!(
-            0.0 < convexity && convexity <= smoothness,
-            "expected constants [L, μ] with 0 < μ ≤ L"
-        );
+        check_constants(constants);
         let mut method = Method::new(rule, constants, parameters);
         let mut term = vec![0.0; parameters];
         for _ in 0..steps {
-            method.step(|theta, out| {
-                out.fill(0.0);
-                for (node, weight) in self.nodes() {
-                    gradient(node, theta, &mut term);
-                    axpy(weight, &term, out);
-                }
-            });
+            method.step(|theta, out| self.interpolate(&mut gradient, theta, &mut term, out));
         }
         method.iterate().to_vec()
     }
+
+    /// Like [`minimise`](Self::minimise), accelerated by Catalyst. `steps` counts all interpolated
+    /// gradients, and the result is the last completed outer iterate.
+    ///
+    /// # Panics
+    /// Unless 0 < μ ≤ L and the factor on κ is positive and finite.
+    pub fn minimise_with_catalyst(
+        &self,
+        settings: Catalyst,
+        constants: [f64; 2],
+        parameters: usize,
+        steps: u64,
+        mut gradient: impl FnMut(&[f64], &[f64], &mut [f64]),
+    ) -> Vec<f64> {
+        check_constants(constants);
+        let factor = settings.kappa_factor;
+        assert!(
+            factor > 0.0 && factor.is_finite(),
+            "expected a positive, finite `kappa_factor`"
+        );
+        let inner = settings
+            .inner_steps
+            .map_or(Inner::Relative, |count| Inner::Steps(count.get()));
+        let mut method = catalyst::Catalyst::new((factor, inner), constants, parameters);
+        let mut term = vec![0.0; parameters];
+        for _ in 0..steps {
+            method.step(|theta, out| self.interpolate(&mut gradient, theta, &mut term, out));
+        }
+        method.iterate
+    }
+
+    /// Writes the interpolated gradient at θ to `out`. `term` is a buffer of the same length.
+    fn interpolate(
+        &self,
+        gradient: &mut impl FnMut(&[f64], &[f64], &mut [f64]),
+        theta: &[f64],
+        term: &mut [f64],
+        out: &mut [f64],
+    ) {
+        out.fill(0.0);
+        for (node, weight) in self.nodes() {
+            gradient(node, theta, term);
+            axpy(weight, term, out);
+        }
+    }
+}
+
+fn check_constants([smoothness, convexity]: [f64; 2]) {
+    assert!(
+        0.0 < convexity && convexity <= smoothness,
+        "expected constants [L, μ] with 0 < μ ≤ L"
+    );
 }
 
 #[cfg(test)]

@@ -4,6 +4,7 @@ mod axes;
 mod kernels;
 mod method;
 mod oracles;
+mod plain;
 mod reference;
 mod vectors;
 

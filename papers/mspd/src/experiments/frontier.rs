@@ -19,6 +19,19 @@ pub(crate) struct IterationCounts {
     nodes: Nodes,
     /// The largest k.
     pairs: Pairs,
+    #[serde(default)]
+    method: Version,
+}
+
+/// The version of MSPD.
+#[derive(Clone, Copy, Debug, Default, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+enum Version {
+    /// Chebyshev gossip and M = ⌈`RL_ℓ`/ε⌉.
+    #[default]
+    Mspd,
+    /// Plain gossip and the printed M = ⌈2`RL_ℓ`√γ/ε⌉.
+    Journal,
 }
 
 /// The iteration counts for one instance.
@@ -48,13 +61,20 @@ impl Shared for IterationCounts {
         let nodes = self.nodes.size();
         let path = Network::Of(Family::Path);
         let graph = Graph::new(&path, nodes, &mut setup.stream("weights")?)?;
-        let gossip = Gossip::chebyshev(&graph);
+        let gossip = match self.method {
+            Version::Mspd => Gossip::chebyshev(&graph),
+            Version::Journal => Gossip::plain(&graph),
+        };
         let counts = |pairs| {
             let mut rng = setup.stream("weights")?;
             let problem = HardPath::random(nodes, pairs, false, &mut rng);
             let (lipschitz, accuracy) = (problem.local_lipschitz(), problem.accuracy());
-            let inner = (lipschitz / accuracy).ceil();
-            let (steps, max_outer) = (inner as u64, 4.0 * inner);
+            let (x, root) = (lipschitz / accuracy, gossip.root_gap);
+            let (inner, max_outer) = match self.method {
+                Version::Mspd => (x.ceil(), 4.0 * x.ceil()),
+                Version::Journal => ((2.0 * x * root).ceil(), 4.0 * x / root),
+            };
+            let steps = inner as u64;
             Ok(Counts {
                 lipschitz,
                 accuracy,
@@ -85,7 +105,7 @@ pub(crate) struct Frontier {
 impl Experiment for Frontier {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         // The constants of time = A X² + B Xτ/√γ for X = RL_ℓ/ε, chosen between the values fitted
-        // in pilot runs.
+        // in pilot runs of the conference version.
         let (a, b) = (0.95, 0.85);
         let shared = cell.shared::<IterationCounts>()?;
         let (gap, rounds, all_counts) = &*shared;

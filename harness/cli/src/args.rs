@@ -24,6 +24,8 @@ pub(crate) use self::run::RunArguments;
     disable_help_subcommand = true,
     after_help = "Without a command, runs every paper at size quick and rewrites reports/quick.\n\
         `reproduce PAPER` is short for `reproduce run PAPER`.\n\
+        `reproduce core` runs the five core papers.\n\
+        `reproduce new --command` or `--results` starts a study of your own script or table.\n\
         `reproduce help COMMAND` describes a command.\n\n\
         An axis is a parameter of an experiment, and a cell is one run of one parameter combination.\n\
         A claim's verdict is reproduced, not reproduced, inconclusive or untested.\n\
@@ -280,13 +282,15 @@ pub(crate) enum Command {
         cargo reproduce export sgd-max-margin --format ro-crate --size full crate\n\n\
         docs/tables.md describes the columns.")]
     Export(ExportArguments),
-    /// Create a new paper from a working template
+    /// Create a study of a script or table, or a paper from a working template
     #[command(after_help = "Examples:\n  \
+        cargo reproduce new study --command \"python3 train.py --lr {lr} --seed {seed}\"\n  \
+        cargo reproduce new imported --results runs.csv\n  \
         cargo reproduce new my-paper\n  \
         cargo reproduce new my-paper --outside ../my-papers\n  \
         cargo reproduce new my-paper --arxiv 2204.07702\n  \
         cargo reproduce new my-paper --python\n\n\
-        docs/workers.md describes papers that run as external programs (workers), such as Python scripts.")]
+        docs/studies.md describes studies, and docs/workers.md papers that run as external programs.")]
     New(NewArguments),
     /// Record the results of `just bench` and update the performance page
     ///

@@ -13,11 +13,12 @@ pub(crate) fn lines(results: &Results<'_>) -> Vec<String> {
     };
     let mut lines = Vec::new();
     if summary.settings() > 0 {
+        let score = results.manifest.study().unwrap_or_default().score_name();
+        let comma = if score == "Final" { "" } else { "," };
+        let heading = format!("{score}{comma} mean [95 % confidence interval]");
         lines.push(match summary.settings() {
-            ..=MAX_SETTINGS => "Final mean [95 % confidence interval]:".to_owned(),
-            all => format!(
-                "Final mean [95 % confidence interval], best {MAX_SETTINGS} of {all} settings:"
-            ),
+            ..=MAX_SETTINGS => format!("{heading}:"),
+            all => format!("{heading}, best {MAX_SETTINGS} of {all} settings:"),
         });
         lines.push(output::columns(&summary.table(MAX_SETTINGS, 1)));
     }

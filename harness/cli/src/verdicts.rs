@@ -17,7 +17,7 @@ pub(crate) fn rows(
             .claims
             .iter()
             .find(|claim| claim.id == finding.claim)?;
-        is_shown(claim, finding.verdict).then_some((claim, finding))
+        (is_shown(claim, finding.verdict) || !finding.note().is_empty()).then_some((claim, finding))
     });
     let mut claims: Vec<_> = claims.collect();
     claims.sort_by_key(|(_, finding)| match finding.verdict {
@@ -87,7 +87,7 @@ fn describe(paper: &PaperRun, claim: &Claim, finding: &Finding) -> String {
     let statement = output::one_line(&claim.says);
     let Some(overall) = finding
         .deciding(claim)
-        .filter(|_| finding.reason.is_empty())
+        .filter(|_| finding.cause().is_empty())
     else {
         let state = if finding.verdict == Verdict::Inconclusive {
             "Not decided"
@@ -113,6 +113,9 @@ fn describe(paper: &PaperRun, claim: &Claim, finding: &Finding) -> String {
     }
     if part.state != overall.state {
         text.push_str(" The verdict comes from another dataset.");
+    }
+    if !finding.note().is_empty() {
+        text = format!("{text} Note: {}.", finding.note());
     }
     text
 }

@@ -129,12 +129,16 @@ pub fn nearest<'a>(given: &str, allowed: impl IntoIterator<Item = &'a str>) -> O
 
 /// Joins names for a message, truncating long lists.
 pub(crate) fn list<T: fmt::Display>(names: &[T]) -> String {
-    const SHOWN: usize = 24;
+    list_of(names, 24)
+}
+
+/// Joins the first `count` names for a message, and counts the rest.
+pub(crate) fn list_of<T: fmt::Display>(names: &[T], count: usize) -> String {
     if names.is_empty() {
         return "nothing".to_owned();
     }
-    let shown: Vec<String> = names.iter().take(SHOWN).map(T::to_string).collect();
-    let rest = names.len().saturating_sub(SHOWN);
+    let shown: Vec<String> = names.iter().take(count).map(T::to_string).collect();
+    let rest = names.len().saturating_sub(count);
     let rest = if rest > 0 {
         format!(" and {rest} more")
     } else {

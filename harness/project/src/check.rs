@@ -5,7 +5,7 @@ use harness_core::{Size, grid, manifest};
 use harness_report::race::is_race;
 use harness_report::{Context, Provenance, Results};
 
-use crate::committed::committed_folder;
+use crate::committed::{committed_folder, expected_cells};
 use crate::layout::COMMITTED;
 use crate::project::{LoadedPaper, Project};
 use crate::smoke::{SmokeDigests, listed};
@@ -140,7 +140,7 @@ fn report_problems(project: &Project, loaded: &LoadedPaper, size: Size) -> Resul
     let report = &results.report;
     let cells: Vec<_> = report.cells.iter().map(|row| row.cell(slug)).collect();
     let mut problems = Vec::new();
-    if cells != grid::cells(&loaded.manifest, size) {
+    if cells != expected_cells(&loaded.manifest, size, &report.measurements) {
         problems.push(format!(
             "reports/{size}/{slug} has different cells than the manifest; {command}"
         ));

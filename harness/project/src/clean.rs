@@ -5,6 +5,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result};
+use harness_core::claims::possible_confirmations;
 use harness_core::seeds::ROOT_SEED;
 use harness_core::{Size, user_file};
 use harness_engine::{Cleaned, Engine, Identity, Key, Store, Work};
@@ -162,7 +163,12 @@ fn needed_cells(project: &Project, store: &Path) -> Result<NeededCells> {
         .engine(store, project.datasets())?
         .with_recorded(Vec::new());
     let work = papers.iter().flat_map(|loaded| {
-        Size::ALL.map(|size| Work::whole(&loaded.paper, &loaded.manifest, size, ROOT_SEED))
+        Size::ALL.map(|size| {
+            let mut work = Work::whole(&loaded.paper, &loaded.manifest, size, ROOT_SEED);
+            work.cells
+                .extend(possible_confirmations(&loaded.manifest, size));
+            work
+        })
     });
     let mut needed = NeededCells {
         keys: engine
@@ -206,9 +212,13 @@ fn keep_variant(
     request: &RunRequest,
 ) -> Result<()> {
     let mut selection = select(project, request)?;
-    if request.until_decided {
-        for paper in &mut selection.papers {
+    for paper in &mut selection.papers {
+        if request.until_decided {
             paper.all_looks(request);
+        } else {
+            paper
+                .cells
+                .extend(possible_confirmations(&paper.manifest, request.size));
         }
     }
     let cells = selection.take_cells();

@@ -5,16 +5,17 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, PoisonError};
 
 use anyhow::Result;
-use harness_core::Size;
-use harness_core::claims::{Holds, Measurement};
+use harness_core::claims::{self, Holds, Measurement};
 use harness_core::manifest::Manifest;
 use harness_core::seeds::ROOT_SEED;
+use harness_core::{Cell, Size, grid};
+use harness_engine::Work;
 use harness_report::{
     Context, JudgedSeeds, Origin, Report, Results, Stability, Synced, write_atomically,
 };
 
 use crate::layout::COMMITTED;
-use crate::project::Project;
+use crate::project::{LoadedPaper, Project};
 
 /// Returns the folder of a paper's committed report. In an installed program, the user's own run takes precedence.
 pub(crate) fn committed_folder(project: &Project, size: Size, slug: &str) -> PathBuf {
@@ -88,6 +89,39 @@ pub(crate) fn measurements(project: &Project, size: Size, slug: &str) -> Result<
     } else {
         Vec::new()
     })
+}
+
+/// Returns the cells that a report should have: the grid, and the confirmations that its measurements call for.
+pub(crate) fn expected_cells(
+    manifest: &Manifest,
+    size: Size,
+    measurements: &[Measurement],
+) -> Vec<Cell> {
+    let mut cells = grid::cells(manifest, size);
+    cells.extend(claims::confirmations(manifest, size, measurements));
+    cells.sort();
+    cells
+}
+
+/// Selects the cells of a paper's own report.
+pub(crate) fn reported_work<'a>(
+    project: &Project,
+    loaded: &'a LoadedPaper,
+    size: Size,
+) -> Result<Work<'a>> {
+    let mut work = Work::whole(&loaded.paper, &loaded.manifest, size, ROOT_SEED);
+    if loaded
+        .manifest
+        .study()
+        .is_some_and(|study| !study.is_imported())
+    {
+        work.cells = expected_cells(
+            &loaded.manifest,
+            size,
+            &measurements(project, size, loaded.paper.slug)?,
+        );
+    }
+    Ok(work)
 }
 
 /// Reads a committed report, with its tables and figures.

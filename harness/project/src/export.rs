@@ -6,14 +6,14 @@ use std::time::SystemTime;
 
 use anyhow::Result;
 use chrono::{DateTime, Utc};
-use harness_core::seeds::ROOT_SEED;
 use harness_core::{RunTable, Size};
-use harness_engine::Work;
 use harness_report::{
     Context, ExportFormat, Files, Format, Origin, Results, RoCrate, export_as, write_export,
 };
 
-use crate::committed::{committed_origin, context, methodology_link, with_full_size};
+use crate::committed::{
+    committed_origin, context, methodology_link, reported_work, with_full_size,
+};
 use crate::error::usage_error;
 use crate::execution::stored;
 use crate::project::Project;
@@ -85,7 +85,7 @@ fn export(project: &Project, request: &ExportRequest) -> Result<Exported> {
         );
     }
     let loaded = project.load_one(paper)?;
-    let work = Work::whole(&loaded.paper, &loaded.manifest, *size, ROOT_SEED);
+    let work = reported_work(project, &loaded, *size)?;
     // An export is read outside the project, so it has no relative links.
     let no_folder = Path::new("");
     let origin = committed_origin(project, no_folder, loaded.paper.slug, *size);

@@ -1,11 +1,11 @@
 //! Regenerates the committed results that `check` finds stale.
 
 use anyhow::{Result, bail};
-use harness_core::{Size, grid};
+use harness_core::Size;
 use harness_report::race::is_race;
 use harness_report::{Provenance, Report};
 
-use crate::committed::committed_folder;
+use crate::committed::{committed_folder, expected_cells};
 use crate::layout::COMMITTED;
 use crate::project::{LoadedPaper, Project};
 use crate::request::RunRequest;
@@ -44,7 +44,7 @@ fn has_current_cells(project: &Project, loaded: &LoadedPaper, size: Size) -> boo
     let slug = loaded.paper.slug;
     Report::read(&committed_folder(project, size, slug)).is_ok_and(|report| {
         let cells = report.cells.iter().map(|row| row.cell(slug));
-        cells.eq(grid::cells(&loaded.manifest, size))
+        cells.eq(expected_cells(&loaded.manifest, size, &report.measurements))
     })
 }
 

@@ -58,6 +58,23 @@ impl Selected {
         has_next
     }
 
+    /// Fills [`Self::cells`] with the grid and the runs that confirm a script's tuned settings. Returns the number of
+    /// the latter.
+    pub(crate) fn add_confirmations(&mut self, request: &RunRequest, runs: &RunTable) -> usize {
+        if self
+            .manifest
+            .study()
+            .is_none_or(|study| study.is_imported())
+        {
+            return 0;
+        }
+        let rows = claims::measure(&self.manifest, self.paper.checks, request.size, runs);
+        let further = claims::confirmations(&self.manifest, request.size, &rows);
+        self.cells = cells(&self.manifest, request);
+        self.cells.extend(further.iter().cloned());
+        further.len()
+    }
+
     /// Selects the cells of every look that could be run.
     pub(crate) fn all_looks(&mut self, request: &RunRequest) {
         self.manifest.set_looks(u32::MAX);
@@ -66,6 +83,17 @@ impl Selected {
 }
 
 impl Selection {
+    /// Selects again the cells of the papers that have none.
+    pub(crate) fn refill_cells(&mut self, request: &RunRequest) {
+        for paper in self
+            .papers
+            .iter_mut()
+            .filter(|paper| paper.cells.is_empty())
+        {
+            paper.cells = cells(&paper.manifest, request);
+        }
+    }
+
     /// Moves out each paper's cells, for a plan.
     pub fn take_cells(&mut self) -> Vec<Vec<Cell>> {
         let papers = self.papers.iter_mut();

@@ -308,10 +308,10 @@ fn summary_sentence(manifest: &Manifest) -> String {
     let mut claims = manifest.claims.iter();
     let first = claims.find(|claim| claim.kind == Kind::Headline);
     let first = first.or(manifest.claims.first());
-    escape_markdown(match manifest.paper.says.as_str() {
-        "" => first.map_or("", |claim| &claim.says),
-        given => given,
-    })
+    match (manifest.paper.says.as_str(), first) {
+        ("", Some(claim)) => crate::page::statement(manifest, claim),
+        (given, _) => escape_markdown(given),
+    }
 }
 
 /// Returns the template data of one paper, with the claims that the page lists.

@@ -49,7 +49,9 @@ pub use index::{
     overview_with_seeds, topics,
 };
 pub use json::json_number;
-pub use page::{Numbers, Origin, StatementRow, kind_word, numbers, seen, symbol, verdict_word};
+pub use page::{
+    Numbers, Origin, StatementRow, kind_word, numbers, seen, statement, symbol, verdict_word,
+};
 pub use provenance::{PROVENANCE_FILE, Provenance, Verified};
 pub use results::{Context, JudgedClaim, Report, Results};
 pub use search::{SEARCH_REPLACEMENTS, SearchHit, claim_terms, paper_terms, search};

@@ -9,8 +9,7 @@ use harness_core::claims::{Basis, Claim, Kind, Verdict};
 use harness_core::manifest::Manifest;
 use harness_report::{
     IndexEntry, JudgedClaim, OtherSeeds, SEARCH_REPLACEMENTS, cards, claim_terms, kind_word,
-    paper_terms, prose as escape_markdown, seen as describe_measurement, symbol, topics,
-    verdict_word,
+    paper_terms, seen as describe_measurement, statement, symbol, topics, verdict_word,
 };
 use minijinja::Environment;
 use minijinja::value::Serde;
@@ -215,7 +214,7 @@ impl<'a> ClaimRow<'a> {
             paper: &manifest.paper.slug,
             title: &manifest.paper.title,
             id: &claim.id,
-            says: markdown::line(&escape_markdown(&claim.says)),
+            says: markdown::line(&statement(manifest, claim)),
             terms: claim_terms(manifest, claim),
             is_revised: manifest.annotations().is_revised(&claim.id),
             kind: claim.kind.name(),

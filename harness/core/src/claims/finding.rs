@@ -14,6 +14,11 @@ pub const DOING_NOTHING: &str = "doing nothing";
 pub(super) const IDENTICAL: &str = "identical replicates";
 pub(super) const IDENTICAL_CAUSE: &str = "the likely cause is a fixed seed in the script, such as seed(42), or else a metric at its limit";
 
+/// The start of the reason given when a statistic of finished cells is NaN.
+pub(super) const NOT_A_NUMBER: &str = "not a number";
+/// Introduces the note in [`Finding::reason`].
+pub(super) const NOTE: &str = "Note: ";
+
 /// One measured number: a row of `claims.csv`.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Measurement {
@@ -66,7 +71,7 @@ pub struct Finding {
     pub claim: String,
     /// The judgement.
     pub verdict: Verdict,
-    /// The reason it is untested, or inconclusive whatever its interval says; empty otherwise.
+    /// Its [cause](Self::cause) and its [note](Self::note); empty if it has neither.
     pub reason: String,
     /// Whether it is untested because a cell failed or its statistic cannot be computed.
     pub has_failed: bool,
@@ -221,6 +226,27 @@ impl PartState {
 }
 
 impl Finding {
+    /// Returns the reason it is untested, or inconclusive whatever its interval says; empty otherwise.
+    pub fn cause(&self) -> &str {
+        self.cause_and_note().0
+    }
+
+    /// Returns the irregularities of a study's runs that do not decide the verdict; empty if there are none.
+    pub fn note(&self) -> &str {
+        self.cause_and_note().1
+    }
+
+    fn cause_and_note(&self) -> (&str, &str) {
+        // The reason of an untested claim may be anyone's text.
+        let parts = self
+            .reason
+            .split_once(NOTE)
+            .filter(|_| self.verdict != Verdict::Untested);
+        parts.map_or((self.reason.as_str(), ""), |(cause, note)| {
+            (cause.trim_end_matches(". "), note)
+        })
+    }
+
     /// Returns the deciding part: the first that is missed, else the first that is undecided, else the one
     /// with the smallest relative margin, preferring the `lead` test.
     pub fn deciding(&self, claim: &Claim) -> Option<&Part> {

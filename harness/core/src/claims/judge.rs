@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use super::audit::{Comparison, Facts, is_audit, statistic};
 use super::finding::{
     DOING_NOTHING, Finding, IDENTICAL, IDENTICAL_CAUSE, Idle, Measured, Measurement, Part,
     PartState, Verdict,
@@ -9,7 +10,7 @@ use super::finding::{
 use super::looks::Design;
 use super::one_line;
 use super::part::{self, Levels};
-use super::reasons::summary;
+use super::reasons::{summary, with_notes};
 use crate::axes::Axes;
 use crate::model::{Claim, Control, Manifest, Test};
 use crate::size::Size;
@@ -192,8 +193,12 @@ fn judge_look(
                     test.name, rows[0].group
                 ));
             }
+            let skips_missing = declared.is_none()
+                && rows.iter().any(|row| statistic::is_missing(row))
+                && statistic::has_enough(rows);
             for row in rows {
                 match &row.value {
+                    Measured::Absent(_) if skips_missing && statistic::is_missing(row) => {}
                     Measured::Failed(message) | Measured::NotComputable(message) => {
                         failed.push(format!("failed: {message}"));
                     }
@@ -207,27 +212,13 @@ fn judge_look(
             groups.push((test, rows));
         }
     }
-    let judged = match groups.first() {
-        Some((test, _)) if is_one_line => {
-            let settings: Vec<_> = groups.iter().map(|(_, rows)| *rows).collect();
-            one_line::judge(test, &settings, design.looks(test))
-        }
-        _ => groups
-            .iter()
-            .map(|(test, rows)| {
-                let part = part::judge(test, rows, Levels::new(groups.len(), design.looks(test)));
-                let marks = index.get(&(claim.id.as_str(), Some(IDENTICAL), test.name.as_str()));
-                let is_marked =
-                    marks.is_some_and(|marks| marks.iter().any(|mark| mark.group == part.group));
-                if is_marked && declared.is_none() {
-                    identical(part)
-                } else {
-                    (part, None)
-                }
-            })
-            .collect(),
-    };
-    let (parts, obstacles): (Vec<Part>, Vec<Option<String>>) = judged.into_iter().unzip();
+    let judged = judge_parts(design, claim, declared.is_some(), &groups, index);
+    let causes: Vec<String> = judged
+        .iter()
+        .filter_map(|part| part.cause.clone())
+        .collect();
+    let notes: Vec<String> = judged.iter().flat_map(|part| part.notes.clone()).collect();
+    let parts: Vec<Part> = judged.into_iter().map(|judged| judged.part).collect();
     let has_failed = !failed.is_empty();
     let missing: Vec<String> = failed.into_iter().chain(absent).collect();
     let verdict = if !missing.is_empty() || parts.is_empty() {
@@ -243,8 +234,9 @@ fn judge_look(
         claim: claim.id.clone(),
         verdict,
         reason: match verdict {
-            Verdict::Inconclusive => summary(&obstacles.into_iter().flatten().collect::<Vec<_>>()),
-            _ => summary(&missing),
+            Verdict::Untested => summary(&missing),
+            Verdict::Inconclusive => with_notes(summary(&causes), notes),
+            _ => with_notes(String::new(), notes),
         },
         has_failed,
         parts,
@@ -256,8 +248,49 @@ fn judge_look(
     }
 }
 
+/// Evaluates each part from the measurements of its group, or of its settings in a one-line claim.
+fn judge_parts(
+    design: &Design<'_>,
+    claim: &Claim,
+    is_control: bool,
+    groups: &[(&Test, &[&Measurement])],
+    index: &Index<'_>,
+) -> Vec<Comparison> {
+    let facts = |test: &Test| {
+        let own = index.iter().filter(|((id, control, name), _)| {
+            *id == claim.id && *name == test.name && control.is_some_and(is_audit)
+        });
+        Facts::new(own.flat_map(|(_, rows)| rows.iter().copied()))
+    };
+    let judge_test = |own: &[(&Test, &[&Measurement])]| -> Vec<Comparison> {
+        let (test, facts) = (own[0].0, facts(own[0].0));
+        if design.one_line.contains(&claim.id) {
+            let settings: Vec<_> = own.iter().map(|(_, rows)| *rows).collect();
+            return one_line::judge(design, (claim, test), &settings, &facts);
+        }
+        let levels = Levels::new(groups.len(), design.looks(test));
+        let marks = index.get(&(claim.id.as_str(), Some(IDENTICAL), test.name.as_str()));
+        let judge = |(_, rows): &(&Test, &[&Measurement])| {
+            let is_marked =
+                marks.is_some_and(|marks| marks.iter().any(|mark| mark.group == rows[0].group));
+            match &design.study {
+                _ if is_marked && !is_control => identical(part::judge(test, rows, levels)),
+                Some(study) if !is_control => {
+                    statistic::audit(test, (study, design.rules(claim)), (rows, &facts), levels)
+                }
+                _ => Comparison::new(part::judge(test, rows, levels), None),
+            }
+        };
+        own.iter().map(judge).collect()
+    };
+    groups
+        .chunk_by(|a, b| a.0.name == b.0.name)
+        .flat_map(judge_test)
+        .collect()
+}
+
 /// Leaves a part undecided because its replicates are copies of one run.
-fn identical(part: Part) -> (Part, Option<String>) {
+fn identical(part: Part) -> Comparison {
     let reason = format!(
         "all {} replicates are identical; {IDENTICAL_CAUSE}; a quantity without randomness needs the estimand `deterministic`",
         part.n
@@ -268,5 +301,5 @@ fn identical(part: Part) -> (Part, Option<String>) {
         needed: None,
         ..part
     };
-    (part, Some(reason))
+    Comparison::new(part, Some(reason))
 }

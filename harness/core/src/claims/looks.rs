@@ -6,8 +6,10 @@
 use std::borrow::Borrow;
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::audit::REMEDY;
+use super::confirm::can_confirm;
 use super::finding::{Finding, IDENTICAL_CAUSE, Verdict};
-use crate::model::{Claim, Manifest, Test};
+use crate::model::{Claim, Manifest, Rules, Study, Test};
 use crate::size::Size;
 
 /// Returns the inconclusive claims that more replicates may decide, in the order of the manifest.
@@ -20,7 +22,9 @@ pub fn undecided<'a>(manifest: &'a Manifest, findings: &[impl Borrow<Finding>]) 
         findings.any(|entry| {
             entry.claim == claim.id
                 && entry.verdict == Verdict::Inconclusive
-                && !entry.reason.contains(IDENTICAL_CAUSE)
+                && ![IDENTICAL_CAUSE, REMEDY]
+                    .iter()
+                    .any(|lasting| entry.cause().contains(lasting))
         })
     };
     manifest.claims.iter().filter(is_inconclusive).collect()
@@ -42,6 +46,10 @@ pub(super) struct Design<'a> {
     experiments: BTreeMap<&'a str, (u32, Option<usize>)>,
     /// The ids of the one-line claims.
     pub(super) one_line: Vec<String>,
+    pub(super) study: Option<Study>,
+    rules: BTreeMap<String, Rules>,
+    default_rules: Rules,
+    size: Option<Size>,
 }
 
 impl<'a> Design<'a> {
@@ -55,7 +63,22 @@ impl<'a> Design<'a> {
         Self {
             experiments: experiments.collect(),
             one_line: annotations.one_line_claims,
+            study: annotations.study,
+            rules: annotations.rules,
+            default_rules: Rules::default(),
+            size,
         }
+    }
+
+    pub(super) fn rules(&self, claim: &Claim) -> &Rules {
+        self.rules.get(&claim.id).unwrap_or(&self.default_rules)
+    }
+
+    /// Returns whether new seeds may confirm a test's tuned settings. Looks add seeds in their own way.
+    pub(super) fn confirms(&self, test: &Test) -> bool {
+        self.study.as_ref().is_some_and(can_confirm)
+            && self.looks(test) == 1
+            && self.size != Some(Size::Smoke)
     }
 
     /// Returns the number of looks that share a test's error rate.

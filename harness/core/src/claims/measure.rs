@@ -1,10 +1,13 @@
 //! Reduces runs to one number for each part, control and replicate.
 
+mod study;
+
 use std::collections::BTreeMap;
 
-use super::finding::{DOING_NOTHING, IDENTICAL, Measured, Measurement};
+use super::finding::{DOING_NOTHING, IDENTICAL, Measured, Measurement, NOT_A_NUMBER};
+use super::looks::Design;
 use super::part::signed_distance;
-use super::reduce::{self, Labelled};
+use super::reduce::{self, Labelled, recorded};
 use crate::axes::Axes;
 use crate::cell::Cell;
 use crate::grid;
@@ -26,7 +29,7 @@ pub fn measure(
     table: &RunTable,
 ) -> Vec<Measurement> {
     let mut measurements = Vec::new();
-    let one_line = manifest.annotations().one_line_claims;
+    let design = Design::new(manifest, Some(size));
     for claim in &manifest.claims {
         for test in &claim.tests {
             let Some(experiment) = manifest.experiment(&test.experiment) else {
@@ -40,42 +43,51 @@ pub fn measure(
                 test,
                 skip_reason: skip_reason(experiment, size),
             };
-            if one_line.contains(&claim.id) {
-                source.single_runs(claim, experiment, size, &mut measurements);
-                continue;
-            }
-            let row = |group: &Group, control: Option<&str>, replicate, value| Measurement {
+            let row = |group: &Axes, control: Option<&str>, replicate, value| Measurement {
                 claim: claim.id.clone(),
                 test: test.name.clone(),
-                group: group.values.clone(),
+                group: group.clone(),
                 control: control.map(str::to_owned),
                 replicate,
                 value,
             };
-            for group in groups(experiment, test, size) {
+            let mut push = |control: Option<&str>, group: &Axes, replicate, value| {
+                measurements.push(row(group, control, replicate, value));
+            };
+            let groups = groups(experiment, test, size);
+            if design.one_line.contains(&claim.id) {
+                source.single_runs(&design, claim, (groups.as_slice(), replicates), &mut push);
+                continue;
+            }
+            for group in groups {
                 for control in with_controls(claim, test) {
+                    if let Some(study) = &design.study {
+                        source.audited(study, (&group, control, replicates), &mut push);
+                        continue;
+                    }
                     let name = control.map(|control| control.name.as_str());
-                    measurements.extend((0..replicates).map(|replicate| {
-                        let value = source.measure(&group, control, replicate);
-                        row(&group, name, replicate, value)
-                    }));
+                    for replicate in 0..replicates {
+                        push(
+                            name,
+                            &group.values,
+                            replicate,
+                            source.measure(&group, control, replicate),
+                        );
+                    }
                 }
                 if source.is_identical(&group, replicates) {
                     let count = Measured::Number(f64::from(replicates));
-                    measurements.push(row(&group, Some(IDENTICAL), 0, count));
+                    push(Some(IDENTICAL), &group.values, 0, count);
                 }
                 if experiment.has_start(test.statistic.metric()) {
                     let value = source.idle(&group, replicates);
-                    measurements.push(row(&group, Some(DOING_NOTHING), 0, value));
+                    push(Some(DOING_NOTHING), &group.values, 0, value);
                 }
             }
         }
     }
     measurements
 }
-
-/// The start of the reason given when a statistic of finished cells is NaN.
-const NOT_A_NUMBER: &str = "not a number";
 
 /// Marks statistics that cannot be computed on a grid that the user changed, such as with `--set`,
 /// as absent, so that their claims are untested.
@@ -169,47 +181,6 @@ impl<'a> Source<'a> {
             )),
             Ok(number) => Measured::Number(number),
             Err(other) => other,
-        }
-    }
-
-    /// Measures each run that a one-line claim reads.
-    fn single_runs(
-        &self,
-        claim: &Claim,
-        experiment: &ExperimentSpec,
-        size: Size,
-        measurements: &mut Vec<Measurement>,
-    ) {
-        let (Statistic::Value(reading) | Statistic::Compare { reading, .. }) = &self.test.statistic
-        else {
-            return;
-        };
-        let existing = self.manifest.replicates();
-        let is_imported = existing.imported().is_some();
-        for point in groups(experiment, self.test, size)
-            .iter()
-            .flat_map(Group::all_points)
-        {
-            for replicate in existing.of(point, *experiment.replicates.at(size)) {
-                let value = match self.run(point, None, replicate) {
-                    // The study's notes name the runs that lack a metric.
-                    Ok(run) if is_imported && recorded(run, &reading.metric).is_empty() => continue,
-                    Ok(run) => reduce::read(run, &reading.metric, &reading.at),
-                    Err(reason) => Err(reason),
-                };
-                measurements.push(Measurement {
-                    claim: claim.id.clone(),
-                    test: self.test.name.clone(),
-                    group: point.clone(),
-                    control: None,
-                    replicate,
-                    value: match value {
-                        Ok(number) if number.is_nan() => Measured::Worst(NOT_A_NUMBER.to_owned()),
-                        Ok(number) => Measured::Number(number),
-                        Err(reason) => reason,
-                    },
-                });
-            }
         }
     }
 
@@ -352,18 +323,6 @@ impl Group {
     pub(super) fn all_points(&self) -> impl Iterator<Item = &Axes> {
         self.points.iter().chain(self.against.iter().flatten())
     }
-}
-
-/// Returns all values of a scalar or a curve.
-fn recorded<'a>(run: &'a Run, metric: &str) -> &'a [f64] {
-    let scalar = run.records.scalars.get(metric).map(std::slice::from_ref);
-    let curve = || {
-        run.records
-            .curves
-            .get(metric)
-            .map(|curve| curve.values.as_slice())
-    };
-    scalar.or_else(curve).unwrap_or_default()
 }
 
 /// Returns the groups of a test at one size, ordered by their values.

@@ -4,7 +4,10 @@
 //! [`Conclusion`] gives the answer for a whole paper. [`problems`] lists the findings that are errors.
 //! `docs/methodology.md` states the rules.
 
+mod audit;
 mod conclusion;
+mod confirm;
+mod contrast;
 mod finding;
 mod inputs;
 mod judge;
@@ -15,6 +18,7 @@ mod part;
 mod problems;
 mod reasons;
 mod reduce;
+mod score;
 mod statement;
 mod validate;
 
@@ -26,14 +30,16 @@ pub use crate::model::{
     Statistic, Test,
 };
 pub use crate::paper::CheckView;
+pub use audit::is_audit;
 pub use conclusion::{Conclusion, Counts, Holds};
+pub use confirm::possible_confirmations;
 pub use finding::*;
 pub use inputs::{Inputs, inputs};
 pub use judge::{judge, judge_at};
 pub use looks::{next_look, undecided};
 pub(crate) use measure::groups;
 pub use measure::{excuse_changed_grid, measure};
-pub use one_line::describe_contrast;
+pub use one_line::{confirmations, describe_comparison, describe_contrast};
 pub use problems::problems;
 pub use statement::JudgedStatement;
 pub use validate::{validate_refutable, validate_replicates};

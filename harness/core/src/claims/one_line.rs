@@ -1,256 +1,195 @@
 //! Judges one-line claims. Their measurements are the values of single runs, labelled with the whole grid point,
 //! because settings are chosen by their means and runs need not be paired.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use super::finding::{IDENTICAL_CAUSE, Measured, Measurement, Part, PartState};
-use super::part::{self, Levels};
+use super::audit::{Comparison, Facts, Question, Setting, sides};
+use super::confirm::{self, Confirmation};
+use super::contrast::Contrast;
+use super::finding::{Measurement, Part};
+use super::looks::Design;
+use super::part::Levels;
 use crate::axes::Axes;
-use crate::grid;
-use crate::model::{Claim, Combine, Criterion, Statistic, Test};
-use crate::statistics::best::{MIN_RUNS, Sample, Side};
+use crate::cell::Cell;
+use crate::model::{Claim, Manifest, Test};
+use crate::size::Size;
 
-/// The relative spread up to which replicates count as identical: a few roundings in single precision.
-const ROUNDING: f64 = 1e-6;
-
-/// The measurements of one grid point.
-type Setting<'a> = &'a [&'a Measurement];
-
-/// Judges the parts of a test. Each comes with the reason why its runs cannot decide it, if there is one.
+/// Judges the parts of a one-line claim. `settings` holds the measurements of each grid point.
 pub(super) fn judge(
-    test: &Test,
-    settings: &[Setting<'_>],
-    looks: u32,
-) -> Vec<(Part, Option<String>)> {
-    let groups = grouped(test, settings);
-    let levels = Levels::new(groups.len(), looks);
-    let judge = |(group, settings): (Axes, Vec<Setting<'_>>)| {
-        let empty = Part {
-            group,
-            ..part::judge(test, &[], levels)
-        };
-        if let Some(contrast) = Contrast::new(test, &settings) {
-            return contrast.judge(empty, levels);
-        }
-        let reason = format!(
-            "only one side has runs at {}; `where` selects the settings to compare",
-            empty.group
-        );
-        (empty, Some(reason))
-    };
-    groups.into_iter().map(judge).collect()
+    design: &Design<'_>,
+    (claim, test): (&Claim, &Test),
+    settings: &[&[&Measurement]],
+    facts: &Facts<'_>,
+) -> Vec<Comparison> {
+    let parts = parts(design, (claim, test), settings, facts).into_iter();
+    parts
+        .map(|(question, settings)| judge_part(design, &question, settings))
+        .collect()
 }
 
-/// Says which settings one part of a one-line claim compares, and by which interval. The measurements must be in the
-/// order of a report.
+/// Returns the question of each part with its settings, which are none if a run is unusable.
+fn parts<'a>(
+    design: &'a Design<'_>,
+    (claim, test): (&Claim, &'a Test),
+    settings: &[&[&'a Measurement]],
+    facts: &Facts<'a>,
+) -> Vec<(Question<'a>, Vec<Setting<'a>>)> {
+    let mut points: BTreeMap<&Axes, &[&Measurement]> =
+        facts.incomplete().map(|point| (point, &[][..])).collect();
+    points.extend(settings.iter().map(|rows| (&rows[0].group, *rows)));
+    let mut groups: BTreeMap<Axes, Vec<Option<Setting<'a>>>> = BTreeMap::new();
+    for (point, rows) in points {
+        let group = point.only(test.each.iter().map(String::as_str));
+        groups
+            .entry(group)
+            .or_default()
+            .push(Setting::new(point, rows, facts));
+    }
+    let levels = Levels::new(groups.len(), design.looks(test));
+    let part = |(group, settings): (Axes, Vec<Option<Setting<'a>>>)| {
+        let question = Question::new(
+            test,
+            (design.study.as_ref(), design.rules(claim)),
+            group,
+            levels,
+        );
+        (
+            question,
+            settings
+                .into_iter()
+                .collect::<Option<_>>()
+                .unwrap_or_default(),
+        )
+    };
+    groups.into_iter().map(part).collect()
+}
+
+fn judge_part(
+    design: &Design<'_>,
+    question: &Question<'_>,
+    mut settings: Vec<Setting<'_>>,
+) -> Comparison {
+    let Some(confirmed) = plan(design, question, &settings).and_then(|plan| plan.finished()) else {
+        return sides::audit(question, settings, Vec::new(), compare);
+    };
+    let tuned = settings.len();
+    settings.retain(|setting| confirmed.iter().all(|chosen| chosen.point != setting.point));
+    let mut result = sides::audit(question, confirmed, settings, compare);
+    result.description = format!(
+        "{} These are new seeds, run after the choice among {tuned} settings.",
+        result.description
+    );
+    result
+}
+
+fn plan<'a>(
+    design: &Design<'_>,
+    question: &Question<'_>,
+    settings: &[Setting<'a>],
+) -> Option<Confirmation<'a>> {
+    if !design.confirms(question.test) {
+        return None;
+    }
+    let mut settings: Vec<_> = settings
+        .iter()
+        .map(|setting| setting.clone().under(question.rules))
+        .collect();
+    settings.retain(|setting| !setting.runs.is_empty());
+    Confirmation::plan(question, &settings, &compare(question, &settings))
+}
+
+/// Estimates one part. The audit calls this again with other values.
+fn compare(question: &Question<'_>, settings: &[Setting<'_>]) -> Comparison {
+    if let Some(contrast) = Contrast::new(question, settings) {
+        return contrast.judge();
+    }
+    let cause = match &question.empty.group {
+        group if group.is_empty() => "a side has no finished runs".to_owned(),
+        group => {
+            format!("only one side has runs at {group}; `where` selects the settings to compare")
+        }
+    };
+    Comparison::new(question.empty.clone(), Some(cause))
+}
+
+/// Like [`parts`], from measurements in any order.
+fn parts_of<'a>(
+    design: &'a Design<'_>,
+    claim: &'a Claim,
+    measurements: &'a [Measurement],
+) -> Vec<(Question<'a>, Vec<Setting<'a>>)> {
+    let Some(test) = claim.tests.first() else {
+        return Vec::new();
+    };
+    let all = || measurements.iter().filter(|row| row.claim == claim.id);
+    let mut rows: Vec<&Measurement> = all().filter(|row| row.control.is_none()).collect();
+    rows.sort_by_key(|row| (&row.group, row.replicate));
+    let settings: Vec<_> = rows.chunk_by(|a, b| a.group == b.group).collect();
+    parts(design, (claim, test), &settings, &Facts::new(all()))
+}
+
+/// Says which settings one part of a one-line claim compares, and by which interval.
+pub fn describe_comparison(
+    manifest: &Manifest,
+    size: Size,
+    claim: &Claim,
+    part: &Part,
+    measurements: &[Measurement],
+) -> Option<String> {
+    describe(
+        &Design::new(manifest, Some(size)),
+        claim,
+        part,
+        measurements,
+    )
+}
+
+/// Like [`describe_comparison`], but without the manifest, so that a claim's scoring and confirmation are ignored.
 pub fn describe_contrast(
     claim: &Claim,
     part: &Part,
     measurements: &[Measurement],
 ) -> Option<String> {
-    let test = claim.tests.first()?;
-    let rows: Vec<&Measurement> = measurements
-        .iter()
-        .filter(|row| row.claim == claim.id)
-        .collect();
-    let settings: Vec<Setting<'_>> = rows.chunk_by(|a, b| a.group == b.group).collect();
-    let contrast = Contrast::new(test, grouped(test, &settings).get(&part.group)?)?;
-    let sides = contrast.measured().map(|(side, labels)| {
-        let choice = match labels.len() {
-            1 => String::new(),
-            count => format!(", best of {count} settings"),
-        };
-        format!(
-            "{} (n = {}{choice})",
-            labels[side.chosen],
-            side.best().values.len()
-        )
-    });
-    let sides: Vec<String> = sides.collect();
-    let [first, second] = &contrast.sides;
-    let interval = match sides.len() {
-        1 => "t interval",
-        _ if first.best().is_paired(second.best()) => "t interval, paired by seed",
-        _ => "Welch's interval, since the runs do not share all seeds",
+    describe(
+        &Design::new(&Manifest::default(), None),
+        claim,
+        part,
+        measurements,
+    )
+}
+
+fn describe(
+    design: &Design<'_>,
+    claim: &Claim,
+    part: &Part,
+    measurements: &[Measurement],
+) -> Option<String> {
+    let mut parts = parts_of(design, claim, measurements).into_iter();
+    let (question, settings) = parts.find(|(question, _)| question.empty.group == part.group)?;
+    Some(judge_part(design, &question, settings).description).filter(|text| !text.is_empty())
+}
+
+/// Returns the runs on new seeds that these measurements of a script's grid call for, whether or not they have run.
+pub fn confirmations(
+    manifest: &Manifest,
+    size: Size,
+    measurements: &[Measurement],
+) -> BTreeSet<Cell> {
+    let design = Design::new(manifest, Some(size));
+    let is_confirmed = |claim: &&Claim| {
+        design.one_line.contains(&claim.id) && claim.tests.iter().any(|test| design.confirms(test))
     };
-    let is_tuned = contrast.labels.iter().any(|labels| labels.len() > 1);
-    let widened = if is_tuned {
-        ", widened for the choice of settings"
-    } else {
-        ""
-    };
-    Some(format!("{}; {interval}{widened}.", sides.join(" against ")))
-}
-
-fn grouped<'a>(test: &Test, settings: &[Setting<'a>]) -> BTreeMap<Axes, Vec<Setting<'a>>> {
-    let mut groups: BTreeMap<Axes, Vec<Setting<'a>>> = BTreeMap::new();
-    for rows in settings {
-        let group = rows[0].group.only(test.each.iter().map(String::as_str));
-        groups.entry(group).or_default().push(rows);
-    }
-    groups
-}
-
-/// The two sides of one part. A comparison with a number has the constant 0 as its second side.
-struct Contrast {
-    sides: [Side; 2],
-    /// The names of each side's settings.
-    labels: [Vec<String>; 2],
-    /// The factor that makes higher values better.
-    sign: f64,
-}
-
-impl Contrast {
-    /// Returns `None` if a side has no runs or a run is unusable.
-    fn new(test: &Test, settings: &[Setting<'_>]) -> Option<Self> {
-        let (reading, first, second) = match &test.statistic {
-            Statistic::Compare {
-                reading,
-                numerator,
-                denominators,
-                ..
-            } => (reading, numerator.clone(), denominators.first()),
-            Statistic::Value(reading) => (reading, Axes::new(), None),
-            _ => return None,
-        };
-        let sign = if reading.combine == Combine::Max {
-            1.0
-        } else {
-            -1.0
-        };
-        let side = |values: &Axes| {
-            let (mut samples, mut labels) = (Vec::new(), Vec::new());
-            for rows in settings
-                .iter()
-                .filter(|rows| grid::has(&rows[0].group, values))
-            {
-                let numbers = rows.iter().map(|row| match &row.value {
-                    Measured::Number(number) => Some(sign * number),
-                    other => other.is_usable().then_some(f64::NAN),
-                });
-                let replicates = rows.iter().map(|row| row.replicate).collect();
-                samples.push(Sample::new(replicates, numbers.collect::<Option<_>>()?));
-                let point = &rows[0].group;
-                labels.push(if point.is_empty() {
-                    "the only setting".to_owned()
-                } else {
-                    point.to_string()
-                });
-            }
-            Some((Side::new(samples)?, labels))
-        };
-        let first = side(&first)?;
-        let second = second.map_or_else(|| Some((Side::zero(), Vec::new())), side)?;
-        Some(Self {
-            sides: [first.0, second.0],
-            labels: [first.1, second.1],
-            sign,
-        })
-    }
-
-    /// Returns the sides that consist of runs.
-    fn measured(&self) -> impl Iterator<Item = (&Side, &Vec<String>)> {
-        self.sides
-            .iter()
-            .zip(&self.labels)
-            .filter(|(_, labels)| !labels.is_empty())
-    }
-
-    fn judge(&self, empty: Part, levels: Levels) -> (Part, Option<String>) {
-        // Swapping the sides undoes the sign.
-        let [first, second] = &self.sides;
-        let (plus, minus) = if self.sign > 0.0 {
-            (first, second)
-        } else {
-            (second, first)
-        };
-        let (a, b) = (plus.best(), minus.best());
-        let (criterion, estimate) = (empty.criterion, a.mean - b.mean);
-        let inner = plus.interval(minus, levels.meet);
-        let identical = self.identical();
-        let state = match identical {
-            Some(_) => PartState::Undecided,
-            None => part::state(&criterion, &inner, &plus.interval(minus, levels.miss)),
-        };
-        let is_open = state == PartState::Undecided;
-        let reason = identical.or_else(|| self.unbounded().filter(|_| is_open));
-        let needed = (is_open && reason.is_none()).then(|| needed(plus, minus, &criterion, levels));
-        let part = Part {
-            n: self
-                .measured()
-                .map(|(side, _)| side.best().values.len())
-                .min()
-                .unwrap_or(0),
-            estimate,
-            low: inner.low,
-            high: inner.high,
-            coverage: inner.coverage,
-            smallest: a.min - b.max,
-            largest: a.max - b.min,
-            margin: if is_open && reason.is_some() {
-                0.0
-            } else {
-                part::margin(&criterion, &inner)
-            },
-            state,
-            needed: needed.flatten(),
-            ..empty
-        };
-        (part, reason)
-    }
-
-    /// Explains why the runs are no independent evidence, if they are not.
-    fn identical(&self) -> Option<String> {
-        for (side, labels) in self.measured() {
-            let (best, n) = (side.best(), side.best().values.len());
-            if n > 1 && best.diverged == 0 && best.max - best.min <= ROUNDING * best.mean.abs() {
-                return Some(format!(
-                    "all {n} runs of {} give identical results; {IDENTICAL_CAUSE}",
-                    labels[side.chosen]
-                ));
-            }
+    let claims = manifest.claims.iter().filter(is_confirmed);
+    let parts = claims.flat_map(|claim| parts_of(&design, claim, measurements));
+    let mut cells = BTreeSet::new();
+    for plan in parts.filter_map(|(question, settings)| plan(&design, &question, &settings)) {
+        for setting in &plan.settings {
+            cells.extend(confirm::cells(
+                manifest,
+                setting.point,
+                plan.replicates.clone(),
+            ));
         }
-        let [a, b] = [0, 1].map(|index| self.sides[index].best());
-        (a.is_paired(b) && a.values == b.values && a.diverged == 0 && !a.has_fewer(2)).then(|| {
-            "both sides give identical results for every seed; the script probably ignores the argument that should \
-             distinguish them".to_owned()
-        })
     }
-
-    /// Explains an infinite end of the interval.
-    fn unbounded(&self) -> Option<String> {
-        for (side, labels) in self.measured() {
-            for (index, (sample, label)) in side.samples.iter().zip(labels).enumerate() {
-                let (n, is_chosen) = (sample.values.len(), index == side.chosen);
-                if side.is_contender(sample)
-                    && sample.has_fewer(if is_chosen { MIN_RUNS } else { 2 })
-                {
-                    return Some(format!(
-                        "at least {MIN_RUNS} seeds are needed, and {label} has {n}"
-                    ));
-                }
-                if is_chosen && sample.diverged > 0 {
-                    return Some(format!(
-                        "{} of the {n} runs of {label} diverged",
-                        sample.diverged
-                    ));
-                }
-            }
-        }
-        None
-    }
-}
-
-/// Estimates the runs per setting that would decide a part, if means and variances stayed the same.
-fn needed(plus: &Side, minus: &Side, criterion: &Criterion, levels: Levels) -> Option<u64> {
-    let estimate = plus.best().mean - minus.best().mean;
-    let above = |limit: f64, level| plus.runs_to_exceed(minus, limit, level);
-    let below = |limit: f64, level| minus.runs_to_exceed(plus, -limit, level);
-    if criterion.lies_above(estimate) {
-        below(criterion.low, levels.miss)
-    } else if criterion.lies_below(estimate) {
-        above(criterion.high, levels.miss)
-    } else {
-        Some(above(criterion.low, levels.meet)?.max(below(criterion.high, levels.meet)?))
-    }
+    cells
 }

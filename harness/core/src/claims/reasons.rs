@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use super::finding::NOTE;
 use crate::size::Size;
 
 /// Returns the first reason and the number of different ones.
@@ -16,6 +17,22 @@ pub(super) fn summary(reasons: &[String]) -> String {
         0 => first.clone(),
         1 => format!("{first} (and 1 more problem)"),
         others => format!("{first} (and {others} more problems)"),
+    }
+}
+
+/// Appends the first few different notes to a cause, which may be empty.
+pub(super) fn with_notes(cause: String, mut notes: Vec<String>) -> String {
+    const SHOWN: usize = 3;
+    let mut seen = BTreeSet::new();
+    notes.retain(|note| seen.insert(note.clone()));
+    if notes.len() > SHOWN + 1 {
+        let rest = notes.split_off(SHOWN).len();
+        notes.push(format!("and {rest} more"));
+    }
+    match (cause.is_empty(), notes.join("; ")) {
+        _ if notes.is_empty() => cause,
+        (true, notes) => format!("{NOTE}{notes}"),
+        (false, notes) => format!("{cause}. {NOTE}{notes}"),
     }
 }
 

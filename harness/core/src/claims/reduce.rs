@@ -152,12 +152,19 @@ pub(super) fn read(run: &Run, metric: &str, at: &At) -> Result<f64, Measured> {
 }
 
 /// A recorded curve; never empty.
-fn curve<'a>(run: &'a Run, metric: &str) -> Result<&'a Curve, Measured> {
+pub(super) fn curve<'a>(run: &'a Run, metric: &str) -> Result<&'a Curve, Measured> {
     run.records
         .curves
         .get(metric)
         .filter(|curve| !curve.values.is_empty() && curve.values.len() == curve.steps.len())
         .ok_or_else(|| not_computable(run, &format!("metric `{metric}` was not recorded")))
+}
+
+/// Returns all values of a scalar or a curve.
+pub(super) fn recorded<'a>(run: &'a Run, metric: &str) -> &'a [f64] {
+    let scalar = run.records.scalars.get(metric).map(std::slice::from_ref);
+    let curve = || Some(run.records.curves.get(metric)?.values.as_slice());
+    scalar.or_else(curve).unwrap_or_default()
 }
 
 fn last_step(curve: &Curve) -> f64 {

@@ -8,7 +8,7 @@ use super::reader::{Node, Table};
 use super::study::forbid;
 use super::test::{self, TestDraft};
 use crate::diagnostics::Problem;
-use crate::model::{Claim, Deviation, Kind, Study};
+use crate::model::{Claim, Deviation, Kind, Rules, Study};
 
 /// A claim with its source node and the drafts of its tests and controls.
 pub(super) struct ClaimDraft<'a> {
@@ -90,13 +90,15 @@ pub(super) fn complete_one_line(
     table: &Table<'_>,
     experiments: &[ExperimentDraft<'_>],
     study: Option<&Study>,
+    rules: Option<&Rules>,
 ) {
     if claim.id.is_empty() {
         claim.id = format!("C{number}");
     }
     if let Some(test) = one_line::test(table, experiments, study) {
         if claim.says.is_empty() {
-            claim.says = one_line::statement(table, &test, study.is_some());
+            let scoring = study.and(rules).map(|rules| &rules.scoring);
+            claim.says = one_line::statement(table, &test, scoring);
         }
         claim.tests.push(test);
     }

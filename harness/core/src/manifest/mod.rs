@@ -23,6 +23,7 @@ mod range;
 mod reader;
 mod record;
 mod rules;
+mod scoring;
 mod sentence;
 mod statement;
 mod statistic;

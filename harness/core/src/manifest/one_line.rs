@@ -6,14 +6,14 @@ use super::experiment::ExperimentDraft;
 use super::reader::{Node, Table};
 use super::rules::MAX_POINTS;
 use super::variation::differing;
-use super::{axes, statistic};
+use super::{axes, scoring};
 use crate::axes::Axes;
 use crate::claims::groups;
 use crate::diagnostics::{Problem, Span, list};
 use crate::grid;
 use crate::model::{
-    At, Choice, Combine, Comparison, Criterion, Estimand, Field, Reading, Selection, Statistic,
-    Study, Test,
+    At, Checkpoint, Choice, Combine, Comparison, Criterion, Estimand, Field, Reading, Scoring,
+    Selection, Statistic, Study, Test,
 };
 use crate::size::Size;
 use crate::value::Value;
@@ -134,7 +134,8 @@ pub(super) fn test(
 }
 
 /// Returns the default statement of a claim: its sentence, with everything that the sentence leaves implicit.
-pub(super) fn statement(table: &Table<'_>, test: &Test, is_study: bool) -> String {
+/// Only a study has a `scoring`.
+pub(super) fn statement(table: &Table<'_>, test: &Test, scoring: Option<&Scoring>) -> String {
     let mut parts = vec![table.text("test")];
     for (axis, choice) in &test.select.0 {
         if table.node.has("where")
@@ -144,8 +145,10 @@ pub(super) fn statement(table: &Table<'_>, test: &Test, is_study: bool) -> Strin
         }
     }
     if let Some(tuned) = table.get("tune") {
+        let metric = scoring.and_then(|scoring| scoring.tuning_metric(test.statistic.metric()?));
+        let metric = metric.map_or_else(String::new, |metric| format!(" on {}", metric.column));
         parts.push(format!(
-            "with {} tuned",
+            "with {} tuned{metric}",
             tuned.distinct_strings(Node::line).join(" and ")
         ));
     }
@@ -159,10 +162,16 @@ pub(super) fn statement(table: &Table<'_>, test: &Test, is_study: bool) -> Strin
             At::Step(step) => Some(format!("at step {step}")),
             At::Share(fraction) => Some(format!("at {fraction} of each run")),
             At::RatioFrom(step) => Some(format!("relative to step {step}")),
-            At::Last => None,
+            At::Last => match scoring.and_then(|scoring| scoring.checkpoint.as_ref()) {
+                Some(Checkpoint::Best(metric)) => {
+                    Some(format!("at each run's best {}", metric.column))
+                }
+                Some(Checkpoint::Last(count)) => Some(format!("over the last {count} values")),
+                None => None,
+            },
         });
         // Outside a study, this direction is a default that the author may have overlooked.
-        if !is_study && reading.combine == Combine::Min {
+        if scoring.is_none() && reading.combine == Combine::Min {
             parts.push(format!("where lower {} is better", reading.metric));
         }
     }
@@ -197,7 +206,7 @@ impl Names<'_> {
             .clone();
         let reading = Reading {
             metric,
-            at: table.get("at").and_then(statistic::at).unwrap_or(At::Last),
+            at: scoring::at(table),
             combine: if larger_is_better {
                 Combine::Max
             } else {

@@ -117,6 +117,7 @@ pub(super) fn draft<'a>(
     }
     for table in file.tables("claim", &super::keys::CLAIM) {
         let mut next = claim::claim(&table, &shared, &draft.experiments);
+        let rules = super::scoring::rules(&table, notes.study.as_ref());
         if table.node.has("test") {
             let number = draft.claims.len() + 1;
             claim::complete_one_line(
@@ -125,9 +126,13 @@ pub(super) fn draft<'a>(
                 &table,
                 &draft.experiments,
                 notes.study.as_ref(),
+                rules.as_ref(),
             );
             notes.one_line_claims.push(next.claim.id.clone());
         }
+        notes
+            .rules
+            .extend(rules.map(|rules| (next.claim.id.clone(), rules)));
         annotations::claim(&table, &next.claim.id, &mut notes);
         draft.claims.push(next);
     }

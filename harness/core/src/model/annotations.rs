@@ -69,6 +69,9 @@ pub struct Annotations {
     pub study: Option<super::Study>,
     /// The ids of the claims that are written as one line, `test = "…"`.
     pub one_line_claims: Vec<String>,
+    /// The rules of the claims that have any, by id.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) rules: BTreeMap<String, super::Rules>,
     /// The scope at each size.
     pub(crate) scopes: [Option<Scope>; 4],
     /// The number of claims that the scope describes; it does not apply to a subset of them.

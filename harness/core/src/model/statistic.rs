@@ -102,6 +102,16 @@ impl Statistic {
         }
     }
 
+    /// Returns the reading, if the statistic reads one value of each run.
+    pub(crate) const fn reading(&self) -> Option<&Reading> {
+        match self {
+            Self::Value(reading)
+            | Self::SlopeOverAxis { reading, .. }
+            | Self::Compare { reading, .. } => Some(reading),
+            _ => None,
+        }
+    }
+
     /// Returns whether the statistic reads outcomes, and so also accepts cells that ended early.
     pub fn reads_outcomes(&self) -> bool {
         self.metric()

@@ -39,6 +39,10 @@ pub struct Study {
     pub step: Option<String>,
     /// What is missing, repeated or unfinished in the table, one sentence each.
     pub notes: Vec<String>,
+    /// See [`Imported::unused_folds`].
+    pub(crate) unused_folds: Option<String>,
+    /// The default `at` and `tune-on` of claims.
+    pub(crate) scoring: super::Scoring,
 }
 
 /// An axis or a metric of a study.
@@ -170,6 +174,8 @@ impl Study {
 pub struct Imported {
     /// The ascending replicates of each grid point. Runs have the same replicate only if they share a seed.
     pub runs: BTreeMap<Axes, Vec<u32>>,
+    /// A column of cross-validation folds that the manifest does not use, so that the runs are not independent.
+    pub unused_folds: Option<String>,
     /// See [`Study::notes`].
     pub notes: Vec<String>,
 }

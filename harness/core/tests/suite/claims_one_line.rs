@@ -61,7 +61,11 @@ fn intervals_agree_with_scipy() {
             [0.513_222_118, 1.206_777_882],
         ),
         (
-            finding("a beats b on loss", &[&A], &[&B[..4]]),
+            judged(
+                &manifest("a beats b on loss").unwrap(),
+                [&[&A], &[&B[..4]]],
+                9,
+            ),
             [0.393_664_770, 1.316_335_230],
         ),
         (
@@ -132,7 +136,11 @@ fn unclear_sentences_are_refused() {
 #[test]
 fn weak_evidence_is_inconclusive_and_says_why() {
     for (found, reason) in [
-        (finding("a beats b", &[&[99.0; 5]], &[&B]), "fixed seed"),
+        (
+            finding("a beats b", &[&[99.0; 5]], &[&[91.0; 5]]),
+            "fixed seed",
+        ),
+        (finding("a beats b", &[&[91.8; 5]], &[&B]), "fixed seed"),
         (
             finding("a matches b within 1", &[&A], &[&A]),
             "ignores the argument",

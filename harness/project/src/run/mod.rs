@@ -42,6 +42,8 @@ impl Project {
         let mut executed = runner.execute(&runner.plan(&selection, cells)?, Some(&destination))?;
         if request.until_decided {
             executed = runner.more_looks(&mut selection, executed)?;
+        } else {
+            executed = runner.confirm(&mut selection, executed)?;
         }
         if destination.is_committed && !self.is_release() {
             for selected in &selection.papers {
@@ -169,20 +171,48 @@ impl<'a> RequestRunner<'a> {
             if !has_next {
                 break;
             }
-            let ran = summary.ran;
-            // The next monitor takes over this one's status file.
-            drop(executed);
-            self.project.notice(&format!(
-                "look {look}: doubling the replicates of inconclusive claims"
-            ));
-            let cells = selection.take_cells();
-            executed = self.execute(&self.plan(selection, cells)?, None)?;
-            // Earlier looks' cells were computed by this run, although the last look found them cached.
-            let summary = &mut executed.execution.summary;
-            let earlier = ran.min(summary.cached);
-            summary.cached -= earlier;
-            summary.ran += earlier;
+            let notice = format!("look {look}: doubling the replicates of inconclusive claims");
+            executed = self.execute_more(selection, executed, &notice)?;
         }
+        Ok(executed)
+    }
+
+    /// Runs a script's tuned settings on new seeds if its grid leaves a claim undecided and no cell has failed.
+    fn confirm(&self, selection: &mut Selection, executed: Executed) -> Result<Executed> {
+        let Execution {
+            tables, summary, ..
+        } = &executed.execution;
+        let mut count = 0;
+        for paper in selection.papers.iter_mut().filter(|_| summary.failed == 0) {
+            let runs = tables.get(paper.paper.slug);
+            count += runs.map_or(0, |runs| paper.add_confirmations(self.request, runs));
+        }
+        if count == 0 {
+            return Ok(executed);
+        }
+        selection.refill_cells(self.request);
+        let notice = format!("confirming the tuned settings with {count} runs on new seeds");
+        self.execute_more(selection, executed, &notice)
+    }
+
+    /// Executes a selection that has grown.
+    fn execute_more(
+        &self,
+        selection: &mut Selection,
+        before: Executed,
+        notice: &str,
+    ) -> Result<Executed> {
+        let ran = before.execution.summary.ran;
+        // The next monitor takes over this one's status file.
+        drop(before);
+        self.project.notice(notice);
+        let cells = selection.take_cells();
+        let mut executed = self.execute(&self.plan(selection, cells)?, None)?;
+        // Earlier cells were computed by this run, although the last plan found them cached.
+        let summary = &mut executed.execution.summary;
+        let earlier = ran.min(summary.cached);
+        summary.cached -= earlier;
+        summary.ran += earlier;
         Ok(executed)
     }
 

@@ -133,8 +133,10 @@ fn has_cells_of_report(project: &Project, request: &RunRequest) -> bool {
         let slug = selected.paper.slug;
         let rows = report_cells(project, request, slug).unwrap_or_default();
         let listed: BTreeSet<Cell> = rows.iter().map(|row| row.cell(slug)).collect();
-        // A sequential run selects only its first look.
-        (request.until_decided || listed.len() == selected.cells.len())
+        // A sequential run selects only its first look, and a study only its grid.
+        (request.until_decided
+            || selected.manifest.study().is_some()
+            || listed.len() == selected.cells.len())
             && selected.cells.iter().all(|cell| listed.contains(cell))
     };
     select(project, request).is_ok_and(|selection| selection.papers.iter().all(matches))
@@ -187,7 +189,13 @@ fn from_store(
             root_seed,
         };
         let table = stored_in(project, &engine, &work, &command)?;
-        if !(request.until_decided && selected.next_look(request, &table)) {
+        let has_more = if request.until_decided {
+            selected.next_look(request, &table)
+        } else {
+            selected.add_confirmations(request, &table) > 0
+                && selected.cells.len() > table.runs().len()
+        };
+        if !has_more {
             return Ok(table);
         }
     }

@@ -12,7 +12,7 @@ use harness_core::{Cell, RunTable, Size, grid};
 use harness_engine::{Identity, Recorded, Work};
 use harness_report::{PROVENANCE_FILE, Provenance};
 
-use crate::committed::committed_folder;
+use crate::committed::{committed_folder, reported_work};
 use crate::error::usage_error;
 use crate::execution::{execute, threads};
 use crate::observer::Purpose;
@@ -124,8 +124,8 @@ fn verify(
     let work: Vec<Work<'_>> = match &sample {
         None => papers
             .iter()
-            .map(|p| Work::whole(&p.paper, &p.manifest, size, ROOT_SEED))
-            .collect(),
+            .map(|loaded| reported_work(project, loaded, size))
+            .collect::<Result<_>>()?,
         Some(sample) => sample.choose(project, &papers, size)?,
     };
     let scratch = Scratch::new(&project.store(), project.observer())?;

@@ -101,7 +101,7 @@ pub(crate) fn claim_view(
         id => &claim.id,
         kind => claim.kind.name(),
         kind_word => text::kind_word(claim.kind),
-        says => escape_markdown(claim.says.trim()),
+        says => text::statement(manifest, claim),
         source => escape_markdown(claim.source.trim().trim_end_matches('.')),
         basis => text::basis(&claim.basis),
         sign => text::symbol(claim.kind, verdict),
@@ -280,6 +280,9 @@ fn notes(
     if finding.verdict == Verdict::Untested {
         return notes;
     }
+    if !finding.note().is_empty() {
+        notes.push(format!("Note: {}.", escape_literal(finding.note())));
+    }
     if is_recalled(claim) {
         notes.push("Recalled; not checked against the paper.".to_owned());
     }
@@ -312,7 +315,7 @@ fn is_recalled(claim: &Claim) -> bool {
 /// Describes the measurement that decides a claim and its criterion, in Markdown.
 pub fn seen(manifest: &Manifest, claim: &Claim, finding: &Finding) -> String {
     let (measured, criterion) = measured_and_criterion(manifest, claim, finding);
-    let judged = Some(finding).filter(|finding| finding.reason.is_empty());
+    let judged = Some(finding).filter(|finding| finding.cause().is_empty());
     let Some(part) = judged.and_then(|finding| finding.deciding(claim)) else {
         return format!("This was {measured}.");
     };

@@ -25,7 +25,7 @@ pub use self::numbers::{Numbers, numbers};
 pub(crate) use self::paper::{answer, describe_consulted_sources};
 pub use self::statements::StatementRow;
 pub(crate) use self::statements::is_matched;
-pub use self::text::{kind_word, symbol, verdict_word};
+pub use self::text::{kind_word, statement, symbol, verdict_word};
 pub(crate) use self::words::fill_in_numbers;
 
 use self::experiment::{experiment_view, figure_view};

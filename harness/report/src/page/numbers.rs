@@ -81,7 +81,8 @@ pub fn numbers(results: &Results<'_>) -> Result<BTreeMap<String, Numbers>, Repor
 
 /// Plots every replicate of a claim and its controls, with a panel for each part, worst first.
 fn replicates(manifest: &Manifest, claim: &Claim, finding: &Finding, rows: &[Measurement]) -> Plot {
-    let controls: BTreeSet<&str> = rows.iter().filter_map(|r| r.control.as_deref()).collect();
+    let mut controls: BTreeSet<&str> = rows.iter().filter_map(|r| r.control.as_deref()).collect();
+    controls.retain(|name| !harness_core::claims::is_audit(name));
     let mut series = vec![None];
     series.extend(controls.into_iter().map(Some));
     let panel = |part: &Part| {

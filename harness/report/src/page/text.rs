@@ -1,13 +1,13 @@
 //! Verdicts, measurements and criteria in words.
 
 use harness_core::axes::Axes;
-use harness_core::claims::{Basis, Estimand, Kind, Part, PartState, Verdict};
+use harness_core::claims::{Basis, Claim, Estimand, Kind, Part, PartState, Verdict};
 use harness_core::manifest::{Format, Manifest};
 
 use super::words::format_criterion;
 use crate::figure::value_label;
 use crate::number::{decimal_place_for, rounded, significant};
-use crate::templates::escape_markdown;
+use crate::templates::{escape_literal, escape_markdown};
 
 /// The default number of significant digits.
 const DIGITS: i32 = 3;
@@ -170,9 +170,24 @@ pub(crate) fn axes(manifest: &Manifest, axes: &Axes, escape: Escape) -> String {
     values.collect::<Vec<_>>().join(", ")
 }
 
+/// Returns a claim's statement as Markdown. The names in a one-line claim stay text.
+pub fn statement(manifest: &Manifest, claim: &Claim) -> String {
+    if manifest.has_literal_statement(claim) {
+        escape_literal(claim.says.trim())
+    } else {
+        escape_markdown(claim.says.trim())
+    }
+}
+
 /// Names a part by its test and group.
 pub(crate) fn part_name(manifest: &Manifest, part: &Part, escape: Escape) -> String {
-    let test = escape_markdown(&part.test);
+    // A study's tests are named after the user's columns.
+    let is_study = manifest.study().is_some();
+    let test = if is_study {
+        escape(&part.test)
+    } else {
+        escape_markdown(&part.test)
+    };
     if part.group.is_empty() {
         return test;
     }

@@ -12,7 +12,7 @@ use super::text;
 use crate::figure::axes_label;
 use crate::number::{magnitude, round_to_precision, rounded, significant};
 use crate::results::{Results, file_stem};
-use crate::templates::{escape_literal, escape_markdown};
+use crate::templates::{escape_literal, escape_markdown, escape_outside_code};
 
 /// The maximum number of digits of a ratio in a sentence.
 const FACTOR_DIGITS: i32 = 2;
@@ -28,12 +28,19 @@ pub(super) fn measured_and_criterion(
     claim: &Claim,
     finding: &Finding,
 ) -> (String, String) {
+    // A study's reasons and tests contain the user's names.
+    let is_study = manifest.study().is_some() && claim.untested.is_none();
+    let escape = if is_study {
+        escape_outside_code
+    } else {
+        escape_markdown
+    };
     let part = finding
         .deciding(claim)
-        .filter(|_| finding.reason.is_empty());
+        .filter(|_| finding.cause().is_empty());
     let test = part.and_then(|part| claim.tests.iter().find(|test| test.name == part.test));
     let Some((part, test)) = part.zip(test) else {
-        let reason = escape_markdown(finding.reason.trim_end_matches('.'));
+        let reason = escape(finding.cause().trim_end_matches('.'));
         let state = if finding.verdict == Verdict::Inconclusive {
             "not decided"
         } else {
@@ -45,7 +52,7 @@ pub(super) fn measured_and_criterion(
     let mut notes = Vec::new();
     // A `measured` phrase already names the quantity and the baseline.
     if test.measured.is_none() {
-        measured = format!("{}: {measured}", escape_markdown(&test.name));
+        measured = format!("{}: {measured}", escape(&test.name));
         if let Statistic::Compare { denominators, .. } = &test.statistic {
             notes.push(match denominators.as_slice() {
                 [only] => format!("against {}", escape_literal(&axes_label(manifest, only))),

@@ -3,7 +3,7 @@
 mod collect;
 
 use harness_core::Axes;
-use harness_core::claims::{PartState, Verdict, describe_contrast};
+use harness_core::claims::{PartState, Verdict, describe_comparison};
 use harness_core::manifest::{Field, Study};
 use harness_formats::summaries::TableRow;
 use minijinja::{Value, context};
@@ -176,7 +176,7 @@ impl StudySummary {
         });
         let contrasts = judged.filter_map(|(claim, finding)| {
             let part = finding.deciding(claim)?;
-            let text = describe_contrast(claim, part, &results.report.measurements)?;
+            let text = describe_comparison(results.manifest, results.size, claim, part, &results.report.measurements)?;
             let met = finding.parts.iter().filter(|part| part.state == PartState::Met).count();
             Some(context! { id => &claim.id, text => escape_literal(&text), needed => part.needed, met, parts => finding.parts.len() })
         });

@@ -1,11 +1,12 @@
 //! The keys of claims.
 
 use super::annotations::REVISION;
-use super::common::{AT, BASIS, ESTIMAND, SCALE, WHERE};
+use super::common::{AT, BASIS, ESTIMAND, RATIO_FROM, SCALE, SHARE, STEP, WHERE};
 use super::form::Kind::{
-    Either, Line, List, Map, Name, Number, OneOrMore, Table, Text, Value, Words,
+    Either, Integer, Line, List, Map, Name, Number, OneOrMore, Table, Text, Value, Words,
 };
 use super::form::{Form, Kind, optional, required};
+use crate::model::Concern;
 
 const SIZES: Kind = OneOrMore(&Words(&["smoke", "quick", "paper", "large"]));
 
@@ -21,8 +22,14 @@ pub(in crate::manifest) static CLAIM: Form = Form {
         optional("test", Line, "A [one-line claim](studies.md#claims) about means, instead of `all`.",
             "\"adam beats sgd on loss\""),
         optional("tune", OneOrMore(&Line), "Axes on which each side of `test` gets its best value.", "\"lr\""),
-        optional("at", Either(&[Words(&["last", "max", "min"]), Table(&AT)]), "Where `test` reads a curve.",
-            "\"max\"").or("last"),
+        optional("at", Either(&[Words(&["last", "max", "min"]), Table(&CLAIM_AT)]), "Where `test` reads a curve.",
+            "{ best = \"val_loss\" }").or("that of `[study]`, or last"),
+        optional("tune-on", Line, "The metric by which `tune` chooses.", "\"val_loss\"")
+            .or("that of `[study]` or of `best`, or the judged metric"),
+        optional("confirm", Integer(0), "The new seeds on which a script's tuned settings run if the grid does not \
+             decide; 0 for none.", "10").or("under half the grid's runs, at most 10, but at least `replicates`"),
+        optional("accept", OneOrMore(&Words(&Concern::NAMES)), "Findings of a study's [audit](studies.md#the-audit) \
+             that become notes.", "\"unequal-steps\""),
         optional("source", Text, "Where the paper states it.", "\"Theorem 1\""),
         optional("sheet", Text, "The criterion of the fact sheet, verbatim.", "\"slope −1 ± 0.1\""),
         optional("kind", Words(&["headline", "secondary", "finding", "self-test"]), "`headline`: a \
@@ -60,6 +67,19 @@ pub(in crate::manifest) static CLAIM: Form = Form {
              the warning about them.", "\"It tests stability.\""),
         optional("figure", Line, "The figure that shows it: an id of the claim's experiment, or \
              `EXPERIMENT/ID`.", "\"loss\""),
+    ],
+};
+
+/// `at = { … }` of a one-line claim or a study.
+pub(in crate::manifest) static CLAIM_AT: Form = Form {
+    title: "`at` of a one-line claim",
+    description: "Exactly one of these. `[study]` takes the first two.",
+    keys: &[
+        optional("best", Line, "At the step where this metric of the study is best.", "\"val_loss\""),
+        optional("last", Integer(1), "The mean of this many final values.", "5"),
+        SHARE,
+        STEP,
+        RATIO_FROM,
     ],
 };
 

@@ -3,7 +3,7 @@
 use super::form::Kind::{
     Either, Flag, List, Map, Number, OneOrMore, Sizes, Table, Text, Value, Integer, Words,
 };
-use super::form::{Form, Kind, optional, required};
+use super::form::{Form, Key, Kind, optional, required};
 
 /// The allowed values of `basis`.
 pub(super) const BASIS: Kind = OneOrMore(&Words(&[
@@ -67,15 +67,17 @@ pub(in crate::manifest) static METRIC: Form = Form {
     ],
 };
 
+pub(super) const SHARE: Key =
+    optional("share", Number, "At the step nearest to this fraction of the last step.", "0.1");
+pub(super) const STEP: Key = optional("step", Integer(0), "At exactly this step.", "100");
+pub(super) const RATIO_FROM: Key =
+    optional("ratio-from", Integer(0), "The last value divided by the value at this step.", "10");
+
 /// `at = { … }`.
 pub(in crate::manifest) static AT: Form = Form {
     title: "`at`",
     description: "Where a curve is read; exactly one of these.",
-    keys: &[
-        optional("share", Number, "At the step nearest to this fraction of the last step.", "0.1"),
-        optional("step", Integer(0), "At exactly this step.", "100"),
-        optional("ratio-from", Integer(0), "The last value divided by the value at this step.", "10"),
-    ],
+    keys: &[SHARE, STEP, RATIO_FROM],
 };
 
 /// `{ share = 0.9 }` or `{ violations = 0.1 }`.

@@ -29,7 +29,7 @@ mod worker;
 
 pub(super) use self::annotations::{PUBLISHED, REVISION, SCOPE, STATEMENT};
 pub(super) use self::answers::{ANSWER, ANSWERS, FORMULA};
-pub(super) use self::claim::{CLAIM, CONTROL, COVERAGE, DEVIATION, STATISTICS, TEST};
+pub(super) use self::claim::{CLAIM, CLAIM_AT, CONTROL, COVERAGE, DEVIATION, STATISTICS, TEST};
 pub(super) use self::common::{AT, CONDITION, METRIC, PROBABILITY, RANGE};
 pub(super) use self::experiment::{DATASET, DEFAULTS, EXPERIMENT, FIGURE, LINE, RECORD, TABLE};
 pub(super) use self::file::{FILE, PAPER};

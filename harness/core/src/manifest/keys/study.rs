@@ -1,7 +1,8 @@
 //! The keys of `[study]`.
 
+use super::claim::CLAIM_AT;
 use super::common::AXIS;
-use super::form::Kind::{Either, Flag, Integer, Line, List, Map, OneOrMore, Sizes, Text, Words};
+use super::form::Kind::{Either, Flag, Integer, Line, List, Map, OneOrMore, Sizes, Table, Text, Words};
 use super::form::{Form, optional, required};
 
 /// `[study]`
@@ -24,6 +25,9 @@ pub(in crate::manifest) static STUDY: Form = Form {
         optional("tasks", Line, "The axis over which claims [aggregate](study-tasks.md).", "\"dataset\""),
         optional("normalised", Flag, "Whether scores are already comparable between tasks.", "true").or("false"),
         optional("folds", Line, "The axis of cross-validation folds; seeds are its repeats.", "\"fold\""),
+        optional("at", Table(&CLAIM_AT), "Where the table of means and all claims read a curve, instead of at \
+             its last value.", "{ best = \"val_loss\" }"),
+        optional("tune-on", Line, "The default of claims.", "\"val_loss\""),
         optional("step", Line, "The column of steps.", "\"epoch\"")
             .or("a usual name for a command; one row per run in a table"),
         optional("seed", Line, "A table's column of seeds or run identifiers.", "\"seed\"")

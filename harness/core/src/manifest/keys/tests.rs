@@ -50,6 +50,8 @@ results = "metrics.csv"
 pattern = "loss {loss}"
 metrics = { loss = "lower" }
 axes = { lr = [1, 2] }
+at = { last = 5 }
+tune-on = "loss"
 step = "epoch"
 seed = "seed"
 replicates = 3
@@ -64,7 +66,10 @@ timeout = 60
 [[claim]]
 test = "a beats b"
 tune = "lr"
-at = "max"
+at = { best = "loss", last = 5, share = 0.5, step = 1, ratio-from = 1 }
+tune-on = "loss"
+confirm = 5
+accept = "peak"
 
 [race]
 problems = "Two."

@@ -58,6 +58,7 @@ pub(super) fn read<'a>(
         metrics: metrics(&table),
         ..Study::default()
     };
+    study.scoring = super::scoring::defaults(&table, &study.metrics);
     let mut spec = ExperimentSpec {
         name: Study::EXPERIMENT.to_owned(),
         runs: Study::EXPERIMENT.to_owned(),
@@ -219,7 +220,12 @@ fn columns(
     for column in axes.unwrap_or_default() {
         study.axes.push(field(&column, &study.axes));
     }
-    if let Some(Imported { runs, notes }) = imported {
+    if let Some(Imported {
+        runs,
+        notes,
+        unused_folds,
+    }) = imported
+    {
         spec.cases = runs
             .keys()
             .filter(|point| !point.is_empty())
@@ -228,6 +234,7 @@ fn columns(
         let last = runs.values().filter_map(|all| all.last()).max();
         spec.replicates = PerSize::same(last.map_or(1, |last| last + 1));
         study.notes.clone_from(notes);
+        study.unused_folds.clone_from(unused_folds);
     }
 }
 

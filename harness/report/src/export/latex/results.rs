@@ -76,7 +76,15 @@ fn claims(results: &Results<'_>) -> Table {
     let mut table = Table::new(&caption, header);
     for (claim, finding) in results.judged() {
         let measured = match finding.deciding(claim) {
-            Some(part) => format!("{}: {}", part.test, text::measured(part)),
+            Some(part) if finding.reason.is_empty() || results.manifest.study().is_none() => {
+                format!("{}: {}", part.test, text::measured(part))
+            }
+            Some(part) => format!(
+                "{}: {}; {}",
+                part.test,
+                text::measured(part),
+                finding.reason
+            ),
             None => finding.reason.clone(),
         };
         let verdict = verdict_word(claim.kind, finding.verdict);

@@ -1,0 +1,120 @@
+//! The audit between reading a study's runs and judging a claim.
+//!
+//! [`record`] adds facts about irregular runs to the measurements, so that a report gives the same verdict as the run.
+//! For each irregularity, [`sides`] and [`statistic`] judge the claim again without its possible effect. If the result
+//! changes, the part is undecided and its cause names the remedy. Otherwise the irregularity becomes a note.
+
+pub(super) mod record;
+mod runs;
+pub(super) mod sides;
+pub(super) mod statistic;
+
+pub(super) use self::runs::{Facts, Observation, Question, Setting};
+use super::finding::{Part, PartState};
+use crate::model::{Concern, Rules, Study};
+
+// The control names of the audit's rows in `claims.csv`.
+const MISSING: &str = "audit: missing run";
+const STEP: &str = "audit: step read";
+const AT_COMMON_STEP: &str = "audit: at the common step";
+const OFF_PEAK: &str = "audit: at another run's peak";
+const DIVERGED_LATER: &str = "audit: diverged later";
+const TUNING: &str = "audit: tuning metric";
+const CONFIRMATION: &str = "audit: confirmation";
+
+/// The start of every remedy.
+pub(super) const REMEDY: &str = "; to resolve this, ";
+const PEAK: &str = "each run is read at its own peak, which favours the noisier method";
+const PEAK_REMEDY: &str = "use `at = { best = \"VALIDATION_METRIC\" }` or `at = { last = 5 }`, or ";
+
+/// Returns whether a control name marks a row of the audit.
+pub fn is_audit(control: &str) -> bool {
+    control.starts_with("audit: ")
+}
+
+/// Returns whether a run is shorter than another by at least 1 %. Episodes and batches rarely end at the same step.
+fn is_shorter(step: u64, other: u64) -> bool {
+    step < other && (other - step).saturating_mul(100) >= other
+}
+
+/// One judged part of a claim.
+#[derive(Clone, Debug)]
+pub(super) struct Comparison {
+    pub(super) part: Part,
+    /// Why the runs cannot decide it.
+    pub(super) cause: Option<String>,
+    /// The irregularities that do not decide it.
+    pub(super) notes: Vec<String>,
+    /// For each task, the index of each side's setting; `None` if that side has none.
+    pub(super) chosen: Vec<[Option<usize>; 2]>,
+    /// The settings and the interval, in a sentence.
+    pub(super) description: String,
+}
+
+impl Comparison {
+    pub(super) const fn new(part: Part, cause: Option<String>) -> Self {
+        Self {
+            part,
+            cause,
+            notes: Vec::new(),
+            chosen: Vec::new(),
+            description: String::new(),
+        }
+    }
+
+    fn is_decided(&self) -> bool {
+        self.part.state != PartState::Undecided
+    }
+
+    fn leave_undecided(&mut self, cause: String) {
+        self.cause = Some(cause);
+        (self.part.state, self.part.margin, self.part.needed) = (PartState::Undecided, 0.0, None);
+    }
+
+    /// Records an irregularity. `survives` returns whether the given result holds without its possible effect.
+    fn raise(
+        &mut self,
+        rules: &Rules,
+        (concern, fact, other_remedy): (Concern, String, &str),
+        survives: impl FnOnce(PartState) -> bool,
+    ) {
+        if self.is_decided() && !rules.accepts(concern) && !survives(self.part.state) {
+            let remedy = remedy(concern, other_remedy);
+            self.leave_undecided(format!("{fact}, and that could decide the claim{remedy}"));
+        } else {
+            self.notes.push(fact);
+        }
+    }
+
+    /// Refuses a result that treats the folds of a cross-validation as independent.
+    fn check_folds(&mut self, study: &Study) {
+        if let Some(column) = study.unused_folds.as_ref().filter(|_| self.is_decided()) {
+            self.leave_undecided(format!(
+                "the repeats of a cross-validation use the same examples, so they are not independent{REMEDY}add \
+                 `folds = {column:?}` to [study] and use a one-line claim"
+            ));
+        }
+    }
+}
+
+/// Returns the end of a cause: another remedy, which may be empty, and the line that accepts the irregularity.
+pub(super) fn remedy(concern: Concern, other: &str) -> String {
+    let purpose = match concern {
+        Concern::MissingRuns => "if their absence is unrelated to their results",
+        Concern::DivergedRuns => "to compare only the runs that finished",
+        Concern::UnequalSteps => "if the lengths are part of the methods",
+        Concern::Peak => "if the peak itself matters",
+        Concern::ConstantDifference => "if the difference is exact",
+    };
+    let name = concern.name();
+    format!("{REMEDY}{other}add `accept = \"{name}\"` to the claim {purpose}")
+}
+
+/// Formats a count or a step that may differ between runs.
+fn range(low: u64, high: u64) -> String {
+    if low == high {
+        low.to_string()
+    } else {
+        format!("{low} to {high}")
+    }
+}

@@ -1,0 +1,248 @@
+//! The runs of a one-line claim, with the facts that were recorded about them.
+
+use super::{AT_COMMON_STEP, CONFIRMATION, DIVERGED_LATER, MISSING, OFF_PEAK, STEP, TUNING};
+use crate::axes::Axes;
+use crate::claims::finding::{Measured, Measurement, Part};
+use crate::claims::part::{self, Levels};
+use crate::grid;
+use crate::model::{Combine, Concern, Rules, Statistic, Study, Test};
+use crate::statistics::best::{Sample, Side};
+
+/// The audit's rows for one test, ordered by control name, grid point and replicate.
+pub(in crate::claims) struct Facts<'a>(Vec<&'a Measurement>);
+
+impl<'a> Facts<'a> {
+    pub(in crate::claims) fn new(rows: impl Iterator<Item = &'a Measurement>) -> Self {
+        let mut rows: Vec<_> = rows.filter(|row| row.control.is_some()).collect();
+        rows.sort_by_key(|row| (&row.control, &row.group, row.replicate));
+        Self(rows)
+    }
+
+    pub(super) fn rows(&self, control: &str, point: &Axes) -> &[&'a Measurement] {
+        let order =
+            |row: &&Measurement| (row.control.as_deref(), &row.group).cmp(&(Some(control), point));
+        let rows = &self.0[self.0.partition_point(|row| order(row).is_lt())..];
+        &rows[..rows.partition_point(|row| order(row).is_eq())]
+    }
+
+    /// Returns the grid points that lack a run, each once.
+    pub(in crate::claims) fn incomplete(&self) -> impl Iterator<Item = &'a Axes> + '_ {
+        let settings = self
+            .0
+            .chunk_by(|a, b| (&a.control, &a.group) == (&b.control, &b.group));
+        let missing = settings.filter(|rows| rows[0].control.as_deref() == Some(MISSING));
+        missing.map(|rows| &rows[0].group)
+    }
+}
+
+/// Returns a row's number, NaN for a divergence, or `None` if it is unusable.
+pub(super) fn number(row: &Measurement) -> Option<f64> {
+    match &row.value {
+        Measured::Number(number) if number.is_finite() => Some(*number),
+        other => other.is_usable().then_some(f64::NAN),
+    }
+}
+
+/// One run of a setting.
+#[derive(Clone, Copy, Debug, Default)]
+pub(in crate::claims) struct Observation {
+    pub(in crate::claims) replicate: u32,
+    /// The score in the metric's units; NaN if the run diverged.
+    pub(in crate::claims) value: f64,
+    /// The metric that chooses settings, if it is another one. Higher is better.
+    pub(super) tuning: Option<f64>,
+    /// The last step, if the runs differ in length.
+    pub(super) step: Option<u64>,
+    pub(super) at_common_step: Option<f64>,
+    pub(super) off_peak: Option<f64>,
+    /// Whether it diverged after the step that is read.
+    pub(super) diverged_later: bool,
+}
+
+/// The runs of one grid point.
+#[derive(Clone, Debug)]
+pub(in crate::claims) struct Setting<'a> {
+    pub(in crate::claims) point: &'a Axes,
+    /// Ordered by replicate.
+    pub(in crate::claims) runs: Vec<Observation>,
+    /// The runs on new seeds, which played no part in tuning.
+    pub(in crate::claims) confirmation: Vec<Observation>,
+    /// The replicates that were planned, but have no value.
+    pub(in crate::claims) missing: Vec<u32>,
+    /// The replicates that diverged and are left out, because the claim accepts that.
+    pub(in crate::claims) dropped: Vec<u32>,
+}
+
+impl<'a> Setting<'a> {
+    /// Returns `None` if a run failed or is absent.
+    pub(in crate::claims) fn new(
+        point: &'a Axes,
+        rows: &[&Measurement],
+        facts: &Facts<'_>,
+    ) -> Option<Self> {
+        let controls = [TUNING, STEP, AT_COMMON_STEP, OFF_PEAK, DIVERGED_LATER];
+        let columns = controls.map(|control| facts.rows(control, point));
+        let observe = |row: &&Measurement| {
+            let [tuning, step, at_common_step, off_peak, later] = columns.map(|rows| {
+                let index = rows.binary_search_by_key(&row.replicate, |fact| fact.replicate);
+                number(rows[index.ok()?])
+            });
+            Some(Observation {
+                replicate: row.replicate,
+                value: number(row)?,
+                tuning,
+                step: step.map(|step| step as u64),
+                at_common_step,
+                off_peak,
+                diverged_later: later.is_some(),
+            })
+        };
+        Some(Self {
+            point,
+            runs: rows.iter().map(observe).collect::<Option<_>>()?,
+            confirmation: facts
+                .rows(CONFIRMATION, point)
+                .iter()
+                .filter_map(observe)
+                .collect(),
+            missing: facts
+                .rows(MISSING, point)
+                .iter()
+                .map(|row| row.replicate)
+                .collect(),
+            dropped: Vec::new(),
+        })
+    }
+
+    /// Leaves out the diverged runs, if the claim accepts that.
+    pub(in crate::claims) fn under(mut self, rules: &Rules) -> Self {
+        if rules.accepts(Concern::DivergedRuns) {
+            let diverged = self.runs.extract_if(.., |run| run.value.is_nan());
+            self.dropped = diverged.map(|run| run.replicate).collect();
+        }
+        self
+    }
+
+    pub(in crate::claims) fn diverged(&self) -> usize {
+        self.dropped.len() + self.runs.iter().filter(|run| run.value.is_nan()).count()
+    }
+
+    pub(in crate::claims) fn label(&self) -> String {
+        if self.point.is_empty() {
+            "the only setting".to_owned()
+        } else {
+            self.point.to_string()
+        }
+    }
+}
+
+/// One part of a one-line claim, before it is judged.
+pub(in crate::claims) struct Question<'a> {
+    pub(in crate::claims) test: &'a Test,
+    pub(in crate::claims) study: Option<&'a Study>,
+    pub(in crate::claims) rules: &'a Rules,
+    /// The part without any numbers.
+    pub(in crate::claims) empty: Part,
+    pub(in crate::claims) levels: Levels,
+    /// The factor that makes higher values better.
+    pub(in crate::claims) sign: f64,
+    /// The axis values of each side. A comparison with a number has no second side.
+    pub(in crate::claims) sides: [Option<Axes>; 2],
+}
+
+impl<'a> Question<'a> {
+    pub(in crate::claims) fn new(
+        test: &'a Test,
+        (study, rules): (Option<&'a Study>, &'a Rules),
+        group: Axes,
+        levels: Levels,
+    ) -> Self {
+        let sides = match &test.statistic {
+            Statistic::Compare {
+                numerator,
+                denominators,
+                ..
+            } => [Some(numerator.clone()), denominators.first().cloned()],
+            _ => [Some(Axes::new()), None],
+        };
+        let is_higher = test
+            .statistic
+            .reading()
+            .is_some_and(|reading| reading.combine == Combine::Max);
+        Self {
+            test,
+            study,
+            rules,
+            empty: Part {
+                group,
+                ..part::judge(test, &[], levels)
+            },
+            levels,
+            sign: if is_higher { 1.0 } else { -1.0 },
+            sides,
+        }
+    }
+
+    /// Returns the indices of the settings on one side.
+    pub(in crate::claims) fn side(&self, settings: &[Setting<'_>], side: usize) -> Vec<usize> {
+        let values = self.sides[side].as_ref();
+        let is_own =
+            |index: &usize| values.is_some_and(|values| grid::has(settings[*index].point, values));
+        (0..settings.len()).filter(is_own).collect()
+    }
+
+    /// Returns the results of a setting, where higher is better.
+    pub(in crate::claims) fn sample(&self, setting: &Setting<'_>) -> Sample {
+        let mut sample = sample(setting, |run| self.sign * run.value);
+        sample.trusts_constant_difference = self.rules.accepts(Concern::ConstantDifference);
+        sample
+    }
+
+    /// Returns whether another metric than the judged one chooses the settings.
+    pub(in crate::claims) fn tunes_on_other_metric(&self) -> bool {
+        let judged = self.test.statistic.metric().unwrap_or_default();
+        self.rules.scoring.tuning_metric(judged).is_some()
+    }
+
+    /// Returns the best of some settings, by the metric that tunes.
+    pub(in crate::claims) fn choose(
+        &self,
+        settings: &[Setting<'_>],
+        indices: impl Iterator<Item = usize>,
+    ) -> Option<usize> {
+        let indices: Vec<usize> = indices.collect();
+        let score = |run: &Observation| run.tuning.unwrap_or(self.sign * run.value);
+        let samples = indices.iter().map(|index| sample(&settings[*index], score));
+        Side::new(samples.collect()).map(|side| indices[side.chosen])
+    }
+
+    /// Returns whether the replicates of two settings are different problems, such as datasets, rather than seeds.
+    /// A column that names neither holds problems if the settings share some, and otherwise the names of runs.
+    pub(in crate::claims) fn has_problems(&self, a: &Sample, b: &Sample) -> bool {
+        const SEEDS: [&str; 4] = ["seed", "run", "rep", "trial"];
+        const PROBLEMS: [&str; 8] = [
+            "dataset",
+            "data-set",
+            "task",
+            "env",
+            "game",
+            "problem",
+            "benchmark",
+            "subject",
+        ];
+        let Some(column) = self.study.and_then(|study| study.seed.as_deref()) else {
+            return false;
+        };
+        let names = |words: &[&str]| {
+            words
+                .iter()
+                .any(|word| Study::name_of(column).contains(word))
+        };
+        !names(&SEEDS) && (names(&PROBLEMS) || a.shared(b).next().is_some())
+    }
+}
+
+fn sample(setting: &Setting<'_>, score: impl Fn(&Observation) -> f64) -> Sample {
+    let replicates = setting.runs.iter().map(|run| run.replicate).collect();
+    Sample::new(replicates, setting.runs.iter().map(score).collect())
+}

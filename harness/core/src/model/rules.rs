@@ -1,0 +1,90 @@
+//! How a study's claims score their runs, and which findings of the audit they accept.
+
+use serde::{Deserialize, Serialize};
+
+use super::{Claim, Field, Manifest};
+
+/// The value of a curve that counts, beyond the forms of [`At`](super::At).
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum Checkpoint {
+    /// The value at the best step of this metric.
+    Best(Field),
+    /// The mean of this many final values.
+    Last(usize),
+}
+
+/// The keys `at` and `tune-on` of a study or a claim.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Scoring {
+    pub(crate) checkpoint: Option<Checkpoint>,
+    pub(crate) tune_on: Option<Field>,
+}
+
+impl Scoring {
+    /// Returns the metric that chooses settings, unless it is the judged one.
+    pub(crate) fn tuning_metric(&self, judged: &str) -> Option<&Field> {
+        let best = match &self.checkpoint {
+            Some(Checkpoint::Best(metric)) => Some(metric),
+            _ => None,
+        };
+        let metric = self.tune_on.as_ref().or(best);
+        metric.filter(|metric| metric.name != judged)
+    }
+}
+
+/// An irregularity that leaves a claim inconclusive if it could decide it, unless the claim accepts it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum Concern {
+    MissingRuns,
+    DivergedRuns,
+    UnequalSteps,
+    Peak,
+    ConstantDifference,
+}
+
+impl Concern {
+    pub(crate) const ALL: [Self; 5] = [
+        Self::MissingRuns,
+        Self::DivergedRuns,
+        Self::UnequalSteps,
+        Self::Peak,
+        Self::ConstantDifference,
+    ];
+    /// The values of `accept`.
+    pub(crate) const NAMES: [&'static str; 5] = [
+        "missing-runs",
+        "diverged-runs",
+        "unequal-steps",
+        "peak",
+        "constant-difference",
+    ];
+
+    pub(crate) const fn name(self) -> &'static str {
+        Self::NAMES[self as usize]
+    }
+}
+
+/// The keys of a claim that [`Claim`] has no fields for.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Rules {
+    pub(crate) scoring: Scoring,
+    pub(crate) accepted: Vec<Concern>,
+    /// The number of new seeds that confirm tuned settings; `None` for the default.
+    pub(crate) confirm: Option<u32>,
+    /// Whether the statement was made from a one-line test.
+    pub(crate) is_literal: bool,
+}
+
+impl Rules {
+    pub(crate) fn accepts(&self, concern: Concern) -> bool {
+        self.accepted.contains(&concern)
+    }
+}
+
+impl Manifest {
+    /// Returns whether a claim's statement is plain text with the user's names, rather than Markdown.
+    pub fn has_literal_statement(&self, claim: &Claim) -> bool {
+        let rules = self.annotations().rules;
+        rules.get(&claim.id).is_some_and(|rules| rules.is_literal)
+    }
+}

@@ -1,6 +1,7 @@
 //! The core's integration tests, as one binary.
 
 mod claims;
+mod claims_audit;
 mod claims_baselines;
 mod claims_controls;
 mod claims_evidence;
@@ -8,6 +9,7 @@ mod claims_judge;
 mod claims_looks;
 mod claims_one_line;
 mod claims_properties;
+mod claims_scoring;
 mod claims_statistics;
 mod manifest;
 mod statistics;

@@ -86,8 +86,24 @@ impl Comparison {
         }
     }
 
-    /// Refuses a result that treats the folds of a cross-validation as independent.
+    /// Refuses a result that treats the repeats of a cross-validation as independent. Other resamples have no
+    /// correction, so they get a note.
     fn check_folds(&mut self, study: &Study) {
+        // One cross-validation, whose test sets do not overlap, rarely has more folds.
+        const MAX_FOLDS: usize = 10;
+        let column = study.seed.as_deref().unwrap_or_default();
+        let names = |words: &[&str]| {
+            words
+                .iter()
+                .any(|word| column.to_lowercase().contains(word))
+        };
+        let is_resampled = names(&["resampl", "shuffle", "bootstrap"])
+            || names(&["fold", "split"]) && self.part.n > MAX_FOLDS;
+        if is_resampled && study.folds.is_none() {
+            self.notes.push(format!(
+                "if each {column} draws on the same examples, the runs are not independent and the interval is too narrow"
+            ));
+        }
         if let Some(column) = study.unused_folds.as_ref().filter(|_| self.is_decided()) {
             self.leave_undecided(format!(
                 "the repeats of a cross-validation use the same examples, so they are not independent{REMEDY}add \

@@ -144,7 +144,10 @@ impl Sample {
     /// Returns the standard error of this constant minus the mean of some values, and its degrees of freedom.
     fn error_against(&self, values: &[f64]) -> (f64, f64) {
         let (error, degrees) = standard_error(values);
-        let own = if LIMITS.contains(&self.max.abs()) {
+        let is_exact = LIMITS
+            .iter()
+            .any(|limit| (self.max.abs() - limit).abs() < 1e-12);
+        let own = if is_exact {
             0.0
         } else {
             standard_deviation(values)

@@ -12,7 +12,7 @@ from typing import Any, Callable
 
 from _race.classes import ClassFactory
 from _race.data_files import ReadLog, file_digest
-from _race.errors import Subject, fail
+from _race.errors import EntryError, Subject, fail, is_numerical
 from _race.frames import GRADIENT, MESSAGE, receive, send
 from _race.loading import load_method, split_class
 from _race.ranges import settings_of
@@ -38,13 +38,29 @@ def load_entry(header: dict[str, Any]) -> Any:
     return load_method(path, "__method__")
 
 
+def run_recipe(training: Training) -> bool:
+    recipe = training.workload.options.recipe
+    try:
+        return optimise(training, recipe, {}, is_recipe=True, workload=training.workload)
+    except Exception as error:
+        is_diverged = is_numerical(error) or not training.workload.is_finite()
+        if training.budget == training.usual_budget or is_diverged or isinstance(error, EntryError):
+            raise
+        raise EntryError(
+            f"`recipe` fails in a run of {training.budget} steps instead of {training.usual_budget}"
+            f" ({type(error).__name__}: {error}). Derive its schedule from the argument `steps`, or keep that length:"
+            " pass `--no-speedups`, and neither `--confirm` nor another budget",
+            recipe,
+        ) from error
+
+
 def method_of(
     header: dict[str, Any], values: list[float], options: Options
 ) -> tuple[Callable[[Training], bool], Callable[[Training], str]]:
     """Returns functions that train the model with the run's method and settings, and that write this as code."""
     name = header["baseline"]
     if name == "recipe":
-        return lambda it: optimise(it, options.recipe, {}, schedule=False), lambda _: ""
+        return run_recipe, lambda _: ""
     if name is not None:
         if name not in BASELINES:
             fail(f"`{name}` does not run on a PyTorch model; choose from {', '.join(BASELINES)}")
@@ -62,7 +78,9 @@ def method_of(
         settings.setdefault("weight_decay", options.weight_decay)
 
     def train(it: Training) -> bool:
-        return optimise(it, factory, settings) if factory else run_method(it, entry, settings, header["method_seed"])
+        if factory:
+            return optimise(it, factory, settings, workload=it.workload)
+        return run_method(it, entry, settings, header["method_seed"])
 
     return train, lambda it: entry_code(it, factory, settings)
 

@@ -26,11 +26,56 @@ def call(function: str, first: str, /, **arguments: Any) -> str:
     return f"{function}({', '.join([first, *(f'{name}={literal(it)}' for name, it in arguments.items())])})"
 
 
+def wrapped(line: str) -> list[str]:
+    return textwrap.wrap(line, 100, subsequent_indent="    ", break_long_words=False, break_on_hyphens=False)
+
+
+def preparation(training: Training) -> list[str]:
+    """Returns the lines that give the model the modes of the race."""
+    workload, lines = training.workload, []
+    if workload.is_lazy:
+        lines.append("loss(model.eval(), next(batches))  # Initialises the lazy layers.")
+    lines.append("model.train()")
+    kept = set(map(id, workload.kept_in_eval))
+    subtrees: list[str] = []
+    single: list[str] = []
+    for name, module in training.model.named_modules():
+        if id(module) in kept and not any(name.startswith(f"{parent}.") for parent in subtrees):
+            (single if any(it.training for it in module.modules()) else subtrees).append(name)
+    for names, action in ((subtrees, ".eval()"), (single, ".training = False")):
+        if names:
+            lines += [*wrapped(f"for name in {names}:"), f"    model.get_submodule(name){action}"]
+    return lines
+
+
+def gradient_lines(training: Training) -> list[str]:
+    """Returns the lines that compute one step's dense gradient."""
+    workload, count = training.workload, training.workload.options.accumulation
+    value, updates = "loss(model, next(batches))" + "[0]" * workload.has_loss_weights, []
+    if count == 1:
+        lines = [f"{value}.backward()"]
+    elif workload.has_loss_weights:
+        lines = ["total_weight = 0", f"for _ in range({count}):", "    mean, weight = loss(model, next(batches))"]
+        lines += [
+            "    if weight:",
+            "        (mean * float(weight)).backward()",
+            "        total_weight += float(weight)",
+        ]
+        updates.append("p.grad /= total_weight")
+    else:
+        lines = [f"for _ in range({count}):", f"    ({value} / {count}).backward()"]
+    if workload.has_sparse_gradients:
+        updates.append("p.grad = p.grad.to_dense()")
+    if updates:
+        lines += ["for p in parameters:", "    if p.grad is not None:", *(f"        {it}" for it in updates)]
+    return lines
+
+
 def partition(training: Training) -> list[str]:
     """Returns the lines that separate the hidden matrices from the other parameters."""
     names = [name for name, it in training.workload.named.items() if it.ndim > 1 and not is_hidden(it)]
     return [
-        *textwrap.wrap(f"not_hidden = {names}", 100, subsequent_indent="    ", break_long_words=False),
+        *wrapped(f"not_hidden = {names}"),
         "named = [(name, p) for name, p in model.named_parameters() if p.requires_grad]",
         "hidden = [p for name, p in named if p.ndim > 1 and name not in not_hidden]",
         "others = [p for name, p in named if p.ndim < 2 or name in not_hidden]",
@@ -53,21 +98,15 @@ def loop(
         lines.append(f"factor = lambda step: min((step + 1) / {warm_up}, {limit})")
         lines += [f"schedule{it} = torch.optim.lr_scheduler.LambdaLR(optimiser{it}, factor)" for it in suffixes]
         updates += [f"schedule{suffix}.step()" for suffix in suffixes]
-    value = "loss(model, next(batches))" + "[0]" * training.workload.has_loss_weights
-    count = options.accumulation
-    body = (
-        [f"for _ in range({count}):", f"    ({value} / {count}).backward()"] if count > 1 else [f"{value}.backward()"]
-    )
+    body = gradient_lines(training)
     if norms := [it for it in (options.max_grad_norm, max_norm) if it]:
         body.append(f"torch.nn.utils.clip_grad_norm_(parameters, {min(norms)})")
     body = [f"for _ in range({steps}):", *(f"    {line}" for line in ["model.zero_grad()", *body, *updates])]
     if schedule == "modes":
         body = ["optimiser.train()", *body, "optimiser.eval()"]
-        if training.workload.learns_statistics():
-            body += [
-                f"for _ in range({min(steps, STATISTICS_BATCHES)}):  # Updates batch normalisation.",
-                f"    {value}",
-            ]
+    if schedule in ("modes", "warm-up") and training.workload.learns_statistics():
+        body.append(f"for _ in range({min(steps, STATISTICS_BATCHES)}):  # Updates batch normalisation.")
+        body.append("    loss(model, next(batches))")
     return [PARAMETERS, *lines, *body]
 
 
@@ -82,14 +121,14 @@ def muon_lines(training: Training, momentum: float, **shared: float) -> list[str
         optimisers = [call("torch.optim.Muon", "hidden", momentum=momentum, adjust_lr_fn="match_rms_adamw", **shared)]
     if len(hidden) < len(training.parameters):
         optimisers.append(call("torch.optim.AdamW", "others", betas=(0.9, BETA_2), **shared))
-    return [*imports, *partition(training), *loop(training, optimisers)]
+    return [*imports, *preparation(training), *partition(training), *loop(training, optimisers)]
 
 
 def baseline_code(training: Training, name: str, rate: float, momentum: float, weight_decay: float) -> str:
     def lines(cls: str, schedule: str = "decay", max_norm: float | None = None, **arguments: Any) -> list[str]:
         optimiser = call(cls, "parameters", lr=rate, **arguments, weight_decay=weight_decay)
         imports = [] if cls.startswith("torch.") else [f"import {cls.partition('.')[0]}"]
-        return [*imports, *loop(training, [optimiser], schedule, max_norm)]
+        return [*imports, *preparation(training), *loop(training, [optimiser], schedule, max_norm)]
 
     nadam = call("torch.optim.NAdam", "parameters", **strong_adam_arguments(rate, momentum, weight_decay))
     code = {
@@ -99,7 +138,7 @@ def baseline_code(training: Training, name: str, rate: float, momentum: float, w
         "nesterov": lines("torch.optim.SGD", max_norm=MAX_NORM, momentum=momentum, nesterov=True),
         "schedule-free": lines("schedulefree.AdamWScheduleFree", "modes", betas=(momentum, BETA_2)),
         "soap": lines("pytorch_optimizer.SOAP", betas=(momentum, SOAP_BETA_2)),
-        "strong-adam": loop(training, [nadam], "trapezoid", MAX_NORM),
+        "strong-adam": [*preparation(training), *loop(training, [nadam], "trapezoid", MAX_NORM)],
     }[name]
     if name == "soap" and any(it.ndim > 2 for it in training.parameters):
         code.insert(
@@ -121,4 +160,4 @@ def entry_code(training: Training, factory: Any, settings: dict[str, Any]) -> st
     imports = [] if cls.__module__.startswith("__") else [f"from {cls.__module__} import {cls.__name__}"]
     schedule = "own" if factory.takes_steps else "modes" if has_modes(cls) else "decay" if factory.decays else "warm-up"
     lines = loop(training, [call(cls.__name__, "parameters", **arguments)], schedule)
-    return "\n".join(["import torch", *imports, *lines])
+    return "\n".join(["import torch", *imports, *preparation(training), *lines])

@@ -35,6 +35,7 @@ class Training:
     def __init__(self, module: Any, header: dict[str, Any], report: Callable[[float], None]) -> None:
         self.header, self.report = header, report
         self.budget: int = header["budget"]
+        self.usual_budget: int = module.steps
         self.spent = 0
         self.curve: list[float] = []
         # The time of training, without validation.

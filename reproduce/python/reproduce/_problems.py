@@ -42,7 +42,7 @@ class Workload:
     validation: Iterable[Any] | Callable[[], Iterable[Any]]
     """Like `train`. One half is used for tuning, and the other for scoring."""
     loss: Callable[[Any, Any], Any]
-    """`loss(model, batch)` returns the batch's mean loss, or a pair of that and its weight in validation."""
+    """`loss(model, batch)` returns the batch's mean loss, or a pair of that and its weight among batches."""
     steps: int
     """The number of gradients in a run."""
     name: str = "workload"

@@ -47,11 +47,23 @@ def plain_loop(module, recipe=adamw, prepare=lambda model: None, accumulation=1,
         if max_grad_norm:
             nn.utils.clip_grad_norm_(model.parameters(), max_grad_norm)
         optimiser.step()
-        if isinstance(scheduler, torch.optim.lr_scheduler.ReduceLROnPlateau):
-            scheduler.step(loss.item())
-        elif scheduler:
-            scheduler.step()
+        scheduler.step()
     return model.eval()
+
+
+def pasted(module, code, accumulation=1):
+    """Returns the model that the code to paste trains, with the race's dropout masks."""
+
+    def batches():
+        for number, batch in enumerate(itertools.cycle(module.train)):
+            if number % accumulation == 0:
+                torch.manual_seed((~5 - number // accumulation) % 2**63)
+            yield batch
+
+    torch.manual_seed(SEED)
+    model = module.model()
+    exec(code, {"model": model, "loss": module.loss, "batches": batches()})  # noqa: S102
+    return model
 
 
 def assert_same(model, expected, tolerance=0):
@@ -103,11 +115,22 @@ class KeepsFirstInEval(nn.Sequential):
         return self
 
 
+def partly_frozen():
+    model = nn.Sequential(backbone().eval(), backbone())
+    model[0][2].train()
+    return model
+
+
 MODELS = {
     "dropout and batch normalisation": workload(backbone),
     "channels last": workload(convolutional, shape=(8, 2, 3, 3)),
     "frozen backbone": workload(lambda: nn.Sequential(backbone().requires_grad_(False).eval(), nn.Linear(4, 1))),
     "pretrained": workload(lambda: backbone().eval(), prepare=nn.Module.train),
+    "pretrained and frozen": workload(
+        lambda: nn.Sequential(backbone().requires_grad_(False), backbone()).eval(),
+        prepare=lambda model: model.train()[0][1].eval(),
+    ),
+    "one layer trains in a frozen block": workload(partly_frozen),
     "own modes": workload(lambda: KeepsFirstInEval(backbone(), nn.Linear(4, 1)), prepare=KeepsFirstInEval.train),
     "time first": workload(lambda: nn.LSTM(1, 1), lambda m, x: F.mse_loss(m(x[:-1])[0], x[1:]), (9, 4, 1)),
     "tied transformer": workload(tied, next_token),
@@ -126,6 +149,7 @@ def test_adamw_gives_the_weights_statistics_and_loss_of_the_plain_loop(runtime, 
     module = MODELS[name]
     run, model = race_run(runtime, module), plain_loop(module, prepare=getattr(module, "prepare", id))
     assert_same(run.model, model)
+    assert_same(pasted(module, run.code), model, 1e-6)
     assert run.end["loss"] == pytest.approx(module.loss(model, module.validation[0]).item(), rel=1e-6)
 
 
@@ -135,31 +159,16 @@ def test_weight_decay_clipping_and_accumulation_are_those_of_the_plain_loop(runt
     assert_same(race_run(runtime, module).model, model)
 
 
-def test_a_recipe_runs_as_it_is(runtime):
-    def constant(model, steps):
-        return torch.optim.SGD(model.parameters(), 0.1), None
-
-    def on_plateau(model, steps):
-        optimiser, _ = constant(model, steps)
-        return optimiser, torch.optim.lr_scheduler.ReduceLROnPlateau(optimiser, patience=1)
-
-    for recipe, expected in [(lambda model, steps: constant(model, steps)[0], constant), (on_plateau, on_plateau)]:
-        module = workload(backbone, recipe=recipe)
-        assert_same(race_run(runtime, module, "recipe").model, plain_loop(module, expected))
-
-
 @pytest.mark.parametrize("name", ["adamw", "lion", "muon", "nesterov", "schedule-free", "soap", "strong-adam", "class"])
 @pytest.mark.parametrize("is_convolutional", [False, True])
 def test_the_code_to_paste_trains_like_the_race(runtime, name, is_convolutional):
     pytest.importorskip("pytorch_optimizer"), pytest.importorskip("schedulefree")
     module = workload(lambda: nn.Sequential(nn.Linear(4, 4), nn.Tanh(), nn.Linear(4, 4)), **OPTIONS)
     if is_convolutional:
-        module = workload(lambda: convolutional(torch.contiguous_format), shape=(8, 2, 3, 3), **OPTIONS)
+        module = workload(lambda: convolutional(torch.contiguous_format).eval(), shape=(8, 2, 3, 3), **OPTIONS)
     Path("sgd.py").write_text("import functools, torch\noptimizer = functools.partial(torch.optim.SGD, nesterov=True)")
     run = race_run(runtime, module, name, "sgd.py" if name == "class" else None, [0.05, 1])
-    torch.manual_seed(SEED)
-    model = module.model()
-    exec(run.code, {"model": model, "loss": module.loss, "batches": itertools.cycle(module.train)})  # noqa: S102
+    model = pasted(module, run.code, 2)
     if name == "soap" and is_convolutional:
         assert "Unlike the baseline" in run.code
     else:
@@ -225,7 +234,7 @@ def test_a_metric_can_read_all_batches_at_once(runtime):
 
 def test_the_split_makes_no_batch_of_one(runtime):
     for count in (count for count in range(2, 50) if count % 8 != 1):
-        halves = (runtime.batches.Half(DataLoader(range(count), 8), it, None, None) for it in (False, True))
+        halves = (runtime.batches.Half(DataLoader(range(count), 8, True), it, None, None) for it in (False, True))
         assert min(len(batch) for half in halves for batch in half) > 1
 
 

@@ -35,6 +35,10 @@ pub(crate) fn race(session: &Session, arguments: RaceArguments) -> Result<Status
     let name = race.run.name.as_deref();
     let step_times = project.step_times(&race.run, paper)?;
     let mut lines = vec![leaderboard_text(&results, &board, &step_times)];
+    // These qualify the answer, and have scrolled away since the start.
+    let warnings = race.run.entries.iter().flat_map(|it| &it.warnings);
+    let about_recipe = warnings.filter(|warning| warning.contains("the recipe's"));
+    lines.extend(about_recipe.map(|warning| output::wrapped(warning)));
     if paper.size == Size::Smoke {
         lines.push(
             "Size smoke only checks that the code runs; its results are not meaningful.".to_owned(),

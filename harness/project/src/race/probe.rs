@@ -44,6 +44,12 @@ pub(super) fn problem(
     for warning in inspection.warnings {
         entrants.warn(project, warning);
     }
+    if let Some(warning) = inspection.speedup_warning
+        && !entrants.skips_speedups
+    {
+        entrants.warn(project, warning);
+        entrants.skips_speedups = inspection.has_fixed_length;
+    }
     // Only its runs show which files a problem reads. It takes the first id whose runs saw today's files.
     let mut fingerprint = inspection.fingerprint;
     entry = entry.with_fingerprint(&fingerprint);

@@ -123,12 +123,21 @@ class Stream:
     def __init__(self, source: Any, seed: int, is_batch: Callable[[Any], bool]) -> None:
         self.source, self.seed, self.is_batch = source, seed, is_batch
         self.count = 0
+        self.started_epochs = self.first_epoch_length = 0
+        self.ahead: list[Any] = []
         self.loader: Any = None
         self.epoch: Iterator[Any] = iter(())
 
     def next(self) -> Any:
+        if self.ahead:
+            return self.ahead.pop()
         with seeded(self.seed + self.count):
             return self.draw()
+
+    def finished_epochs(self) -> int:
+        """Counts the completed passes. Only the next batch shows whether the current one is complete."""
+        self.ahead = [self.next()]
+        return self.started_epochs - 1
 
     def draw(self) -> Any:
         batch = next(self.epoch, END)
@@ -138,6 +147,8 @@ class Stream:
             if hasattr(getattr(self.loader, "sampler", None), "set_epoch"):
                 self.loader.sampler.set_epoch((self.seed + self.count) % 2**31)
             self.epoch = iter(self.loader)
+            self.started_epochs += 1
+            self.first_epoch_length = self.first_epoch_length or self.count
             batch = next(self.epoch, END)
         if batch is END:
             remedy = "; an iterator runs only once, so pass a function that returns it" if self.count else ""
@@ -159,6 +170,18 @@ def shuffled(items: Iterable[Any]) -> list[Any]:
 
 
 def index_batches(loader: Any) -> list[list[Any]]:
+    """Returns a loader's batches of indices, in an order whose even and odd positions form the two halves."""
+    from torch.utils.data import RandomSampler, SubsetRandomSampler, WeightedRandomSampler
+
+    if isinstance(loader.sampler, (RandomSampler, SubsetRandomSampler, WeightedRandomSampler)):
+        return regrouped(loader)
+    # A batch may be a unit, such as one query's candidates. Neighbours go to different halves, in case of sorted data.
+    batches, generator = list(loader.batch_sampler), random.Random(1)
+    pairs = [generator.sample(batches[start : start + 2], 2) for start in range(0, len(batches) - 1, 2)]
+    return [*itertools.chain.from_iterable(shuffled(pairs)), *batches[2 * len(pairs) :]]
+
+
+def regrouped(loader: Any) -> list[list[Any]]:
     """Groups a loader's examples at random, into batches of its own sizes unless it has fewer than two full ones."""
     examples, size = shuffled(dict.fromkeys(loader.sampler)), loader.batch_size
     if len(examples) < 2 * size:
@@ -189,11 +212,12 @@ class Half:
                 "`validation` is a single batch, which both tunes and scores the methods, so the results are"
                 " optimistic. Give it at least two batches."
             )
-        self.batches: Iterable[Any] = batches[is_final::2] or batches
+        halves: list[Iterable[Any]] = [batches[start::2] or batches for start in (0, 1)]
         if is_plain:
             names = ("num_workers", "collate_fn", "worker_init_fn", "multiprocessing_context")
             options = {name: getattr(loader, name) for name in names}
-            self.batches = DataLoader(loader.dataset, batch_sampler=self.batches, **options)
+            halves = [DataLoader(loader.dataset, batch_sampler=half, **options) for half in halves]
+        self.batches, self.tuning_batches = halves[is_final], halves[0]
 
     def read(self, loader: Any, beat: Callable[[], None]) -> list[Any]:
         """Returns all batches. They are kept, because another pass might come in another order."""

@@ -27,7 +27,6 @@ def label_parameters(model: Any) -> dict[str, Any]:
     # A head that is tied to an embedding stays an embedding.
     kinds = {id(it): "head" for output in outputs[-1:] for it in output.parameters() if it.ndim > 1}
     for table in tables:
-        table.sparse = False
         kinds[id(table.weight)] = "embedding"
     owners = {id(it): module for module in modules for it in module.parameters(recurse=False)}
     parameters = {name: it for name, it in model.named_parameters() if it.requires_grad}

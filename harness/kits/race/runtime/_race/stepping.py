@@ -7,9 +7,11 @@ import inspect
 from typing import TYPE_CHECKING, Any, Callable, Protocol
 
 from .errors import EntryError
+from .schedulers import Scheduler
 
 if TYPE_CHECKING:
     from .problems import Layer
+    from .workload import Workload
 
 # Changes made through `.data` leave no trace, so the first steps also compare the parameters' values.
 COMPARED_STEPS = 3
@@ -135,23 +137,37 @@ class Schedule:
                 group["lr"] = self.rates[index] = peak * factor
 
 
-def optimise(task: Task, factory: Callable[..., Any], settings: dict[str, Any], schedule: bool = True) -> bool:
-    """Spends the task's budget with what `factory` returns: optimisers, and perhaps their schedulers.
-
-    Optimisers alone get the race's `schedule`. Returns whether the result is an average of the iterates.
-    """
-    built = factory(task.model, task.budget, **settings)
+def build(
+    factory: Callable[..., Any], model: Any, steps: int, settings: dict[str, Any], name: str
+) -> tuple[list[Any], list[Any], bool]:
+    """Returns the optimisers and schedulers of `factory`, and whether it chose its own schedule."""
+    built = factory(model, steps, **settings)
     parts = list(built) if isinstance(built, (tuple, list)) else [built]
     optimisers = [part for part in parts if hasattr(part, "param_groups")]
     schedulers = [part for part in parts if part is not None and not hasattr(part, "param_groups")]
     if not optimisers or not all(hasattr(part, "step") for part in (*optimisers, *schedulers)):
         expected = "an optimiser, or a tuple of optimisers and schedulers"
-        raise EntryError(
-            f"`{'optimizer' if schedule else 'recipe'}` returned {type(built).__name__}; expected {expected}", factory
-        )
-    schedules = [Schedule(it, task.budget) for it in optimisers] if schedule and len(optimisers) == len(parts) else []
-    # `ReduceLROnPlateau` is one of these.
-    takes_loss = ["metrics" in inspect.signature(it.step).parameters for it in schedulers]
+        raise EntryError(f"`{name}` returned {type(built).__name__}; expected {expected}", factory)
+    return optimisers, schedulers, len(optimisers) < len(parts)
+
+
+def optimise(
+    task: Task,
+    factory: Callable[..., Any],
+    settings: dict[str, Any],
+    is_recipe: bool = False,
+    workload: Workload | None = None,
+) -> bool:
+    """Spends the task's budget with what `factory` returns: optimisers, and perhaps their schedulers.
+
+    Optimisers alone get the race's schedule, except in a recipe. Returns whether the result is an average of iterates.
+    """
+    name = "recipe" if is_recipe else "optimizer"
+    optimisers, built, has_schedule = build(factory, task.model, task.budget, settings, name)
+    schedules = [] if is_recipe or has_schedule else [Schedule(it, task.budget) for it in optimisers]
+    schedulers = [Scheduler(it, is_recipe, factory) for it in built]
+    if workload is not None:
+        workload.adopt(optimisers, is_recipe)
 
     argument = inspect.signature(optimisers[0].step).parameters.get("closure") if len(optimisers) == 1 else None
     # An optimiser that requires a closure chooses the point itself, but SAM first needs the gradient here.
@@ -171,8 +187,8 @@ def optimise(task: Task, factory: Callable[..., Any], settings: dict[str, Any], 
                 closure.fill()
             for optimiser in optimisers:
                 optimiser.step(**arguments)
-            for scheduler, with_loss in zip(schedulers, takes_loss):
-                scheduler.step(*[closure.latest] if with_loss else [])
+            for scheduler in schedulers if task.spent < task.budget else []:
+                scheduler.after_step(closure.batch + 1, closure.latest, workload)
             cost = task.spent - before
             if cost == 0:
                 raise EntryError("the optimiser's `step` requires a closure but did not call it", factory)

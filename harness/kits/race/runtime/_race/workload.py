@@ -80,11 +80,15 @@ class Workload:
         # The positions of the validation batches that have nothing to predict.
         self.masked: set[int] = set()
         self.half = Half(module.validation, is_final, beat, self.is_batch)
-        if any(map(torch.nn.parameter.is_lazy, self.model.parameters())):
+        self.has_sparse_gradients = False
+        # The parameters whose optimiser expects sparse gradients. The others get dense ones.
+        self.kept_sparse: set[Any] = set()
+        self.is_lazy = any(map(torch.nn.parameter.is_lazy, self.model.parameters()))
+        if self.is_lazy:
             with self.evaluating(seed + 1):
                 self.evaluate(self.function, next(self.validation_batches()))
         self.named = label_parameters(self.model)
-        self.parameters = list(self.named.values())
+        self.parameters = self.differentiated = list(self.named.values())
         if not self.parameters:
             raise EntryError("`model` returned a module without trainable parameters", module.model)
         self.stream = Stream(module.train, batch_seed, self.is_batch)
@@ -111,9 +115,10 @@ class Workload:
 
     def backward(self, batches: list[Any], number: int) -> Any:
         """Replaces every `.grad` by a step's gradient and returns its loss. The step's number seeds the loss."""
-        for parameter in self.parameters:
+        for parameter in self.differentiated:
             parameter.grad = None
         total: Any = 0
+        total_weight = 0.0
         with seeded(~self.batch_seed - number), self.torch.enable_grad():
             for batch in batches:
                 loss, weight = split_weight(self.function(self.model, self.on_device(batch)), "loss", self.function)
@@ -122,13 +127,58 @@ class Workload:
                     raise EntryError(
                         "the value of `loss` does not depend on the model; do not detach it", self.function
                     )
-                loss = loss / len(batches)
+                if weight is None or len(batches) == 1:
+                    loss = loss / len(batches)
+                elif weight := as_float(weight):
+                    loss, total_weight = loss * weight, total_weight + weight
+                else:
+                    continue  # The mean of a fully masked batch is NaN.
                 loss.backward()
                 total = total + loss.detach()
                 self.beat()
+        self.finish_gradients([it for it in self.differentiated if it.grad is not None], total_weight)
+        return self.torch.as_tensor(total) / (total_weight or 1)
+
+    def finish_gradients(self, parameters: list[Any], total_weight: float) -> None:
+        """Gives the gradients their layout, divides them by any declared weights, and clips them."""
+        clipped = []
+        for parameter in parameters:
+            if total_weight:
+                parameter.grad /= total_weight
+            if parameter.grad.is_sparse and parameter not in self.kept_sparse:
+                parameter.grad, self.has_sparse_gradients = parameter.grad.to_dense(), True
+            elif parameter.grad.is_sparse and self.options.max_grad_norm is not None:
+                # PyTorch clips only dense gradients, so it gets a view of the values.
+                parameter.grad = parameter.grad.coalesce()
+                values = parameter.grad.values()
+                parameter = values.detach()
+                parameter.grad = values
+            clipped.append(parameter)
         if self.options.max_grad_norm is not None:
-            self.torch.nn.utils.clip_grad_norm_(self.parameters, self.options.max_grad_norm)
-        return total
+            self.torch.nn.utils.clip_grad_norm_(clipped, self.options.max_grad_norm)
+
+    def adopt(self, optimisers: list[Any], is_recipe: bool) -> None:
+        """Keeps what building the optimisers has chosen: the layers' modes, further parameters and sparse gradients."""
+        self.kept_in_eval = [it for it in self.model.modules() if not it.training]
+        owned = [(p, it) for it in optimisers for group in it.param_groups for p in group.get("params", ())]
+        self.kept_sparse = {p for p, it in owned if is_recipe or isinstance(it, self.torch.optim.SparseAdam)}
+        # A recipe may unfreeze layers, or train a criterion's own parameters.
+        self.differentiated = list(dict.fromkeys([*self.model.parameters(), *(p for p, _ in owned)]))
+
+    def finished_epochs(self) -> int:
+        return self.stream.finished_epochs()
+
+    def monitored(self, is_maximised: bool) -> float:
+        """Returns what a scheduler monitors. It sees the half that tunes, since the other one scores the run."""
+        scored, masked = self.half.batches, self.masked
+        self.half.batches, self.masked = self.half.tuning_batches, set()
+        try:
+            loss = self.validation_loss(is_start=True)
+            if is_maximised and self.options.higher_is_better:
+                return self.validation_metric()[0]
+            return -loss if is_maximised else loss
+        finally:
+            self.half.batches, self.masked = scored, masked
 
     @contextlib.contextmanager
     def evaluating(self, seed: int = 0) -> Iterator[None]:

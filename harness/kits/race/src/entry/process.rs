@@ -30,6 +30,10 @@ const MODULES: &[(&str, &str)] = &[
     ),
     ("sources", include_str!("../../runtime/_race/sources.py")),
     ("problems", include_str!("../../runtime/_race/problems.py")),
+    (
+        "schedulers",
+        include_str!("../../runtime/_race/schedulers.py"),
+    ),
     ("stepping", include_str!("../../runtime/_race/stepping.py")),
     (
         "prescriptions",
@@ -43,6 +47,7 @@ const MODULES: &[(&str, &str)] = &[
         include_str!("../../runtime/_race/measuring.py"),
     ),
     ("workload", include_str!("../../runtime/_race/workload.py")),
+    ("recipes", include_str!("../../runtime/_race/recipes.py")),
     (
         "inspecting",
         include_str!("../../runtime/_race/inspecting.py"),

@@ -20,6 +20,12 @@ pub struct Inspection {
     pub step_seconds: f64,
     /// The time of the rest of a run in seconds.
     pub other_seconds: f64,
+    /// Why the runs of a workload's recipe at other numbers of steps mislead or fail.
+    #[serde(default)]
+    pub speedup_warning: Option<String>,
+    /// Whether those runs fail.
+    #[serde(default)]
+    pub has_fixed_length: bool,
 }
 
 /// Evaluates a user's problem in two processes.

@@ -17,7 +17,7 @@ use crate::scoring::score;
 use crate::tuning::Settings;
 
 /// The value of [`names::RULES`]. Raise it with any change that alters the scores of an unchanged workload.
-const RULES: f64 = 2.0;
+const RULES: f64 = 3.0;
 
 /// Performs one run of a method.
 pub type Train<'a> = &'a dyn Fn(&Settings<'_>, &RunSpec) -> Result<RunResult, CellError>;

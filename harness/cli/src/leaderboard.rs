@@ -14,7 +14,8 @@ pub(crate) fn leaderboard_text(
 ) -> String {
     let (slug, size) = (&results.manifest.paper.slug, results.size.word());
     let (terms, replicates) = (&board.terms, board.replicates);
-    let mut columns = vec![column(board, "method", |row| row.method.clone())];
+    let name = |row: &Standing| row.method.clone() + board.handicap_mark(&row.id);
+    let mut columns = vec![column(board, "method", name)];
     let time = (!times.is_empty()).then(|| {
         column(board, "time per step", |row| {
             times.get(&row.id).map_or_else(String::new, StepTime::text)
@@ -49,6 +50,7 @@ pub(crate) fn leaderboard_text(
         .filter(|standing| standing.is_entry || board.is_workload());
     let notes = entries
         .flat_map(|standing| board.warnings(standing))
+        .chain(board.handicap_note().map(str::to_owned))
         .chain(board.caveats())
         .chain(board.short_answers());
     let notes: Vec<String> = notes.map(|note| output::wrapped(&note)).collect();

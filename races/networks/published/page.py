@@ -23,6 +23,8 @@ LARGE_SCALE = {
     "torch.optim:NAdam": "nadamw",
 }
 MATRIX_METHODS = ("muon", "soap")
+# The size of their steps follows that of the gradient, which the tuned initial scales make uneven across layers.
+HANDICAPPED = ("nesterov", "torch.optim:SGD", "torch.optim:Adadelta")
 
 
 def tiers(rows: list[Row]) -> Iterator[int]:
@@ -47,23 +49,21 @@ def table_line(*cells: str) -> str:
 
 
 def agreement(rows: list[Row]) -> str:
-    """Returns the rows of the table of correlations, and whether longer runs agree better."""
-    shared, lines, medians = [row for row in rows if row["optimiser"] in LARGE_SCALE], [], []
+    """Returns the rows of the table of correlations."""
+    shared, lines = [row for row in rows if row["optimiser"] in LARGE_SCALE], []
     for label, omitted in (("All shared methods", ()), ("Without Muon and SOAP", MATRIX_METHODS)):
         kept = [row for row in shared if row["optimiser"] not in omitted]
         found = [correlations({row["optimiser"]: float(row[key]) for row in kept}) for key in ("loss", "long_loss")]
-        medians.append([round(statistics.median(it), 2) for it in found])
         cells = (f"{statistics.median(it):.2f} ({min(it):.2f} to {max(it):.2f})".replace("-", "−") for it in found)
         lines.append(table_line(f"{label} ({len(kept)})", *cells))
-    words = ["better" if long > short else "worse" if long < short else "equally well" for short, long in medians]
-    return "\n".join(lines) + f"\n\nThe longer runs agree {words[0]} on all methods, and {words[1]} without those two."
+    return "\n".join(lines)
 
 
 def standing(tier: int, row: Row) -> str:
     name = row["optimiser"]
     return table_line(
         str(tier),
-        f"`{name}`" if row["package"] else f"*{name}*",
+        (f"`{name}`" if row["package"] else f"*{name}*") + " (handicapped)" * (name in HANDICAPPED),
         f"{float(row['loss']):.3f}",
         row["speedup_text"].replace(" ", "\N{NO-BREAK SPACE}"),
         f"{float(row['long_loss']):.3f}" if row["long_loss"] else "–",

@@ -68,6 +68,22 @@ def test_the_published_leaderboard_has_the_current_baselines():
     assert "strong-adam" in published and all(f"| {text} |" in page for text in published.values())
 
 
+def test_the_stated_resolution_and_correlations_are_the_measured_ones():
+    manifest = (ROOT / "races/networks/paper.toml").read_text(encoding="utf-8")
+    page = (ROOT / "reports/quick/networks/README.md").read_text(encoding="utf-8").replace("\xa0", " ")
+    percent = int(re.search(r"resolution-percent = (\d+)", manifest)[1])
+    assert f"cheap changes has a speed-up of {1 + percent / 100:.2f}×" in page
+    published = (ROOT / "reports/published/README.md").read_text(encoding="utf-8")
+    shared, without = re.findall(r"(?m)^\| (?:All shared|Without Muon).*?\| (\S+)", published)
+    assert f"is {shared} over seven methods, and {without} without" in page.split("**Which method is best?**")[0]
+
+
+def test_sgd_is_marked_only_at_the_tuned_scales():
+    for scales, count in [("tuned", 1), ("standard", 0)]:
+        report = race("networks", "--baselines=adamw,nesterov", f"--set=initialisation={scales}")["report"]
+        assert Path(report, "README.md").read_text(encoding="utf-8").count("momentum (handicapped)") == count
+
+
 def test_reports_cite_the_version_of_the_package():
     version = re.search(r'(?m)^version = "(.*)"', (ROOT / "reproduce/Cargo.toml").read_text(encoding="utf-8"))[1]
     assert race("networks", "--baselines=adamw")["version"] == version

@@ -53,6 +53,22 @@ def test_fine_tuning_answers_with_the_metric_the_recipe_seconds_and_code(torch, 
     assert "on workload" in page and "Validation accuracy" in page and "transformer" not in page
 
 
+def test_identical_replicates_decide_nothing_and_a_fixed_cycle_only_loses_the_speedups(torch):
+    source = """
+        def model(build=model):
+            torch.manual_seed(0)
+            return build()
+        def recipe(model, steps):
+            optimiser = torch.optim.SGD(model.parameters())
+            return optimiser, torch.optim.lr_scheduler.OneCycleLR(optimiser, 0.01, 20)
+    """
+    result = race(*problem(source), "--baselines=adamw", "--set=trials=1")
+    assert result["answer"].startswith("Does anything beat your recipe? Undecided.") and result["reference"] is None
+    assert "speed-ups are left out" in result["warnings"][0] and "give identical results" in str(result["warnings"])
+    claims = json.loads(Path(result["report"], "claims.json").read_text(encoding="utf-8"))["claims"]
+    assert {claim["verdict"] for claim in claims} == {"inconclusive"}
+
+
 def test_a_negative_loss_ranks_the_methods_and_a_failing_baseline_is_left_out(torch):
     source = """
         def loss(model, batch, squares=loss):

@@ -199,7 +199,16 @@ impl<'a> Source<'a> {
             };
             !values(0).is_empty() && (1..replicates).all(|replicate| values(replicate) == values(0))
         };
-        self.manifest.worker.is_some()
+        // A user's problem in a race, `NAME+DIGEST`, is an external program too. Its score is an integer only at the
+        // limits for a failure and an exact solution, which different runs reach alike.
+        let is_own_problem = |point: &Axes| {
+            let problem = point.get("problem").and_then(|it| it.as_text());
+            let is_inside = |run| recorded(run, metric).iter().any(|it| it.fract() != 0.0);
+            problem.is_some_and(|id| id.contains('+'))
+                && self.run(point, None, 0).is_ok_and(is_inside)
+                && self.manifest.race().is_some()
+        };
+        (self.manifest.worker.is_some() || group.all_points().any(is_own_problem))
             && is_random
             && replicates > 1
             && group.all_points().all(is_constant)

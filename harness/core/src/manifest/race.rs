@@ -63,5 +63,10 @@ pub(super) fn read(node: Node<'_>, experiments: &[ExperimentDraft<'_>]) -> Optio
         reference,
         is_recorded: table.get("is-recorded").and_then(Node::flag) == Some(true),
         own_problem,
+        scope: table.text("scope"),
+        resolution_percent: table
+            .get("resolution-percent")
+            .and_then(|node| Some(node.integer(1, 1000)? as u32)),
+        handicapped: table.names("handicapped"),
     })
 }

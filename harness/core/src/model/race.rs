@@ -20,6 +20,15 @@ pub struct Race {
     pub is_recorded: bool,
     /// The cheaper protocol for a user's problem, if the race has one.
     pub own_problem: Option<Economy>,
+    /// What the ranking does and does not show, in Markdown; may be empty.
+    #[serde(default)]
+    pub scope: String,
+    /// The speed-up in per cent that cheap changes gain over the baseline `strong-adam`.
+    #[serde(default)]
+    pub resolution_percent: Option<u32>,
+    /// The baselines that the axis value `initialisation = "tuned"` puts at a disadvantage.
+    #[serde(default)]
+    pub handicapped: Vec<String>,
 }
 
 /// The runs on a user's problem at size quick, in a race that tunes once for all replicates.

@@ -283,6 +283,8 @@ fn replace_problems(
             .map(|name| (names::METRIC.to_owned(), name)),
     );
     race.problems = format!("The problem is {}.", code(&problem.name));
+    race.scope.clear();
+    race.handicapped.clear();
     if let Some(economy) = race.own_problem.filter(|_| size == Size::Quick) {
         set_axis(
             manifest,

@@ -21,16 +21,13 @@ impl Leaderboard<'_> {
             if candidate.is_entry {
                 let claim = claim_about(self.manifest, &candidate.id);
                 let finding = claim.and_then(|claim| results.finding(&claim.id));
+                let finding = finding.filter(|_| !rows.iter().any(|row| row.lacks_variance));
                 let verdict = finding.map_or_else(|| verdict_of(&rows), |it| it.verdict);
-                let (name, word) = (&candidate.method, answer_word(verdict));
                 if let Some(row) = rows.iter().find(|row| row.baseline == STRONG_ADAM) {
-                    let word = answer_word(verdict_of(std::slice::from_ref(row)));
-                    answers.push(format!(
-                        "Does {name} beat {}? {word}.",
-                        self.name(STRONG_ADAM)
-                    ));
+                    let verdict = verdict_of(std::slice::from_ref(row));
+                    answers.push(self.entry_answer(candidate, Some(STRONG_ADAM), verdict));
                 }
-                answers.push(format!("Does {name} beat every baseline? {word}."));
+                answers.push(self.entry_answer(candidate, None, verdict));
                 verdicts.push(verdict);
             } else {
                 answers.push(leader_answer(self.manifest, candidate, &rows));
@@ -44,10 +41,13 @@ impl Leaderboard<'_> {
             .filter(|finding| is_entry_claim(&finding.claim))
             .map(|finding| finding.verdict)
             .collect();
-        let is_open = verdicts.contains(&Verdict::Inconclusive);
+        let is_open = [&verdicts, &self.verdicts]
+            .iter()
+            .any(|verdicts| verdicts.contains(&Verdict::Inconclusive));
         let mut longest = self.manifest.clone();
         longest.set_looks(looks);
         self.can_decide = is_open
+            && !self.has_identical_replicates()
             && longest
                 .experiment(EXPERIMENT)
                 .is_some_and(|spec| self.replicates < *spec.replicates.at(results.size) as usize);
@@ -57,6 +57,19 @@ impl Leaderboard<'_> {
             !is_open
         };
         (self.comparisons, self.answers) = (comparisons, answers);
+    }
+
+    /// Says whether an entry beats one baseline, or else all of them.
+    fn entry_answer(&self, entry: &Standing, baseline: Option<&str>, verdict: Verdict) -> String {
+        let opponent = baseline.map_or("every baseline", |id| self.name(id));
+        let (name, word) = (&entry.method, answer_word(verdict));
+        let mut text = format!("Does {name} beat {opponent}? {word}.");
+        if verdict == Verdict::Reproduced
+            && let Some(remark) = self.resolution_remark(entry, baseline)
+        {
+            text.extend([" ", &remark]);
+        }
+        text
     }
 
     pub(super) fn terms(&self, trials: &BTreeSet<&Value>) -> String {
@@ -114,6 +127,7 @@ impl Leaderboard<'_> {
         };
         let answer = match (&*with("better"), &*with("undecided")) {
             ("", "") => "No.".to_owned(),
+            ("", _) if self.has_identical_replicates() => "Undecided.".to_owned(),
             ("", open) => format!("Not significantly. More replicates may decide it for {open}."),
             (winners, "") => format!("Yes: {winners}."),
             (winners, open) => format!("Yes: {winners}. Undecided: {open}."),
@@ -154,6 +168,9 @@ impl Leaderboard<'_> {
         );
         if !open.is_empty() {
             text.extend([" Undecided: ", &open, "."]);
+        }
+        if let Some(resolution) = self.stated_resolution().filter(|_| !winners.is_empty()) {
+            text.extend([" ", &resolution]);
         }
         text
     }

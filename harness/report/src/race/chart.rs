@@ -11,6 +11,7 @@ pub(crate) const CHART: &str = "leaderboard-chart";
 /// Returns a bar for each method, of its speed-up if the race has a reference and otherwise of its score.
 pub(crate) fn chart(board: &Leaderboard<'_>) -> BarChart {
     let reference = board.reference().map(|(id, _)| id);
+    let is_one_run = board.has_identical_replicates();
     let bar = |standing: &Standing| {
         let mut bar = Bar {
             name: board.name(&standing.id).to_owned(),
@@ -32,9 +33,10 @@ pub(crate) fn chart(board: &Leaderboard<'_>) -> BarChart {
             let value = speedup.estimate.or(speedup.above).or(speedup.below);
             bar.value = value.unwrap_or(1.0);
             bar.interval = speedup.limited;
+            let is_bounded = is_one_run && speedup.estimate.is_some();
             bar.is_open = [
-                speedup.low.is_none() && speedup.limited[0] < 1.0,
-                speedup.high.is_none() && speedup.limited[1] > 1.0,
+                !is_bounded && speedup.low.is_none() && speedup.limited[0] < 1.0,
+                !is_bounded && speedup.high.is_none() && speedup.limited[1] > 1.0,
             ];
             bar.text = match bar.role {
                 Role::Reference => "1×".to_owned(),

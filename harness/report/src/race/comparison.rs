@@ -1,6 +1,6 @@
 //! Paired comparisons of two methods.
 
-use harness_core::statistics::{mean, mean_interval};
+use harness_core::statistics::{Interval, mean, mean_interval};
 use kit_race::MAX_SCORE;
 use serde::Serialize;
 
@@ -25,6 +25,9 @@ pub struct Comparison {
     /// The comparison in a race whose scores are not logarithms. The ratio is then NaN.
     #[serde(flatten)]
     pub lead: Option<Lead>,
+    /// Whether the replicates repeat one difference, so that the interval is unbounded.
+    #[serde(skip)]
+    pub(super) lacks_variance: bool,
 }
 
 /// The amount by which one method's metric or loss is better than another's.
@@ -49,10 +52,17 @@ impl Comparison {
         leads: &[f64],
         level: f64,
         is_linear: bool,
+        lacks_variance: bool,
     ) -> Self {
-        let interval = mean_interval(leads, level);
+        let is_tied = leads.iter().all(|lead| lead.abs() <= 0.0);
+        let lacks_variance = lacks_variance && !is_tied;
+        let interval = if lacks_variance {
+            Interval::LINE
+        } else {
+            mean_interval(leads, level)
+        };
         let verdict = match () {
-            () if leads.iter().all(|lead| lead.abs() <= 0.0) => "tied",
+            () if is_tied => "tied",
             () if interval.low > 0.0 => "better",
             () if interval.high < 0.0 => "worse",
             () => "undecided",
@@ -76,11 +86,16 @@ impl Comparison {
                 low: interval.low,
                 high: interval.high,
             }),
+            lacks_variance,
         }
     }
 
     /// Formats the ratio with its interval, as in `0.83× [0.78, 0.90]`, or else the lead.
     pub fn ratio_text(&self) -> String {
+        if self.lacks_variance {
+            let ratio = || format!("{}×", significant(self.ratio, 3));
+            return self.lead.map_or_else(ratio, |it| significant(it.mean, 2));
+        }
         if let Some(lead) = self.lead {
             let [mean, low, high] =
                 [lead.mean, lead.low, lead.high].map(|value| significant(value, 2));

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use harness_core::claims::Verdict;
 use harness_core::manifest::Manifest;
 use harness_core::statistics::{mean, mean_interval};
+use harness_core::value::Value;
 use kit_race::MAX_SCORE;
 use kit_race::names::{self, FINAL_METRIC, INITIAL_LOSS, LINEAR, LOSS, METRIC, RECIPE, TUNED_ONCE};
 
@@ -67,6 +68,10 @@ pub struct Leaderboard<'a> {
     pub(super) level: f64,
     /// The reference's id and its scores over all problems, if it ran at several budgets.
     pub(super) reference: Option<(String, ReferenceCurve)>,
+    /// The race's stated resolution, as a speed-up.
+    pub(super) resolution: Option<f64>,
+    /// The ids of the baselines that the initial scales of this run put at a disadvantage.
+    pub(super) handicapped: Vec<String>,
 }
 
 impl<'a> Leaderboard<'a> {
@@ -84,6 +89,12 @@ impl<'a> Leaderboard<'a> {
         let runs = Runs::new(report.tables.get(RUNS)?, "method");
         let problems: BTreeSet<&String> = runs.all().map(|run| &run.case.problem).collect();
         let looks = manifest.annotations().looks(EXPERIMENT);
+        let has_tuned_scales = cells.clone().any(|cell| {
+            let scales = cell.axes.get("initialisation");
+            scales.and_then(Value::as_text) == Some("tuned")
+        });
+        let mut handicapped = race.handicapped;
+        handicapped.retain(|id| has_tuned_scales && !runs.of(id).is_empty());
         let mut board = Self {
             standings: Vec::new(),
             comparisons: Vec::new(),
@@ -104,6 +115,10 @@ impl<'a> Leaderboard<'a> {
             level: 1.0 - ERROR_RATE / f64::from(looks),
             verdicts: Vec::new(),
             reference: None,
+            resolution: race
+                .resolution_percent
+                .map(|percent| 1.0 + f64::from(percent) / 100.0),
+            handicapped,
         };
         board.rank();
         if let Some((id, table)) = race.reference.zip(report.tables.get(REFERENCE_RUNS)) {
@@ -169,12 +184,19 @@ impl<'a> Leaderboard<'a> {
             return;
         };
         let curves: Vec<_> = self.problems.iter().map(Some).map(curve).collect();
+        let is_one_run = self.has_identical_replicates();
         for standing in &mut self.standings {
             let speedup = |curve: &ReferenceCurve, problem| {
                 if standing.id == reference {
                     return Speedup::one();
                 }
-                curve.speedup(&replicate_scores(runs(&standing.id, problem)), self.level)
+                let scores = replicate_scores(runs(&standing.id, problem));
+                let speedup = curve.speedup(&scores, self.level);
+                if is_one_run {
+                    speedup.without_interval()
+                } else {
+                    speedup
+                }
             };
             standing.speedup = Some(speedup(&overall, None));
             let problems = self.problems.iter().zip(&curves);
@@ -193,7 +215,10 @@ impl<'a> Leaderboard<'a> {
 
     fn compare(&self, methods: [&Standing; 2], level: f64) -> Comparison {
         let names = methods.map(|standing| standing.method.as_str());
-        Comparison::new(names, &self.leads(methods), level, self.is_linear())
+        let [first, second] = methods.map(|method| replicate_scores(self.runs.of(&method.id)));
+        let leads = differences(&first, &second);
+        let lacks_variance = self.lacks_variance(&first, &second);
+        Comparison::new(names, &leads, level, self.is_linear(), lacks_variance)
     }
 
     /// Compares every other method with a workload's own recipe, at a level that is corrected for their number.
@@ -307,6 +332,23 @@ impl<'a> Leaderboard<'a> {
     pub fn reference(&self) -> Option<(&str, Vec<f64>)> {
         let (id, curve) = self.reference.as_ref()?;
         Some((id, curve.factors()))
+    }
+
+    /// Returns the mark for the row of a baseline that the initial scales put at a disadvantage; otherwise nothing.
+    pub fn handicap_mark(&self, id: &str) -> &'static str {
+        if self.handicapped.iter().any(|other| other == id) {
+            " (handicapped)"
+        } else {
+            ""
+        }
+    }
+
+    /// Explains [`Self::handicap_mark`], if any row has it.
+    pub fn handicap_note(&self) -> Option<&'static str> {
+        (!self.handicapped.is_empty()).then_some(
+            "Initial scales that were tuned for Adam handicap SGD-like methods; `--set initialisation=standard` \
+             removes them.",
+        )
     }
 
     /// Returns the display name of a method or a problem.

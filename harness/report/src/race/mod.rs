@@ -19,6 +19,7 @@ mod speedup;
 mod standing;
 mod tables;
 mod tuning;
+mod variance;
 mod warnings;
 
 use harness_core::manifest::{Manifest, Race};

@@ -5,15 +5,56 @@ use kit_race::names::STRONG_ADAM;
 use super::comparison::corrected;
 use super::runs::{Runs, replicate_scores};
 use super::speedup::ReferenceCurve;
-use super::{Leaderboard, RECIPE_RUNS, RECIPES_REFERENCE_RUNS};
+use super::{Leaderboard, RECIPE_RUNS, RECIPES_REFERENCE_RUNS, Standing};
 use crate::results::Report;
 
 /// The confidence level of all recipes' intervals together.
 const LEVEL: f64 = 0.95;
 
 impl Leaderboard<'_> {
-    /// States the resolution, if the report has the experiments that measure it.
-    pub(super) fn resolution(&self, report: &Report) -> Option<String> {
+    /// States the resolution that the manifest gives. An entry's run does not measure it again.
+    pub(super) fn stated_resolution(&self) -> Option<String> {
+        Some(format!(
+            "The race's resolution is {:.2}×: on its own problem, cheap changes to {} gain that much.",
+            self.resolution?,
+            self.name(STRONG_ADAM)
+        ))
+    }
+
+    /// Compares the resolution with an entry's lead over one baseline, or else over the best one.
+    pub(super) fn resolution_remark(
+        &self,
+        entry: &Standing,
+        baseline: Option<&str>,
+    ) -> Option<String> {
+        let resolution = self.resolution?;
+        let mut baselines = self.standings.iter().filter(|row| !row.is_entry);
+        // A lead over weaker baselines alone says nothing.
+        let is_comparable =
+            !self.is_own_problem() && baselines.clone().any(|row| row.id == STRONG_ADAM);
+        let opponent = baselines.find(|row| baseline.is_none_or(|id| row.id == id))?;
+        let speedup = |row: &Standing| row.speedup.as_ref()?.estimate;
+        let (Some(own), Some(other), true) = (speedup(entry), speedup(opponent), is_comparable)
+        else {
+            return self.stated_resolution();
+        };
+        let lead = own / other;
+        let (relation, conclusion) = if lead > resolution {
+            ("exceeds", "")
+        } else {
+            (
+                "is within",
+                ": cheap changes to Adam's settings gain as much",
+            )
+        };
+        Some(format!(
+            "Its lead of {lead:.2}× over {} {relation} the race's resolution of {resolution:.2}×{conclusion}.",
+            self.name(&opponent.id)
+        ))
+    }
+
+    /// States the resolution with its interval, if the report has the experiments that measure it.
+    pub(super) fn measured_resolution(&self, report: &Report) -> Option<String> {
         let mut recipes = Runs::new(report.tables.get(RECIPE_RUNS)?, "method").0;
         let own = recipes.remove(STRONG_ADAM)?;
         let longer = Runs::new(report.tables.get(RECIPES_REFERENCE_RUNS)?, "factor");

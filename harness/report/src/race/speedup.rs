@@ -52,6 +52,17 @@ impl Speedup {
         }
     }
 
+    /// Drops the confidence interval, for replicates that are copies of one run.
+    pub(super) fn without_interval(self) -> Self {
+        Self {
+            low: None,
+            high: None,
+            text: self.short_text().to_owned(),
+            limited: [self.estimate.or(self.above).or(self.below).unwrap_or(1.0); 2],
+            ..self
+        }
+    }
+
     /// Returns the estimate or its bound, without the interval.
     pub fn short_text(&self) -> &str {
         self.text.split(" [").next().unwrap_or_default()

@@ -37,14 +37,20 @@ pub(crate) fn tables(board: &Leaderboard<'_>) -> Vec<TextTable> {
 
 fn table(
     board: &Leaderboard<'_>,
-    (id, caption): (&'static str, String),
+    (id, mut caption): (&'static str, String),
     header: impl Iterator<Item = String>,
     cells: impl Fn(&Standing) -> Vec<String>,
 ) -> TextTable {
     let row = |standing: &Standing| {
-        let name = board.name(&standing.id).to_owned();
+        let mut name = board.name(&standing.id).to_owned();
+        if id == "leaderboard" {
+            name.push_str(board.handicap_mark(&standing.id));
+        }
         std::iter::once(name).chain(cells(standing)).collect()
     };
+    if let Some(note) = board.handicap_note().filter(|_| id == "leaderboard") {
+        caption.extend([" ", note]);
+    }
     TextTable {
         id,
         caption,

@@ -121,7 +121,13 @@ impl Leaderboard<'_> {
                 self.name(id)
             ))
         });
-        let caveats = [self.dependence(), self.saturation(), decline, tuned_once];
+        let caveats = [
+            self.variance_caveat(),
+            self.dependence(),
+            self.saturation(),
+            decline,
+            tuned_once,
+        ];
         caveats.into_iter().flatten().collect()
     }
 

@@ -195,6 +195,58 @@ fn many_entries_share_one_answer_and_one_column() {
 }
 
 #[test]
+fn each_yes_is_set_against_the_resolution() {
+    let text = MANIFEST.replace("\"lion\", \"muon\", \"soap\"", "\"strong-adam\"");
+    let answers = |text: &str, percent: u32| {
+        let key = format!("[race]\nresolution-percent = {percent}");
+        let manifest = parse(&text.replace("[race]", &key));
+        board(&results(&manifest, runs(&manifest))).answers
+    };
+    // Here, strong Adam is no faster than the reference.
+    let start = "Does mine beat strong-adam? Yes. Its lead of 1.30× over strong-adam";
+    let [above, within] = [29, 31].map(|percent| answers(&text, percent).swap_remove(2));
+    assert_eq!(
+        above,
+        format!("{start} exceeds the race's resolution of 1.29×.")
+    );
+    assert!(within.starts_with(&format!("{start} is within the race's resolution of 1.31×")));
+    for answer in [answers(&text, 11), answers(MANIFEST, 11)].concat() {
+        assert_eq!(answer.contains("Yes"), answer.contains("1.11×"), "{answer}");
+    }
+}
+
+#[test]
+fn replicates_without_variance_decide_nothing() {
+    let text = MANIFEST.replace("\"transformer\"", "\"one+0\"");
+    let manifest = parse(&text.replace("\"convnet\"", "\"two+0\""));
+    // All replicates are the first one, apart from a shift that the methods share.
+    let copies = |shift: f64| {
+        let copy = |cell: Cell| {
+            let mut first = cell.clone();
+            first.replicate = 0;
+            let mut copy = run(first);
+            *copy.records.scalars.get_mut(SCORE).expect("a score") +=
+                shift * f64::from(cell.replicate);
+            Run { cell, ..copy }
+        };
+        let cells = grid::cells(&manifest, SIZE).into_iter();
+        board(&results(&manifest, cells.map(copy).collect()))
+    };
+    for (shift, caveat) in [
+        (1e-9, "All 8 replicates give identical"),
+        (0.01, "The difference between"),
+    ] {
+        let board = copies(shift);
+        let mut rows = board.comparisons.iter().chain(&board.entry_comparisons);
+        assert!(rows.all(|row| row.verdict == "undecided" && row.low < row.high));
+        assert!(board.answers.iter().all(|it| it.ends_with("? Undecided.")));
+        assert!(board.caveats()[0].starts_with(caveat) && !board.is_decided);
+    }
+    let speedup = standing(&copies(0.0), "muon").speedup.clone().expect("one");
+    assert!(speedup.estimate.is_some() && speedup.low.is_none() && !speedup.text.contains('['));
+}
+
+#[test]
 fn stored_runs_give_the_same_leaderboard_under_a_later_manifest() {
     let earlier = parse(MANIFEST);
     let later = MANIFEST.replace("\"lion\", ", "\"shampoo\", \"adan\", ");

@@ -21,6 +21,12 @@ pub(in crate::manifest) static RACE: Form = Form {
              a race runs only the entries.", "true").or("false"),
         optional("own-problem", Table(&ECONOMY), "Fewer runs for a user's problem.",
             "{ trials = 6, replicates = 3 }"),
+        optional("scope", Text, "What the ranking shows, for the top of the page.",
+            "\"It screens for large gains.\""),
+        optional("resolution-percent", Integer(1), "The speed-up that cheap changes gain over `strong-adam`, \
+             printed beside each “Yes”.", "11"),
+        optional("handicapped", OneOrMore(&Name), "Baselines to mark while `initialisation` is `tuned`.",
+            "\"nesterov\""),
     ],
 };
 

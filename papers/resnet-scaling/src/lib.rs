@@ -10,6 +10,7 @@ mod mnist;
 pub mod network;
 pub mod noise;
 pub mod passes;
+mod power_laws;
 pub mod scalar;
 pub mod smooth;
 pub mod study;
@@ -24,6 +25,7 @@ pub static PAPER: Paper = Paper {
     manifest: include_str!("../paper.toml"),
     experiments: &[
         Runner::with_setup::<study::Study, study::Exponents>("study"),
+        Runner::with_setup::<study::Study, power_laws::PowerLaws>("power-laws"),
         Runner::with_setup::<embedding::EmbeddedMnist, mnist::Mnist>("mnist-network"),
         Runner::with_setup::<scalar::LimitErrors, scalar::Scalar>("scalar"),
         Runner::with_setup::<system::LimitErrors, system::System>("system"),

@@ -2,6 +2,7 @@
 //!
 #![doc = include_str!("../EXAMPLE.md")]
 
+use harness_numerics::kernels::norm;
 use harness_numerics::line::fit_line;
 
 pub use crate::network::Norms;
@@ -16,6 +17,8 @@ pub struct Summary {
     pub scale: f64,
     /// The Frobenius norms of the weight matrices.
     pub norms: Norms,
+    /// The Frobenius norm ‖Σₖ Aₖ‖ of their cumulative sum.
+    pub sum_norm: f64,
 }
 
 impl Summary {
@@ -27,13 +30,17 @@ impl Summary {
     /// # Panics
     /// If the matrices differ in size.
     pub fn new(scale: f64, layers: impl IntoIterator<Item = impl AsRef<[f64]>>) -> Self {
-        let mut depth = 0;
-        let layers = layers.into_iter().inspect(|_| depth += 1);
+        let (mut depth, mut sum) = (0, Vec::new());
+        let layers = layers.into_iter().inspect(|matrix| {
+            depth += 1;
+            accumulate(&mut sum, 1.0, matrix.as_ref());
+        });
         let norms = norms(layers.map(|matrix| (1.0, matrix)));
         Self {
             depth,
             scale: scale.abs(),
             norms,
+            sum_norm: norm(&sum),
         }
     }
 }
@@ -46,6 +53,9 @@ pub struct Exponents {
     pub alpha: f64,
     /// β in maxₖ ‖Aₖ‖ ∝ L^−β.
     pub beta: f64,
+    /// β in ‖Σₖ Aₖ‖ ∝ L^(1−β). Noise cancels in this sum, so it measures the trend of the weights
+    /// alone. It is NaN if a sum is zero.
+    pub beta_of_sum: f64,
     /// The exponent of maxₖ ‖Aₖ₊₁ − Aₖ‖ / maxₖ ‖Aₖ‖: −1 for weights that are smooth in k/L, and 0 for
     /// noise. It is NaN if all layers of a network are equal.
     pub increment_slope: f64,
@@ -67,6 +77,7 @@ impl Exponents {
         let exponents = Self {
             alpha: -slope(|network| network.scale),
             beta: -slope(|network| network.norms.largest),
+            beta_of_sum: 1.0 - slope(|network| network.sum_norm),
             increment_slope: slope(|network| {
                 network.norms.largest_increment / network.norms.largest
             }),
@@ -83,6 +94,21 @@ impl Exponents {
 pub(crate) fn log_log_slope(points: impl Iterator<Item = (f64, f64)>) -> f64 {
     let points: Vec<_> = points.map(|(x, y)| (libm::log(x), libm::log(y))).collect();
     fit_line(&points).map_or(f64::NAN, |line| line.slope)
+}
+
+/// Returns the norm of the sum of a sequence of matrices, each multiplied by its factor.
+pub(crate) fn sum_norm<'a>(layers: impl Iterator<Item = (f64, &'a [f64])>) -> f64 {
+    let mut sum = Vec::new();
+    layers.for_each(|(factor, matrix)| accumulate(&mut sum, factor, matrix));
+    norm(&sum)
+}
+
+/// Adds `factor` times a matrix to a sum, which may be empty.
+fn accumulate(sum: &mut Vec<f64>, factor: f64, matrix: &[f64]) {
+    sum.resize(matrix.len(), 0.0);
+    for (sum, entry) in sum.iter_mut().zip(matrix) {
+        *sum += factor * entry;
+    }
 }
 
 /// Returns the norms of a sequence of matrices, each multiplied by its factor.

@@ -13,7 +13,7 @@ use harness_numerics::real::Real;
 use rand::Rng;
 use serde::Deserialize;
 
-use crate::method::norms;
+use crate::method::{norms, sum_norm};
 
 /// An activation function σ, chosen at compile time.
 pub trait Activation: Copy + 'static {
@@ -217,13 +217,23 @@ impl Smoothing {
 impl<const D: usize> Network<f64, D> {
     /// Returns the norms of the weights.
     pub fn norms(&self) -> Norms {
-        norms((0..self.depth()).map(|layer| {
+        norms(self.matrices())
+    }
+
+    /// Returns ‖Σₖ Aₖ‖, or ‖Σₖ |δₖ| Aₖ‖ if each layer has its own δₖ.
+    pub(crate) fn sum_norm(&self) -> f64 {
+        sum_norm(self.matrices())
+    }
+
+    /// Returns each layer's matrix, with the factor that it has in the statistics.
+    fn matrices(&self) -> impl Iterator<Item = (f64, &[f64])> {
+        (0..self.depth()).map(|layer| {
             let factor = match self.delta {
                 Delta::Layered => self.scales[layer].abs(),
                 _ => 1.0,
             };
             (factor, &self.block(layer)[..D * D])
-        }))
+        })
     }
 
     /// Returns the mean of |δₖ|.

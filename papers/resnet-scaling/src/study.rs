@@ -13,6 +13,7 @@ use harness_numerics::statistics::median;
 use serde::Deserialize;
 
 use crate::data::Samples;
+use crate::embedding::{EmbeddedMnist, embedded_mnist};
 use crate::method::log_log_slope;
 use crate::network::{
     Activation, Delta, Identity, Network, Norms, Relu, Smoothing, Softplus, Tanh,
@@ -32,6 +33,8 @@ enum Data {
     Digits,
     /// 2,048 embedded MNIST images, of width 25.
     Mnist,
+    /// All training images of MNIST, in the authors' embedding of width 25.
+    FullMnist,
 }
 
 const MNIST: &str = "mnist-10k";
@@ -84,11 +87,13 @@ pub fn depths(ratio: f64, min: usize, max: usize) -> Vec<usize> {
 /// The summary of one trained network.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct NetworkSummary {
-    depth: f64,
-    outcome: TrainingOutcome,
-    scale: f64,
-    norms: Norms,
-    diagnostics: Diagnostics,
+    pub(crate) depth: f64,
+    pub(crate) outcome: TrainingOutcome,
+    pub(crate) scale: f64,
+    pub(crate) norms: Norms,
+    /// ‖Σₖ Aₖ‖.
+    pub(crate) sum_norm: f64,
+    pub(crate) diagnostics: Diagnostics,
 }
 
 impl Shared for Study {
@@ -119,6 +124,7 @@ impl Shared for Study {
             Data::Synthetic | Data::Wide => Vec::new(),
             Data::Digits => vec!["digits"],
             Data::Mnist => vec![MNIST],
+            Data::FullMnist => EmbeddedMnist {}.datasets(),
         }
     }
 
@@ -141,6 +147,10 @@ impl Shared for Study {
             Data::Mnist => {
                 let images = setup.dataset(MNIST)?;
                 let samples = Samples::embedded(images, 2048, &[[5, 2], [3, 2]], &mut rng);
+                self.train_all_depths::<25, 32>(&samples, setup)
+            }
+            Data::FullMnist => {
+                let [samples, _] = embedded_mnist(setup, &mut rng)?.map_err(CellError::Bug)?;
                 self.train_all_depths::<25, 32>(&samples, setup)
             }
         }
@@ -199,6 +209,7 @@ impl Study {
             outcome,
             scale: network.mean_scale(),
             norms: network.norms(),
+            sum_norm: network.sum_norm(),
             diagnostics: Diagnostics::of::<A, D>(&network, samples),
         })
     }
@@ -207,7 +218,7 @@ impl Study {
 /// A range of depths that is fitted separately.
 #[derive(Clone, Copy, Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-enum DepthRange {
+pub(crate) enum DepthRange {
     /// At most 256 layers.
     Shallow,
     /// At least 512 layers.
@@ -215,7 +226,7 @@ enum DepthRange {
 }
 
 impl DepthRange {
-    fn contains(self, row: &NetworkSummary) -> bool {
+    pub(crate) fn contains(self, row: &NetworkSummary) -> bool {
         match self {
             Self::Shallow => row.depth <= 256.0,
             Self::Deep => row.depth >= 512.0,
@@ -237,7 +248,7 @@ pub(crate) struct Exponents {
 }
 
 /// Returns the slope of ln(value) against ln(depth), or NaN if it is undefined.
-fn slope<'r>(
+pub(crate) fn slope<'r>(
     rows: impl IntoIterator<Item = &'r NetworkSummary>,
     value: impl Fn(&NetworkSummary) -> f64,
 ) -> f64 {

@@ -19,6 +19,7 @@ pub mod method;
 pub mod networks;
 pub mod nonconvex;
 pub mod preliminary;
+mod rcv1;
 pub mod regression;
 pub mod selection;
 mod text;

@@ -190,6 +190,10 @@ impl Experiment for Stationary {
                 }
                 cluster.step(&mut model, step_sizes.at(cluster.steps));
             }
+            // Earlier checkpoints would all repeat the gradient at step 0.
+            if checkpoint <= INTERVAL && checkpoint < cell.last_step() {
+                continue;
+            }
             let second_half = &squares[squares.len() / 2..];
             let mean = second_half.iter().sum::<f64>() / second_half.len() as f64;
             cell.at(checkpoint, &[("squared-gradient", mean)])?;

@@ -10,14 +10,16 @@ use crate::cluster::{Cluster, Draws, Streams, partition_by_label, partition_rand
 use crate::compressors::{Method, Percent, VALUE_BITS, index_bits, kept};
 use crate::documents::{corpus, read, text_like};
 use crate::logistic::SparseLogistic;
+use crate::rcv1;
 use crate::watch::{Watch, Watched};
 
 /// The number of nodes P.
 const NODES: usize = 8;
 /// The number of intervals at which the dense run's loss is stored.
 const LOSS_INTERVALS: u64 = 100;
-/// The name of the real corpus and of its dataset.
+/// The names of the real corpora and of their datasets.
 const NEWS: &str = "bbc-news";
+const RCV1: &str = "rcv1-sample";
 
 /// The partition of the rows across the nodes.
 #[derive(Clone, Copy, Debug, Deserialize)]
@@ -52,6 +54,8 @@ impl Text {
         }
         let (features, labels) = if self.corpus == NEWS {
             corpus(setup.dataset(NEWS)?)
+        } else if self.corpus == RCV1 {
+            rcv1::rows(setup.dataset(RCV1)?).map_err(CellError::Bug)?
         } else {
             let (terms, documents) = (self.terms.size(), self.documents.size());
             text_like(
@@ -90,10 +94,10 @@ impl Shared for Text {
                     "{file}: {count} rows are not enough for {NODES} nodes"
                 ))
             }
-            None if !["generated", NEWS].contains(&&*self.corpus) => {
+            None if !["generated", NEWS, RCV1].contains(&&*self.corpus) => {
                 let corpus = &self.corpus;
                 invalid_corpus(format!(
-                    "expected `generated`, `{NEWS}` or `file:PATH`, found `{corpus}`"
+                    "expected `generated`, `{NEWS}`, `{RCV1}` or `file:PATH`, found `{corpus}`"
                 ))
             }
             _ => Ok(()),
@@ -101,11 +105,8 @@ impl Shared for Text {
     }
 
     fn datasets(&self) -> Vec<&'static str> {
-        if self.corpus == NEWS {
-            vec![NEWS]
-        } else {
-            Vec::new()
-        }
+        let names = [NEWS, RCV1].into_iter();
+        names.filter(|name| self.corpus == *name).collect()
     }
 
     fn make(&self, setup: &Setup<'_, '_>) -> Result<Documents, CellError> {

@@ -3,36 +3,18 @@
 #![doc = include_str!("../README.md")]
 
 mod compat;
-pub mod data;
-mod embedding;
+mod experiments;
+mod fast;
 pub mod method;
-mod mnist;
-pub mod network;
-pub mod noise;
-pub mod passes;
-mod power_laws;
-pub mod scalar;
-pub mod smooth;
-pub mod study;
-pub mod system;
-pub mod training;
+mod problems;
 
-use harness_cell::{Paper, Runner};
+pub use compat::{data, network, noise, passes, scalar, smooth, study, system, training};
+use harness_cell::Paper;
 
 /// The paper's manifest and experiments.
 pub static PAPER: Paper = Paper {
     slug: "resnet-scaling",
     manifest: include_str!("../paper.toml"),
-    experiments: &[
-        Runner::with_setup::<study::Study, study::Exponents>("study"),
-        Runner::with_setup::<study::Study, power_laws::PowerLaws>("power-laws"),
-        Runner::with_setup::<embedding::EmbeddedMnist, mnist::Mnist>("mnist-network"),
-        Runner::with_setup::<scalar::LimitErrors, scalar::Scalar>("scalar"),
-        Runner::with_setup::<system::LimitErrors, system::System>("system"),
-        Runner::with_setup::<smooth::OdeSetup, smooth::SmoothWeights>("smooth-weights"),
-        Runner::of::<noise::NoisyWeights>("noisy-weights"),
-        Runner::of::<noise::PureNoise>("noise-alone"),
-        Runner::with_setup::<noise::Weights, noise::Fractional>("fractional-weights"),
-    ],
+    experiments: experiments::RUNNERS,
     checks: &[],
 };

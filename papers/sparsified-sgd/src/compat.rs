@@ -1,11 +1,78 @@
-//! Deprecated names from earlier releases.
+//! Module paths and deprecated names from earlier releases.
 
 use kit_files::sparse::SparseRows;
 use rand_chacha::ChaCha8Rng;
 
-use crate::cluster::{Cluster, Gradients, StepMeans, partition_by_label, partition_randomly};
-use crate::documents::{Csr, features};
-use crate::logistic::SparseLogistic;
+use crate::fast::cluster::{Cluster, StepMeans};
+use crate::problems::documents::{Csr, features};
+use crate::problems::gradients::Gradients;
+use crate::problems::logistic::SparseLogistic;
+use crate::problems::partition::{partition_by_label, partition_randomly};
+
+/// Data-parallel SGD on simulated nodes.
+pub mod cluster {
+    #[expect(deprecated, reason = "released names")]
+    pub use super::{Seen, dealt, dealt_sorted};
+    pub use crate::fast::cluster::{Cluster, Draws, Node, StepMeans, Streams};
+    pub use crate::problems::gradients::{Clipped, Gradients};
+    pub use crate::problems::partition::{cut, partition_by_label, partition_randomly};
+}
+
+/// Gradient compressors and their cost in bits.
+pub mod compressors {
+    pub use crate::fast::compressors::{
+        Compressor, Everything, Message, Method, NonZeros, OneBit, Percent, Quantised, RandomK,
+        RoundRobin, TopK, VALUE_BITS, index_bits, kept,
+    };
+}
+
+/// Documents as sparse rows.
+pub mod documents {
+    #[expect(deprecated, reason = "released names")]
+    pub use super::parse;
+    pub use crate::problems::documents::{Csr, classes, news, read, text_like};
+}
+
+/// A problem on which top-k diverges without error feedback.
+pub mod exact {
+    pub use crate::problems::quadratics::Counterexample;
+}
+
+/// Logistic regression on sparse rows.
+pub mod logistic {
+    pub use crate::problems::logistic::SparseLogistic;
+}
+
+/// Classifiers with one hidden layer.
+pub mod networks {
+    pub use crate::fast::fused_classifier::FusedClassifier;
+    pub use crate::problems::classifier::NetworkModel;
+}
+
+/// Logistic regression with a non-convex regulariser.
+pub mod nonconvex {
+    pub use crate::problems::nonconvex::Nonconvex;
+}
+
+/// The scheme of the authors' preliminary code.
+pub mod preliminary {
+    pub use crate::experiments::preliminary::{Arm, LeastSquares, Preliminary};
+}
+
+/// Ridge regression.
+pub mod regression {
+    pub use crate::problems::regression::{Regression, solve};
+}
+
+/// Exact selection of the largest entries.
+pub mod selection {
+    pub use crate::fast::selection::Selector;
+}
+
+/// Measurements of the quantities in the analysis.
+pub mod watch {
+    pub use crate::experiments::watch::{Lemma, Reading, Watch, Watched};
+}
 
 /// Parses rows in LIBSVM format and returns them with their labels as written.
 ///

@@ -1,0 +1,230 @@
+//! One architecture and optimiser trained at many depths, to measure how the weights scale and
+//! which limit equation they follow.
+//!
+//! A replicate trains all depths and so yields its own exponents. The curves use the depth as their
+//! step. Each network's random streams are named by its depth, so adding a depth changes no other
+//! network.
+
+use harness_cell::ranges::{BoundedInt, Positive, Within};
+use harness_cell::{AxisError, CellError, Setup, Shared};
+use serde::Deserialize;
+
+use super::depths::depths;
+use crate::fast::diagnostics::Diagnostics;
+use crate::fast::library::log_log_slope;
+use crate::fast::network::{Activation, Delta, Identity, Network, Norms, Relu, Softplus, Tanh};
+use crate::fast::passes::Passes;
+use crate::fast::training::{Steps, Stop, TrainingOutcome, adam, train_with};
+use crate::problems::data::Samples;
+use crate::problems::embedding::{EmbeddedMnist, embedded_mnist};
+
+/// The training data, which also determine the width.
+#[derive(Clone, Copy, Debug, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+enum Data {
+    /// 1,024 samples from the paper's generator, of width 10.
+    Synthetic,
+    /// The same generator with the width and sample count of the digits.
+    Wide,
+    /// 1,792 embedded digits, of width 25.
+    Digits,
+    /// 2,048 embedded MNIST images, of width 25.
+    Mnist,
+    /// All training images of MNIST, in the authors' embedding of width 25.
+    FullMnist,
+}
+
+const MNIST: &str = "mnist-10k";
+
+/// The number of digits that fills complete batches.
+const DIGITS: usize = 1792;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum ActivationKind {
+    Tanh,
+    Relu,
+    /// The normalised [`Softplus`].
+    Nsp,
+    Identity,
+}
+
+pub(crate) type Depth = BoundedInt<2, 200_000>;
+
+/// One architecture and optimiser, trained at all depths.
+#[derive(Debug, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) struct Study {
+    data: Data,
+    activation: ActivationKind,
+    delta: Delta,
+    steps: Option<Steps>,
+    /// Adam's learning rate at every depth, as an alternative to `steps`.
+    learning_rate: Option<Positive>,
+    stop: Option<Stop>,
+    tolerance: Positive,
+    max_epochs: BoundedInt<0, 1_000_000>,
+    depth_ratio: Within<1, 1_000>,
+    min_depth: Depth,
+    max_depth: Depth,
+    /// If given, divides the maximum depth.
+    depth_divisor: Option<BoundedInt<1, 1_000>>,
+}
+
+/// The summary of one trained network.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct NetworkSummary {
+    pub(crate) depth: f64,
+    pub(crate) outcome: TrainingOutcome,
+    pub(crate) scale: f64,
+    pub(crate) norms: Norms,
+    /// ‖Σₖ Aₖ‖.
+    pub(crate) sum_norm: f64,
+    pub(crate) diagnostics: Diagnostics,
+}
+
+impl Shared for Study {
+    const STREAMS: &'static [&'static str] = &["data", "init", "order"];
+
+    type Made = Vec<NetworkSummary>;
+
+    fn validate(&self) -> Result<(), AxisError> {
+        if self.steps.is_some() == self.learning_rate.is_some() {
+            let message = "give either `steps` or `learning-rate`";
+            return Err(AxisError::invalid("learning-rate", message));
+        }
+        if *self.depth_ratio < 1.01 {
+            let message = format!("must be between 1.01 and 1000, found {}", *self.depth_ratio);
+            return Err(AxisError::invalid("depth-ratio", message));
+        }
+        if self.depths().is_empty() {
+            let (min, max) = (*self.min_depth, *self.max_depth);
+            let ratio = *self.depth_ratio;
+            let message = format!("no power of {ratio} lies between {min} and {max}");
+            return Err(AxisError::invalid("min-depth", message));
+        }
+        Ok(())
+    }
+
+    fn datasets(&self) -> Vec<&'static str> {
+        match self.data {
+            Data::Synthetic | Data::Wide => Vec::new(),
+            Data::Digits => vec!["digits"],
+            Data::Mnist => vec![MNIST],
+            Data::FullMnist => EmbeddedMnist {}.datasets(),
+        }
+    }
+
+    fn make(&self, setup: &Setup<'_, '_>) -> Result<Vec<NetworkSummary>, CellError> {
+        let mut rng = setup.stream("data")?;
+        match self.data {
+            Data::Synthetic => {
+                let samples = Samples::synthetic(1024, &mut rng);
+                self.train_all_depths::<10, 16>(&samples, setup)
+            }
+            Data::Wide => {
+                let samples = Samples::synthetic(DIGITS, &mut rng);
+                self.train_all_depths::<25, 32>(&samples, setup)
+            }
+            Data::Digits => {
+                let images = setup.dataset("digits")?;
+                let samples = Samples::embedded(images, DIGITS, &[[4, 1]], &mut rng);
+                self.train_all_depths::<25, 32>(&samples, setup)
+            }
+            Data::Mnist => {
+                let images = setup.dataset(MNIST)?;
+                let samples = Samples::embedded(images, 2048, &[[5, 2], [3, 2]], &mut rng);
+                self.train_all_depths::<25, 32>(&samples, setup)
+            }
+            Data::FullMnist => {
+                let [samples, _] = embedded_mnist(setup, &mut rng)?.map_err(CellError::Bug)?;
+                self.train_all_depths::<25, 32>(&samples, setup)
+            }
+        }
+    }
+
+    fn bytes(rows: &Vec<NetworkSummary>) -> usize {
+        rows.len() * size_of::<NetworkSummary>()
+    }
+}
+
+impl Study {
+    fn depths(&self) -> Vec<usize> {
+        let max = self.max_depth.size() / self.depth_divisor.map_or(1, BoundedInt::size);
+        depths(*self.depth_ratio, self.min_depth.size(), max)
+    }
+
+    fn train_all_depths<const D: usize, const P: usize>(
+        &self,
+        samples: &Samples<D>,
+        setup: &Setup<'_, '_>,
+    ) -> Result<Vec<NetworkSummary>, CellError> {
+        let row = match self.activation {
+            ActivationKind::Tanh => Self::row::<Tanh, D, P>,
+            ActivationKind::Relu => Self::row::<Relu, D, P>,
+            ActivationKind::Nsp => Self::row::<Softplus, D, P>,
+            ActivationKind::Identity => Self::row::<Identity, D, P>,
+        };
+        let depths = self.depths();
+        let mut passes = Passes::new(depths.last().copied().unwrap_or_default());
+        let depths = depths.into_iter();
+        depths
+            .map(|depth| row(self, depth, samples, &mut passes, setup))
+            .collect()
+    }
+
+    fn row<A: Activation, const D: usize, const P: usize>(
+        &self,
+        depth: usize,
+        samples: &Samples<D>,
+        passes: &mut Passes<f32, D, P>,
+        setup: &Setup<'_, '_>,
+    ) -> Result<NetworkSummary, CellError> {
+        let name = format!("depth={depth}");
+        let mut network = Network::draw(self.delta, depth, &mut setup.substream("init", &name)?);
+        let stop = self.stop.unwrap_or_default();
+        let method = match self.learning_rate {
+            Some(rate) => adam(&network, *rate),
+            None => self.steps.unwrap_or(Steps::Released).method(&network),
+        };
+        let plan = (method, stop, *self.tolerance, *self.max_epochs);
+        let mut rng = setup.substream("order", &name)?;
+        let outcome = train_with::<A, D, P>(passes, &mut network, samples, plan, &mut rng);
+        let network = network.widened();
+        Ok(NetworkSummary {
+            depth: depth as f64,
+            outcome,
+            scale: network.mean_scale(),
+            norms: network.norms(),
+            sum_norm: network.sum_norm(),
+            diagnostics: Diagnostics::of::<A, D>(&network, samples),
+        })
+    }
+}
+
+/// A range of depths that is fitted separately.
+#[derive(Clone, Copy, Debug, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum DepthRange {
+    /// At most 256 layers.
+    Shallow,
+    /// At least 512 layers.
+    Deep,
+}
+
+impl DepthRange {
+    pub(crate) fn contains(self, row: &NetworkSummary) -> bool {
+        match self {
+            Self::Shallow => row.depth <= 256.0,
+            Self::Deep => row.depth >= 512.0,
+        }
+    }
+}
+
+/// Returns the slope of ln(value) against ln(depth), or NaN if it is undefined.
+pub(crate) fn slope<'r>(
+    rows: impl IntoIterator<Item = &'r NetworkSummary>,
+    value: impl Fn(&NetworkSummary) -> f64,
+) -> f64 {
+    log_log_slope(rows.into_iter().map(|row| (row.depth, value(row))))
+}

@@ -1,0 +1,99 @@
+//! Diagnostics of a trained network: the errors of the two ODEs, and the shape of its hidden path.
+
+use super::network::{Activation, Delta, Identity, Network, Smoothing};
+use super::passes::{BATCH, Panel, forward, output, squared_distance};
+use crate::problems::data::Samples;
+
+/// Diagnostics of a network on the first 64 samples.
+#[derive(Clone, Copy, Debug, Default, PartialEq)]
+pub struct Diagnostics {
+    /// The root-mean-square distance between the outputs with and without σ, relative to that
+    /// between the targets and the inputs.
+    pub linear: f64,
+    /// The same distance for the outputs of [`Network::neural`].
+    pub neural: f64,
+    /// The mean of Σₖ ‖hₖ₊₁ − hₖ‖², relative to the mean of ‖y − x‖².
+    pub path_variation: f64,
+    /// The root mean square of ‖hₖ₊₂ − 2hₖ₊₁ + hₖ‖, relative to that of ‖hₖ₊₁ − hₖ‖.
+    pub bend: f64,
+    /// The loss of [`Network::trend`] relative to the trained loss, in the order of
+    /// [`Smoothing::ALL`]. NaN below 64 layers.
+    pub trend: [f64; 3],
+}
+
+/// An accumulator of Σ ‖hₖ₊₁ − hₖ‖² and Σ ‖hₖ₊₂ − 2hₖ₊₁ + hₖ‖² over the layers.
+#[derive(Default)]
+struct PathVariation<const D: usize> {
+    previous: Option<Panel<f64, D>>,
+    sums: [[f64; BATCH]; 2],
+}
+
+impl<const D: usize> PathVariation<D> {
+    #[expect(
+        clippy::inline_always,
+        reason = "must be inlined into code that is compiled for wider vectors"
+    )]
+    #[inline(always)]
+    fn add_step(&mut self, step: &Panel<f64, D>) {
+        let previous = self.previous.as_ref().unwrap_or(step);
+        for (step, previous) in step.iter().zip(previous) {
+            for lane in 0..BATCH {
+                let second_difference = step[lane] - previous[lane];
+                self.sums[0][lane] += step[lane] * step[lane];
+                self.sums[1][lane] += second_difference * second_difference;
+            }
+        }
+        self.previous = Some(*step);
+    }
+}
+
+impl Diagnostics {
+    /// Computes the diagnostics of a trained network.
+    pub fn of<A: Activation, const D: usize>(
+        network: &Network<f64, D>,
+        samples: &Samples<D>,
+    ) -> Self {
+        let depth = network.depth();
+        let neural = network.neural();
+        // With a single δ, all smoothings coincide.
+        let kinds = if network.delta == Delta::Layered {
+            3
+        } else {
+            1
+        };
+        let kinds = if depth < 64 { 0 } else { kinds };
+        let smoothings = Smoothing::ALL[..kinds].iter();
+        let trends: Vec<_> = smoothings.map(|kind| network.trend(*kind)).collect();
+        let mut batch: [Panel<f64, D>; 2] = [[[0.0; BATCH]; D]; 2];
+        let mut path = PathVariation::<D>::default();
+        let (mut target, mut loss) = (0.0, 0.0);
+        let (mut linear_distance, mut neural_distance, mut trend_losses) = (0.0, 0.0, [0.0; 3]);
+        for batch_index in 0..2 {
+            let rows: Vec<u32> = (batch_index * BATCH as u32..).take(BATCH).collect();
+            samples.gather(&rows, &mut batch);
+            let [x, y] = &batch;
+            path.previous = None;
+            let outputs = forward::<A, D>(network, x, |step| path.add_step(step));
+            target += squared_distance(x, y);
+            loss += squared_distance(&outputs, y);
+            linear_distance += squared_distance(&outputs, &output::<Identity, D>(network, x));
+            neural_distance += squared_distance(&outputs, &output::<A, D>(&neural, x));
+            for (sum, trend) in trend_losses.iter_mut().zip(&trends) {
+                *sum += squared_distance(&output::<A, D>(trend, x), y);
+            }
+        }
+        let [steps, second_differences] = path.sums.map(|lanes| lanes.iter().sum::<f64>());
+        let pairs = depth as f64 / (depth as f64 - 1.0);
+        let trend = |kind: usize| match kinds {
+            0 => f64::NAN,
+            kinds => trend_losses[kind.min(kinds - 1)] / loss,
+        };
+        Self {
+            linear: (linear_distance / target).sqrt(),
+            neural: (neural_distance / target).sqrt(),
+            path_variation: steps / target,
+            bend: (pairs * second_differences / steps).sqrt(),
+            trend: std::array::from_fn(trend),
+        }
+    }
+}

@@ -1,0 +1,7 @@
+//! The optimised forms of the method, which the experiments run.
+
+pub(crate) mod diagnostics;
+pub(crate) mod library;
+pub(crate) mod network;
+pub(crate) mod passes;
+pub(crate) mod training;

@@ -1,0 +1,114 @@
+//! Training data: the paper's synthetic generator, and embedded images of digits.
+
+use harness_cell::Dataset;
+use harness_numerics::elementary;
+use harness_numerics::kernels::norm;
+use harness_numerics::random::{shuffle, uniform};
+use harness_numerics::real::Real;
+use rand::Rng;
+
+use crate::fast::passes::{BATCH, Panel};
+
+/// Inputs x and targets y of width D.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Samples<const D: usize>(pub Vec<[[f32; D]; 2]>);
+
+/// Applies the target map elementwise: 100 steps z ← z + 0.1 tanh(sin(s) z + cos(s)), with s from 0
+/// to 5π.
+pub fn target(z: &mut [f64]) {
+    const STEPS: u32 = 100;
+    let step_size = 1.0 / f64::from(STEPS).sqrt();
+    let mut increment = z.to_vec();
+    for step in 0..STEPS {
+        let s = 5.0 * std::f64::consts::PI * f64::from(step) / f64::from(STEPS);
+        let (sine, cosine) = libm::sincos(s);
+        for (increment, z) in increment.iter_mut().zip(&*z) {
+            *increment = sine * z + cosine;
+        }
+        elementary::tanh_in_place(&mut increment);
+        for (increment, z) in increment.iter().zip(&mut *z) {
+            *z += step_size * increment;
+        }
+    }
+}
+
+/// Normalises a row to unit length and converts it to single precision.
+pub(crate) fn normalise_row<const D: usize>(row: &[f64]) -> [f32; D] {
+    // A blank image stays 0.
+    let length = norm(row).max(f64::MIN_POSITIVE);
+    std::array::from_fn(|index| (row[index] / length) as f32)
+}
+
+impl<const D: usize> Samples<D> {
+    /// Draws x uniformly from [−1, 1]ᵈ and sets y = [`target`] of x; then normalises both to unit
+    /// length.
+    pub fn synthetic(count: usize, rng: &mut impl Rng) -> Self {
+        let mut inputs = vec![0.0; count * D];
+        inputs.fill_with(|| uniform(rng, -1.0, 1.0));
+        let mut targets = inputs.clone();
+        target(&mut targets);
+        let pairs = inputs.chunks_exact(D).zip(targets.chunks_exact(D));
+        Self(
+            pairs
+                .map(|(x, y)| [normalise_row(x), normalise_row(y)])
+                .collect(),
+        )
+    }
+
+    /// Embeds `count` randomly chosen images by untrained convolutions without padding, biases or
+    /// activations. Each layer is given as its kernel size and stride. The target y is the one-hot
+    /// label.
+    pub fn embedded(
+        images: &Dataset,
+        count: usize,
+        layers: &[[usize; 2]],
+        rng: &mut impl Rng,
+    ) -> Self {
+        let draw = |[side, stride]: &[usize; 2]| {
+            let mut kernel = vec![0.0; side * side];
+            let bound = 1.0 / *side as f64;
+            kernel.fill_with(|| uniform(rng, -bound, bound));
+            (kernel, *stride)
+        };
+        let layers: Vec<(Vec<f64>, usize)> = layers.iter().map(draw).collect();
+        let mut order: Vec<usize> = (0..images.rows).collect();
+        shuffle(rng, &mut order);
+        let sample = |row: &usize| {
+            let image = images.features(*row).to_vec();
+            let layers = layers.iter();
+            let features = layers.fold(image, |image, (kernel, stride)| {
+                convolution(&image, kernel, *stride)
+            });
+            let mut target = [0.0; D];
+            target[images.label(*row) as usize] = 1.0;
+            [normalise_row(&features), target]
+        };
+        Self(order[..count].iter().map(sample).collect())
+    }
+
+    /// Copies the given samples into a batch, with the sample index innermost.
+    pub fn gather<T: Real>(&self, rows: &[u32], batch: &mut [Panel<T, D>; 2]) {
+        for (lane, row) in rows.iter().enumerate().take(BATCH) {
+            for (panel, values) in batch.iter_mut().zip(&self.0[*row as usize]) {
+                for (lanes, value) in panel.iter_mut().zip(values) {
+                    lanes[lane] = T::from_f64(f64::from(*value));
+                }
+            }
+        }
+    }
+}
+
+/// Convolves a square image with a square kernel.
+pub fn convolution(image: &[f64], kernel: &[f64], stride: usize) -> Vec<f64> {
+    let (input_side, kernel_side) = (image.len().isqrt(), kernel.len().isqrt());
+    let output_side = (input_side - kernel_side) / stride + 1;
+    let pixel = |index: usize| {
+        let corner = index / output_side * stride * input_side + index % output_side * stride;
+        let rows = kernel
+            .chunks(kernel_side)
+            .zip(image[corner..].chunks(input_side));
+        let pairs = rows.flat_map(|(weights, pixels)| weights.iter().zip(pixels));
+        pairs.map(|(weight, pixel)| weight * pixel).sum()
+    };
+    (0..output_side * output_side).map(pixel).collect()
+}

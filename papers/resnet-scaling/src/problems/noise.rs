@@ -1,0 +1,81 @@
+//! Brownian and fractional noise in the weights.
+
+use harness_numerics::kernels::axpy;
+use harness_numerics::normal::fill_inverted;
+use rand::Rng;
+
+use super::smooth::{Coefficients, sin_cos_2pi};
+use crate::fast::network::{Activation, Tanh};
+
+/// Sums groups of rows and scales them, which gives the increments of the same paths on a coarser
+/// grid.
+pub fn coarsened(rows: &[f64], columns: usize, group: usize, factor: f64) -> Vec<f64> {
+    let mut coarse = vec![0.0; rows.len() / group];
+    let groups = rows.chunks_exact(group * columns);
+    for (sum, rows) in coarse.chunks_exact_mut(columns).zip(groups) {
+        for row in rows.chunks_exact(columns) {
+            axpy(factor, row, sum);
+        }
+    }
+    coarse
+}
+
+/// Returns the output `h_L` of a tanh network, given one row of noise in A per layer.
+pub fn noisy_output(coefficients: &Coefficients, alpha: f64, noise: &[f64]) -> Vec<f64> {
+    let d = coefficients.start.len();
+    let length = (noise.len() / (d * d)) as f64;
+    let (residual_scale, weight_scale) =
+        (libm::pow(length, -alpha), libm::pow(length, alpha - 1.0));
+    let mut h = coefficients.start.clone();
+    let mut pre_activation = vec![0.0; d];
+    for (layer, noise) in noise.chunks_exact(d * d).enumerate() {
+        coefficients.pre_activation(sin_cos_2pi(layer as f64 / length), &h, &mut pre_activation);
+        for (pre_activation, noise) in pre_activation.iter_mut().zip(noise.chunks_exact(d)) {
+            let noise_term: f64 = noise.iter().zip(&h).map(|(noise, h)| noise * h).sum();
+            *pre_activation = weight_scale * *pre_activation + noise_term;
+        }
+        for (h, pre_activation) in h.iter_mut().zip(&pre_activation) {
+            *h += residual_scale * Tanh::value(*pre_activation);
+        }
+    }
+    h
+}
+
+/// Returns the autocovariance of unit-variance fractional Gaussian noise at the given lag.
+pub fn covariance(hurst: f64, lag: usize) -> f64 {
+    let power = |k: f64| libm::pow(k.abs(), 2.0 * hurst);
+    let k = lag as f64;
+    0.5 * (power(k + 1.0) - 2.0 * power(k) + power(k - 1.0))
+}
+
+/// Draws `steps` rows of `columns` independent fractional Gaussian noises of variance 1, by the
+/// Durbin–Levinson recursion. Each value is its best linear prediction from the earlier ones plus a
+/// Gaussian innovation.
+pub fn fractional_noise(hurst: f64, steps: usize, columns: usize, rng: &mut impl Rng) -> Vec<f64> {
+    let mut rows = vec![0.0; steps * columns];
+    let mut coefficients: Vec<f64> = Vec::new();
+    let mut variance = 1.0;
+    for step in 0..steps {
+        if step > 0 {
+            let terms = coefficients.iter().enumerate();
+            let predicted: f64 = terms
+                .map(|(index, c)| c * covariance(hurst, step - 1 - index))
+                .sum();
+            let reflection = (covariance(hurst, step) - predicted) / variance;
+            let reversed: Vec<f64> = coefficients.iter().rev().copied().collect();
+            axpy(-reflection, &reversed, &mut coefficients);
+            coefficients.push(reflection);
+            variance *= 1.0 - reflection * reflection;
+        }
+        let (past, remaining) = rows.split_at_mut(step * columns);
+        let row = &mut remaining[..columns];
+        fill_inverted(rng, row);
+        for draw in &mut *row {
+            *draw *= f64::sqrt(variance);
+        }
+        for (past, coefficient) in past.rchunks_exact(columns).zip(&coefficients) {
+            axpy(*coefficient, past, row);
+        }
+    }
+    rows
+}

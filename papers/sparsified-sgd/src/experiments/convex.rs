@@ -1,0 +1,334 @@
+//! Experiments on linear regression: the error-feedback residuals, the time to reach a ball around
+//! the minimiser and its derived bound, and the stationary loss at a constant step size.
+//!
+//! v is the iterate and x* the minimiser. Each node sends K of n entries, and γ = √(1 − K/n). α is
+//! the step size and L the smoothness constant.
+
+use harness_cell::ranges::{BoundedInt, Positive};
+use harness_cell::{
+    AxisError, CellContext, CellError, CellResult, Experiment, Outcome, Setup, Shared,
+};
+use harness_numerics::kernels::{axpy, dot, matrix_vector, norm};
+use harness_numerics::{random, spectrum};
+use kit_optimisers::StepSizes;
+use serde::Deserialize;
+
+use crate::experiments::watch::{Watch, Watched};
+use crate::fast::cluster::{Cluster, Streams};
+use crate::fast::compressors::{Method, kept};
+use crate::problems::partition::partition_randomly;
+use crate::problems::regression::Regression;
+
+/// The dimension n. There are at most 16n rows.
+type Dimension = BoundedInt<2, 2048>;
+/// The number of nodes P.
+type Nodes = BoundedInt<1, 256>;
+/// The ratio n/K. At least one entry is sent.
+type Sparsity = BoundedInt<1, 2048>;
+
+/// Checks that each node gets at least one of the `rows` · n rows.
+fn check_node_count(dimension: Dimension, rows: u64, nodes: Nodes) -> Result<(), AxisError> {
+    if *nodes <= rows * *dimension {
+        return Ok(());
+    }
+    let rows = format!("{rows} × {}", *dimension);
+    let message = format!("{} nodes exceed the number of rows ({rows})", *nodes);
+    Err(AxisError::invalid("nodes", message))
+}
+
+/// A problem with m = 8n rows, little noise and weak regularisation.
+#[derive(Debug, Deserialize)]
+pub(crate) struct LowNoiseSetup {
+    dimension: Dimension,
+}
+
+impl Shared for LowNoiseSetup {
+    const STREAMS: &'static [&'static str] = &["instance"];
+
+    type Made = Regression;
+
+    fn make(&self, setup: &Setup<'_, '_>) -> Result<Regression, CellError> {
+        let mut rng = setup.stream("instance")?;
+        let n = self.dimension.size();
+        Ok(Regression::drawn(n, 8 * n, 0.1, 1e-3, &mut rng))
+    }
+
+    fn bytes(problem: &Regression) -> usize {
+        8 * problem.rows() * problem.minimiser.len()
+    }
+}
+
+/// Measures the residuals at a constant step size, starting from the minimiser.
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields, rename_all = "kebab-case")]
+pub(crate) struct Residuals {
+    dimension: Dimension,
+    nodes: Nodes,
+    sparsity: Sparsity,
+    step_size: Positive,
+    method: Method,
+}
+
+impl Experiment for Residuals {
+    fn validate(&self) -> Result<(), AxisError> {
+        check_node_count(self.dimension, 8, self.nodes)
+    }
+
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
+        let problem = &*cell.shared::<LowNoiseSetup>()?;
+        let kept = (self.dimension.size() / self.sparsity.size()).max(1);
+        let streams: Streams<'_> = &|label, name| cell.substream(label, name);
+        let mut rng = cell.stream("split")?;
+        let partitions = partition_randomly(problem.rows(), self.nodes.size(), &mut rng);
+        let start = &problem.minimiser;
+        let cluster = Cluster::new(start.clone(), &partitions, self.method, kept, streams)?;
+        let watched = Watched {
+            cluster,
+            watch: Watch::new(self.method, kept, start, streams("compressor", "watch")?),
+            step_sizes: StepSizes::Constant(*self.step_size),
+            every: 1,
+            stride: 1,
+        };
+        watched.run(&mut &*problem, cell)
+    }
+}
+
+/// A problem with a random dimension n and m = 16n rows, and a start at distance 3 from the
+/// minimiser.
+#[derive(Debug, Deserialize)]
+pub(crate) struct BallSetup {
+    smallest: Dimension,
+    largest: Dimension,
+    nodes: Nodes,
+}
+
+/// A problem with its partition and starting point.
+pub(crate) struct BallProblem {
+    problem: Regression,
+    partitions: Vec<Vec<u32>>,
+    point: Vec<f64>,
+    /// The strong convexity c: the smallest eigenvalue of the Hessian.
+    convexity: f64,
+    /// The second moment M² of the gradient at the starting point.
+    second_moment: f64,
+}
+
+impl Shared for BallSetup {
+    const STREAMS: &'static [&'static str] = &["instance", "split", "start"];
+
+    type Made = BallProblem;
+
+    fn validate(&self) -> Result<(), AxisError> {
+        if self.smallest <= self.largest {
+            return check_node_count(self.smallest, 16, self.nodes);
+        }
+        let message = format!("{} exceeds `largest` ({})", *self.smallest, *self.largest);
+        Err(AxisError::invalid("smallest", message))
+    }
+
+    fn make(&self, setup: &Setup<'_, '_>) -> Result<BallProblem, CellError> {
+        let mut rng = setup.stream("instance")?;
+        let choices = (*self.largest - *self.smallest + 1) as u32;
+        let dimension = self.smallest.size() + random::uniform_below(&mut rng, choices) as usize;
+        let problem = Regression::drawn(dimension, 16 * dimension, 0.3, 0.05, &mut rng);
+        let mut rng = setup.stream("split")?;
+        let partitions = partition_randomly(problem.rows(), self.nodes.size(), &mut rng);
+        let eigenvalues = spectrum::symmetric_eigenvalues(&problem.hessian(), dimension)
+            .map_err(|error| CellError::Bug(error.to_string()))?;
+        let mut rng = setup.stream("start")?;
+        let normals = (0..dimension).map(|_| random::standard_normal(&mut rng));
+        let direction: Vec<f64> = normals.collect();
+        let mut point = problem.minimiser.clone();
+        axpy(INITIAL_DISTANCE / norm(&direction), &direction, &mut point);
+        Ok(BallProblem {
+            second_moment: problem.second_moment(&point, &partitions),
+            convexity: eigenvalues[0],
+            problem,
+            partitions,
+            point,
+        })
+    }
+
+    fn bytes(start: &BallProblem) -> usize {
+        8 * start.problem.rows() * start.point.len()
+    }
+}
+
+/// The initial distance ‖x₀ − x*‖.
+const INITIAL_DISTANCE: f64 = 3.0;
+
+/// The number of entries K that a node sends.
+#[derive(Clone, Copy, Debug, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+enum Kept {
+    Quarter,
+    One,
+}
+
+/// The rule for the step size.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+enum Rule {
+    /// cε/M², which is optimal for dense SGD.
+    Dense,
+    /// cε/(M² + κ) with κ = 2√ε L M γ/(1 − γ), which optimises the derived bound for one node. The
+    /// distance is then measured at x instead of v.
+    Bound,
+}
+
+/// Measures the steps until ‖v − x*‖² ≤ ε. The limit is 2 ln(e‖x₀ − x*‖²/ε)/(αc) steps, after which
+/// the derived bound on the failure probability is ½.
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields, rename_all = "kebab-case")]
+pub(crate) struct Ball {
+    method: Method,
+    kept: Kept,
+    /// The inverse accuracy 1/ε.
+    precision: BoundedInt<1, 100_000>,
+    rule: Rule,
+}
+
+impl Experiment for Ball {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
+        let start = &*cell.shared::<BallSetup>()?;
+        let dimension = start.point.len();
+        let kept = match self.kept {
+            Kept::Quarter => kept(25.0, dimension),
+            Kept::One => 1,
+        };
+        let streams: Streams<'_> = &|label, name| cell.substream(label, name);
+        let point = start.point.clone();
+        let mut cluster = Cluster::new(point, &start.partitions, self.method, kept, streams)?;
+        let epsilon = 1.0 / *self.precision as f64;
+        let moment = if self.rule == Rule::Dense {
+            start.second_moment
+        } else {
+            // The second moment can exceed its initial value during the run.
+            let moment = 1.5 * start.second_moment;
+            let contraction = (1.0 - kept as f64 / dimension as f64).sqrt();
+            moment + 2.0 * (epsilon * moment).sqrt() * 1.05 * contraction / (1.0 - contraction)
+        };
+        let step_size = start.convexity * epsilon / moment;
+        let logarithm = 1.0 + libm::log(INITIAL_DISTANCE * INITIAL_DISTANCE / epsilon);
+        let max_steps = 2.0 * logarithm / (step_size * start.convexity);
+        let (mut steps, mut residual) = (f64::INFINITY, vec![0.0; dimension]);
+        while (cluster.steps as f64) < max_steps {
+            cell.check_stop()?;
+            cluster.step(&mut &start.problem, step_size);
+            if self.rule == Rule::Bound {
+                cluster.mean_residual(&mut residual);
+            }
+            let points = cluster.parameters.iter().zip(&start.problem.minimiser);
+            let squares = points
+                .zip(&residual)
+                .map(|((v, x), e)| (v - e - x) * (v - e - x));
+            if squares.sum::<f64>() <= epsilon {
+                steps = cluster.steps as f64;
+                break;
+            }
+        }
+        cell.scalar("steps", steps)?;
+        Ok(Outcome::Done)
+    }
+}
+
+/// A problem with m = 16n noisy rows, and the stationary loss of dense SGD on it.
+#[derive(Clone, Copy, Debug, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) struct NoisySetup {
+    dimension: Dimension,
+    nodes: Nodes,
+    step_size: Positive,
+    horizon: BoundedInt<4, 1_000_000>,
+}
+
+/// A problem with its Hessian.
+pub(crate) struct NoisyProblem {
+    setting: NoisySetup,
+    problem: Regression,
+    hessian: Vec<f64>,
+    partitions: Vec<Vec<u32>>,
+    dense_loss: f64,
+}
+
+impl NoisyProblem {
+    /// Returns the mean of f(v) − f* over every fifth step in the last three quarters of a run that
+    /// starts at the minimiser.
+    fn stationary_loss(
+        &self,
+        method: Method,
+        kept: usize,
+        streams: Streams<'_>,
+    ) -> Result<f64, CellError> {
+        let (start, horizon) = (self.problem.minimiser.clone(), *self.setting.horizon);
+        let (mut difference, mut hessian_product) = (start.clone(), start.clone());
+        let mut cluster = Cluster::new(start, &self.partitions, method, kept, streams)?;
+        let (mut sum, mut count) = (0.0, 0.0);
+        while cluster.steps < horizon {
+            cluster.step(&mut &self.problem, *self.setting.step_size);
+            if cluster.steps >= horizon / 4 && cluster.steps.is_multiple_of(5) {
+                difference.copy_from_slice(&cluster.parameters);
+                axpy(-1.0, &self.problem.minimiser, &mut difference);
+                matrix_vector(&self.hessian, &difference, &mut hessian_product);
+                sum += 0.5 * dot(&difference, &hessian_product);
+                count += 1.0;
+            }
+        }
+        Ok(sum / count)
+    }
+}
+
+impl Shared for NoisySetup {
+    const STREAMS: &'static [&'static str] = &["instance", "split", "batch", "compressor"];
+
+    type Made = NoisyProblem;
+
+    fn validate(&self) -> Result<(), AxisError> {
+        check_node_count(self.dimension, 16, self.nodes)
+    }
+
+    fn make(&self, setup: &Setup<'_, '_>) -> Result<NoisyProblem, CellError> {
+        let mut rng = setup.stream("instance")?;
+        let n = self.dimension.size();
+        let problem = Regression::drawn(n, 16 * n, 0.5, 0.05, &mut rng);
+        let mut rng = setup.stream("split")?;
+        let mut noisy = NoisyProblem {
+            setting: *self,
+            hessian: problem.hessian(),
+            partitions: partition_randomly(problem.rows(), self.nodes.size(), &mut rng),
+            problem,
+            dense_loss: f64::NAN,
+        };
+        let streams: Streams<'_> = &|label, name| setup.substream(label, name);
+        noisy.dense_loss = noisy.stationary_loss(Method::Dense, 1, streams)?;
+        Ok(noisy)
+    }
+
+    fn bytes(noisy: &NoisyProblem) -> usize {
+        8 * (noisy.problem.rows() + noisy.hessian.len()) * noisy.problem.minimiser.len()
+    }
+}
+
+/// Measures the stationary f(v) − f* at a constant step size, and its relative increase over dense
+/// SGD.
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields, rename_all = "kebab-case")]
+pub(crate) struct StationaryLoss {
+    sparsity: Sparsity,
+    method: Method,
+}
+
+impl Experiment for StationaryLoss {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
+        let noisy = &*cell.shared::<NoisySetup>()?;
+        let kept = (noisy.problem.minimiser.len() / self.sparsity.size()).max(1);
+        let streams: Streams<'_> = &|label, name| cell.substream(label, name);
+        let stationary_loss = noisy.stationary_loss(self.method, kept, streams)?;
+        cell.scalars(&[
+            // `price` is the relative increase of the stationary loss (`level`) over dense SGD.
+            ("level", stationary_loss),
+            ("price", stationary_loss / noisy.dense_loss - 1.0),
+        ])?;
+        Ok(Outcome::Done)
+    }
+}

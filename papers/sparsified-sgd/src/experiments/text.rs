@@ -1,0 +1,305 @@
+//! Experiments on text classification: the methods' suboptimality and their error-feedback
+//! residuals (what the nodes have not yet sent).
+
+use harness_cell::ranges::{AtLeastOne, BoundedInt, Positive, Within};
+use harness_cell::{AxisError, CellContext, CellError, CellResult, Experiment, Setup, Shared};
+use kit_optimisers::StepSizes;
+use serde::Deserialize;
+
+use crate::experiments::watch::{Watch, Watched};
+use crate::fast::cluster::{Cluster, Draws, Streams};
+use crate::fast::compressors::{Method, Percent, VALUE_BITS, index_bits, kept};
+use crate::problems::documents::{corpus, read, text_like};
+use crate::problems::logistic::SparseLogistic;
+use crate::problems::partition::{partition_by_label, partition_randomly};
+use crate::problems::rcv1;
+
+/// The number of nodes P.
+const NODES: usize = 8;
+/// The number of intervals at which the dense run's loss is stored.
+const LOSS_INTERVALS: u64 = 100;
+/// The names of the real corpora and of their datasets.
+const NEWS: &str = "bbc-news";
+const RCV1: &str = "rcv1-sample";
+
+/// The partition of the rows across the nodes.
+#[derive(Clone, Copy, Debug, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+enum Split {
+    Uniform,
+    /// Sorted by label.
+    Sorted,
+}
+
+/// A corpus: generated, real, or read from a LIBSVM file.
+#[derive(Clone, Debug, Deserialize)]
+pub(crate) struct Text {
+    corpus: String,
+    terms: BoundedInt<1, 10_000_000>,
+    documents: BoundedInt<8, 10_000_000>,
+    /// The mean number of words in a document.
+    length: Within<1, 500>,
+}
+
+impl Text {
+    fn rows(&self) -> Option<Result<SparseLogistic, String>> {
+        let path = self.corpus.strip_prefix("file:")?;
+        let rows = read(path, self.terms.size());
+        let rows = rows.map(|(features, labels)| SparseLogistic { features, labels });
+        Some(rows.map_err(|problem| format!("{path}: {problem}")))
+    }
+
+    fn draw(&self, setup: &Setup<'_, '_>) -> Result<SparseLogistic, CellError> {
+        if let Some(rows) = self.rows() {
+            return rows.map_err(CellError::Bug);
+        }
+        let (features, labels) = if self.corpus == NEWS {
+            corpus(setup.dataset(NEWS)?)
+        } else if self.corpus == RCV1 {
+            rcv1::rows(setup.dataset(RCV1)?).map_err(CellError::Bug)?
+        } else {
+            let (terms, documents) = (self.terms.size(), self.documents.size());
+            text_like(
+                terms,
+                documents,
+                *self.length,
+                &mut setup.stream("instance")?,
+            )
+        };
+        Ok(SparseLogistic { features, labels })
+    }
+}
+
+impl Shared for Text {
+    const STREAMS: &'static [&'static str] = &["instance"];
+
+    type Made = Documents;
+
+    fn validate(&self) -> Result<(), AxisError> {
+        const MAX_VALUES: u64 = 200_000_000;
+        for (axis, count, size) in [
+            ("documents", *self.documents, *self.length as u64),
+            ("terms", *self.terms, 4 * NODES as u64),
+        ] {
+            if count * size > MAX_VALUES {
+                let message = format!("{count} × {size} exceeds the limit of {MAX_VALUES} values");
+                return Err(AxisError::invalid(axis, message));
+            }
+        }
+        let invalid_corpus = |message| Err(AxisError::invalid("corpus", message));
+        match self.rows() {
+            Some(Err(message)) => invalid_corpus(message),
+            Some(Ok(rows)) if rows.labels.len() < NODES => {
+                let (file, count) = (&self.corpus["file:".len()..], rows.labels.len());
+                invalid_corpus(format!(
+                    "{file}: {count} rows are not enough for {NODES} nodes"
+                ))
+            }
+            None if !["generated", NEWS, RCV1].contains(&&*self.corpus) => {
+                let corpus = &self.corpus;
+                invalid_corpus(format!(
+                    "expected `generated`, `{NEWS}`, `{RCV1}` or `file:PATH`, found `{corpus}`"
+                ))
+            }
+            _ => Ok(()),
+        }
+    }
+
+    fn datasets(&self) -> Vec<&'static str> {
+        let names = [NEWS, RCV1].into_iter();
+        names.filter(|name| self.corpus == *name).collect()
+    }
+
+    fn make(&self, setup: &Setup<'_, '_>) -> Result<Documents, CellError> {
+        let model = self.draw(setup)?;
+        let minimiser = model.minimiser();
+        let residual = model.gradient_norm(&minimiser);
+        if residual.is_nan() || residual > 1e-6 {
+            let message =
+                format!("Newton's method did not converge: the gradient's norm is {residual:e}");
+            return Err(CellError::Bug(message));
+        }
+        Ok(Documents { model, minimiser })
+    }
+
+    fn bytes(Documents { model, minimiser }: &Documents) -> usize {
+        12 * model.features.entries() + 16 * model.labels.len() + 8 * minimiser.len()
+    }
+}
+
+/// A labelled corpus with the minimiser of its loss.
+pub(crate) struct Documents {
+    model: SparseLogistic,
+    minimiser: Vec<f64>,
+}
+
+/// Returns the step sizes α₀/√(1 + t/t₀) with t₀ = T/10, for a run of T steps. By default α₀ = 4.
+fn step_sizes(first: Option<Positive>, steps: u64) -> StepSizes {
+    StepSizes::InverseRoot {
+        first: first.map_or(4.0, |first| *first),
+        decay: steps as f64 / 10.0,
+    }
+}
+
+fn cluster(
+    model: &SparseLogistic,
+    start: Vec<f64>,
+    split: Split,
+    method: Method,
+    kept: usize,
+    streams: Streams<'_>,
+) -> Result<Cluster, CellError> {
+    let partitions = match split {
+        Split::Uniform => partition_randomly(model.labels.len(), NODES, &mut streams("split", "")?),
+        Split::Sorted => partition_by_label(&model.labels, NODES),
+    };
+    Cluster::new(start, &partitions, method, kept, streams)
+}
+
+/// The loss of dense SGD at the steps 0, T/100, 2T/100, …, T.
+#[derive(Debug, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) struct DenseRun {
+    corpus: String,
+    terms: BoundedInt<1, 10_000_000>,
+    documents: BoundedInt<8, 10_000_000>,
+    length: Within<1, 500>,
+    split: Split,
+    #[serde(default)]
+    draws: Draws,
+    step_size: Option<Positive>,
+    steps: AtLeastOne,
+}
+
+impl Shared for DenseRun {
+    const STREAMS: &'static [&'static str] = &["instance", "split", "batch", "compressor"];
+
+    type Made = Vec<f64>;
+
+    fn make(&self, setup: &Setup<'_, '_>) -> Result<Self::Made, CellError> {
+        let text = Text {
+            corpus: self.corpus.clone(),
+            terms: self.terms,
+            documents: self.documents,
+            length: self.length,
+        };
+        let model = text.draw(setup)?;
+        let streams: Streams<'_> = &|label, name| setup.substream(label, name);
+        let start = vec![0.0; model.features.columns];
+        let mut cluster = cluster(&model, start, self.split, Method::Dense, 1, streams)?;
+        cluster.draws = self.draws;
+        let schedule = step_sizes(self.step_size, *self.steps);
+        let value = |point| {
+            while cluster.steps < point * *self.steps / LOSS_INTERVALS {
+                cluster.step(&mut &model, schedule.at(cluster.steps));
+            }
+            model.value(&cluster.parameters)
+        };
+        Ok((0..=LOSS_INTERVALS).map(value).collect())
+    }
+
+    fn bytes(values: &Vec<f64>) -> usize {
+        8 * values.len()
+    }
+}
+
+/// Measures the suboptimality of a method and of dense SGD on the same samples.
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields, rename_all = "kebab-case")]
+pub(crate) struct TextMethods {
+    method: Method,
+    percent: Percent,
+    split: Split,
+    #[serde(default)]
+    draws: Draws,
+    /// The initial step size of both methods.
+    step_size: Option<Positive>,
+}
+
+impl Experiment for TextMethods {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
+        let Documents { model, minimiser } = &*cell.shared::<Text>()?;
+        let (minimum, dense) = (model.value(minimiser), &*cell.shared::<DenseRun>()?);
+        let steps = cell.last_step();
+        let streams: Streams<'_> = &|label, name| cell.substream(label, name);
+        let kept = kept(*self.percent, model.features.columns);
+        let start = vec![0.0; minimiser.len()];
+        let mut run = cluster(model, start, self.split, self.method, kept, streams)?;
+        run.draws = self.draws;
+        let schedule = step_sizes(self.step_size, steps);
+        let (mut late_sum, mut dense_late_sum, mut records) = (0.0, 0.0, 0.0);
+        cell.run_steps(
+            &mut run,
+            |run| run.step(&mut &*model, schedule.at(run.steps)),
+            |run, step| {
+                let gap = model.value(&run.parameters) - minimum;
+                let dense_gap = dense[(step * LOSS_INTERVALS / steps) as usize] - minimum;
+                if step > steps / 5 * 4 {
+                    late_sum += gap;
+                    dense_late_sum += dense_gap;
+                    records += 1.0;
+                }
+                [
+                    ("suboptimality", gap),
+                    ("dense", dense_gap),
+                    ("megabits", 1e-6 * run.bits_up()),
+                ]
+            },
+        )?;
+        let entries_per_row = model.features.entries() as f64 / model.labels.len() as f64;
+        let entry_bits = VALUE_BITS + index_bits(model.features.columns);
+        cell.scalars(&[
+            // `late` is the mean suboptimality over the last fifth of the run.
+            ("over-dense", late_sum / dense_late_sum),
+            ("late", late_sum / records),
+            ("dense-late", dense_late_sum / records),
+            ("bits-per-step", run.bits_up() / steps as f64),
+            // The bits per step if dense SGD sent only the non-zeros of its sampled row.
+            ("row-bits", entries_per_row * entry_bits as f64),
+        ])?;
+        Ok(run.outcome())
+    }
+}
+
+/// The starting point of a run.
+#[derive(Clone, Copy, Debug, Default, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+enum Start {
+    #[default]
+    Minimiser,
+    Zero,
+}
+
+/// Measures the error-feedback residuals at a constant step size.
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields, rename_all = "kebab-case")]
+pub(crate) struct TextResiduals {
+    method: Method,
+    percent: Percent,
+    /// The number of steps between measurements.
+    every: BoundedInt<1, 1000>,
+    #[serde(default)]
+    start: Start,
+}
+
+impl Experiment for TextResiduals {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
+        let Documents { model, minimiser } = &*cell.shared::<Text>()?;
+        let start = match self.start {
+            Start::Minimiser => minimiser.clone(),
+            Start::Zero => vec![0.0; minimiser.len()],
+        };
+        let streams: Streams<'_> = &|label, name| cell.substream(label, name);
+        let kept = kept(*self.percent, model.features.columns);
+        let cluster = cluster(model, start, Split::Uniform, self.method, kept, streams)?;
+        let rng = streams("compressor", "watch")?;
+        let watched = Watched {
+            watch: Watch::new(self.method, kept, &cluster.parameters, rng),
+            cluster,
+            step_sizes: StepSizes::Constant(2.0),
+            every: *self.every,
+            stride: 1,
+        };
+        watched.run(&mut &*model, cell)
+    }
+}

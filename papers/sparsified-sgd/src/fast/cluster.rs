@@ -1,0 +1,349 @@
+//! Data-parallel SGD on P simulated nodes, with or without error feedback.
+//!
+//! In each step, node p computes acc ← α G^p(v) + ε^p, sends s^p = Q(acc) and keeps the residual
+//! ε^p ← acc − s^p. Then v ← v − (1/P) Σₚ s^p, summed in node order. P = 1 is the sequential
+//! version.
+//!
+//! α is the step size, G^p the node's stochastic gradient, v the parameters and Q the compressor.
+
+use std::mem::replace;
+
+use harness_cell::{CellError, Outcome};
+use harness_numerics::{kernels, random};
+use rand_chacha::ChaCha8Rng;
+use serde::Deserialize;
+
+use crate::fast::compressors::{Compressor, Message, Method, VALUE_BITS, index_bits};
+use crate::problems::gradients::{Gradients, scale};
+
+/// The scheme by which a node samples rows from its partition.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Draws {
+    /// Independently, with replacement, as the analysis assumes.
+    #[default]
+    Independent,
+    /// Without replacement, reshuffled in every epoch.
+    Reshuffled,
+}
+
+/// The state of one node.
+pub struct Node {
+    partition: Vec<u32>,
+    /// The number of rows remaining in a reshuffled epoch.
+    remaining: usize,
+    /// The generator for sampling rows, which is the same for all methods.
+    batch_rng: ChaCha8Rng,
+    /// The generator of a randomised compressor.
+    compressor_rng: ChaCha8Rng,
+    /// The compressor Q.
+    pub compressor: Box<dyn Compressor>,
+    /// The residual ε^p.
+    pub residual: Vec<f64>,
+    /// The most recent message.
+    pub message: Message,
+    velocity: Vec<f64>,
+    /// For each coordinate, the latest step at which its residual was known to be zero.
+    last_zero_step: Vec<u64>,
+}
+
+impl Node {
+    /// Appends `count` sampled rows to `rows`.
+    fn sample_rows(&mut self, count: usize, draws: Draws, rows: &mut Vec<u32>) {
+        for _ in 0..count {
+            let index = match draws {
+                Draws::Independent => {
+                    random::uniform_below(&mut self.batch_rng, self.partition.len() as u32) as usize
+                }
+                Draws::Reshuffled => {
+                    if self.remaining == 0 {
+                        random::shuffle(&mut self.batch_rng, &mut self.partition);
+                        self.remaining = self.partition.len();
+                    }
+                    self.remaining -= 1;
+                    self.remaining
+                }
+            };
+            rows.push(self.partition[index]);
+        }
+    }
+}
+
+/// The nodes and their shared parameters.
+pub struct Cluster {
+    /// The parameters v, which are the same on all nodes.
+    pub parameters: Vec<f64>,
+    /// The nodes, in order.
+    pub nodes: Vec<Node>,
+    /// The number of completed steps.
+    pub steps: u64,
+    /// The batch size per node; 0 means its whole partition.
+    pub batch: usize,
+    /// The sampling scheme for batches.
+    pub draws: Draws,
+    /// The momentum coefficient. With momentum, a node compresses its velocity instead of its
+    /// gradient.
+    pub momentum: f64,
+    /// The bits received per node. A server broadcasts the mean, whose support is the union of the
+    /// messages' supports.
+    pub bits_down: u64,
+    method: Method,
+    rows: Vec<u32>,
+    /// The buffer for the joint gradient of dense SGD.
+    gradient: Vec<f64>,
+    /// Without error feedback, the mean over nodes of everything that was dropped.
+    dropped: Vec<f64>,
+    bits_sent: u64,
+    longest_wait: u64,
+    /// For each coordinate, the latest step at which any node sent it.
+    last_sent_step: Vec<u64>,
+}
+
+/// The means over nodes of the vectors in one step.
+#[derive(Clone, Debug, Default)]
+pub struct StepMeans {
+    /// The residual ε^p before the step.
+    pub residual: Vec<f64>,
+    /// The compressor input ε^p + α G^p.
+    pub wanted: Vec<f64>,
+    /// The message s^p.
+    pub sent: Vec<f64>,
+}
+
+/// A function that returns the random stream for a label and a substream name.
+pub type Streams<'a> = &'a dyn Fn(&str, &str) -> Result<ChaCha8Rng, CellError>;
+
+impl Cluster {
+    /// Creates one node per partition, with a batch size of 1. Each node may send `kept` entries.
+    ///
+    /// # Errors
+    /// If the stream `batch` or `compressor` is not declared.
+    pub fn new(
+        start: Vec<f64>,
+        partitions: &[Vec<u32>],
+        method: Method,
+        kept: usize,
+        streams: Streams<'_>,
+    ) -> Result<Self, CellError> {
+        let dimension = start.len();
+        let node = |(node_index, partition): (usize, &Vec<u32>)| {
+            let name = format!("node={node_index}");
+            Ok(Node {
+                partition: partition.clone(),
+                remaining: 0,
+                batch_rng: streams("batch", &name)?,
+                compressor_rng: streams("compressor", &name)?,
+                compressor: method.compressor(kept),
+                residual: vec![0.0; dimension],
+                message: Message::default(),
+                velocity: vec![0.0; dimension],
+                last_zero_step: vec![0; dimension],
+            })
+        };
+        let nodes = partitions.iter().enumerate().map(node);
+        Ok(Self {
+            nodes: nodes.collect::<Result<_, CellError>>()?,
+            parameters: start,
+            steps: 0,
+            batch: 1,
+            draws: Draws::default(),
+            momentum: 0.0,
+            bits_down: 0,
+            method,
+            rows: Vec::new(),
+            gradient: Vec::new(),
+            dropped: vec![0.0; dimension],
+            bits_sent: 0,
+            longest_wait: 0,
+            last_sent_step: vec![0; dimension],
+        })
+    }
+
+    /// Takes one step.
+    pub fn step(&mut self, model: &mut impl Gradients, step_size: f64) {
+        let is_dense = self.method == Method::Dense && self.momentum <= 0.0;
+        if is_dense && self.batch > 0 && model.averages() {
+            return self.dense_step(model, step_size);
+        }
+        self.send(model, step_size, None);
+        self.apply();
+    }
+
+    /// Takes a step of dense SGD. The mean of the messages is then one gradient over all nodes'
+    /// rows.
+    fn dense_step(&mut self, model: &mut impl Gradients, step_size: f64) {
+        self.rows.clear();
+        for node in &mut self.nodes {
+            node.sample_rows(self.batch, self.draws, &mut self.rows);
+        }
+        self.gradient.clear();
+        self.gradient.resize(self.parameters.len(), 0.0);
+        let (point, gradient) = (&self.parameters, &mut self.gradient);
+        model.add_gradient(point, &self.rows, step_size, gradient);
+        model.add_regulariser(point, step_size, gradient);
+        kernels::axpy(-1.0, &self.gradient, &mut self.parameters);
+        self.steps += 1;
+        let dense_bits = VALUE_BITS * self.parameters.len() as u64;
+        self.bits_sent += dense_bits * self.nodes.len() as u64;
+        self.bits_down += dense_bits;
+    }
+
+    /// Takes one step and writes its means over nodes to `means`.
+    pub fn step_with_means(
+        &mut self,
+        model: &mut impl Gradients,
+        step_size: f64,
+        means: &mut StepMeans,
+    ) {
+        for sum in [&mut means.residual, &mut means.wanted, &mut means.sent] {
+            sum.clear();
+            sum.resize(self.parameters.len(), 0.0);
+        }
+        self.send(model, step_size, Some(means));
+        self.apply();
+    }
+
+    /// Computes and compresses each node's gradient.
+    fn send(
+        &mut self,
+        model: &mut impl Gradients,
+        step_size: f64,
+        mut means: Option<&mut StepMeans>,
+    ) {
+        let count = self.nodes.len();
+        let weight = 1.0 / count as f64;
+        for (node_index, node) in self.nodes.iter_mut().enumerate() {
+            self.rows.clear();
+            node.sample_rows(self.batch, self.draws, &mut self.rows);
+            let rows = if self.batch > 0 {
+                &self.rows
+            } else {
+                &node.partition
+            };
+            if let Some(means) = &mut means {
+                kernels::axpy(weight, &node.residual, &mut means.residual);
+            }
+            let (target, factor) = if self.momentum > 0.0 {
+                scale(self.momentum, &mut node.velocity);
+                (&mut node.velocity, 1.0)
+            } else {
+                (&mut node.residual, step_size)
+            };
+            if node_index == 0 {
+                model.add_gradient(&self.parameters, rows, factor, target);
+            } else {
+                model.add_another(&self.parameters, rows, factor, target);
+            }
+            if node_index as u64 == self.steps % count as u64 {
+                model.add_regulariser(&self.parameters, factor * count as f64, target);
+            }
+            if self.momentum > 0.0 {
+                kernels::axpy(step_size, &node.velocity, &mut node.residual);
+            }
+            let (rng, message) = (&mut node.compressor_rng, &mut node.message);
+            node.compressor.compress(&node.residual, rng, message);
+            if let Some(means) = &mut means {
+                kernels::axpy(weight, &node.residual, &mut means.wanted);
+                message.add_to(weight, &node.residual, &mut means.sent);
+            }
+        }
+    }
+
+    /// Applies the mean of the messages and updates the residuals.
+    fn apply(&mut self) {
+        self.steps += 1;
+        let weight = 1.0 / self.nodes.len() as f64;
+        let (now, mut longest) = (self.steps, self.longest_wait);
+        let (mut support, mut is_sparse) = (0, true);
+        for node in &mut self.nodes {
+            let Node {
+                message, residual, ..
+            } = node;
+            message.add_to(-weight, residual, &mut self.parameters);
+            message.subtract_from(residual);
+            if !self.method.corrects_errors() {
+                drop_residual(weight, residual, &mut self.dropped);
+            }
+            let (last_zero_step, last_sent_step) =
+                (&mut node.last_zero_step[..], &mut self.last_sent_step[..]);
+            for index in &message.indices {
+                let index = *index as usize;
+                longest = longest.max(now - replace(&mut last_zero_step[index], now));
+                support += u64::from(replace(&mut last_sent_step[index], now) != now);
+            }
+            self.bits_sent += message.bits;
+            is_sparse &= message.is_sparse();
+        }
+        self.longest_wait = longest;
+        let dense_bits = VALUE_BITS * self.parameters.len() as u64;
+        let sparse_bits = support * (VALUE_BITS + index_bits(self.parameters.len()));
+        self.bits_down += if is_sparse {
+            sparse_bits.min(dense_bits)
+        } else {
+            dense_bits
+        };
+    }
+
+    /// Returns the mean number of bits sent per node.
+    pub fn bits_up(&self) -> f64 {
+        self.bits_sent as f64 / self.nodes.len() as f64
+    }
+
+    /// Marks the coordinates whose residual is zero, so that they do not count as delayed.
+    pub fn mark_zero_residuals(&mut self) {
+        let now = self.steps;
+        kernels::vectorised_call(
+            #[inline(always)]
+            || {
+                for node in &mut self.nodes {
+                    for (last_zero_step, residual) in
+                        node.last_zero_step.iter_mut().zip(&node.residual)
+                    {
+                        // Branch-free, because scattered zeros would cause mispredictions.
+                        *last_zero_step =
+                            (*last_zero_step).max(now * u64::from(residual.abs() <= 0.0));
+                    }
+                }
+            },
+        );
+    }
+
+    /// Returns the longest delay, in steps, of any coordinate at any node, including delays still
+    /// in progress. Applies to sparse messages only.
+    pub fn longest_wait(&self) -> u64 {
+        let zero_steps = self.nodes.iter().flat_map(|node| &node.last_zero_step);
+        zero_steps.fold(self.longest_wait, |longest, step| {
+            longest.max(self.steps - step)
+        })
+    }
+
+    /// Writes v − x to `out`, where x is dense SGD with gradients evaluated at v. This is the mean
+    /// over nodes of everything that has not been sent.
+    pub fn mean_residual(&self, out: &mut Vec<f64>) {
+        out.clone_from(&self.dropped);
+        for node in &self.nodes {
+            kernels::axpy(1.0 / self.nodes.len() as f64, &node.residual, out);
+        }
+    }
+
+    /// Returns `Diverged` if the parameters are not finite.
+    pub fn outcome(&self) -> Outcome {
+        if kernels::squared_norm(&self.parameters).is_finite() {
+            return Outcome::Done;
+        }
+        Outcome::Diverged { step: self.steps }
+    }
+}
+
+/// Adds `weight` times the residual to `dropped`, and clears the residual.
+fn drop_residual(weight: f64, residual: &mut [f64], dropped: &mut [f64]) {
+    kernels::vectorised_call(
+        #[inline(always)]
+        || {
+            for (dropped, residual) in dropped.iter_mut().zip(&mut *residual) {
+                *dropped += weight * *residual;
+                *residual = 0.0;
+            }
+        },
+    );
+}

@@ -1,0 +1,9 @@
+//! Gradient compression with error feedback, for your own training loop.
+//!
+//! A worker adds its scaled gradient to a residual, sends the compressed residual and keeps what the
+//! compressor dropped: ε ← ε + α g, s = Q(ε), ε ← ε − s. With [`TopK`] this is the paper's method.
+//!
+#![doc = include_str!("../../EXAMPLE.md")]
+
+pub use crate::fast::compressors::{Compressor, OneBit, Quantised, RandomK, TopK};
+pub use crate::fast::library::{ErrorFeedback, Update};

@@ -1,0 +1,293 @@
+//! Documents as sparse rows: generated, real, or read from a LIBSVM file.
+
+use std::collections::BTreeMap;
+
+use harness_cell::Dataset;
+use harness_cell::user_file;
+use harness_numerics::statistics::median;
+use harness_numerics::{elementary, kernels, random};
+use kit_files::axis::sparse_rows;
+use kit_files::sparse::SparseRows;
+use rand_chacha::ChaCha8Rng;
+
+use crate::problems::gradients::scale;
+
+/// A matrix in compressed sparse row (CSR) format. Column indices increase within a row.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Csr {
+    /// The number of columns.
+    pub columns: usize,
+    starts: Vec<usize>,
+    indices: Vec<u32>,
+    values: Vec<f64>,
+}
+
+impl Csr {
+    /// Creates a matrix without rows.
+    pub fn new(columns: usize) -> Self {
+        Self {
+            columns,
+            starts: vec![0],
+            indices: Vec::new(),
+            values: Vec::new(),
+        }
+    }
+
+    /// Appends a row of (column, value) pairs.
+    ///
+    /// # Errors
+    /// If the columns do not increase or are out of range. The message counts them from 1.
+    pub fn push(&mut self, row: &[(u32, f64)]) -> Result<(), String> {
+        for pair in row.windows(2) {
+            if pair[1].0 <= pair[0].0 {
+                let index = pair[1].0 + 1;
+                let problem = "is out of order; indices must be strictly increasing";
+                return Err(format!("index {index} {problem}"));
+            }
+        }
+        if let Some((column, _)) = row.last()
+            && *column as usize >= self.columns
+        {
+            let (index, columns) = (column + 1, self.columns);
+            return Err(format!(
+                "index {index} is too large; allowed: 1 to {columns}"
+            ));
+        }
+        self.indices.extend(row.iter().map(|(column, _)| *column));
+        self.values.extend(row.iter().map(|(_, value)| *value));
+        self.starts.push(self.indices.len());
+        Ok(())
+    }
+
+    /// Returns the number of rows.
+    pub const fn rows(&self) -> usize {
+        self.starts.len() - 1
+    }
+
+    /// Returns the number of stored entries.
+    pub const fn entries(&self) -> usize {
+        self.values.len()
+    }
+
+    /// Returns the column indices and values of one row.
+    pub fn row(&self, row: usize) -> (&[u32], &[f64]) {
+        let range = self.starts[row]..self.starts[row + 1];
+        (&self.indices[range.clone()], &self.values[range])
+    }
+
+    /// Returns aᵀx for one row a. It uses four interleaved sums, which are added pairwise.
+    pub fn dot(&self, row: usize, x: &[f64]) -> f64 {
+        let (columns, values) = self.row(row);
+        let (column_blocks, columns) = columns.as_chunks::<4>();
+        let (value_blocks, values) = values.as_chunks::<4>();
+        let mut sums = [0.0; 4];
+        for (columns, values) in column_blocks.iter().zip(value_blocks) {
+            for lane in 0..4 {
+                sums[lane] += values[lane] * x[columns[lane] as usize];
+            }
+        }
+        for (sum, (column, value)) in sums.iter_mut().zip(columns.iter().zip(values)) {
+            *sum += value * x[*column as usize];
+        }
+        (sums[0] + sums[1]) + (sums[2] + sums[3])
+    }
+
+    /// Adds `factor` times one row to `out`.
+    pub fn add_row(&self, row: usize, factor: f64, out: &mut [f64]) {
+        let (columns, values) = self.row(row);
+        for (column, value) in columns.iter().zip(values) {
+            out[*column as usize] += factor * value;
+        }
+    }
+
+    /// Scales every non-zero row to unit length.
+    pub fn normalise_rows(&mut self) {
+        for range in self.starts.windows(2) {
+            let values = &mut self.values[range[0]..range[1]];
+            let length = kernels::norm(values);
+            if length > 0.0 {
+                scale(1.0 / length, values);
+            }
+        }
+    }
+}
+
+/// Reads a two-class LIBSVM file and maps its labels to −1 and +1. If that changes them, prints the
+/// mapping once.
+///
+/// # Errors
+/// If a line is malformed, an index exceeds `columns`, or there are not exactly two classes.
+pub fn read(path: &str, columns: usize) -> Result<(Csr, Vec<f64>), String> {
+    let rows = sparse_rows(path)?;
+    let features = features(&rows, columns)?;
+    let [low, high] = classes(&rows.labels)?;
+    if [low, high].map(f64::to_bits) != [-1.0, 1.0].map(f64::to_bits) {
+        user_file::remark(path, &format!("label {low} is class −1 and {high} is +1"));
+    }
+    let labels = rows.labels.iter();
+    let labels = labels.map(|label| if *label < high { -1.0 } else { 1.0 });
+    Ok((features, labels.collect()))
+}
+
+/// Converts parsed rows to a matrix with the given number of columns.
+pub(crate) fn features(rows: &SparseRows, columns: usize) -> Result<Csr, String> {
+    if rows.width > columns {
+        let (line, width) = (rows.widest_line, rows.width);
+        return Err(format!(
+            "line {line}: index {width} is too large; allowed: 1 to {columns}, which is `terms`"
+        ));
+    }
+    let mut features = Csr::new(columns);
+    rows.rows().try_for_each(|row| features.push(row))?;
+    Ok(features)
+}
+
+/// Returns the two distinct labels in increasing order.
+///
+/// # Errors
+/// If there are not exactly two.
+pub fn classes(labels: &[f64]) -> Result<[f64; 2], String> {
+    let mut classes = labels.to_vec();
+    classes.sort_by(f64::total_cmp);
+    classes.dedup_by(|a, b| a.partial_cmp(&b).is_some_and(std::cmp::Ordering::is_eq));
+    <[f64; 2]>::try_from(classes).map_err(|classes| {
+        let shown: Vec<String> = classes.iter().take(4).map(f64::to_string).collect();
+        let (count, shown) = (classes.len(), shown.join(", "));
+        format!("expected 2 classes, found {count} ({shown})")
+    })
+}
+
+/// Generates a labelled corpus with TF-IDF features.
+///
+/// A document has one word plus a Poisson number, `length` on average. Term j has a probability ∝
+/// 1/(j + 10)^1.1 and the weight (1 + ln tf) ln((1 + m)/(1 + df)); rows are scaled to unit length.
+/// A label is +1 with probability σ(4z), where z = Aw for a Gaussian w, centred by its median and
+/// divided by its standard deviation. Here tf and df are the term and document frequencies, m is
+/// the number of documents, and σ is the sigmoid.
+pub fn text_like(
+    terms: usize,
+    documents: usize,
+    length: f64,
+    rng: &mut ChaCha8Rng,
+) -> (Csr, Vec<f64>) {
+    let mut total = 0.0;
+    let weights = (0..terms).map(|term| libm::pow(term as f64 + 10.0, -1.1));
+    let cumulative = weights.map(|weight| {
+        total += weight;
+        total
+    });
+    let cumulative: Vec<f64> = cumulative.collect();
+    let mut document_frequency = vec![0_u32; terms];
+    let mut rows: Vec<Vec<(u32, f64)>> = Vec::with_capacity(documents);
+    for _ in 0..documents {
+        let words = (0..=poisson(length - 1.0, rng)).map(|_| {
+            let target = random::unit(rng) * total;
+            let term = cumulative.partition_point(|weight| *weight <= target);
+            term.min(terms - 1) as u32
+        });
+        let mut words: Vec<u32> = words.collect();
+        words.sort_unstable();
+        let runs = words.chunk_by(|a, b| a == b);
+        rows.push(runs.map(|run| (run[0], run.len() as f64)).collect());
+        for (term, _) in &rows[rows.len() - 1] {
+            document_frequency[*term as usize] += 1;
+        }
+    }
+    let mut features = Csr::new(terms);
+    for row in &mut rows {
+        for (term, weight) in &mut *row {
+            let frequency = f64::from(document_frequency[*term as usize]);
+            let idf = libm::log((1.0 + documents as f64) / (1.0 + frequency));
+            *weight = (1.0 + libm::log(*weight)) * idf;
+        }
+        // This cannot fail, because the words are sorted.
+        let pushed = features.push(row);
+        debug_assert!(pushed.is_ok());
+    }
+    features.normalise_rows();
+    let labels = labels(&features, rng);
+    (features, labels)
+}
+
+fn labels(features: &Csr, rng: &mut ChaCha8Rng) -> Vec<f64> {
+    let normals = (0..features.columns).map(|_| random::standard_normal(rng));
+    let model: Vec<f64> = normals.collect();
+    let scores: Vec<f64> = (0..features.rows())
+        .map(|row| features.dot(row, &model))
+        .collect();
+    let (count, median_score) = (scores.len() as f64, median(&scores));
+    let mean = scores.iter().sum::<f64>() / count;
+    let squares = scores.iter().map(|score| (score - mean) * (score - mean));
+    let deviation = (squares.sum::<f64>() / count).sqrt();
+    let label = |score: &f64| {
+        let probability = elementary::sigmoid(4.0 * (score - median_score) / deviation);
+        if random::unit(rng) < probability {
+            1.0
+        } else {
+            -1.0
+        }
+    };
+    scores.iter().map(label).collect()
+}
+
+/// Draws a Poisson number by Knuth's algorithm, which suits means up to a few hundred.
+fn poisson(mean: f64, rng: &mut ChaCha8Rng) -> u32 {
+    let limit = libm::exp(-mean);
+    let mut product = random::unit(rng);
+    let mut count = 0;
+    while product > limit {
+        product *= random::unit(rng);
+        count += 1;
+    }
+    count
+}
+
+/// Returns the training rows and labels of a news corpus.
+///
+/// Each row of the dataset is (document, term, count, class), with documents and terms numbered
+/// from 0. The weights are (1 + ln tf)(ln((1 + m)/(1 + df)) + 1) over all documents, and rows are
+/// scaled to unit length. Classes 0 and 4 (business and technology) are +1. Every fifth document is
+/// held out for testing.
+pub fn news(dataset: &Dataset) -> (Csr, Vec<f64>) {
+    tf_idf(dataset, true)
+}
+
+/// Returns [`news`] for the shipped corpus. A user's corpus keeps all of its documents, since no
+/// experiment has a test set.
+pub(crate) fn corpus(dataset: &Dataset) -> (Csr, Vec<f64>) {
+    const SHIPPED_WORD_COUNTS: usize = 426_166;
+    tf_idf(dataset, dataset.rows == SHIPPED_WORD_COUNTS)
+}
+
+fn tf_idf(dataset: &Dataset, holds_out: bool) -> (Csr, Vec<f64>) {
+    let mut documents: BTreeMap<usize, (Vec<(u32, f64)>, f64)> = BTreeMap::new();
+    let mut frequency: BTreeMap<u32, f64> = BTreeMap::new();
+    for row in 0..dataset.rows {
+        if let [document, term, count, class] = dataset.row(row) {
+            let entry = documents.entry(*document as usize).or_default();
+            entry.0.push((*term as u32, *count));
+            entry.1 = *class;
+            *frequency.entry(*term as u32).or_default() += 1.0;
+        }
+    }
+    let columns = frequency.keys().last().map_or(0, |term| *term as usize + 1);
+    let count = documents.len() as f64;
+    let (mut features, mut labels) = (Csr::new(columns), Vec::new());
+    for (index, (mut terms, class)) in documents.into_values().enumerate() {
+        if holds_out && index % 5 == 4 {
+            continue;
+        }
+        terms.sort_by_key(|(term, _)| *term);
+        for (term, weight) in &mut terms {
+            let idf = libm::log((1.0 + count) / (1.0 + frequency[term])) + 1.0;
+            *weight = (1.0 + libm::log(*weight)) * idf;
+        }
+        // Skip a document that lists a term twice.
+        if features.push(&terms).is_ok() {
+            let is_positive = !(0.5..=3.5).contains(&class);
+            labels.push(if is_positive { 1.0 } else { -1.0 });
+        }
+    }
+    features.normalise_rows();
+    (features, labels)
+}

@@ -1,0 +1,117 @@
+//! Logistic regression on sparse rows.
+
+use harness_numerics::elementary;
+use harness_numerics::kernels::{axpy, norm, squared_norm};
+
+use crate::problems::documents::Csr;
+use crate::problems::gradients::{Gradients, scale};
+use crate::problems::regression::solve;
+
+/// f(x) = (1/m) Σ ln(1 + e^(−y aᵀx)) + (1/2m)‖x‖².
+#[derive(Clone, Debug)]
+pub struct SparseLogistic {
+    /// The rows a.
+    pub features: Csr,
+    /// The labels y, each −1 or +1.
+    pub labels: Vec<f64>,
+}
+
+impl SparseLogistic {
+    /// Returns 1/m, which is also the regularisation weight.
+    fn row_weight(&self) -> f64 {
+        1.0 / self.labels.len() as f64
+    }
+
+    /// Returns the margin y aᵀx of every row.
+    fn margins(&self, point: &[f64]) -> Vec<f64> {
+        let rows = self.labels.iter().enumerate();
+        rows.map(|(row, label)| label * self.features.dot(row, point))
+            .collect()
+    }
+
+    /// Returns f(point).
+    pub fn value(&self, point: &[f64]) -> f64 {
+        let mut losses = self.margins(point);
+        scale(-1.0, &mut losses);
+        elementary::softplus_in_place(&mut losses);
+        self.row_weight() * (losses.iter().sum::<f64>() + 0.5 * squared_norm(point))
+    }
+
+    /// Returns ‖∇f(point)‖.
+    pub(crate) fn gradient_norm(&self, point: &[f64]) -> f64 {
+        let mut sum = point.to_vec();
+        for (row, margin) in self.margins(point).into_iter().enumerate() {
+            let factor = -self.labels[row] * elementary::sigmoid(-margin);
+            self.features.add_row(row, factor, &mut sum);
+        }
+        self.row_weight() * norm(&sum)
+    }
+
+    /// Returns the minimiser, computed by Newton-CG. Stops when ‖∇f‖ ≤ 1e-8, so that f is accurate
+    /// to m/2 · 1e-16, or when rounding prevents further progress.
+    pub fn minimiser(&self) -> Vec<f64> {
+        let row_weight = self.row_weight();
+        let mut point = vec![0.0; self.features.columns];
+        let mut value = self.value(&point);
+        for _ in 0..60 {
+            let mut gradient = point.clone();
+            scale(row_weight, &mut gradient);
+            let mut curvature = Vec::new();
+            for (row, margin) in self.margins(&point).into_iter().enumerate() {
+                let error_probability = elementary::sigmoid(-margin);
+                let factor = -row_weight * self.labels[row] * error_probability;
+                self.features.add_row(row, factor, &mut gradient);
+                curvature.push(row_weight * error_probability * (1.0 - error_probability));
+            }
+            let gradient_norm = norm(&gradient);
+            if gradient_norm <= 1e-8 {
+                break;
+            }
+            let operator = |direction: &[f64], out: &mut [f64]| {
+                out.fill(0.0);
+                axpy(row_weight, direction, out);
+                for (row, weight) in curvature.iter().enumerate() {
+                    let product = self.features.dot(row, direction);
+                    self.features.add_row(row, weight * product, out);
+                }
+            };
+            // Superlinear convergence needs a tolerance that shrinks faster than the gradient.
+            let step = solve(
+                operator,
+                &gradient,
+                gradient_norm * gradient_norm.sqrt().min(0.1),
+            );
+            let mut damping = 1.0;
+            loop {
+                let mut next = point.clone();
+                axpy(-damping, &step, &mut next);
+                let next_value = self.value(&next);
+                if next_value < value {
+                    (point, value) = (next, next_value);
+                    break;
+                }
+                damping *= 0.5;
+                if damping < 1e-6 {
+                    return point;
+                }
+            }
+        }
+        point
+    }
+}
+
+impl Gradients for &SparseLogistic {
+    fn add_gradient(&mut self, point: &[f64], rows: &[u32], factor: f64, out: &mut [f64]) {
+        let row_weight = factor / rows.len() as f64;
+        for row in rows {
+            let row = *row as usize;
+            let label = self.labels[row];
+            let derivative = -label * elementary::sigmoid(-label * self.features.dot(row, point));
+            self.features.add_row(row, row_weight * derivative, out);
+        }
+    }
+
+    fn add_regulariser(&mut self, point: &[f64], factor: f64, out: &mut [f64]) {
+        axpy(factor * self.row_weight(), point, out);
+    }
+}

@@ -2,6 +2,7 @@
 
 mod limits;
 mod method;
+mod plain;
 mod reference;
 mod vectors;
 

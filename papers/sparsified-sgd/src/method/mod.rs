@@ -1,9 +1,12 @@
 //! Gradient compression with error feedback, for your own training loop.
 //!
 //! A worker adds its scaled gradient to a residual, sends the compressed residual and keeps what the
-//! compressor dropped: ε ← ε + α g, s = Q(ε), ε ← ε − s. With [`TopK`] this is the paper's method.
+//! compressor dropped: ε ← ε + α g, s = Q(ε), ε ← ε − s. With [`TopK`] this is the paper's method,
+//! which [`plain`] writes out line by line.
 //!
 #![doc = include_str!("../../EXAMPLE.md")]
+
+pub mod plain;
 
 pub use crate::fast::compressors::{Compressor, OneBit, Quantised, RandomK, TopK};
 pub use crate::fast::library::{ErrorFeedback, Update};

@@ -3,6 +3,7 @@
 mod kernels;
 mod method;
 mod oracles;
+mod plain;
 mod reference;
 mod vectors;
 

@@ -1,0 +1,115 @@
+//! The optimised forms against `method::plain`.
+
+use harness_testkit::near;
+use sparsified_sgd::PAPER;
+use sparsified_sgd::cluster::{Cluster, Gradients, cut};
+use sparsified_sgd::compressors::Method;
+use sparsified_sgd::method::plain::{top_k, top_k_sgd};
+use sparsified_sgd::method::{ErrorFeedback, TopK};
+use sparsified_sgd::regression::Regression;
+
+use super::{normals, stream};
+
+const DIMENSION: usize = 20;
+const NODES: usize = 4;
+const STEPS: usize = 60;
+
+fn step_size(step: usize) -> f64 {
+    2.0 / (1 + step) as f64
+}
+
+/// Returns a regression with one row per node, so that sampling has no effect.
+fn problem() -> Regression {
+    Regression::drawn(DIMENSION, NODES, 0.1, 0.05, &mut stream(2))
+}
+
+fn gradient(mut problem: &Regression, node: usize, point: &[f64]) -> Vec<f64> {
+    let mut gradient = vec![0.0; DIMENSION];
+    problem.add_gradient(point, &[node as u32], 1.0, &mut gradient);
+    gradient
+}
+
+fn plain(problem: &Regression, kept: usize) -> Vec<f64> {
+    let gradient = |node, point: &[f64]| gradient(problem, node, point);
+    top_k_sgd(
+        vec![0.0; DIMENSION],
+        NODES,
+        kept,
+        STEPS,
+        step_size,
+        gradient,
+    )
+}
+
+#[test]
+fn every_line_of_the_pseudocode_is_quoted() {
+    let source = include_str!("../../src/method/plain.rs");
+    let (_, rest) = PAPER
+        .manifest
+        .split_once("pseudocode = '''\n")
+        .expect("pseudo-code");
+    let lines = rest.lines().take_while(|line| *line != "'''");
+    for (number, line) in (1..).zip(lines) {
+        let code = line.split('#').next().unwrap_or_default();
+        let words: Vec<&str> = code.split_whitespace().collect();
+        let comment = format!("// {number}: {}\n", words.join(" "));
+        assert!(source.contains(&comment), "missing: {comment}");
+    }
+}
+
+#[test]
+fn two_steps_by_hand() {
+    // The nodes send (3, 0) and (0, −2), and then (0, 4) and (0, −2).
+    let gradient = |node: usize, _: &[f64]| [vec![3.0, 2.0], vec![0.5, -2.0]][node].clone();
+    let end = top_k_sgd(vec![0.0; 2], 2, 1, 2, |_| 1.0, gradient);
+    near(&end, &[-1.5, 0.0], 0.0);
+    near(&top_k(&[1.0, -2.0, 2.0], 1), &[0.0, -2.0, 0.0], 0.0);
+}
+
+#[test]
+fn the_cluster_agrees() {
+    let (problem, partitions) = (problem(), cut(&[0, 1, 2, 3], NODES));
+    // Dense SGD has a step of its own, which equals top-k with all entries.
+    for (method, kept) in [
+        (Method::TopkEf, 1),
+        (Method::TopkEf, 3),
+        (Method::Dense, DIMENSION),
+    ] {
+        let (start, streams) = (vec![0.0; DIMENSION], |_: &str, _: &str| Ok(stream(0)));
+        let mut cluster =
+            Cluster::new(start, &partitions, method, kept, &streams).expect("streams");
+        for step in 0..STEPS {
+            cluster.step(&mut &problem, step_size(step));
+        }
+        near(&cluster.parameters, &plain(&problem, kept), 1e-12);
+    }
+}
+
+#[test]
+fn the_library_agrees() {
+    let (problem, mut point) = (problem(), vec![0.0; DIMENSION]);
+    let mut workers = vec![ErrorFeedback::new(TopK::new(3), DIMENSION); NODES];
+    for step in 0..STEPS {
+        let before = point.clone();
+        for (node, worker) in workers.iter_mut().enumerate() {
+            let update = worker.compress(step_size(step), &gradient(&problem, node, &before));
+            update.add_to(-1.0 / NODES as f64, &mut point);
+        }
+    }
+    near(&point, &plain(&problem, 3), 1e-12);
+}
+
+/// The lengths reach each strategy of the selector, and rounding creates ties.
+#[test]
+fn selection_agrees() {
+    for (length, kept) in [(7, 9), (100, 10), (5000, 2), (20_000, 400)] {
+        let values = normals(length, 1).into_iter();
+        let values: Vec<f64> = values.map(|value| (4.0 * value).round()).collect();
+        let (mut worker, mut sent) = (
+            ErrorFeedback::new(TopK::new(kept), length),
+            vec![0.0; length],
+        );
+        worker.compress(1.0, &values).add_to(1.0, &mut sent);
+        near(&sent, &top_k(&values, kept), 0.0);
+    }
+}

@@ -99,6 +99,28 @@ fn a_download_that_breaks_off_is_refused() {
 }
 
 #[test]
+fn sparse_rows_in_two_files_become_one_table_of_entries() {
+    let (first, second) = ("-1 |f 2:5.0e-01 7:1\n", "1 1:0.25\n");
+    let table = "row,column,value,label\n0,1,0.5,-1\n0,6,1,-1\n1,0,0.25,1\n";
+    let server = Server::start(&[
+        ("/a.txt", Answer::Whole(first.into())),
+        ("/b.txt", Answer::Whole(second.into())),
+    ]);
+    let files = "[[files]]\npath = \"t.csv\"\nformat = \"csv\"\nrows = 3\ncolumns = 4";
+    let far = |path: &str| {
+        let (url, download) = (server.url(path), [first, second].concat());
+        let files = format!("{files}\n{}", Far::digest(table));
+        Far::with_files(&format!("url = \"{url}\""), download.as_bytes(), &files)
+    };
+    let ordered = far("/{a,b}.txt");
+    ordered.fetch().expect("both files are served");
+    assert_eq!(ordered.files()["far/t.csv"], table.as_bytes());
+    assert_says(&far("/{b,a}.txt").refused(), &["SHA-256"]);
+    assert_says(&far("/{a,b,a}.txt").refused(), &["more than"]);
+    assert_says(&far("/{a,c}.txt").refused(), &["cannot fetch", "/c.txt"]);
+}
+
+#[test]
 fn server_errors_and_redirects_are_refused() {
     let table = TABLE.as_bytes();
     let server = Server::start(&[

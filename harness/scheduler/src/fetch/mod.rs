@@ -7,6 +7,7 @@
 mod client;
 mod error;
 mod idx;
+mod sparse;
 mod staging;
 mod unpack;
 
@@ -21,7 +22,7 @@ pub use client::Clients;
 pub use error::FetchError;
 
 use crate::datasets::digest::sha256_of;
-use crate::datasets::{Datasets, Meta, Origin, read_from};
+use crate::datasets::{Datasets, Format, Meta, Origin, read_from};
 use crate::sizes::check_size;
 use staging::Staging;
 use unpack::{single, unpack};
@@ -55,7 +56,11 @@ impl Datasets {
             )
         } else {
             let url = origin.url.clone().unwrap_or_default();
-            let content = client::file(name, &url, clients, origin.bytes)?;
+            let mut content = Vec::new();
+            for part in expand(&url) {
+                let limit = origin.bytes.saturating_sub(content.len() as u64);
+                content.extend(client::file(name, &part, clients, limit)?);
+            }
             (url, content)
         };
         check(name, origin, &what, &content)?;
@@ -116,6 +121,9 @@ impl Datasets {
                     ))
                 })?
             }
+            None if meta.files[0].format == Format::Csv && origin.is_some() => {
+                single(meta, sparse::entries(&content).unwrap_or(content))
+            }
             None => single(meta, content),
         };
         let folder = staging.write(&files)?;
@@ -125,6 +133,16 @@ impl Datasets {
         self.clear_cache();
         Ok(dataset)
     }
+}
+
+/// Expands a list in braces, as curl does: `a/{b,c}` stands for `a/b` and `a/c`.
+fn expand(url: &str) -> Vec<String> {
+    let parts = url.split_once('{').and_then(|(start, rest)| {
+        let (list, end) = rest.split_once('}')?;
+        let urls = list.split(',').map(|item| format!("{start}{item}{end}"));
+        list.contains(',').then(|| urls.collect())
+    });
+    parts.unwrap_or_else(|| vec![url.to_owned()])
 }
 
 fn no_origin(meta: &Meta) -> FetchError {

@@ -16,7 +16,6 @@ use crate::fast::network::{Activation, Delta, Identity, Network, Norms, Relu, So
 use crate::fast::passes::Passes;
 use crate::fast::training::{Steps, Stop, TrainingOutcome, adam, train_with};
 use crate::problems::data::Samples;
-use crate::problems::embedding::{EmbeddedMnist, embedded_mnist};
 
 /// The training data, which also determine the width.
 #[derive(Clone, Copy, Debug, Deserialize)]
@@ -30,8 +29,6 @@ enum Data {
     Digits,
     /// 2,048 embedded MNIST images, of width 25.
     Mnist,
-    /// All training images of MNIST, in the authors' embedding of width 25.
-    FullMnist,
 }
 
 const MNIST: &str = "mnist-10k";
@@ -111,7 +108,6 @@ impl Shared for Study {
             Data::Synthetic | Data::Wide => Vec::new(),
             Data::Digits => vec!["digits"],
             Data::Mnist => vec![MNIST],
-            Data::FullMnist => EmbeddedMnist {}.datasets(),
         }
     }
 
@@ -134,10 +130,6 @@ impl Shared for Study {
             Data::Mnist => {
                 let images = setup.dataset(MNIST)?;
                 let samples = Samples::embedded(images, 2048, &[[5, 2], [3, 2]], &mut rng);
-                self.train_all_depths::<25, 32>(&samples, setup)
-            }
-            Data::FullMnist => {
-                let [samples, _] = embedded_mnist(setup, &mut rng)?.map_err(CellError::Bug)?;
                 self.train_all_depths::<25, 32>(&samples, setup)
             }
         }

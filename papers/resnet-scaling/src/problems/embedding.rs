@@ -59,23 +59,16 @@ impl Shared for EmbeddedMnist {
     }
 
     fn make(&self, setup: &Setup<'_, '_>) -> Result<Self::Made, CellError> {
-        embedded_mnist(setup, &mut setup.stream("data")?)
+        let mut rng = setup.stream("data")?;
+        let layers = [5, 3].map(|side| Layer::draw(side, &mut rng));
+        let images = Images::of(setup.dataset(DATASET)?);
+        Ok(images.and_then(|images| samples(&layers, &images)))
     }
 
     fn bytes(sets: &Self::Made) -> usize {
         let sets = sets.iter().flatten();
         sets.map(|set| size_of_val(set.0.as_slice())).sum()
     }
-}
-
-/// Draws an embedding and applies it to the dataset.
-pub(crate) fn embedded_mnist(
-    setup: &Setup<'_, '_>,
-    rng: &mut impl Rng,
-) -> Result<<EmbeddedMnist as Shared>::Made, CellError> {
-    let layers = [5, 3].map(|side| Layer::draw(side, rng));
-    let images = Images::of(setup.dataset(DATASET)?);
-    Ok(images.and_then(|images| samples(&layers, &images)))
 }
 
 fn samples(layers: &[Layer; 2], images: &Images<'_>) -> Result<[Samples<WIDTH>; 2], String> {

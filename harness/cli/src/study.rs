@@ -12,7 +12,9 @@ pub(crate) fn lines(results: &Results<'_>) -> Vec<String> {
         return Vec::new();
     };
     let mut lines = Vec::new();
-    if summary.settings() > 0 {
+    if let Some((caption, rows)) = summary.ranking(MAX_SETTINGS) {
+        lines.extend([output::wrapped(&caption), output::columns(&rows)]);
+    } else if summary.settings() > 0 {
         let score = results.manifest.study().unwrap_or_default().score_name();
         let comma = if score == "Final" { "" } else { "," };
         let heading = format!("{score}{comma} mean [95 % confidence interval]");
@@ -23,8 +25,8 @@ pub(crate) fn lines(results: &Results<'_>) -> Vec<String> {
         lines.push(output::columns(&summary.table(MAX_SETTINGS, 1)));
     }
     lines.extend(
-        summary
-            .notes()
+        [summary.comparisons(results), summary.notes()]
+            .concat()
             .iter()
             .map(|note| output::wrapped(note) + "\n"),
     );

@@ -9,6 +9,7 @@ mod conclusion;
 mod confirm;
 mod contrast;
 mod finding;
+mod folds;
 mod inputs;
 mod judge;
 mod looks;
@@ -20,6 +21,7 @@ mod reasons;
 mod reduce;
 mod score;
 mod statement;
+pub(crate) mod tasks;
 mod validate;
 
 #[expect(deprecated, reason = "released name")]
@@ -42,4 +44,5 @@ pub use measure::{excuse_changed_grid, measure};
 pub use one_line::{confirmations, describe_comparison, describe_contrast};
 pub use problems::problems;
 pub use statement::JudgedStatement;
+pub use tasks::Tuning;
 pub use validate::{validate_refutable, validate_replicates};

@@ -9,6 +9,7 @@ use super::contrast::Contrast;
 use super::finding::{Measurement, Part};
 use super::looks::Design;
 use super::part::Levels;
+use super::{folds, tasks};
 use crate::axes::Axes;
 use crate::cell::Cell;
 use crate::model::{Claim, Manifest, Test};
@@ -53,13 +54,9 @@ fn parts<'a>(
             group,
             levels,
         );
-        (
-            question,
-            settings
-                .into_iter()
-                .collect::<Option<_>>()
-                .unwrap_or_default(),
-        )
+        let usable = settings.into_iter().collect::<Option<_>>();
+        let settings = folds::pool(&question, usable.unwrap_or_default());
+        (question, settings)
     };
     groups.into_iter().map(part).collect()
 }
@@ -100,8 +97,11 @@ fn plan<'a>(
 
 /// Estimates one part. The audit calls this again with other values.
 fn compare(question: &Question<'_>, settings: &[Setting<'_>]) -> Comparison {
+    if let Some(result) = tasks::compare(question, settings) {
+        return result;
+    }
     if let Some(contrast) = Contrast::new(question, settings) {
-        return contrast.judge();
+        return folds::annotate(contrast.judge(), settings);
     }
     let cause = match &question.empty.group {
         group if group.is_empty() => "a side has no finished runs".to_owned(),

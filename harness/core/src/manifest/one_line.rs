@@ -8,7 +8,7 @@ use super::rules::MAX_POINTS;
 use super::variation::differing;
 use super::{axes, scoring};
 use crate::axes::Axes;
-use crate::claims::groups;
+use crate::claims::{groups, tasks};
 use crate::diagnostics::{Problem, Span, list};
 use crate::grid;
 use crate::model::{
@@ -27,6 +27,8 @@ struct Sentence {
     verb: &'static str,
     object: String,
     margin: f64,
+    /// Whether the margin is a percentage.
+    is_percent: bool,
     metric: Option<String>,
 }
 
@@ -39,13 +41,14 @@ impl Sentence {
         let mut clauses =
             words[index..].chunk_by(|_, next| !["on", "by", "within"].contains(&next.as_str()));
         let object = clauses.next()?[1..].join(" ");
-        let (mut margin, mut metric) = (None, None);
+        let (mut margin, mut metric, mut is_percent) = (None, None, false);
         for clause in clauses {
             let rest = clause[1..].join(" ");
             match clause[0].as_str() {
                 "on" if metric.is_none() => metric = Some(rest),
                 word if word == margin_word && margin.is_none() => {
-                    margin = Some(Value::parse(&rest).as_f64()?);
+                    is_percent = rest.ends_with('%');
+                    margin = Some(Value::parse(rest.trim_end_matches(['%', ' '])).as_f64()?);
                 }
                 _ => return None,
             }
@@ -57,6 +60,7 @@ impl Sentence {
             verb,
             object,
             margin,
+            is_percent,
             metric,
         })
     }
@@ -152,6 +156,7 @@ pub(super) fn statement(table: &Table<'_>, test: &Test, scoring: Option<&Scoring
             tuned.distinct_strings(Node::line).join(" and ")
         ));
     }
+    parts.extend(tasks::is_aggregated(test).then(|| "across tasks".to_owned()));
     if !test.each.is_empty() {
         parts.push(format!("for every {}", test.each.join(" and ")));
     }
@@ -241,8 +246,51 @@ impl Names<'_> {
             uncontrolled: None,
             measured: None,
         };
-        self.range_over_untuned(&mut test, &self.axes(table.get("tune"))?)?;
+        let tuned = self.axes(table.get("tune"))?;
+        let pooled = self.pool(&mut test, &sentence, &tuned)?;
+        self.range_over_untuned(&mut test, &[tuned, pooled].concat())?;
         Ok(test)
+    }
+
+    /// Returns the axes whose runs a test combines: the folds, and the tasks of a comparison that reads several.
+    fn pool(
+        &self,
+        test: &mut Test,
+        sentence: &Sentence,
+        tuned: &[String],
+    ) -> Resolved<Vec<String>> {
+        let [task, fold] =
+            [Study::task_axis, Study::fold_axis].map(|axis| Some(axis(self.study?)?.name.clone()));
+        if let Some(axis) = task.iter().chain(&fold).find(|axis| tuned.contains(axis)) {
+            return self.problem(format!(
+                "`{axis}` is not a setting, so remove it from `tune`"
+            ));
+        }
+        let task = task.filter(|axis| {
+            let Statistic::Compare {
+                numerator,
+                denominators,
+                ..
+            } = &test.statistic
+            else {
+                return false;
+            };
+            let selected = self.points.iter().filter(|point| test.select.takes(point));
+            let is_named = denominators
+                .iter()
+                .chain([numerator])
+                .any(|side| side.get(axis).is_some());
+            differing(selected).contains(axis) && !is_named && !test.each.contains(axis)
+        });
+        if task.is_some() {
+            tasks::aggregate(test, sentence.is_percent || sentence.margin <= 0.0);
+        } else if sentence.is_percent {
+            return self.problem(
+                "a margin in % needs a comparison across `tasks`; give it in the metric's units"
+                    .to_owned(),
+            );
+        }
+        Ok(task.into_iter().chain(fold).collect())
     }
 
     fn problem<T>(&self, message: String) -> Resolved<T> {

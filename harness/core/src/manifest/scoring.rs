@@ -40,6 +40,13 @@ pub(super) fn rules(table: &Table<'_>, study: Option<&Study>) -> Option<Rules> {
     };
     if let Some(study) = study {
         rules.scoring = scoring(table, &study.metrics, study.scoring.clone());
+        let tuned = table.get("tune").map(Node::items).unwrap_or_default();
+        let axis = |item: &Node<'_>| find(&study.axes, item.value.as_str()?);
+        rules.tuned = tuned
+            .iter()
+            .filter_map(axis)
+            .map(|axis| axis.name.clone())
+            .collect();
         let words = Concern::ALL.map(|concern| (concern.name(), concern));
         let accepted = table.get("accept").map(Node::items).unwrap_or_default();
         rules.accepted = accepted
@@ -91,14 +98,19 @@ fn checkpoint(at: Node<'_>, metrics: &[Field]) -> Option<Checkpoint> {
     }
 }
 
+/// Finds an axis or metric by its column or its name.
+fn find<'a>(fields: &'a [Field], given: &str) -> Option<&'a Field> {
+    let by_column = fields.iter().find(|field| field.column == given);
+    by_column.or_else(|| {
+        fields
+            .iter()
+            .find(|field| field.name == Study::name_of(given))
+    })
+}
+
 fn metric(node: Node<'_>, metrics: &[Field]) -> Option<Field> {
     let given = node.line()?;
-    let by_column = metrics.iter().find(|metric| metric.column == given);
-    let found = by_column.or_else(|| {
-        metrics
-            .iter()
-            .find(|metric| metric.name == Study::name_of(given))
-    });
+    let found = find(metrics, given);
     if found.is_none() {
         let known = metrics.iter().map(|metric| metric.column.as_str());
         let problem = Problem::unknown(node.span, "metric", given, known);

@@ -68,6 +68,8 @@ impl Concern {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Rules {
     pub(crate) scoring: Scoring,
+    /// The names of the axes in `tune`.
+    pub(crate) tuned: Vec<String>,
     pub(crate) accepted: Vec<Concern>,
     /// The number of new seeds that confirm tuned settings; `None` for the default.
     pub(crate) confirm: Option<u32>,

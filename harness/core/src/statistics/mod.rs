@@ -5,6 +5,7 @@
 
 pub(crate) mod best;
 mod intervals;
+pub(crate) mod signed_rank;
 
 pub use harness_numerics::line::{Line, fit_line};
 pub use harness_numerics::statistics::{median, quantile};
@@ -56,6 +57,12 @@ pub fn standard_deviation(values: &[f64]) -> f64 {
         .map(|deviation| deviation * deviation)
         .sum();
     largest * (squares / (values.len() - 1) as f64).sqrt()
+}
+
+/// Returns the factor by which the overlap of training sets widens the standard error of a mean over `runs` results of
+/// cross-validation with this many folds. Source: Nadeau and Bengio (2003), corrected resampled t-test.
+pub fn fold_correction(runs: usize, folds: usize) -> f64 {
+    (1.0 + runs as f64 / (folds as f64 - 1.0)).sqrt()
 }
 
 /// Returns the values in ascending total order: −0 before 0, and NaN at the ends.

@@ -11,6 +11,7 @@ mod claims_one_line;
 mod claims_properties;
 mod claims_scoring;
 mod claims_statistics;
+mod claims_tasks;
 mod manifest;
 mod statistics;
 mod statistics_coverage;

@@ -1,99 +1,129 @@
 //! Dot charts: named values with confidence intervals, on an axis that need not include 0.
 
 use super::bars::elided;
-use super::scale::Scale;
-use super::scene::{Scene, Text, line, text_width};
-use super::style::disc;
+use super::focus::Spread;
+use super::range::{extent, padded};
+use super::scale::{Scale, coordinate};
+use super::scene::{Text, WIDTH, text_width};
+use super::sketch::{Mark, Sketch, Stroke};
+use crate::number::significant;
 
 const MARGIN: f64 = 20.0;
 const ROW_HEIGHT: f64 = 26.0;
+const MAX_NAME_WIDTH: f64 = 320.0;
+const MIN_AXIS_LENGTH: f64 = 320.0;
 
 /// A chart with one dot in each row.
 #[derive(Clone, Debug)]
 pub(crate) struct DotChart {
     pub(crate) x_label: String,
+    pub(crate) higher_is_better: bool,
     pub(crate) dots: Vec<Dot>,
 }
 
-/// A finite value. Its interval is not drawn if it is infinite.
+/// A named result.
 #[derive(Clone, Debug)]
 pub(crate) struct Dot {
     pub(crate) name: String,
-    pub(crate) value: f64,
-    pub(crate) interval: [f64; 2],
+    /// A finite value and the ends of its interval, which is not drawn if it is infinite.
+    pub(crate) values: [f64; 3],
 }
 
 impl DotChart {
-    /// Draws the chart at this width.
-    pub(crate) fn scene(&self, width: f64) -> Scene {
-        let bottom = MARGIN + ROW_HEIGHT * self.dots.len() as f64;
-        let mut scene = Scene {
-            width,
-            height: bottom + 56.0,
-            title: self.x_label.clone(),
-            description: "The mean of each setting, with its confidence interval.".to_owned(),
-            ..Scene::default()
-        };
-        let names: Vec<String> = self
+    /// Lays out the chart. A value far worse than the others is written at the end of the axis.
+    pub(crate) fn sketch(&self) -> Sketch {
+        let names = self
             .dots
             .iter()
-            .map(|dot| elided(&dot.name, 0.45 * width))
-            .collect();
+            .map(|dot| elided(&dot.name, MAX_NAME_WIDTH));
         let left = MARGIN
             + 1.1
                 * names
-                    .iter()
-                    .map(|name| text_width(name))
+                    .clone()
+                    .map(|name| text_width(&name))
                     .fold(0.0, f64::max);
-        let scale = self.scale((left, width - MARGIN));
+        let width = libm::ceil(left + MIN_AXIS_LENGTH + MARGIN).max(WIDTH);
+        let (right, bottom) = (width - MARGIN, MARGIN + ROW_HEIGHT * self.dots.len() as f64);
+        let mut sketch = Sketch {
+            width,
+            height: bottom + 56.0,
+            ..Sketch::default()
+        };
+        let scale = self.scale((left, right));
         for tick in scale.ticks(((width - left) / 70.0) as usize) {
             if let Some(label) = &tick.label {
-                scene.path("grid", line([(tick.pixel, MARGIN), (tick.pixel, bottom)]));
-                scene.text(label.text(tick.pixel, bottom + 19.0, "middle"));
+                sketch.line(Stroke::Grid, [(tick.pixel, MARGIN), (tick.pixel, bottom)]);
+                sketch
+                    .texts
+                    .push(label.text(tick.pixel, bottom + 19.0, "middle"));
             }
         }
-        scene.path("axis", line([(left, bottom), (width - MARGIN, bottom)]));
+        sketch.line(Stroke::Axis, [(left, bottom), (right, bottom)]);
         for (index, (dot, name)) in self.dots.iter().zip(names).enumerate() {
             let y = MARGIN + ROW_HEIGHT * (index as f64 + 0.5);
-            if dot.interval.iter().all(|end| end.is_finite()) {
-                scene.path(
-                    "line c0",
-                    line(dot.interval.map(|end| (scale.clamped_pixel(end), y))),
-                );
+            let [x, low, high] = dot.values.map(|value| scale.clamped_pixel(value));
+            sketch
+                .texts
+                .push(Text::new(left - 10.0, y + 5.0, "end", name));
+            if scale
+                .pixel_of(dot.values[0])
+                .is_some_and(|x| scale.contains_pixel(x))
+            {
+                if dot.values.iter().all(|value| value.is_finite()) {
+                    sketch.line(Stroke::Interval, [(low, y), (high, y)]);
+                }
+                sketch.marks.push((Mark::Dot, x, y));
+            } else {
+                let (mark, offset, anchor) = if x > left {
+                    (Mark::Right, -9.0, "end")
+                } else {
+                    (Mark::Left, 9.0, "start")
+                };
+                sketch.marks.push((mark, x, y));
+                sketch.texts.push(Text::new(
+                    x + offset,
+                    y + 5.0,
+                    anchor,
+                    significant(dot.values[0], 3),
+                ));
             }
-            scene.path("mark c0", disc(scale.clamped_pixel(dot.value), y));
-            scene.text(Text::new(left - 10.0, y + 5.0, "end", name));
         }
-        scene.text(Text::new(
-            width - MARGIN,
-            bottom + 42.0,
-            "end",
-            elided(&self.x_label, 0.85 * width),
-        ));
-        scene
+        let x_label = elided(&self.x_label, 0.85 * width);
+        sketch
+            .texts
+            .push(Text::new(right, bottom + 42.0, "end", x_label));
+        sketch
     }
 
-    /// Returns a linear scale, or a logarithmic one if positive values span two decades.
+    /// Returns a scale for all values but outliers, on which one long interval cannot flatten the others.
     fn scale(&self, pixels: (f64, f64)) -> Scale {
-        let values = || self.dots.iter().map(|dot| dot.value);
-        let min = values().fold(f64::INFINITY, f64::min);
-        let log = min > 0.0 && values().any(|value| value > 100.0 * min);
-        let all = values().chain(self.dots.iter().flat_map(|dot| dot.interval));
-        let positions = all
-            .filter_map(|value| super::coordinate(value, log))
-            .map(|x| (x, x));
-        let (low, high) = positions
-            .reduce(|a, b| (a.0.min(b.0), a.1.max(b.1)))
-            .unwrap_or_default();
-        let padding = 0.05
-            * if high - low > 1e-9 * high.abs() {
-                high - low
-            } else {
-                high.abs().max(1.0)
-            };
+        let all = self.dots.iter().map(|dot| dot.values);
+        let spread = Spread::new(all.clone(), self.higher_is_better);
+        let log = spread.is_positive() && spread.spans_decades();
+        let limit = spread.limit(log);
+        let shown =
+            all.filter(|values| limit.is_none_or(|limit| !spread.is_beyond(values[0], limit)));
+        let shown: Vec<_> = shown
+            .map(|values| values.map(|value| coordinate(value, log)))
+            .collect();
+        let (low, high) = extent(shown.iter().filter_map(|values| values[0])).unwrap_or_default();
+        let mut widths: Vec<f64> = shown
+            .iter()
+            .filter_map(|values| Some(values[2]? - values[1]?))
+            .collect();
+        widths.sort_by(f64::total_cmp);
+        let reach = 2.0
+            * widths
+                .get(widths.len() / 2)
+                .map_or(0.0, |typical| typical.max(0.25 * (high - low)));
+        let ends = shown
+            .iter()
+            .flatten()
+            .flatten()
+            .map(|end| end.clamp(low - reach, high + reach));
         Scale {
             log,
-            range: (low - padding, high + padding),
+            range: padded(extent(ends).unwrap_or_default(), 0.05),
             pixels,
         }
     }

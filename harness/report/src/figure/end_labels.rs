@@ -29,7 +29,7 @@ pub(super) fn required_width(
 ) -> Option<f64> {
     let last_column = grid.columns - 1;
     let panel = plot.panels.get(last_column)?;
-    if plot.panels.len() > 1 && (width < WIDE || plot.has_large_panels) {
+    if plot.has_legend_above || plot.panels.len() > 1 && (width < WIDE || plot.has_large_panels) {
         return None;
     }
     let (low, high) = x.per_panel[last_column];

@@ -4,7 +4,7 @@ use super::end_labels;
 use super::plot::{Panel, Plot};
 use super::range::{Ranges, horizontal, vertical};
 use super::scale::{Scale, Tick};
-use super::scene::{LINE_HEIGHT, Rectangle, WIDE, text_width, wrapped};
+use super::scene::{LINE_HEIGHT, Rectangle, WIDE, WIDTH, text_width, wrapped};
 
 /// The margin around a figure.
 const MARGIN: f64 = 8.0;
@@ -174,6 +174,21 @@ impl Layout {
             legend,
             end_labels,
             panels,
+        }
+    }
+}
+
+impl Plot {
+    /// Returns the width of the figure's file: wider than usual if a legend above would take more than three lines.
+    pub(crate) fn width(&self) -> f64 {
+        let legend = flow(self, &entries(self), 0.0, WIDTH);
+        let is_long = legend
+            .last()
+            .is_some_and(|label| label.y > 3.0 * LINE_HEIGHT);
+        match (self.has_legend_above, self.panels.len()) {
+            (true, 3..) => WIDE,
+            (true, _) if is_long => WIDTH.midpoint(WIDE),
+            _ => WIDTH,
         }
     }
 }

@@ -11,13 +11,16 @@ mod default_scale;
 mod dots;
 mod draw;
 mod end_labels;
+mod focus;
 mod forest;
 mod layout;
 mod plot;
 mod range;
+mod ranks;
 mod scale;
 mod scene;
 mod simplify;
+mod sketch;
 mod style;
 mod values;
 
@@ -32,8 +35,10 @@ pub(crate) use dots::{Dot, DotChart};
 pub(crate) use forest::{forest, worst_parts};
 pub(crate) use plot::{Curve, Panel, Plot, Series, Weight};
 pub(crate) use range::{horizontal, vertical};
+pub(crate) use ranks::rank_diagram;
 pub(crate) use scale::{Label, Scale, coordinate};
 pub(crate) use scene::{WIDE, WIDTH};
+pub(crate) use sketch::{Mark, Sketch, Stroke};
 pub(crate) use style::Styles;
 pub(crate) use values::values;
 

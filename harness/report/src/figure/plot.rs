@@ -38,6 +38,9 @@ pub(crate) struct Plot {
     /// Whether the panels show unrelated problems, so that each is large and has its own ranges.
     #[serde(skip)]
     pub(crate) has_large_panels: bool,
+    /// Whether the legend never moves beside the panels, where long names would take their width.
+    #[serde(skip)]
+    pub(crate) has_legend_above: bool,
     /// The indices of the series that stand out from the others.
     #[serde(skip)]
     pub(crate) emphasised: Vec<usize>,

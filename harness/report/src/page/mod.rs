@@ -37,7 +37,7 @@ use crate::json;
 use crate::race::{self, Leaderboard};
 use crate::results::{JudgedClaim, Report, Results, file_stem};
 use crate::stability::JudgedSeeds;
-use crate::study::StudySummary;
+use crate::study::{self, Content, StudySummary};
 use crate::templates;
 use harness_formats::error::ReportError;
 
@@ -87,7 +87,7 @@ pub(crate) fn render(
     let mut add_file = |name: String, text: String| drop(files.insert(name, text.into_bytes()));
     let plots = plots(manifest, &results.report);
     for (stem, plot) in &plots {
-        let svg = figure::svg(environment, plot, WIDTH)?;
+        let svg = figure::svg(environment, plot, plot.width())?;
         add_file(format!("figures/{stem}.svg"), svg);
     }
     let claims: Vec<Value> = results
@@ -144,11 +144,7 @@ pub(crate) fn render(
         let view = race::view(results, &board, (&chart, &figures), &origin.command);
         add_file("README.md".to_owned(), page("race.md", view)?);
     } else if let Some(study) = StudySummary::new(results) {
-        if let Some(chart) = study.chart() {
-            let svg = chart.scene(WIDTH).svg(environment)?;
-            add_file("figures/means.svg".to_owned(), svg);
-        }
-        let study = study.view(results);
+        let study = draw_study(results, &study, &mut add_file)?;
         let text = page("study.md", context! { study })?;
         add_file("README.md".to_owned(), text);
     } else if has_statements && paper::answers(results).is_some() {
@@ -183,6 +179,24 @@ pub(crate) fn render(
     add_file("claims.json".to_owned(), json::claims(results)?);
     add_file("conclusion.json".to_owned(), json::conclusion(results)?);
     Ok(files)
+}
+
+/// Adds the figures of a study, and returns its template data.
+fn draw_study(
+    results: &Results<'_>,
+    study: &StudySummary,
+    add_file: &mut impl FnMut(String, String),
+) -> Result<Value, ReportError> {
+    let (environment, exhibits) = (templates::environment()?, study.exhibits(results));
+    for exhibit in &exhibits {
+        let svg = match &exhibit.content {
+            Content::Table { .. } => continue,
+            Content::Sketch(sketch) => sketch.scene(&exhibit.caption).svg(environment)?,
+            Content::Plot(plot) => figure::svg(environment, plot, plot.width())?,
+        };
+        add_file(format!("figures/{}.svg", exhibit.id), svg);
+    }
+    Ok(study.view(results, &exhibits))
 }
 
 /// Adds the chart and the figures of a leaderboard.
@@ -254,7 +268,10 @@ pub(crate) fn plots(manifest: &Manifest, report: &Report) -> BTreeMap<String, Pl
     figures
         .into_iter()
         .map(|(stem, experiment, figure, rows)| {
-            let plot = Plot::new(manifest, experiment, figure, rows, &styles);
+            let mut plot = Plot::new(manifest, experiment, figure, rows, &styles);
+            if let Some(study) = manifest.study() {
+                study::adapt(manifest, &study, figure, rows, &mut plot);
+            }
             (stem, plot)
         })
         .filter(|(_, plot)| plot.shows_something())

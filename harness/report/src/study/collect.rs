@@ -1,138 +1,105 @@
 //! Reduces a study's runs to its table of means, and its figures to what can be read.
 
-use std::cmp::Ordering;
+use std::collections::BTreeMap;
 
-use harness_core::manifest::{Field, Manifest, Study};
-use harness_core::statistics::{mean, mean_interval};
-use harness_core::{Run, RunTable};
-use harness_formats::axes_text::encode;
-use harness_formats::summaries::{FigureRow, Summary, TableRow, TableRows};
+use harness_core::manifest::{Figure, Manifest, Study};
+use harness_core::{Axes, Run, RunTable};
+use harness_formats::axes_text::{encode, encode_value};
+use harness_formats::summaries::{FigureRow, TableRow, TableRows};
 
+use super::aggregate;
+use super::mean::{Mean, cost, row};
 use crate::results::{Report, file_stem};
 
 /// The name of the table of means.
 pub(super) const MEANS: &str = "runs-means";
-/// The number of settings in a figure of curves.
+/// The number of curves in a panel, and of panels in a figure.
 pub(super) const MAX_CURVES: usize = 8;
+pub(super) const MAX_PANELS: usize = 12;
 /// The number of points of one curve.
 const MAX_POINTS: usize = 400;
-/// The rows of a metric in the table are called `METRIC:STATISTIC`.
-const STATISTICS: [&str; 3] = ["mean", "ci-low", "ci-high"];
 
-/// The mean of a metric's final values at one setting.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Mean {
-    pub(super) n: usize,
-    /// The mean and the ends of its 95 % confidence interval.
-    pub(super) values: [f64; 3],
-}
-
-impl Mean {
-    fn of(runs: &[Run], metric: &Field) -> Option<Self> {
-        let last = |run: &Run| {
-            let curve = || run.records.curves.get(&metric.name)?.values.last();
-            run.records
-                .scalars
-                .get(&metric.name)
-                .or_else(curve)
-                .copied()
-        };
-        let values: Vec<f64> = runs.iter().filter_map(last).collect();
-        let interval = mean_interval(&values, 0.95);
-        (!values.is_empty()).then(|| Self {
-            n: values.len(),
-            values: [mean(&values), interval.low, interval.high],
-        })
-    }
-
-    /// Reads a mean from the rows of one setting.
-    pub(super) fn find(rows: &[TableRow], metric: &Field) -> Option<Self> {
-        let [centre, low, high] = STATISTICS.map(|statistic| {
-            let name = format!("{}:{statistic}", metric.name);
-            rows.iter().find(|row| row.metric == name).map(|row| row.y)
-        });
-        Some(Self {
-            n: centre?.n,
-            values: [centre?.median, low?.median, high?.median],
-        })
-    }
-}
-
-/// Orders means from best to worst.
-pub(super) fn order(metric: &Field, a: Option<Mean>, b: Option<Mean>) -> Ordering {
-    let cost = |mean: Option<Mean>| {
-        let value = mean
-            .map(|mean| mean.values[0])
-            .filter(|value| value.is_finite());
-        value.map_or(f64::INFINITY, |value| {
-            if metric.higher_is_better {
-                -value
-            } else {
-                value
-            }
-        })
-    };
-    cost(a).total_cmp(&cost(b))
-}
+/// The runs of each setting, with those of all folds together.
+pub(super) type Settings<'a> = BTreeMap<Axes, Vec<&'a Run>>;
 
 /// Completes the report of a study. Other reports stay as they are.
 pub(crate) fn collect(manifest: &Manifest, table: &RunTable, report: &mut Report) {
     let Some((study, experiment)) = manifest.study().zip(manifest.experiments.first()) else {
         return;
     };
-    let (mut rows, mut settings) = (Vec::new(), Vec::new());
+    let folds = Vec::from_iter(study.fold_axis().map(|axis| axis.name.clone()));
+    let mut settings = Settings::new();
     for runs in table.runs().chunk_by(|a, b| a.cell.axes == b.cell.axes) {
-        let axes = &runs[0].cell.axes;
-        let row = |metric: String, n, value| TableRow {
-            axes: axes.clone(),
-            metric,
-            y: Summary {
-                n,
-                ..Summary::of_one(value)
-            },
-        };
+        settings
+            .entry(runs[0].cell.axes.without(&folds))
+            .or_default()
+            .extend(runs);
+    }
+    let (mut rows, mut costs) = (Vec::new(), Vec::new());
+    for (axes, runs) in &settings {
         let means: Vec<_> = study
             .metrics
             .iter()
-            .map(|metric| Mean::of(runs, metric))
+            .map(|metric| Mean::of(&study, runs, metric))
             .collect();
         for (metric, mean) in study.metrics.iter().zip(&means) {
-            let Some(mean) = mean else { continue };
-            let values = STATISTICS.iter().zip(mean.values);
-            rows.extend(values.map(|(statistic, value)| {
-                row(format!("{}:{statistic}", metric.name), mean.n, value)
-            }));
+            rows.extend(mean.iter().flat_map(|mean| mean.rows(axes, &metric.name)));
         }
         let repeats = runs[0].records.scalars.get(Study::REPEATS);
-        rows.extend(repeats.map(|value| row(Study::REPEATS.to_owned(), 1, *value)));
-        settings.push((axes, means[0]));
+        rows.extend(repeats.map(|value| row(axes, Study::REPEATS.to_owned(), 1, *value)));
+        costs.push((axes, cost(&study.metrics[0], means[0])));
     }
-    let axes = experiment
-        .axis_names()
-        .into_iter()
-        .map(str::to_owned)
-        .collect();
-    report
-        .tables
-        .insert(MEANS.to_owned(), TableRows { axes, rows });
+    report.tables.insert(MEANS.to_owned(), table_of(rows));
 
-    settings.sort_by(|a, b| order(&study.metrics[0], a.1, b.1));
+    let drawn = aggregate::collect(manifest, &study, &settings, report).unwrap_or_else(|| {
+        costs.sort_by(|a, b| a.1.total_cmp(&b.1));
+        costs
+            .iter()
+            .take(MAX_CURVES)
+            .map(|(point, _)| (*point, (*point).clone()))
+            .collect()
+    });
     for figure in &experiment.figures {
-        let best = settings.iter().take(MAX_CURVES);
-        let best: Vec<String> = best
-            .map(|(point, _)| encode(&point.only(figure.series.iter().map(String::as_str))))
-            .collect();
         if let Some(rows) = report
             .figures
             .get_mut(&file_stem(&experiment.name, &figure.id))
         {
-            let curves = rows.chunk_by(|a, b| a.series == b.series && a.panel == b.panel);
-            *rows = curves
-                .filter(|curve| curve.len() > 1 && best.contains(&curve[0].series))
-                .flat_map(thinned)
-                .collect();
+            *rows = curves(figure, rows, &drawn);
         }
     }
+}
+
+/// Returns a table with a column for each axis that its rows have.
+pub(super) fn table_of(rows: Vec<TableRow>) -> TableRows {
+    let axes = rows.first().into_iter().flat_map(|row| row.axes.names());
+    TableRows {
+        axes: axes.map(str::to_owned).collect(),
+        rows,
+    }
+}
+
+/// Returns the curves of some settings, each under the name of its method.
+fn curves(figure: &Figure, rows: &[FigureRow], drawn: &[(&Axes, Axes)]) -> Vec<FigureRow> {
+    let series = |point: &Axes| encode(&point.only(figure.series.iter().map(String::as_str)));
+    let panel = |point: &Axes| Some(encode_value(point.get(figure.panels.as_ref()?)?));
+    let names = drawn.iter().map(|(point, method)| {
+        (
+            (panel(point).unwrap_or_default(), series(point)),
+            series(method),
+        )
+    });
+    let names: BTreeMap<_, _> = names.collect();
+    let mut kept = Vec::new();
+    for curve in rows.chunk_by(|a, b| a.series == b.series && a.panel == b.panel) {
+        let name = names.get(&(curve[0].panel.clone(), curve[0].series.clone()));
+        if let Some(name) = name.filter(|_| curve.len() > 1) {
+            kept.extend(thinned(curve).map(|row| FigureRow {
+                series: name.clone(),
+                ..row
+            }));
+        }
+    }
+    kept
 }
 
 /// Returns evenly spaced points of a curve, including both ends.

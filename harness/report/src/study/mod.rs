@@ -1,23 +1,40 @@
 //! The report of a study: the mean of every setting, and where the numbers come from.
 
+mod aggregate;
+mod bootstrap;
 mod collect;
+mod exhibit;
+mod grid;
+mod labels;
+mod mean;
+mod ranks;
+mod tasks;
+
+use std::collections::BTreeSet;
 
 use harness_core::Axes;
-use harness_core::claims::{PartState, Verdict, describe_comparison};
+use harness_core::claims::{Claim, Finding, PartState, Verdict, describe_comparison};
 use harness_core::manifest::{Field, Study};
 use harness_formats::summaries::TableRow;
 use minijinja::{Value, context};
 
 pub(crate) use self::collect::collect;
-use self::collect::{MAX_CURVES, MEANS, Mean, order};
+use self::collect::{MAX_CURVES, MAX_PANELS, MEANS};
+pub(crate) use self::exhibit::{Content, Exhibit};
+use self::grid::Grid;
+pub(crate) use self::labels::adapt;
+use self::labels::{labels, naming_axes, value};
+use self::mean::{Mean, cost};
+use self::tasks::Tasks;
 use crate::figure::{Dot, DotChart};
-use crate::number::{decimal_place_for, rounded};
 use crate::results::Results;
 use crate::templates::{code, escape_literal};
 
 /// The number of settings in the page's table, and in its chart.
 const MAX_ROWS: usize = 100;
 const MAX_DOTS: usize = 24;
+/// The text of an empty cell.
+const MISSING: &str = "–";
 
 /// A study's settings, best first.
 #[derive(Debug)]
@@ -27,6 +44,7 @@ pub struct StudySummary {
     settings: Vec<(Axes, Vec<Option<Mean>>)>,
     /// Whether a repeated run gave the same bits; `None` if none was repeated.
     repeats: Option<bool>,
+    tasks: Option<Tasks>,
 }
 
 impl StudySummary {
@@ -39,7 +57,10 @@ impl StudySummary {
             .get(MEANS)
             .map_or(&[][..], |table| &table.rows);
         let setting = |rows: &[TableRow]| {
-            let means = study.metrics.iter().map(|metric| Mean::find(rows, metric));
+            let means = study
+                .metrics
+                .iter()
+                .map(|metric| Mean::find(rows, &metric.name));
             (rows[0].axes.clone(), means.collect::<Vec<_>>())
         };
         let mut settings: Vec<_> = rows
@@ -47,13 +68,15 @@ impl StudySummary {
             .map(setting)
             .collect();
         let first = study.metrics.first()?;
-        settings.sort_by(|a, b| order(first, a.1[0], b.1[0]));
+        settings.sort_by(|a, b| cost(first, a.1[0]).total_cmp(&cost(first, b.1[0])));
         let repeats = rows
             .iter()
             .filter(|row| row.metric == Study::REPEATS)
             .map(|row| row.y.median > 0.0)
             .min();
+        let grid = Grid::read(results.manifest, &study, &results.report);
         Some(Self {
+            tasks: grid.map(|grid| Tasks::new(&study, grid, &results.report)),
             study,
             settings,
             repeats,
@@ -67,7 +90,8 @@ impl StudySummary {
 
     /// Returns a header and the best settings, with up to `metrics` columns of means and confidence intervals.
     pub fn table(&self, settings: usize, metrics: usize) -> Vec<Vec<String>> {
-        let axes = self.varying_axes();
+        let points: Vec<&Axes> = self.settings.iter().map(|(point, _)| point).collect();
+        let axes = naming_axes(&self.study, &points);
         let names = axes
             .iter()
             .map(|axis| axis.column.clone())
@@ -86,11 +110,31 @@ impl StudySummary {
                     means
                         .iter()
                         .take(metrics)
-                        .map(|mean| mean.map_or_else(|| "–".to_owned(), text)),
+                        .map(|mean| mean.map_or_else(|| MISSING.to_owned(), Mean::with_limits)),
                 )
                 .collect()
         });
         std::iter::once(header).chain(rows).collect()
+    }
+
+    /// Returns a caption, and a header with the best methods across tasks; `None` unless methods are ranked.
+    pub fn ranking(&self, methods: usize) -> Option<(String, Vec<Vec<String>>)> {
+        self.tasks.as_ref()?.overview(&self.study, methods)
+    }
+
+    /// Says how each claim across tasks or folds was tested, and what its interval covers.
+    pub fn comparisons(&self, results: &Results<'_>) -> Vec<String> {
+        let judged = results
+            .judged()
+            .filter(|_| self.study.tasks.is_some() || self.study.folds.is_some());
+        let described = judged.filter_map(|(claim, finding)| {
+            Some(format!(
+                "{}: {}",
+                claim.id,
+                describe(results, claim, finding)?
+            ))
+        });
+        described.collect()
     }
 
     /// Returns what a reader must know about the runs, one sentence each.
@@ -119,64 +163,110 @@ impl StudySummary {
         [notes.as_slice(), &self.study.notes].concat()
     }
 
-    fn varying_axes(&self) -> Vec<&Field> {
-        let varies = |axis: &&Field| {
-            self.settings
-                .windows(2)
-                .any(|pair| pair[0].0.get(&axis.name) != pair[1].0.get(&axis.name))
+    /// Returns the tables and figures, apart from the curves.
+    pub(crate) fn exhibits(&self, results: &Results<'_>) -> Vec<Exhibit> {
+        if let Some(tasks) = &self.tasks {
+            return tasks.exhibits(&self.study, results);
+        }
+        let caption = |order: &str, count| {
+            format!(
+                "{}: mean and 95 % confidence interval, which covers {}{order}.{}",
+                self.study.score_name(),
+                covered(&self.study),
+                best_of(count, self.settings(), "settings")
+            )
         };
-        self.study.axes.iter().filter(varies).collect()
+        let chart = self.chart().map(|chart| {
+            Exhibit::new(
+                "means",
+                caption("", chart.dots.len()),
+                Content::Sketch(chart.sketch()),
+            )
+        });
+        let table = (self.settings() > 0).then(|| {
+            let rows = self.table(MAX_ROWS, usize::MAX);
+            let labels = rows[0].len() - 1 - self.study.metrics.len();
+            Exhibit::new(
+                "means",
+                caption("; best first", MAX_ROWS),
+                Content::Table {
+                    rows,
+                    labels,
+                    bold: BTreeSet::new(),
+                },
+            )
+        });
+        chart.into_iter().chain(table).collect()
     }
 
     /// Returns the chart of the first metric; `None` if it has no finite mean.
-    pub(crate) fn chart(&self) -> Option<DotChart> {
-        let axes = self.varying_axes();
-        let label = |point: &Axes, axis: &Field| match point
-            .get(&axis.name)
-            .and_then(|value| value.as_text())
-        {
-            Some(_) => value(point, axis),
-            None => format!("{} = {}", axis.name, value(point, axis)),
-        };
-        let dots = self
+    fn chart(&self) -> Option<DotChart> {
+        let best = self
             .settings
             .iter()
+            .filter_map(|(point, means)| Some((point, means[0]?.values)));
+        let best: Vec<_> = best
+            .filter(|(_, values)| values[0].is_finite())
             .take(MAX_DOTS)
-            .filter_map(|(point, means)| {
-                let [mean, low, high] = means[0]?.values;
-                let name = axes
+            .collect();
+        // Methods are ordered by their best result, and each method's numeric axes ascend.
+        let words = |point: &Axes| {
+            point.only(
+                point
                     .iter()
-                    .map(|axis| label(point, axis))
-                    .collect::<Vec<_>>()
-                    .join(", ");
-                mean.is_finite().then_some(Dot {
-                    name,
-                    value: mean,
-                    interval: [low, high],
-                })
-            });
-        let dots: Vec<Dot> = dots.collect();
-        (!dots.is_empty()).then(|| DotChart {
-            x_label: heading(&self.study.metrics[0]),
-            dots,
+                    .filter(|(_, value)| value.as_f64().is_none())
+                    .map(|(name, _)| name),
+            )
+        };
+        let mut ordered = best.clone();
+        ordered.sort_by_cached_key(|(point, _)| {
+            let method = best
+                .iter()
+                .position(|(other, _)| words(other) == words(point));
+            (
+                method,
+                self.study
+                    .axes
+                    .iter()
+                    .map(|axis| point.get(&axis.name))
+                    .collect::<Vec<_>>(),
+            )
+        });
+        let (points, values): (Vec<&Axes>, Vec<_>) = ordered.into_iter().unzip();
+        let dots = labels(&self.study, &points).into_iter().zip(values);
+        let metric = &self.study.metrics[0];
+        (!best.is_empty()).then(|| DotChart {
+            x_label: heading(metric),
+            higher_is_better: metric.higher_is_better,
+            dots: dots.map(|(name, values)| Dot { name, values }).collect(),
         })
     }
 
+    /// Says which curves the figures show, after a space; empty if they show all.
+    pub(crate) fn curves_note(&self) -> String {
+        let Some(Tasks { grid, .. }) = &self.tasks else {
+            return best_of(MAX_CURVES, self.settings(), "settings");
+        };
+        let mut note = best_of(MAX_CURVES, grid.methods.len(), "methods");
+        if grid.tasks.len() > MAX_PANELS {
+            note.extend([format!(
+                " The panels show the first {MAX_PANELS} of {} tasks.",
+                grid.tasks.len()
+            )]);
+        }
+        note
+    }
+
     /// Returns the template data.
-    pub(crate) fn view(&self, results: &Results<'_>) -> Value {
+    pub(crate) fn view(&self, results: &Results<'_>, exhibits: &[Exhibit]) -> Value {
         let escaped = |texts: &Vec<String>| {
             texts
                 .iter()
                 .map(|text| escape_literal(text))
                 .collect::<Value>()
         };
-        let one_line = results.manifest.annotations().one_line_claims;
-        let judged = results.judged().filter(|(claim, finding)| {
-            one_line.contains(&claim.id) && finding.verdict != Verdict::Untested
-        });
-        let contrasts = judged.filter_map(|(claim, finding)| {
-            let part = finding.deciding(claim)?;
-            let text = describe_comparison(results.manifest, results.size, claim, part, &results.report.measurements)?;
+        let contrasts = results.judged().filter_map(|(claim, finding)| {
+            let (part, text) = (finding.deciding(claim)?, describe(results, claim, finding)?);
             let met = finding.parts.iter().filter(|part| part.state == PartState::Met).count();
             Some(context! { id => &claim.id, text => escape_literal(&text), needed => part.needed, met, parts => finding.parts.len() })
         });
@@ -185,12 +275,25 @@ impl StudySummary {
             repeats => self.repeats,
             notes => escaped(&self.notes()),
             contrasts => contrasts.collect::<Value>(),
-            table => self.table(MAX_ROWS, usize::MAX).iter().map(escaped).collect::<Value>(),
-            settings => self.settings(),
-            dots => self.chart().map_or(0, |chart| chart.dots.len()),
-            max_curves => MAX_CURVES,
+            exhibits => exhibits.iter().map(Exhibit::view).collect::<Value>(),
+            curves_note => self.curves_note(),
         }
     }
+}
+
+/// Says how the deciding part of a one-line claim was tested.
+fn describe(results: &Results<'_>, claim: &Claim, finding: &Finding) -> Option<String> {
+    let Results {
+        manifest,
+        size,
+        report,
+        ..
+    } = results;
+    let is_one_line = manifest.annotations().one_line_claims.contains(&claim.id);
+    let part = finding
+        .deciding(claim)
+        .filter(|_| is_one_line && finding.verdict != Verdict::Untested)?;
+    describe_comparison(manifest, *size, claim, part, &report.measurements)
 }
 
 fn heading(metric: &Field) -> String {
@@ -202,22 +305,19 @@ fn heading(metric: &Field) -> String {
     format!("{} ({better} is better)", metric.column)
 }
 
-fn value(point: &Axes, axis: &Field) -> String {
-    let text = point.get(&axis.name).map(ToString::to_string);
-    text.filter(|text| !text.is_empty())
-        .unwrap_or_else(|| "none".to_owned())
+/// Names the variation that the interval of a mean covers.
+const fn covered(study: &Study) -> &'static str {
+    match study.folds {
+        Some(_) => "new data, by the Nadeau–Bengio correction",
+        None => "new seeds",
+    }
 }
 
-fn text(mean: Mean) -> String {
-    let [centre, low, high] = mean.values;
-    if !centre.is_finite() {
-        return "diverged".to_owned();
-    }
-    let place = decimal_place_for(centre, low, high, [f64::INFINITY; 2]);
-    let [centre, low, high] = mean.values.map(|value| rounded(value, place));
-    if mean.n < 2 || low == high {
-        centre
+/// Says that only some items are shown, after a space; empty if all are.
+fn best_of(shown: usize, all: usize, items: &str) -> String {
+    if shown < all {
+        format!(" Only the best {shown} of {all} {items} are shown.")
     } else {
-        format!("{centre} [{low}, {high}]")
+        String::new()
     }
 }

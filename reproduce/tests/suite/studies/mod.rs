@@ -2,6 +2,7 @@
 
 mod scripts;
 mod tables;
+mod tasks;
 
 use std::fs;
 

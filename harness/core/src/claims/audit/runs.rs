@@ -71,6 +71,8 @@ pub(in crate::claims) struct Setting<'a> {
     pub(in crate::claims) missing: Vec<u32>,
     /// The replicates that diverged and are left out, because the claim accepts that.
     pub(in crate::claims) dropped: Vec<u32>,
+    /// The point without its fold and the number of folds, if these are the runs of all folds.
+    pub(in crate::claims) pooled: Option<(Axes, usize)>,
 }
 
 impl<'a> Setting<'a> {
@@ -111,6 +113,7 @@ impl<'a> Setting<'a> {
                 .map(|row| row.replicate)
                 .collect(),
             dropped: Vec::new(),
+            pooled: None,
         })
     }
 
@@ -127,11 +130,20 @@ impl<'a> Setting<'a> {
         self.dropped.len() + self.runs.iter().filter(|run| run.value.is_nan()).count()
     }
 
+    /// Returns the axis values that all runs share.
+    pub(in crate::claims) fn axes(&self) -> &Axes {
+        self.pooled.as_ref().map_or(self.point, |(axes, _)| axes)
+    }
+
+    pub(in crate::claims) fn folds(&self) -> Option<usize> {
+        self.pooled.as_ref().map(|(_, folds)| *folds)
+    }
+
     pub(in crate::claims) fn label(&self) -> String {
-        if self.point.is_empty() {
+        if self.axes().is_empty() {
             "the only setting".to_owned()
         } else {
-            self.point.to_string()
+            self.axes().to_string()
         }
     }
 }
@@ -194,6 +206,7 @@ impl<'a> Question<'a> {
     /// Returns the results of a setting, where higher is better.
     pub(in crate::claims) fn sample(&self, setting: &Setting<'_>) -> Sample {
         let mut sample = sample(setting, |run| self.sign * run.value);
+        sample.folds = setting.folds();
         sample.trusts_constant_difference = self.rules.accepts(Concern::ConstantDifference);
         sample
     }

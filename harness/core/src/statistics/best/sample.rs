@@ -1,6 +1,6 @@
 //! The runs of one setting, and the standard error of the difference between two settings.
 
-use crate::statistics::{mean, standard_deviation};
+use crate::statistics::{fold_correction, mean, standard_deviation};
 
 /// The number of runs that a chosen setting needs.
 pub(crate) const MIN_RUNS: usize = 3;
@@ -24,6 +24,8 @@ pub(crate) struct Sample {
     pub(crate) must_pair: bool,
     /// Whether paired differences without variance give an interval of no width.
     pub(crate) trusts_constant_difference: bool,
+    /// The number of folds, if the runs come from cross-validation.
+    pub(crate) folds: Option<usize>,
 }
 
 /// The source of a difference's standard error.
@@ -132,9 +134,11 @@ impl Sample {
             .filter(|n| *n > 0)
             .min()
             .unwrap_or(0);
+        let overlap = self.folds.into_iter().chain(other.folds).min();
+        let most = a.len().max(b.len());
         Difference {
             mean: centre,
-            error,
+            error: error * overlap.map_or(1.0, |folds| fold_correction(most, folds)),
             degrees,
             runs,
             method,

@@ -24,6 +24,7 @@ mod bars;
 mod plot;
 mod race;
 mod results;
+mod study;
 mod table;
 mod text;
 

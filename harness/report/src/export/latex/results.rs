@@ -9,6 +9,7 @@ use crate::number::significant;
 use crate::page::{plots, text, verdict_word};
 use crate::race::{self, Leaderboard};
 use crate::results::{Results, file_stem};
+use crate::study::StudySummary;
 use harness_formats::summaries::{Band, Summary, TableRows};
 
 impl Document {
@@ -32,13 +33,18 @@ impl Document {
             document.table("claims", &claims(results));
             document.table("tests", &tests(results));
         }
+        let study = StudySummary::new(results);
+        if let Some(study) = &study {
+            document.study(results, study);
+        }
+        let note = study.map(|study| study.curves_note()).unwrap_or_default();
         let mut plots = plots(manifest, &results.report);
         for experiment in &manifest.experiments {
             let replicates = *experiment.replicates.at(results.size);
             for figure in &experiment.figures {
                 let stem = file_stem(&experiment.name, &figure.id);
                 if let Some(plot) = plots.remove(&stem) {
-                    document.plot(&stem, &line_plot(figure, plot, replicates));
+                    document.plot(&stem, &line_plot(figure, plot, replicates, &note));
                 }
             }
             for spec in &experiment.tables {
@@ -125,14 +131,14 @@ fn tests(results: &Results<'_>) -> Table {
     table
 }
 
-fn line_plot(figure: &Figure, plot: Plot, replicates: u32) -> LinePlot {
+fn line_plot(figure: &Figure, plot: Plot, replicates: u32, note: &str) -> LinePlot {
     let spread = match Band::for_replicates(replicates) {
         _ if replicates < 2 => "",
         Band::Range => "Lines show the median over replicates, and bands the range.",
         Band::Deciles => "Lines show the median over replicates, and bands the 10–90 % quantiles.",
     };
     let title = figure.title.trim_end_matches('.');
-    let caption = format!("{title}. {} {spread}", figure.caption.trim());
+    let caption = format!("{title}. {} {spread}{note}", figure.caption.trim());
     LinePlot::of_figure(caption.trim_end(), plot)
 }
 

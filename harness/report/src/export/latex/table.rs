@@ -1,6 +1,8 @@
 //! booktabs tables.
 
+use std::collections::BTreeSet;
 use std::fmt::Write as _;
+use std::ops::Range;
 
 use super::{caption, text};
 
@@ -28,6 +30,8 @@ pub struct Table {
     header: Vec<String>,
     columns: Vec<Column>,
     rows: Vec<Vec<String>>,
+    /// The row and column of each bold cell. The header is row 0.
+    pub(super) bold: BTreeSet<(usize, usize)>,
 }
 
 impl Table {
@@ -43,6 +47,7 @@ impl Table {
             header,
             columns,
             rows: Vec::new(),
+            bold: BTreeSet::new(),
         }
     }
 
@@ -71,26 +76,27 @@ impl Table {
                  \\begin{{tabular}}{{{layout}}}\n\\toprule\n{}\\midrule\n{}\\bottomrule\n\
                  \\end{{tabular}}}}\n\\end{{table}}\n",
                 caption(&self.caption, label, index),
-                line(&self.header),
-                rows.iter().map(|row| line(row)).collect::<String>(),
+                self.line(0, &self.header),
+                rows.map(|row| self.line(row + 1, &self.rows[row]))
+                    .collect::<String>(),
             );
         }
         source
     }
 
     /// Splits the rows into groups that fit on a page.
-    fn floats(&self) -> Vec<&[Vec<String>]> {
+    fn floats(&self) -> Vec<Range<usize>> {
         let mut floats = Vec::new();
         let (mut start, mut lines) = (0, 0);
         for (index, row) in self.rows.iter().enumerate() {
             let height = self.height(row);
             if index > start && lines + height > LINES_PER_FLOAT {
-                floats.push(&self.rows[start..index]);
+                floats.push(start..index);
                 (start, lines) = (index, 0);
             }
             lines += height;
         }
-        floats.push(&self.rows[start..]);
+        floats.push(start..self.rows.len());
         floats
     }
 
@@ -106,17 +112,24 @@ impl Table {
         });
         heights.fold(1, usize::max)
     }
-}
 
-fn line(cells: &[String]) -> String {
-    let cells: Vec<String> = cells
-        .iter()
-        .map(|cell| text::escape_with_code_spans(cell))
-        .collect();
-    let line = cells.join(" & ");
-    // The `\\` or rule before the row would take these as its argument.
-    let needs_guard = line.trim_start().starts_with(['[', '*']);
-    format!("{}{line} \\\\\n", if needs_guard { "{}" } else { "" })
+    fn line(&self, row: usize, cells: &[String]) -> String {
+        let cell = |(column, text): (usize, &String)| match text::escape_with_code_spans(text) {
+            text if self.bold.contains(&(row, column)) => {
+                format!("{{\\bfseries\\boldmath {text}}}")
+            }
+            text => text,
+        };
+        let line = cells
+            .iter()
+            .enumerate()
+            .map(cell)
+            .collect::<Vec<_>>()
+            .join(" & ");
+        // The `\\` or rule before the row would take these as its argument.
+        let needs_guard = line.trim_start().starts_with(['[', '*']);
+        format!("{}{line} \\\\\n", if needs_guard { "{}" } else { "" })
+    }
 }
 
 #[cfg(test)]

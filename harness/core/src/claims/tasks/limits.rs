@@ -1,0 +1,127 @@
+//! Lower confidence limits for the lead of one side across tasks.
+//!
+//! They compare that side's held-out runs with the other side's best, and count a task on which it diverged as lost.
+
+use super::scores::Score;
+use crate::statistics::signed_rank::Differences;
+use crate::statistics::{mean, student_t_quantile};
+
+/// The relative difference, in percent, up to which two means tie: the rounding error of a sum.
+const TIE: f64 = 1e-10;
+
+/// The unit of a task's difference.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Scale {
+    /// Percent of the mean of both magnitudes, so between −200 and 200.
+    Relative,
+    /// The metric's own.
+    Absolute,
+}
+
+impl Scale {
+    fn unit(self, a: f64, b: f64) -> f64 {
+        match self {
+            Self::Relative => 0.01 * a.abs().midpoint(b.abs()),
+            Self::Absolute => 1.0,
+        }
+    }
+
+    /// Returns the lead of a mean over another. Both are −∞ if they diverged.
+    pub(super) fn lead(self, a: f64, b: f64) -> f64 {
+        match (self, a - b) {
+            (Self::Relative, lead) if lead.is_infinite() => lead.signum() * 200.0,
+            (_, lead) if lead.is_infinite() || lead.abs() > TIE * Self::Relative.unit(a, b) => {
+                lead / self.unit(a, b)
+            }
+            _ => 0.0,
+        }
+    }
+
+    fn cautious_lead(self, [a, b]: [&Score; 2]) -> f64 {
+        match a.cautious() {
+            runs if runs.diverged > 0 => self.lead(f64::NEG_INFINITY, 0.0),
+            runs => self.lead(runs.mean, b.best.mean),
+        }
+    }
+}
+
+/// The lead of the first side.
+pub(super) struct Estimate {
+    /// The point estimate, which is not corrected for tuning.
+    pub(super) centre: f64,
+    uncertainty: Uncertainty,
+}
+
+enum Uncertainty {
+    Tasks(Differences),
+    Seeds { lead: f64, error: f64, degrees: f64 },
+}
+
+impl Estimate {
+    /// Treats the tasks as a random sample, by Wilcoxon's test.
+    pub(super) fn over_tasks(pairs: &[[&Score; 2]], scale: Scale, drops_ties: bool) -> Self {
+        let differences = |lead: &dyn Fn([&Score; 2]) -> f64| {
+            let leads = pairs.iter().map(|pair| lead(*pair));
+            Differences::new(
+                &leads
+                    .filter(|lead| !drops_ties || *lead != 0.0)
+                    .collect::<Vec<_>>(),
+            )
+        };
+        Self {
+            centre: differences(&|[a, b]| scale.lead(a.best.mean, b.best.mean)).estimate(),
+            uncertainty: Uncertainty::Tasks(differences(&|pair| scale.cautious_lead(pair))),
+        }
+    }
+
+    /// Treats the tasks as fixed and their runs as independent, by the Welch–Satterthwaite equation.
+    pub(super) fn over_seeds(pairs: &[[&Score; 2]], scale: Scale) -> Self {
+        let (mut variance, mut weights) = (0.0, 0.0);
+        for [a, b] in pairs {
+            let (a, b) = (a.cautious(), &b.best);
+            let difference = a.difference(b);
+            let error = difference.error / scale.unit(a.mean, b.mean) / pairs.len() as f64;
+            if a.diverged > 0 || a.has_fewer(2) || b.has_fewer(2) {
+                variance = f64::INFINITY;
+            } else if error > 0.0 {
+                variance += error * error;
+                weights += libm::pow(error, 4.0) / difference.degrees;
+            }
+        }
+        let average = |lead: &dyn Fn([&Score; 2]) -> f64| {
+            mean(&pairs.iter().map(|pair| lead(*pair)).collect::<Vec<_>>())
+        };
+        Self {
+            centre: average(&|[a, b]| scale.lead(a.best.mean, b.best.mean)),
+            uncertainty: Uncertainty::Seeds {
+                lead: average(&|pair| scale.cautious_lead(pair)),
+                error: variance.sqrt(),
+                degrees: Some(variance * variance / weights)
+                    .filter(|degrees| degrees.is_finite())
+                    .unwrap_or(1.0),
+            },
+        }
+    }
+
+    /// Returns the lower end of the two-sided confidence interval.
+    pub(super) fn lower_limit(&self, level: f64) -> f64 {
+        match self.uncertainty {
+            Uncertainty::Tasks(ref differences) => differences.lower_limit(level),
+            // `max` replaces the NaN of infinite terms.
+            Uncertainty::Seeds {
+                lead,
+                error,
+                degrees,
+            } => (lead - student_t_quantile(0.5 + 0.5 * level, degrees) * error)
+                .max(f64::NEG_INFINITY),
+        }
+    }
+
+    /// Returns the one-sided p-value of Wilcoxon's test, if that is used.
+    pub(super) fn p_value(&self) -> Option<f64> {
+        match &self.uncertainty {
+            Uncertainty::Tasks(differences) => Some(differences.p_value()),
+            Uncertainty::Seeds { .. } => None,
+        }
+    }
+}

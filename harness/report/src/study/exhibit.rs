@@ -1,0 +1,67 @@
+//! The tables and figures that a study's page and its LaTeX export share.
+
+use std::collections::BTreeSet;
+
+use minijinja::{Value, context};
+
+use crate::figure::{Plot, Sketch};
+use crate::templates::escape_literal;
+
+/// A table or figure. All of its text is plain.
+pub(crate) struct Exhibit {
+    /// The name of its file.
+    pub(crate) id: String,
+    pub(crate) caption: String,
+    pub(crate) content: Content,
+}
+
+/// What an exhibit shows.
+pub(crate) enum Content {
+    Table {
+        /// The first is the header.
+        rows: Vec<Vec<String>>,
+        /// The number of columns before the numbers.
+        labels: usize,
+        /// The row and column of each bold cell.
+        bold: BTreeSet<(usize, usize)>,
+    },
+    Sketch(Sketch),
+    Plot(Box<Plot>),
+}
+
+impl Exhibit {
+    pub(super) fn new(id: impl Into<String>, caption: String, content: Content) -> Self {
+        Self {
+            id: id.into(),
+            caption,
+            content,
+        }
+    }
+
+    /// Returns the template data.
+    pub(super) fn view(&self) -> Value {
+        let table = match &self.content {
+            Content::Table { rows, bold, .. } => {
+                let cell = |position, text: &String| match escape_literal(text) {
+                    text if bold.contains(&position) => format!("**{text}**"),
+                    text => text,
+                };
+                let row = |(row, cells): (usize, &Vec<String>)| -> Value {
+                    cells
+                        .iter()
+                        .enumerate()
+                        .map(|(column, text)| cell((row, column), text))
+                        .collect()
+                };
+                Some(rows.iter().enumerate().map(row).collect::<Value>())
+            }
+            Content::Sketch(_) | Content::Plot(_) => None,
+        };
+        let title = self
+            .caption
+            .split(['.', ',', ':', ';'])
+            .next()
+            .map(escape_literal);
+        context! { id => &self.id, title, caption => escape_literal(&self.caption).replace(" %", "&nbsp;%"), table }
+    }
+}

@@ -1,0 +1,113 @@
+//! The means of methods by tasks, and the methods' ranks.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use harness_core::claims::Tuning;
+use harness_core::manifest::{Field, Manifest, Study};
+use harness_core::{Axes, Value};
+
+use super::mean::{Mean, cost};
+use super::ranks::Ranks;
+use crate::number::natural_order;
+use crate::results::Report;
+
+/// The name of the table of methods by tasks.
+pub(super) const TASK_MEANS: &str = "tasks-means";
+
+/// A method: a setting apart from its task and its tuned axes.
+#[derive(Debug)]
+pub(super) struct Method {
+    pub(super) axes: Axes,
+    pub(super) means: BTreeMap<Value, Mean>,
+    /// `None` if it has results on at most half of the tasks, or nothing is ranked.
+    pub(super) rank: Option<f64>,
+}
+
+/// The results of a study with several tasks.
+#[derive(Debug)]
+pub(super) struct Grid {
+    pub(super) axis: Field,
+    pub(super) tuning: Tuning,
+    /// Best first.
+    pub(super) methods: Vec<Method>,
+    pub(super) tasks: Vec<Value>,
+    /// The tasks that all ranked methods have.
+    pub(super) shared: Vec<Value>,
+    pub(super) ranks: Option<Ranks>,
+}
+
+impl Grid {
+    /// Reads the table of methods by tasks, if there is one, and ranks its methods.
+    pub(super) fn read(manifest: &Manifest, study: &Study, report: &Report) -> Option<Self> {
+        let (axis, tuning) = (study.task_axis()?.clone(), Tuning::new(manifest)?);
+        let others = [tuning.axes.as_slice(), std::slice::from_ref(&axis.name)].concat();
+        let mut means: BTreeMap<Axes, BTreeMap<Value, Mean>> = BTreeMap::new();
+        for rows in report
+            .tables
+            .get(TASK_MEANS)?
+            .rows
+            .chunk_by(|a, b| a.axes == b.axes)
+        {
+            let (task, mean) = (
+                rows[0].axes.get(&axis.name)?,
+                Mean::find(rows, &tuning.metric.name)?,
+            );
+            means
+                .entry(rows[0].axes.without(&others))
+                .or_default()
+                .insert(task.clone(), mean);
+        }
+        let tasks: BTreeSet<&Value> = means.values().flat_map(BTreeMap::keys).collect();
+        let mut tasks: Vec<Value> = tasks.into_iter().cloned().collect();
+        tasks.sort_by_cached_key(|task| task.as_text().map(natural_order));
+        let methods = means.into_iter().map(|(axes, means)| Method {
+            axes,
+            means,
+            rank: None,
+        });
+        let mut grid = Self {
+            axis,
+            tuning,
+            methods: methods.collect(),
+            tasks,
+            shared: Vec::new(),
+            ranks: None,
+        };
+        grid.rank();
+        (grid.tasks.len() > 1).then_some(grid)
+    }
+
+    fn rank(&mut self) {
+        // Ranks need every method on every task, so a method with few results would discard most tasks.
+        let methods = self.methods.iter_mut();
+        let mut ranked: Vec<&mut Method> = methods
+            .filter(|method| 2 * method.means.len() > self.tasks.len())
+            .collect();
+        let is_shared =
+            |task: &&Value| ranked.iter().all(|method| method.means.contains_key(*task));
+        self.shared = self.tasks.iter().filter(is_shared).cloned().collect();
+        if ranked.len() < 2 || self.shared.len() < 2 {
+            return;
+        }
+        let costs = |task: &Value| -> Vec<f64> {
+            ranked
+                .iter()
+                .map(|method| cost(&self.tuning.metric, Some(method.means[task])))
+                .collect()
+        };
+        let ranks = Ranks::new(&self.shared.iter().map(costs).collect::<Vec<_>>());
+        for (method, rank) in ranked.iter_mut().zip(&ranks.means) {
+            method.rank = Some(*rank);
+        }
+        let rank = |method: &Method| method.rank.unwrap_or(f64::INFINITY);
+        self.methods.sort_by(|a, b| rank(a).total_cmp(&rank(b)));
+        self.ranks = Some(ranks);
+    }
+
+    /// Returns the methods that have a rank, with it.
+    pub(super) fn ranked(&self) -> impl Iterator<Item = (&Method, f64)> + Clone {
+        self.methods
+            .iter()
+            .filter_map(|method| Some((method, method.rank?)))
+    }
+}

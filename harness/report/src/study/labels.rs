@@ -1,0 +1,101 @@
+//! Short names for a study's settings, and its curves under those names.
+
+use std::collections::BTreeSet;
+
+use harness_core::Axes;
+use harness_core::manifest::{Field, Figure, Manifest, Study};
+use harness_formats::axes_text::decode_value;
+use harness_formats::summaries::FigureRow;
+
+use crate::figure::{Plot, value_label};
+
+/// The value that stands for an empty cell.
+const NONE: &str = "none";
+/// The number of characters above which labels lose the axes that they do not need.
+const LONG_LABEL: usize = 40;
+
+pub(super) fn value(point: &Axes, axis: &Field) -> String {
+    let text = point.get(&axis.name).map(ToString::to_string);
+    text.filter(|text| !text.is_empty())
+        .unwrap_or_else(|| NONE.to_owned())
+}
+
+/// Returns the axes that tell settings apart, or all of a lone setting's.
+pub(super) fn naming_axes<'a>(study: &'a Study, points: &[&Axes]) -> Vec<&'a Field> {
+    let names = |axis: &&Field| match points {
+        [only] => only.get(&axis.name).is_some(),
+        _ => points
+            .windows(2)
+            .any(|pair| pair[0].get(&axis.name) != pair[1].get(&axis.name)),
+    };
+    study.axes.iter().filter(names).collect()
+}
+
+/// Returns a distinct label for each setting, such as `adam, lr = 0.01`.
+pub(super) fn labels(study: &Study, points: &[&Axes]) -> Vec<String> {
+    let with = |axes: &[&Field]| -> Vec<String> {
+        points.iter().map(|point| label(point, axes)).collect()
+    };
+    let mut axes = naming_axes(study, points);
+    for index in (1..axes.len()).rev() {
+        let fewer = [&axes[..index], &axes[index + 1..]].concat();
+        let is_long = with(&axes)
+            .iter()
+            .any(|label| label.chars().count() > LONG_LABEL);
+        if is_long && with(&fewer).iter().collect::<BTreeSet<_>>().len() == points.len() {
+            axes = fewer;
+        }
+    }
+    with(&axes)
+}
+
+fn label(point: &Axes, axes: &[&Field]) -> String {
+    let parts = axes.iter().filter_map(|axis| match value(point, axis) {
+        text if text == NONE => None,
+        text if point.get(&axis.name)?.as_text().is_some() => Some(text),
+        number => Some(format!("{} = {number}", axis.name)),
+    });
+    match parts.collect::<Vec<_>>() {
+        parts if parts.is_empty() && !axes.is_empty() => format!("{} = {NONE}", axes[0].name),
+        parts => parts.join(", "),
+    }
+}
+
+/// Names a plot's series as the study's tables do.
+pub(super) fn relabel(study: &Study, plot: &mut Plot) {
+    let points: Vec<&Axes> = plot.series.iter().map(|series| &series.axes).collect();
+    let names = labels(study, &points);
+    plot.series
+        .iter_mut()
+        .zip(names)
+        .for_each(|(series, name)| series.name = name);
+    plot.has_legend_above = true;
+}
+
+/// Adapts the labels and the vertical axis of a figure of curves to a study's data.
+pub(crate) fn adapt(
+    manifest: &Manifest,
+    study: &Study,
+    figure: &Figure,
+    rows: &[FigureRow],
+    plot: &mut Plot,
+) {
+    relabel(study, plot);
+    let tasks: BTreeSet<&str> = rows.iter().map(|row| row.panel.as_str()).collect();
+    for (task, axis) in tasks
+        .into_iter()
+        .filter_map(|text| decode_value(text).ok().zip(figure.panels.as_ref()))
+    {
+        let title = value_label(manifest, axis, &task);
+        if let Some((panel, name)) = plot
+            .panels
+            .iter_mut()
+            .find(|panel| panel.title == title)
+            .zip(task.as_text())
+        {
+            name.clone_into(&mut panel.title);
+        }
+    }
+    let metric = study.metrics.iter().find(|metric| metric.name == figure.y);
+    plot.focus(metric.is_some_and(|metric| metric.higher_is_better));
+}

@@ -15,12 +15,14 @@ pub(crate) struct Layout<'a> {
     /// Cells per row.
     pub(crate) width: usize,
     /// The line of the first row, which may be the header.
-    start: usize,
+    pub(crate) start: usize,
     pub(crate) preamble: Preamble,
     /// Whether a full row that starts with a comment marker is data, such as a hashtag or a colour.
     pub(crate) keeps_marked_rows: bool,
     /// Whether comments after a row are removed.
     pub(crate) cuts_comments: bool,
+    /// Whether a row may omit its last cells.
+    pub(crate) allows_short_rows: bool,
     /// Notes for the user on how the file was read.
     pub(crate) remarks: Vec<String>,
 }
@@ -106,6 +108,7 @@ impl<'a> Layout<'a> {
             preamble: Preamble::None,
             keeps_marked_rows: false,
             cuts_comments: false,
+            allows_short_rows: false,
             remarks: Vec::new(),
         }
     }
@@ -197,7 +200,7 @@ impl<'a> Layout<'a> {
             if self.cuts_comments && row.cut_comment(self.width) {
                 annotated.add(row.line);
             }
-            if row.cells.len() < self.width || row.width() > self.width {
+            if row.cells.len() < self.width && !self.allows_short_rows || row.width() > self.width {
                 let (line, found, width) = (row.line, row.cells.len(), self.width);
                 return Err(format!(
                     "line {line}: expected {width} columns, found {found}"
@@ -307,7 +310,7 @@ fn parse_counts(row: &Row, width: usize) -> Option<Preamble> {
 }
 
 /// Returns the separator that gives the most uniform rows, the most numbers and the wanted names.
-fn detect_separator(text: &str, wanted: &[&str]) -> Separator {
+pub(crate) fn detect_separator(text: &str, wanted: &[&str]) -> Separator {
     if is_one_column_of_decimal_commas(&Rows::new(text, Separator::Semicolon).sample()) {
         return Separator::Semicolon;
     }

@@ -2,7 +2,8 @@
 //!
 //! Equivalent files give the same result. A file that can be read in two ways is refused with the option
 //! that decides. [`text`] decodes bytes; [`table`], [`network`] and [`sparse`] parse the text; [`prepare`]
-//! turns a table into features and labels; [`texts`] and [`words`] count words.
+//! turns a table into features and labels; [`texts`] and [`words`] count words. [`records`] leaves a table's
+//! cells as text.
 //!
 //! Use this crate only for users' own files, through [`axis`]: its sources enter the cache key only of
 //! cells whose axes name a file.
@@ -22,6 +23,7 @@ pub mod obstacles;
 pub mod options;
 pub mod plain;
 pub mod prepare;
+pub mod records;
 mod row_numbers;
 mod rows;
 pub mod sparse;

@@ -121,6 +121,11 @@ impl<'a> Rows<'a> {
 
     /// Returns the first rows, including comments.
     pub(crate) fn sample(&self) -> Vec<Row> {
+        self.sample_of(SAMPLE_ROWS)
+    }
+
+    /// Returns the first `size` rows, and the comments among them.
+    pub(crate) fn sample_of(&self, size: usize) -> Vec<Row> {
         let mut text = self.text;
         if text.len() > SAMPLE_BYTES {
             let start = text.floor_char_boundary(SAMPLE_BYTES);
@@ -131,7 +136,7 @@ impl<'a> Rows<'a> {
         let _ = Rows { text, ..*self }.for_each_row(|row| {
             count += usize::from(!row.is_comment);
             rows.push(row.clone());
-            (count < SAMPLE_ROWS).then_some(()).ok_or_else(String::new)
+            (count < size).then_some(()).ok_or_else(String::new)
         });
         rows
     }

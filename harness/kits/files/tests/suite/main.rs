@@ -3,6 +3,7 @@
 mod limits;
 mod networks;
 mod preparing;
+mod records;
 mod saved;
 mod tables;
 mod texts;

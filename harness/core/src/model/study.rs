@@ -35,6 +35,12 @@ pub struct Study {
     pub is_normalised: bool,
     /// The column that identifies a table's replicates.
     pub seed: Option<String>,
+    /// The pattern of a wide table's columns of results, such as `{method}`.
+    pub columns: Option<String>,
+    /// The columns that match that pattern but hold no results.
+    pub ignore: Vec<String>,
+    /// The doubtful choices of `new` that the user has not confirmed, one sentence each.
+    pub unconfirmed: Vec<String>,
     /// The column of steps.
     pub step: Option<String>,
     /// What is missing, repeated or unfinished in the table, one sentence each.
@@ -86,6 +92,14 @@ impl Study {
 
     fn axis(&self, column: &str) -> Option<&Field> {
         self.axes.iter().find(|axis| axis.column == column)
+    }
+
+    /// Returns the warning about [`Study::unconfirmed`], if there are any such choices.
+    pub fn unconfirmed_note(&self) -> Option<String> {
+        let choices = self.unconfirmed.join(" ");
+        (!choices.is_empty()).then(|| {
+            format!("Warning: the results rest on unconfirmed choices. {choices} Check them in paper.toml, then delete `unconfirmed`.")
+        })
     }
 
     /// Shortens a script's failure to its first line and the script's last; `None` for any other message.

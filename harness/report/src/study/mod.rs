@@ -145,7 +145,7 @@ impl StudySummary {
             seed,
             ..
         } = &self.study;
-        let mut notes = Vec::new();
+        let mut notes = Vec::from_iter(self.study.unconfirmed_note());
         if self.study.is_imported() {
             notes.push(format!(
                 "The results were imported from {results}, not rerun."

@@ -14,7 +14,7 @@ pub(in crate::manifest) static STUDY: Form = Form {
         required("command", Text, "The command of one run, with `{seed}`, `{out}` and a placeholder \
              for each axis.", "\"python3 train.py --lr {lr} --seed {seed}\"").unless("`results` is a table"),
         optional("results", Line, "The CSV, JSON or JSON Lines file that a run writes; without \
-             `command`, the CSV or Parquet table of all runs.", "\"{out}/metrics.csv\"")
+             `command`, the [table or pattern of files](study-tables.md) with all runs.", "\"{out}/metrics.csv\"")
             .or("the printed lines"),
         optional("pattern", OneOrMore(&Text), "A printed line, with a placeholder for each number.",
             "\"Average loss: {loss}\"").or("a metric's name, followed by a number"),
@@ -28,6 +28,10 @@ pub(in crate::manifest) static STUDY: Form = Form {
         optional("at", Table(&CLAIM_AT), "Where the table of means and all claims read a curve, instead of at \
              its last value.", "{ best = \"val_loss\" }"),
         optional("tune-on", Line, "The default of claims.", "\"val_loss\""),
+        optional("columns", Line, "The pattern of a wide table's columns of results.", "\"{method}\""),
+        optional("ignore", OneOrMore(&Line), "Columns that `columns` must not match.", "\"n_samples\""),
+        optional("unconfirmed", OneOrMore(&Line), "Doubtful choices, which every report shows until they are \
+             deleted.", "\"Higher is assumed to be better.\""),
         optional("step", Line, "The column of steps.", "\"epoch\"")
             .or("a usual name for a command; one row per run in a table"),
         optional("seed", Line, "A table's column of seeds or run identifiers.", "\"seed\"")

@@ -1,6 +1,7 @@
 //! Reads `[study]`, and derives a worker and an experiment from it.
 
 mod grid;
+mod guesses;
 mod tasks;
 
 use toml::de::{DeTable, DeValue};
@@ -66,6 +67,7 @@ pub(super) fn read<'a>(
     };
     let has_command = table.node.has("command");
     let ((), is_valid) = file.problems.track(|| {
+        guesses::read(&table, &mut study);
         if has_command {
             script(&table, &mut study, &mut spec);
         } else {

@@ -398,7 +398,7 @@ pub(crate) struct NewArguments {
     /// Create a study of an existing script, such as "python3 train.py --lr {lr} --seed {seed}"
     #[arg(long, conflicts_with_all = ["race", "outside", "python"])]
     pub(crate) command: Option<String>,
-    /// Create a study of a CSV or Parquet table; with --command, the file that each run writes
+    /// Create a study of a table, or of files such as 'logs/{method}/{seed}.csv'; with --command, the file that each run writes
     #[arg(long, value_name = "FILE", conflicts_with_all = ["race", "outside", "python"])]
     pub(crate) results: Option<String>,
     /// Title of the publication

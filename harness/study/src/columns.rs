@@ -1,22 +1,30 @@
-//! Reads a CSV or Parquet table of results as columns of text.
+//! Reads a table of results as columns of text: delimited text, Parquet or TensorBoard events.
+
+mod events;
+mod numbers;
+mod wide;
 
 use std::fmt::Write as _;
 
 use foldhash::fast::FixedState;
 use harness_core::Value;
-use harness_core::user_file::excerpt;
 use harness_formats::parquet_table::{ParquetTable, ParquetValue};
 use indexmap::IndexSet;
 use kit_files::Options;
-use kit_files::number::is_missing;
+use kit_files::limits::check_shape;
+use kit_files::records::Records;
+
+pub(crate) use self::events::Events;
+pub(crate) use self::numbers::{is_empty, is_summary, number};
 
 /// The axis value of an empty cell.
-pub(super) const NONE: &str = "none";
+pub(crate) const NONE: &str = "none";
+const MAX_ROWS: usize = 50_000_000;
 
 /// One column. Its cells share a buffer.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Column {
-    pub(super) name: String,
+pub(crate) struct Column {
+    pub(crate) name: String,
     text: String,
     ends: Vec<usize>,
 }
@@ -24,9 +32,15 @@ pub(super) struct Column {
 impl Column {
     fn new(name: &str) -> Self {
         Self {
-            name: name.trim().to_owned(),
+            name: name.trim().replace(char::is_control, " "),
             ..Self::default()
         }
+    }
+
+    fn from_cells(name: &str, cells: impl Iterator<Item = impl AsRef<str>>) -> Self {
+        let mut column = Self::new(name);
+        cells.for_each(|cell| column.push(cell.as_ref()));
+        column
     }
 
     fn push(&mut self, cell: &str) {
@@ -34,31 +48,26 @@ impl Column {
         self.ends.push(self.text.len());
     }
 
-    pub(super) fn cell(&self, row: usize) -> &str {
+    /// Adds empty cells until there are `rows`.
+    fn pad(&mut self, rows: usize) {
+        self.ends.resize(rows, self.text.len());
+    }
+
+    pub(crate) fn cell(&self, row: usize) -> &str {
         let start = row.checked_sub(1).map_or(0, |previous| self.ends[previous]);
         &self.text[start..self.ends[row]]
     }
 
-    pub(super) fn cells(&self) -> impl Iterator<Item = &str> {
+    pub(crate) fn cells(&self) -> impl Iterator<Item = &str> + Clone {
         (0..self.ends.len()).map(|row| self.cell(row))
     }
 
-    /// Parses every cell; `None` is an empty one.
-    pub(super) fn numbers(&self) -> Result<Vec<Option<f64>>, String> {
-        let parse = |(row, cell): (usize, &str)| match number(cell) {
-            None if !is_empty(cell) => Err(format!(
-                "line {}: `{}` in column `{}` is not a number; each cell needs the result of one run",
-                row + 2,
-                excerpt(cell),
-                self.name
-            )),
-            parsed => Ok(parsed),
-        };
-        self.cells().enumerate().map(parse).collect()
+    pub(crate) fn varies(&self) -> bool {
+        self.cells().any(|cell| cell != self.cell(0))
     }
 
     /// Returns the sorted distinct values, and each row's index among them. `1` and `1.0` are one value.
-    pub(super) fn levels(&self) -> (Vec<Value>, Vec<u32>) {
+    pub(crate) fn levels(&self) -> (Vec<Value>, Vec<u32>) {
         let mut texts = IndexSet::with_hasher(FixedState::default());
         let codes: Vec<usize> = self.cells().map(|cell| texts.insert_full(cell).0).collect();
         let value = |text: &str| match text {
@@ -67,6 +76,9 @@ impl Column {
             // Long identifiers would be rounded to the same number.
             _ if text.len() > 15 && text.bytes().all(|byte| byte.is_ascii_digit()) => {
                 Value::from(text)
+            }
+            _ if text.contains(char::is_control) => {
+                Value::from(text.replace(char::is_control, " "))
             }
             _ => Value::parse(text),
         };
@@ -83,20 +95,8 @@ impl Column {
     }
 }
 
-/// Parses a number, which may be a percentage or a printed tensor. `NaN` is a number: that of a diverged run.
-pub(super) fn number(cell: &str) -> Option<f64> {
-    cell.parse().ok().or_else(|| {
-        let inner = || cell.strip_prefix("tensor(")?.split([',', ')']).next();
-        cell.strip_suffix('%').or_else(inner)?.trim().parse().ok()
-    })
-}
-
-pub(super) fn is_empty(cell: &str) -> bool {
-    cell == "-" || is_missing(cell)
-}
-
 /// Groups rows by their group and their code. Returns the number of groups, and each row's new group.
-pub(super) fn refined(groups: &[u32], codes: &[u32]) -> (usize, Vec<u32>) {
+pub(crate) fn refined(groups: &[u32], codes: &[u32]) -> (usize, Vec<u32>) {
     let mut pairs = IndexSet::with_hasher(FixedState::default());
     let keys = groups
         .iter()
@@ -106,35 +106,64 @@ pub(super) fn refined(groups: &[u32], codes: &[u32]) -> (usize, Vec<u32>) {
     (pairs.len(), groups)
 }
 
+/// Where a row was read.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Origin {
+    /// The index of its file.
+    pub(crate) file: u32,
+    /// Its line, or its row in a Parquet file; 0 for events.
+    line: u32,
+}
+
+impl Origin {
+    pub(crate) const fn is_event(self) -> bool {
+        self.line == 0
+    }
+}
+
 /// A table.
-#[derive(Debug)]
-pub(super) struct Columns {
-    pub(super) all: Vec<Column>,
-    pub(super) rows: usize,
+#[derive(Debug, Default)]
+pub(crate) struct Columns {
+    pub(crate) all: Vec<Column>,
+    pub(crate) rows: usize,
+    pub(crate) origins: Vec<Origin>,
+    /// The name of each file, which is empty for a single table, and what it calls a line.
+    files: Vec<(String, &'static str)>,
+    /// The columns that come from placeholders.
+    pub(crate) placeholders: Vec<String>,
+    /// What the reader left out or had to decide.
+    pub(crate) remarks: Vec<String>,
+    /// Whether the seeds are only numbers at the end of runs' names.
+    pub(crate) has_guessed_seeds: bool,
 }
 
 impl Columns {
+    fn new(all: Vec<Column>, unit: &'static str, lines: impl Iterator<Item = u32>) -> Self {
+        let origins: Vec<Origin> = lines.map(|line| Origin { file: 0, line }).collect();
+        Self {
+            all,
+            rows: origins.len(),
+            origins,
+            files: vec![(String::new(), unit)],
+            ..Self::default()
+        }
+    }
+
     /// Reads a table. Columns that are not wanted have only their name.
-    pub(super) fn read(bytes: &[u8], is_wanted: &dyn Fn(&str) -> bool) -> Result<Self, String> {
+    pub(crate) fn read(bytes: &[u8], is_wanted: &dyn Fn(&str) -> bool) -> Result<Self, String> {
         if bytes.starts_with(b"PAR1") {
-            return Self::parquet(bytes, is_wanted);
+            Self::parquet(bytes, is_wanted)
+        } else if Events::is_start(bytes) {
+            let mut events = Events::default();
+            events.read(bytes, "", is_wanted)?;
+            events.into_columns()
+        } else {
+            Self::delimited(bytes, is_wanted)
         }
-        let text = kit_files::text::decode(bytes, &Options::default())?.text;
-        let mut text = text.trim_start_matches(['\r', '\n']);
-        while text.starts_with("# ") {
-            text = text.split_once('\n').map_or("", |(_, rest)| rest);
-        }
-        let header = text.lines().next().unwrap_or_default();
-        let count = |separator: &u8| header.matches(char::from(*separator)).count();
-        let separator = (*b"\t;,").into_iter().max_by_key(count).unwrap_or(b',');
-        if header.contains(" - ") && header.contains("__MIN") {
-            return Ok(Self::csv(text, separator, &|_| true)?.unpivoted());
-        }
-        Self::csv(text, separator, is_wanted)
     }
 
     /// Returns the column with this name.
-    pub(super) fn get(&self, name: &str) -> Result<&Column, String> {
+    pub(crate) fn get(&self, name: &str) -> Result<&Column, String> {
         let mut found = self.all.iter().filter(|column| column.name == name);
         match (found.next(), found.next()) {
             (Some(column), None) if column.ends.len() == self.rows => Ok(column),
@@ -142,64 +171,128 @@ impl Columns {
             (Some(_), Some(_)) => Err(format!("two columns are called `{name}`; rename one")),
             (None, _) => {
                 let names: Vec<&str> = self.all.iter().map(|column| column.name.as_str()).collect();
-                Err(super::unknown_column(name, &names))
+                Err(crate::unknown_column(name, &names))
             }
         }
     }
 
-    fn csv(text: &str, separator: u8, is_wanted: &dyn Fn(&str) -> bool) -> Result<Self, String> {
-        let mut reader = csv::ReaderBuilder::new()
-            .delimiter(separator)
-            .flexible(true)
-            .from_reader(text.as_bytes());
-        let header = reader.headers().map_err(|error| error.to_string())?.clone();
-        let mut all: Vec<Column> = header.iter().map(Column::new).collect();
-        let wanted: Vec<usize> = (0..all.len())
-            .filter(|index| is_wanted(&all[*index].name))
-            .collect();
-        let (mut record, mut rows) = (csv::StringRecord::new(), 0);
-        while reader
-            .read_record(&mut record)
-            .map_err(|error| error.to_string())?
+    /// Returns the columns whose cells were read.
+    pub(crate) fn loaded(&self) -> impl Iterator<Item = &Column> + Clone {
+        self.all
+            .iter()
+            .filter(|column| column.ends.len() == self.rows)
+    }
+
+    /// Returns a row's position for a message, such as `line 3` or `logs/a.csv, line 3`.
+    pub(crate) fn position(&self, row: usize) -> String {
+        let Origin { file, line } = self.origins[row];
+        match (&self.files[file as usize], line) {
+            ((name, _), 0) if name.is_empty() => "events".to_owned(),
+            ((name, _), 0) => name.clone(),
+            ((name, unit), _) if name.is_empty() => format!("{unit} {line}"),
+            ((name, unit), _) => format!("{name}, {unit} {line}"),
+        }
+    }
+
+    /// Keeps only these rows.
+    pub(crate) fn select(&mut self, rows: &[usize]) {
+        for column in self
+            .all
+            .iter_mut()
+            .filter(|column| column.ends.len() == self.rows)
         {
-            // Concatenated files repeat their header, and spreadsheets end in empty rows.
-            if record.as_slice() == header.as_slice() || record.as_slice().trim_ascii().is_empty() {
-                continue;
-            }
-            if record.len() > all.len()
-                && record.iter().skip(all.len()).any(|cell| !cell.is_empty())
-            {
-                let line = record.position().map_or(0, csv::Position::line);
+            *column = Column::from_cells(&column.name, rows.iter().map(|row| column.cell(*row)));
+        }
+        self.origins = rows.iter().map(|row| self.origins[*row]).collect();
+        self.rows = rows.len();
+    }
+
+    /// Appends the table of one file, with a constant column for each placeholder of its path.
+    pub(crate) fn append(
+        &mut self,
+        mut other: Self,
+        file: &str,
+        values: &[(String, String)],
+    ) -> Result<(), String> {
+        for (name, value) in values {
+            if other.get(name).is_ok_and(Column::varies) {
                 return Err(format!(
-                    "line {line}: {} fields, but the header has {}",
-                    record.len(),
-                    all.len()
+                    "`{name}` is a placeholder and also a column that varies; rename the placeholder"
                 ));
             }
-            for index in &wanted {
-                let cell = record.get(*index).unwrap_or_default();
-                let decimal = (separator == b';').then(|| cell.replace(',', "."));
-                all[*index].push(
-                    decimal
-                        .as_deref()
-                        .filter(|text| number(text).is_some())
-                        .unwrap_or(cell),
-                );
-            }
-            rows += 1;
+            other.all.retain(|column| column.name != *name);
+            other.all.push(Column::from_cells(
+                name,
+                std::iter::repeat_n(value, other.rows),
+            ));
         }
-        Ok(Self { all, rows })
+        let (start, end) = (self.rows, self.rows + other.rows);
+        check_size(end, self.loaded().count())?;
+        for column in other.all {
+            let is_match = |own: &Column| own.name == column.name && own.ends.len() <= start;
+            let index = self.all.iter().position(is_match).unwrap_or(self.all.len());
+            self.all
+                .extend((index == self.all.len()).then(|| Column::new(&column.name)));
+            if column.ends.len() == other.rows {
+                self.all[index].pad(start);
+                column.cells().for_each(|cell| self.all[index].push(cell));
+            }
+        }
+        let loaded = self.all.iter_mut().filter(|column| !column.ends.is_empty());
+        loaded.for_each(|column| column.pad(end));
+        let index = self.files.len() as u32;
+        self.origins
+            .extend(other.origins.iter().map(|origin| Origin {
+                file: index,
+                ..*origin
+            }));
+        self.files.push((file.to_owned(), other.files[0].1));
+        self.remarks.extend(
+            other
+                .remarks
+                .iter()
+                .map(|remark| format!("{file}: {remark}")),
+        );
+        self.has_guessed_seeds |= other.has_guessed_seeds;
+        self.rows = end;
+        Ok(())
+    }
+
+    fn delimited(bytes: &[u8], is_wanted: &dyn Fn(&str) -> bool) -> Result<Self, String> {
+        let text = kit_files::text::decode(bytes, &Options::default())?.text;
+        let records = Records::new(&text)?;
+        let named = (1..)
+            .zip(&records.names)
+            .map(|(number, name)| match name.as_str() {
+                "" => Column::new(&format!("column {number}")),
+                name => Column::new(name),
+            });
+        let mut all: Vec<Column> = named.collect();
+        let is_chart = wide::is_chart(&records.names);
+        let wanted: Vec<usize> = (0..all.len())
+            .filter(|index| is_chart || is_wanted(&all[*index].name))
+            .collect();
+        let mut lines = Vec::new();
+        let remarks = records.for_each(|record| {
+            wanted
+                .iter()
+                .for_each(|index| all[*index].push(record.cell(*index)));
+            lines.push(record.line() as u32);
+            check_size(lines.len(), wanted.len())
+        })?;
+        let mut table = Self::new(all, "line", lines.into_iter());
+        table.remarks = remarks;
+        table.normalise_numbers(records.separator)?;
+        if is_chart {
+            table.unpivot_chart()?;
+        }
+        Ok(table)
     }
 
     fn parquet(bytes: &[u8], is_wanted: &dyn Fn(&str) -> bool) -> Result<Self, String> {
         let mut table = ParquetTable::open(bytes)?;
         let rows = table.rows();
-        if rows > super::table::MAX_ROWS {
-            return Err(format!(
-                "{rows} rows; the limit is {}",
-                super::table::MAX_ROWS
-            ));
-        }
+        check_size(rows, 1)?;
         let mut all: Vec<Column> = table.names().iter().map(|name| Column::new(name)).collect();
         for (index, column) in all
             .iter_mut()
@@ -222,57 +315,13 @@ impl Columns {
                 return Err(format!("column `{}` {problem}", column.name));
             }
         }
-        Ok(Self { all, rows })
+        Ok(Self::new(all, "row", 1..=rows as u32))
     }
+}
 
-    /// Converts the export of a Weights & Biases chart, with a column `RUN - METRIC` for each curve, to one row per
-    /// run and step. A number at the end of a run's name becomes its seed.
-    fn unpivoted(self) -> Self {
-        let is_curve = |column: &&Column| {
-            !["__MIN", "__MAX", " - _step"]
-                .iter()
-                .any(|end| column.name.ends_with(end))
-        };
-        let curves = self.all.iter().filter(is_curve);
-        let curves: Vec<_> = curves
-            .filter_map(|column| Some((column.name.rsplit_once(" - ")?, column)))
-            .collect();
-        let metrics: IndexSet<&str, FixedState> =
-            curves.iter().map(|((_, metric), _)| *metric).collect();
-        let names = ["group", "seed", "step"]
-            .into_iter()
-            .chain(metrics.iter().copied());
-        let mut all: Vec<Column> = names.map(Column::new).collect();
-        for ((run, metric), curve) in curves {
-            let stem = run.trim_end_matches(|c: char| c.is_ascii_digit());
-            let separators = ['-', '_', ' ', '='];
-            let group = stem
-                .trim_end_matches(separators)
-                .trim_end_matches("seed")
-                .trim_end_matches(separators);
-            // In `lr0.1` or `resnet50`, the number belongs to the setting.
-            let (group, seed) = if group == stem {
-                (run, "")
-            } else {
-                (group, &run[stem.len()..])
-            };
-            for (step, value) in self.all[0]
-                .cells()
-                .zip(curve.cells())
-                .filter(|(_, value)| !value.is_empty())
-            {
-                let values = metrics
-                    .iter()
-                    .map(|other| if *other == metric { value } else { "" });
-                let cells = [group, seed, step].into_iter().chain(values);
-                all.iter_mut()
-                    .zip(cells)
-                    .for_each(|(column, cell)| column.push(cell));
-            }
-        }
-        Self {
-            rows: all[0].ends.len(),
-            all,
-        }
+fn check_size(rows: usize, columns: usize) -> Result<(), String> {
+    if rows > MAX_ROWS {
+        return Err(format!("at least {rows} rows; the limit is {MAX_ROWS}"));
     }
+    check_shape(rows, columns)
 }

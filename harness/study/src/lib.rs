@@ -5,7 +5,9 @@
 mod columns;
 mod kept;
 mod log;
+mod names;
 mod output;
+mod pattern;
 mod proposal;
 mod script;
 mod table;
@@ -58,7 +60,7 @@ pub fn open(
     };
     if study.is_imported() {
         let name = study.results.clone();
-        let table = Table::read(&folder.join(&name), study)
+        let table = Table::read(folder, study, is_output)
             .map_err(|problem| format!("{name}: {problem}"))?;
         let facts = facts(&table.digest, String::new());
         return Ok((Box::new(table), facts));

@@ -1,4 +1,9 @@
-//! Groups a table's rows into runs, and names the runs that are missing, repeated or unfinished.
+//! Groups a table's rows into runs.
+
+mod blanks;
+pub(crate) mod files;
+mod notes;
+pub(crate) mod totals;
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -7,27 +12,19 @@ use std::path::Path;
 use harness_core::manifest::{Imported, Study};
 use harness_core::running::CellContext;
 use harness_core::statistics::mean;
-use harness_core::{Axes, Cell, CellResult, Outcome, Value, user_file};
+use harness_core::{Axes, Cell, CellResult, Outcome, Value};
 
-use super::columns::{Columns, NONE, refined};
-use super::{curve, listed};
+use self::files::Files;
+use self::notes::Notes;
+use crate::columns::{Column, Columns, NONE, refined};
+use crate::curve;
+use crate::names::Name;
+use crate::pattern::Pattern;
 
-pub(super) const MAX_ROWS: usize = 50_000_000;
 const MAX_SETTINGS: usize = 50_000;
-/// The number of runs that one note names.
-const MAX_NAMED: usize = 50;
 /// The states of runs whose metrics are not final, in Weights & Biases, `MLflow` and Optuna.
-const UNFINISHED: [&str; 9] = [
-    "crashed",
-    "fail",
-    "failed",
-    "killed",
-    "pending",
-    "preempted",
-    "pruned",
-    "running",
-    "scheduled",
-];
+const UNFINISHED: &str =
+    "crashed error fail failed killed pending preempted pruned running scheduled timeout waiting";
 
 fn is_state(column: &str) -> bool {
     ["state", "status"]
@@ -40,6 +37,7 @@ fn is_state(column: &str) -> bool {
 struct Row {
     setting: u32,
     replicate: u32,
+    /// Infinite if the row has none, so that a final evaluation comes last.
     step: f64,
     index: usize,
 }
@@ -48,9 +46,9 @@ struct Row {
 #[derive(Debug)]
 pub(crate) struct Table {
     study: Study,
-    pub(super) digest: String,
+    pub(crate) digest: String,
     pub(crate) imported: Imported,
-    /// Sorted by setting, replicate and step.
+    /// The rows of finished runs, sorted by setting, replicate and step.
     rows: Vec<Row>,
     settings: BTreeMap<Axes, Range<usize>>,
     /// The seed of each replicate. Runs without a seed have later replicates.
@@ -60,27 +58,57 @@ pub(crate) struct Table {
 }
 
 impl Table {
-    pub(super) fn read(path: &Path, study: Study) -> Result<Self, String> {
-        let bytes = user_file::read(&path.to_string_lossy())?;
-        let is_wanted = |name: &str| {
-            let fields = study
-                .axes
-                .iter()
-                .chain(&study.metrics)
-                .map(|field| &field.column);
+    /// Reads the study's `results`, which are relative to `folder`.
+    pub(crate) fn read(
+        folder: &Path,
+        study: Study,
+        is_output: &dyn Fn(&Path) -> bool,
+    ) -> Result<Self, String> {
+        let fields = study.axes.iter().chain(&study.metrics);
+        let named: Vec<&String> = fields
+            .map(|field| &field.column)
+            .chain(&study.seed)
+            .chain(&study.step)
+            .collect();
+        let is_named = |name: &str| {
             is_state(name)
-                || fields
-                    .chain(&study.seed)
-                    .chain(&study.step)
-                    .any(|column| column == name)
+                || named.iter().any(|column| *column == name)
+                || Name::new(name).is_fold()
         };
-        let columns = Columns::read(&bytes, &is_wanted)?;
+        let wide = study.columns.as_deref().map(Pattern::new);
+        let is_wide = |name: &str| {
+            let is_match = wide
+                .as_ref()
+                .is_some_and(|wide| !wide.matches(name, &[]).is_empty());
+            is_match && !study.ignore.iter().any(|ignored| ignored == name)
+        };
+        let files = Files {
+            folder,
+            results: &study.results,
+            is_output,
+        };
+        let (mut columns, digest) = files.read(&|name| is_named(name) || is_wide(name))?;
+        let indices = [&study.seed, &study.step, &study.tasks, &study.folds];
+        totals::remove(&mut columns, &|name| {
+            indices.iter().any(|index| index.as_deref() == Some(name))
+        });
+        if let (Some(pattern), Some(metric)) = (&study.columns, study.metrics.first()) {
+            columns.unpivot(pattern, &metric.column, &is_named, study.step.is_some())?;
+        }
+        Ok(Self {
+            digest,
+            ..Self::new(&columns, study)?
+        })
+    }
+
+    /// Groups rows that have been read.
+    pub(crate) fn new(columns: &Columns, study: Study) -> Result<Self, String> {
         let metrics = study
             .metrics
             .iter()
-            .map(|metric| columns.get(&metric.column)?.numbers());
+            .map(|metric| columns.numbers(&metric.column));
         let mut table = Self {
-            digest: blake3::hash(&bytes).to_hex()[..32].to_owned(),
+            digest: String::new(),
             metrics: metrics.collect::<Result<_, _>>()?,
             imported: Imported::default(),
             rows: Vec::new(),
@@ -88,32 +116,51 @@ impl Table {
             seeds: Vec::new(),
             study,
         };
-        drop(bytes);
-        let points = table.locate_rows(&columns)?;
-        table.remove_unfinished(&columns, &points);
+        let (points, spellings) = table.locate_rows(columns)?;
+        // Unfinished runs stay listed, so that claims count them as missing.
+        for rows in table.rows.chunk_by(|a, b| a.setting == b.setting) {
+            let replicates = runs(rows).map(|run| run[0].replicate).collect();
+            table
+                .imported
+                .runs
+                .insert(points[rows[0].setting as usize].clone(), replicates);
+        }
+        let states = table.states(columns);
+        let is_unfinished = |row: &mut Row| {
+            states.is_some_and(|states| {
+                UNFINISHED
+                    .split(' ')
+                    .any(|state| state.eq_ignore_ascii_case(states.cell(row.index)))
+            })
+        };
+        let unfinished: Vec<Row> = table.rows.extract_if(.., is_unfinished).collect();
         if table.rows.is_empty() {
             return Err("the table has no finished runs".to_owned());
         }
         let mut start = 0;
         for rows in table.rows.chunk_by(|a, b| a.setting == b.setting) {
-            let point = &points[rows[0].setting as usize];
-            table
-                .settings
-                .insert(point.clone(), start..start + rows.len());
-            table.imported.runs.insert(
-                point.clone(),
-                runs(rows).map(|run| run[0].replicate).collect(),
-            );
+            let point = points[rows[0].setting as usize].clone();
+            table.settings.insert(point, start..start + rows.len());
             start += rows.len();
         }
-        let notes = [table.missing(), table.irregular(&points)].concat();
-        table.imported.notes.extend(notes);
+        if table.study.step.is_some() {
+            blanks::mark_divergence(&table.rows, &columns.origins, &mut table.metrics);
+        }
+        drop(table.unused_folds(columns));
+        let notes = Notes {
+            table: &table,
+            columns,
+            points: &points,
+        };
+        table.imported.notes = [spellings, notes.all(&unfinished, states)].concat();
         Ok(table)
     }
 
-    /// Finds the setting, replicate and step of every row. Returns the grid point of each setting.
-    fn locate_rows(&mut self, columns: &Columns) -> Result<Vec<Axes>, String> {
-        let (mut settings, mut axes) = (vec![0; columns.rows], Vec::new());
+    /// Finds the setting, replicate and step of every row. Returns the grid point of each setting, and notes on
+    /// values that differ only in spelling.
+    fn locate_rows(&mut self, columns: &Columns) -> Result<(Vec<Axes>, Vec<String>), String> {
+        let (mut settings, mut axes, mut spellings) =
+            (vec![0; columns.rows], Vec::new(), Vec::new());
         for axis in &self.study.axes {
             let (values, codes) = columns.get(&axis.column)?.levels();
             let count;
@@ -124,13 +171,14 @@ impl Table {
                     "`{column}` gives {count} settings; the limit is {MAX_SETTINGS}, so remove it from `axes`"
                 ));
             }
+            spellings.extend(notes::spellings(&axis.column, &values));
             axes.push((&axis.name, values, codes));
         }
         let steps = self
             .study
             .step
             .as_ref()
-            .map(|name| columns.get(name)?.numbers())
+            .map(|name| columns.numbers(name))
             .transpose()?;
         let mut seed_codes = Vec::new();
         if let Some(name) = &self.study.seed {
@@ -147,7 +195,6 @@ impl Table {
                 points.push(values.collect::<Axes>());
                 latest.push(None);
             }
-            // A row without a step, such as a final evaluation, comes last.
             let step = steps
                 .as_ref()
                 .and_then(|steps| steps[index])
@@ -157,10 +204,11 @@ impl Table {
                 .get(index)
                 .copied()
                 .filter(|code| Some(*code as usize) != no_seed);
-            // Without a seed, a run ends where its steps start again.
+            // Without a seed, a run ends with its file, or where its steps start again.
             let previous = &mut latest[setting as usize];
+            let file = |index: usize| columns.origins[index].file;
             let continued = previous
-                .filter(|row| steps.is_some() && row.step <= step)
+                .filter(|row| steps.is_some() && row.step <= step && file(row.index) == file(index))
                 .map(|row| row.replicate);
             let replicate = seed
                 .or(continued)
@@ -180,159 +228,64 @@ impl Table {
                 .cmp(&(b.setting, b.replicate))
                 .then(a.step.total_cmp(&b.step))
         });
-        Ok(points)
+        Ok((points, spellings))
     }
 
-    fn remove_unfinished(&mut self, columns: &Columns, points: &[Axes]) {
-        let is_axis = |name: &str| self.study.axes.iter().any(|axis| axis.column == name);
-        let names = columns.all.iter().map(|column| &column.name);
-        let Some(states) = names
-            .filter(|name| is_state(name) && !is_axis(name))
-            .find_map(|name| columns.get(name).ok())
-        else {
-            return;
+    /// Returns whether a column is the seed or an axis.
+    fn identifies_runs(&self, name: &str) -> bool {
+        self.study.seed.as_deref() == Some(name)
+            || self.study.axes.iter().any(|axis| axis.column == name)
+    }
+
+    /// Returns the column that says whether a run finished.
+    fn states<'a>(&self, columns: &'a Columns) -> Option<&'a Column> {
+        columns
+            .loaded()
+            .find(|column| is_state(&column.name) && !self.identifies_runs(&column.name))
+    }
+
+    /// Returns a column of folds that the study ignores, although a setting has several runs on one fold.
+    fn unused_folds(&self, columns: &Columns) -> Option<String> {
+        let is_unused = |column: &&Column| {
+            Name::new(&column.name).is_fold()
+                && !self.identifies_runs(&column.name)
+                && column.varies()
         };
-        let is_unfinished = |row: &mut Row| {
-            UNFINISHED
+        let is_repeated = |column: &&Column| {
+            let (values, codes) = column.levels();
+            let mut uses: Vec<_> = self
+                .rows
                 .iter()
-                .any(|state| state.eq_ignore_ascii_case(states.cell(row.index)))
-        };
-        let removed: Vec<Row> = self.rows.extract_if(.., is_unfinished).collect();
-        let names = runs(&removed).map(|run| {
-            format!(
-                "{}, {}",
-                self.name(&run[0], points),
-                states.cell(run[0].index)
-            )
-        });
-        let note = note("Unfinished runs are not used", names);
-        self.imported.notes.extend(note);
-    }
-
-    fn name(&self, row: &Row, points: &[Axes]) -> String {
-        let seed = self
-            .seeds
-            .get(row.replicate as usize)
-            .map_or_else(String::new, |seed| format!(" seed {seed}"));
-        format!(
-            "{}{seed} (line {})",
-            points[row.setting as usize],
-            row.index + 2
-        )
-        .trim()
-        .to_owned()
-    }
-
-    /// Names the seeds that a setting lacks although at least half of the settings have them. A setting with seeds
-    /// of its own is named only if it has fewer runs than is usual.
-    fn missing(&self) -> Vec<String> {
-        let all = &self.imported.runs;
-        let mut uses = vec![0; self.seeds.len()];
-        for replicate in all.values().flatten() {
-            if let Some(count) = uses.get_mut(*replicate as usize) {
-                *count += 1;
-            }
-        }
-        let usual: Vec<u32> = (0..uses.len() as u32)
-            .filter(|seed| 2 * uses[*seed as usize] >= all.len())
-            .collect();
-        let mut sizes: Vec<usize> = all.values().map(Vec::len).collect();
-        sizes.sort_unstable();
-        let size = sizes[sizes.len() / 2];
-        let names = all.iter().filter_map(|(point, own)| {
-            let shares_seeds = own
+                .map(|row| (row.setting, codes[row.index], row.replicate))
+                .collect();
+            uses.sort_unstable();
+            let is_numbered = values
                 .iter()
-                .any(|seed| uses.get(*seed as usize).is_some_and(|count| *count > 1));
-            let absent = usual
-                .iter()
-                .filter(|seed| shares_seeds && own.binary_search(seed).is_err());
-            match listed(
-                absent.map(|seed| self.seeds[*seed as usize].to_string()),
-                10,
-                ", ",
-            )
-            .as_str()
-            {
-                "" => (own.len() < size).then(|| format!("{point} has {} of {size}", own.len())),
-                seeds => Some(format!("{point} seed {seeds}")),
-            }
-        });
-        note("Missing runs", names).into_iter().collect()
-    }
-
-    /// Names the runs that are repeated, end early or lack a metric.
-    fn irregular(&self, points: &[Axes]) -> Vec<String> {
-        let count = |rows: &[Row], values: &[Option<f64>]| {
-            rows.iter()
-                .filter(|row| values[row.index].is_some())
-                .count()
+                .all(|value| value.to_string().ends_with(|c: char| c.is_ascii_digit()));
+            is_numbered
+                && uses.windows(2).any(|pair| {
+                    (pair[0].0, pair[0].1) == (pair[1].0, pair[1].1) && pair[0].2 != pair[1].2
+                })
         };
-        let repeated = runs(&self.rows).filter_map(|run| {
-            let rows = steps(run).find(|rows| {
-                rows.len() > 1 && self.metrics.iter().any(|values| count(rows, values) > 1)
-            })?;
-            Some(self.name(&rows[1], points))
-        });
-        let mut notes = vec![note(
-            "Repeated runs are averaged and count once; if they differ in a setting, add its column to `axes`",
-            repeated,
-        )];
-        let end = |rows: &[Row]| {
-            rows.iter()
-                .map(|row| row.step)
-                .filter(|step| step.is_finite())
-                .fold(0.0, f64::max)
-        };
-        let short = self.settings.values().flat_map(|range| {
-            let rows = &self.rows[range.clone()];
-            let last = end(rows);
-            let short = runs(rows).filter(move |run| end(run) < last);
-            short
-                .map(move |run| format!("{} at {} of {last}", self.name(&run[0], points), end(run)))
-        });
-        notes.push(note(
-            "Runs that end early are read at their own last step",
-            short,
-        ));
-        for (metric, values) in self.study.metrics.iter().zip(&self.metrics) {
-            let lacking = runs(&self.rows).filter(|run| count(run, values) == 0);
-            let title = format!(
-                "Runs with missing {} are left out of that metric",
-                metric.column
-            );
-            notes.push(note(&title, lacking.map(|run| self.name(&run[0], points))));
-            // With steps, a metric need not be logged in every row.
-            let partial = runs(&self.rows).filter(|run| {
-                self.study.step.is_none() && (1..run.len()).contains(&count(run, values))
-            });
-            let names = partial.map(|run| {
-                format!(
-                    "{} has {} of {}",
-                    self.name(&run[0], points),
-                    count(run, values),
-                    run.len()
-                )
-            });
-            notes.push(note(
-                &format!("Some rows of a run lack {}", metric.column),
-                names,
-            ));
-        }
-        notes.into_iter().flatten().collect()
+        let found = columns.loaded().filter(is_unused).find(is_repeated);
+        found.map(|column| column.name.clone())
     }
 
     /// Records the metrics of one run.
-    pub(super) fn record(&self, cell: &Cell, context: &CellContext<'_>) -> CellResult {
+    pub(crate) fn record(&self, cell: &Cell, context: &CellContext<'_>) -> CellResult {
         let rows = &self.rows[self.settings.get(&cell.axes).cloned().unwrap_or_default()];
         let rows = &rows[rows.partition_point(|row| row.replicate < cell.replicate)..];
         let run = &rows[..rows.partition_point(|row| row.replicate == cell.replicate)];
         let (mut points, mut repeats) = (Vec::new(), Vec::new());
+        let after_last = last_step(run) + 1.0;
         for (metric, values) in self.study.metrics.iter().zip(&self.metrics) {
             points.clear();
             for rows in steps(run) {
                 repeats.clear();
                 repeats.extend(rows.iter().filter_map(|row| values[row.index]));
-                points.extend((!repeats.is_empty()).then(|| (rows[0].step, mean(&repeats))));
+                points.extend(
+                    (!repeats.is_empty()).then(|| (rows[0].step.min(after_last), mean(&repeats))),
+                );
             }
             for (step, value) in curve(&points) {
                 match self.study.step {
@@ -353,7 +306,8 @@ fn steps(run: &[Row]) -> impl Iterator<Item = &[Row]> {
     run.chunk_by(|a, b| a.step.total_cmp(&b.step).is_eq())
 }
 
-fn note(title: &str, names: impl Iterator<Item = String>) -> Option<String> {
-    let names = listed(names, MAX_NAMED, "; ");
-    (!names.is_empty()).then(|| format!("{title}: {names}."))
+/// Returns the last step that some row has, or 0.
+fn last_step<'a>(rows: impl IntoIterator<Item = &'a Row>) -> f64 {
+    let steps = rows.into_iter().map(|row| row.step);
+    steps.filter(|step| step.is_finite()).fold(0.0, f64::max)
 }

@@ -1,5 +1,7 @@
 //! End-to-end tests of studies, from `new` to the report.
 
+mod files;
+mod proposals;
 mod scripts;
 mod tables;
 mod tasks;

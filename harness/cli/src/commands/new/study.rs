@@ -129,63 +129,101 @@ fn script(command: &str, results: Option<&str>) -> Result<Draft> {
 fn table(file: &str) -> Result<Draft> {
     let proposal = Proposal::read(Path::new(file))
         .or_else(|problem| usage_error(format!("{file}: {problem}")))?;
-    let Proposal {
-        axes,
-        seed,
-        step,
-        metrics,
-        ..
-    } = &proposal;
-    let names: Vec<String> = axes
+    let compared = proposal
+        .axes
         .iter()
-        .map(|(name, _)| json!(name).to_string())
-        .collect();
-    let mut keys = vec![
-        format!("results = {}", json!(Path::new("..").join(file))),
-        format!("axes = [{}]", names.join(", ")),
-    ];
-    keys.extend(seed.iter().map(|name| format!("seed = {}", json!(name))));
-    keys.extend(step.iter().map(|name| format!("step = {}", json!(name))));
-    let directions = metrics
+        .find(|(axis, values)| Some(axis) != proposal.tasks.as_ref() && values.len() > 1);
+    let claim = match compared {
+        Some((axis, values)) => [&values[0], &values[1]]
+            .map(|value| quoted(&format!("{axis}={value}")))
+            .join(" beats "),
+        None => format!("{} reaches NUMBER", quoted(&proposal.metrics[0].0)),
+    };
+    let mut lines = vec![output::columns(&choices(&proposal)).trim_end().to_owned()];
+    lines.extend(proposal.notes.iter().map(|note| output::wrapped(note)));
+    let doubts = proposal.unconfirmed.iter();
+    lines.extend(doubts.map(|doubt| output::wrapped(&format!("Unconfirmed: {doubt}"))));
+    lines.push("Check these choices".to_owned());
+    Ok(Draft {
+        keys: table_keys(file, &proposal),
+        claim,
+        message: lines.join("\n"),
+    })
+}
+
+/// Returns the lines of `[study]`.
+fn table_keys(file: &str, proposal: &Proposal) -> Vec<String> {
+    let array = |names: Vec<&String>| {
+        let names: Vec<String> = names.iter().map(|name| json!(name).to_string()).collect();
+        format!("[{}]", names.join(", "))
+    };
+    let line =
+        |key: &str, value: &Option<String>| Some(format!("{key} = {}", json!(value.as_ref()?)));
+    let mut keys = vec![format!("results = {}", json!(Path::new("..").join(file)))];
+    keys.extend(line("columns", &proposal.columns));
+    keys.extend(
+        (!proposal.ignore.is_empty())
+            .then(|| format!("ignore = {}", array(proposal.ignore.iter().collect()))),
+    );
+    keys.push(format!(
+        "axes = {}",
+        array(proposal.axes.iter().map(|axis| &axis.0).collect())
+    ));
+    for (key, column) in [
+        ("tasks", &proposal.tasks),
+        ("folds", &proposal.folds),
+        ("seed", &proposal.seed),
+        ("step", &proposal.step),
+    ] {
+        keys.extend(line(key, column));
+    }
+    let directions = proposal
+        .metrics
         .iter()
         .map(|(name, higher)| format!("{} = \"{}\"", key(name), better(*higher)));
     keys.push(format!(
         "metrics = {{ {} }}",
         directions.collect::<Vec<_>>().join(", ")
     ));
-    let claim = match axes.first().map(|(axis, values)| (axis, values.as_slice())) {
-        Some((axis, [first, second, ..])) => [first, second]
-            .map(|value| quoted(&format!("{axis}={value}")))
-            .join(" beats "),
-        _ => format!("{} reaches NUMBER", metrics[0].0),
-    };
-    Ok(Draft {
-        keys,
-        claim,
-        message: format!(
-            "{}\nCheck these guesses",
-            output::columns(&choices(&proposal)).trim_end()
-        ),
-    })
+    keys.extend(
+        proposal
+            .validation
+            .iter()
+            .map(|(metric, has_curves)| match json!(metric) {
+                metric if *has_curves => format!("at = {{ best = {metric} }}"),
+                metric => format!("tune-on = {metric}"),
+            }),
+    );
+    if !proposal.unconfirmed.is_empty() {
+        keys.push(
+            "unconfirmed = [  # Correct the keys in brackets if needed, then delete this list."
+                .to_owned(),
+        );
+        keys.extend(
+            proposal
+                .unconfirmed
+                .iter()
+                .map(|doubt| format!("  {},", json!(doubt))),
+        );
+        keys.push("]".to_owned());
+    }
+    keys
 }
 
 /// Lists what was chosen.
 fn choices(proposal: &Proposal) -> Vec<Vec<String>> {
     let row = |role: &str, text: &str| vec![format!("  {role}"), text.to_owned()];
     let mut rows = vec![row("rows", &proposal.rows.to_string())];
-    rows.extend(
-        proposal
-            .axes
-            .iter()
-            .map(|(name, values)| row("axis", &format!("{name}: {}", listed(values)))),
-    );
-    rows.push(row(
-        "seed",
-        proposal
-            .seed
-            .as_deref()
-            .unwrap_or("none, so runs are not paired"),
-    ));
+    for (name, values) in &proposal.axes {
+        let role = if proposal.tasks.as_ref() == Some(name) {
+            "tasks"
+        } else {
+            "axis"
+        };
+        rows.push(row(role, &format!("{name}: {}", listed(values))));
+    }
+    rows.extend(proposal.folds.iter().map(|folds| row("folds", folds)));
+    rows.push(row("seed", proposal.seed.as_deref().unwrap_or("none")));
     rows.push(row(
         "step",
         proposal
@@ -194,16 +232,20 @@ fn choices(proposal: &Proposal) -> Vec<Vec<String>> {
             .unwrap_or("none, so each row is a run"),
     ));
     for (name, higher) in &proposal.metrics {
-        let doubt = if higher.is_none() {
-            " (assumed; the name does not tell)"
-        } else {
-            ""
-        };
+        let doubt = if higher.is_none() { " (assumed)" } else { "" };
         rows.push(row(
             "metric",
             &format!("{name}: {} is better{doubt}", better(*higher)),
         ));
     }
+    rows.extend(proposal.validation.iter().map(|(metric, has_curves)| {
+        let what = if *has_curves {
+            "steps and settings"
+        } else {
+            "settings"
+        };
+        row("scoring", &format!("{what} are chosen on {metric}"))
+    }));
     rows.extend((!proposal.unused.is_empty()).then(|| row("unused", &listed(&proposal.unused))));
     rows
 }

@@ -1,0 +1,276 @@
+//! Parses numbers as programs print them and as spreadsheets save them.
+
+use harness_core::user_file::excerpt;
+use kit_files::Separator;
+use kit_files::number::is_missing;
+
+use super::{Column, Columns};
+
+/// The characters besides points and commas that group thousands.
+const GROUP_MARKS: [char; 4] = [' ', '\u{a0}', '\u{202f}', '\''];
+
+/// Parses a number, which may be a percentage, a printed tensor or `1,234.5`. `NaN` is a number: that of a
+/// diverged run.
+pub(crate) fn number(cell: &str) -> Option<f64> {
+    cell.parse().ok().or_else(|| {
+        let wrappers = [
+            "tensor(",
+            "np.float32(",
+            "np.float64(",
+            "array(",
+            "Array(",
+            "tf.Tensor(",
+        ];
+        let argument = wrappers.iter().find_map(|start| cell.strip_prefix(start));
+        let bare = argument.map_or(Some(cell), |rest| rest.split([',', ')']).next())?;
+        let element = bare
+            .strip_prefix('[')
+            .and_then(|rest| rest.strip_suffix(']'));
+        let bare = element.or(bare.strip_suffix('%')).unwrap_or(bare).trim();
+        // `[64,128]` is a list, and `1,234` could be a fraction.
+        let is_grouped =
+            element.is_none() && bare.contains(',') && decimal_sign(bare) == Some(Sign::Point);
+        match bare {
+            _ if is_grouped => canonical(bare, '.').parse().ok(),
+            _ if bare.contains('−') => bare.replace('−', "-").parse().ok(),
+            _ => bare.parse().ok(),
+        }
+    })
+}
+
+pub(crate) fn is_empty(cell: &str) -> bool {
+    ["-", "--", "–", "—"].contains(&cell) || is_missing(cell)
+}
+
+/// Returns whether a cell is a mean with its spread, such as `91.2 ± 0.3` or `91.2 (0.3)`.
+pub(crate) fn is_summary(cell: &str) -> bool {
+    let is_number = |text: &str| {
+        let bare = text.trim_matches([' ', '$', '(', ')', '*']);
+        number(&bare.replace(',', ".")).is_some()
+    };
+    let mut parts = ["±", "+/-", "+-", "\\pm", "("]
+        .into_iter()
+        .filter_map(|mark| cell.split_once(mark));
+    parts.any(|(mean, spread)| is_number(mean) && is_number(spread))
+}
+
+/// What a number reveals about the decimal sign.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Sign {
+    Point,
+    Comma,
+    /// Its one point or comma could also group thousands, as in `1,234`.
+    Either(char),
+    /// It is an integer.
+    Absent,
+}
+
+/// Returns `None` if the cell is no number with either decimal sign.
+fn decimal_sign(cell: &str) -> Option<Sign> {
+    let is_digits = |text: &str| text.bytes().all(|byte| byte.is_ascii_digit());
+    let digits = cell
+        .trim_start_matches(['-', '+', '−'])
+        .trim_end_matches(['%', ' ']);
+    let is_valid = |decimal: char, other: char| {
+        let (integer, _) = digits.split_once(decimal).unwrap_or((digits, ""));
+        let mut groups = integer.split(|c| c == other || GROUP_MARKS.contains(&c));
+        let first = groups.next().unwrap_or_default();
+        let is_grouped = (1..=3).contains(&first.len())
+            && !first.starts_with('0')
+            && groups.all(|group| group.len() == 3 && is_digits(group));
+        (first == integer || is_grouped)
+            && digits[integer.len()..]
+                .matches(|c| c == other || GROUP_MARKS.contains(&c))
+                .count()
+                == 0
+            && canonical(digits, decimal).parse::<f64>().is_ok()
+    };
+    if !digits.starts_with(|c: char| c.is_ascii_digit() || c == '.') {
+        return None;
+    }
+    match (is_valid('.', ','), is_valid(',', '.')) {
+        (true, true) => Some(
+            digits
+                .chars()
+                .find(|c| ".,".contains(*c))
+                .map_or(Sign::Absent, Sign::Either),
+        ),
+        (true, false) => Some(Sign::Point),
+        (false, true) => Some(Sign::Comma),
+        (false, false) => None,
+    }
+}
+
+/// Rewrites a number with a decimal point and without groups.
+fn canonical(cell: &str, decimal: char) -> String {
+    let convert = |c: char| match c {
+        _ if c == decimal => Some('.'),
+        '−' => Some('-'),
+        _ => (!".,".contains(c) && !GROUP_MARKS.contains(&c)).then_some(c),
+    };
+    cell.chars().filter_map(convert).collect()
+}
+
+impl Columns {
+    /// Parses every cell of a column; `None` is an empty one.
+    pub(crate) fn numbers(&self, name: &str) -> Result<Vec<Option<f64>>, String> {
+        let parse = |(row, cell): (usize, &str)| match number(cell) {
+            None if !is_empty(cell) => {
+                let problem = if is_summary(cell) {
+                    "is a mean ± standard deviation, which lacks the seeds behind it; give each run its own row, \
+                     or keep only the means if there are several datasets"
+                } else if decimal_sign(cell).is_some() {
+                    "could have a decimal comma or group digits; write numbers as 1234.5"
+                } else {
+                    "is not a number; each cell needs the result of one run, or `nan` if it diverged"
+                };
+                Err(format!(
+                    "{}: `{}` in column `{name}` {problem}",
+                    self.position(row),
+                    excerpt(cell)
+                ))
+            }
+            parsed => Ok(parsed),
+        };
+        self.get(name)?.cells().enumerate().map(parse).collect()
+    }
+
+    /// Removes decimal commas and thousands separators where the column or the file shows which is which.
+    pub(super) fn normalise_numbers(&mut self, separator: Separator) -> Result<(), String> {
+        let has_marks = |column: &Column| {
+            column
+                .text
+                .contains(|c| c == ',' || GROUP_MARKS.contains(&c))
+        };
+        let is_marked = |cell: &str| {
+            cell.contains(|c| c == ',' || GROUP_MARKS.contains(&c)) && decimal_sign(cell).is_some()
+        };
+        if !self
+            .loaded()
+            .any(|column| has_marks(column) && column.cells().any(is_marked))
+        {
+            return Ok(());
+        }
+        let find = |column: &Column, sign| {
+            column
+                .cells()
+                .position(|cell| decimal_sign(cell) == Some(sign))
+        };
+        let signs = |column| [Sign::Point, Sign::Comma].map(|sign| find(column, sign).is_some());
+        let signs: Vec<[bool; 2]> = self.all.iter().map(signs).collect();
+        let [has_points, has_commas] = [0, 1].map(|index| signs.iter().any(|own| own[index]));
+        let is_continental = separator == Separator::Semicolon;
+        for (index, own) in signs.into_iter().enumerate() {
+            let column = &self.all[index];
+            let decimal = match own {
+                [true, false] => '.',
+                // Beside decimal points, `64,32` is a list.
+                [false, true] if is_continental || !has_points => ',',
+                [false, false] if has_points && !(has_commas && is_continental) => '.',
+                [false, false] if has_commas || is_continental => {
+                    if let Some(row) = find(column, Sign::Either('.')).filter(|_| !has_points) {
+                        let (position, cell) = (self.position(row), column.cell(row));
+                        return Err(format!(
+                            "{position}: the point in `{cell}` could be a decimal sign or group thousands; \
+                             remove thousands separators, and use one decimal sign"
+                        ));
+                    }
+                    if find(column, Sign::Either('.')).is_some() {
+                        '.'
+                    } else {
+                        ','
+                    }
+                }
+                _ => continue,
+            };
+            let cells = column.cells().map(|cell| match decimal_sign(cell) {
+                Some(_) => canonical(cell, decimal),
+                None => cell.to_owned(),
+            });
+            self.all[index] = Column::from_cells(&column.name, cells);
+        }
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use rand::{RngExt as _, SeedableRng as _};
+
+    use super::*;
+
+    fn last_column(text: &str) -> Result<Vec<f64>, String> {
+        let numbers = Columns::read(text.as_bytes(), &|_| true)?.numbers("y")?;
+        Ok(numbers.into_iter().flatten().collect())
+    }
+
+    #[test]
+    fn printed_numbers_are_parsed() {
+        for cell in [
+            "1234.5",
+            "1,234.5",
+            "1234.5 %",
+            "[1234.5]",
+            "tensor([1234.5], device='cuda:0')",
+            "np.float32(1234.5)",
+        ] {
+            assert_eq!(number(cell), Some(1234.5), "{cell}");
+        }
+        assert_eq!(number("−2"), Some(-2.0));
+        for cell in [
+            "1,234",
+            "0,5",
+            "[64,128,256]",
+            "tensor([1., 2.])",
+            "1 ± 2",
+            "12,34.5",
+        ] {
+            assert_eq!(number(cell), None, "{cell}");
+        }
+    }
+
+    #[test]
+    fn ambiguous_numbers_and_summaries_are_refused() {
+        for (text, expected) in [
+            (
+                "m,y\na,\"1,234\"\n",
+                "line 2: `1,234` in column `y` could have a decimal comma",
+            ),
+            ("x;y\n0,5;1.234\n", "line 2: the point in `1.234`"),
+            (
+                "# a\n# b\nm,y\na,91.2 ± 0.3\n",
+                "line 4: `91.2 ± 0.3` in column `y` is a mean",
+            ),
+            ("m,y\na,91.2 (0.3)\n", "is a mean"),
+        ] {
+            let problem = last_column(text).unwrap_err();
+            assert!(problem.contains(expected), "{problem}");
+        }
+    }
+
+    #[test]
+    fn every_locale_gives_the_same_numbers() {
+        let mut rng = rand_chacha::ChaCha8Rng::seed_from_u64(0);
+        for _ in 0..300 {
+            let (group, decimal) =
+                [(",", "."), (".", ","), (" ", ","), ("'", "."), ("", ",")][rng.random_range(0..5)];
+            let separator = [',', ';', '\t', '|'][rng.random_range(0..4)];
+            let (mut text, mut expected) = (format!("m{separator}y\n"), Vec::new());
+            for row in 0..rng.random_range(1..6) {
+                let [thousands, units, hundredths] =
+                    [99, 999, 99].map(|end| rng.random_range(1..=end));
+                let fraction = if row % 2 == 0 {
+                    format!("{decimal}{hundredths:02}")
+                } else {
+                    String::new()
+                };
+                text.extend([format!(
+                    "a{separator}\"-{thousands}{group}{units:03}{fraction}\"\n"
+                )]);
+                let plain = format!("-{thousands}{units:03}{}", fraction.replace(',', "."));
+                expected.push(plain.parse().unwrap());
+            }
+            assert_eq!(last_column(&text), Ok(expected), "{text}");
+        }
+    }
+}

@@ -1,0 +1,208 @@
+//! Converts tables with a column per method, seed or run to one row per run and step.
+
+use foldhash::fast::FixedState;
+use indexmap::{IndexMap, IndexSet};
+
+use super::{Column, Columns, check_size};
+use crate::names::Name;
+use crate::pattern::Pattern;
+
+/// The placeholder for the name of a metric.
+const METRIC: &str = "metric";
+
+/// A column of results, with the values that its name gives to the new columns.
+struct Series {
+    index: usize,
+    keys: Vec<String>,
+    metric: String,
+}
+
+/// Returns whether a header is that of a Weights & Biases chart, with a column `RUN - METRIC` for each curve.
+pub(super) fn is_chart(names: &[String]) -> bool {
+    names
+        .iter()
+        .any(|name| name.contains(" - ") && name.ends_with("__MIN"))
+}
+
+impl Columns {
+    /// Unpivots the columns that match a pattern such as `split{fold}_{metric}`, except those that are kept. Without
+    /// `{metric}`, their cells go to the column `metric`. In curves, an empty cell only pads a shorter run.
+    pub(crate) fn unpivot(
+        &mut self,
+        pattern: &str,
+        metric: &str,
+        is_kept: &dyn Fn(&str) -> bool,
+        has_steps: bool,
+    ) -> Result<(), String> {
+        let matcher = Pattern::new(pattern);
+        let mut names = matcher.placeholders();
+        names.retain(|name| name != METRIC);
+        let series = self.all.iter().enumerate().filter_map(|(index, column)| {
+            let is_result = !is_kept(&column.name)
+                && column.ends.len() == self.rows
+                && !(column.text.is_empty() && Name::new(&column.name).is_unnamed());
+            let mut values = matcher
+                .matches(&column.name, &[])
+                .into_iter()
+                .next()
+                .filter(|_| is_result)?;
+            let named = values.extract_if(.., |(name, _)| name == METRIC).last();
+            Some(Series {
+                index,
+                metric: named.map_or_else(|| metric.to_owned(), |(_, value)| value),
+                keys: values.into_iter().map(|(_, value)| value).collect(),
+            })
+        });
+        let series: Vec<Series> = series.collect();
+        if series.is_empty() {
+            return Err(format!("no column matches `columns = \"{pattern}\"`"));
+        }
+        self.stack(&names, &series, !has_steps)?;
+        self.placeholders.extend(names);
+        Ok(())
+    }
+
+    /// Unpivots a chart to the columns `group`, `seed` and `step`, and one for each metric.
+    pub(super) fn unpivot_chart(&mut self) -> Result<(), String> {
+        let is_curve = |column: &Column| {
+            !["__MIN", "__MAX", " - _step"]
+                .iter()
+                .any(|end| column.name.ends_with(end))
+        };
+        self.all.retain(is_curve);
+        "step".clone_into(&mut self.all[0].name);
+        let curves = self.all.iter().enumerate();
+        let curves: Vec<_> = curves
+            .filter_map(|(index, column)| Some((index, column.name.rsplit_once(" - ")?)))
+            .collect();
+        let runs: Vec<RunName<'_>> = curves
+            .iter()
+            .map(|(_, (run, _))| RunName::new(run))
+            .collect();
+        let mut series = Vec::new();
+        for ((index, (whole, metric)), run) in curves.iter().zip(&runs) {
+            // Sizes are powers of two; seeds rarely all are.
+            let is_size = |other: &RunName<'_>| {
+                other
+                    .number
+                    .parse()
+                    .is_ok_and(|size: u64| size > 2 && size.is_power_of_two())
+            };
+            let is_seed = run.is_seed.unwrap_or_else(|| {
+                !runs
+                    .iter()
+                    .filter(|other| other.group == run.group)
+                    .all(is_size)
+            });
+            self.has_guessed_seeds |= is_seed && run.is_seed.is_none();
+            let keys = if is_seed {
+                [run.group, run.number]
+            } else {
+                [*whole, ""]
+            };
+            series.push(Series {
+                index: *index,
+                keys: keys.map(str::to_owned).to_vec(),
+                metric: (*metric).to_owned(),
+            });
+        }
+        self.stack(&["group", "seed"].map(str::to_owned), &series, false)
+    }
+
+    /// Puts the series below each other, and repeats the other columns beside them.
+    fn stack(
+        &mut self,
+        names: &[String],
+        series: &[Series],
+        keeps_empty: bool,
+    ) -> Result<(), String> {
+        // Two series with the same keys and metric stay apart, as repeated runs.
+        let mut blocks: IndexMap<(&[String], usize), Vec<&Series>, FixedState> =
+            IndexMap::default();
+        for one in series {
+            let is_free = |copy: &usize| {
+                let block = blocks.get(&(one.keys.as_slice(), *copy));
+                block.is_none_or(|block| block.iter().all(|other| other.metric != one.metric))
+            };
+            let copy = (0..series.len()).find(is_free).unwrap_or_default();
+            blocks
+                .entry((one.keys.as_slice(), copy))
+                .or_default()
+                .push(one);
+        }
+        let metrics: IndexSet<&str, FixedState> =
+            series.iter().map(|one| one.metric.as_str()).collect();
+        let width = self.loaded().count() - series.len() + names.len() + metrics.len();
+        let new_names = names
+            .iter()
+            .map(String::as_str)
+            .chain(metrics.iter().copied());
+        let mut added: Vec<Column> = new_names.map(Column::new).collect();
+        let mut rows = Vec::new();
+        for ((keys, _), block) in &blocks {
+            let source = |metric: &&str| {
+                Some(&self.all[block.iter().find(|one| one.metric == *metric)?.index])
+            };
+            let sources: Vec<Option<&Column>> = metrics.iter().map(source).collect();
+            for row in 0..self.rows {
+                let values = sources
+                    .iter()
+                    .map(|source| source.map_or("", |column| column.cell(row)));
+                if keeps_empty || values.clone().any(|value| !value.is_empty()) {
+                    let cells = keys.iter().map(String::as_str).chain(values);
+                    added
+                        .iter_mut()
+                        .zip(cells)
+                        .for_each(|(column, cell)| column.push(cell));
+                    rows.push(row);
+                }
+            }
+            check_size(rows.len(), width)?;
+        }
+        series
+            .iter()
+            .rev()
+            .for_each(|one| drop(self.all.remove(one.index)));
+        self.select(&rows);
+        self.all.splice(..0, added);
+        Ok(())
+    }
+}
+
+/// A run's name, split before the number at its end.
+struct RunName<'a> {
+    group: &'a str,
+    number: &'a str,
+    /// Whether the number is a seed; `None` if the name does not tell.
+    is_seed: Option<bool>,
+}
+
+impl<'a> RunName<'a> {
+    fn new(run: &'a str) -> Self {
+        const SEPARATORS: [char; 5] = ['-', '_', ' ', '=', ':'];
+        let stem = run.trim_end_matches(|c: char| c.is_ascii_digit());
+        let labelled = stem.trim_end_matches(SEPARATORS);
+        let word = labelled.rsplit(SEPARATORS).next().unwrap_or_default();
+        let is_exponent = word
+            .strip_suffix('e')
+            .is_some_and(|rest| rest.ends_with(|c: char| c.is_ascii_digit()));
+        let name = Name::new(word);
+        let is_seed = if stem == run {
+            Some(false)
+        } else if name.is_seed() || name.is_run() || labelled.ends_with("seed") {
+            Some(true)
+        } else {
+            // In `lr0.1`, `resnet50`, `depth: 4` or `adam-bs-32`, the number belongs to the setting.
+            let is_setting = labelled == stem || stem[labelled.len()..].contains([':', '=']);
+            (is_setting || is_exponent || name.is_setting()).then_some(false)
+        };
+        let group = labelled
+            .trim_end_matches("seed")
+            .trim_end_matches(SEPARATORS);
+        Self {
+            group,
+            number: &run[stem.len()..],
+            is_seed,
+        }
+    }
+}

@@ -1,0 +1,217 @@
+//! What the name of a column or metric says about its role and direction.
+
+use harness_core::manifest::Study;
+
+// Whole names, most specific first.
+pub(crate) const SEEDS: &str = "seed random-seed random-state rng-seed seeds replicate replication rep repeat repetition resample trial";
+pub(crate) const RUNS: &str = "run-id run-uuid run run-idx run-index run-number id name run-name";
+const FOLDS: &str =
+    "fold folds cv cv-fold cv-split kfold k-fold fold-id fold-idx fold-index split split-id";
+const TASKS: &str = "dataset datasets data-set dataset-name dataset-id task tasks task-name task-id env env-id \
+    env-name environment game problem benchmark instance";
+const BOOKKEEPING: &str = "state status notes note remarks comment comments user tags created updated sweep hostname \
+    description commit github source-type source-name experiment-id index index-level-0 unnamed-0 wandb number params";
+
+// Words within names.
+const INCIDENTAL: &str = "timestamp utc date datetime uri dir mlflow std stdev sd stderr";
+const COSTS: &str = "time runtime walltime duration seconds elapsed latency memory";
+const LOWER: &str = "loss losses logloss brier error errors err mse rmse mae mape smape nll perplexity ppl bpc bpb wer \
+    cer fid ece regret gap cost residual deviance suboptimality risk";
+const HIGHER: &str = "accuracy acc acc1 acc5 balacc top1 top5 f1 auc auroc precision recall score reward rewards rew \
+    return returns bleu rouge iou miou dice psnr ssim map mrr ndcg r2 mcc ari nmi success correct fitness likelihood elbo";
+/// Words that may reverse a direction, as in `error_reduction`.
+const DERIVED: &str = "reduction improvement gain drop decrease increase delta diff difference change ratio inverse inv \
+    minus over not non anomaly";
+const SETTINGS: &str = "lr learning batch bs size decay wd momentum dropout layers heads hidden width depth dim alpha beta \
+    gamma lambda eps epsilon temperature warmup epochs weight coef scale threshold limit";
+const STEP_UNITS: &str = "step steps timestep timesteps epoch epochs iteration iterations iter iters itr update updates round \
+    rounds episode episodes frame frames generation gen tokens interacts evals evaluations nfev t";
+const COUNTERS: &str = "n num nb count number idx id rank ranking params parameters";
+const SPLITS: &str = "train training test val valid validation eval dev";
+
+/// A name, split into lower-case words.
+#[derive(Debug)]
+pub(crate) struct Name {
+    /// The form of manifests, such as `val-loss`.
+    pub(crate) whole: String,
+    /// Also split at capitals, so that `ValLoss` has `val` and `loss`.
+    words: Vec<String>,
+    /// The lower-case text before the first separator.
+    prefix: String,
+}
+
+fn is_in(list: &str, word: &str) -> bool {
+    list.split(' ').any(|other| other == word)
+}
+
+impl Name {
+    pub(crate) fn new(column: &str) -> Self {
+        let (mut spaced, mut lower_case) = (String::new(), 0);
+        for c in column.chars() {
+            // `mAP` and `IoU` are one word.
+            spaced.extend((c.is_uppercase() && lower_case > 1).then_some(' '));
+            spaced.push(c);
+            lower_case = if c.is_lowercase() { lower_case + 1 } else { 0 };
+        }
+        let prefix = column
+            .split_once(['.', '_', '/', ' '])
+            .unwrap_or_default()
+            .0;
+        Self {
+            whole: Study::name_of(column),
+            words: Study::name_of(&spaced)
+                .split('-')
+                .map(str::to_owned)
+                .collect(),
+            prefix: prefix.to_lowercase(),
+        }
+    }
+
+    pub(crate) fn has(&self, words: &str) -> bool {
+        self.words.iter().any(|word| is_in(words, word))
+    }
+
+    fn ends_with(&self, words: &str) -> bool {
+        self.words.last().is_some_and(|word| is_in(words, word))
+    }
+
+    pub(crate) fn is(&self, names: &str) -> bool {
+        is_in(names, &self.whole)
+    }
+
+    /// Returns whether higher values are better; `None` if the name does not tell.
+    pub(crate) fn higher_is_better(&self) -> Option<bool> {
+        let (lower, higher) = (self.has(LOWER), self.has(HIGHER));
+        if self.has(DERIVED) || self.is_cost() && (lower || higher) {
+            None
+        } else if self.has("neg negative negated") {
+            // scikit-learn negates its errors, but `neg_loss` could be the loss on negative examples.
+            let is_error = lower && (!self.has("loss") || self.has("log"));
+            (is_error || self.has("likelihood elbo")).then_some(is_error)
+        } else if lower || higher {
+            Some(!lower)
+        } else {
+            (self.is_cost() && !self.has("per")).then_some(false)
+        }
+    }
+
+    /// Returns whether the name is that of a result. `loss_weight` and `rank_test_score` are not.
+    pub(crate) fn is_result(&self) -> bool {
+        let is_named = self.has(LOWER)
+            || self.has(HIGHER)
+            || self.is_cost()
+            || self.is("value values-0 values-1 objective result");
+        self.prefix == "metrics"
+            || is_named && !self.ends_with(SETTINGS) && !self.is_parameter() && !self.has("rank")
+    }
+
+    pub(crate) fn is_cost(&self) -> bool {
+        self.has(COSTS) && !self.is_step()
+    }
+
+    /// Returns whether an export marks the column as a parameter.
+    pub(crate) fn is_parameter(&self) -> bool {
+        is_in("params param config hparams", &self.prefix)
+    }
+
+    pub(crate) fn is_setting(&self) -> bool {
+        self.is_parameter() || self.has(SETTINGS) && !self.is_result()
+    }
+
+    /// Returns whether the name could be that of a step, such as `total_timesteps`. `loss_epoch` and `time_per_step`
+    /// are not.
+    pub(crate) fn is_step(&self) -> bool {
+        self.ends_with(STEP_UNITS)
+            && !self.is_parameter()
+            && ![LOWER, HIGHER, "per best max warmup"]
+                .iter()
+                .any(|words| self.has(words))
+    }
+
+    /// Returns whether the column counts or ranks something.
+    pub(crate) fn is_counter(&self) -> bool {
+        !self.is_result() && (self.has(COUNTERS) || self.has(STEP_UNITS) || self.is_unnamed())
+    }
+
+    pub(crate) fn is_unnamed(&self) -> bool {
+        self.prefix == "column" && self.words.len() == 2 && self.words[1].parse::<u32>().is_ok()
+    }
+
+    pub(crate) fn is_seed(&self) -> bool {
+        self.is(SEEDS) || self.has("seed")
+    }
+
+    pub(crate) fn is_run(&self) -> bool {
+        self.is(RUNS) && !self.has("name")
+    }
+
+    pub(crate) fn is_fold(&self) -> bool {
+        self.is(FOLDS) && !self.is_parameter()
+    }
+
+    pub(crate) fn is_task(&self) -> bool {
+        self.is(TASKS)
+    }
+
+    /// Returns whether the column only documents a run.
+    pub(crate) fn is_incidental(&self) -> bool {
+        self.is(BOOKKEEPING)
+            || self.whole.starts_with("system-attrs")
+            || self.has(INCIDENTAL) && !self.has("noise init") && self.prefix != "param"
+    }
+
+    /// Returns the words without those for a data split.
+    pub(crate) fn quantity(&self) -> Vec<&str> {
+        self.words
+            .iter()
+            .map(String::as_str)
+            .filter(|word| !is_in(SPLITS, word))
+            .collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_direction_needs_evidence() {
+        for (names, expected) in [
+            (
+                "val/acc mAP mIoU AverageReturn test_neg_mean_squared_error neg_log_loss neg_brier_score",
+                Some(true),
+            ),
+            (
+                "ValLoss top1_error brier_score negative_log_likelihood fit_time",
+                Some(false),
+            ),
+            (
+                "value error_reduction accuracy_drop neg_loss time_to_accuracy samples_per_seconds",
+                None,
+            ),
+        ] {
+            for name in names.split(' ') {
+                assert_eq!(Name::new(name).higher_is_better(), expected, "{name}");
+            }
+        }
+    }
+
+    #[test]
+    fn counters_and_ranks_are_no_results() {
+        for name in [
+            "rank_test_score",
+            "time/total_timesteps",
+            "n_params",
+            "best_epoch",
+            "loss_weight",
+        ] {
+            assert!(!Name::new(name).is_result(), "{name}");
+        }
+        for name in ["episode_reward", "train_loss_step", "n_errors"] {
+            assert!(
+                Name::new(name).is_result() && !Name::new(name).is_step(),
+                "{name}"
+            );
+        }
+    }
+}

@@ -1,0 +1,175 @@
+//! Matches the names of files and columns against patterns such as `seed-{seed}` or `*.csv`.
+
+use harness_core::manifest::Study;
+
+/// The values of placeholders, by name.
+pub(crate) type Values = Vec<(String, String)>;
+
+#[derive(Debug)]
+enum Part {
+    Text(String),
+    Star,
+    Placeholder(String),
+}
+
+/// A pattern for one name. `*` is any text, and a placeholder is any text that is not empty.
+#[derive(Debug)]
+pub(crate) struct Pattern(Vec<Part>);
+
+impl Pattern {
+    pub(crate) fn new(pattern: &str) -> Self {
+        let marked = Study::fill(pattern, |name| Some(format!("\0{name}\0")));
+        let mut parts = Vec::new();
+        for (index, piece) in marked.split('\0').enumerate() {
+            if index % 2 == 1 {
+                parts.push(Part::Placeholder(piece.to_owned()));
+                continue;
+            }
+            for (index, text) in piece.split('*').enumerate() {
+                parts.extend(
+                    (index > 0 && !matches!(parts.last(), Some(Part::Star))).then_some(Part::Star),
+                );
+                parts.extend((!text.is_empty()).then(|| Part::Text(text.to_owned())));
+            }
+        }
+        Self(parts)
+    }
+
+    pub(crate) fn is_literal(&self) -> bool {
+        self.0.iter().all(|part| matches!(part, Part::Text(_)))
+    }
+
+    /// Returns the distinct placeholders, in order.
+    pub(crate) fn placeholders(&self) -> Vec<String> {
+        let mut names = Vec::new();
+        for part in &self.0 {
+            if let Part::Placeholder(name) = part
+                && !names.contains(name)
+            {
+                names.push(name.clone());
+            }
+        }
+        names
+    }
+
+    /// Returns up to two readings of a name that extend `known`. In the first, earlier parts are shortest. Seeds and
+    /// folds are digits if they can be.
+    pub(crate) fn matches(&self, name: &str, known: &[(String, String)]) -> Vec<Values> {
+        let mut found = Vec::new();
+        for wants_digits in [true, false] {
+            if found.is_empty() {
+                search(&self.0, name, wants_digits, &mut known.to_vec(), &mut found);
+            }
+        }
+        found
+    }
+}
+
+fn search(
+    parts: &[Part],
+    text: &str,
+    wants_digits: bool,
+    values: &mut Values,
+    found: &mut Vec<Values>,
+) {
+    let Some((part, rest)) = parts.split_first() else {
+        found.extend((text.is_empty() && !found.contains(values)).then(|| values.clone()));
+        return;
+    };
+    let literal = match part {
+        Part::Text(literal) => Some(literal),
+        Part::Placeholder(name) => values
+            .iter()
+            .find(|known| known.0 == *name)
+            .map(|known| &known.1),
+        Part::Star => None,
+    };
+    if let Some(literal) = literal {
+        if let Some(after) = text.strip_prefix(literal.as_str()) {
+            search(rest, after, wants_digits, values, found);
+        }
+        return;
+    }
+    for end in (0..=text.len()).filter(|end| text.is_char_boundary(*end)) {
+        let (value, after) = text.split_at(end);
+        // Digits are never split, so that `{method}{seed}` reads `sgd12` in one way.
+        let is_digit = |c: char| c.is_ascii_digit();
+        if found.len() > 1
+            || value.ends_with(is_digit)
+                && after.starts_with(is_digit)
+                && !matches!(rest, [Part::Text(_), ..])
+        {
+            continue;
+        }
+        let count = values.len();
+        if let Part::Placeholder(name) = part {
+            let is_index = wants_digits && ["seed", "fold"].contains(&name.as_str());
+            if value.is_empty() || is_index && !value.chars().all(is_digit) {
+                continue;
+            }
+            values.push((name.clone(), value.to_owned()));
+        }
+        search(rest, after, wants_digits, values, found);
+        values.truncate(count);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use rand::{RngExt as _, SeedableRng as _};
+
+    use super::*;
+
+    fn readings(pattern: &str, name: &str) -> Vec<String> {
+        let values = |values: Values| {
+            values
+                .into_iter()
+                .map(|value| value.1)
+                .collect::<Vec<_>>()
+                .join(" ")
+        };
+        Pattern::new(pattern)
+            .matches(name, &[])
+            .into_iter()
+            .map(values)
+            .collect()
+    }
+
+    #[test]
+    fn names_are_split_at_the_literal_parts() {
+        assert_eq!(
+            readings("{method}_{seed}.csv", "sgd_momentum_12.csv"),
+            ["sgd_momentum 12"]
+        );
+        assert_eq!(readings("{method}{seed}", "sgd12"), ["sgd 12"]);
+        assert_eq!(readings("s{seed}_*", "s1_2024_01"), ["1"]);
+        assert_eq!(readings("{seed}", "first"), ["first"]);
+        assert_eq!(readings("{a}-{b}", "x-y-z"), ["x y-z", "x-y z"]);
+        assert_eq!(readings("{a}-{a}", "x-y-x-y"), ["x-y"]);
+        assert!(readings("{a}.csv", ".csv").is_empty());
+    }
+
+    #[test]
+    fn every_reading_fills_the_pattern_to_the_name() {
+        let mut rng = rand_chacha::ChaCha8Rng::seed_from_u64(0);
+        let mut text = |pieces: &[&str]| -> String {
+            (0..rng.random_range(1..5))
+                .map(|_| pieces[rng.random_range(0..pieces.len())])
+                .collect()
+        };
+        for _ in 0..1000 {
+            let pattern = text(&["{a}", "{b}", "-", "é", "x"]);
+            let fill = |values: &[(String, String)]| {
+                Study::fill(&pattern, |name| {
+                    Some(values.iter().find(|known| known.0 == name)?.1.clone())
+                })
+            };
+            let name = fill(&["a", "b"].map(|name| (name.to_owned(), text(&["-", "é", "x"]))));
+            let found = Pattern::new(&pattern).matches(&name, &[]);
+            assert!(
+                !found.is_empty() && found.iter().all(|values| fill(values) == name),
+                "{pattern} {name}"
+            );
+        }
+    }
+}

@@ -1,0 +1,71 @@
+//! The columns that can have a role.
+
+use crate::columns::{Column, Columns, is_empty, is_summary, number};
+use crate::names::Name;
+
+/// The number of cells from which a column's type is decided.
+const SAMPLE: usize = 1000;
+
+/// A column that is neither empty nor bookkeeping.
+pub(super) struct Candidate<'a> {
+    pub(super) column: &'a Column,
+    pub(super) name: Name,
+    pub(super) is_numeric: bool,
+    /// Whether the user named it in a pattern.
+    pub(super) is_placeholder: bool,
+}
+
+impl Candidate<'_> {
+    /// Returns whether higher values are better; `None` if the name does not tell, or the values contradict it.
+    pub(super) fn direction(&self) -> Option<bool> {
+        // `cross_val_score` negates errors, and users keep their names.
+        let is_negated = self.name.has("error err mse rmse mae mape logloss")
+            && !self.name.has("neg negative negated")
+            && self
+                .column
+                .cells()
+                .filter_map(number)
+                .all(|value| value < 0.0);
+        self.name.higher_is_better().filter(|_| !is_negated)
+    }
+
+    pub(super) fn is_result(&self) -> bool {
+        !self.is_placeholder && self.name.is_result() && (self.is_numeric || self.name.is_cost())
+    }
+}
+
+pub(super) fn candidates(columns: &Columns) -> Vec<Candidate<'_>> {
+    let readable = columns
+        .all
+        .iter()
+        .filter_map(|column| columns.get(&column.name).ok());
+    let all = readable
+        .filter(|column| !column.cells().all(is_empty))
+        .map(|column| {
+            // A few stray words do not make a column text; the import reports their lines.
+            let sample = column.cells().filter(|cell| !is_empty(cell)).take(SAMPLE);
+            let numbers = sample.clone().filter(|cell| {
+                number(cell)
+                    .or(number(&cell.replacen(',', "", 1)))
+                    .is_some()
+                    || is_summary(cell)
+            });
+            Candidate {
+                column,
+                name: Name::new(&column.name),
+                is_numeric: 5 * numbers.count() >= 4 * sample.count(),
+                is_placeholder: columns.placeholders.contains(&column.name),
+            }
+        });
+    all.filter(|candidate| candidate.is_placeholder || !candidate.name.is_incidental())
+        .collect()
+}
+
+/// Removes the columns with these names, and returns them in the order of the names.
+pub(super) fn take_named<'a>(rest: &mut Vec<Candidate<'a>>, names: &str) -> Vec<Candidate<'a>> {
+    let mut taken = Vec::new();
+    for name in names.split(' ') {
+        taken.extend(rest.extract_if(.., |candidate| candidate.name.whole == name));
+    }
+    taken
+}

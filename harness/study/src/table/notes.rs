@@ -1,0 +1,170 @@
+//! Names the runs of a table that are missing, repeated, short or unfinished.
+
+use std::collections::BTreeMap;
+
+use harness_core::{Axes, Value};
+
+use super::{Row, Table, last_step, runs, steps};
+use crate::columns::{Column, Columns};
+use crate::listed;
+
+/// The number of runs that one note names.
+const MAX_NAMED: usize = 50;
+
+/// A table, with what its notes need to name a run.
+pub(super) struct Notes<'a> {
+    pub(super) table: &'a Table,
+    pub(super) columns: &'a Columns,
+    /// The grid point of each setting.
+    pub(super) points: &'a [Axes],
+}
+
+impl Notes<'_> {
+    pub(super) fn all(&self, unfinished: &[Row], states: Option<&Column>) -> Vec<String> {
+        let state = |run: &[Row]| {
+            Some(format!(
+                "{}, {}",
+                self.name(&run[0]),
+                states?.cell(run[0].index)
+            ))
+        };
+        let mut notes = vec![
+            note("On reading", self.columns.remarks.iter().cloned()),
+            note(
+                "Unfinished runs are not used",
+                runs(unfinished).filter_map(state),
+            ),
+            self.missing(),
+            self.repeated(),
+            self.short(),
+        ];
+        for (metric, values) in self.table.study.metrics.iter().zip(&self.table.metrics) {
+            notes.extend(self.lacking(&metric.column, values));
+        }
+        notes.into_iter().flatten().collect()
+    }
+
+    fn name(&self, row: &Row) -> String {
+        let seed = self.table.seeds.get(row.replicate as usize);
+        let seed = seed.map_or_else(String::new, |seed| format!(" seed {seed}"));
+        let (point, position) = (
+            &self.points[row.setting as usize],
+            self.columns.position(row.index),
+        );
+        format!("{point}{seed} ({position})").trim().to_owned()
+    }
+
+    /// Names the seeds that a setting lacks although at least half of the settings have them. A setting with seeds
+    /// of its own is named only if it has fewer runs than is usual.
+    fn missing(&self) -> Option<String> {
+        let (all, seeds) = (&self.table.imported.runs, &self.table.seeds);
+        let mut uses = vec![0; seeds.len()];
+        for replicate in all.values().flatten() {
+            if let Some(count) = uses.get_mut(*replicate as usize) {
+                *count += 1;
+            }
+        }
+        let usual: Vec<u32> = (0..uses.len() as u32)
+            .filter(|seed| 2 * uses[*seed as usize] >= all.len())
+            .collect();
+        let mut sizes: Vec<usize> = all.values().map(Vec::len).collect();
+        sizes.sort_unstable();
+        let size = sizes[sizes.len() / 2];
+        let names = all.iter().filter_map(|(point, own)| {
+            let shares_seeds = own
+                .iter()
+                .any(|seed| uses.get(*seed as usize).is_some_and(|count| *count > 1));
+            let absent = usual
+                .iter()
+                .filter(|seed| shares_seeds && own.binary_search(seed).is_err());
+            match listed(
+                absent.map(|seed| seeds[*seed as usize].to_string()),
+                10,
+                ", ",
+            )
+            .as_str()
+            {
+                "" => (own.len() < size).then(|| format!("{point} has {} of {size}", own.len())),
+                seeds => Some(format!("{point} seed {seeds}")),
+            }
+        });
+        note("Missing runs", names)
+    }
+
+    fn repeated(&self) -> Option<String> {
+        let Table { rows, metrics, .. } = self.table;
+        let repeated = runs(rows).filter_map(|run| {
+            let rows = steps(run).find(|rows| {
+                rows.len() > 1 && metrics.iter().any(|values| count(rows, values) > 1)
+            })?;
+            Some(self.name(&rows[1]))
+        });
+        note(
+            "Repeated runs are averaged and count once; if they differ in a setting or step, name its column in `axes` or `step`",
+            repeated,
+        )
+    }
+
+    fn short(&self) -> Option<String> {
+        let short = self.table.settings.values().flat_map(|range| {
+            let rows = &self.table.rows[range.clone()];
+            let last = last_step(rows);
+            let short = runs(rows).filter(move |run| last_step(*run) < last);
+            short.map(move |run| format!("{} at {} of {last}", self.name(&run[0]), last_step(run)))
+        });
+        note("Runs that end early", short)
+    }
+
+    /// Names the runs that lack a metric in all or in some of their rows.
+    fn lacking(&self, metric: &str, values: &[Option<f64>]) -> [Option<String>; 2] {
+        let Table { rows, study, .. } = self.table;
+        let lacking = runs(rows).filter(|run| count(run, values) == 0);
+        // With steps, a metric need not be logged in every row.
+        let partial = runs(rows)
+            .filter(|run| study.step.is_none() && (1..run.len()).contains(&count(run, values)));
+        let partial = partial.map(|run| {
+            format!(
+                "{} has {} of {}",
+                self.name(&run[0]),
+                count(run, values),
+                run.len()
+            )
+        });
+        [
+            note(
+                &format!("Runs with missing {metric} are left out of that metric"),
+                lacking.map(|run| self.name(&run[0])),
+            ),
+            note(&format!("Some rows of a run lack {metric}"), partial),
+        ]
+    }
+}
+
+/// Names the values of an axis that differ only in case or punctuation, such as `Adam` and `adam`.
+pub(super) fn spellings(column: &str, values: &[Value]) -> Option<String> {
+    let mut seen = BTreeMap::new();
+    let pairs = values.iter().filter_map(Value::as_text).filter_map(|text| {
+        let plain = text
+            .trim_end_matches('.')
+            .to_lowercase()
+            .replace(['_', ' '], "-");
+        Some(format!("{} and {text}", seen.insert(plain, text)?))
+    });
+    note(
+        &format!(
+            "These values of {column} count as different; spell them alike if they are the same"
+        ),
+        pairs,
+    )
+}
+
+fn count(rows: &[Row], values: &[Option<f64>]) -> usize {
+    rows.iter()
+        .filter(|row| values[row.index].is_some())
+        .count()
+}
+
+fn note(title: &str, names: impl Iterator<Item = String>) -> Option<String> {
+    let names = listed(names, MAX_NAMED, "; ");
+    (!names.is_empty()).then(|| format!("{title}: {names}."))
+}

@@ -1,4 +1,4 @@
-//! Reads a table of results as columns of text: delimited text, Parquet or TensorBoard events.
+//! Reads a table of results as columns of text: delimited text, Parquet or `TensorBoard` events.
 
 mod events;
 mod numbers;

@@ -146,7 +146,7 @@ impl Table {
         if table.study.step.is_some() {
             blanks::mark_divergence(&table.rows, &columns.origins, &mut table.metrics);
         }
-        drop(table.unused_folds(columns));
+        table.imported.unused_folds = table.unused_folds(columns);
         let notes = Notes {
             table: &table,
             columns,

@@ -1,4 +1,4 @@
-//! Reads the scalars of TensorBoard's event files.
+//! Reads the scalars of `TensorBoard`'s event files.
 //!
 //! A file is a sequence of records: a length, a protocol buffer, and a checksum after each of the two.
 

@@ -212,11 +212,10 @@ impl Proposal {
                 values.len() <= MAX_LEVELS.min(rows / 2) && has_replicates && is_needed
             };
             if is_axis && (finer.0 > groups.settings.0 || is_certain && values.len() > 1) {
-                let is_doubtful = !is_certain
-                    && candidate.is_numeric
-                    && !name.is_setting()
-                    && !name.is_task()
-                    && !(separates_rows() && groups.distinct(&finer.1) == rows);
+                let is_known =
+                    is_certain || !candidate.is_numeric || name.is_setting() || name.is_task();
+                let completes_rows = separates_rows() && groups.distinct(&finer.1) == rows;
+                let is_doubtful = !(is_known || completes_rows);
                 let column = &candidate.column.name;
                 self.unconfirmed.extend(is_doubtful.then(|| format!("{column} has few values, so it is taken as a setting; it could be a result (axes).")));
                 groups.settings = finer;

@@ -57,10 +57,11 @@ pub(crate) fn remove(table: &mut Columns, is_index: &dyn Fn(&str) -> bool) {
     let last = table.rows - 1;
     let is_unlabelled =
         |column: &Column| ["", "sum", "all"].contains(&column.cell(last).to_lowercase().as_str());
-    let mut labels = table
+    let is_text = |column: &Column| !column.cell(0).is_empty() && number(column.cell(0)).is_none();
+    let lacks_label = table
         .loaded()
-        .filter(|column| !column.cell(0).is_empty() && number(column.cell(0)).is_none());
-    if last > 2 && labels.any(is_unlabelled) && summarises(table, last) {
+        .any(|column| is_text(column) && is_unlabelled(column));
+    if last > 2 && lacks_label && summarises(table, last) {
         totals.push((last, "a total"));
     }
     totals.sort_unstable();

@@ -1,11 +1,11 @@
-//! Studies of logs: a file per run, TensorBoard's events and curves with empty cells.
+//! Studies of logs: a file per run, `TensorBoard`'s events and curves with empty cells.
 
 use std::fs;
 
 use super::{CLAIM, RUN, assert_contains, edit, page, read, study};
 use crate::own_programs::Folder;
 
-/// `val/loss` is 0.5 at step 1 and 0.25 at step 2, as TensorBoard's own `RecordWriter` encodes it.
+/// `val/loss` is 0.5 at step 1 and 0.25 at step 2, as `TensorBoard`'s own `RecordWriter` encodes it.
 const EVENTS: &str = "0f000000000000006d532b091a0d627261696e2e4576656e743a32fc985129\
     1500000000000000d6ab6b2b10012a110a0f0a0876616c2f6c6f7373150000003f0899c138\
     1500000000000000d6ab6b2b10022a110a0f0a0876616c2f6c6f7373150000803ec0f9c6f6";

@@ -62,7 +62,7 @@ fn a_doubtful_choice_is_shown_until_it_is_confirmed() {
     let folder = imported(&table("method,seed,kappa", "M,S,Y", 4, 1));
     edit(&folder, CLAIM.0, CLAIM.1);
     let doubt = "Higher values of kappa are assumed to be better";
-    assert_contains(&folder.succeed(&RUN), &[doubt]);
+    assert_contains(&folder.succeed(&RUN), &[doubt, "could change this verdict"]);
     assert_contains(&page(&folder), &[doubt]);
     let manifest = read(&folder, "study/paper.toml");
     let (before, list) = manifest.split_once("unconfirmed").expect("a doubt");

@@ -33,6 +33,12 @@ pub(in crate::claims) fn audit<'a>(
     };
     if let Some(study) = question.study {
         result.check_folds(study);
+        if !study.unconfirmed.is_empty() {
+            result.notes.push(
+                "the choices under `unconfirmed` in paper.toml could change this verdict"
+                    .to_owned(),
+            );
+        }
         sides.check_missing(&mut result);
         sides.check_steps(&mut result);
         sides.check_peak(&mut result);

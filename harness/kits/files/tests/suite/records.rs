@@ -121,6 +121,6 @@ fn any_text_gives_increasing_lines_or_an_error() {
         Ok(())
     };
     runner()
-        .run("[aé1.,;\"# (\n-]{0,30}", is_ordered)
+        .run(&"[aé1.,;\"# (\n-]{0,30}", is_ordered)
         .expect("no panic");
 }

@@ -1,82 +1,135 @@
-"""Plain and accelerated gradient descent on a smooth, strongly convex loss."""
+"""Minimises a smooth, strongly convex loss with a first-order rule, estimating the constants that are not given."""
 
 from __future__ import annotations
 
+import itertools
 import math
 from dataclasses import dataclass, field
-from typing import Callable
 
 import numpy as np
 
 from .._program import InputError
 from ._checks import Array
+from ._curvature import Curvature, estimate_curvature
+from ._rules import Gradient, Rule, enough_steps
 
-MAX_RESTARTS = 30
+MAX_RUNS = 200
 MAX_STEPS = 10**6
-MAX_HESSIAN_SIZE = 1000
+MAX_BACKOFF = 1e20
+# Momentum is unstable from 4/3 of the assumed smoothness on.
+MAX_SECANT = 1.3
+
+
+class TooManySteps(InputError):
+    """The condition number needs more steps than the limit."""
+
+
+@dataclass(frozen=True, eq=False)
+class Path:
+    """A converged descent."""
+
+    history: list[Array]
+    curvature: Curvature
+    """The constants at the last iterate."""
+    excess_loss: float
 
 
 @dataclass
-class Descent:
-    """Optimiser state. A constant that is `None` is estimated from the Hessian."""
+class _Run:
+    """Steps with fixed constants. A run that diverged has none."""
 
-    theta: Array
+    iterates: list[Array] = field(default_factory=list)
+    secant: float = 0.0
+    """If the run met more curvature than it assumed, their ratio."""
+
+
+@dataclass(frozen=True, eq=False)
+class Descent:
+    """A rule and its settings. A constant that is `None` is estimated from the Hessian."""
+
+    rule: Rule
+    start: Array
     smoothness: float | None
     convexity: float | None
-    accelerated: bool
-    history: list[Array] = field(default_factory=list)
+    accuracy: float
 
-    def minimise(self, gradient: Callable[[Array], Array], accuracy: float) -> float | None:
-        """Descends until ‖g‖²/(2μ) ≤ `accuracy`, and returns μ. Returns `None` if it does not converge."""
-        backoff = 1
-        # Estimated constants hold only locally, so each run is checked with the constants at its end.
-        for _ in range(MAX_RESTARTS):
-            g = gradient(self.theta)
-            smoothness, convexity = self._constants(gradient, g)
-            if not 0 < 1e-7 * smoothness < convexity:
+    def minimise(self, gradient: Gradient, g: Array) -> Path | None:
+        """Descends from the start, whose gradient is g, until ‖g‖²/(2μ) ≤ `accuracy`. Returns `None` on failure."""
+        history, backoff = [self.start], 1.0
+        curvature = estimate_curvature(gradient, self.start, g, self.smoothness, self.convexity, None)
+        if curvature is None or not np.isfinite(g).all():
+            return None
+        for _ in range(MAX_RUNS):
+            if (excess := curvature.excess_loss(g)) <= self.accuracy:
+                return Path(history, curvature, excess)
+            run = self._run(gradient, history[-1], g, curvature, backoff)
+            end = self._check(gradient, history[-1], g, run.iterates[-1], curvature) if run.iterates else None
+            may_retry = self.smoothness is None and backoff < MAX_BACKOFF
+            if (end is None and not may_retry) or len(history) > MAX_STEPS:
                 return None
-            norm, target = float(np.linalg.norm(g)), math.sqrt(2 * convexity * accuracy)
-            if norm <= target:
-                return convexity
-            if not self._run(gradient, backoff * max(smoothness, convexity), convexity, norm, target):
-                if self.smoothness is not None:
-                    return None
-                backoff *= 2
+            backoff *= min(max(run.secant, 2), 16) if run.secant else 16 if end is None else 1 / 4
+            if end is not None:
+                old, (g, curvature) = curvature, end
+                history += run.iterates
+                if curvature.basis is old.basis:
+                    # The new Hessian may already show the curvature that the run met.
+                    backoff *= min(1, old.smoothness / curvature.smoothness)
+            backoff = max(1, backoff)
         return None
 
-    def _run(self, gradient: Callable[[Array], Array], L: float, mu: float, initial: float, target: float) -> bool:
-        """Tries to reduce the gradient's norm from `initial` to `target`. Keeps the steps if they made progress."""
-        root = math.sqrt(L / mu)
-        momentum = (root - 1) / (root + 1) if self.accelerated else 0
-        steps = math.ceil((2 * root if self.accelerated else L / mu) * math.log(5 * root * initial / target))
-        if steps > MAX_STEPS:
-            raise InputError(
-                f"the condition number {L / mu:.1e} needs up to {steps:.1e} steps, above the limit of {MAX_STEPS:.0e}; "
-                "standardise the data or add a ridge penalty"
-            )
-        y, path = self.theta, [self.theta]
-        for _ in range(steps):
-            g = gradient(y)
-            path.append(y - g / L)
-            y = path[-1] + momentum * (path[-1] - path[-2])
-            norm = np.linalg.norm(g)
-            if not target < norm < 10 * root * initial:
-                break
-        if not norm <= max(target, 0.9 * initial):
-            return False
-        self.theta = path[-1]
-        self.history += path[1:]
-        return True
+    def _check(
+        self, gradient: Gradient, origin: Array, first: Array, theta: Array, old: Curvature
+    ) -> tuple[Array, Curvature] | None:
+        """Returns the gradient and the constants at a run's end θ, or `None` if the run overshot."""
+        g, step = gradient(theta), theta - origin
+        # Where the gradient is bounded, a step can be far too long and still pass the secant test.
+        if not np.isfinite(g).all() or (self.smoothness is None and g @ step > -(first @ step) / 2):
+            return None
+        curvature = estimate_curvature(gradient, theta, g, self.smoothness, self.convexity, old.basis)
+        return None if curvature is None else (g, curvature)
 
-    def _constants(self, gradient: Callable[[Array], Array], g: Array) -> tuple[float, float]:
-        """Returns L and μ: as given, or the extreme eigenvalues of a finite-difference Hessian at θ."""
-        if self.smoothness is not None and self.convexity is not None:
-            return self.smoothness, self.convexity
-        if len(g) > MAX_HESSIAN_SIZE:
-            raise InputError(f"pass smoothness and convexity for more than {MAX_HESSIAN_SIZE} parameters")
-        shifts = np.diag(1e-4 * (1 + np.abs(self.theta)))
-        hessian = np.array([(gradient(self.theta + shift) - g) / shift.max() for shift in shifts])
-        if not np.isfinite(hessian).all():
-            return math.nan, math.nan
-        eigenvalues = np.linalg.eigvalsh((hessian + hessian.T) / 2)
-        return self.smoothness or float(eigenvalues[-1]), self.convexity or float(eigenvalues[0])
+    def _run(self, gradient: Gradient, origin: Array, first: Array, curvature: Curvature, backoff: float) -> _Run:
+        """Descends from `origin`, whose gradient is `first`, with L multiplied by `backoff`."""
+        L, mu = backoff * curvature.smoothness, curvature.convexity
+        condition, target = curvature.smoothness / mu, math.sqrt(2 * mu * self.accuracy)
+        reduction = math.sqrt(curvature.excess_loss(first) / self.accuracy)
+        steps = enough_steps(self.rule, condition, reduction)
+        if steps > MAX_STEPS:
+            raise TooManySteps(
+                f"the condition number {condition:.1e} needs up to {steps:.1e} steps, above the limit of "
+                f"{MAX_STEPS:.0e}; standardise the data, add a ridge penalty, or omit smoothness and convexity"
+            )
+        if backoff > 1:
+            # The Hessian misled the last run, so renew it soon.
+            steps = min(steps, enough_steps(self.rule, condition, 1))
+
+        def theta(phi: Array) -> Array:
+            return np.asarray(origin + curvature.step(phi))
+
+        def local_gradient(phi: Array) -> Array:
+            return curvature.local(gradient(theta(phi)) if phi.any() else first)
+
+        run, last = _Run(), None
+        for y, g, iterate in itertools.islice(self.rule(local_gradient, np.zeros(len(origin)), L, mu), steps):
+            norm = math.sqrt(g @ g)
+            if last is not None and self.smoothness is None:
+                secant = _secant(y - last[0], g - last[1], target) / L
+                if not secant <= MAX_SECANT:
+                    # Go back to the last point that passed this test.
+                    run.iterates[-2:] = [theta(last[0])] if len(run.iterates) > 1 else []
+                    run.secant = float(np.nan_to_num(secant, nan=math.inf))
+                    return run
+            if not norm < 10 * math.sqrt(L / mu) * reduction * target:
+                return _Run()
+            if norm <= target:
+                return _Run([*run.iterates, theta(y - g / L)])
+            run.iterates.append(theta(iterate))
+            last = y, g
+        # With a checked smoothness the loss falls, even where the gradient's norm does not.
+        return run if self.smoothness is None or norm <= 0.9 * reduction * target else _Run()
+
+
+def _secant(step: Array, change: Array, noise: float) -> float:
+    """Returns the smoothness that a convex loss needs for this change of its gradient, which is accurate to `noise`."""
+    size = max(math.sqrt(change @ change), noise) - noise if np.isfinite(change).all() else math.nan
+    return float(size * size / (abs(change @ step) + noise * math.sqrt(step @ step))) if size else 0.0

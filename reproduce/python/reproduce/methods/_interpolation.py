@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable, Iterator
+from functools import lru_cache, reduce
+
 import numpy as np
 
 from ._checks import Array
@@ -9,39 +12,128 @@ from ._checks import Array
 # The data are scaled to [MARGIN, 1 − MARGIN], inside the grid {1/m, …, 1}ᵈ.
 MARGIN = 0.1
 CHUNK_ENTRIES = 2**18
+# Adding a tile's weights to the grid takes about as long as this many rows.
+TILE_COST = 8
 
 
-def weighted_nodes(data: Array, per_axis: int, degree: int) -> tuple[Array, Array]:
-    """Returns the nodes of non-zero weight, in the data's units, and their weights.
+def weighted_nodes(data: Array, per_axis: int, degree: int, low: Array, high: Array) -> tuple[Array, Array]:
+    """Returns the nodes of non-zero weight and their weights, for rows between `low` and `high`, in the same units.
 
     A row's weights evaluate a least-squares polynomial through the nearby nodes at that row. The kernel is a product
     over the axes, so products of each axis's orthogonal polynomials are orthogonal, and no linear system is needed.
+    Rows between the same nodes form tiles, so that one matrix product sums their weights.
     """
     count, dimension = data.shape
-    low, span = data.min(axis=0), np.ptp(data, axis=0) / (1 - 2 * MARGIN)
-    positions = per_axis * (MARGIN + (data - low) / np.where(span > 0, span, 1))
+    span = (high - low) / (1 - 2 * MARGIN)
+    positions = np.ascontiguousarray(per_axis * (MARGIN + (data - low) / np.where(span > 0, span, 1)).T)
+    strides = per_axis ** np.arange(dimension)[::-1]
     weights = np.zeros(per_axis**dimension)
-    chunk_rows = max(1, CHUNK_ENTRIES // (2 * degree + 4) ** dimension)
-    for start in range(0, count, chunk_rows):
-        first, *others = positions[start : start + chunk_rows].T
-        indices, factors = _window(first, per_axis, degree)
-        # products[s] sums the terms of total degree at most s, over the axes so far.
-        products = list(np.cumsum(factors, axis=0))
-        for axis, position in enumerate(others, start=2):
-            window, factors = _window(position, per_axis, degree)
-            indices = (per_axis * indices[:, :, None] + window[:, None, :]).reshape(len(first), -1)
-            products = [
-                (np.stack(products[s::-1], axis=2) @ factors[: s + 1].swapaxes(0, 1)).reshape(indices.shape)
-                for s in ([degree] if axis == dimension else range(degree + 1))
-            ]
-        np.add.at(weights, indices.ravel(), products[-1].ravel())
+    window = min(2 * degree + 4, per_axis)
+    row_entries = (degree + 1) * window ** ((dimension + 1) // 2)
+    for rows, is_row in _tiles(strides @ positions.astype(np.intp), row_entries, window**dimension):
+        tiles = [position[rows] for position in positions]
+        # A label is constant within each tile, so one row gives its factors. Such axes go last.
+        tiles = [tile[:, :1] if (tile == tile[:, :1]).all() else tile for tile in tiles]
+        axes = sorted(range(dimension), key=lambda axis: -tiles[axis].shape[1])
+        windows, factors = zip(*(_factors(tiles[axis], per_axis, degree) for axis in axes))
+        offsets = [strides[axis] * nodes for axis, nodes in zip(axes, windows)]
+        indices = reduce(lambda a, b: (a[:, :, None] + b[:, None]).reshape(len(a), -1), offsets)
+        np.add.at(weights, indices.ravel(), _sum_products(list(factors), is_row).ravel())
     used = np.flatnonzero(weights)
     nodes = (np.column_stack(np.unravel_index(used, (per_axis,) * dimension)) + 1) / per_axis
     return low + span * (nodes - MARGIN), weights[used] / count
 
 
-def _window(position: Array, per_axis: int, degree: int) -> tuple[Array, Array]:
-    """Returns the indices of each position's nodes on one axis, and K p(v) p(0)/‖p‖² for each orthogonal polynomial p.
+def _tiles(keys: Array, row_entries: int, tile_entries: int) -> Iterator[tuple[Array, Array]]:
+    """Yields chunks of tiles: row indices with one key in each line, and a mask that is false for their padding."""
+    # NumPy sorts short integers by radix.
+    order = np.argsort(keys.astype(np.min_scalar_type(int(keys.max()))), kind="stable")
+    ends = np.append(np.flatnonzero(np.diff(keys[order])) + 1, len(keys))
+    counts = np.diff(ends, prepend=0)
+    size = min((2**power for power in range(9)), key=lambda size: int((-(-counts // size)).sum()) * (size + TILE_COST))
+    tiles = -(-counts // size)
+    last = np.repeat(ends - 1, tiles)
+    first = np.repeat(ends - counts - size * (np.cumsum(tiles) - tiles), tiles) + size * np.arange(len(last))
+    chunk = max(1, CHUNK_ENTRIES // (size * row_entries + tile_entries))
+    for start in range(0, len(last), chunk):
+        slots, limit = first[start : start + chunk, None] + np.arange(size), last[start : start + chunk, None]
+        yield order[np.minimum(slots, limit)], slots <= limit
+
+
+def _factors(positions: Array, per_axis: int, degree: int) -> tuple[Array, Array]:
+    """Evaluates `_window` for tiles of positions. The factors have the axes (tile, node, degree, row)."""
+    cells = positions[:, 0].astype(np.intp)
+    # All cells whose nodes avoid both ends of the axis are alike, so a short axis with one of them serves all sizes.
+    short_axis = min(per_axis, 2 * degree + 5)
+    shifts = np.minimum(np.maximum(cells - degree - 2, 0), per_axis - short_axis)
+    windows, numerators, denominators = (table[cells - shifts] for table in _tables(short_axis, degree))
+    offsets = 2 * (positions - cells[:, None]) - 1
+    powers = np.ones((numerators.shape[2], *offsets.shape))
+    for power in range(1, len(powers)):
+        np.multiply(powers[power - 1], offsets, out=powers[power])
+    factors = (numerators @ powers.swapaxes(0, 1)).reshape(*windows.shape, degree + 1, -1)
+    factors *= 1 / (denominators @ powers.swapaxes(0, 1))[:, None]
+    return windows + shifts[:, None], factors
+
+
+@lru_cache(maxsize=None)
+def _tables(per_axis: int, degree: int) -> tuple[Array, Array, Array]:
+    """Returns each cell's nodes, and the coefficients of their factors' numerators and denominators.
+
+    Within a cell, both are polynomials of degree at most 5 `degree` + 2 in an offset that runs from −1 to 1.
+    """
+    terms = 5 * degree + 3
+    offsets = np.cos(np.pi * (np.arange(terms) + 0.5) / terms)
+    windows, factors, norms = _window((np.arange(per_axis)[:, None] + (offsets + 1) / 2).ravel(), per_axis, degree)
+    # The products of the norms are the Hankel determinants of the kernel's moments.
+    denominators = np.cumprod(norms, axis=0) ** 2 / norms
+
+    def fit(values: Array) -> Array:
+        coefficients = np.linalg.solve(np.vander(offsets, increasing=True)[None], values.reshape(per_axis, terms, -1))
+        return np.ascontiguousarray(coefficients.swapaxes(1, 2))
+
+    return windows[::terms], fit((factors * denominators[:, :, None]).transpose(1, 2, 0)), fit(denominators.T)
+
+
+def _sum_products(factors: list[Array], is_row: Array) -> Array:
+    """Returns each tile's weights: the axes' products whose total degree is permitted, summed over the tile's rows."""
+    degrees, varying = factors[0].shape[2], sum(factor.shape[3] > 1 for factor in factors)
+    factors[0] *= is_row[:, None, None] if varying else is_row.sum(axis=1)[:, None, None, None]
+    # With cumulative sums on the last axis, a total of exactly the largest degree includes all smaller totals.
+    for s in range(1, degrees):
+        factors[-1][:, :, s] += factors[-1][:, :, s - 1]
+    if 0 < varying < len(factors):
+        sums = np.stack(_sum_rows(factors[:varying], range(degrees)), axis=2)
+        factors = [sums[..., None], reduce(_multiply, factors[varying:])]
+    return _sum_rows(factors, [degrees - 1])[0]
+
+
+def _sum_rows(factors: list[Array], totals: Iterable[int]) -> list[Array]:
+    """For each total degree, sums the products of the axes' factors over the rows."""
+    if len(factors) == 1:
+        return [factors[0][:, :, s].sum(axis=2) for s in totals]
+    half = len(factors) // 2
+    left, right = reduce(_multiply, factors[:half]), reduce(_multiply, factors[half:])
+
+    def flat(side: Array) -> Array:
+        return side.reshape(*side.shape[:2], -1)
+
+    return [
+        (flat(left[:, :, s::-1]) @ flat(right[:, :, : s + 1]).swapaxes(1, 2)).reshape(len(left), -1) for s in totals
+    ]
+
+
+def _multiply(a: Array, b: Array) -> Array:
+    """Joins the factors of two axes. Their degrees add, and totals above the largest degree are dropped."""
+    tiles, window, degrees, rows = a.shape
+    product = np.empty((tiles, window, window, degrees, rows))
+    for s in range(degrees):
+        np.einsum("tisr,tjsr->tijr", a[:, :, : s + 1], b[:, :, s::-1], out=product[:, :, :, s])
+    return product.reshape(tiles, -1, degrees, rows)
+
+
+def _window(position: Array, per_axis: int, degree: int) -> tuple[Array, Array, Array]:
+    """Returns each position's nodes on one axis, and K p(v) p(0)/‖p‖² and ‖p‖² for each orthogonal polynomial p.
 
     v is a node's offset in units of the bandwidth, and K the Epanechnikov kernel.
     """
@@ -51,11 +143,11 @@ def _window(position: Array, per_axis: int, degree: int) -> tuple[Array, Array]:
     kernel = np.maximum(1 - v * v, 0) * (nodes <= per_axis)
     # An extra node without weight gives p(0).
     v, kernel = (np.pad(array, [(0, 1), (0, 0)]) for array in (v, kernel))
-    previous, p, previous_norm, factors = np.zeros_like(v), np.ones_like(v), 1.0, []
+    previous, p, factors, norms = np.zeros_like(v), np.ones_like(v), [], [np.ones(len(position))]
     for _ in range(degree + 1):
         squares = kernel * p * p
         norm = squares.sum(axis=0)
         factors.append((kernel * p * (p[-1] / norm))[:-1].T)
-        previous, p = p, (v - (squares * v).sum(axis=0) / norm) * p - norm / previous_norm * previous
-        previous_norm = norm
-    return np.minimum(nodes, per_axis).astype(int).T - 1, np.array(factors)
+        previous, p = p, (v - (squares * v).sum(axis=0) / norm) * p - norm / norms[-1] * previous
+        norms.append(norm)
+    return np.minimum(nodes, per_axis).astype(int).T - 1, np.array(factors), np.array(norms[1:])

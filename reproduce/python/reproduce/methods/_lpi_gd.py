@@ -2,26 +2,19 @@
 
 from __future__ import annotations
 
-import math
-import warnings
-from collections.abc import Iterator
 from dataclasses import dataclass, field
-from functools import lru_cache, partial
-from typing import Any, Callable
+from typing import Any, Callable, Literal
 
 import numpy as np
 
 from .._program import InputError
-from ._checks import Array, check_integer, check_positive, finite_array, real_array
+from ._checks import Array, check_integer, check_positive, finite_array, warn
 from ._descent import Descent
-from ._interpolation import weighted_nodes
+from ._grid_search import MAX_NODES, Solution, on_fixed_grid, on_the_data, search_grids
+from ._oracle import Oracle
+from ._rules import ACCELERATIONS, Rule, plain
 
-MAX_COLUMNS = 4
 MAX_DEGREE = 5
-MAX_NODES = 10**7
-CHUNK_ROWS = 4096
-# Negative weights can make the loss non-convex on a coarse grid, so one failure is not yet the caller's error.
-MAX_FAILED_GRIDS = 3
 
 
 @dataclass(frozen=True, eq=False)
@@ -32,16 +25,16 @@ class LpiResult:
     excess_loss: float
     """‖∇F‖²/(2μ) at the solution: a bound if `convexity` was given and `verify` is set, and otherwise an estimate."""
     history: Array = field(repr=False)
-    """The start, and the iterate after each step."""
+    """The start, and the iterate after each step. Steps on abandoned grids are left out."""
     nodes_per_axis: int | None
-    """The size of the last grid; `None` if the data were used instead."""
+    """The size of the grid; `None` if the data were used instead."""
     nodes: Array = field(repr=False)
     weights: Array = field(repr=False)
     """The weights with which `nodes` replace the data. They sum to 1; some may be negative."""
     evaluations: int
     """All per-sample gradients, including those that chose the grid and verified the solution."""
     saving: float
-    """The per-sample gradients of as many exact steps, divided by `evaluations`."""
+    """The per-sample gradients that exact steps would need for `history`, divided by `evaluations`."""
 
 
 def lpi_gd(
@@ -50,7 +43,7 @@ def lpi_gd(
     start: Any,
     *,
     accuracy: float = 1e-6,
-    accelerated: bool = True,
+    accelerated: bool | Literal["nesterov", "catalyst", "similar-triangles"] = True,
     smoothness: float | None = None,
     convexity: float | None = None,
     degree: int = 3,
@@ -65,10 +58,11 @@ def lpi_gd(
         gradient: `gradient(row, theta)` returns the gradient in θ of one sample's loss. It must be smooth in the
             row, up to an eighth of each column's range beyond the data.
         start: The initial θ.
-        accuracy: The excess loss to reach. The grid is refined until it suffices.
-        accelerated: Whether to use Nesterov's momentum.
+        accuracy: The excess loss to reach. If no grid reaches it at less cost than the data, they are used instead.
+        accelerated: The acceleration: `True` for Nesterov's momentum, `False` for none, or its name.
         smoothness: The smoothness L of F; by default estimated from the Hessian.
-        convexity: The strong convexity μ of F; by default estimated from the Hessian.
+        convexity: The strong convexity μ of F; by default estimated from the Hessian. If both constants are
+            estimated and L/μ exceeds 10⁴, as with unscaled columns, the Hessian also preconditions the steps.
         degree: The degree of the local polynomials, at most 5.
         nodes_per_axis: A fixed grid, which is not refined.
         verify: Whether to check the solution with one pass over the data, rather than only on a finer grid.
@@ -77,104 +71,51 @@ def lpi_gd(
     check_positive(accuracy=accuracy, smoothness=smoothness, convexity=convexity)
     if smoothness is not None and convexity is not None and convexity > smoothness:
         raise InputError(f"convexity ({convexity}) cannot exceed smoothness ({smoothness})")
-    oracle = _Oracle(data, gradient if vectorised else partial(_row_by_row, gradient), degree)
+    check_integer(0, degree=degree)
+    if degree > MAX_DEGREE:
+        raise InputError(f"degree must be at most {MAX_DEGREE}, found {degree}")
+    check_integer(degree + 2, nodes_per_axis=nodes_per_axis)
+    oracle = Oracle(data, gradient, vectorised, degree)
+    if nodes_per_axis is not None and int(nodes_per_axis) ** oracle.columns > MAX_NODES:
+        raise InputError(
+            f"{nodes_per_axis} nodes on each of {oracle.columns} axes exceed the limit of {MAX_NODES:,} nodes"
+        )
     start = finite_array("start", start, (None,)).copy()
-    descent = Descent(start, smoothness, convexity, accelerated)
+    # Half of the permitted gradient norm is left for the interpolation error.
+    descent = Descent(_rule(accelerated), start, smoothness, convexity, accuracy / 4)
 
-    failures = 0
-    for size, finer in oracle.grid_sizes(nodes_per_axis):
-        oracle.mean(size, descent.theta)  # Reports a non-finite gradient before it looks like divergence.
-        # Half of the permitted gradient norm is left for the interpolation error.
-        mu = descent.minimise(partial(oracle.mean, size, may_diverge=True), accuracy / 4)
-        if mu is None:
-            failures += 1
-            if failures < MAX_FAILED_GRIDS and size not in (None, nodes_per_axis):
-                continue
-            raise InputError(
-                "gradient descent did not converge: the loss must be smooth and strongly convex; check the gradient's "
-                "sign and any constants that you passed, standardise the data, or add a ridge penalty"
-            )
-        excess = oracle.excess_loss(finer, descent.theta, mu)
-        if verify and finer is not None and (excess <= accuracy or nodes_per_axis):
-            excess = oracle.excess_loss(None, descent.theta, mu)
-        if excess <= accuracy:
-            break
-    else:
-        warnings.warn(f"the excess loss may be as large as {excess:.1e}; raise or omit nodes_per_axis", stacklevel=2)
+    with np.errstate(all="ignore"):
+        if nodes_per_axis is not None:
+            found: Solution | str = on_fixed_grid(oracle, descent, int(nodes_per_axis), verify)
+        else:
+            found = search_grids(oracle, descent, accuracy, verify)
+        solution = on_the_data(oracle, descent) if isinstance(found, str) else found
 
-    exact_cost = (len(descent.history) + 1) * len(oracle.data)
-    if size is None:
-        cause = f"no grid smaller than the {len(oracle.data):,} rows suffices, so the last steps used exact gradients"
-        warnings.warn(f"LPI-GD saves nothing per step at this accuracy: {cause}", stacklevel=2)
+    history, points = np.array(solution.path.history), solution.points
+    exact_cost = len(history) * len(oracle.data)
+    if solution.excess_loss > accuracy:
+        warn(f"the excess loss may be as large as {solution.excess_loss:.1e}; raise or omit nodes_per_axis")
+    if isinstance(found, str):
+        warn(f"LPI-GD saves nothing here: {found}, so it used exact gradients")
     elif oracle.evaluations >= exact_cost:
         cause = f"it evaluated {oracle.evaluations:,} gradients, and exact descent needs about {exact_cost:,}"
-        warnings.warn(f"LPI-GD saves nothing here: {cause}", stacklevel=2)
-    history, saving = np.array([start, *descent.history]), exact_cost / oracle.evaluations
-    return LpiResult(descent.theta, excess, history, size, *oracle.grid(size), oracle.evaluations, saving)
+        warn(f"LPI-GD saves nothing here: {cause}")
+    return LpiResult(
+        solution=history[-1].copy(),
+        excess_loss=solution.excess_loss,
+        history=history,
+        nodes_per_axis=solution.per_axis,
+        nodes=points.rows,
+        weights=points.weights,
+        evaluations=oracle.evaluations,
+        saving=exact_cost / oracle.evaluations,
+    )
 
 
-def _row_by_row(gradient: Callable[[Array, Array], Any], rows: Array, theta: Array) -> Array:
-    gradients = np.empty((len(rows), len(theta)))
-    for i, row in enumerate(rows):
-        gradients[i] = real_array("the gradient", gradient(row, theta.copy()), theta.shape)
-    return gradients
-
-
-class _Oracle:
-    """The mean gradient on grids of any size per axis. The size `None` stands for the data themselves."""
-
-    def __init__(self, data: Any, gradient: Callable[[Array, Array], Any], degree: int) -> None:
-        self.data, self.gradient, self.degree = finite_array("data", data), gradient, degree
-        if self.data.ndim not in (1, 2) or self.data[0].size > MAX_COLUMNS:
-            raise InputError(f"data has shape {self.data.shape}; expected rows of 1 to {MAX_COLUMNS} columns")
-        check_integer(0, degree=degree)
-        if degree > MAX_DEGREE:
-            raise InputError(f"degree must be at most {MAX_DEGREE}, found {degree}")
-        self.grid = lru_cache(maxsize=None)(self._grid)
-        self.evaluations = 0
-
-    def grid_sizes(self, fixed: int | None) -> Iterator[tuple[int | None, int | None]]:
-        """Yields each size to try, with the next size, which checks its result."""
-        check_integer(self.degree + 2, nodes_per_axis=fixed)
-        columns = self.data[0].size
-        if fixed is not None and int(fixed) ** columns > MAX_NODES:
-            raise InputError(f"{fixed} nodes on each of {columns} axes exceed the limit of {MAX_NODES:,} nodes")
-
-        def if_smaller(size: int) -> int | None:
-            # Clustered or discrete data leave most nodes without weight.
-            fits = size**columns <= min(MAX_NODES, 100 * len(self.data))
-            return size if fits and len(self.grid(size)[1]) < len(self.data) else None
-
-        size = fixed or if_smaller(self.degree + 2)
-        while size is not None:
-            finer = if_smaller(math.ceil(1.5 * size))
-            yield size, finer
-            if fixed:
-                return
-            size = finer
-        yield None, None
-
-    def _grid(self, size: int | None) -> tuple[Array, Array]:
-        if size is None:
-            return self.data, np.full(len(self.data), 1 / len(self.data))
-        nodes, weights = weighted_nodes(self.data.reshape(len(self.data), -1), size, self.degree)
-        return nodes.reshape(-1, *self.data.shape[1:]), weights
-
-    def mean(self, size: int | None, theta: Array, *, may_diverge: bool = False) -> Array:
-        nodes, weights = self.grid(size)
-        total = np.zeros(len(theta))
-        with np.errstate(all="ignore"):
-            for start in range(0, len(nodes), CHUNK_ROWS):
-                rows = nodes[start : start + CHUNK_ROWS]
-                terms = real_array("the gradient", self.gradient(rows.copy(), theta.copy()), (len(rows), len(theta)))
-                total += weights[start : start + CHUNK_ROWS] @ terms
-                if not may_diverge and not np.isfinite(total).all():
-                    point = rows[np.isfinite(terms).all(axis=1).argmin()]
-                    hint = "" if size is None else "; grid nodes lie up to an eighth of the range beyond the data"
-                    raise InputError(f"the gradient is NaN or infinite at the point {point}{hint}")
-        self.evaluations += len(nodes)
-        return total
-
-    def excess_loss(self, size: int | None, theta: Array, convexity: float) -> float:
-        g = self.mean(size, theta)
-        return float(g @ g) / (2 * convexity)
+def _rule(accelerated: bool | str) -> Rule:
+    if not isinstance(accelerated, str):
+        return ACCELERATIONS["nesterov"] if accelerated else plain
+    if accelerated not in ACCELERATIONS:
+        names = ", ".join(map(repr, ACCELERATIONS))
+        raise InputError(f"accelerated must be True, False or one of {names}, found {accelerated!r}")
+    return ACCELERATIONS[accelerated]

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import math
-import warnings
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from typing import Any, Callable, Literal
@@ -11,10 +10,12 @@ from typing import Any, Callable, Literal
 import numpy as np
 
 from .._program import InputError
-from ._checks import Array, check_integer, check_positive, finite_array
+from ._checks import Array, check_integer, check_positive, finite_array, real_array, warn
 from ._gossip import Gossip, read_graph
 
 MAX_CALLS = 10**8
+
+Subgradient = Callable[[Array], Any]
 
 
 @dataclass(frozen=True, eq=False)
@@ -38,7 +39,7 @@ class MspdResult:
 
 
 def mspd(
-    subgradients: Iterable[Callable[[Array], Any]] | Mapping[Any, Callable[[Array], Any]],
+    subgradients: Iterable[Subgradient] | Mapping[Any, Subgradient] | Subgradient,
     graph: Any,
     *,
     dimension: int,
@@ -49,6 +50,7 @@ def mspd(
     inner: int | None = None,
     version: Literal["journal", "conference"] = "journal",
     step_factor: float = 1.0,
+    vectorised: bool = False,
 ) -> MspdResult:
     """Minimises the mean of the nodes' convex functions over a ball around 0, simulating the network in this process.
 
@@ -63,13 +65,15 @@ def mspd(
         inner: The number of subgradient steps M after each, instead of `accuracy`.
         version: "journal" gossips once per outer iteration; "conference" uses Chebyshev acceleration.
         step_factor: A factor on the theorem's primal step size. The guarantee needs 1.
+        vectorised: Whether `subgradients` is one function for all nodes, which is much faster. It takes a matrix with
+            each node's x as a row, in the graph's order, and returns their subgradients in the same shape.
     """
     check_integer(1, dimension=dimension, outer=outer, inner=inner)
     check_positive(radius=radius, lipschitz=lipschitz, accuracy=accuracy, step_factor=step_factor)
     if version not in ("journal", "conference"):
         raise InputError(f"version must be 'journal' or 'conference', found {version!r}")
     nodes, adjacency = read_graph(graph)
-    functions = _named_functions(subgradients, nodes)
+    oracle = _vectorised_oracle(subgradients) if vectorised else _node_by_node_oracle(subgradients, nodes)
     plain = Gossip.plain(adjacency)
     if accuracy is not None and outer is None and inner is None:
         outer, inner = _schedule(version, radius * lipschitz / accuracy, plain.eigengap, len(nodes))
@@ -79,24 +83,27 @@ def mspd(
 
     # Row i belongs to node i. `step` is the paper's η/n, and `dual` its ηY.
     step = step_factor * radius / lipschitz * math.sqrt(gossip.eigengap)
-    x, previous, dual, total, g = np.zeros((5, len(nodes), dimension))
+    x, previous, dual, total = np.zeros((4, len(nodes), dimension))
     history, largest_squares = np.empty((outer, dimension)), np.zeros(len(nodes))
     for t in range(outer):
         dual -= gossip.matrix @ (2 * x - previous)
-        previous = x
+        previous, centre = x, x + dual
         for m in range(inner):
-            for i, (name, function) in enumerate(functions):
-                g[i] = finite_array(name, function(x[i].copy()), (dimension,))
-            x = (m * x + 2 * (previous + dual - step * g)) / (m + 2)
-            x *= radius / np.maximum(radius, np.linalg.norm(x, axis=1, keepdims=True))
-            largest_squares = np.maximum(largest_squares, (g * g).sum(axis=1))
+            g = oracle(x.copy())
+            squares = _squared_norms(g)
+            if not math.isfinite(squares.sum()):
+                for node, row in zip(nodes, g):
+                    finite_array(f"the subgradient of node {node!r}", row)
+            np.maximum(largest_squares, squares, out=largest_squares)
+            x = (m * x + 2 * (centre - step * g)) / (m + 2)
+            x *= (radius / np.maximum(radius, np.sqrt(_squared_norms(x))))[:, None]
         total += x
         history[t] = total.mean(axis=0) / (t + 1)
 
     observed = math.sqrt(largest_squares.mean())
-    if accuracy is not None and observed > lipschitz * (1 + 1e-6):
-        message = f"the accuracy is not guaranteed: the subgradients show that lipschitz is at least {observed:.4g}"
-        warnings.warn(message, stacklevel=2)
+    if observed > lipschitz * (1 + 1e-6):
+        effect = "the step size may be too large" if accuracy is None else "the accuracy is not guaranteed"
+        warn(f"{effect}: the subgradients show that lipschitz is at least {observed:.4g}")
     rounds = outer * gossip.rounds
     messages = rounds * int(adjacency.sum())
     return MspdResult(history[-1], total / outer, history, rounds, messages, outer * inner, plain.eigengap)
@@ -115,14 +122,35 @@ def _schedule(version: str, ratio: float, eigengap: float, nodes: int) -> tuple[
     return math.ceil(outer * (1 - 1e-12)), math.ceil(inner * (1 - 1e-12))
 
 
-def _named_functions(subgradients: Any, nodes: list[Any]) -> list[tuple[str, Callable[[Array], Any]]]:
-    """Returns each node's function, with its name in error messages."""
+def _squared_norms(rows: Array) -> Array:
+    return np.asarray(np.einsum("ij,ij->i", rows, rows))
+
+
+def _vectorised_oracle(function: Any) -> Callable[[Array], Array]:
+    if not callable(function):
+        raise InputError("with vectorised=True, subgradients must be one function for all nodes")
+    return lambda x: real_array("the matrix of subgradients", function(x), x.shape)
+
+
+def _node_by_node_oracle(subgradients: Any, nodes: list[Any]) -> Callable[[Array], Array]:
+    """Joins the nodes' functions into one that maps a row per node to a subgradient per node."""
     functions = list(subgradients) if isinstance(subgradients, Iterable) else [subgradients]
     if len(functions) != len(nodes):
-        raise InputError(f"expected one subgradient function for each of {len(nodes)} nodes, found {len(functions)}")
+        hint = "; pass vectorised=True if one function serves all nodes" if len(functions) == 1 else ""
+        raise InputError(
+            f"expected one subgradient function for each of {len(nodes)} nodes, found {len(functions)}{hint}"
+        )
     if isinstance(subgradients, Mapping):
         functions = [subgradients.get(node) for node in nodes]
     for node, function in zip(nodes, functions):
         if not callable(function):
             raise InputError(f"node {node!r} has no subgradient function")
-    return [(f"the subgradient of node {node!r}", function) for node, function in zip(nodes, functions)]
+    names = [f"the subgradient of node {node!r}" for node in nodes]
+
+    def oracle(x: Array) -> Array:
+        g = np.empty_like(x)
+        for i, (name, function, row) in enumerate(zip(names, functions, x)):
+            g[i] = real_array(name, function(row), row.shape)
+        return g
+
+    return oracle

@@ -1,12 +1,15 @@
 """LPI-GD against scikit-learn and closed forms, its warnings and its input checks."""
 
+import math
+
 import numpy as np
 import pytest
+from scipy.optimize import minimize
 from scipy.special import expit
 from sklearn.linear_model import LogisticRegression, PoissonRegressor
 
 from reproduce import InputError
-from reproduce.methods import lpi_gd
+from reproduce.methods import _interpolation, lpi_gd
 
 X = np.random.default_rng(0).uniform(-1, 1, 5000)
 
@@ -15,7 +18,7 @@ def solve(data=X, gradient=lambda x, theta: theta - np.exp(3 * x), **settings):
     return lpi_gd(data, gradient, [0], **settings)
 
 
-@pytest.mark.parametrize("accelerated", [False, True])
+@pytest.mark.parametrize("accelerated", [False, True, "catalyst", "similar-triangles"])
 @pytest.mark.parametrize("link", [expit, np.exp])
 def test_generalised_linear_models(link, accelerated):
     rng, mean, calls = np.random.default_rng(1), link(1.5 + X), []
@@ -23,13 +26,14 @@ def test_generalised_linear_models(link, accelerated):
     model = LogisticRegression(C=1e12, tol=1e-10) if link is expit else PoissonRegressor(alpha=0, tol=1e-10)
     model.fit(X[:, None], y)
 
-    def gradient(row, theta):
-        calls.append(1)
-        return (link(theta[0] + theta[1] * row[0]) - row[1]) * np.array([1, row[0]])
+    def gradient(rows, theta):
+        calls.append(len(rows))
+        features = np.column_stack([np.ones(len(rows)), rows[:, 0]])
+        return (link(features @ theta) - rows[:, 1])[:, None] * features
 
-    result = lpi_gd(np.column_stack([X, y]), gradient, [0, 0], accuracy=1e-7, accelerated=accelerated)
+    result = lpi_gd(np.column_stack([X, y]), gradient, [0, 0], accuracy=1e-7, accelerated=accelerated, vectorised=True)
     np.testing.assert_allclose(result.solution, np.append(model.intercept_, model.coef_), atol=3e-3)
-    assert result.evaluations == len(calls) and result.saving > 1
+    assert result.evaluations == sum(calls) and result.saving > 1
 
 
 def test_the_grid_follows_the_accuracy():
@@ -40,7 +44,7 @@ def test_the_grid_follows_the_accuracy():
         assert excess <= accuracy and result.excess_loss == pytest.approx(excess, rel=1e-3, abs=0)
         sizes.append(result.nodes_per_axis)
     assert sizes[0] < sizes[1] < sizes[2]
-    assert solve(verify=False).evaluations == solve().evaluations - len(X)
+    assert solve(verify=False).evaluations < len(X) < solve().evaluations
 
 
 def test_a_gradient_that_is_not_smooth_in_the_data_falls_back_to_them():
@@ -48,6 +52,90 @@ def test_a_gradient_that_is_not_smooth_in_the_data_falls_back_to_them():
     with pytest.warns(UserWarning, match="saves nothing.*exact gradients"):
         result = solve(np.tile([0, 1, np.pi], 100), lambda x, theta: theta - (x == 1))
     assert result.nodes_per_axis is None and result.solution == pytest.approx([1 / 3])
+
+
+# Each loss and its derivative, in the linear prediction z.
+LOSSES = {
+    "logistic": (lambda z, y: np.logaddexp(0, z) - y * z, lambda z, y: expit(z) - y),
+    "poisson": (lambda z, y: np.exp(z) - y * z, lambda z, y: np.exp(z) - y),
+    "huber": (lambda z, y: np.hypot(1, z - y), lambda z, y: (z - y) / np.hypot(1, z - y)),
+}
+FEATURES = {
+    "normal": lambda u: u,
+    "skewed": np.exp,
+    "outlier": lambda u: np.append(u[1:], 30),
+    "income": lambda u: 5e4 + 2e4 * u,
+    "timestamp": lambda u: 1.7e12 + 3e9 * u,
+}
+
+
+def regression(loss, feature):
+    rng = np.random.default_rng(0)
+    x = FEATURES[feature](rng.normal(size=4000))
+    u = np.clip((x - x.mean()) / x.std(), -3, 3)
+    y = {
+        "logistic": rng.binomial(1, expit(u)),
+        "poisson": rng.poisson(np.exp(4 + u / 2)),
+        "huber": 100 + 20 * u + rng.standard_t(2, len(u)),
+    }[loss]
+
+    def gradient(rows, theta):
+        features = np.column_stack([np.ones(len(rows)), rows[:, 0]])
+        return LOSSES[loss][1](features @ theta, rows[:, 1])[:, None] * features
+
+    return np.column_stack([x, y]), gradient
+
+
+@pytest.mark.filterwarnings("ignore:LPI-GD saves nothing")
+@pytest.mark.parametrize("feature", FEATURES)
+@pytest.mark.parametrize("loss", LOSSES)
+def test_raw_data_cost_at_most_three_exact_descents(loss, feature):
+    data, gradient = regression(loss, feature)
+    result = lpi_gd(data, gradient, [0, 0], vectorised=True)
+    x, y = data.T
+    z, u = result.solution[0] + result.solution[1] * x, (x - x.mean()) / x.std()
+    improved = minimize(lambda step: LOSSES[loss][0](z + step[0] + step[1] * u, y).mean(), [0, 0], tol=1e-9)
+    assert LOSSES[loss][0](z, y).mean() - improved.fun <= 1e-6
+
+    # One row whose gradient is that of all rows leaves nothing to interpolate.
+    passes = lpi_gd([0], lambda _, theta: gradient(data, theta).mean(axis=0), [0, 0]).evaluations
+    assert result.evaluations <= 3 * passes * len(data)
+    assert result.saving <= 1.5 * passes * len(data) / result.evaluations
+    assert result.nodes_per_axis is not None or result.saving <= 1
+
+
+def test_grids_that_mislead_the_probe_exhaust_the_budget():
+    # One row in 20,000 has a gradient of its own, which no sample and no grid shows.
+    data = np.append(np.random.default_rng(0).uniform(-1, 1, 19_999), 0.123)
+    with pytest.warns(UserWarning, match="cost more than exact descent"):
+        result = solve(data, lambda x, theta: theta - 1 - 2e4 * (x == 0.123)[:, None], vectorised=True)
+    assert result.solution == pytest.approx([2]) and result.evaluations <= 3 * 5 * len(data)
+
+
+@pytest.mark.parametrize("root", [np.sqrt, math.sqrt])
+def test_a_gradient_that_is_undefined_beyond_the_data_falls_back_to_them(root):
+    with pytest.warns(UserWarning, match="NaN or infinite beyond the data"):
+        result = solve(gradient=lambda x, theta: theta - root(1 - x))
+    assert result.solution == pytest.approx([np.sqrt(1 - X).mean()])
+
+
+@pytest.mark.parametrize(("columns", "per_axis", "degree"), [(1, 40, 5), (2, 15, 3), (3, 9, 2), (4, 5, 1), (2, 3, 0)])
+@pytest.mark.parametrize("labels", [0, 1, 2])
+def test_the_weights_are_those_of_weighted_least_squares(columns, per_axis, degree, labels):
+    data = np.random.default_rng(0).normal(size=(150, columns)) ** 3
+    data[:, :labels] = data[:, :labels] > 0
+    low, high = data.min(axis=0), data.max(axis=0)
+    grid = np.array(list(np.ndindex((per_axis,) * columns))) + 1
+    exponents = np.array([powers for powers in np.ndindex((degree + 1,) * columns) if sum(powers) <= degree])
+    expected = np.zeros(len(grid))
+    for position in per_axis * (0.1 + 0.8 * (data - low) / (high - low)):
+        v = (grid - position) / (degree + 2)
+        root = np.sqrt(np.maximum(1 - v * v, 0).prod(axis=1))
+        expected += root * np.linalg.pinv(root[:, None] * (v[:, None] ** exponents).prod(axis=2))[0] / len(data)
+    nodes, weights = _interpolation.weighted_nodes(data, per_axis, degree, low, high)
+    found = np.zeros((per_axis,) * columns)
+    found[tuple(np.rint(per_axis * (0.1 + 0.8 * (nodes - low) / (high - low)) - 1).astype(int).T)] = weights
+    np.testing.assert_allclose(found.ravel(), expected, rtol=0, atol=1e-11)
 
 
 def test_a_vectorised_gradient_gives_the_same_steps():
@@ -73,7 +161,10 @@ def test_a_coarse_fixed_grid_is_reported():
         ({"data": np.ones((9, 5))}, "1 to 4 columns"),
         ({"gradient": lambda x, theta: [1, 2]}, r"gradient has shape \(2,\)"),
         ({"gradient": lambda x, theta: None}, "found None"),
-        ({"gradient": lambda x, theta: theta - np.sqrt(1 - x)}, "NaN.*beyond the data"),
+        ({"gradient": lambda x, theta: theta - np.sqrt(1 - x), "nodes_per_axis": 9}, "NaN.*beyond the data"),
+        ({"gradient": lambda x, theta: theta - np.sqrt(x)}, r"NaN or infinite at the point -[\d.]+$"),
+        ({"smoothness": 1, "convexity": 1e-12}, "above the limit"),
+        ({"accelerated": "adam"}, "one of 'nesterov'"),
         ({"gradient": lambda x, theta: x - theta}, "strongly convex"),
         ({"smoothness": 0.1, "convexity": 0.1}, "did not converge"),
         ({"smoothness": 1, "convexity": 2}, "cannot exceed"),

@@ -1,13 +1,18 @@
 """The maximum margin against scikit-learn and linear programming, and its input checks."""
 
+import tracemalloc
+
 import numpy as np
+import pandas as pd
 import pytest
-from scipy.optimize import linprog
+from scipy import sparse
+from scipy.optimize import linprog, nnls
+from scipy.special import expit
 from sklearn.datasets import load_digits
 from sklearn.svm import SVC
 
 from reproduce import InputError
-from reproduce.methods import max_margin
+from reproduce.methods import _signed_rows, max_margin
 
 
 def test_the_direction_is_that_of_a_hard_margin_svm():
@@ -20,20 +25,90 @@ def test_the_direction_is_that_of_a_hard_margin_svm():
     assert set(result.support) == set(svm.support_ % len(X))
 
 
-def test_separability_agrees_with_linear_programming():
+@pytest.mark.parametrize("scales", [1, [1e12, 1, 1e-6, 1e5, 1]])
+def test_separability_agrees_with_linear_programming(scales):
     rng, y, outcomes = np.random.default_rng(0), np.tile([-1, 1], 5), set()
     for trial in range(100):
         X = rng.normal(size=(10, 5)).round(trial % 2 * 8)  # Integers give ties and dependent rows.
         program = linprog(np.zeros(5), -y[:, None] * X, -np.ones(10), bounds=(None, None), method="highs")
         outcomes.add(program.success)
         if program.success:
-            result = max_margin(X, y, [program.x])
-            assert (y * (X @ result.direction)).min() == pytest.approx(result.margin)
-            assert result.margins[0] <= result.margin + 1e-9
+            result = max_margin(X * scales, y, [program.x / scales])
+            assert (y * (X * scales @ result.direction)).min() == pytest.approx(result.margin)
+            assert result.margins[0] <= result.margin * (1 + 1e-9)
         else:
             with pytest.raises(InputError, match="not linearly separable"):
-                max_margin(X, y)
+                max_margin(X * scales, y)
     assert outcomes == {False, True}
+
+
+@pytest.mark.parametrize(("count", "dimension", "rank"), [(400, 8, 8), (60, 50, 50), (40, 300, 300), (60, 200, 10)])
+@pytest.mark.parametrize("form", [np.array, sparse.coo_matrix])
+def test_the_margin_is_that_of_non_negative_least_squares(count, dimension, rank, form):
+    rng = np.random.default_rng(0)
+    X = rng.normal(size=(count, rank)) @ rng.normal(size=(rank, dimension))
+    X[-5:] = X[:5]
+    y = np.sign(X @ rng.normal(size=dimension))
+    z = nnls(np.vstack([X.T * y, np.ones(count)]), np.append(np.zeros(dimension), 1))[0]
+    result = max_margin(form(X), y, epochs=0)
+    np.testing.assert_allclose(result.margin * result.direction, X.T * y @ z / z.sum(), atol=1e-8)
+    np.testing.assert_allclose((y * (X @ result.direction))[result.support], result.margin)
+    assert result.iterates.shape == (0, dimension)
+
+
+@pytest.mark.parametrize("noise_columns", [0, 100])
+def test_a_timestamp_does_not_hide_the_margin(noise_columns):
+    rng, y = np.random.default_rng(0), np.repeat([-1, 1], 20)
+    X = np.column_stack([y * rng.uniform(1, 2, 40), rng.normal(size=(40, noise_columns))])
+    times = 1.7 + rng.uniform(0, 0.03, 40)
+    result = max_margin(np.column_stack([X, 1e12 * times]), y, intercept=True, epochs=0)
+    # From about this scale on, the timestamp's weight adds nothing to the norm.
+    expected = max_margin(np.column_stack([X, 1e4 * times]), y, intercept=True, epochs=0)
+    assert result.margin == pytest.approx(expected.margin, rel=1e-6) and result.margin >= 1
+
+
+def test_a_margin_below_rounding_is_not_called_overlap():
+    with pytest.raises(InputError, match="are separable, but rounding"):
+        max_margin(1.7e15 + np.arange(6)[:, None], [0, 0, 0, 1, 1, 1], intercept=True)
+
+
+@pytest.mark.parametrize("gram_rows", [2500, 100])
+def test_sparse_data_stay_sparse(gram_rows, monkeypatch):
+    monkeypatch.setattr(_signed_rows, "MAX_SPARSE_GRAM", gram_rows)
+    rng, y = np.random.default_rng(0), np.tile([-1, 1], 250)
+    X = sparse.csr_matrix((np.ones(10_000), (np.arange(10_000) // 20, rng.zipf(1.2, 10_000) % 50_000)), (500, 50_000))
+    tracemalloc.start()
+    try:
+        result = max_margin(X, y, intercept=True, epochs=50)
+        with pytest.raises(InputError, match="not linearly separable"):
+            max_margin(sparse.vstack([X, X[7]]), np.append(y, -y[7]))
+        peak = tracemalloc.get_traced_memory()[1]
+    finally:
+        tracemalloc.stop()
+    assert peak < 2 * result.iterates.nbytes  # A dense X would take ten times as much.
+    used = np.unique(X.indices)
+    expected = max_margin(X[:, used].toarray(), y, intercept=True, epochs=50)
+    np.testing.assert_allclose([result.margin, result.step_size], [expected.margin, expected.step_size], rtol=1e-7)
+    np.testing.assert_allclose(result.angles, expected.angles, rtol=1e-6)
+
+
+def test_a_sparse_data_frame():
+    frame = pd.DataFrame([[2.0, 0], [0, -2]]).astype(pd.SparseDtype(float, 0))
+    assert max_margin(frame, [1, 0], epochs=1).margin == pytest.approx(np.sqrt(2))
+
+
+@pytest.mark.parametrize("batch", [1, 3, 50, 1000])
+@pytest.mark.parametrize("step_size", [None, 0.3])
+@pytest.mark.parametrize(("dimension", "form"), [(5, np.array), (320, np.array), (5, sparse.csr_matrix)])
+def test_sgd_is_the_plain_loop(batch, step_size, dimension, form):
+    X = np.random.default_rng(0).normal(size=(300, dimension))
+    y = np.sign(X[:, 0])
+    result = max_margin(form(X), y, epochs=3, batch=batch, step_size=step_size, seed=1)
+    rng, w = np.random.default_rng(1), np.zeros(dimension)
+    for iterate in result.iterates:
+        for rows in np.split(rng.permutation(y[:, None] * X), range(batch, len(X), batch)):
+            w = w + (step_size or 4 / np.linalg.norm(X, 2) ** 2) * expit(-rows @ w) @ rows
+        np.testing.assert_allclose(iterate, w, rtol=0, atol=1e-10 * np.linalg.norm(w))
 
 
 def test_your_own_iterates():
@@ -54,6 +129,8 @@ def test_an_intercept():
         (([[1], [3]], [0, 1]), "through the origin; try intercept=True"),
         (([[0], [0]], [0, 1]), "not linearly separable"),
         (([[1], [np.nan]], [0, 1]), r"X contains NaN.*\[1, 0\]"),
+        ((sparse.csr_matrix([[1, 0], [0, np.inf]]), [0, 1]), r"X contains NaN.*\[1, 1\]"),
+        ((sparse.eye(2, 2_000_000), [0, 1]), "pass fewer epochs"),
         (([[1], [-1]], [0, np.nan]), "y contains NaN"),
         (([[1], [-1]], ["a", None]), "missing labels"),
         (([["a"], ["b"]], [0, 1]), "X must be an array of real numbers"),

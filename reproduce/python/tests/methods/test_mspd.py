@@ -41,9 +41,21 @@ def test_a_schedule_of_your_own():
     assert (result.rounds, result.messages, result.evaluations, result.history.shape) == (5, 20, 15, (5, 1))
 
 
-def test_an_understated_lipschitz_constant_is_reported():
-    with pytest.warns(UserWarning, match="lipschitz is at least 1"):
-        solve(lipschitz=0.5)
+def all_nodes(x):
+    x -= [[-0.5], [0.3], [0.9]]  # A callback may overwrite its argument.
+    return np.sign(x)
+
+
+def test_a_vectorised_callback_gives_the_same_steps():
+    np.testing.assert_array_equal(solve(all_nodes, vectorised=True).history, solve().history)
+
+
+@pytest.mark.parametrize("schedule", [{}, {"accuracy": None, "outer": 5, "inner": 3}])
+@pytest.mark.parametrize("callback", [{}, {"subgradients": all_nodes, "vectorised": True}])
+def test_an_understated_lipschitz_constant_is_reported(schedule, callback):
+    with pytest.warns(UserWarning, match="lipschitz is at least 1") as caught:
+        solve(lipschitz=0.5, **schedule, **callback)
+    assert caught[0].filename == __file__
 
 
 @pytest.mark.parametrize(
@@ -57,6 +69,10 @@ def test_an_understated_lipschitz_constant_is_reported():
         ({"graph": nx.path_graph(4)}, "4 nodes, found 3"),
         ({"subgradients": [np.sign, np.sign, lambda x: np.nan]}, "node 2 contains NaN"),
         ({"subgradients": [np.sign, np.sum, np.sign], "dimension": 2}, "node 1 has shape"),
+        ({"subgradients": all_nodes}, "pass vectorised=True"),
+        ({"vectorised": True}, "one function for all nodes"),
+        ({"subgradients": np.ravel, "vectorised": True}, r"shape \(3,\); expected \(3, 1\)"),
+        ({"subgradients": lambda x: x + [[0], [np.inf], [0]], "vectorised": True}, "node 1 contains NaN"),
         ({"radius": -1}, "radius must be"),
         ({"accuracy": 1e-300}, "above the limit"),
         ({"outer": 3}, "either accuracy"),

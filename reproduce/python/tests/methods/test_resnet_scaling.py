@@ -1,6 +1,8 @@
 """Exponents and smoothness of constructed weights, and the checkpoint readers."""
 
+import json
 import os
+import re
 from pathlib import Path
 
 import numpy as np
@@ -76,6 +78,65 @@ def test_shards_are_read_in_numerical_order():
         read_layers(".", "h.*.w")
 
 
+@pytest.mark.parametrize(
+    ("names", "pattern", "missing"),
+    [
+        ("h.0.w h.1.w h.4.w h.5.w", "h.*.w", "h.2.w"),
+        ("h.4.w h.5.w h.6.w", "h.*.w", "h.3.w"),
+        ("h.0.w h.0.b h.1.b h.2.w h.2.b", "h.*.w", "h.1.w"),
+        ("h.0.w h.1.w h.2.b", "h.*.w", "h.2.w"),
+        ("s.0.0.w s.0.1.w s.1.0.w s.1.1.w s.1.3.w", "s.*.*.w", "s.1.2.w"),
+        ("s.0.0.w s.1.0.w s.3.0.w", "s.*.*.w", "s.2.*.w"),
+    ],
+)
+def test_missing_layers_are_reported(names, pattern, missing):
+    with pytest.warns(UserWarning, match=re.escape(f"{missing} is missing")) as caught:
+        read_layers(dict.fromkeys(names.split(), 1), pattern)
+    assert caught[0].filename == __file__
+
+
+@pytest.mark.filterwarnings("error")
+@pytest.mark.parametrize("numbers", [[0, 1, 2], [1, 2, 3], [0, 2, 4], [1, 4, 7], [3, 6, 9]])
+def test_evenly_numbered_layers_are_complete(numbers):
+    assert len(read_layers({f"{k}.w": 1 for k in numbers}, "*.w")) == 3
+
+
+def test_a_missing_last_shard_is_reported():
+    files = {f"h.{k}.w": f"model-0000{k + 1}-of-00003.safetensors" for k in range(3)}
+    for name in ["h.0.w", "h.1.w"]:
+        save_file({name: np.ones(2)}, files[name])
+    for source, found in [(".", 2), (files["h.0.w"], 1)]:
+        with pytest.warns(UserWarning, match=f"only {found} of 3 shards"):
+            read_layers(source, "h.*.w")
+    Path("model.safetensors.index.json").write_text(json.dumps({"weight_map": files}))
+    with pytest.raises(InputError, match="00003-of-00003.safetensors is missing"):
+        read_layers(".", "h.*.w")
+    save_file({"h.2.w": np.ones(2)}, files["h.2.w"])
+    save_file({name: np.ones(2) for name in files}, "consolidated.safetensors")
+    assert len(read_layers(".", "h.*.w")) == 3
+
+
+def test_tied_layers_keep_their_depth(torch):
+    from safetensors.torch import save_model
+
+    layers = [torch.nn.Linear(2, 2) for _ in range(4)]
+    model = torch.nn.Sequential(*(layers[k // 2] for k in range(8)))
+    save_model(model, "model.safetensors")
+    np.testing.assert_array_equal(read_layers("model.safetensors", "*.weight"), read_layers(model, "*.weight"))
+
+
+@pytest.mark.parametrize("save", [np.savez, np.savez_compressed])
+@pytest.mark.parametrize("name", ["model.npz", "model.ckpt"])
+def test_numpy_archives(save, name):
+    with open(name, "wb") as file:
+        save(file, *smooth(12), settings={"pickled": "but not read"})
+    np.testing.assert_array_equal(read_layers(name, "arr_*"), smooth(12))
+    with pytest.raises(InputError, match=r"try 'arr_\*'"):
+        read_layers(name, "arr.*")
+    with pytest.raises(InputError, match="pickled objects are not loaded"):
+        read_layers(name, "settings")
+
+
 def test_all_forms_of_a_model_agree(torch):
     from safetensors.torch import save_model
 
@@ -108,9 +169,12 @@ def test_a_checkpoint_is_not_executed(torch):
         ({"h.0.w": 1, "h.1.w": 2}, "use layer_smoothness"),
         ("absent.safetensors", "no such file"),
         ("damaged.safetensors", "damaged.safetensors: not a readable"),
+        ("damaged.npz", "damaged.npz: not a readable"),
+        ("model.h5", "model.h5: not a safetensors, .npz or `torch.save` file"),
     ],
 )
 def test_bad_input(model, cause):
-    Path("damaged.safetensors").write_text("version 1")
+    for name in ["damaged.safetensors", "damaged.npz", "model.h5"]:
+        Path(name).write_text("version 1")
     with pytest.raises(InputError, match=cause):
         depth_scaling([model], "h.*.w")

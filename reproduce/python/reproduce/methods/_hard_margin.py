@@ -1,0 +1,124 @@
+"""The hard-margin SVM through the origin: argmin ‖w‖ subject to `rows @ w` ≥ 1."""
+
+from __future__ import annotations
+
+from typing import Any, NamedTuple
+
+import numpy as np
+
+from .._program import InputError
+from ._active_set import RoundingError, dual_active_set
+from ._checks import Array, require
+from ._signed_rows import MAX_SPARSE_GRAM, SignedRows
+
+MAX_PIVOTS = 30
+MAX_CG_STEPS = 2000
+SUSPECTS = 100
+
+
+class Separator(NamedTuple):
+    """The SVM's weights, and the indices of its support vectors."""
+
+    weights: Array
+    support: Array
+
+
+def separate(rows: SignedRows, intercept: bool) -> Separator:
+    """Solves the SVM, or says why it cannot. With `intercept`, the last column holds the labels' signs."""
+    with np.errstate(all="ignore"):
+        try:
+            if separator := _solve(rows):
+                return separator
+        except RoundingError:
+            pass
+        # Separability does not depend on the columns' scales, but rounding errors do.
+        try:
+            is_separable = _solve(_standardise(rows, intercept)) is not None
+        except RoundingError:
+            raise InputError(
+                "rounding errors hide whether the classes are linearly separable; "
+                "centre the columns of X and remove nearly collinear ones"
+            ) from None
+    if is_separable:
+        raise InputError("the classes are separable, but rounding errors hide the margin; standardise the columns of X")
+    remedy = "; add features or remove the overlap" if intercept else " through the origin; try intercept=True"
+    raise InputError(f"the classes are not linearly separable{remedy}")
+
+
+def _standardise(rows: SignedRows, intercept: bool) -> SignedRows:
+    if intercept and not rows.is_sparse:
+        signs = rows.matrix[:, -1:]
+        # Subtracting a row, unlike the mean, leaves a constant column exactly zero.
+        origin = np.append(signs[0] * rows.matrix[0, :-1], 0)
+        rows = SignedRows(rows.matrix - signs * origin)
+    scales = rows.column_scales()
+    factors = 1 / np.where(scales > 0, scales, 1)
+    if rows.is_sparse:
+        return SignedRows(rows.matrix @ require("scipy.sparse", "a sparse X").diags(factors))
+    return SignedRows(rows.matrix * factors)
+
+
+def _solve(rows: SignedRows) -> Separator | None:
+    """Returns the solution, or `None` if there is none."""
+    if rows.is_wide or (rows.is_sparse and rows.matrix.shape[1] > MAX_SPARSE_GRAM):
+        multipliers, is_optimal = _block_pivoting(rows)
+        if is_optimal:
+            return Separator(rows.matrix.T @ multipliers, np.flatnonzero(multipliers))
+        # Rows that contradict each other, such as duplicates with both labels, get the largest multipliers.
+        suspects = np.argsort(-np.abs(multipliers))[:SUSPECTS]
+        if len(multipliers) > 4 * SUSPECTS and dual_active_set(SignedRows(rows.matrix[suspects])) is None:
+            return None
+    solution = dual_active_set(rows)
+    return None if solution is None else Separator(*solution)
+
+
+def _block_pivoting(rows: SignedRows) -> tuple[Array, bool]:
+    """Returns multipliers λ for w = Σ λᵢ rowᵢ, and whether they meet the optimality conditions.
+
+    Each iteration puts a guessed support on the margin, and then exchanges all rows that violate a condition. That
+    suits wide data, most of whose rows are support vectors, but it can cycle, and it squares the condition number.
+    """
+    count = rows.matrix.shape[0]
+    multipliers, residual, support = np.zeros(count), np.ones(count), np.ones(count, dtype=bool)
+    wrong, refinements = ~support, 0
+    for _ in range(MAX_PIVOTS):
+        if wrong.any():
+            multipliers, residual, support = np.zeros(count), np.ones(count), support ^ wrong
+        step, is_solved = _solve_gram(rows, support, residual[support])
+        multipliers[support] += step
+        residual = 1 - rows.matrix @ (rows.matrix.T @ multipliers)
+        wrong = np.where(support, multipliers < 0, residual > 1e-9)
+        if not wrong.any() and np.abs(residual[support]).max() <= 1e-9:
+            return multipliers, True
+        refinements += not wrong.any()
+        if not is_solved or refinements > 3:
+            break
+    return multipliers, False
+
+
+def _solve_gram(rows: SignedRows, support: Array, target: Array) -> tuple[Array, bool]:
+    """Solves A Aᵀ x = `target` for the rows A of the support. Returns x, and whether to trust it."""
+    if rows.gram is None:
+        return _conjugate_gradients(rows.matrix[support], target)
+    gram = rows.gram[support][:, support]
+    # The ridge admits duplicate rows; the caller's refinement removes its bias.
+    np.fill_diagonal(gram, gram.diagonal() * (1 + 1e-13))
+    try:
+        x = np.linalg.solve(gram, target)
+    except np.linalg.LinAlgError:
+        return (gram.diagonal() == 0).astype(float), False
+    return x, bool(np.isfinite(x).all())
+
+
+def _conjugate_gradients(matrix: Any, target: Array) -> tuple[Array, bool]:
+    x, residual, direction, transposed = np.zeros(len(target)), target, target, matrix.T
+    initial = squares = target @ target
+    for _ in range(MAX_CG_STEPS):
+        product = matrix @ (transposed @ direction)
+        length = squares / (direction @ product)
+        x, residual = x + length * direction, residual - length * product
+        previous, squares = squares, residual @ residual
+        if not 1e-14 * initial < squares < 1e12 * initial:
+            break
+        direction = residual + squares / previous * direction
+    return x, bool(squares <= 1e-14 * initial)

@@ -105,9 +105,10 @@ def test_sgd_is_the_plain_loop(batch, step_size, dimension, form):
     y = np.sign(X[:, 0])
     result = max_margin(form(X), y, epochs=3, batch=batch, step_size=step_size, seed=1)
     rng, w = np.random.default_rng(1), np.zeros(dimension)
+    step_size = step_size or 4 / np.linalg.norm(X, 2) ** 2
     for iterate in result.iterates:
         for rows in np.split(rng.permutation(y[:, None] * X), range(batch, len(X), batch)):
-            w = w + (step_size or 4 / np.linalg.norm(X, 2) ** 2) * expit(-rows @ w) @ rows
+            w = w + step_size * expit(-rows @ w) @ rows
         np.testing.assert_allclose(iterate, w, rtol=0, atol=1e-10 * np.linalg.norm(w))
 
 

@@ -48,17 +48,28 @@ def test_mspd(version):
     assert_allclose(result.solution, rust.mean, rtol=0, atol=1e-8)
 
 
-@pytest.mark.filterwarnings("ignore:LPI-GD saves nothing", "ignore:the excess loss")
-@pytest.mark.parametrize("columns", [1, 2, 3, 4])
-def test_lpi_gd(columns):
+def lpi_history(rust, columns, accelerated):
     def gradient(x, theta):
         return [theta[0] - np.sin(x.sum()), 0.1 * theta[1] - np.cos(x[0] * x[-1])]
 
-    rust = vectors("lpi-gd", f"columns_{columns}")
     settings = {"smoothness": 2, "convexity": 0.1, "degree": rust.degree, "nodes_per_axis": rust.per_axis}
+    data = np.reshape(rust.data, (-1, columns))
+    return lpi_gd(data, gradient, [0, 0], accuracy=1e-12, accelerated=accelerated, **settings).history
+
+
+@pytest.mark.filterwarnings("ignore:LPI-GD saves nothing", "ignore:the excess loss")
+@pytest.mark.parametrize("columns", [1, 2, 3, 4])
+def test_lpi_gd(columns):
+    rust = vectors("lpi-gd", f"columns_{columns}")
     for accelerated, theta in enumerate(rust.iterates):
-        result = lpi_gd(np.reshape(rust.data, (-1, columns)), gradient, [0, 0], accelerated=accelerated, **settings)
-        assert_allclose(result.history[10], theta, rtol=1e-10)
+        assert_allclose(lpi_history(rust, columns, accelerated)[10], theta, rtol=1e-10)
+
+
+@pytest.mark.filterwarnings("ignore:LPI-GD saves nothing", "ignore:the excess loss")
+@pytest.mark.parametrize("name", ["catalyst", "similar-triangles"])
+def test_lpi_gd_accelerations(name):
+    rust = vectors("lpi-gd", "accelerations")
+    assert_allclose(lpi_history(rust, 2, name)[30], getattr(rust, name.replace("-", "_")), rtol=1e-10)
 
 
 def test_sgd_max_margin():

@@ -65,7 +65,8 @@ pub(super) fn detect(columns: &Columns, path: &Path) -> Option<Wide> {
         let is_index = stem.is_empty() || word.is_fold() || word.is_seed() || word.is_run();
         (stem != name && is_index).then(|| format!("{stem}{{{role}}}"))
     });
-    let mut patterns = std::iter::once(SEARCH.to_owned()).chain(numbered);
+    let mut patterns =
+        std::iter::once(SEARCH.to_owned()).chain(numbered.filter(|_| !has_result(&all)));
     let (pattern, members) = patterns
         .find_map(|pattern| {
             Some(matching(&pattern, &is_integer))
@@ -102,6 +103,12 @@ pub(super) fn detect(columns: &Columns, path: &Path) -> Option<Wide> {
         pattern,
         members,
     })
+}
+
+/// Returns whether a column is named after a result other than a cost.
+fn has_result(all: &[Candidate<'_>]) -> bool {
+    all.iter()
+        .any(|candidate| candidate.is_result() && !candidate.name.is_cost())
 }
 
 /// Returns the columns that are named after methods or tasks: they have one scale, and no column names a result.
@@ -141,13 +148,11 @@ fn named<'a, 'c>(
     let has_tasks = all.iter().any(|candidate| candidate.name.is_task());
     // These are the reward and the length of an episode in the monitor files of Stable-Baselines.
     let is_monitor = members.iter().all(|member| member.name.is("r l"));
-    let has_result = all
-        .iter()
-        .any(|candidate| candidate.is_result() && !candidate.name.is_cost());
     let is_long =
         has_methods && (has_tasks || all.iter().any(|candidate| is_index(&candidate.name)));
-    let is_wide =
-        members.len() > 1 && (is_comparable || has_tasks) && !(has_result || is_monitor || is_long);
+    let is_wide = members.len() > 1
+        && (is_comparable || has_tasks)
+        && !(has_result(all) || is_monitor || is_long);
     is_wide.then_some(members)
 }
 

@@ -164,6 +164,7 @@ impl Columns {
             let column = &self.all[index];
             let decimal = match own {
                 [true, false] => '.',
+                [true, true] if separator == Separator::Semicolon => ',',
                 // Beside decimal points, `64,32` is a list.
                 [false, true] if is_continental || !has_points => ',',
                 [false, false] if has_points && !(has_commas && is_continental) => '.',
@@ -184,6 +185,7 @@ impl Columns {
                 _ => continue,
             };
             let cells = column.cells().map(|cell| match decimal_sign(cell) {
+                Some(Sign::Point | Sign::Either('.')) if own[0] => canonical(cell, '.'),
                 Some(_) => canonical(cell, decimal),
                 None => cell.to_owned(),
             });

@@ -76,7 +76,7 @@ fn irregular_runs_are_named() {
     let text = rows("method,seed,acc,state", "M,S,Y,done")
         + "a,4,92,done\nb,0,90.3,done\nb,7,99,crashed\na,5,,done\na,0,,done\n";
     let notes = [
-        "Missing runs: method=b seed 4",
+        "method=b seed 4, 5.",
         "method=b seed 0 (line 11)",
         "seed 7 (line 12), crashed",
         "method=a seed 5 (line 13)",

@@ -124,6 +124,11 @@ bench-studies *PARTS:
 bench-search *SPLITS:
     python3 harness/performance/search/run.py {{SPLITS}}
 
+# Time the Python methods against SciPy and scikit-learn; needs harness/performance/methods/requirements.txt.
+[group("3. Measure")]
+bench-methods:
+    PYTHONPATH=reproduce/python python3 harness/performance/methods/run.py
+
 # Time a race's first look, a rerun after an edit, and one oracle call; needs python3 with NumPy.
 [group("3. Measure")]
 bench-races:

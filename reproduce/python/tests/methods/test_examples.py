@@ -56,7 +56,7 @@ def test_resnet_scaling(capsys):
     except (hub.errors.LocalEntryNotFoundError, hub.errors.HfHubHTTPError) as error:
         pytest.skip(f"the models cannot be downloaded: {error}")
     roughness = [float(line.split()[0]) for line in capsys.readouterr().out.splitlines()]
-    assert roughness == pytest.approx([0.997, 0.986, 0.447], abs=1e-3)  # As in the manual.
+    assert roughness == pytest.approx([0.997, 0.986, 0.447], abs=1e-3)  # As in the benchmark's report.
 
 
 def test_scaling_with_depth():

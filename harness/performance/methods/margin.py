@@ -1,0 +1,68 @@
+"""`max_margin` against SciPy's `nnls`, and its SGD against scikit-learn's."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Any
+
+import numpy as np
+from measure import Array, digits, ms, table, timed
+from scipy import optimize, sparse
+from sklearn import datasets, linear_model
+
+from reproduce.methods import max_margin
+
+
+def gaussian(count: int, dimension: int) -> tuple[Array, Array]:
+    rng = np.random.default_rng(0)
+    X = rng.normal(size=(count, dimension))
+    return X, X @ rng.normal(size=dimension) > 0
+
+
+def problems() -> Iterator[tuple[str, Any, Array]]:
+    for shape in [(100_000, 10), (5000, 100), (800, 400), (400, 2000)]:
+        yield ("Gaussian", *gaussian(*shape))
+    X, y = gaussian(400, 2000)
+    yield "Gaussian and a timestamp", np.column_stack([X[:, 1:], 1.7e12 + 1e10 * X[:, 0]]), y
+    yield "Sparse, 1 % non-zero", sparse.random(400, 5000, 0.01, "csr", random_state=0), y
+    for name, labels in [("breast_cancer", [0]), ("wine", [1]), ("digits", [0])]:
+        X, y = getattr(datasets, f"load_{name}")(return_X_y=True)
+        yield f"`{name}`", np.column_stack([X, np.ones(len(X))]), np.isin(y, labels)
+
+
+def nnls_margin(X: Array, y: Array) -> float:
+    """Returns the margin of the least-distance fit of (0, …, 0, 1) by the vectors (y x, 1)."""
+    columns = np.vstack([X.T * (2 * y - 1), np.ones(len(X))])
+    z = optimize.nnls(columns, np.append(np.zeros(X.shape[1]), 1), maxiter=100 * len(X))[0]
+    return float(np.linalg.norm(columns[:-1] @ z) / z.sum())
+
+
+def compare_solvers(name: str, X: Any, y: Array) -> list[str]:
+    ours, result = timed(max_margin, X, y, epochs=0)
+    theirs, margin = timed(nnls_margin, X.toarray() if sparse.issparse(X) else X, y)
+    shape, difference = f"{X.shape[0]:,} × {X.shape[1]:,}", f"{abs(result.margin / margin - 1):.0e}"
+    return [name, shape, ms(ours), ms(theirs), digits(ours / theirs), difference]
+
+
+def compare_sgd(count: int, dimension: int, epochs: int) -> list[str]:
+    X, y = gaussian(count, dimension)
+    solver, result = timed(max_margin, X, y, epochs=0)
+    ours = timed(max_margin, X, y, epochs=epochs)[0] - solver
+    settings = {"penalty": None, "fit_intercept": False, "learning_rate": "constant", "tol": None}
+    model = linear_model.SGDClassifier("log_loss", eta0=result.step_size, max_iter=epochs, **settings)
+    theirs, steps = timed(model.fit, X, y)[0], count * epochs
+    return [
+        f"{count:,} × {dimension:,}",
+        digits(1e6 * ours / steps),
+        digits(1e6 * theirs / steps),
+        digits(ours / theirs),
+    ]
+
+
+def tables() -> dict[str, str]:
+    header = ["Data", "Shape", "Ours, ms", "`nnls`, ms", "Ratio", "Relative difference of margins"]
+    shapes = [(2000, 10, 100), (2000, 100, 200), (400, 2000, 200)]
+    return {
+        "margin": table(header, (compare_solvers(*problem) for problem in problems())),
+        "sgd": table(["Shape", "Ours, µs", "scikit-learn, µs", "Ratio"], (compare_sgd(*shape) for shape in shapes)),
+    }

@@ -87,7 +87,13 @@ impl Mean {
         }
         let place =
             decimal_place_for(centre, low, high, [f64::INFINITY; 2]).max(magnitude(half) - 1);
-        format!("{} ± {}", rounded(centre, place), rounded(half, place))
+        match [centre, half].map(|value| rounded(value, place)) {
+            // Only the half-width would have a power of ten.
+            [centre, _] if !centre.contains('×') && place < -5 => {
+                format!("{centre} ± {half:.*}", place.unsigned_abs() as usize)
+            }
+            [centre, half] => format!("{centre} ± {half}"),
+        }
     }
 }
 

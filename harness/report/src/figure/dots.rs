@@ -10,7 +10,7 @@ use crate::number::significant;
 
 const MARGIN: f64 = 20.0;
 const ROW_HEIGHT: f64 = 26.0;
-const MAX_NAME_WIDTH: f64 = 320.0;
+const MAX_NAME_WIDTH: f64 = 440.0;
 const MIN_AXIS_LENGTH: f64 = 320.0;
 
 /// A chart with one dot in each row.

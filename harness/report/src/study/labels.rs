@@ -11,7 +11,7 @@ use crate::figure::{Plot, value_label};
 
 /// The value that stands for an empty cell.
 const NONE: &str = "none";
-/// The number of characters above which labels lose the axes that they do not need.
+/// The number of characters above which labels abbreviate their axes, and then lose those that they do not need.
 const LONG_LABEL: usize = 40;
 
 pub(super) fn value(point: &Axes, axis: &Field) -> String {
@@ -33,26 +33,46 @@ pub(super) fn naming_axes<'a>(study: &'a Study, points: &[&Axes]) -> Vec<&'a Fie
 
 /// Returns a distinct label for each setting, such as `adam, lr = 0.01`.
 pub(super) fn labels(study: &Study, points: &[&Axes]) -> Vec<String> {
-    let with = |axes: &[&Field]| -> Vec<String> {
-        points.iter().map(|point| label(point, axes)).collect()
-    };
     let mut axes = naming_axes(study, points);
+    let with = |axes: &[&Field], is_short| -> Vec<String> {
+        points
+            .iter()
+            .map(|point| label(point, axes, is_short))
+            .collect()
+    };
+    let is_long = |labels: Vec<String>| {
+        labels
+            .iter()
+            .any(|label| label.chars().count() > LONG_LABEL)
+    };
+    let short: BTreeSet<String> = axes.iter().map(|axis| initials(&axis.name)).collect();
+    let is_short = is_long(with(&axes, false)) && short.len() == axes.len();
     for index in (1..axes.len()).rev() {
         let fewer = [&axes[..index], &axes[index + 1..]].concat();
-        let is_long = with(&axes)
-            .iter()
-            .any(|label| label.chars().count() > LONG_LABEL);
-        if is_long && with(&fewer).iter().collect::<BTreeSet<_>>().len() == points.len() {
+        let distinct: BTreeSet<String> = with(&fewer, is_short).into_iter().collect();
+        if is_long(with(&axes, is_short)) && distinct.len() == points.len() {
             axes = fewer;
         }
     }
-    with(&axes)
+    with(&axes, is_short)
 }
 
-fn label(point: &Axes, axes: &[&Field]) -> String {
+/// Shortens `weight-decay` to `wd`. A single word stays.
+fn initials(name: &str) -> String {
+    if name.contains('-') {
+        name.split('-')
+            .filter_map(|word| word.chars().next())
+            .collect()
+    } else {
+        name.to_owned()
+    }
+}
+
+fn label(point: &Axes, axes: &[&Field], is_short: bool) -> String {
     let parts = axes.iter().filter_map(|axis| match value(point, axis) {
         text if text == NONE => None,
         text if point.get(&axis.name)?.as_text().is_some() => Some(text),
+        number if is_short => Some(format!("{} = {number}", initials(&axis.name))),
         number => Some(format!("{} = {number}", axis.name)),
     });
     match parts.collect::<Vec<_>>() {

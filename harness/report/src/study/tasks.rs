@@ -105,7 +105,7 @@ impl Tasks {
         if study.is_normalised {
             heading(metric)
         } else {
-            format!("normalised {}", metric.column)
+            format!("normalised {} (1 is best)", metric.column)
         }
     }
 

@@ -113,7 +113,7 @@ bench-peers *ARGS:
 bench-networks *ARGS:
     python3 harness/performance/peers/networks/run.py {{ARGS}}
 
-# Import a million rows into a study, and count its false positives on pure noise.
+# Measure studies: large imports (`rows`, `files`), and error rates and power (`rates`).
 [group("3. Measure")]
 bench-studies *PARTS:
     cargo build --release --bin reproduce

@@ -1,12 +1,11 @@
-"""Measures studies end to end: `studies.py PROGRAM [rows|noise]`. Exits with 1 if a limit is exceeded.
+"""Measures studies end to end: `studies.py PROGRAM [rows|files|rates]`. Exits with 1 if a limit is exceeded.
 
-`rows` imports a million rows. `noise` counts how often "a beats b" is met although both are the same noise.
+`rows` imports a million rows, and `files` one file per run. `rates` measures false verdicts and power.
 """
 
 from __future__ import annotations
 
 import itertools
-import json
 import os
 import random
 import shutil
@@ -15,12 +14,11 @@ import sys
 import tempfile
 from pathlib import Path
 
-MAX_SECONDS, MAX_BYTES, MAX_RATE = 10, 10**9, 0.05
+from study_files import files
+from study_rates import rates
+
+MAX_SECONDS, MAX_BYTES = 10, 10**9
 CLAIM = '[[claim]]\ntest = "a beats b"\ntune = "lr"\n'
-# A sum of four uniform numbers, from a hash of the arguments.
-SCRIPT = """hash=$(sha256sum <<<"$*")
-echo "loss $((16#${hash:0:4} + 16#${hash:4:4} + 16#${hash:8:4} + 16#${hash:12:4}))"
-"""
 
 
 def run(program: str, folder: Path, keys: str) -> tuple[float, int]:
@@ -49,38 +47,14 @@ def rows(program: str, folder: Path) -> bool:
     return is_within
 
 
-def noise(program: str, folder: Path) -> bool:
-    """Counts false positives with three seeds. Each trial is one part of a claim, and is met as a claim would be."""
-    rng, is_within = random.Random(0), True
-    grid = itertools.product(range(2000), "ab", range(3), range(3))
-    lines = [f"{trial},{method},{lr},{seed},{rng.gauss(0, 1)}\n" for trial, method, lr, seed in grid]
-    (folder / "runs.csv").write_text("trial,method,lr,seed,loss\n" + "".join(lines))
-    (folder / "script").mkdir()
-    (folder / "script/noise.sh").write_text(SCRIPT)
-    routes = {
-        "table": 'results = "runs.csv"\naxes = ["trial", "method", "lr"]\nseed = "seed"\n',
-        "command": 'command = "bash noise.sh {trial} {method} {lr} {seed}"\nfolder = "script"\nreplicates = 3\n'
-        f'axes = {{ trial = {list(range(400))}, method = ["a", "b"], lr = [0, 1, 2] }}\n',
-    }
-    claims = {"untuned": CLAIM + "where.lr = 0\n", "both tuned": CLAIM, "a tuned": CLAIM.replace(' b"', ' b, lr=0"')}
-    for route, keys in routes.items():
-        run(program, folder, keys + "".join(claims.values()))
-        report = json.loads((folder / "reports/quick/study/claims.json").read_text())
-        for name, claim in zip(claims, report["claims"]):
-            met = [part["state"] == "met" for part in claim["parts"]]
-            print(f"{route}, {name}: {sum(met)} of {len(met)}")
-            is_within &= sum(met) / len(met) <= MAX_RATE
-    return is_within
-
-
 def main() -> None:
-    """Runs the measurements that the arguments name, or both."""
+    """Runs the measurements that the arguments name, or all."""
     program, is_within = shutil.which(sys.argv[1]) or sys.argv[1], True
-    for name in sys.argv[2:] or ["rows", "noise"]:
+    for name in sys.argv[2:] or ["rows", "files", "rates"]:
         with tempfile.TemporaryDirectory() as parent:
             folder = Path(parent, "study")
             folder.mkdir()
-            is_within &= {"rows": rows, "noise": noise}[name](program, folder)
+            is_within &= {"rows": rows, "files": files, "rates": rates}[name](program, folder)
     sys.exit(not is_within)
 
 

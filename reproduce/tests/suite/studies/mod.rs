@@ -1,5 +1,6 @@
 //! End-to-end tests of studies, from `new` to the report.
 
+mod audit;
 mod files;
 mod proposals;
 mod scripts;

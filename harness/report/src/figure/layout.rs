@@ -112,7 +112,8 @@ impl Layout {
             .fold(0.0, f64::max)
             + 12.0;
         let left = MARGIN + tick_label_width;
-        let right = label_width.unwrap_or(16.0);
+        // A study's last tick label can be a long step count.
+        let right = label_width.unwrap_or(if plot.has_legend_above { 32.0 } else { 16.0 });
         let gap = if y.shared {
             18.0
         } else {
@@ -186,7 +187,7 @@ impl Plot {
             .last()
             .is_some_and(|label| label.y > 3.0 * LINE_HEIGHT);
         match (self.has_legend_above, self.panels.len()) {
-            (true, 3..) => WIDE,
+            (true, 2..) => WIDE,
             (true, _) if is_long => WIDTH.midpoint(WIDE),
             _ => WIDTH,
         }

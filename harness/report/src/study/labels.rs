@@ -101,6 +101,7 @@ pub(crate) fn adapt(
     plot: &mut Plot,
 ) {
     relabel(study, plot);
+    plot.has_large_panels = plot.panels.len() > 1;
     let tasks: BTreeSet<&str> = rows.iter().map(|row| row.panel.as_str()).collect();
     for (task, axis) in tasks
         .into_iter()

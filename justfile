@@ -113,7 +113,7 @@ bench-peers *ARGS:
 bench-networks *ARGS:
     python3 harness/performance/peers/networks/run.py {{ARGS}}
 
-# Measure studies: large imports (`rows`, `files`), and error rates and power (`rates`).
+# Measure studies: large imports (`rows`, `files`), and error rates and power (`rates`, `tasks`).
 [group("3. Measure")]
 bench-studies *PARTS:
     cargo build --release --bin reproduce

@@ -1,6 +1,6 @@
-"""Measures studies end to end: `studies.py PROGRAM [rows|files|rates]`. Exits with 1 if a limit is exceeded.
+"""Measures studies end to end: `studies.py PROGRAM [rows|files|rates|tasks]`. Exits with 1 if a limit is exceeded.
 
-`rows` imports a million rows, and `files` one file per run. `rates` measures false verdicts and power.
+`rows` imports a million rows, and `files` one file per run. `rates` and `tasks` measure false verdicts and power.
 """
 
 from __future__ import annotations
@@ -47,14 +47,22 @@ def rows(program: str, folder: Path) -> bool:
     return is_within
 
 
+def tasks(program: str, folder: Path) -> bool:
+    """Compares verdicts across tasks with autorank and rliable, which it installs in an environment of their own."""
+    source, python = Path(__file__).with_name("tasks"), folder / "bin/python"
+    subprocess.run([sys.executable, "-m", "venv", folder], check=True)
+    subprocess.run([python, "-m", "pip", "install", "--quiet", "-r", source / "requirements.txt"], check=True)
+    return subprocess.run([python, source / "run.py", program], check=False).returncode == 0
+
+
 def main() -> None:
     """Runs the measurements that the arguments name, or all."""
     program, is_within = shutil.which(sys.argv[1]) or sys.argv[1], True
-    for name in sys.argv[2:] or ["rows", "files", "rates"]:
+    for name in sys.argv[2:] or ["rows", "files", "rates", "tasks"]:
         with tempfile.TemporaryDirectory() as parent:
             folder = Path(parent, "study")
             folder.mkdir()
-            is_within &= {"rows": rows, "files": files, "rates": rates}[name](program, folder)
+            is_within &= {"rows": rows, "files": files, "rates": rates, "tasks": tasks}[name](program, folder)
     sys.exit(not is_within)
 
 

@@ -5,8 +5,8 @@ use harness_formats::summaries::Summary;
 use super::plot::{Curve, Panel, Plot};
 use super::scale::coordinate;
 
-/// The fraction of the values, from the best on, that is always shown.
-const BULK: f64 = 0.8;
+/// The fraction of the values, from the best on, that is always shown. The rest allows for one bad curve in four.
+const BULK: f64 = 0.7;
 /// The axis may be this many times as long as the bulk.
 const MAX_STRETCH: f64 = 4.0;
 /// A positive bulk that spans this factor gets a logarithmic axis.

@@ -59,7 +59,7 @@ impl Exhibit {
         };
         let title = self
             .caption
-            .split(['.', ',', ':', ';'])
+            .split(['.', ',', ';'])
             .next()
             .map(escape_literal);
         context! { id => &self.id, title, caption => escape_literal(&self.caption).replace(" %", "&nbsp;%"), table }

@@ -150,7 +150,7 @@ impl StudySummary {
             notes.push(format!(
                 "The results were imported from {results}, not rerun."
             ));
-            notes.extend(seed.is_none().then(|| {
+            notes.extend((seed.is_none() && self.study.folds.is_none()).then(|| {
                 "No column of seeds is given, so all runs count as independent.".to_owned()
             }));
         } else if !command.concat().contains("{seed}") {

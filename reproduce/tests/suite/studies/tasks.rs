@@ -74,7 +74,7 @@ fn folds_are_pooled_with_a_corrected_interval() {
     // 2 ± t₂ √(1/3 + 1/2)
     assert_contains(
         &page(&imported(table, keys)),
-        &["| a | 3 | 2.00 \\[−1.93, 5.93\\] |", "paired", "3-fold"],
+        &["| a | 3 | 2.00 [−1.93, 5.93] |", "paired", "3-fold"],
     );
 }
 

@@ -297,8 +297,16 @@ impl<'a> Shared<'a> {
     fn import(&self, job: &Job, part: &mut ThreadResults) {
         let point = self.plan.point(job);
         let setups = self.setups.of_cell(job, point);
-        if let Some((outcome, records)) =
-            run_cell(job, point, self.datasets, None, &setups, self.options.stop).ending
+        if let Some((outcome, records)) = run_cell(
+            job,
+            point,
+            self.datasets,
+            None,
+            &setups,
+            self.options.stop,
+            &Quiet,
+        )
+        .ending
         {
             part.summary.ran += 1;
             part.runs.push(Run {
@@ -322,7 +330,15 @@ impl<'a> Shared<'a> {
             ending,
             duration,
             snapshots,
-        } = run_cell(job, point, self.datasets, Some(config), &setups, stop);
+        } = run_cell(
+            job,
+            point,
+            self.datasets,
+            Some(config),
+            &setups,
+            stop,
+            progress,
+        );
         let duration = duration.saturating_sub(setups.waited());
         drop(setups);
         if let Some(error) = snapshots.as_ref().and_then(CellSnapshots::failure) {

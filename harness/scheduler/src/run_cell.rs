@@ -21,6 +21,7 @@ use crate::clock;
 use crate::datasets::Datasets;
 use crate::local_paths::strip_local_paths;
 use crate::plan::{Job, Point};
+use crate::progress::Progress;
 use crate::snapshots::{CellSnapshots, SnapshotConfig};
 
 /// A cell's outcome and records, or `None` if the run was interrupted.
@@ -42,6 +43,7 @@ pub(crate) fn run_cell<'a>(
     snapshots: Option<SnapshotConfig<'a>>,
     sharing: &dyn Sharing,
     stop: &'a AtomicBool,
+    progress: &dyn Progress,
 ) -> Attempted<'a> {
     let begin = clock::now();
     let snapshots = snapshots.map(|config| CellSnapshots::new(config, job.key, stop));
@@ -65,7 +67,7 @@ pub(crate) fn run_cell<'a>(
                 shares: &point.runner.shares,
             };
             let folder = datasets.directory();
-            attempt(job, point, inputs, folder, stop)
+            attempt(job, point, inputs, folder, stop, progress)
         }
     };
     if let Some((outcome, _)) = &mut ending
@@ -105,10 +107,11 @@ fn attempt(
     inputs: CellInputs<'_>,
     datasets: &Path,
     stop: &AtomicBool,
+    progress: &dyn Progress,
 ) -> Ending {
     let context = CellContext::new(inputs, Recorder::new(stop));
     let run = || match &point.program {
-        Some(program) => program.run(&job.cell, point, datasets, &context),
+        Some(program) => program.run(&job.cell, point, datasets, progress, &context),
         None => (point.runner.run)(&job.cell.axes, &context),
     };
     let message = match catch(run) {

@@ -6,12 +6,14 @@ use std::path::Path;
 
 use harness_core::manifest::{ExperimentSpec, Imported};
 use harness_core::running::CellContext;
+use harness_core::seeds::Streams;
 use harness_core::{Axes, Cell, CellResult};
 
 pub use crate::clock::now;
 pub use crate::key::{Digest, PROTOCOL, digest, short_digest};
+use crate::progress::Progress;
 pub use crate::worker::process::output_of;
-pub use crate::worker::protocol::seed;
+use crate::worker::protocol::seed_from;
 pub use crate::worker::recheck::{Recheck, budget};
 pub use crate::worker::sources::{Sources, matches_pattern, names};
 
@@ -27,11 +29,33 @@ pub trait Source: Debug + Send + Sync + RefUnwindSafe + UnwindSafe {
     fn recheck(&self, store: &Path, has_cached: bool) -> Recheck;
 
     /// Runs or reads one cell, and records its metrics.
-    fn run(
-        &self,
-        cell: &Cell,
-        experiment: &ExperimentSpec,
-        store: &Path,
-        context: &CellContext<'_>,
-    ) -> CellResult;
+    fn run(&self, task: &Task<'_>, context: &CellContext<'_>) -> CellResult;
+}
+
+/// A cell for a [`Source`] to run.
+pub struct Task<'a> {
+    /// The cell.
+    pub cell: &'a Cell,
+    /// Its experiment.
+    pub experiment: &'a ExperimentSpec,
+    /// The store's folder.
+    pub store: &'a Path,
+    /// The receiver of messages for the user.
+    pub progress: &'a dyn Progress,
+    pub(crate) root_seed: u64,
+}
+
+impl Task<'_> {
+    /// Returns a worker's seed for a stream and a replicate of the cell; `None` if the stream is not declared.
+    pub fn seed(&self, label: &str, replicate: u32) -> Option<u64> {
+        let streams = Streams {
+            root: self.root_seed,
+            cell: &Cell {
+                replicate,
+                ..self.cell.clone()
+            },
+            scopes: &self.experiment.streams,
+        };
+        Some(seed_from(streams.stream(label, "")?.get_seed()))
+    }
 }

@@ -5,35 +5,32 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use harness_core::CellError;
-use harness_core::manifest::Study;
-use harness_core::user_file;
 use harness_scheduler::source::matches_pattern;
 use serde::{Deserialize, Serialize};
 
-use super::log::Patterns;
-use super::output::{Output, is_called};
+use super::failure::Failure;
+use super::listed;
 use super::workspace::{Inputs, entries, modified};
-use super::{listed, unknown_column};
 
 /// The store's folder of all kept runs.
 pub(super) const OUTPUTS: &str = "script-runs";
 pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(50);
 const RECEIPT: &str = "finished.json";
 
-/// The steps and values of each of a study's metrics.
-pub(super) type Curves = Vec<Vec<(u64, f64)>>;
 /// A function that fails once the run should stop.
-pub(super) type Stop<'a> = &'a dyn Fn() -> Result<(), CellError>;
+pub(super) type Stop<'a> = &'a dyn Fn() -> Result<(), Failure>;
 
 /// One call of a script. All placeholders but `{out}` are filled in.
 #[derive(Clone, Debug, Deserialize, Serialize)]
 pub(super) struct Call {
     pub(super) arguments: Vec<String>,
     pub(super) results: String,
+    /// The axes and values that choose among the call's results.
+    #[serde(default)]
+    pub(super) selection: Vec<(String, String)>,
 }
 
-/// The proof that a run succeeded.
+/// The proof that a run ended.
 #[derive(Debug, Deserialize, Serialize)]
 pub(super) struct Receipt {
     pub(super) call: Call,
@@ -41,6 +38,12 @@ pub(super) struct Receipt {
     pub(super) inputs: Inputs,
     /// The working directory, relative to the run's folder.
     pub(super) directory: PathBuf,
+    /// How the script crashed or timed out, if it did.
+    pub(super) crash: Option<String>,
+    /// What may have compromised the run's isolation; `None` if an earlier version made it without looking.
+    pub(super) notes: Option<Vec<String>>,
+    /// The study's names and patterns when they last failed to read this run.
+    pub(super) rejected_by: Option<String>,
 }
 
 /// A run's folder.
@@ -75,65 +78,8 @@ impl Kept {
         drop(fs::remove_file(self.0.join(RECEIPT)));
     }
 
-    /// Reads the metrics of a finished run. Each comes from the newest matching file that has it.
-    pub(super) fn read(
-        &self,
-        study: &Study,
-        patterns: &Patterns,
-        results: &str,
-    ) -> Result<Curves, String> {
-        let bytes = |path: &Path| user_file::read(&path.to_string_lossy());
-        let directory = self
-            .0
-            .join(self.receipt().ok_or("the run did not finish")?.directory);
-        let mut outputs = Vec::new();
-        if results.is_empty() {
-            outputs.push(patterns.read(&bytes(&self.log())?)?);
-        } else {
-            for file in self.results(results, &directory).iter().rev() {
-                let output = bytes(file).and_then(|bytes| Output::parse(&bytes));
-                outputs.push(output.map_err(|problem| format!("{}: {problem}", study.results))?);
-            }
-        }
-        let known: Vec<&str> = outputs
-            .iter()
-            .flat_map(|output| output.columns.keys())
-            .map(String::as_str)
-            .collect();
-        let absent = |name: &str| {
-            if results.is_empty() {
-                format!(
-                    "no printed line gives `{name}`; describe the line in `pattern`, or name a file in `results`{}",
-                    self.written(&directory)
-                )
-            } else if outputs.is_empty() {
-                format!(
-                    "the script wrote no `{}`; correct `results`{}",
-                    study.results,
-                    self.written(&directory)
-                )
-            } else if known.contains(&name) {
-                format!("{}: column `{name}` has no numbers", study.results)
-            } else {
-                format!("{}: {}", study.results, unknown_column(name, &known))
-            }
-        };
-        let step = study.step.as_deref();
-        let curves = study.metrics.iter().map(|metric| {
-            let found = outputs
-                .iter()
-                .find_map(|output| output.curve(&metric.column, step));
-            found.ok_or_else(|| absent(&metric.column))
-        });
-        let curves = curves.collect::<Result<_, _>>()?;
-        match step.filter(|step| !known.iter().any(|name| is_called(name, step))) {
-            Some(step) => Err(absent(step)),
-            None => Ok(curves),
-        }
-    }
-
     /// Returns the run's own files that match `results`, oldest first.
-    fn results(&self, results: &str, directory: &Path) -> Vec<PathBuf> {
+    pub(super) fn results(&self, results: &str, directory: &Path) -> Vec<PathBuf> {
         if let Some(rest) = results.strip_prefix("{out}") {
             return glob(&self.0, &format!("out{rest}"));
         }
@@ -146,7 +92,7 @@ impl Kept {
     }
 
     /// Lists the files that the run wrote, for a message.
-    fn written(&self, directory: &Path) -> String {
+    pub(super) fn written(&self, directory: &Path) -> String {
         let mut names = Vec::new();
         for (prefix, folder) in [("{out}/", self.out().as_path()), ("", directory)] {
             let files = glob(folder, "**/*");
@@ -169,6 +115,10 @@ impl Kept {
             format!("; it wrote {}", listed(names.into_iter(), 8, ", "))
         }
     }
+}
+
+pub(super) fn unwritable(error: &io::Error) -> Failure {
+    Failure::Fatal(format!("cannot write the run's folder: {error}"))
 }
 
 /// Returns whether a path leaves the script's folder.
@@ -209,10 +159,10 @@ pub(super) fn glob(folder: &Path, pattern: &str) -> Vec<PathBuf> {
 }
 
 /// Waits for a lock that excludes other threads, processes and cluster nodes.
-pub(super) fn lock(folder: &Path, name: &str, stop: Stop<'_>) -> Result<File, CellError> {
+pub(super) fn lock(folder: &Path, name: &str, stop: Stop<'_>) -> Result<File, Failure> {
     let path = folder.join(format!(".{name}.lock"));
     let fail =
-        |error: io::Error| CellError::Bug(format!("cannot lock `{}`: {error}", path.display()));
+        |error: io::Error| Failure::Fatal(format!("cannot lock `{}`: {error}", path.display()));
     let file = fs::create_dir_all(folder)
         .and_then(|()| File::create(&path))
         .map_err(fail)?;

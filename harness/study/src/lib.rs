@@ -3,12 +3,14 @@
 //! Use it through `harness-engine`; its own interface is not stable.
 
 mod columns;
+mod failure;
 mod kept;
 mod log;
 mod names;
 mod output;
 mod pattern;
 mod proposal;
+mod reading;
 mod script;
 mod table;
 mod workspace;
@@ -17,9 +19,9 @@ use std::path::Path;
 
 use harness_core::manifest::{ExperimentSpec, Imported, Study, Worker};
 use harness_core::running::CellContext;
-use harness_core::{Axes, Cell, CellResult};
+use harness_core::{Axes, CellResult};
 use harness_scheduler::PaperFacts;
-use harness_scheduler::source::{Digest, PROTOCOL, Recheck, Source, digest, output_of};
+use harness_scheduler::source::{Digest, PROTOCOL, Recheck, Source, Task, digest, output_of};
 
 pub use self::kept::remove_outputs;
 pub use self::proposal::Proposal;
@@ -27,7 +29,7 @@ use self::script::Script;
 use self::table::Table;
 
 /// The version of the readers in this crate. Raise it when they read the same bytes as other numbers.
-const READERS: &str = "1";
+const READERS: &str = "2";
 /// The usual names of a column of steps, most specific first.
 const STEPS: [&str; 9] = [
     "step",
@@ -81,27 +83,22 @@ impl Source for Script {
 
     /// Covers how the script's output becomes metrics.
     fn reading(&self, experiment: &ExperimentSpec, point: &Axes) -> Option<Digest> {
-        let (study, arguments) = (&self.study, self.arguments(point, 0));
+        let arguments = self.arguments(point, 0);
         let details = format!("{arguments:?} {}", script::is_repeated(experiment, point));
-        let keys = format!("{:?}", (&study.results, &study.patterns, &study.step));
-        let metrics = study.metrics.iter().map(|metric| metric.column.as_str());
-        Some(digest(
-            [READERS, &details, &keys].into_iter().chain(metrics),
-        ))
+        Some(digest([
+            READERS,
+            &details,
+            &self.reading_keys(),
+            &self.divergence_keys(),
+        ]))
     }
 
     fn recheck(&self, store: &Path, has_cached: bool) -> Recheck {
         Self::recheck(self, store, has_cached)
     }
 
-    fn run(
-        &self,
-        cell: &Cell,
-        experiment: &ExperimentSpec,
-        store: &Path,
-        context: &CellContext<'_>,
-    ) -> CellResult {
-        Self::run(self, cell, experiment, store, context)
+    fn run(&self, task: &Task<'_>, context: &CellContext<'_>) -> CellResult {
+        Self::run(self, task, context)
     }
 }
 
@@ -118,14 +115,8 @@ impl Source for Table {
         Recheck::default()
     }
 
-    fn run(
-        &self,
-        cell: &Cell,
-        _: &ExperimentSpec,
-        _: &Path,
-        context: &CellContext<'_>,
-    ) -> CellResult {
-        self.record(cell, context)
+    fn run(&self, task: &Task<'_>, context: &CellContext<'_>) -> CellResult {
+        self.record(task.cell, context)
     }
 }
 

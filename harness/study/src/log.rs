@@ -1,66 +1,123 @@
 //! Reads metrics and errors from the lines that a script printed.
 
+mod kind;
+mod matches;
+mod number;
+
+use std::collections::{BTreeMap, BTreeSet};
+
 use harness_core::manifest::Study;
 use regex::Regex;
 
+pub(crate) use self::kind::Split;
+use self::matches::{Found, Matches};
 use super::output::Output;
 
-const NUMBER: &str = r"(?:tensor\(|np\.float[0-9]+\()?([-+]?(?:(?:[0-9]+\.?[0-9]*|\.[0-9]+)(?:[eE][-+]?[0-9]+)?|(?i:nan|inf(?:inity)?)(?-u:\b)))";
+/// The characters between a name and its number.
+const SEPARATORS: &str = r#"[ \t'":=|│]+"#;
 /// The number of lines that an error shows, and their maximum length.
 const TAIL: (usize, usize) = (12, 400);
 
-/// A study's patterns, each with the names of its groups.
+/// A study's patterns.
 #[derive(Debug)]
-pub(super) struct Patterns(Vec<(Regex, Vec<String>)>);
+pub(super) struct Patterns {
+    /// Each pattern with the names of its groups.
+    all: Vec<(Regex, Vec<String>)>,
+    /// Whether the user wrote them. Otherwise each is a name with a number after it.
+    is_given: bool,
+    metrics: Vec<String>,
+    /// The axes whose values are printed, not passed.
+    labels: Vec<String>,
+}
 
 impl Patterns {
-    /// Compiles the patterns. Without any, each name is looked for with a number after it.
-    pub(super) fn new<'a>(
-        patterns: &[String],
-        names: impl Iterator<Item = &'a String>,
-    ) -> Result<Self, String> {
-        let labelled = names.filter(|_| patterns.is_empty()).map(|name| {
-            let label = regex::escape(name);
+    /// Compiles a study's patterns, in which the placeholders `labels` are text.
+    pub(super) fn new(study: &Study, labels: &[String]) -> Result<Self, String> {
+        let metrics: Vec<String> = study
+            .metrics
+            .iter()
+            .map(|metric| metric.column.clone())
+            .collect();
+        let labelled = |name: &String| {
+            let (label, number) = (regex::escape(name), number::expression(true));
             let regex = Regex::new(&format!(
-                r#"(?:^|[^A-Za-z0-9_/.-]){label}[ \t'":=|│]+{NUMBER}"#
+                "(?:^|[^A-Za-z0-9_/.-]){label}{SEPARATORS}{number}"
             ))?;
             Ok((regex, vec![name.clone()]))
-        });
-        let all: Result<_, regex::Error> = patterns
-            .iter()
-            .map(|pattern| compile(pattern))
-            .chain(labelled)
-            .collect();
-        all.map(Self).map_err(|error| format!("`pattern`: {error}"))
+        };
+        let is_given = !study.patterns.is_empty();
+        let all: Result<_, regex::Error> = if is_given {
+            study
+                .patterns
+                .iter()
+                .map(|pattern| compile(pattern, labels))
+                .collect()
+        } else {
+            metrics.iter().chain(&study.step).map(labelled).collect()
+        };
+        Ok(Self {
+            all: all.map_err(|error| format!("`pattern`: {error}"))?,
+            is_given,
+            metrics,
+            labels: labels.to_vec(),
+        })
     }
 
+    /// Reads a log.
+    ///
+    /// # Errors
+    /// It is unclear which number a name means.
     pub(super) fn read(&self, log: &[u8]) -> Result<Output, String> {
-        let mut output = Output::default();
-        for (row, line) in lines(log).iter().enumerate() {
-            for (regex, names) in &self.0 {
-                let mut matches = regex.captures_iter(line);
-                let Some(groups) = matches.next() else {
-                    continue;
-                };
-                if matches.next().is_some() {
-                    let name = names.first().map_or("", String::as_str);
-                    return Err(format!(
-                        "`{name}` matches twice in the line `{line}`; give a `pattern` with more of its words"
-                    ));
-                }
-                for (name, group) in names.iter().zip(groups.iter().skip(1)) {
-                    if let Some(value) = group.and_then(|group| group.as_str().parse().ok()) {
-                        output.push(name, row, value);
+        let (lines, mut output) = (lines(log), Output::default());
+        let mut numbers: BTreeMap<(&str, usize), Matches<'_>> = BTreeMap::new();
+        for line in &lines {
+            let first_row = output.lines.len();
+            for (index, (regex, names)) in self.all.iter().enumerate() {
+                for (row, groups) in (first_row..).zip(regex.captures_iter(line)) {
+                    if row == output.lines.len() {
+                        output.lines.push(shortened(line));
+                    }
+                    for (name, group) in names.iter().zip(groups.iter().skip(1)) {
+                        let Some(group) = group else { continue };
+                        if self.labels.contains(name) {
+                            output.push_label(
+                                name,
+                                row,
+                                group.as_str().trim_matches([' ', ',', ';', '|']),
+                            );
+                            continue;
+                        }
+                        let matches = numbers.entry((name.as_str(), index)).or_default();
+                        let found = Found {
+                            row,
+                            line,
+                            number: group.range(),
+                        };
+                        if row > first_row && !names.iter().any(|name| self.labels.contains(name)) {
+                            return Err(found.second_in_line(name));
+                        }
+                        let whole = groups.get(0).filter(|_| self.metrics.contains(name));
+                        matches.add(
+                            name,
+                            found,
+                            whole.map(|whole| whole.range()),
+                            self.is_given,
+                        )?;
                     }
                 }
             }
         }
+        for ((name, _), matches) in &numbers {
+            matches.check_kinds(name)?;
+            matches.parse_into(name, &mut output)?;
+        }
+        output.sort();
         Ok(output)
     }
 }
 
 /// Compiles a line with placeholders, or a regular expression with named groups.
-fn compile(pattern: &str) -> Result<(Regex, Vec<String>), regex::Error> {
+fn compile(pattern: &str, labels: &[String]) -> Result<(Regex, Vec<String>), regex::Error> {
     if pattern.contains("(?P<") || pattern.contains("(?<") {
         let regex = Regex::new(pattern)?;
         let names = regex
@@ -70,23 +127,48 @@ fn compile(pattern: &str) -> Result<(Regex, Vec<String>), regex::Error> {
             .collect();
         return Ok((regex, names));
     }
+    let (start, pattern) = match pattern.strip_prefix('^') {
+        Some(rest) => (r"^\s*", rest),
+        // `loss` must not match the end of `val_loss`.
+        None if pattern.starts_with(|c: char| c.is_ascii_alphabetic()) => (r"(?-u:\b)", pattern),
+        None => ("", pattern),
+    };
     let mut names = Vec::new();
     let marked = Study::fill(pattern, |name| {
         names.push(name.to_owned());
-        Some("\0".to_owned())
+        let is_label = labels.iter().any(|label| label == name);
+        Some(if is_label { "\u{1}" } else { "\0" }.to_owned())
     });
+    if marked == "\u{1}" {
+        // A heading that holds only the label.
+        return Ok((Regex::new(r"^\s*([^:=]+?)\s*$")?, names));
+    }
     let words: Vec<String> = marked.split_whitespace().map(regex::escape).collect();
-    let body = words
-        .join(r"\s+")
-        .replace(r"\*", ".*?")
-        .replace('\0', &format!(r"\s*{NUMBER}"));
-    // `loss` must not match the end of `val_loss`.
-    let boundary = if pattern.starts_with(|c: char| c.is_ascii_alphabetic()) {
-        r"(?-u:\b)"
+    let number = number::expression(!marked.contains("\0,\0") && !marked.contains("\0,*"));
+    let end = if marked.ends_with('\u{1}') {
+        r"\s*$"
     } else {
         ""
     };
-    Ok((Regex::new(&format!("{boundary}{body}"))?, names))
+    let body = words
+        .join(r"\s+")
+        .replace(r"\*", ".*?")
+        .replace('\u{1}', r"(\S.*?)")
+        .replace('\0', &format!(r"\s*{number}"));
+    Ok((Regex::new(&format!("{start}{body}{end}"))?, names))
+}
+
+/// Returns the words of a log that have a number after them.
+pub(super) fn names(log: &[u8]) -> BTreeSet<String> {
+    let number = number::expression(true);
+    let regex = Regex::new(&format!(
+        r"(?:^|[^\w/.-])(\p{{L}}[\w/.@-]*){SEPARATORS}{number}"
+    ));
+    let (lines, mut names) = (lines(log), BTreeSet::new());
+    for (regex, line) in regex.iter().cycle().zip(&lines) {
+        names.extend(regex.captures_iter(line).map(|groups| groups[1].to_owned()));
+    }
+    names
 }
 
 /// Returns the lines without colour codes. Each state of a progress bar is a line.
@@ -107,46 +189,30 @@ fn lines(log: &[u8]) -> Vec<String> {
         .collect()
 }
 
-/// Returns the last lines, indented for a message.
+fn shortened(line: &str) -> String {
+    let visible = line
+        .trim()
+        .chars()
+        .filter(|c| *c == '\t' || !c.is_control());
+    visible.take(TAIL.1).collect()
+}
+
+/// Returns the last lines, indented for a message. The report that `torchrun` adds would hide the script's error.
 pub(super) fn tail(log: &[u8]) -> String {
     let lines = lines(log);
-    let last = lines[lines.len().saturating_sub(TAIL.0)..].iter();
+    let is_launcher = |line: &String| {
+        line.contains("elastic")
+            && (line.contains("failed (exitcode") || line.contains("closing signal"))
+    };
+    let end = lines
+        .iter()
+        .position(is_launcher)
+        .filter(|end| *end > 0)
+        .unwrap_or(lines.len());
+    let last = lines[end.saturating_sub(TAIL.0)..end].iter();
     last.flat_map(|line| "\n    ".chars().chain(line.chars().take(TAIL.1)))
         .collect()
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn loss(patterns: &[&str], log: &str) -> Result<Vec<(u64, f64)>, String> {
-        let patterns: Vec<String> = patterns.iter().map(|&pattern| pattern.to_owned()).collect();
-        let output = Patterns::new(&patterns, ["loss".to_owned()].iter())?.read(log.as_bytes())?;
-        Ok(output.curve("loss", None).unwrap_or_default())
-    }
-
-    #[test]
-    fn a_name_is_found_in_the_usual_styles() {
-        let log = "loss: 4.\r\u{1b}[1mloss\u{1b}[0m=3e0, val_loss=9\n{'loss': tensor(2.)}\n│ loss │ -.5 │\nloss info";
-        assert_eq!(
-            loss(&[], log).unwrap(),
-            [(1, 4.0), (2, 3.0), (3, 2.0), (4, -0.5)]
-        );
-        assert!(
-            loss(&[], "train loss 1, val loss 2")
-                .unwrap_err()
-                .contains("twice")
-        );
-    }
-
-    #[test]
-    fn a_step_applies_to_the_following_lines() {
-        let log = "Epoch 0\nTest (a):  loss 12.5\nEpoch 7\nTest (b): loss 2";
-        for pattern in ["Test (*): loss {loss}", r"(a|b)\): +loss (?P<loss>\S+)"] {
-            assert_eq!(
-                loss(&["Epoch {epoch}", pattern], log).unwrap(),
-                [(0, 12.5), (7, 2.0)]
-            );
-        }
-    }
-}
+mod tests;

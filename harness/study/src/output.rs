@@ -1,22 +1,28 @@
-//! Reads the metrics of one run from the files that it wrote.
+//! The numbers and labels that one run printed or wrote.
+
+mod curve;
 
 use std::collections::BTreeMap;
 
-use harness_core::manifest::Study;
 use serde_json::Value;
 
-use super::STEPS;
-use super::columns::{Columns, number};
+pub(crate) use self::curve::{Curve, Query};
+use super::columns::{Columns, Events, is_empty, number};
 
-/// Named numbers in the order in which a script reported them. Each has the index of its row.
+/// Named values in the order in which a script reported them. Each has the index of its row.
 #[derive(Debug, Default)]
 pub(super) struct Output {
-    pub(super) columns: BTreeMap<String, Vec<(usize, f64)>>,
+    /// Numbers; `None` is a blank field or `null`.
+    columns: BTreeMap<String, Vec<(usize, Option<f64>)>>,
+    /// Texts, which may say which method or part of the data a row describes.
+    labels: BTreeMap<String, Vec<(usize, String)>>,
+    /// The line of each row, if they were printed.
+    pub(super) lines: Vec<String>,
     rows: usize,
 }
 
 impl Output {
-    pub(super) fn push(&mut self, name: &str, row: usize, value: f64) {
+    pub(super) fn push(&mut self, name: &str, row: usize, value: Option<f64>) {
         self.columns
             .entry(name.to_owned())
             .or_default()
@@ -24,7 +30,38 @@ impl Output {
         self.rows = self.rows.max(row + 1);
     }
 
-    /// Parses CSV, JSON or JSON Lines, whatever the file is called.
+    pub(super) fn push_label(&mut self, name: &str, row: usize, text: &str) {
+        self.labels
+            .entry(name.to_owned())
+            .or_default()
+            .push((row, text.to_owned()));
+        self.rows = self.rows.max(row + 1);
+    }
+
+    fn push_cell(&mut self, name: &str, row: usize, cell: &str) {
+        let value = number(cell);
+        if value.is_some() || is_empty(cell) {
+            self.push(name, row, value);
+        }
+        // `None` may be the name of a method.
+        if value.is_none() && !cell.is_empty() {
+            self.push_label(name, row, cell);
+        }
+    }
+
+    /// Orders the numbers by row, after several patterns have given one name.
+    pub(super) fn sort(&mut self) {
+        for values in self.columns.values_mut() {
+            values.sort_by_key(|(row, _)| *row);
+        }
+    }
+
+    /// Returns the names of the columns of numbers.
+    pub(super) fn names(&self) -> impl Iterator<Item = &str> {
+        self.columns.keys().map(String::as_str)
+    }
+
+    /// Parses a table, JSON or JSON Lines, whatever the file is called.
     pub(super) fn parse(bytes: &[u8]) -> Result<Self, String> {
         let mut output = Self::default();
         if matches!(bytes.trim_ascii_start().first(), Some(b'{' | b'[')) {
@@ -36,13 +73,13 @@ impl Output {
                 );
             }
         } else {
+            // An event file stores NaN, so a tag that is absent at a step is no blank.
+            let has_blanks = !Events::is_start(bytes);
             for column in Columns::read(bytes, &|_| true)?.all {
-                let numbers = column
-                    .cells()
-                    .enumerate()
-                    .filter_map(|(row, cell)| Some((row, number(cell)?)));
-                let numbers = numbers.collect();
-                output.columns.insert(column.name, numbers);
+                let cells = column.cells().enumerate();
+                for (row, cell) in cells.filter(|(_, cell)| has_blanks || !cell.is_empty()) {
+                    output.push_cell(&column.name, row, cell);
+                }
             }
         }
         Ok(output)
@@ -56,8 +93,8 @@ impl Output {
         let first = self.rows;
         for (name, leaf) in &leaves {
             for (index, item) in leaf.as_array().into_iter().flatten().enumerate() {
-                if let Some(value) = item.as_str().and_then(number) {
-                    self.push(name, first + index, value);
+                if let Some(cell) = item.as_str() {
+                    self.push_cell(name, first + index, cell);
                 } else if item.is_object() {
                     self.add_json(name, item);
                 }
@@ -65,57 +102,22 @@ impl Output {
         }
         let last = self.rows;
         for (name, leaf) in &leaves {
-            if let Some(value) = leaf.as_str().and_then(number) {
-                self.push(name, last, value);
+            if let Some(cell) = leaf.as_str() {
+                self.push_cell(name, last, cell);
             }
         }
     }
 
-    /// Returns a metric's steps and values; `None` if it is absent. A nested name may omit its beginning if it
-    /// stays unique. Of several values at one step, the last counts.
-    pub(super) fn curve(&self, metric: &str, step: Option<&str>) -> Option<Vec<(u64, f64)>> {
-        let mut nested = self
-            .columns
-            .iter()
-            .filter(|(name, _)| is_called(name, metric));
-        let unique = nested.next().filter(|_| nested.next().is_none());
-        let values = self
-            .columns
-            .get(metric)
-            .or(unique.map(|(_, values)| values))?;
-        let first = values.first()?.0;
-        // The steps must be in the metric's rows, or else precede them, as the heading of an epoch does.
-        let find = |is_step: &dyn Fn(&str) -> bool| {
-            let columns = self.columns.iter().filter(|(name, _)| is_step(name));
-            let latest = |steps: &[(usize, f64)]| {
-                steps
-                    .iter()
-                    .map(|step| step.0)
-                    .take_while(|row| *row <= first)
-                    .last()
-            };
-            columns
-                .filter_map(|(_, steps)| Some((latest(steps)?, steps)))
-                .max_by_key(|(row, _)| *row)
-        };
-        let steps = match step {
-            Some(step) => find(&|name| is_called(name, step)),
-            None => STEPS.iter().find_map(|step| {
-                find(&|name| Study::name_of(name.rsplit('.').next().unwrap_or(name)) == *step)
-            }),
-        };
-        let mut points: Vec<(f64, f64)> = Vec::new();
-        for (row, value) in values {
-            let step = steps.map_or(points.len() as f64 + 1.0, |(_, steps)| {
-                steps[steps
-                    .partition_point(|step| step.0 <= *row)
-                    .saturating_sub(1)]
-                .1
-            });
-            points.pop_if(|last| last.0.total_cmp(&step).is_eq());
-            points.push((step, *value));
-        }
-        Some(super::curve(&points).collect())
+    /// Returns the metric by which Hugging Face's `Trainer` chose its best checkpoint, unless that is the last one.
+    pub(super) fn earlier_best(&self) -> Option<&str> {
+        let best = self.columns.get("best_metric")?.last()?.1?.to_bits();
+        let is_best = |(_, value): &(usize, Option<f64>)| value.map(f64::to_bits) == Some(best);
+        let mut columns = self.columns.iter();
+        let (name, values) = columns.find(|(name, values)| {
+            name.starts_with("log_history.eval_") && values.iter().any(is_best)
+        })?;
+        name.strip_prefix("log_history.")
+            .filter(|_| !values.last().is_some_and(is_best))
     }
 }
 
@@ -160,69 +162,4 @@ fn quote_numbers(json: &[u8]) -> Vec<u8> {
 }
 
 #[cfg(test)]
-mod tests {
-    use rand::{RngExt as _, SeedableRng as _};
-
-    use super::*;
-
-    fn curve(text: &str, metric: &str, step: Option<&str>) -> String {
-        format!(
-            "{:?}",
-            Output::parse(text.as_bytes())
-                .unwrap()
-                .curve(metric, step)
-                .unwrap_or_default()
-        )
-    }
-
-    #[test]
-    fn a_half_empty_table_gives_each_metric_its_own_steps() {
-        let text = "epoch,step,train,val\n0,4,0.9,\n0,9,0.8,\n0,9,,0.7\n1,19,0.6,\n1,19,,0.5\n";
-        assert_eq!(curve(text, "val", None), "[(9, 0.7), (19, 0.5)]");
-        assert_eq!(curve(text, "train", Some("epoch")), "[(0, 0.8), (1, 0.6)]");
-    }
-
-    #[test]
-    fn json_may_be_nested_columnar_or_one_object_per_line() {
-        let state = r#"{"best": null, "epoch": 1.0, "global_step": 8, "log_history": [
-            {"epoch": 0.5, "loss": 2, "step": 4}, {"epoch": 0.5, "eval_loss": 3, "step": 4},
-            {"epoch": 1.0, "eval_loss": NaN, "step": 8}], "note": "a \" 1 \\"}"#;
-        assert_eq!(curve(state, "eval_loss", None), "[(4, 3.0), (8, NaN)]");
-        assert_eq!(
-            curve(state, "eval_loss", Some("epoch")),
-            "[(1, 3.0), (2, NaN)]"
-        );
-        assert_eq!(
-            curve(r#"{"t": [0, 5], "a": [3, 2]}"#, "a", Some("t")),
-            "[(0, 3.0), (5, 2.0)]"
-        );
-        assert_eq!(
-            curve("{\"a\": 1e-3}\n{\"a\": -2}", "a", None),
-            "[(1, 0.001), (2, -2.0)]"
-        );
-        let splits = r#"{"train": {"acc": 1}, "test": {"acc": 0.5}}"#;
-        assert_eq!(curve(splits, "test.acc", None), "[(1, 0.5)]");
-        assert_eq!(curve(splits, "acc", None), "[]");
-    }
-
-    #[test]
-    fn any_steps_give_an_increasing_curve_that_ends_with_the_last_value() {
-        let mut rng = rand_chacha::ChaCha8Rng::seed_from_u64(0);
-        for _ in 0..300 {
-            let (mut csv, mut json, mut last) = ("step,y\n".to_owned(), String::new(), 0.0);
-            for _ in 0..rng.random_range(1..6) {
-                let step = f64::from(rng.random_range(-1..8)) / 2.0;
-                last = f64::from_bits(rng.random::<u64>() >> 2);
-                csv.extend([format!("{step},{last:e}\n")]);
-                json.extend([format!("{{\"step\":{step},\"y\":{last:e}}}\n")]);
-            }
-            let points = Output::parse(json.as_bytes())
-                .unwrap()
-                .curve("y", None)
-                .unwrap();
-            assert!(points.is_sorted_by(|a, b| a.0 < b.0));
-            assert_eq!(points.last().unwrap().1.to_bits(), last.to_bits());
-            assert_eq!(curve(&csv, "y", None), format!("{points:?}"));
-        }
-    }
-}
+mod tests;

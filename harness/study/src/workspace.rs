@@ -3,156 +3,91 @@
 //! Scripts write checkpoints and results to fixed paths, and resume from what they find there. In a copy they
 //! neither see other runs nor change the user's files. The copy also shows which files a run has read.
 
-use std::collections::{BTreeMap, VecDeque};
+mod code;
+mod listing;
+
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File, FileTimes};
 use std::io;
 use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use harness_scheduler::source::{names, short_digest};
+use harness_scheduler::source::names;
+use rustix::fs::{AtFlags, CWD, Timespec, Timestamps, utimensat};
 
-/// The bytes that are copied, smallest files first. The remaining files are linked.
-const MAX_COPIED_BYTES: u64 = 256 << 20;
-/// A subfolder with more entries is linked, and so are all subfolders beyond ten times as many in total.
-const MAX_ENTRIES: usize = 1000;
-/// The number of folders above the script's that are mirrored, for paths such as `../data`.
-const LEVELS: usize = 2;
-/// Folders of earlier runs, which are left out.
-const GENERATED: [&str; 5] = [
-    "__pycache__",
-    "lightning_logs",
-    "mlruns",
-    "multirun",
-    "wandb",
-];
-/// The extensions of the files that enter cache keys whether or not they are read.
+pub(super) use self::code::Code;
+pub(super) use self::listing::{LEVELS, Listing};
+use crate::kept::glob;
+
+/// The extensions of source files.
 const CODE: [&str; 8] = ["py", "sh", "r", "R", "jl", "m", "lua", "js"];
+/// The time of every copy and link in seconds, which a read or a write replaces. ZIP files admit none before 1980.
+const LONG_AGO: u32 = 1_000_000_000;
 
 /// Fingerprints of the files that a run has read, by their path from the script's folder.
 pub(super) type Inputs = BTreeMap<PathBuf, String>;
 
-/// The contents of a script's folder, as relative paths.
-#[derive(Debug, Default)]
-pub(super) struct Listing {
-    pub(super) root: PathBuf,
-    folders: Vec<PathBuf>,
-    copied: Vec<PathBuf>,
-    pub(super) linked: Vec<PathBuf>,
+/// One run's copy. On drop, it is reduced to the files that the run wrote.
+pub(super) struct Workspace<'a> {
+    listing: &'a Listing,
+    base: PathBuf,
+    /// The run's working directory.
+    pub(super) directory: PathBuf,
+    copies: Vec<&'a PathBuf>,
+    /// The names of all links.
+    linked: Vec<PathBuf>,
+    /// The linked files, as they were before the run.
+    pub(super) links: Inputs,
+    /// Whether the file system records reads.
+    has_access_times: bool,
 }
 
-impl Listing {
-    pub(super) fn read(root: &Path, is_excluded: &dyn Fn(&Path) -> bool) -> io::Result<Self> {
-        let mut listing = Self {
-            root: root.canonicalize()?,
-            ..Self::default()
-        };
-        let (mut pending, mut files, mut seen) = (VecDeque::from([PathBuf::new()]), Vec::new(), 0);
-        while let Some(folder) = pending.pop_front() {
-            let is_root = folder.as_os_str().is_empty();
-            let limit = match seen {
-                _ if is_root => usize::MAX,
-                count if count > 10 * MAX_ENTRIES => 0,
-                _ => MAX_ENTRIES,
-            };
-            let mut found: Vec<_> = entries(&listing.root.join(&folder))
-                .take(limit.saturating_add(1))
-                .collect();
-            seen += found.len();
-            if found.len() > limit {
-                listing.linked.push(folder);
-                continue;
-            }
-            found.sort_by_key(fs::DirEntry::file_name);
-            for entry in found {
-                let (name, path) = (folder.join(entry.file_name()), entry.path());
-                match entry.metadata() {
-                    _ if is_excluded(&path)
-                        || GENERATED.iter().any(|other| name.ends_with(other)) => {}
-                    Ok(file) if file.is_file() => files.push((file.len(), name)),
-                    Ok(file) if file.is_dir() && !is_tooling(&path) => pending.push_back(name),
-                    _ => listing.linked.push(name),
-                }
-            }
-            listing.folders.push(folder);
-        }
-        files.sort();
-        let mut bytes = 0;
-        for (length, name) in files {
-            bytes += length;
-            if bytes <= MAX_COPIED_BYTES {
-                listing.copied.push(name);
-            } else {
-                listing.linked.push(name);
-            }
-        }
-        Ok(listing)
-    }
-
-    /// Returns a digest of the code as it is now.
-    pub(super) fn code_digest(&self) -> u64 {
-        let code = self.copied.iter().filter(|name| has_extension(name, &CODE));
-        let files: Vec<String> = code
-            .map(|name| format!("{} {}", name.display(), content(&self.root.join(name))))
-            .collect();
-        short_digest(files.iter().map(String::as_str))
-    }
-
-    /// Returns the working directory of a copy under `base`.
-    pub(super) fn directory(&self, base: &Path) -> PathBuf {
-        let top = self
-            .root
-            .ancestors()
-            .take(LEVELS + 1)
-            .last()
-            .unwrap_or(&self.root);
-        base.join(self.root.strip_prefix(top).unwrap_or(Path::new("")))
-    }
-
-    /// Makes a copy under `base`, without the file `omitted`.
-    pub(super) fn copy(&self, base: &Path, omitted: &Path) -> io::Result<Workspace<'_>> {
-        let directory = self.directory(base);
-        let mut workspace = Workspace {
-            listing: self,
+impl<'a> Workspace<'a> {
+    /// Makes a copy under `base`, without the files that are omitted.
+    pub(super) fn new(
+        listing: &'a Listing,
+        base: &Path,
+        is_omitted: &dyn Fn(&Path) -> bool,
+    ) -> io::Result<Self> {
+        let (root, directory) = (&listing.root, listing.directory(base));
+        let mut workspace = Self {
+            listing,
             base: base.to_owned(),
+            directory: directory.clone(),
             copies: Vec::new(),
+            linked: listing.neighbours(),
             links: Inputs::new(),
             has_access_times: false,
         };
-        for folder in &self.folders {
+        for folder in &listing.folders {
             fs::create_dir_all(directory.join(folder))?;
         }
-        for (real, mirror) in self
-            .root
-            .ancestors()
-            .zip(directory.ancestors())
-            .skip(1)
-            .take(LEVELS)
-        {
-            for entry in entries(real)
-                .take(MAX_ENTRIES)
-                .filter(|entry| !self.root.starts_with(entry.path()))
-            {
-                symlink(entry.path(), mirror.join(entry.file_name()))?;
-            }
-        }
-        let is_wanted = |name: &&PathBuf| directory.join(name) != directory.join(omitted);
-        for name in self.linked.iter().filter(is_wanted) {
-            let real = self.root.join(name);
-            symlink(&real, directory.join(name))?;
+        for name in listing.linked.iter().filter(|name| !is_omitted(name)) {
+            let real = root.join(name);
             workspace
                 .links
                 .extend(real.is_file().then(|| (name.clone(), stamp(&real))));
+            workspace.linked.push(name.clone());
+        }
+        let time = Timespec {
+            tv_sec: LONG_AGO.into(),
+            tv_nsec: 0,
+        };
+        let times = Timestamps {
+            last_access: time,
+            last_modification: time,
+        };
+        for name in &workspace.linked {
+            symlink(root.join(name), directory.join(name))?;
+            // Without its time, a link counts as followed.
+            let _ = utimensat(CWD, directory.join(name), &times, AtFlags::SYMLINK_NOFOLLOW);
         }
         // A file that has gone or is unreadable is none that the script could use.
-        for name in self
-            .copied
-            .iter()
-            .filter(is_wanted)
-            .filter(|name| File::open(self.root.join(name)).is_ok())
-        {
+        let is_wanted = |name: &&PathBuf| !is_omitted(name) && File::open(root.join(name)).is_ok();
+        for name in listing.copied.iter().filter(is_wanted) {
             let copy = directory.join(name);
-            fs::copy(self.root.join(name), &copy)?;
+            fs::copy(root.join(name), &copy)?;
             backdate(&copy)?;
             workspace.copies.push(name);
         }
@@ -160,49 +95,71 @@ impl Listing {
         fs::write(&probe, "?")?;
         backdate(&probe)?;
         fs::read(&probe)?;
-        workspace.has_access_times = probe.metadata()?.accessed()? != long_ago();
+        workspace.has_access_times = is_accessed(&probe);
         fs::remove_file(probe)?;
         Ok(workspace)
     }
-}
 
-/// One run's copy. On drop, it is reduced to the files that the run wrote.
-pub(super) struct Workspace<'a> {
-    listing: &'a Listing,
-    base: PathBuf,
-    copies: Vec<&'a PathBuf>,
-    /// The linked files, as they were before the run.
-    pub(super) links: Inputs,
-    /// Whether the file system records reads.
-    has_access_times: bool,
-}
+    /// Returns the links that the run has followed.
+    pub(super) fn followed(&self) -> impl Iterator<Item = &PathBuf> {
+        self.linked
+            .iter()
+            .filter(|name| is_accessed(&self.directory.join(name)))
+    }
 
-impl Workspace<'_> {
-    /// Returns the files that the run may have read, with their subfolders, in which a new file may be new data.
-    pub(super) fn inputs(&self) -> Inputs {
-        let (directory, mut inputs) = (self.listing.directory(&self.base), self.links.clone());
-        for &name in &self.copies {
-            let copy = directory.join(name);
-            let is_read = if self.has_access_times {
-                copy.metadata().and_then(|file| file.accessed()).ok() != Some(long_ago())
+    /// Returns the copies that the run may have read.
+    pub(super) fn read(&self) -> Vec<&'a PathBuf> {
+        let is_read = |name: &&PathBuf| {
+            if self.has_access_times {
+                is_accessed(&self.directory.join(name))
             } else {
                 !has_extension(name, &["log", "out", "err", "md"])
-            };
-            if is_read {
-                let source = if is_unchanged(&copy) {
-                    copy
-                } else {
-                    self.listing.root.join(name)
+            }
+        };
+        self.copies.iter().copied().filter(is_read).collect()
+    }
+
+    /// Returns the [`series`] of those copies of which the run has saved another version.
+    pub(super) fn rewritten<'n>(
+        &self,
+        names: impl Iterator<Item = &'n PathBuf>,
+    ) -> BTreeSet<String> {
+        let (mut rewritten, mut searched) = (BTreeSet::new(), BTreeSet::new());
+        for name in names {
+            let (copy, pattern) = (self.directory.join(name), series(name));
+            let is_rewritten = if is_unchanged(&copy) {
+                let is_saved = |file: &PathBuf| {
+                    !file.is_symlink() && !is_unchanged(file) && series(file) == series(&copy)
                 };
-                inputs.insert(name.clone(), content(&source));
-                let parent = name
-                    .parent()
-                    .filter(|parent| !parent.as_os_str().is_empty() && !has_extension(name, &CODE));
-                if let Some(parent) = parent {
-                    inputs
-                        .entry(parent.to_owned())
-                        .or_insert_with(|| content(&self.listing.root.join(parent)));
-                }
+                searched.insert(pattern.clone())
+                    && glob(&self.directory, &pattern).iter().any(is_saved)
+            } else {
+                // A checkpoint of finished training is saved again as it was.
+                is_checkpoint(name) || content(&copy) != content(&self.listing.root.join(name))
+            };
+            rewritten.extend(is_rewritten.then_some(pattern));
+        }
+        rewritten
+    }
+
+    /// Fingerprints the files that were `read`, with their subfolders, in which a new file may be new data.
+    pub(super) fn inputs(&self, read: &[&PathBuf]) -> Inputs {
+        let (root, mut inputs) = (&self.listing.root, self.links.clone());
+        for &name in read {
+            let copy = self.directory.join(name);
+            let source = if is_unchanged(&copy) {
+                copy
+            } else {
+                root.join(name)
+            };
+            inputs.insert(name.clone(), content(&source));
+            let parent = name
+                .parent()
+                .filter(|parent| parent.file_name().is_some() && !is_code(name));
+            if let Some(parent) = parent {
+                inputs
+                    .entry(parent.to_owned())
+                    .or_insert_with(|| content(&root.join(parent)));
             }
         }
         inputs
@@ -215,11 +172,14 @@ impl Drop for Workspace<'_> {
     }
 }
 
-/// Removes links, unchanged copies, bytecode and empty folders. A leftover only takes space.
+/// Removes links, unchanged copies, bytecode, environments and empty folders. A leftover only takes space.
 fn prune(folder: &Path) {
     for entry in entries(folder) {
         let path = entry.path();
         if entry.file_type().is_ok_and(|kind| kind.is_dir()) {
+            if is_environment(&path) {
+                drop(fs::remove_dir_all(&path));
+            }
             prune(&path);
         } else if path.is_symlink() || is_unchanged(&path) || has_extension(&path, &["pyc"]) {
             drop(fs::remove_file(path));
@@ -235,11 +195,49 @@ pub(super) fn entries(folder: &Path) -> impl Iterator<Item = fs::DirEntry> + use
 /// Returns whether a folder is hidden or holds installed packages.
 pub(super) fn is_tooling(folder: &Path) -> bool {
     let name = folder.file_name().unwrap_or_default().to_string_lossy();
-    name.starts_with('.')
-        || name == "node_modules"
-        || ["pyvenv.cfg", "conda-meta"]
-            .iter()
-            .any(|mark| folder.join(mark).exists())
+    name.starts_with('.') || is_managed(folder)
+}
+
+/// Returns whether a folder belongs to Git, a package manager or a cache, so that runs may share it.
+pub(super) fn is_managed(folder: &Path) -> bool {
+    let name = folder.file_name().unwrap_or_default().to_string_lossy();
+    [".git", ".pixi", "node_modules"].contains(&&*name)
+        || name.starts_with('.') && name.contains("cache")
+        || is_environment(folder)
+}
+
+pub(super) fn is_environment(folder: &Path) -> bool {
+    ["pyvenv.cfg", "conda-meta"]
+        .iter()
+        .any(|mark| folder.join(mark).exists())
+}
+
+pub(super) fn is_code(name: &Path) -> bool {
+    has_extension(name, &CODE)
+}
+
+/// Returns whether a file's name suggests saved training state.
+pub(super) fn is_checkpoint(name: &Path) -> bool {
+    let text = name.to_string_lossy().to_lowercase();
+    let has = |words: &[&str]| words.iter().any(|word| text.contains(word));
+    let is_binary = has_extension(
+        name,
+        &["pt", "pth", "pkl", "npz", "h5", "keras", "safetensors"],
+    );
+    !is_code(name)
+        && (has(&["checkpoint", "ckpt", "snapshot"]) && !has_extension(name, &["yaml", "yml"])
+            || is_binary && has(&["model", "weights", "epoch", "last", "best"]))
+}
+
+/// Returns the pattern of all numbered versions of a file: `ckpt-*.pt` for `ckpt-10.pt`.
+pub(super) fn series(name: &Path) -> String {
+    let mut text: Vec<char> = name
+        .to_string_lossy()
+        .replace(|c: char| c.is_ascii_digit(), "*")
+        .chars()
+        .collect();
+    text.dedup_by(|a, b| (*a, *b) == ('*', '*'));
+    text.into_iter().collect()
 }
 
 fn has_extension(path: &Path, extensions: &[&str]) -> bool {
@@ -247,9 +245,15 @@ fn has_extension(path: &Path, extensions: &[&str]) -> bool {
         .is_some_and(|own| extensions.iter().any(|other| own == *other))
 }
 
-/// Returns the time of every copy, which a read or a write replaces. ZIP files admit none before 1980.
 fn long_ago() -> SystemTime {
-    UNIX_EPOCH + Duration::from_secs(1_000_000_000)
+    UNIX_EPOCH + Duration::from_secs(LONG_AGO.into())
+}
+
+fn is_accessed(copy: &Path) -> bool {
+    copy.symlink_metadata()
+        .and_then(|file| file.accessed())
+        .ok()
+        != Some(long_ago())
 }
 
 fn backdate(file: &Path) -> io::Result<()> {

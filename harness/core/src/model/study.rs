@@ -23,6 +23,10 @@ pub struct Study {
     pub results: String,
     /// The patterns of printed lines.
     pub patterns: Vec<String>,
+    /// Whether a script's crash or time-out counts as a divergence.
+    pub failures_diverge: bool,
+    /// The CUDA devices that a script's runs take, one each; empty if runs share all.
+    pub devices: Vec<u32>,
     /// The axes, as placeholders or columns.
     pub axes: Vec<Field>,
     /// The metrics, most important first.
@@ -72,6 +76,8 @@ impl Study {
     pub const STREAM: &str = "seed";
     /// A scalar of the one cell that is run twice: 1 if both runs agree to the bit, else 0.
     pub const REPEATS: &str = "study:repeats";
+    /// The prefix of a run's scalars that carry a note for the report in their name.
+    pub const NOTE: &str = "study:note:";
     /// Separates a failed run's error from its command and log, which differ between runs.
     pub const REPEAT_WITH: &str = "\n  to repeat it: ";
 

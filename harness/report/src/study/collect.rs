@@ -1,6 +1,6 @@
 //! Reduces a study's runs to its table of means, and its figures to what can be read.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use harness_core::manifest::{Figure, Manifest, Study};
 use harness_core::{Axes, Run, RunTable};
@@ -48,6 +48,15 @@ pub(crate) fn collect(manifest: &Manifest, table: &RunTable, report: &mut Report
         let repeats = runs[0].records.scalars.get(Study::REPEATS);
         rows.extend(repeats.map(|value| row(axes, Study::REPEATS.to_owned(), 1, *value)));
         costs.push((axes, cost(&study.metrics[0], means[0])));
+        let scalars = runs.iter().flat_map(|run| run.records.scalars.keys());
+        let notes: BTreeSet<_> = scalars
+            .filter(|name| name.starts_with(Study::NOTE))
+            .collect();
+        rows.extend(
+            notes
+                .into_iter()
+                .map(|note| row(axes, note.clone(), 1, 1.0)),
+        );
     }
     report.tables.insert(MEANS.to_owned(), table_of(rows));
 
@@ -100,6 +109,19 @@ fn curves(figure: &Figure, rows: &[FigureRow], drawn: &[(&Axes, Axes)]) -> Vec<F
         }
     }
     kept
+}
+
+/// Returns the distinct notes of a script's runs, up to three that start with the same two words.
+pub(super) fn run_notes(rows: &[TableRow]) -> Vec<String> {
+    let notes = rows
+        .iter()
+        .filter_map(|row| row.metric.strip_prefix(Study::NOTE));
+    let notes = Vec::from_iter(notes.collect::<BTreeSet<_>>());
+    let kinds = notes.chunk_by(|a, b| a.split(' ').take(2).eq(b.split(' ').take(2)));
+    kinds
+        .flat_map(|kind| kind.iter().take(3))
+        .map(|note| (*note).to_owned())
+        .collect()
 }
 
 /// Returns evenly spaced points of a curve, including both ends.

@@ -19,7 +19,7 @@ use harness_formats::summaries::TableRow;
 use minijinja::{Value, context};
 
 pub(crate) use self::collect::collect;
-use self::collect::{MAX_CURVES, MAX_PANELS, MEANS};
+use self::collect::{MAX_CURVES, MAX_PANELS, MEANS, run_notes};
 pub(crate) use self::exhibit::{Content, Exhibit};
 use self::grid::Grid;
 pub(crate) use self::labels::adapt;
@@ -50,12 +50,13 @@ pub struct StudySummary {
 impl StudySummary {
     /// Returns `None` for a paper that is no study.
     pub fn new(results: &Results<'_>) -> Option<Self> {
-        let study = results.manifest.study()?;
+        let mut study = results.manifest.study()?;
         let rows = results
             .report
             .tables
             .get(MEANS)
             .map_or(&[][..], |table| &table.rows);
+        study.notes.extend(run_notes(rows));
         let setting = |rows: &[TableRow]| {
             let means = study
                 .metrics

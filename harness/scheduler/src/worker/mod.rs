@@ -35,7 +35,8 @@ use crate::error::{PlanError, StoreError};
 use crate::key::{Digest, PaperFacts};
 use crate::local_paths::strip_local_paths;
 use crate::plan::{Job, Plan, Point, Work};
-use crate::source::Source;
+use crate::progress::Progress;
+use crate::source::{Source, Task};
 use crate::store::Store;
 
 /// The placeholder runner of an external paper. It accepts any axes, because only the worker can validate them.
@@ -257,10 +258,18 @@ impl Program {
         cell: &Cell,
         point: &Point<'_>,
         datasets: &Path,
+        progress: &dyn Progress,
         context: &CellContext<'_>,
     ) -> CellResult {
         if let Some(study) = &self.study {
-            return study.run(cell, point.experiment, &point.store, context);
+            let task = Task {
+                cell,
+                experiment: point.experiment,
+                store: &point.store,
+                progress,
+                root_seed: point.root_seed,
+            };
+            return study.run(&task, context);
         }
         let line = Request::new(cell, point, datasets, context)?.line()?;
         let id = cell.id().short();

@@ -59,11 +59,14 @@ impl<'a> Request<'a> {
 }
 
 /// Derives from a stream's seed an integer that every language represents exactly.
-pub fn seed(context: &CellContext<'_>, label: &str) -> Result<u64, CellError> {
-    let seed = context.stream(label)?.get_seed();
+fn seed(context: &CellContext<'_>, label: &str) -> Result<u64, CellError> {
+    Ok(seed_from(context.stream(label)?.get_seed()))
+}
+
+pub(crate) fn seed_from(stream: [u8; 32]) -> u64 {
     let mut first = [0; 8];
-    first.copy_from_slice(&seed[..8]);
-    Ok(u64::from_le_bytes(first) >> 11)
+    first.copy_from_slice(&stream[..8]);
+    u64::from_le_bytes(first) >> 11
 }
 
 fn values(axes: &Axes) -> BTreeMap<&str, serde_json::Value> {

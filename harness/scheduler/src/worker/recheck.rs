@@ -12,6 +12,7 @@ use harness_core::Outcome;
 use super::Program;
 use crate::datasets::Datasets;
 use crate::plan::{Job, Plan};
+use crate::progress::Quiet;
 use crate::run_cell::run_cell;
 use crate::sharing::Setups;
 use crate::store::{Location, Store};
@@ -97,6 +98,7 @@ fn rerun(job: &Job, plan: &Plan<'_>, datasets: &Datasets) -> Result<String, Stri
         None,
         &setups.of_cell(job, point),
         &stop,
+        &Quiet,
     );
     match attempt.ending {
         Some((Outcome::Failed { message: text } | Outcome::Skipped { reason: text }, _)) => {

@@ -1,19 +1,22 @@
 //! Starts one run of a script, waits for it and keeps what it wrote.
 
-use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::io;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::Stdio;
 use std::time::Duration;
 
-use harness_core::CellError;
 use harness_scheduler::source::now;
 use kit_process::{Group, cannot_start, prepared};
 
-use super::Script;
-use crate::kept::{Call, Kept, POLL_INTERVAL, Receipt, Stop, glob, is_outside, lock};
-use crate::workspace::{Inputs, is_current, stamp};
+use super::devices::{self, Device};
+use super::leftovers::Attempt;
+use super::shared::SharedFiles;
+use super::{Control, Script};
+use crate::failure::Failure;
+use crate::kept::{Call, Kept, POLL_INTERVAL, Receipt, Stop, is_outside, lock, unwritable};
+use crate::workspace::{Inputs, Workspace, is_current, series, stamp};
 
 /// The folder of a run that holds its copy of the script's folder.
 pub(super) const COPY: &str = "files";
@@ -28,96 +31,117 @@ pub(super) fn command(kept: &Kept, call: &Call) -> Vec<String> {
 }
 
 impl Script {
-    /// Returns whether all runs write their results to the same place, outside their copies.
-    pub(super) fn is_shared(&self, results: &str) -> bool {
-        let folder = Path::new(results.trim_start_matches("./"))
-            .parent()
-            .unwrap_or(Path::new(""));
-        is_outside(results)
-            || self
-                .listing
-                .linked
-                .iter()
-                .any(|link| folder.starts_with(link))
+    /// Runs the script from scratch, and leaves a receipt if it ends.
+    pub(super) fn launch(
+        &self,
+        kept: &Kept,
+        call: &Call,
+        control: Control<'_>,
+    ) -> Result<(), Failure> {
+        let all_studies = kept.0.ancestors().nth(2).unwrap_or(&kept.0);
+        let _turn = self
+            .is_shared(&call.results)
+            .then(|| lock(all_studies, "shared", control.stop))
+            .transpose()?;
+        let device = self.take_device(control.stop)?;
+        self.check_halt()?;
+        let known = self.state().inputs.clone();
+        self.check_current(&known)?;
+        self.environment
+            .check_commands(&self.code, &self.listing.root, &call.arguments)?;
+        self.state().started.insert(kept.0.clone());
+        let attempt = |omitted: &BTreeSet<String>| {
+            self.attempt(kept, call, omitted, device.as_ref(), control.stop)
+        };
+        let receipt = self.without_leftovers(kept, &attempt, control)?;
+        // Installed code is imported from the user's folder, at any time during the run.
+        self.check_current(&Inputs::new())?;
+        self.add_inputs(&receipt.inputs)?;
+        kept.finish(&receipt).map_err(|error| unwritable(&error))
     }
 
-    /// Runs the script from scratch, and leaves a receipt if it succeeds.
-    pub(super) fn launch(&self, kept: &Kept, call: &Call, stop: Stop<'_>) -> Result<(), CellError> {
-        let fail =
-            |error: io::Error| CellError::Bug(format!("cannot write the run's folder: {error}"));
-        let is_shared = self.is_shared(&call.results);
-        let all_studies = kept.0.ancestors().nth(2).unwrap_or(&kept.0);
-        let _turn = is_shared
-            .then(|| lock(all_studies, "shared", stop))
-            .transpose()?;
+    /// Fails if the packages, the code or the `known` files have changed since the command began.
+    fn check_current(&self, known: &Inputs) -> Result<(), Failure> {
+        let mut files = self.code_fingerprints.iter().chain(known);
+        let changed = files.find(|(name, old)| !is_current(&self.listing.root.join(name), old));
+        changed.map_or_else(
+            || self.environment.check_packages(),
+            |(name, _)| Err(edited(name)),
+        )
+    }
+
+    /// Records the files that a run has read, and fails if another run read another version.
+    fn add_inputs(&self, inputs: &Inputs) -> Result<(), Failure> {
+        let mut state = self.state();
+        for (name, new) in inputs {
+            let path = self.listing.root.join(name);
+            let old = state
+                .inputs
+                .entry(name.clone())
+                .or_insert_with(|| new.clone());
+            // One version can have two kinds of fingerprint.
+            let is_same = old == new || is_current(&path, old) && is_current(&path, new);
+            if path.is_dir() {
+                state.inputs.remove(name);
+            } else if !is_same {
+                return Err(edited(name));
+            }
+        }
+        Ok(())
+    }
+
+    /// Runs the script once, in a copy without the `omitted` series of files.
+    fn attempt(
+        &self,
+        kept: &Kept,
+        call: &Call,
+        omitted: &BTreeSet<String>,
+        device: Option<&Device<'_>>,
+        stop: Stop<'_>,
+    ) -> Result<Attempt, Failure> {
+        let fail = |error| unwritable(&error);
         if kept.0.exists() {
             kept.revoke();
             fs::remove_dir_all(&kept.0).map_err(fail)?;
         }
         fs::create_dir_all(kept.out()).map_err(fail)?;
-        let workspace = self
-            .listing
-            .copy(&kept.0.join(COPY), Path::new(&call.results))
-            .map_err(fail)?;
-        if self.listing.code_digest() != self.code_digest {
-            return Err(CellError::Bug(
-                "the code has changed since this command began; run it again".to_owned(),
-            ));
-        }
-        let relative = self.listing.directory(Path::new(COPY));
-        let directory = kept.0.join(&relative);
-        let shared = || {
-            if is_shared {
-                glob(&directory, &call.results)
-            } else {
-                Vec::new()
-            }
-        };
-        let snapshot = |file: PathBuf| {
-            (
-                file.clone(),
-                (stamp(&file), fs::read(file).unwrap_or_default()),
-            )
-        };
-        let earlier: BTreeMap<_, _> = shared().into_iter().map(snapshot).collect();
+        let results = Path::new(call.results.trim_start_matches("./"));
+        let is_omitted =
+            |name: &Path| name == results || !omitted.is_empty() && omitted.contains(&series(name));
+        let workspace =
+            Workspace::new(&self.listing, &kept.0.join(COPY), &is_omitted).map_err(fail)?;
+        let shared = SharedFiles::before(self, kept, call, &workspace).map_err(fail)?;
         let mut inputs = self.files_in_arguments(call);
 
         let begin = now();
-        self.wait(
+        let log = File::create(kept.log()).map_err(fail)?;
+        let crash = self.wait(
             &command(kept, call),
-            &directory,
-            File::create(kept.log()).map_err(fail)?,
+            &workspace.directory,
+            device,
+            log,
             stop,
         )?;
         let duration = begin.elapsed();
 
-        let is_unchanged = |name: &Path, old: &str| is_current(&self.listing.root.join(name), old);
-        if let Some((name, _)) = workspace
-            .links
-            .iter()
-            .find(|(name, old)| !is_unchanged(name, old))
-        {
-            return Err(CellError::Bug(format!(
-                "`{}` changed during the run, but all runs share it, because it is large or a link; if it is an output, move it away",
-                name.display()
-            )));
-        }
-        for (index, file) in shared().iter().enumerate() {
-            let (old_stamp, old) = earlier.get(file).cloned().unwrap_or_default();
-            if stamp(file) != old_stamp {
-                collect(file, &old, &kept.collected().join(index.to_string())).map_err(fail)?;
-            }
-        }
-        inputs.retain(|name, old| is_unchanged(name, old));
-        inputs.extend(workspace.inputs());
-        drop(workspace);
-        kept.finish(&Receipt {
-            call: call.clone(),
-            duration,
-            inputs,
-            directory: relative,
+        // Any further look at the copy would count as a read.
+        let read = workspace.read();
+        let mut notes = shared.after()?;
+        notes.extend(self.checkpoint_note(read.iter().copied().chain(workspace.followed()), call));
+        inputs.retain(|name, old| is_current(&self.listing.root.join(name), old));
+        inputs.extend(workspace.inputs(&read));
+        Ok(Attempt {
+            rewritten: self.rewritten(&workspace, &read, call),
+            receipt: Receipt {
+                call: call.clone(),
+                duration,
+                inputs,
+                directory: self.listing.directory(Path::new(COPY)),
+                crash,
+                notes: Some(notes),
+                rejected_by: None,
+            },
         })
-        .map_err(fail)
     }
 
     /// Fingerprints the files outside the script's folder that the command names.
@@ -142,18 +166,22 @@ impl Script {
             .collect()
     }
 
+    /// Runs a command to its end. Returns how it crashed or timed out, if it did.
     fn wait(
         &self,
         command: &[String],
         directory: &Path,
+        device: Option<&Device<'_>>,
         log: File,
         stop: Stop<'_>,
-    ) -> Result<(), CellError> {
-        let fail = |error| CellError::Bug(cannot_start(command, &self.listing.root, &error));
+    ) -> Result<Option<String>, Failure> {
+        let fail = |error| Failure::Broken(cannot_start(command, &self.listing.root, &error));
         let mut prepared = prepared(command, directory);
         prepared
             .env("PYTHONUNBUFFERED", "1")
             .env("PWD", directory)
+            .envs(device.map(|device| (devices::VARIABLE, &device.name)))
+            .envs(self.environment.variables())
             .stdin(Stdio::null());
         prepared.stdout(log.try_clone().map_err(fail)?).stderr(log);
         let mut group = loop {
@@ -170,31 +198,21 @@ impl Script {
             let status = group.wait(POLL_INTERVAL);
             // A script that is told to stop may exit with 0 after only some of its steps.
             stop()?;
-            match status {
-                Some(status) if status.success() => return Ok(()),
-                Some(status) => {
-                    return Err(CellError::Bug(format!("the script failed ({status})")));
-                }
-                None => remaining = remaining.saturating_sub(POLL_INTERVAL),
+            if let Some(status) = status {
+                return Ok((!status.success()).then(|| format!("the script failed ({status})")));
             }
+            remaining = remaining.saturating_sub(POLL_INTERVAL);
         }
-        Err(CellError::Bug(format!(
-            "the script did not end within {} s; raise `timeout`",
+        Ok(Some(format!(
+            "the script did not end within its `timeout` of {} s",
             self.worker.timeout
         )))
     }
 }
 
-/// Copies a shared file into a folder. If the run appended to it, only the header and the new rows are its own.
-fn collect(file: &Path, old: &[u8], folder: &Path) -> io::Result<()> {
-    let mut bytes = fs::read(file)?;
-    if bytes.len() > old.len() && bytes.starts_with(old) && old.ends_with(b"\n") {
-        let header = old
-            .split_inclusive(|byte| *byte == b'\n')
-            .next()
-            .filter(|line| !line.starts_with(b"{"));
-        bytes.drain(header.map_or(0, <[u8]>::len)..old.len());
-    }
-    fs::create_dir_all(folder)?;
-    fs::write(folder.join(file.file_name().unwrap_or_default()), bytes)
+fn edited(name: &Path) -> Failure {
+    Failure::Fatal(format!(
+        "`{}` changed while the study was running, and all runs must see one version; run it again",
+        name.display()
+    ))
 }

@@ -2,6 +2,8 @@
 
 mod audit;
 mod files;
+mod first_run;
+mod isolation;
 mod proposals;
 mod scripts;
 mod tables;

@@ -6,14 +6,23 @@ use crate::world::script;
 
 /// Sets `loss` to about 1 for method `a` and about 5 for `b`, and counts the call.
 const START: &str =
-    "set -e; echo >>../calls; [ $2 -lt 2147483648 ]; [ $1 = a ] && loss=1.$2 || loss=5.$2\n";
+    "set -e; echo >>$CALLS; [ $2 -lt 2147483648 ]; [ $1 = a ] && loss=1.$2 || loss=5.$2\n";
 
-fn shell(body: &str, options: &[&str]) -> Folder {
-    study(
-        &[("train.sh", &format!("{START}{body}")), ("../calls", "")],
+/// Creates a study of a shell script. Its `$CALLS` is a shared file, whose path the study cannot see.
+pub(super) fn shell(body: &str, options: &[&str]) -> Folder {
+    let folder = study(
+        &[("train.sh", ""), ("../calls", "")],
         &[&["--command", "sh train.sh {method} {seed} {out}"], options].concat(),
         &[("method = []", "method = [\"a\", \"b\"]"), CLAIM],
-    )
+    );
+    let calls = folder.path().with_file_name("calls");
+    let calls = calls.to_string_lossy();
+    folder.write("train.sh", &format!("CALLS=$EMPTY{calls}; {START}{body}"));
+    folder
+}
+
+pub(super) fn calls(folder: &Folder) -> usize {
+    read(folder, "../calls").len()
 }
 
 #[test]
@@ -29,19 +38,15 @@ fn printed_metrics_give_a_verdict_and_are_read_again_without_a_rerun() {
             "identical results",
         ],
     );
-    assert_eq!(read(&folder, "../calls").len(), 11);
+    assert_eq!(calls(&folder), 11);
     edit(&folder, "\"lower\" }", "\"lower\", other = \"lower\" }");
     assert_contains(&page(&folder), &["| 7.000 |"]);
-    assert_eq!(
-        read(&folder, "../calls").len(),
-        12,
-        "only the check for stale results"
-    );
+    assert_eq!(calls(&folder), 12, "only the check for stale results");
     folder.succeed(&["--root", "study", "verify"]);
     folder.succeed(&["--root", "study", "report", "--check"]);
     folder.succeed(&["--root", "study", "clean"]);
     page(&folder);
-    assert_eq!(read(&folder, "../calls").len(), 34);
+    assert_eq!(calls(&folder), 34);
 }
 
 #[test]
@@ -60,6 +65,7 @@ fn runs_that_write_to_a_fixed_path_never_see_each_other() {
             "each run has one value"
         );
         assert_eq!(read(&folder, "m.csv"), "loss\n0\n");
+        assert_eq!(read(&folder, "../m.csv"), "loss\n0\n");
         read(&folder, "study/reports/quick/study/claims.csv")
     };
     let expected = means("{out}/m.csv");
@@ -111,7 +117,7 @@ fn a_fixed_seed_decides_nothing_and_jitter_is_reported() {
         &page(&shell("echo loss ${loss%.*}", &[])),
         &["hold? Undecided", "fixed seed"],
     );
-    let jitter = shell("echo loss ${loss%.*}.$((99 - $(wc -l <../calls)))$2", &[]);
+    let jitter = shell("echo loss ${loss%.*}.$((99 - $(wc -l <$CALLS)))$2", &[]);
     assert_contains(
         &page(&jitter),
         &["hold? Yes", "does not repeat bit for bit"],
@@ -121,7 +127,7 @@ fn a_fixed_seed_decides_nothing_and_jitter_is_reported() {
 #[test]
 fn finished_runs_survive_a_kill() {
     let folder = shell(
-        "[ $(wc -l <../calls) -ne 6 ] || kill -9 $PPID; echo loss $loss",
+        "[ $(wc -l <$CALLS) -ne 6 ] || kill -9 $PPID; echo loss $loss",
         &[],
     );
     assert_eq!(

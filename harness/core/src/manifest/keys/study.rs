@@ -43,5 +43,9 @@ pub(in crate::manifest) static STUDY: Form = Form {
         optional("version", List(&Line), "As in `[worker]`.", "[\"python3\", \"-m\", \"pip\", \"freeze\"]")
             .or("Python's version, if it is the program"),
         optional("timeout", Integer(1), "How many seconds a run may take.", "3600").or("no limit"),
+        optional("failures", Words(&["error", "diverged"]), "What a run's crash or time-out counts as.",
+            "\"diverged\"").or("`error`"),
+        optional("devices", List(&Integer(0)), "The CUDA devices, of which each running job gets one.", "[0, 1]")
+            .or("jobs share all devices"),
     ],
 };

@@ -62,7 +62,7 @@ pub(super) fn read(node: Node<'_>, study: &mut Study, spec: &mut ExperimentSpec)
 }
 
 fn product(node: Node<'_>, study: &mut Study) -> BTreeMap<String, PerSize<Vec<Value>>> {
-    let placeholders = Study::placeholders(&study.command);
+    let placeholders = Study::placeholders(&[&study.command[..], &study.patterns].concat());
     let mut axes = BTreeMap::new();
     for (column, entry) in flattened(node) {
         if ["seed", "out"].contains(&column.as_str()) {
@@ -70,10 +70,12 @@ fn product(node: Node<'_>, study: &mut Study) -> BTreeMap<String, PerSize<Vec<Va
             entry.push(problem.note(
                 "each run gets its `{seed}` and `{out}`; `replicates` sets the number of seeds",
             ));
-        } else if !placeholders.contains(&column) {
+        } else if !placeholders.contains(&column) && study.results.is_empty() {
             let message =
                 format!("the command has no `{{{column}}}`, so this axis would change nothing");
-            entry.push(Problem::new(entry.key_span, message));
+            entry.push(Problem::new(entry.key_span, message).note(format!(
+                "if one call prints the results of all its values, put `{{{column}}}` in a `pattern`"
+            )));
         }
         let known = study.axes.iter().position(|axis| axis.column == column);
         let index = known.unwrap_or_else(|| {

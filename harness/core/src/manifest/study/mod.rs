@@ -19,13 +19,15 @@ const DEFAULT_REPLICATES: u32 = 5;
 /// The number of metrics whose curves are drawn.
 const MAX_FIGURES: usize = 4;
 /// The keys that a table has no use for.
-const COMMAND_KEYS: [&str; 6] = [
+const COMMAND_KEYS: [&str; 8] = [
     "pattern",
     "replicates",
     "folder",
     "sources",
     "version",
     "timeout",
+    "failures",
+    "devices",
 ];
 
 /// Returns a manifest's `[study]`. The manifest need not be valid; [`check`](super::check) reports its problems.
@@ -159,6 +161,10 @@ fn script(table: &Table<'_>, study: &mut Study, spec: &mut ExperimentSpec) {
         Some(Err(message)) => return node.problem(message),
         None => return,
     }
+    run_options(table, study);
+    if let Some(patterns) = table.get("pattern") {
+        study.patterns = patterns.distinct_strings(Node::text);
+    }
     if let Some(axes) = table.get("axes") {
         grid::read(axes, study, spec);
     }
@@ -188,7 +194,6 @@ fn script(table: &Table<'_>, study: &mut Study, spec: &mut ExperimentSpec) {
             &["results"],
             "conflicts with `pattern`: metrics come from a file or from printed lines",
         );
-        study.patterns = patterns.distinct_strings(Node::text);
         for Field { column, .. } in &study.metrics {
             let marks = [format!("{{{column}}}"), format!("<{column}>")];
             if !marks
@@ -200,6 +205,23 @@ fn script(table: &Table<'_>, study: &mut Study, spec: &mut ExperimentSpec) {
                 ));
             }
         }
+    }
+}
+
+/// Reads `failures` and `devices`.
+fn run_options(table: &Table<'_>, study: &mut Study) {
+    let failures = table.get("failures");
+    let words = [("error", false), ("diverged", true)];
+    study.failures_diverge = failures.and_then(|node| node.word(&words)) == Some(true);
+    let Some(node) = table.get("devices") else {
+        return;
+    };
+    let items = node.array("device numbers").unwrap_or_default();
+    let numbers = items.iter().filter_map(|item| item.integer(0, 1023));
+    study.devices = numbers.map(|number| number as u32).collect();
+    let sets_device = |word: &String| word.starts_with("CUDA_VISIBLE_DEVICES=");
+    if study.command.iter().any(sets_device) {
+        node.problem("`devices` has no effect while the command sets CUDA_VISIBLE_DEVICES");
     }
 }
 

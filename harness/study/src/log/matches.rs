@@ -1,0 +1,146 @@
+//! Checks that the numbers which a name matches in a log are of one quantity.
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+
+use serde_json::json;
+
+use super::kind::{Kind, Split};
+use super::{number, shortened};
+use crate::output::Output;
+
+/// One number in a log.
+pub(super) struct Found<'a> {
+    pub(super) row: usize,
+    pub(super) line: &'a str,
+    /// Its range in the line.
+    pub(super) number: Range<usize>,
+}
+
+impl Found<'_> {
+    fn text(&self) -> &str {
+        &self.line[self.number.clone()]
+    }
+
+    fn is_blank(&self) -> bool {
+        ["None", "null"].contains(&self.text())
+    }
+
+    fn unreadable(&self, name: &str) -> String {
+        let line = shortened(self.line);
+        format!("`{name}` is not a plain number in the line `{line}`; give a `pattern`")
+    }
+
+    pub(super) fn second_in_line(&self, name: &str) -> String {
+        let line = shortened(self.line);
+        format!(
+            "`{name}` matches twice in the line `{line}`; {}",
+            self.remedy(name)
+        )
+    }
+
+    /// Suggests a pattern for this number, in which other numbers may vary.
+    fn remedy(&self, name: &str) -> String {
+        let before = self.line[..self.number.start].trim_start();
+        let varies =
+            |word: &str| word.contains(|c: char| c.is_ascii_digit()) && !word.contains(name);
+        let words = before.split([' ', '\t']);
+        let mut words: Vec<&str> = words
+            .map(|word| if varies(word) { "*" } else { word })
+            .collect();
+        words.dedup();
+        let anchor = if before.starts_with(name) { "^" } else { "" };
+        let pattern = format!("{anchor}{}{{{name}}}", words.join(" "));
+        format!("choose one, as with `pattern = {}`", json!(pattern))
+    }
+}
+
+/// The numbers of one group of a pattern.
+#[derive(Default)]
+pub(super) struct Matches<'a> {
+    all: Vec<Found<'a>>,
+    /// The index of the last number in each kind of line.
+    kinds: BTreeMap<Kind, usize>,
+}
+
+impl<'a> Matches<'a> {
+    /// Adds a number. That of a metric comes with the range of its `whole` match, by a pattern that the user may have
+    /// given.
+    pub(super) fn add(
+        &mut self,
+        name: &str,
+        found: Found<'a>,
+        whole: Option<Range<usize>>,
+        is_given: bool,
+    ) -> Result<(), String> {
+        if let Some(whole) = whole {
+            let after = &found.line[whole.end..];
+            if !is_given && number::continues(after) {
+                return Err(found.unreadable(name));
+            }
+            let mut kind = Kind::of(&found.line[..whole.start], after);
+            if is_given {
+                // The user has chosen the words that matter.
+                kind.words.clear();
+            }
+            if !found.is_blank() {
+                self.kinds.insert(kind, self.all.len());
+            } else if !self.kinds.is_empty() && !self.kinds.contains_key(&kind) {
+                return Ok(());
+            }
+        }
+        self.all.push(found);
+        Ok(())
+    }
+
+    /// Refuses several kinds of line, unless they only repeat one final value.
+    pub(super) fn check_kinds(&self, name: &str) -> Result<(), String> {
+        let concludes = |kind: &Kind| {
+            kind.is_final
+                && self
+                    .kinds
+                    .keys()
+                    .any(|other| !other.is_final && other.splits == kind.splits)
+        };
+        let kinds = self.kinds.iter().filter(|(kind, _)| !concludes(kind));
+        let mut kinds: Vec<_> = kinds
+            .map(|(kind, last)| (&kind.splits, &self.all[*last]))
+            .collect();
+        // The last is suggested: that of held-out data if there is one.
+        kinds.sort_by_key(|(splits, found)| (splits.iter().max() > Some(&Split::Train), found.row));
+        let Some((splits, found)) = kinds.pop() else {
+            return Ok(());
+        };
+        match kinds
+            .iter()
+            .rfind(|other| other.0 != splits || other.1.text() != found.text())
+        {
+            None => Ok(()),
+            Some((_, other)) => Err(format!(
+                "`{name}` matches two kinds of line, `{}` and `{}`; {}",
+                shortened(other.line),
+                shortened(found.line),
+                found.remedy(name),
+            )),
+        }
+    }
+
+    pub(super) fn parse_into(&self, name: &str, output: &mut Output) -> Result<(), String> {
+        let is_comma_decimal = self
+            .all
+            .iter()
+            .map(Found::text)
+            .any(number::has_decimal_comma);
+        for found in &self.all {
+            match number::parse(found.text(), is_comma_decimal) {
+                Some(value) => output.push(name, found.row, Some(value)),
+                None if found.is_blank() => output.push(name, found.row, None),
+                None if found.text().contains(char::is_numeric) => {
+                    return Err(found.unreadable(name));
+                }
+                None => {}
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,155 @@
+//! Tests of the metrics in printed lines.
+
+use harness_core::manifest::Field;
+
+use super::*;
+use crate::output::Query;
+
+/// Reads `loss`, of one `method` if that is given.
+fn read(patterns: &[&str], method: Option<&str>, log: &str) -> Result<Vec<(u64, f64)>, String> {
+    let (mut study, mut metric) = (Study::default(), Field::default());
+    metric.column = "loss".to_owned();
+    study.metrics = vec![metric];
+    study.patterns = patterns.iter().map(|&pattern| pattern.to_owned()).collect();
+    let output = Patterns::new(&study, &["method".to_owned()])?.read(log.as_bytes())?;
+    let selection = Vec::from_iter(method.map(|name| ("method".to_owned(), name.to_owned())));
+    let query = Query {
+        metric: "loss",
+        selection: &selection,
+        ..Query::default()
+    };
+    Ok(output
+        .curve(&query)?
+        .map_or(Vec::new(), |curve| curve.points))
+}
+
+fn values(log: &str) -> Result<Vec<f64>, String> {
+    Ok(read(&[], None, log)?.iter().map(|point| point.1).collect())
+}
+
+#[test]
+fn a_name_is_found_in_the_usual_styles() {
+    let log = "loss: 4.\r\u{1b}[1mloss\u{1b}[0m=3e0, val_loss=9\n{'loss': tensor(2.)}\n│ loss │ -.5 │\nloss info";
+    assert_eq!(values(log).unwrap(), [4.0, 3.0, 2.0, -0.5]);
+    assert!(
+        values("train loss 1, val loss 2")
+            .unwrap_err()
+            .contains("twice")
+    );
+    assert_eq!(Vec::from_iter(names(log.as_bytes())), ["loss", "val_loss"]);
+}
+
+#[test]
+fn numbers_are_read_as_people_print_them_or_refused() {
+    for (text, value) in [
+        ("1,249.01", 1249.01),
+        ("-12,345,678, lr 1", -12_345_678.0),
+        ("1_000", 1000.0),
+        ("0,25", 0.25),
+        ("−1.5e−3", -0.0015),
+        ("[10.]", 10.0),
+        ("array([ 2.5], dtype=float32)", 2.5),
+        ("tensor([[3.]])", 3.0),
+        ("np.float64(0.5)", 0.5),
+        ("1.2k", 1200.0),
+        ("12MB", 12.0),
+        ("97.5%.", 97.5),
+    ] {
+        assert_eq!(values(&format!("loss: {text}")).unwrap(), [value], "{text}");
+    }
+    assert_eq!(values("loss 1,249\nloss 0,875").unwrap(), [1.249, 0.875]);
+    assert!(values("loss: [1, 2]").unwrap().is_empty());
+    assert!(values("loss: 1\nloss: None").unwrap()[1].is_nan());
+    for text in ["1.249,01", "1,2,3", "1:30", "2 × 10^-3", "1.5D-03"] {
+        assert!(
+            values(&format!("loss: {text}"))
+                .unwrap_err()
+                .contains("not a plain number"),
+            "{text}"
+        );
+    }
+    assert_eq!(
+        read(&["{epoch},{loss}"], None, "1,200,3").unwrap(),
+        [(1, 200.0)]
+    );
+}
+
+#[test]
+fn two_kinds_of_line_are_refused_with_a_pattern_that_reads_one() {
+    for log in [
+        "Test loss: 2\nTrain loss: 1",
+        "Train: [0][10/99] loss 1\nTest: [3/9] loss 2",
+        "step 10 loss 1\nepoch 1 loss 2",
+        "best loss=1\nloss=2",
+        "epoch 1 train loss 1\nepoch 1 val loss 2",
+    ] {
+        let problem = values(log).unwrap_err();
+        let pattern = problem.split('"').nth(1).unwrap();
+        assert_eq!(
+            read(&[pattern], None, log).unwrap(),
+            [(1, 2.0)],
+            "{problem}"
+        );
+    }
+    for log in [
+        "loss 1 (train)\nloss 2 (test)",
+        "[rank0] loss 1\n[rank1] loss 2",
+        "Fold 1: loss 1\nFold 2: loss 2",
+    ] {
+        assert!(values(log).unwrap_err().contains("two kinds"), "{log}");
+    }
+    assert!(read(&["loss {loss}"], None, "Test loss 2\nTrain loss 1").is_err());
+}
+
+#[test]
+fn one_kind_of_line_may_vary() {
+    for log in [
+        "1/9 [>..] - ETA: 3s - loss: 1\r9/9 [===] - 1s 2ms/step - loss: 2 - val_loss: 3",
+        "Epoch 0:  0%| | 0/9 [00:00<?, ?it/s, loss=1]\rEpoch 1: 99%|█| 9/9 [00:01<00:00, 2.1s/it, acc=nan, loss=2]",
+        "2024-01-01 09:00:00,123 INFO epoch 1 loss 1\n2024-01-02 10:00:00,456 INFO epoch 2 loss 2, test acc 5",
+        "epoch 1 loss 1\nFinal loss: 2",
+        "Rank 0 loss 2\nRank 1 loss 2",
+    ] {
+        assert_eq!(values(log).unwrap().last(), Some(&2.0), "{log}");
+    }
+}
+
+#[test]
+fn a_step_applies_to_the_following_lines() {
+    let log = "Epoch 0\nTest (a):  loss 12.5\nEpoch 7\nTest (b): loss 2";
+    for pattern in ["Test (*): loss {loss}", r"(a|b)\): +loss (?P<loss>\S+)"] {
+        assert_eq!(
+            read(&["Epoch {epoch}", pattern], None, log).unwrap(),
+            [(0, 12.5), (7, 2.0)]
+        );
+    }
+}
+
+#[test]
+fn a_printed_label_selects_a_method() {
+    for (patterns, log) in [
+        (
+            &["{method}: {loss}"][..],
+            "Random Forest: 2\nExtra Random Forest: 3",
+        ),
+        (
+            &["{method}", "loss: {loss}"],
+            "Random Forest\nacc: 1\nloss: 2\nSVM\nloss: 3",
+        ),
+        (&["{method}: {loss}"], "SVM: 3, Random Forest: 2"),
+        (
+            &["{method} loss {loss}"],
+            "INFO Random Forest loss 2\nINFO SVM loss 3",
+        ),
+        (
+            &["== {method}", "loss {loss}"],
+            "== Random Forest\nloss 2\n== SVM\nloss 3",
+        ),
+    ] {
+        assert_eq!(
+            read(patterns, Some("Random Forest"), log).unwrap(),
+            [(1, 2.0)],
+            "{log}"
+        );
+    }
+}

@@ -1,0 +1,264 @@
+//! Finds one metric's steps and values in a run's output.
+
+use std::collections::BTreeSet;
+
+use harness_core::Value;
+use harness_core::manifest::Study;
+use harness_core::user_file::excerpt;
+
+use super::{Output, is_called};
+use crate::log::Split;
+use crate::{STEPS, listed};
+
+/// A row and its number; `None` is blank.
+type Entry = (usize, Option<f64>);
+
+/// A request for one metric.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Query<'a> {
+    pub(crate) metric: &'a str,
+    pub(crate) step: Option<&'a str>,
+    /// The axes and values that choose among the results of one call.
+    pub(crate) selection: &'a [(String, String)],
+    /// Whether the study has no other metric, so that a method's name alone can name the column.
+    pub(crate) is_only: bool,
+}
+
+/// One metric of one run.
+#[derive(Debug)]
+pub(crate) struct Curve<'a> {
+    pub(crate) points: Vec<(u64, f64)>,
+    pub(crate) column: &'a str,
+    pub(crate) last_row: usize,
+}
+
+impl Output {
+    /// Returns a metric's steps and values; `None` if it is absent. Of several values at one step, the last counts.
+    ///
+    /// # Errors
+    /// Its rows belong to several parts of the data, or none has the selected label.
+    pub(crate) fn curve(&self, query: &Query<'_>) -> Result<Option<Curve<'_>>, String> {
+        self.check_last_cell(query.metric)?;
+        let Some((column, entries)) = self.select(query)? else {
+            return Ok(None);
+        };
+        self.check_splits(query.metric, &entries)?;
+        let values = self.with_divergence(&entries);
+        let (Some((first_row, _)), Some((last_row, _))) = (values.first(), values.last()) else {
+            return Ok(None);
+        };
+        let steps = self.steps(query.step, *first_row);
+        let mut points: Vec<(f64, f64)> = Vec::new();
+        for (row, value) in &values {
+            let step = latest(&steps, *row).map_or(points.len() as f64 + 1.0, |step| step.1);
+            points.pop_if(|last| last.0.total_cmp(&step).is_eq());
+            points.push((step, *value));
+        }
+        Ok(Some(Curve {
+            points: crate::curve(&points).collect(),
+            column,
+            last_row: *last_row,
+        }))
+    }
+
+    /// Returns the column with a name. A nested name may omit its beginning if it stays unique.
+    fn column(&self, name: &str) -> Option<&String> {
+        let mut nested = self.columns.keys().filter(|path| is_called(path, name));
+        let unique = nested.next().filter(|_| nested.next().is_none());
+        self.columns
+            .get_key_value(name)
+            .map(|(name, _)| name)
+            .or(unique)
+    }
+
+    /// Returns a metric's column and its selected entries. A value is selected by a label of its row, or else by a
+    /// word of its column's name.
+    fn select(&self, query: &Query<'_>) -> Result<Option<(&str, Vec<Entry>)>, String> {
+        let (mut filters, mut words) = (Vec::new(), Vec::new());
+        for (axis, value) in query.selection {
+            match self.rows_labelled(axis, value)? {
+                Some(filter) => filters.push(filter),
+                None => words.push(value.as_str()),
+            }
+        }
+        let column = if !words.is_empty() {
+            let (words, metric) = (words.join(" "), query.metric);
+            let names = [
+                format!("{words} {metric}"),
+                format!("{metric} {words}"),
+                words,
+            ];
+            let names = names.iter().take(if query.is_only { 3 } else { 2 });
+            names.map(|name| Study::name_of(name)).find_map(|name| {
+                let is_named = |path: &&String| {
+                    let ends = path.match_indices('.').map(|(dot, _)| &path[dot + 1..]);
+                    ends.chain([path.as_str()])
+                        .any(|end| Study::name_of(end) == name)
+                };
+                self.columns.keys().find(is_named)
+            })
+        } else if let (None, Some((split, name))) =
+            (self.column(query.metric), query.metric.split_once('.'))
+        {
+            // `val.loss` is the column `loss` in the rows that are labelled `val`.
+            let has_split =
+                |labels: &&Vec<(usize, String)>| labels.iter().any(|(_, text)| text == split);
+            let labels = self.labels.values().find(has_split);
+            filters.extend(labels.map(|labels| {
+                labels
+                    .iter()
+                    .map(|(row, text)| (*row, text == split))
+                    .collect()
+            }));
+            labels.and(self.column(name))
+        } else {
+            self.column(query.metric)
+        };
+        let is_selected = |(row, _): &&Entry| {
+            filters
+                .iter()
+                .all(|filter| latest(filter, *row).is_some_and(|label| label.1))
+        };
+        Ok(column.map(|name| {
+            (
+                name.as_str(),
+                self.columns[name]
+                    .iter()
+                    .filter(is_selected)
+                    .copied()
+                    .collect(),
+            )
+        }))
+    }
+
+    /// Returns the rows that state an axis, and whether each has the value; `None` if no row states it.
+    fn rows_labelled(&self, axis: &str, value: &str) -> Result<Option<Vec<(usize, bool)>>, String> {
+        let is_axis = |name: &str| is_called(&name.to_lowercase(), &axis.to_lowercase());
+        let texts = self
+            .labels
+            .iter()
+            .filter(|(name, _)| is_axis(name))
+            .flat_map(|(_, texts)| texts.clone());
+        let numbers = self
+            .columns
+            .iter()
+            .filter(|(name, _)| is_axis(name))
+            .flat_map(|(_, entries)| entries);
+        let numbers = numbers.filter_map(|(row, number)| Some((*row, (*number)?.to_string())));
+        let mut labels: Vec<(usize, String)> = texts.chain(numbers).collect();
+        labels.sort();
+        let is_equal = |text: &str| Value::parse(text) == Value::parse(value);
+        let is_exact = labels.iter().any(|(_, text)| is_equal(text));
+        // A pattern that starts with the label also takes in a logger's prefix.
+        let suffix = format!(" {value}");
+        let matches = |text: &str| {
+            is_equal(text) || !is_exact && !self.lines.is_empty() && text.ends_with(&suffix)
+        };
+        let rows: Vec<_> = labels
+            .iter()
+            .map(|(row, text)| (*row, matches(text)))
+            .collect();
+        if rows.is_empty() || rows.iter().any(|row| row.1) {
+            return Ok((!rows.is_empty()).then_some(rows));
+        }
+        let found: BTreeSet<String> = labels.iter().map(|(_, text)| format!("`{text}`")).collect();
+        Err(format!(
+            "no `{axis}` is `{value}`; found: {}",
+            listed(found.into_iter(), 12, ", ")
+        ))
+    }
+
+    /// Refuses a metric that ends in text, so that an earlier value does not pass for the final one.
+    fn check_last_cell(&self, metric: &str) -> Result<(), String> {
+        let name = self.column(metric).map_or(metric, String::as_str);
+        let last = self.columns.get(name).and_then(|entries| entries.last());
+        match self.labels.get(name).and_then(|texts| texts.last()) {
+            Some((row, text)) if last.is_none_or(|last| last.0 < *row) => Err(format!(
+                "`{}` in column `{name}` is not a number; write numbers as 1234.5, and `nan` for a divergence",
+                excerpt(text)
+            )),
+            _ => Ok(()),
+        }
+    }
+
+    /// Refuses a metric whose rows are labelled as different parts of the data.
+    fn check_splits(&self, metric: &str, entries: &[Entry]) -> Result<(), String> {
+        let has_value = |row: usize| {
+            latest(entries, row).is_some_and(|entry| entry.0 == row && entry.1.is_some())
+        };
+        for (column, labels) in &self.labels {
+            let own = labels.iter().filter(|(row, _)| has_value(*row));
+            let splits: BTreeSet<_> = own
+                .filter_map(|(_, text)| Some((Split::of(text)?, text)))
+                .collect();
+            if let (Some((_, first)), Some((_, last)), 2..) =
+                (splits.first(), splits.last(), splits.len())
+            {
+                return Err(format!(
+                    "`{metric}` is in two kinds of row, whose `{column}` is `{first}` or `{last}`; choose one in `metrics`, as with \"{last}.{metric}\""
+                ));
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns a metric's numbers, followed by NaN wherever one was due but the field stayed blank.
+    fn with_divergence(&self, entries: &[Entry]) -> Vec<(usize, f64)> {
+        let mut values = numbers(entries);
+        let last_row = values.last().map(|last| last.0);
+        if entries.last().map(|last| last.0) == last_row {
+            return values;
+        }
+        // A row with a column that never accompanies the metric is of another kind, such as a final test.
+        let own: BTreeSet<usize> = values.iter().map(|(row, _)| *row).collect();
+        let others = self.columns.values().map(|column| numbers(column));
+        let foreign: BTreeSet<usize> = others
+            .filter(|column| !own.is_empty() && !column.iter().any(|(row, _)| own.contains(row)))
+            .flat_map(|column| column.into_iter().map(|(row, _)| row))
+            .collect();
+        let (mut gaps, mut blanks) = (Vec::new(), Vec::new());
+        for (row, value) in entries.iter().filter(|(row, _)| !foreign.contains(row)) {
+            match value {
+                Some(_) => gaps.push(std::mem::take(&mut blanks).len() + 1),
+                None => blanks.push((*row, f64::NAN)),
+            }
+        }
+        // An irregular metric, such as the return of an episode, is never due.
+        let interval = gaps.iter().copied().max().unwrap_or(1);
+        if gaps.iter().skip(1).all(|gap| gap + 1 >= interval) {
+            values.extend(blanks.into_iter().skip(interval - 1).step_by(interval));
+        }
+        values
+    }
+
+    /// Returns the rows and steps of a metric that starts in the row `first`. The steps must be in the metric's rows,
+    /// or else precede them, as the heading of an epoch does.
+    fn steps(&self, step: Option<&str>, first: usize) -> Vec<(usize, f64)> {
+        let find = |is_step: &dyn Fn(&str) -> bool| {
+            let columns = self.columns.iter().filter(|(name, _)| is_step(name));
+            columns
+                .map(|(_, entries)| numbers(entries))
+                .filter_map(|steps| Some((latest(&steps, first)?.0, steps)))
+                .max_by_key(|(row, _)| *row)
+        };
+        let found = match step {
+            Some(step) => find(&|name| is_called(name, step)),
+            None => STEPS.iter().find_map(|step| {
+                find(&|name| Study::name_of(name.rsplit('.').next().unwrap_or(name)) == *step)
+            }),
+        };
+        found.unwrap_or_default().1
+    }
+}
+
+fn numbers(entries: &[Entry]) -> Vec<(usize, f64)> {
+    entries
+        .iter()
+        .filter_map(|(row, value)| Some((*row, (*value)?)))
+        .collect()
+}
+
+/// Returns the last entry in or before a row.
+fn latest<T>(entries: &[(usize, T)], row: usize) -> Option<&(usize, T)> {
+    entries[..entries.partition_point(|entry| entry.0 <= row)].last()
+}

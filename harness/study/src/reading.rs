@@ -1,0 +1,204 @@
+//! Reads a study's metrics from a kept run, and says where each came from.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+
+use harness_core::diagnostics::nearest;
+use harness_core::manifest::Study;
+use harness_core::user_file;
+
+use super::failure::Failure;
+use super::kept::{Call, Kept, Receipt};
+use super::log::{self, Patterns, Split};
+use super::output::{Curve, Output, Query, is_called};
+use super::{listed, unknown_column};
+
+/// The results of one run.
+#[derive(Debug, Default)]
+pub(super) struct Reading {
+    /// The steps and values of each of the study's metrics.
+    pub(super) curves: Vec<Vec<(u64, f64)>>,
+    /// Each metric's final value, with its line or file.
+    pub(super) origins: Vec<String>,
+    /// What a reader of the report must know about the run.
+    pub(super) notes: Vec<String>,
+}
+
+impl Reading {
+    /// Compares the curves to the bit, with NaN equal to itself.
+    pub(super) fn is_same(&self, other: &Self) -> bool {
+        let bits = |(step, value): &(u64, f64)| (*step, value.to_bits());
+        let [own, other] = [self, other].map(|reading| reading.curves.iter().flatten().map(bits));
+        own.eq(other)
+    }
+}
+
+/// A reader of one kept run.
+pub(super) struct Reader<'a> {
+    pub(super) study: &'a Study,
+    pub(super) patterns: &'a Patterns,
+    pub(super) kept: &'a Kept,
+    pub(super) receipt: &'a Receipt,
+    pub(super) call: &'a Call,
+}
+
+impl Reader<'_> {
+    /// Reads the metrics. Each comes from the newest matching file that has it.
+    pub(super) fn read(&self) -> Result<Reading, Failure> {
+        let (outputs, step) = (self.outputs()?, self.study.step.as_deref());
+        let known: Vec<&str> = outputs
+            .iter()
+            .flat_map(|(_, output)| output.names())
+            .collect();
+        let absent =
+            |name: &str| Failure::Unreadable(self.absent(name, &known, outputs.is_empty()));
+        let mut reading = Reading::default();
+        for metric in self
+            .study
+            .metrics
+            .iter()
+            .map(|metric| metric.column.as_str())
+        {
+            let query = Query {
+                metric,
+                step,
+                selection: &self.call.selection,
+                is_only: self.study.metrics.len() == 1,
+            };
+            let (file, output, curve) = find(&outputs, &query)?.ok_or_else(|| absent(metric))?;
+            reading.origins.push(origin(metric, file, output, &curve));
+            let best = output
+                .earlier_best()
+                .filter(|_| curve.column.starts_with("log_history.eval_"));
+            reading.notes.extend(best.map(|best| format!(
+                "Trainer's best checkpoint is not its last. If the script loads the best model at the end, score it with `at = {{ best = \"{best}\" }}`."
+            )));
+            reading.curves.push(curve.points);
+        }
+        match step.filter(|step| !known.iter().any(|name| is_called(name, step))) {
+            Some(step) => Err(absent(step)),
+            None => Ok(reading),
+        }
+    }
+
+    /// Parses the log, or else the files of results with their names, newest first.
+    fn outputs(&self) -> Result<Vec<(String, Output)>, Failure> {
+        let (kept, results) = (self.kept, &self.call.results);
+        if results.is_empty() {
+            let log = bytes(&kept.log()).map_err(Failure::Unreadable)?;
+            return Ok(vec![(
+                String::new(),
+                self.patterns.read(&log).map_err(Failure::Fatal)?,
+            )]);
+        }
+        let directory = kept.0.join(&self.receipt.directory);
+        let parse = |file: &Path| {
+            let own = file
+                .strip_prefix(kept.out())
+                .map(|name| Path::new("{out}").join(name));
+            let own = own.or_else(|_| file.strip_prefix(&directory).map(Path::to_owned));
+            let name = own.map_or_else(|_| results.clone(), |name| name.display().to_string());
+            match bytes(file).and_then(|bytes| Output::parse(&bytes)) {
+                Ok(output) => Ok((name, output)),
+                Err(problem) => Err(Failure::Unreadable(format!("{name}: {problem}"))),
+            }
+        };
+        kept.results(results, &directory)
+            .iter()
+            .rev()
+            .map(|file| parse(file))
+            .collect()
+    }
+
+    /// Says that a name is absent, and which names or files there are instead.
+    fn absent(&self, name: &str, known: &[&str], has_no_file: bool) -> String {
+        let results = &self.study.results;
+        let written = || {
+            self.kept
+                .written(&self.kept.0.join(&self.receipt.directory))
+        };
+        if !results.is_empty() {
+            let selection = self
+                .call
+                .selection
+                .iter()
+                .map(|(axis, value)| format!("`{axis}` = `{value}`"));
+            return match listed(selection, 5, ", ") {
+                _ if has_no_file => format!(
+                    "the script wrote no `{results}`; correct `results`{}",
+                    written()
+                ),
+                selection if selection.is_empty() => {
+                    format!("{results}: {}", unknown_column(name, known))
+                }
+                selection => format!(
+                    "{results}: no row or column gives `{name}` for {selection}, which the command does not pass; found: {}",
+                    listed(known.iter().map(|name| format!("`{name}`")), 40, ", ")
+                ),
+            };
+        }
+        let mut seen = Vec::from_iter(log::names(&bytes(&self.kept.log()).unwrap_or_default()));
+        let near = nearest(name, seen.iter().map(String::as_str)).map(str::to_owned);
+        let overlaps = |other: &str| {
+            Study::name_of(other).contains(&Study::name_of(name)) || name.contains(other)
+        };
+        seen.sort_by_key(|other| (Some(other) != near.as_ref(), !overlaps(other)));
+        let seen = listed(seen.iter().map(|name| format!("`{name}`")), 12, ", ");
+        let remedy = if !self.study.patterns.is_empty() {
+            "correct `pattern`".to_owned()
+        } else if seen.is_empty() {
+            "describe the line in `pattern`, or name a file in `results`".to_owned()
+        } else {
+            format!(
+                "the script printed {seen}; use one of these in `metrics`, describe the line in `pattern`, or name a file in `results`"
+            )
+        };
+        format!("no printed line gives `{name}`; {remedy}{}", written())
+    }
+}
+
+fn bytes(file: &Path) -> Result<Vec<u8>, String> {
+    user_file::read(&file.to_string_lossy())
+}
+
+/// Returns a metric's curve in the first output that has it, unless others hold it for another part of the data.
+fn find<'a>(
+    outputs: &'a [(String, Output)],
+    query: &Query<'_>,
+) -> Result<Option<(&'a str, &'a Output, Curve<'a>)>, Failure> {
+    let (mut found, mut splits) = (None, BTreeSet::new());
+    for (file, output) in outputs {
+        let place = if file.is_empty() {
+            String::new()
+        } else {
+            format!("{file}: ")
+        };
+        let Some(curve) = output
+            .curve(query)
+            .map_err(|problem| Failure::Fatal(place + &problem))?
+        else {
+            continue;
+        };
+        let (first, ..) = found.get_or_insert((file.as_str(), output, curve));
+        splits.extend(Some(Split::all_in(file)).filter(|named| !named.is_empty()));
+        if splits.len() > 1 {
+            return Err(Failure::Fatal(format!(
+                "`{}` is in both `{first}` and `{file}`; choose one in `results`",
+                query.metric
+            )));
+        }
+    }
+    Ok(found)
+}
+
+fn origin(metric: &str, file: &str, output: &Output, curve: &Curve<'_>) -> String {
+    let last = curve.points.last().map_or(f64::NAN, |point| point.1);
+    let source = match output.lines.get(curve.last_row) {
+        Some(line) => format!("the line `{line}`"),
+        None => format!("`{}` in {file}", curve.column),
+    };
+    match curve.points.len() {
+        1 => format!("{metric} = {last}, from {source}"),
+        count => format!("{metric} = {last}, the last of {count} values, from {source}"),
+    }
+}

@@ -1,0 +1,120 @@
+//! Words the failure of a run, with the script's own error and a command that repeats it.
+
+use std::fs;
+
+use harness_core::manifest::Study;
+
+use super::{Script, launch};
+use crate::failure::Failure;
+use crate::kept::{Call, Kept};
+use crate::log::tail;
+
+/// Errors that no setting causes by diverging, in lower case.
+const MISTAKES: [&str; 7] = [
+    "modulenotfounderror",
+    "importerror",
+    "syntaxerror",
+    "no space left",
+    "command not found",
+    "error: unrecognized arguments",
+    "error: argument",
+];
+
+impl Script {
+    /// Tells a possible divergence from a mistake, and adds the cause if isolation is to blame.
+    pub(super) fn diagnosed(&self, crash: &str, kept: &Kept, call: &Call) -> Failure {
+        let last_lines = self.last_lines(kept);
+        let error = last_lines.lines().rev().take(3).collect::<String>();
+        let has = |text: &str| error.to_lowercase().contains(text);
+        let lacks_file =
+            has("no such file") || has("filenotfound") || has("not found") || has("not exist");
+        let is_managed = self
+            .study
+            .command
+            .iter()
+            .any(|word| word == "uv" || word == "poetry");
+        let hint = if has("address already in use") {
+            Some(
+                "parallel runs use the same port, so let the script choose one or pass `--jobs 1`"
+                    .to_owned(),
+            )
+        } else if has("modulenotfounderror") && is_managed {
+            Some("runs install nothing, so install the project by hand, into `.venv`".to_owned())
+        } else {
+            let omitted = self.omitted_in(&error).filter(|_| lacks_file);
+            omitted.map(|name| format!("`{name}` is left out of each run's copy, so list the files that the script needs in `sources`"))
+        };
+        let failure = match hint {
+            Some(hint) => Failure::Broken(format!("{crash}; {hint}")),
+            None if MISTAKES.iter().any(|mistake| has(mistake)) => {
+                Failure::Broken(crash.to_owned())
+            }
+            None => Failure::Crash(crash.to_owned()),
+        };
+        failure.with(&self.details(kept, call, true))
+    }
+
+    /// Returns a folder or leftover that a text mentions, and that runs do not see.
+    fn omitted_in(&self, text: &str) -> Option<String> {
+        let mut folders = self
+            .listing
+            .omitted
+            .iter()
+            .map(|name| name.display().to_string());
+        let is_mentioned = |series: &String| {
+            let start = series.split('*').next().unwrap_or_default();
+            !start.is_empty() && text.contains(start)
+        };
+        let leftovers = self.state().leftovers.clone();
+        folders
+            .find(|name| text.contains(&format!("{name}/")))
+            .or_else(|| leftovers.into_iter().find(is_mentioned))
+    }
+
+    fn last_lines(&self, kept: &Kept) -> String {
+        let base = kept.0.join(launch::COPY);
+        let log = String::from_utf8_lossy(&fs::read(kept.log()).unwrap_or_default())
+            .replace(&format!("{}/", self.listing.directory(&base).display()), "")
+            .replace(&*base.to_string_lossy(), "…")
+            .replace(&*kept.out().to_string_lossy(), "{out}");
+        tail(log.as_bytes())
+    }
+
+    /// Returns the script's last lines if they are wanted, its command and the path of its log.
+    pub(super) fn details(&self, kept: &Kept, call: &Call, shows_log: bool) -> String {
+        let quoted =
+            |word: &str| shlex::try_quote(word).map_or_else(|_| word.to_owned(), String::from);
+        let command: Vec<String> = launch::command(kept, call)
+            .iter()
+            .map(|word| quoted(word))
+            .collect();
+        format!(
+            "{}{}(cd {} && {})\n  log: {}",
+            if shows_log {
+                self.last_lines(kept)
+            } else {
+                String::new()
+            },
+            Study::REPEAT_WITH,
+            quoted(&self.listing.root.to_string_lossy()),
+            command.join(" "),
+            kept.log().display(),
+        )
+    }
+}
+
+/// Describes a crash that counts as a divergence. Its numbers are left out, so that runs share the note.
+pub(super) fn crash_note(message: &str) -> String {
+    let short = Study::short_failure(message).unwrap_or_default();
+    let cause = match short.split_once("; it printed: ") {
+        Some((_, error)) if error.contains("Error") => {
+            error.split(char::is_numeric).next().unwrap_or(error)
+        }
+        Some((problem, _)) => problem,
+        None => &short,
+    };
+    format!(
+        "Runs that failed count as diverged: `{}`.",
+        cause.trim().replace('`', "")
+    )
+}

@@ -1,0 +1,114 @@
+//! Keeps runs from changing the user's Python environments, which they all share.
+
+use std::env;
+use std::fs;
+use std::net::{Ipv4Addr, TcpListener};
+use std::path::{Path, PathBuf};
+use std::sync::{LazyLock, OnceLock};
+
+use regex::Regex;
+
+use crate::failure::Failure;
+use crate::kept::glob;
+use crate::workspace::{Code, Inputs, LEVELS, Listing, is_current, is_environment, stamp};
+
+/// A line of a shell script that installs the working directory.
+static INSTALLS: LazyLock<Option<Regex>> = LazyLock::new(|| {
+    let installers =
+        r"pip3? install (?:[^#\n]* )?(?:-e|--editable) |uv sync|poetry install|setup\.py develop";
+    Regex::new(&format!(r"(?m)^[^#\n]*(?:{installers})[^\n]*")).ok()
+});
+
+/// The environments that a script may use.
+#[derive(Debug)]
+pub(super) struct Environment {
+    folders: Vec<PathBuf>,
+    /// Whether `uv run` would find one of them.
+    is_uv_project: bool,
+    /// The stamps of their packages when the first run began.
+    packages: OnceLock<Inputs>,
+}
+
+impl Environment {
+    pub(super) fn new(listing: &Listing) -> Self {
+        let projects = listing
+            .root
+            .ancestors()
+            .take(LEVELS + 1)
+            .filter(|folder| folder.join("pyproject.toml").is_file());
+        let name = env::var_os("UV_PROJECT_ENVIRONMENT").unwrap_or_else(|| ".venv".into());
+        let mut folders: Vec<PathBuf> = projects.map(|project| project.join(&name)).collect();
+        let is_uv_project = folders.iter().any(|folder| is_environment(folder));
+        folders.extend(listing.linked.iter().map(|name| listing.root.join(name)));
+        folders.extend(
+            ["VIRTUAL_ENV", "CONDA_PREFIX"]
+                .iter()
+                .filter_map(env::var_os)
+                .map(PathBuf::from),
+        );
+        folders.retain(|folder| is_environment(folder));
+        Self {
+            folders,
+            is_uv_project,
+            packages: OnceLock::new(),
+        }
+    }
+
+    /// Returns the variables of one run.
+    pub(super) fn variables(&self) -> Vec<(&'static str, String)> {
+        // Otherwise uv reinstalls the project from the run's copy, which is then removed.
+        let mut variables =
+            Vec::from_iter(self.is_uv_project.then(|| ("UV_NO_SYNC", "1".to_owned())));
+        // Parallel jobs would all use the default port of `torchrun`.
+        let free =
+            TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).and_then(|listener| listener.local_addr());
+        variables.extend(free.map(|address| ("PET_MASTER_PORT", address.port().to_string())));
+        variables
+    }
+
+    /// Refuses a command or shell script that would point a shared environment at one run's copy.
+    pub(super) fn check_commands(
+        &self,
+        code: &Code,
+        root: &Path,
+        arguments: &[String],
+    ) -> Result<(), Failure> {
+        let scripts = code
+            .shell_scripts()
+            .filter_map(|name| fs::read_to_string(root.join(name)).ok());
+        let text = scripts
+            .chain([arguments.join(" ")])
+            .collect::<Vec<_>>()
+            .join("\n");
+        let is_harmless = |line: &str| {
+            line.starts_with("echo") || line.contains("uv sync") && !self.is_uv_project
+        };
+        let mut lines = INSTALLS
+            .iter()
+            .flat_map(|regex| regex.find_iter(&text))
+            .map(|line| line.as_str().trim());
+        lines.find(|line| !is_harmless(line)).map_or(Ok(()), |line| {
+            Err(Failure::Fatal(format!(
+                "`{line}` would install a run's temporary copy into your environment; run it once by hand, and remove it from the script"
+            )))
+        })
+    }
+
+    /// Fails if a package was replaced or removed since the first call.
+    pub(super) fn check_packages(&self) -> Result<(), Failure> {
+        let packages = self.packages.get_or_init(|| {
+            let of = |folder: &PathBuf| {
+                ["*.dist-info/RECORD", "*.pth"]
+                    .map(|files| glob(folder, &format!("lib/python*/site-packages/{files}")))
+            };
+            let files = self.folders.iter().flat_map(of).flatten();
+            files.map(|file| (file.clone(), stamp(&file))).collect()
+        });
+        packages.iter().find(|(file, old)| !is_current(file, old)).map_or(Ok(()), |(file, _)| {
+            Err(Failure::Fatal(format!(
+                "a package changed while the study was running (`{}`); if the script installs packages, install them by hand instead, then run it again",
+                file.display()
+            )))
+        })
+    }
+}

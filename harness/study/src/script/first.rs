@@ -1,0 +1,180 @@
+//! Looks at the first run before the rest of the grid starts.
+
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Mutex, MutexGuard, PoisonError, TryLockError};
+use std::time::Duration;
+
+use harness_core::{Axes, Size, grid};
+use harness_scheduler::source::Task;
+
+use super::recheck::kept_runs;
+use super::{Control, Script};
+use crate::failure::Failure;
+use crate::kept::{POLL_INTERVAL, Stop};
+use crate::reading::Reading;
+
+/// How long the other jobs wait for the first run. Those that start before it ends are kept, so they are not lost.
+const PATIENCE: Duration = Duration::from_secs(30);
+
+/// The progress of the first run.
+#[derive(Debug, Default)]
+pub(super) struct FirstRun {
+    /// Whether it has begun. Its thread holds the lock until it is known whether the study goes on.
+    has_begun: Mutex<bool>,
+    is_overdue: AtomicBool,
+    is_shown: AtomicBool,
+}
+
+impl FirstRun {
+    pub(super) fn reset(&self) {
+        *self
+            .has_begun
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner) = false;
+        self.is_overdue.store(false, Ordering::Relaxed);
+        self.is_shown.store(false, Ordering::Relaxed);
+    }
+
+    /// Returns the lock to the first caller. Others wait for its release, unless `may_give_up` and it is overdue.
+    fn enter(
+        &self,
+        may_give_up: bool,
+        stop: Stop<'_>,
+    ) -> Result<Option<MutexGuard<'_, bool>>, Failure> {
+        let mut waited = Duration::ZERO;
+        loop {
+            match self.has_begun.try_lock() {
+                Ok(mut has_begun) => {
+                    return Ok((!std::mem::replace(&mut *has_begun, true)).then_some(has_begun));
+                }
+                Err(TryLockError::Poisoned(_)) => return Ok(None),
+                Err(TryLockError::WouldBlock) => stop()?,
+            }
+            self.is_overdue
+                .fetch_or(waited >= PATIENCE, Ordering::Relaxed);
+            if may_give_up && self.is_overdue.load(Ordering::Relaxed) {
+                return Ok(None);
+            }
+            std::thread::sleep(POLL_INTERVAL);
+            waited += POLL_INTERVAL;
+        }
+    }
+}
+
+impl Script {
+    /// Returns a cell's run. The first cell's thread decides whether the study goes on.
+    pub(super) fn examined(
+        &self,
+        task: &Task<'_>,
+        control: Control<'_>,
+    ) -> Result<Reading, Failure> {
+        let first = self.first.enter(true, control.stop)?;
+        self.check_halt()?;
+        let failure = match self.shown(task, &task.cell.axes, task.cell.replicate, control) {
+            Ok(reading) => return Ok(reading),
+            Err(failure @ (Failure::Interrupted | Failure::Halted(_) | Failure::Fatal(_))) => {
+                return Err(failure);
+            }
+            Err(failure) => failure,
+        };
+        if first.is_none() {
+            self.first.enter(false, control.stop)?;
+        } else if let Some(count) = self.count_like_failures(&failure, task, control)? {
+            self.state().halt = Some(match count {
+                1 => "the first run failed".to_owned(),
+                _ => format!("the first {count} runs failed in the same way"),
+            });
+        }
+        // A crash that every setting shares is no divergence.
+        Err(match failure {
+            Failure::Crash(message) if self.state().halt.is_some() => Failure::Broken(message),
+            failure => failure,
+        })
+    }
+
+    pub(super) fn check_halt(&self) -> Result<(), Failure> {
+        self.state()
+            .halt
+            .clone()
+            .map_or(Ok(()), |reason| Err(Failure::Halted(reason)))
+    }
+
+    /// Obtains a run, and prints what was read if it is the first to succeed.
+    fn shown(
+        &self,
+        task: &Task<'_>,
+        point: &Axes,
+        replicate: u32,
+        control: Control<'_>,
+    ) -> Result<Reading, Failure> {
+        let (name, call) = self.call(task, point, replicate);
+        let reading = self.obtain(&self.folder(task.store), &name, &call, control)?;
+        if !self.first.is_shown.swap(true, Ordering::Relaxed) {
+            let command = call.arguments.join(" ");
+            control.progress.notice(&format!(
+                "First run: {command}\n  {}",
+                reading.origins.join("\n  ")
+            ));
+        }
+        Ok(reading)
+    }
+
+    /// Tries distant settings with other seeds, since one may simply diverge. Returns the number of runs if all fail
+    /// like the first, and none has ever succeeded.
+    fn count_like_failures(
+        &self,
+        failure: &Failure,
+        task: &Task<'_>,
+        control: Control<'_>,
+    ) -> Result<Option<usize>, Failure> {
+        let mut kept =
+            kept_runs(&self.folder(task.store)).filter(|(receipt, _)| receipt.crash.is_none());
+        if kept.any(|(receipt, kept)| self.read(&kept, &receipt, &receipt.call).is_ok()) {
+            return Ok(None);
+        }
+        let mut others = other_runs(task);
+        others.truncate(match failure {
+            Failure::Crash(_) if self.study.failures_diverge => usize::MAX,
+            Failure::Unreadable(_) => 1,
+            _ => 2,
+        });
+        for (point, replicate) in &others {
+            match self.shown(task, point, *replicate, control) {
+                Err(other) if other.is_like(failure) => {}
+                Err(other @ (Failure::Interrupted | Failure::Halted(_) | Failure::Fatal(_))) => {
+                    return Err(other);
+                }
+                _ => return Ok(None),
+            }
+        }
+        Ok(Some(others.len() + 1))
+    }
+}
+
+/// Returns a run of every other grid point, starting at the far end and in the middle of the grid.
+fn other_runs(task: &Task<'_>) -> Vec<(Axes, u32)> {
+    let own = |size: Size| {
+        let points = grid::points(task.experiment, size);
+        let index = points.iter().position(|point| *point == task.cell.axes)?;
+        Some((points, index, *task.experiment.replicates.at(size)))
+    };
+    let Some((points, index, replicates)) =
+        [Size::Quick].into_iter().chain(Size::ALL).find_map(own)
+    else {
+        return Vec::new();
+    };
+    let count = points.len();
+    let offsets = [count - 1, count / 2]
+        .into_iter()
+        .chain((1..count - 1).filter(|offset| *offset != count / 2));
+    let run = |(offset, number): (usize, u32)| {
+        (
+            points[(index + offset) % count].clone(),
+            (task.cell.replicate + number) % replicates.max(1),
+        )
+    };
+    let mut runs: Vec<_> = offsets.zip(1..).map(run).collect();
+    runs.retain(|(point, replicate)| (point, *replicate) != (&task.cell.axes, task.cell.replicate));
+    runs.dedup();
+    runs
+}

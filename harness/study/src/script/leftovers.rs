@@ -1,0 +1,151 @@
+//! Keeps runs from resuming the checkpoints that a trial by hand has left in the script's folder.
+
+use std::collections::BTreeSet;
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use harness_scheduler::source::matches_pattern;
+
+use super::{Control, Script};
+use crate::failure::Failure;
+use crate::kept::{Call, Kept, Receipt, glob, unwritable};
+use crate::listed;
+use crate::workspace::{Workspace, is_checkpoint, is_code};
+
+/// One execution of a script.
+pub(super) struct Attempt {
+    pub(super) receipt: Receipt,
+    /// The series of the files that were there before it, and that it may have continued.
+    pub(super) rewritten: BTreeSet<String>,
+}
+
+impl Script {
+    /// Makes a run. If it reads and rewrites files, it is repeated without them. They are inputs if the script then
+    /// fails, and otherwise leftovers, which no further run sees.
+    pub(super) fn without_leftovers(
+        &self,
+        kept: &Kept,
+        attempt: &dyn Fn(&BTreeSet<String>) -> Result<Attempt, Failure>,
+        control: Control<'_>,
+    ) -> Result<Receipt, Failure> {
+        let (aside, fail) = (kept.0.with_extension("aside"), |error| unwritable(&error));
+        let mut omitted = self.state().leftovers.clone();
+        let (mut current, mut at_once) = (attempt(&omitted)?, usize::MAX);
+        loop {
+            let suspects = &(&current.rewritten - &omitted) - &self.state().needed;
+            let suspects: BTreeSet<String> = suspects.into_iter().take(at_once).collect();
+            if suspects.is_empty() || current.receipt.crash.is_some() {
+                return Ok(current.receipt);
+            }
+            // It exists only after a kill.
+            drop(fs::remove_dir_all(&aside));
+            fs::rename(&kept.0, &aside).map_err(fail)?;
+            let without = attempt(&(&omitted | &suspects))?;
+            if without.receipt.crash.is_none() {
+                fs::remove_dir_all(&aside).map_err(fail)?;
+                self.leave_out(&suspects, control);
+                omitted.extend(suspects);
+                current = without;
+            } else {
+                fs::remove_dir_all(&kept.0)
+                    .and_then(|()| fs::rename(&aside, &kept.0))
+                    .map_err(fail)?;
+                if suspects.len() == 1 {
+                    self.state().needed.extend(suspects);
+                }
+                at_once = 1;
+            }
+        }
+    }
+
+    fn leave_out(&self, leftovers: &BTreeSet<String>, control: Control<'_>) {
+        let new: Vec<&String> = leftovers
+            .iter()
+            .filter(|name| self.state().leftovers.insert((*name).clone()))
+            .collect();
+        if !new.is_empty() {
+            control.progress.warning(&format!(
+                "Runs start without {}, which the script reads and rewrites as it would a checkpoint. List an input in `sources` to keep it.",
+                listed(new.iter().map(|name| format!("`{name}`")), 5, ", ")
+            ));
+        }
+    }
+
+    /// Returns the series of the copies that a run has read and rewritten. Earlier results that it has added to count
+    /// too.
+    pub(super) fn rewritten(
+        &self,
+        workspace: &Workspace<'_>,
+        read: &[&PathBuf],
+        call: &Call,
+    ) -> BTreeSet<String> {
+        let root = &self.listing.root;
+        let is_extended = |name: &PathBuf| {
+            let [old, new] = [root, &workspace.directory]
+                .map(|folder| fs::read(folder.join(name)).unwrap_or_default());
+            !old.is_empty() && new.len() > old.len() && new.starts_with(&old)
+        };
+        let results = if call.results.contains('*') {
+            glob(&workspace.directory, &call.results)
+        } else {
+            Vec::new()
+        };
+        let results = results
+            .iter()
+            .filter_map(|file| Some(file.strip_prefix(&workspace.directory).ok()?.to_owned()));
+        let results: Vec<PathBuf> = results.filter(is_extended).collect();
+        let names = read.iter().copied().chain(&results);
+        workspace.rewritten(names.filter(|name| !is_code(name) && !self.is_source(name)))
+    }
+
+    fn is_source(&self, name: &Path) -> bool {
+        let covers = |source: &String| {
+            name.starts_with(source) || matches_pattern(&name.to_string_lossy(), source)
+        };
+        self.worker.sources.iter().any(covers)
+    }
+
+    /// Names the first checkpoint among the files that a run has read, unless the study asks for it.
+    pub(super) fn checkpoint_note<'a>(
+        &self,
+        read: impl Iterator<Item = &'a PathBuf>,
+        call: &Call,
+    ) -> Option<String> {
+        let is_passed = |name: &Path| {
+            let mut values = call
+                .arguments
+                .iter()
+                .filter_map(|word| word.rsplit('=').next());
+            values
+                .any(|value| !value.is_empty() && name.starts_with(value.trim_start_matches("./")))
+        };
+        let is_unasked = |name: &&PathBuf| {
+            is_checkpoint(name)
+                && !self.is_source(name)
+                && !is_passed(name)
+                && self.listing.root.join(name).is_file()
+        };
+        read.filter(is_unasked).min().map(|name| started_from(name))
+    }
+
+    /// Returns the notes of a run of version 0.2, which may have resumed from a file.
+    pub(super) fn former_notes(&self, kept: &Kept, receipt: &Receipt) -> Vec<String> {
+        let directory = kept.0.join(&receipt.directory);
+        let is_rewritten = |name: &&PathBuf| {
+            name.is_relative() && !self.is_source(name) && directory.join(name).is_file()
+        };
+        receipt
+            .inputs
+            .keys()
+            .filter(is_rewritten)
+            .map(|name| started_from(name))
+            .collect()
+    }
+}
+
+fn started_from(name: &Path) -> String {
+    format!(
+        "Runs read `{}`, which was there before the study. If an earlier run left it, move it away, or they resume from it.",
+        name.display()
+    )
+}

@@ -76,7 +76,7 @@ fn output_that_cannot_be_isolated_is_named() {
 
 #[test]
 fn an_edit_during_the_study_stops_it_and_a_second_command_completes_it() {
-    let body = "cat config; [ $(wc -l <$CALLS) -lt 3 ] || echo new >${CALLS%/*}/halving/config; echo loss $loss";
+    let body = "cat config; [ $(wc -l <$CALLS) -lt 3 ] || grep -q new config || echo new >${CALLS%/*}/halving/config; echo loss $loss";
     let folder = shell(body, &[]);
     folder.write("config", "old\n");
     assert_contains(

@@ -32,7 +32,7 @@ fn printed_metrics_give_a_verdict_and_are_read_again_without_a_rerun() {
         &page(&folder),
         &[
             "hold? Yes",
-            "paired by seed",
+            "paired differences do not vary",
             "means.svg",
             "runs-loss.svg",
             "identical results",

@@ -182,15 +182,15 @@ impl Layout {
 impl Plot {
     /// Returns the width of the figure's file: wider than usual if a legend above would take more than three lines.
     pub(crate) fn width(&self) -> f64 {
-        let legend = flow(self, &entries(self), 0.0, WIDTH);
-        let is_long = legend
-            .last()
-            .is_some_and(|label| label.y > 3.0 * LINE_HEIGHT);
-        match (self.has_legend_above, self.panels.len()) {
-            (true, 2..) => WIDE,
-            (true, _) if is_long => WIDTH.midpoint(WIDE),
-            _ => WIDTH,
-        }
+        let fits = |width: &f64| {
+            let legend = flow(self, &entries(self), 0.0, *width);
+            let last = legend.last().map_or(0.0, |label| label.y);
+            !self.has_legend_above || self.panels.len() < 2 && last <= 3.0 * LINE_HEIGHT
+        };
+        [WIDTH, WIDTH.midpoint(WIDE)]
+            .into_iter()
+            .find(fits)
+            .unwrap_or(WIDE)
     }
 }
 
@@ -246,7 +246,8 @@ fn flow(plot: &Plot, entries: &[LegendEntry], top: f64, width: f64) -> Vec<Place
     for entry in entries {
         let name = wrapped(entry.name(plot), width - 2.0 * MARGIN - SAMPLE_WIDTH);
         let widths = name.iter().map(|line| text_width(line));
-        let stretch = if entry.is_emphasised(plot) { 1.1 } else { 1.0 };
+        let is_wide = plot.has_legend_above || entry.is_emphasised(plot);
+        let stretch = if is_wide { 1.1 } else { 1.0 };
         let needed = SAMPLE_WIDTH + stretch * widths.fold(0.0, f64::max);
         if x > MARGIN && x + needed > width - MARGIN {
             (x, y) = (MARGIN, y + LINE_HEIGHT);

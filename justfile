@@ -118,7 +118,6 @@ bench-networks *ARGS:
 bench-studies *PARTS:
     cargo build --release --bin reproduce
     python3 harness/performance/studies.py target/release/reproduce {{PARTS}}
-    {{ if PARTS == "" { "python3 harness/performance/study_files.py target/release/reproduce" } else { "" } }}
 
 # Compare the search on PyTorch models with a dense grid and TPE; needs this package, PyTorch, scikit-learn and Optuna.
 [group("3. Measure")]

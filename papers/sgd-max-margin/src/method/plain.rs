@@ -14,7 +14,7 @@ pub struct Sample {
 /// Runs SGD on the logistic loss with the learning rate η = `eta` and B = `batch_size`, and returns w.
 ///
 /// `draw_epoch` returns the indices of one epoch's samples: a new permutation for reshuffling, or
-/// independent draws for sampling with replacement.
+/// independent mini-batches for sampling with replacement.
 ///
 /// # Panics
 /// If there are no samples, the batch size is 0 or an index is out of range.

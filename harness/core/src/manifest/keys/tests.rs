@@ -58,6 +58,11 @@ replicates = 3
 tasks = "lr"
 normalised = true
 folds = "fold"
+columns = "{method}"
+ignore = "rank"
+unconfirmed = "Higher is assumed to be better."
+failures = "diverged"
+devices = [0, 1]
 folder = ".."
 sources = "data"
 version = ["python3", "--version"]
@@ -77,6 +82,9 @@ template = "def method(problem): ..."
 accepts = "other"
 reference = "adamw"
 is-recorded = true
+scope = "It screens."
+resolution-percent = 11
+handicapped = "nesterov"
 own-problem = { trials = 6, replicates = 3 }
 
 [defaults]

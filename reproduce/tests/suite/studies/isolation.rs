@@ -8,7 +8,8 @@ use super::{RUN, assert_contains, edit, page, read};
 use crate::own_programs::Folder;
 
 fn write(folder: &Folder, name: &str, text: &str) {
-    fs::create_dir_all(folder.path().join(name).parent().unwrap()).unwrap();
+    let path = folder.path().join(name);
+    fs::create_dir_all(path.parent().expect("a folder")).expect("it is writable");
     folder.write(name, text);
 }
 

@@ -284,8 +284,8 @@ pub(crate) enum Command {
     Export(ExportArguments),
     /// Create a study of a script or table, or a paper from a working template
     #[command(after_help = "Examples:\n  \
-        cargo reproduce new study --command \"python3 train.py --lr {lr} --seed {seed}\"\n  \
-        cargo reproduce new imported --results runs.csv\n  \
+        reproduce new study --command \"python3 train.py --lr {lr} --seed {seed}\"\n  \
+        reproduce new imported --results runs.csv\n  \
         cargo reproduce new my-paper\n  \
         cargo reproduce new my-paper --outside ../my-papers\n  \
         cargo reproduce new my-paper --arxiv 2204.07702\n  \

@@ -106,7 +106,7 @@ pub(crate) fn refined(groups: &[u32], codes: &[u32]) -> (usize, Vec<u32>) {
     (pairs.len(), groups)
 }
 
-/// Where a row was read.
+/// The source of a row.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Origin {
     /// The index of its file.

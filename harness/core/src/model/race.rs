@@ -20,7 +20,7 @@ pub struct Race {
     pub is_recorded: bool,
     /// The cheaper protocol for a user's problem, if the race has one.
     pub own_problem: Option<Economy>,
-    /// What the ranking does and does not show, in Markdown; may be empty.
+    /// The scope of the ranking, in Markdown; may be empty.
     #[serde(default)]
     pub scope: String,
     /// The speed-up in per cent that cheap changes gain over the baseline `strong-adam`.

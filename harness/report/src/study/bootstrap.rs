@@ -7,7 +7,7 @@ use rand_chacha::ChaCha8Rng;
 
 const RESAMPLES: usize = 2_000;
 
-/// What a bootstrap resamples, and so what its intervals cover.
+/// The unit that a bootstrap resamples, which its intervals cover.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Resampled {
     /// The runs within each task: the stratified bootstrap.

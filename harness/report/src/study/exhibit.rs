@@ -15,7 +15,7 @@ pub(crate) struct Exhibit {
     pub(crate) content: Content,
 }
 
-/// What an exhibit shows.
+/// The content of an exhibit.
 pub(crate) enum Content {
     Table {
         /// The first is the header.

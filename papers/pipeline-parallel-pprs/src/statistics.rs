@@ -12,6 +12,10 @@ pub(crate) const CUSTOM_STATISTICS: &[Check] = &[
     check("slope-of-points-in-accuracy", slope_of_points),
     check("price-of-depth", depth_exponent),
     check("loss-by-depth", loss_by_depth),
+    check("log-ratio-to-descent", |view| {
+        log_loss_ratio(view, "gradient-descent")
+    }),
+    check("log-ratio-to-nag", |view| log_loss_ratio(view, "nag")),
 ];
 
 const fn check(name: &'static str, evaluate: fn(&CheckView<'_>) -> f64) -> Check {
@@ -20,6 +24,15 @@ const fn check(name: &'static str, evaluate: fn(&CheckView<'_>) -> f64) -> Check
 
 fn scalar(run: &Run, metric: &str) -> f64 {
     run.records.scalars.get(metric).copied().unwrap_or(f64::NAN)
+}
+
+/// Returns ln(PPRS's loss / the baseline's), whose mean is the logarithm of the geometric mean ratio.
+fn log_loss_ratio(view: &CheckView<'_>, baseline: &str) -> f64 {
+    let loss = |method: &str| {
+        let run = view.find(&Axes::new().with("method", method));
+        run.map_or(f64::NAN, |run| scalar(run, "loss"))
+    };
+    log(loss("pprs") / loss(baseline))
 }
 
 /// Returns the largest factor between the measured times, at 1, 10, 100 and 1000 stages, and the

@@ -7,6 +7,7 @@ pub mod noise;
 pub mod normal;
 pub mod posterior;
 pub mod pruning;
+mod statistics;
 pub mod training;
 
 use harness_cell::{Paper, Runner};
@@ -23,5 +24,5 @@ pub static PAPER: Paper = Paper {
         Runner::with_setup::<TrainingSetup, RemovalCurve>("removal"),
         Runner::of::<DenseMnist>("mnist"),
     ],
-    checks: &[],
+    checks: statistics::CUSTOM_STATISTICS,
 };

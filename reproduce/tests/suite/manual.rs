@@ -146,6 +146,13 @@ fn write_inputs(folder: &Path, page: &str) {
     }
     write("mine.csv", &table);
     write("runs.csv", "method,seed,loss\na,0,1\na,1,2\nb,0,3\nb,1,5\n");
+    for index in 0..8 {
+        let (method, task, seed) = (["a", "b"][index % 2], ["x", "y"][index / 2 % 2], index / 4);
+        write(
+            &format!("logs/{method}/{task}/seed-{seed}/metrics.csv"),
+            &format!("epoch,loss\n1,9\n2,{}\n", index + 1),
+        );
+    }
     for variant in ["full.py", "no-momentum.py", "no-decay.py"] {
         write(variant, include_str!("../../../examples/races/lion.py"));
     }

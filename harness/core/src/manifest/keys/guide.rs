@@ -2,8 +2,9 @@
 
 use std::fmt::Write as _;
 
+use super::claim::STATISTICS;
 use super::file::FILE;
-use super::form::{Form, Kind, Requirement, forms};
+use super::form::{Form, Key, Kind, Requirement, forms};
 
 const HEAD: &str = "\
 <!-- Generated from harness/core/src/manifest/keys by the test `the_key_documents_are_current`. -->
@@ -19,8 +20,8 @@ line binds it to the schema, so that editors know its keys:
 schema = 2
 ```
 
-A *name* is lower-case letters, digits and hyphens and begins with a letter. An *axis value* is a \
-number, a word, true or false. *By size* means one value for all sizes, or a table such as \
+A *name* is lower-case letters, digits and hyphens and begins with a letter. A *line* is text without \
+line breaks. An *axis value* is a number, a word or a boolean. *By size* means one value for all sizes, or a table such as \
 `{ smoke = 2, quick = 10, paper = 20 }`: a size that is left out takes the next smaller one's.
 
 Most keys are optional. The papers of this repository must also give `authors`, `year`, `venue`, \
@@ -97,50 +98,85 @@ fn section(text: &mut String, form: &Form) {
     // Writing to a string cannot fail.
     let _ = write!(
         text,
-        "\n## {}\n\n{}\n\n| key | value | default | meaning | example |\n|---|---|---|---|---|\n",
+        "\n## {}\n\n{}\n\n| key | value | meaning |\n|---|---|---|\n",
         form.title, form.description
     );
     for key in form.keys {
-        let mut description = key.description.to_owned();
-        if !key.with.is_empty() {
-            let with: Vec<String> = key.with.iter().map(|name| format!("`{name}`")).collect();
-            let _ = write!(description, " Goes with {}.", with.join(", "));
-        }
-        let default_text = match key.requirement {
-            Requirement::Required => "*required*".to_owned(),
-            Requirement::Unless(other) => format!("*required* unless {other}"),
-            Requirement::Default(default) => default.to_owned(),
-            Requirement::Optional => "—".to_owned(),
-        };
-        let row = format!(
-            "| `{}` | {} | {default_text} | {description} | `{}` |\n",
-            key.name,
-            describe_kind(&key.kind),
-            key.example.replace('|', "\\|")
-        );
-        text.push_str(&row);
+        let (kind, meaning) = (describe_kind(&key.kind), describe_key(key));
+        let _ = writeln!(text, "| `{}` | {kind} | {meaning} |", key.name);
     }
+}
+
+/// Describes a key: its meaning, its statistics, its default and an example.
+fn describe_key(key: &Key) -> String {
+    let mut sentences = vec![key.description.to_owned()];
+    if !key.with.is_empty() {
+        let mut excluded = STATISTICS.to_vec();
+        excluded.retain(|name| !key.with.contains(name));
+        sentences.push(if excluded.len() < key.with.len() {
+            format!("Not with {}.", code_list(&excluded))
+        } else {
+            format!("Only with {}.", code_list(key.with))
+        });
+    }
+    match key.requirement {
+        Requirement::Required => sentences.push("**Required.**".to_owned()),
+        Requirement::Unless(other) => sentences.push(format!("**Required** unless {other}.")),
+        Requirement::Default(default) => sentences.push(format!("Default: {default}.")),
+        Requirement::Optional => {}
+    }
+    if needs_example(&key.kind, key.example) {
+        sentences.push(format!("Example: `{}`", key.example.replace('|', "\\|")));
+    }
+    sentences.join(" ")
+}
+
+/// Returns whether an example shows more than the type does. A form has its own section instead.
+fn needs_example(kind: &Kind, example: &str) -> bool {
+    match kind {
+        Kind::Name
+        | Kind::Words(_)
+        | Kind::Flag
+        | Kind::Number
+        | Kind::Integer(_)
+        | Kind::Table(_)
+        | Kind::List(Kind::Table(_)) => false,
+        // Braces mark a placeholder, a reference to a number or LaTeX.
+        Kind::Text => example.contains('{'),
+        Kind::OneOrMore(inner) => needs_example(inner, example),
+        _ => true,
+    }
+}
+
+/// Joins words with commas, each as a code span.
+fn code_list(words: &[&str]) -> String {
+    let words: Vec<String> = words.iter().map(|word| format!("`{word}`")).collect();
+    words.join(", ")
+}
+
+/// Returns the anchor of a form's heading.
+fn anchor(form: &Form) -> String {
+    let mut anchor = form.title.replace(' ', "-");
+    anchor.retain(|letter| letter.is_ascii_lowercase() || letter == '-');
+    anchor
 }
 
 /// Describes a value type in words.
 fn describe_kind(kind: &Kind) -> String {
     match kind {
         Kind::Text => "text".to_owned(),
-        Kind::Line => "line of text".to_owned(),
+        Kind::Line => "line".to_owned(),
         Kind::Name => "name".to_owned(),
-        Kind::Words(words) => {
-            let words: Vec<String> = words.iter().map(|word| format!("`{word}`")).collect();
-            words.join(", ")
-        }
-        Kind::Flag => "`true`, `false`".to_owned(),
+        Kind::Words(words) => code_list(words),
+        Kind::Flag => "boolean".to_owned(),
         Kind::Number => "number".to_owned(),
         Kind::Integer(min) => format!("integer ≥ {min}"),
         Kind::Value => "axis value".to_owned(),
         Kind::Map(inner) => format!("table: {}", describe_kind(inner)),
         Kind::List(inner) => format!("array: {}", describe_kind(inner)),
-        Kind::OneOrMore(inner) => format!("{}, or an array", describe_kind(inner)),
+        Kind::OneOrMore(inner) => format!("{} (or array)", describe_kind(inner)),
         Kind::Sizes(inner) => format!("{}; by size", describe_kind(inner)),
-        Kind::Table(form) => format!("{} (below)", form.title),
+        Kind::Table(form) => format!("[{}](#{})", form.title, anchor(form)),
         Kind::Either(kinds) => {
             let kinds: Vec<String> = kinds.iter().map(describe_kind).collect();
             kinds.join(" or ")

@@ -24,10 +24,15 @@ A *name* is lower-case letters, digits and hyphens and begins with a letter. A *
 line breaks. An *axis value* is a number, a word or a boolean. *By size* means one value for all sizes, or a table such as \
 `{ smoke = 2, quick = 10, paper = 20 }`: a size that is left out takes the next smaller one's.
 
-Most keys are optional. The papers of this repository must also give `authors`, `year`, `venue`, \
-`summary`, `basis`, `coverage`, `answers`, `lead` and `formula`, each experiment's `question`, and each \
-claim's `source`, `sheet`, `tolerance` and `controls` or `uncontrolled`. A file `EXAMPLE.md` beside the \
-manifest is shown on the paper's page under \"Use the method\".
+Keys are optional unless marked. This repository's papers also require:
+
+- `authors`, `year`, `venue`, `summary`, `basis`, `pseudocode`, `answers`, `limits`, `lead` and \
+`formula` in `[paper]`, and one or two `figures` if `featured`;
+- `coverage`, three to five statements and each experiment's `question`;
+- each claim's `source` and `sheet` and, unless it is `untested`, `tolerance` and either `controls` \
+or `uncontrolled`.
+
+An `EXAMPLE.md` beside the manifest appears on the paper's page under \"Use the method\".
 ";
 
 const NUMBERS: &str = "

@@ -20,7 +20,7 @@ const SCOPE: Kind = Either(&[
 /// `record = { … }`. In the descriptions, k is the value of the key.
 pub(in crate::manifest) static RECORD: Form = Form {
     title: "`record`",
-    description: "The steps at which curves are recorded; exactly one of the first three.",
+    description: "The steps at which curves are recorded; give exactly one of the first three keys, with value k.",
     keys: &[
         optional("per-decade", Integer(1), "round(10^(i/k)) for i ≥ 0.", "10"),
         optional("every", Integer(1), "k, 2k, 3k, …", "1"),

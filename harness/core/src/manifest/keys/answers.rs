@@ -6,7 +6,7 @@ use super::form::{Form, optional, required};
 /// `answers` of `[paper]`.
 pub(in crate::manifest) static ANSWERS: Form = Form {
     title: "`answers`",
-    description: "The first lines of the paper's page. They are not shown for a changed grid.",
+    description: "The page omits these if the grid was changed.",
     keys: &[
         required("holds", Table(&ANSWER), "Does it hold? The page starts with the computed answer and \
              the `scope`, so write facts that fit any verdict.", "{ claims = \"C1\", says = \"The loss falls by half in \
@@ -14,7 +14,7 @@ pub(in crate::manifest) static ANSWERS: Form = Form {
         required("gain", Table(&ANSWER), "What does it gain, or how large is the effect?", "{ \
              claims = \"C2\", says = \"It takes {C2.steps over SGD's:more|fewer} steps than SGD.\" \
              }"),
-        required("use", Table(&ANSWER), "When should a reader use it, and when not? Names the \
+        required("use", Table(&ANSWER), "When should it be used, and when not? Names the \
              strongest simple baseline and which method won.", "{ claims = \"C3\", says = \"When memory is \
              scarce.\" }"),
     ],
@@ -23,26 +23,24 @@ pub(in crate::manifest) static ANSWERS: Form = Form {
 /// One answer.
 pub(in crate::manifest) static ANSWER: Form = Form {
     title: "an answer",
-    description: "Refer to numbers in braces instead of typing them (\"Numbers in sentences\", below), so \
-           that each size shows its own.",
+    description: "Write [numbers in braces](#numbers-in-sentences), so that each size shows its own.",
     keys: &[
         optional("question", Line, "A different question.",
             "\"How large is the effect?\"")
             .or("*Does it hold?*, *What does it gain?*, *When should I use it?*"),
         required("claims", OneOrMore(&Line), "The claims that support it.", "[\"C1\", \"C2\"]"),
-        required("says", OneOrMore(&Text), "One to three sentences, one string each. A sentence is \
-             omitted at a size where one of its numbers was not measured.",
-            "[\"It reaches {C1.accuracy:%} test accuracy.\", \"SGD reaches {C2.accuracy:%}.\"]"),
+        required("says", OneOrMore(&Text), "One to three sentences, one string each. A sentence is omitted \
+             at sizes that lack one of its numbers.",
+            "\"It reaches {C1.accuracy:%} test accuracy.\""),
     ],
 };
 
 /// `formula` of `[paper]`.
 pub(in crate::manifest) static FORMULA: Form = Form {
     title: "`formula`",
-    description: "The main result as a displayed formula.",
+    description: "The main result, displayed.",
     keys: &[
-        required("latex", Text, "The formula in LaTeX, best in single quotes, which leave \
-             backslashes alone.", "'f(x_t) - f^* \\le \\frac{C}{t}'"),
+        required("latex", Text, "The formula in LaTeX. Single quotes preserve backslashes.", "'f(x_t) - f^* \\le \\frac{C}{t}'"),
         required("says", Text, "A sentence that explains every symbol.",
             "\"Here x_t is the t-th iterate, f* the minimum and C a constant.\""),
     ],

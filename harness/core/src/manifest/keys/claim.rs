@@ -14,7 +14,8 @@ const SIZES: Kind = OneOrMore(&Words(&["smoke", "quick", "paper", "large"]));
 pub(in crate::manifest) static CLAIM: Form = Form {
     title: "[[claim]]",
     description: "A statement, the tests that it must pass, and the controls under which it must fail. \
-             `experiment`, `where`, `each` and `estimand` are defaults for its tests.",
+             `experiment`, `where`, `each` and `estimand` are defaults for its tests, but a test that \
+             names another experiment inherits neither `where` nor `each`.",
     keys: &[
         required("id", Line, "Unique in the paper.", "\"C1\"").unless("it has a `test`"),
         required("says", Text, "The claim in a sentence.", "\"The loss falls like 1/t.\"")
@@ -32,20 +33,17 @@ pub(in crate::manifest) static CLAIM: Form = Form {
              that become notes.", "\"unequal-steps\""),
         optional("source", Text, "Where the paper states it.", "\"Theorem 1\""),
         optional("sheet", Text, "The criterion of the fact sheet, verbatim.", "\"slope −1 ± 0.1\""),
-        optional("kind", Words(&["headline", "secondary", "finding", "self-test"]), "`headline`: a \
-             main claim, which decides the answer of a paper without statements; `secondary`: a smaller result, which \
-             decides it only if there is no main claim; `finding`: not in the paper; `self-test`: true by construction.", "\"headline\"").or("secondary"),
+        optional("kind", Words(&["headline", "secondary", "finding", "self-test"]), "Its \
+             [kind](methodology.md#8-a-papers-answer); `headline` is a main claim.", "\"headline\"").or("secondary"),
         optional("basis", BASIS, "The source of the statement.", "\"abstract\"")
             .or("that of the paper"),
         optional("tolerance", Text, "The reason for the tolerances.",
             "\"The fit is over four decades.\""),
         optional("experiment", Name, "The experiment of its tests.", "\"rates\""),
-        optional("where", WHERE, "Cells read by its tests; a test can extend or override this axis by \
-             axis. A test that names another experiment has its own.", "{ samples = 10 }"),
-        optional("each", OneOrMore(&Name), "Axes over which its tests range. A test that names \
-             another experiment has its own.", "\"sampler\""),
+        optional("where", WHERE, "The cells read. A test can extend or override this per axis.", "{ samples = 10 }"),
+        optional("each", OneOrMore(&Name), "Axes over which its tests range.", "\"sampler\""),
         optional("estimand", ESTIMAND, "As in a test.", "\"median\"").or("that of `[defaults]`"),
-        required("all", List(&Table(&TEST)), "The tests: every one must be met.",
+        required("all", List(&Table(&TEST)), "The tests, which must all be met.",
             "[{ slope = \"loss\", within = [-1.1, -0.9] }]").unless("it is untested or has a `test`"),
         optional("lead", Line, "The test to show if all are met.", "\"slope of loss\""),
         optional("controls", List(&Table(&CONTROL)), "The nearest settings without the property: \
@@ -55,8 +53,7 @@ pub(in crate::manifest) static CLAIM: Form = Form {
         optional("untested", Text, "Why it is not tested.", "\"The data are not public.\""),
         optional("revised", OneOrMore(&Table(&REVISION)), "Changes made after results were seen, \
              oldest first. The claim is marked wherever it is counted.", "{ change = \"…\" }"),
-        optional("reclassified", Text, "For a failed main claim that is now untested or has another `kind`: the \
-             reason. Its statement still fails.", "\"Section 4 claims less.\""),
+        optional("reclassified", Text, "Why a failed main claim is now untested or has another `kind`. Its statement still fails.", "\"Section 4 claims less.\""),
         optional("superseded-by", Line, "A later claim that tests the same statement on new seeds. A failure stands \
              until that claim passes.", "\"C9\""),
         optional("withdrawn", Text, "Why the run is invalid. Without a successor, its statement is not tested.",
@@ -107,26 +104,22 @@ pub(in crate::manifest) static TEST: Form = Form {
     description: "One number for each replicate, and its criterion. Exactly one of the first seven \
            keys names the statistic.",
     keys: &[
-        optional("metric", READ, "A metric's value. Here and wherever a metric is read as one \
-             number, `outcome:diverged` (or another outcome) is 1 for a cell with that outcome and 0 \
-             otherwise.", "\"loss\""),
-        optional("slope", READ, "The slope of a metric over the steps of a run, or with `over` \
-             over an axis, on logarithmic axes.", "\"loss\""),
-        optional("ratio", READ, "A metric of the cells in `numerator` divided by that of the cells in \
-             `denominator`.", "\"loss\""),
+        optional("metric", READ, "A metric's value. An [outcome](methodology.md#3-statistics), such as \
+             `outcome:diverged`, can replace any metric that is read as one number.", "\"loss\""),
+        optional("slope", READ, "A metric's log–log slope over a run's steps, or along the axis `over`.", "\"loss\""),
+        optional("ratio", READ, "A metric at `numerator` divided by its value at `denominator`.", "\"loss\""),
         optional("difference", READ, "Like `ratio`, but subtracts.", "\"loss\""),
         optional("increasing", READ, "A metric that must rise, at `points` of a run or `over` an \
              axis: the number is the smallest step, and must be above 0.", "\"gap\""),
         optional("decreasing", READ, "A metric that must fall.", "\"loss\""),
         optional("statistic", Name, "A statistic of the paper's own code.", "\"crossing\""),
         optional("name", Line, "Unique in the claim.", "\"slope of the loss\"")
-            .or("what the statistic is, such as `slope of loss`"),
+            .or("a description, such as `slope of loss`"),
         required("experiment", Name, "The experiment read.", "\"rates\"")
             .unless("the claim gives it"),
         optional("where", WHERE, "The cells read.", "{ n = { below = 0.4 } }").or("all"),
-        optional("each", OneOrMore(&Name), "Axes over which the test ranges: one part for each \
-             combination of values.", "[\"graph\", \"nodes\"]"),
-        required("estimand", ESTIMAND, "The quantity that is estimated from the replicates.", "{ share = 0.9 }")
+        optional("each", OneOrMore(&Name), "Axes whose combinations of values each form one part.", "[\"graph\", \"nodes\"]"),
+        required("estimand", ESTIMAND, "What is estimated from the replicates.", "{ share = 0.9 }")
             .unless("the claim or `[defaults]` gives it"),
         optional("within", List(&Number), "Both ends, included.", "[-1.1, -0.9]").with(WITH_LIMITS),
         optional("at-least", BOUND, "The lower end, included; or a metric, which must be reached.",
@@ -147,9 +140,9 @@ pub(in crate::manifest) static TEST: Form = Form {
         optional("over", Name, "The numeric axis along which it is read.", "\"n\"").with(OVER_AXIS),
         optional("points", List(&Number), "The steps to read, as fractions of the last step.",
             "[0.01, 0.1, 1]").with(TRENDS),
-        optional("x-scale", SCALE, "Whether the logarithm is taken.", "\"linear\"")
+        optional("x-scale", SCALE, "The scale of the fit.", "\"linear\"")
             .or("log").with(SLOPE),
-        optional("y-scale", SCALE, "Whether the logarithm is taken.", "\"linear\"")
+        optional("y-scale", SCALE, "The scale of the fit.", "\"linear\"")
             .or("log").with(SLOPE),
         optional("numerator", POINT, "Axis values of the first side; the rest as in `where`.",
             "{ method = \"gd\" }").with(COMPARISONS),
@@ -159,8 +152,8 @@ pub(in crate::manifest) static TEST: Form = Form {
              several denominators \"best\", the smallest (the largest where the metric says so).",
             "\"best\"").with(&["slope", "ratio", "difference"]),
         optional("uncontrolled", Text, "Why no control makes it fail.", "\"A floor.\""),
-        optional("measured", Line, "A phrase for tables of claims, in which `{}` is the estimate \
-             (\"Numbers in sentences\", below). The criterion uses the same format.",
+        optional("measured", Line, "A phrase for tables of claims, in which `{}` is the \
+             [estimate](#numbers-in-sentences). The criterion uses the same format.",
             "\"{:worse|better} than plain SGD\"")
             .or("the number, with the baseline's name in a comparison"),
     ],
@@ -174,10 +167,10 @@ pub(in crate::manifest) static CONTROL: Form = Form {
         required("name", Line, "Unique in the claim.", "\"frozen order\""),
         required("set", POINT, "The axis values, which the grid need not have.",
             "{ order = \"frozen\" }"),
-        optional("where", WHERE, "Which of the cells are changed.", "{ data = \"asym\" }")
+        optional("where", WHERE, "The cells changed.", "{ data = \"asym\" }")
             .or("all"),
         optional("experiment", Name, "The experiment changed.", "\"rates\"").or("every test's"),
-        optional("tests", OneOrMore(&Line), "The tests that it is for.", "[\"slope of loss\"]")
+        optional("tests", OneOrMore(&Line), "The tests controlled.", "[\"slope of loss\"]")
             .or("all"),
         optional("sizes", SIZES, "The sizes at which it is judged.", "[\"paper\"]").or("all"),
         required("because", Text, "Why this matters.", "\"The order has a bias.\""),
@@ -189,7 +182,7 @@ pub(in crate::manifest) static CONTROL: Form = Form {
 /// `[[coverage]]`.
 pub(in crate::manifest) static COVERAGE: Form = Form {
     title: "[[coverage]]",
-    description: "A sentence of the abstract, with the claims that test it or the reason that none does.",
+    description: "A sentence of the abstract, with `claims` or `untested`.",
     keys: &[
         required("sentence", Text, "The sentence, in our words.", "\"It is optimal.\""),
         optional("claims", OneOrMore(&Line), "The claims that test it.", "[\"C1\", \"C2\"]"),

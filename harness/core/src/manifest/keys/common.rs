@@ -36,11 +36,11 @@ pub(in crate::manifest) static RANGE: Form = Form {
     title: "a range",
     description: "Linearly or logarithmically spaced numbers, rounded to twelve or six digits respectively.",
     keys: &[
-        optional("log", LIMITS, "The first and last value, with logarithmic spacing.", "[1e-3, 1e3]"),
-        optional("linear", LIMITS, "The first and last value, with linear spacing.", "[0, 1]"),
-        optional("per-decade", Integer(1), "The number of values per decade (log).", "2"),
+        optional("log", LIMITS, "The endpoints, for logarithmic spacing.", "[1e-3, 1e3]"),
+        optional("linear", LIMITS, "The endpoints, for linear spacing.", "[0, 1]"),
+        optional("per-decade", Integer(1), "Values per decade, for `log`.", "2"),
         optional("points", Integer(2), "The number of values.", "11"),
-        optional("whole", Flag, "Whether they are rounded to integers.", "true").or("false"),
+        optional("whole", Flag, "Whether to round to integers.", "true").or("false"),
     ],
 };
 

@@ -24,7 +24,7 @@ pub(in crate::manifest) static RECORD: Form = Form {
     keys: &[
         optional("per-decade", Integer(1), "round(10^(i/k)) for i ≥ 0.", "10"),
         optional("every", Integer(1), "k, 2k, 3k, …", "1"),
-        optional("points", Integer(1), "k steps at equal distances.", "100"),
+        optional("points", Integer(1), "k equally spaced steps.", "100"),
         optional("until", Name, "The axis whose value is the last step.", "\"steps\"").or("steps"),
         optional("from-zero", Flag, "Whether step 0 is recorded too.", "true").or("false"),
     ],
@@ -47,8 +47,8 @@ pub(in crate::manifest) static DEFAULTS: Form = Form {
 /// A dataset with the minimum size that reads it.
 pub(in crate::manifest) static DATASET: Form = Form {
     title: "a dataset",
-    description: "An optional dataset with a minimum size. At smaller sizes the experiment has no cells, and \
-           its claims are untested for this reason.",
+    description: "An optional dataset. Below size `from`, the experiment has no cells, \
+             and its claims are untested for this reason.",
     keys: &[
         required("name", Line, "Its folder under `datasets/`.", "\"mnist-10k\""),
         required("from", Words(&["quick", "paper", "large"]), "The smallest size that reads it.",
@@ -62,31 +62,27 @@ pub(in crate::manifest) static EXPERIMENT: Form = Form {
     description: "A grid of cells, what they record, and how that is shown.",
     keys: &[
         required("name", Name, "Unique in the paper.", "\"rates\""),
-        optional("runs", Name, "The name of the code that it runs.", "\"study\"")
+        optional("runs", Name, "The code that it runs.", "\"study\"")
             .or("its own name"),
-        optional("like", Name, "An earlier experiment from which all keys but `name`, `question` and \
-             `analysis` are inherited; `axes` and `defaults` are merged axis by axis.", "\"tanh\""),
+        optional("like", Name, "Inherits an earlier experiment's keys except `name`, `question` and `analysis`; \
+             `axes` and `defaults` are merged per axis.", "\"tanh\""),
         optional("question", Text, "The question that it answers.", "\"How fast does the loss fall?\""),
-        optional("analysis", Text, "A paragraph written after looking at the results.",
+        optional("analysis", Text, "A paragraph written after seeing the results.",
             "\"As fast as it should.\""),
-        optional("axes", Either(&[Map(&AXIS), List(&Either(&[Name, Map(&AXIS)]))]), "The product \
-             grid: values by axis, or a list of names of the paper's `[axes]` and of tables with \
-             axes of its own.", "[\"nodes\", { steps = { smoke = 10, quick = 1e4 } }]"),
+        optional("axes", Either(&[Map(&AXIS), List(&Either(&[Name, Map(&AXIS)]))]), "The product grid: values by \
+             axis, or a list of such tables and names from `[axes]`.", "[\"nodes\", { steps = { smoke = 10, quick = 1e4 } }]"),
         optional("cases", List(&Map(&Value)), "Explicit points, each combined with the whole grid.",
             "[{ graph = \"path\", nodes = 9 }]"),
-        optional("defaults", Map(&Value), "Axis values of every case that does not give the axis.",
+        optional("defaults", Map(&Value), "Values for the axes that a case omits.",
             "{ momentum = 0 }"),
-        optional("control-axes", OneOrMore(&Name), "Axes that only controls set: the grid does not \
-             have them, and the code has a default for each (`#[serde(default)]`).", "\"oracle\""),
-        required("replicates", Sizes(&Integer(1)), "How often every point is run with fresh \
-             randomness.", "{ smoke = 2, quick = 10, paper = 20 }").unless("`[defaults]` gives it"),
-        optional("looks", Integer(1), "How often it may be judged, up to 8: after n, 2n, 4n, … \
-             replicates, each time at an equal fraction of the error rate. A claim keeps the verdict \
-             of the first look that decides it.", "4").or("1"),
-        optional("looks-taken", Sizes(&Integer(1)), "How many of those looks the paper's own report \
-             runs. Raise it while a claim is inconclusive.", "{ smoke = 1, paper = 3 }").or("1"),
-        optional("streams", Map(&SCOPE), "The random streams by label: what each depends on, \
-             \"paper\", \"experiment\", or a list of axes.", "{ instance = \"paper\", noise = \
+        optional("control-axes", OneOrMore(&Name), "Axes outside the grid that only controls set. Each needs \
+             `#[serde(default)]` in the code.", "\"oracle\""),
+        required("replicates", Sizes(&Integer(1)), "Runs per point, each with fresh randomness.", "{ smoke = 2, quick = 10 }").unless("`[defaults]` gives it"),
+        optional("looks", Integer(1), "How often it may be \
+             [judged on doubled replicates](methodology.md#7-more-replicates-until-a-claim-is-decided), up to 8.", "4").or("1"),
+        optional("looks-taken", Sizes(&Integer(1)), "How many looks the paper's report runs. Raise it while a claim is inconclusive.", "{ smoke = 1, paper = 3 }").or("1"),
+        optional("streams", Map(&SCOPE), "The [scope](methodology.md#1-random-numbers) of each random stream, by \
+             label. An array lists the axes that it depends on.", "{ instance = \"paper\", noise = \
              [\"batch\"] }"),
         optional("paired", OneOrMore(&Name), "Axes whose values compete on the same randomness: no \
              stream may depend on them.", "\"method\"").or("the axes that no stream depends on"),
@@ -95,11 +91,11 @@ pub(in crate::manifest) static EXPERIMENT: Form = Form {
         optional("from", Words(&["quick", "paper", "large"]), "The smallest size at which it runs. Below \
              it, its claims are untested.", "\"paper\"").or("every size"),
         optional("metrics", METRICS, "What it records over steps: descriptions by name, or a list \
-             of names of the paper's `[metrics]` and of tables with metrics of its own.",
+             of such tables and names from `[metrics]`.",
             "[\"loss\", { distance = \"‖w − w*‖\" }]"),
         optional("scalars", METRICS, "What it records once, in the same way.", "[\"gap\"]"),
-        optional("chance", Map(&Number), "The value of a metric under guessing. A claim that reads a run at this \
-             level gets a warning.", "{ accuracy = 0.5 }"),
+        optional("chance", Map(&Number), "Each metric's chance level. Claims that read a run at this level get a \
+             warning.", "{ accuracy = 0.5 }"),
         required("record", Table(&RECORD), "The steps recorded.", "{ per-decade = 10 }")
             .unless("there are no `metrics`"),
         optional("figures", List(&Table(&FIGURE)), "The figures of its section.",
@@ -119,25 +115,24 @@ pub(in crate::manifest) static FIGURE: Form = Form {
         required("x", Text, "\"step\", a metric recorded at the same steps, or \"axis:NAME\" (the \
              last value is drawn against the axis).", "\"step\""),
         required("y", Name, "The metric drawn.", "\"loss\""),
-        optional("x-label", Text, "The label of the x axis.", "\"epoch\"").or("the name of `x`"),
-        optional("y-label", Text, "The label of the y axis.", "\"loss\"").or("the description of `y`"),
+        optional("x-label", Text, "The x-axis label.", "\"epoch\"").or("the name of `x`"),
+        optional("y-label", Text, "The y-axis label.", "\"loss\"").or("the description of `y`"),
         optional("x-scale", SCALE, "The scale.", "\"linear\"").or("log, or linear if that would hide data"),
         optional("y-scale", SCALE, "The scale.", "\"linear\"").or("log, or linear if that would hide data"),
-        optional("x-limits", LIMITS, "The minimum range of the x axis.", "[1, 1e4]")
-            .or("those of the data"),
-        optional("y-limits", LIMITS, "The minimum range of the y axis.",
-            "[1e-8, 1]").or("those of the data"),
-        optional("series", OneOrMore(&Name), "Axes whose values are distinguished by colour; \
+        optional("x-limits", LIMITS, "The minimum x range.", "[1, 1e4]")
+            .or("the data's range"),
+        optional("y-limits", LIMITS, "The minimum y range.",
+            "[1e-8, 1]").or("the data's range"),
+        optional("series", OneOrMore(&Name), "Axes distinguished by colour; \
              `experiment` where there are several.", "\"method\""),
         optional("panels", Name, "The axis with a panel for each value.", "\"delay\""),
         optional("where", WHERE, "The cells drawn.", "{ graph = \"path\" }").or("all"),
         optional("with", OneOrMore(&Name), "Other experiments drawn into it; they have the axes \
              that it names.", "\"divergence\""),
-        optional("overlays", Map(&Text), "Metrics drawn dashed, with their labels: bounds and \
-             predictions.", "{ bound = \"Theorem 4\" }"),
+        optional("overlays", Map(&Text), "Bounds and predictions: metrics drawn dashed, with labels.", "{ bound = \"Theorem 4\" }"),
         optional("lines", List(&Table(&LINE)), "Reference lines.",
             "[{ coefficient = 2, exponent = -0.5, label = \"2/√t\" }]"),
-        optional("caption", Text, "The paragraph under it.", "\"Both orders.\""),
+        optional("caption", Text, "The caption.", "\"Both orders.\""),
     ],
 };
 
@@ -155,7 +150,7 @@ pub(in crate::manifest) static LINE: Form = Form {
 /// An element of `tables`.
 pub(in crate::manifest) static TABLE: Form = Form {
     title: "a table",
-    description: "A row for each grid point, a column for each metric: median and range at the end.",
+    description: "The final median and range of each metric (column) at each grid point (row).",
     keys: &[
         required("id", Name, "Unique in the experiment; part of the file name.", "\"end\""),
         required("title", Text, "The title.", "\"At the end\""),

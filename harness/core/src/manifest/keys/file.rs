@@ -14,27 +14,25 @@ use super::worker::WORKER;
 /// The whole file.
 pub(in crate::manifest) static FILE: Form = Form {
     title: "the file",
-    description: "The top level. `[defaults]`, `[metrics]` and `[axes]` apply to the whole paper.",
+    description: "The top-level keys apply to the whole paper.",
     keys: &[
-        required("schema", Integer(2), "The version of this format.", "2"),
+        required("schema", Integer(2), "The format's version.", "2"),
         required("paper", Table(&PAPER), "The paper itself.", "{ title = \"…\" }"),
-        optional("worker", Table(&WORKER), "The program that runs the cells, for a paper that is not \
-             written in Rust.", "{ command = [\"python3\", \"experiment.py\"] }"),
-        optional("study", Table(&STUDY), "An unchanged script or a table that gives the results.",
+        optional("worker", Table(&WORKER), "The program of a paper not written in Rust.", "{ command = [\"python3\", \"experiment.py\"] }"),
+        optional("study", Table(&STUDY), "A script or table of results.",
             "{ results = \"runs.csv\" }"),
-        optional("race", Table(&RACE), "The settings of a race.", "{ problems = \"…\" }"),
-        optional("metrics", Map(&METRIC_TEXT), "Descriptions of metrics, which experiments refer to \
-             by name.", "{ loss = \"f(x) − f*\" }"),
-        optional("axes", Map(&AXIS), "Values of axes, which experiments refer to by name.",
-            "{ nodes = { smoke = 16, paper = 64 } }"),
+        optional("race", Table(&RACE), "Race settings.", "{ problems = \"…\" }"),
+        optional("metrics", Map(&METRIC_TEXT), "Metrics that experiments refer to by name.", "{ loss = \"f(x) − f*\" }"),
+        optional("axes", Map(&AXIS), "Axes that experiments refer to by name.",
+            "{ nodes = [16, 64] }"),
         optional("defaults", Table(&DEFAULTS), "Defaults for all experiments and claims.", "{ replicates = 10 }"),
         optional("names", Map(&Line), "Display names of axes and axis values.",
             "{ mspd = \"MSPD\" }"),
         optional("units", Map(&Line), "Units of axes, for labels.", "{ delay = \"steps\" }"),
-        optional("axis-help", Map(&Line), "What each axis means, as `show` prints it. A key `\"EXPERIMENT.AXIS\"` applies to one experiment.",
-            "{ delay = \"time that one message takes\" }"),
-        optional("statement", List(&Table(&STATEMENT)), "The statements that decide the paper's answer.",
-            "[{ says = \"…\", central = true, claims = \"C1\" }]").or("the main claims decide it"),
+        optional("axis-help", Map(&Line), "Descriptions of axes, which `show` prints. A key `\"EXPERIMENT.AXIS\"` applies to one experiment.",
+            "{ delay = \"message latency\" }"),
+        optional("statement", List(&Table(&STATEMENT)), "What decides the paper's answer.",
+            "[{ says = \"…\", central = true, claims = \"C1\" }]").or("the main claims"),
         optional("coverage", List(&Table(&COVERAGE)), "The abstract, sentence by sentence.",
             "[{ sentence = \"…\", claims = \"C1\" }]"),
         required("experiment", List(&Table(&EXPERIMENT)), "What is run; at least one.",
@@ -64,33 +62,29 @@ pub(in crate::manifest) static PAPER: Form = Form {
         optional("says", Text, "Its result in about ten words, for lists of papers.",
             "\"Top-k SGD with error feedback converges.\"")
             .or("the first headline claim"),
-        optional("summary", Text, "What the paper says, in a paragraph or two of Markdown.",
+        optional("summary", Text, "One or two paragraphs of Markdown.",
             "\"…\""),
-        optional("topic", Line, "The heading under which the paper is listed.",
+        optional("topic", Line, "Its heading in lists of papers.",
             "\"Distributed training\""),
         optional("keywords", OneOrMore(&Line), "Search terms.", "[\"top-k\", \"error feedback\"]"),
-        optional("featured", Integer(1), "The paper's rank among the core papers, which are listed \
-             first.", "1"),
-        optional("races", OneOrMore(&Name), "The races in which the paper's method takes part.",
+        optional("featured", Integer(1), "Its rank among the core papers, which are listed first.", "1"),
+        optional("races", OneOrMore(&Name), "The races that its method enters.",
             "\"compression\""),
-        optional("intro", Text, "The idea of the method, without numbers: the first paragraph of \
-             the page.", "\"Each worker sends only its largest gradient entries.\""),
+        optional("intro", Text, "The page's first paragraph: the method's idea, without numbers.", "\"Each worker sends only its largest gradient entries.\""),
         optional("pseudocode", Text, "The method in at most ten lines.", "\"x ← x − η ∇f(x)\""),
-        optional("symbols", Text, "The definitions of the pseudo-code's symbols.", "\"Here η is the step size.\""),
-        optional("limits", OneOrMore(&Text), "The limits of the evidence, one string each; they may have numbers in \
-             braces.", "[\"The networks are narrow.\"]"),
+        optional("symbols", Text, "Definitions of the pseudo-code's symbols.", "\"Here η is the step size.\""),
+        optional("limits", OneOrMore(&Text), "The limits of the evidence, one string each.", "[\"The networks are narrow.\"]"),
         optional("scope", Table(&SCOPE), "How the experiments relate to the paper's own.",
             "{ stand-ins = \"…\" }").or("a pass reads *Yes, in these tests*"),
         optional("validated", OneOrMore(&Text), "What the code was validated against and how \
              closely, one sentence each.", "\"The optimiser matches PyTorch's to 12 digits.\"")
             .or("the page says that none is recorded"),
-        optional("first-stability-seed", Integer(0), "The index of the first root seed that \
-             `stability` uses. Raise it after revising a claim, so that unused seeds test the \
-             revision.", "20").or("0"),
+        optional("first-stability-seed", Integer(0), "The index of the first root seed of `stability`. \
+             Raise it to test a revised claim on unused seeds.", "20").or("0"),
         optional("answers", Table(&ANSWERS), "The first lines of the paper's page.", "{ holds = { claims = \"C1\", says = \"…\" } }"),
         optional("lead", Line, "The figure that shows the answer, as `EXPERIMENT/FIGURE`. Its \
              legend has at most six entries, and its title states the finding.", "\"rates/loss\""),
-        optional("figures", OneOrMore(&Line), "Further figures for the paper's page, under the rules of `lead`.",
+        optional("figures", OneOrMore(&Line), "Further figures, under the rules of `lead`.",
             "[\"rates/margin\"]"),
         optional("formula", Table(&FORMULA), "The main result.", "{ latex = 'f(x_t) - f^* \\le C / \
              t', says = \"…\" }"),

@@ -11,9 +11,9 @@ const HEAD: &str = "\
 
 # The manifest
 
-`paper.toml` says what a paper's reproduction runs, measures and claims. It is TOML 1.1: inline \
-tables may span lines, which the editor extension Tombi reads and Taplo does not yet. The first \
-line binds it to the schema, so that editors know its keys:
+`paper.toml` declares what a reproduction runs, measures and claims. It is TOML 1.1: inline \
+tables may span lines, which the editor extension Tombi reads and Taplo does not yet. Its first \
+line gives editors the schema:
 
 ```toml
 #:schema ../../manifest.schema.json
@@ -22,7 +22,7 @@ schema = 2
 
 A *name* is lower-case letters, digits and hyphens and begins with a letter. A *line* is text without \
 line breaks. An *axis value* is a number, a word or a boolean. *By size* means one value for all sizes, or a table such as \
-`{ smoke = 2, quick = 10, paper = 20 }`: a size that is left out takes the next smaller one's.
+`{ smoke = 2, quick = 10, paper = 20 }`: an omitted size inherits from the next smaller one.
 
 Keys are optional unless marked. This repository's papers also require:
 
@@ -38,7 +38,7 @@ An `EXAMPLE.md` beside the manifest appears on the paper's page under \"Use the 
 const NUMBERS: &str = "
 ## Numbers in sentences
 
-The texts of `answers`, `ours` and `measured` refer to numbers in braces. They are rounded to two or three \
+`answers`, `limits`, `ours` and `measured` refer to numbers in braces. They are rounded to two or three \
 digits, as their interval allows. `check` reports unknown names, and axis \
 values that match several groups or rows at some size. In `measured`, the number is followed by its \
 confidence interval.
@@ -56,30 +56,30 @@ pub(in crate::manifest) const NOTATION: [(&str, &str, &str); 8] = [
     ),
     (
         "{C2.accuracy[data=iris, batch=1]}",
-        "the same where the test has several groups (`each`): enough axis values to single out one",
+        "the same, for the one group of `each` that the axis values select",
         "0.967",
     ),
     (
         "{rates/loss[method=gd]}",
-        "the last value of metric `loss` of experiment `rates`, the median over replicates. A \
-         table of the experiment must show it; the axis values single out one of its rows",
+        "the median over replicates of the last `loss` in experiment `rates`. The axis values must \
+         select one row of a table that shows it",
         "0.0291",
     ),
     (
         "{rates/loss[method=gd] / rates/loss[method=sgd]}",
-        "one number divided by another (with spaces around the `/`)",
+        "a quotient, with spaces around the `/`",
         "0.85",
     ),
-    ("{1 / C4.bits sent}", "the inverse of a number", "1.7"),
+    ("{1 / C4.bits sent}", "a reciprocal", "1.7"),
     ("{C2.accuracy:%}", "a fraction as a percentage", "96.7 %"),
     (
         "{C4.bits sent:more|fewer}",
-        "a ratio with words of your choice, the first for a ratio above 1 and the second for one below",
+        "a ratio, with your words for above and below 1",
         "69 % more; 2.1× more; 600× fewer",
     ),
     (
         "{}",
-        "in `measured` of a test: its own number. `{:%}` and `{:more|fewer}` work as above",
+        "in a test's `measured`, its own number; also `{:%}` and `{:more|fewer}`",
         "0.967",
     ),
 ];

@@ -9,7 +9,7 @@ pub(in crate::manifest) static RACE: Form = Form {
     description: "Makes the manifest a [race](races.md). It needs an experiment `leaderboard` with the axes \
            `method`, `problem`, `budget` and `trials`.",
     keys: &[
-        optional("problems", Text, "The description of the problems, in Markdown. A user's problem \
+        optional("problems", Text, "The problems, described in Markdown. A user's problem \
              replaces it.", "\"The problem is a noisy quadratic.\""),
         optional("template", Text, "The Python entry that `new NAME --race RACE` writes.",
             "\"def method(problem): return problem.start\""),
@@ -17,8 +17,7 @@ pub(in crate::manifest) static RACE: Form = Form {
             "\"optimisers\""),
         optional("reference", Line, "The baseline over which speed-ups are measured. An experiment \
              `reference` runs it at `factor` times the budget.", "\"adamw\""),
-        optional("is-recorded", Flag, "Whether the results of its own cells ship with the program, so that \
-             a race runs only the entries.", "true").or("false"),
+        optional("is-recorded", Flag, "Whether its own results ship with the program, so that only entries run.", "true").or("false"),
         optional("own-problem", Table(&ECONOMY), "Fewer runs for a user's problem.",
             "{ trials = 6, replicates = 3 }"),
         optional("scope", Text, "What the ranking shows, for the top of the page.",

@@ -8,7 +8,7 @@ use super::form::{Form, optional, required};
 /// `[study]`
 pub(in crate::manifest) static STUDY: Form = Form {
     title: "[study]",
-    description: "An unchanged script or a table of results: [docs/studies.md](studies.md). It replaces \
+    description: "An [unchanged script or a table of results](studies.md). It replaces \
          `[worker]` and `[[experiment]]`, and defines the experiment `runs`.",
     keys: &[
         required("command", Text, "The command of one run, with `{seed}`, `{out}` and a placeholder \
@@ -19,7 +19,7 @@ pub(in crate::manifest) static STUDY: Form = Form {
         optional("pattern", OneOrMore(&Text), "A printed line, with a placeholder for each number.",
             "\"Average loss: {loss}\"").or("a metric's name, followed by a number"),
         required("metrics", Map(&Words(&["lower", "higher"])), "The metrics, and which values are \
-             better. The first is the default of claims.", "{ val_loss = \"lower\" }"),
+             better. The first is the default for claims.", "{ val_loss = \"lower\" }"),
         optional("axes", Either(&[OneOrMore(&Map(&AXIS)), OneOrMore(&Line)]), "For a command, one or \
              more grids of values; for a table, the columns that identify a setting.", "{ lr = [0.01, 0.1] }"),
         optional("tasks", Line, "The axis over which claims [aggregate](study-tasks.md).", "\"dataset\""),
@@ -27,25 +27,23 @@ pub(in crate::manifest) static STUDY: Form = Form {
         optional("folds", Line, "The axis of cross-validation folds; seeds are its repeats.", "\"fold\""),
         optional("at", Table(&CLAIM_AT), "Where the table of means and all claims read a curve, instead of at \
              its last value.", "{ best = \"val_loss\" }"),
-        optional("tune-on", Line, "The default of claims.", "\"val_loss\""),
-        optional("columns", Line, "The pattern of a wide table's columns of results.", "\"{method}\""),
+        optional("tune-on", Line, "The default for claims.", "\"val_loss\""),
+        optional("columns", Line, "The pattern of a wide table's result columns.", "\"{method}\""),
         optional("ignore", OneOrMore(&Line), "Columns that `columns` must not match.", "\"n_samples\""),
-        optional("unconfirmed", OneOrMore(&Line), "Doubtful choices, which every report shows until they are \
-             deleted.", "\"Higher is assumed to be better.\""),
+        optional("unconfirmed", OneOrMore(&Line), "Doubtful choices, shown in every report until deleted.", "\"Assumes higher is better.\""),
         optional("step", Line, "The column of steps.", "\"epoch\"")
             .or("a usual name for a command; one row per run in a table"),
         optional("seed", Line, "A table's column of seeds or run identifiers.", "\"seed\"")
             .or("runs are not paired"),
         optional("replicates", Sizes(&Integer(1)), "The number of seeds of a command.", "10").or("5"),
         optional("folder", Line, "The script's folder, relative to the manifest.", "\"..\"").or("`.`"),
-        optional("sources", OneOrMore(&Line), "Further files and folders that results depend on, \
-             relative to `folder`.", "\"../data\""),
+        optional("sources", OneOrMore(&Line), "Further input files and folders, relative to `folder`.", "\"../data\""),
         optional("version", List(&Line), "As in `[worker]`.", "[\"python3\", \"-m\", \"pip\", \"freeze\"]")
             .or("Python's version, if it is the program"),
-        optional("timeout", Integer(1), "How many seconds a run may take.", "3600").or("no limit"),
+        optional("timeout", Integer(1), "Seconds allowed per run.", "3600").or("no limit"),
         optional("failures", Words(&["error", "diverged"]), "What a run's crash or time-out counts as.",
             "\"diverged\"").or("`error`"),
-        optional("devices", List(&Integer(0)), "The CUDA devices, of which each running job gets one.", "[0, 1]")
+        optional("devices", List(&Integer(0)), "CUDA devices, one per running job.", "[0, 1]")
             .or("jobs share all devices"),
     ],
 };

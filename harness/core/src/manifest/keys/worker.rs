@@ -6,16 +6,14 @@ use super::form::{Form, optional, required};
 /// `[worker]`.
 pub(in crate::manifest) static WORKER: Form = Form {
     title: "[worker]",
-    description: "A program that runs the cells of a paper in any language: [docs/workers.md](workers.md). \
-           A change of its sources or versions runs them again.",
+    description: "A [program in any language](workers.md) that runs the cells. Changing its sources or versions \
+             reruns them.",
     keys: &[
         required("command", List(&Line), "The program and its arguments, started in the paper's \
              folder.", "[\"python3\", \"experiment.py\"]"),
-        required("sources", OneOrMore(&Line), "Its files: names in the paper's folder, with `*` \
-             as a wildcard, or folders.", "[\"*.py\", \"tables\"]"),
-        optional("version", List(&Line), "A command that prints the versions of all else that \
-             results depend on.", "[\"python3\", \"-c\", \"import numpy; \
+        required("sources", OneOrMore(&Line), "Its files or folders in the paper's folder; `*` is a wildcard.", "[\"*.py\", \"tables\"]"),
+        optional("version", List(&Line), "A command that prints the versions of all other dependencies.", "[\"python3\", \"-c\", \"import numpy; \
              print(numpy.__version__)\"]").or("the program with `--version`"),
-        optional("timeout", Integer(1), "How many seconds a cell may take.", "3600").or("600"),
+        optional("timeout", Integer(1), "Seconds allowed per cell.", "3600").or("600"),
     ],
 };

@@ -70,7 +70,7 @@ pub(in crate::manifest) static CLAIM: Form = Form {
 /// `at = { … }` of a one-line claim or a study.
 pub(in crate::manifest) static CLAIM_AT: Form = Form {
     title: "`at` of a one-line claim",
-    description: "Exactly one of these. `[study]` takes the first two.",
+    description: "Exactly one of `best`, `last` and the keys of [`at`](#at). `[study]` takes only the first two.",
     keys: &[
         optional("best", Line, "At the step where this metric of the study is best.", "\"val_loss\""),
         optional("last", Integer(1), "The mean of this many final values.", "5"),

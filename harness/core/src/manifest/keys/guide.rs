@@ -2,7 +2,8 @@
 
 use std::fmt::Write as _;
 
-use super::claim::STATISTICS;
+use super::claim::{CLAIM_AT, STATISTICS};
+use super::common::AT;
 use super::file::FILE;
 use super::form::{Form, Key, Kind, Requirement, forms};
 
@@ -24,7 +25,8 @@ A *name* is lower-case letters, digits and hyphens and begins with a letter. A *
 line breaks. An *axis value* is a number, a word or a boolean. *By size* means one value for all sizes, or a table such as \
 `{ smoke = 2, quick = 10, paper = 20 }`: an omitted size inherits from the next smaller one.
 
-Keys are optional unless marked. This repository's papers also require:
+Keys are optional unless marked; see the [example manifest](../examples/my-paper/paper.toml). \
+This repository's papers also require:
 
 - `authors`, `year`, `venue`, `summary`, `basis`, `pseudocode`, `answers`, `limits`, `lead` and \
 `formula` in `[paper]`, and one or two `figures` if `featured`;
@@ -107,6 +109,10 @@ fn section(text: &mut String, form: &Form) {
         form.title, form.description
     );
     for key in form.keys {
+        // The description of `CLAIM_AT` links to the keys that it shares with `AT`.
+        if form.title == CLAIM_AT.title && AT.key(key.name).is_some() {
+            continue;
+        }
         let (kind, meaning) = (describe_kind(&key.kind), describe_key(key));
         let _ = writeln!(text, "| `{}` | {kind} | {meaning} |", key.name);
     }
@@ -148,6 +154,8 @@ fn needs_example(kind: &Kind, example: &str) -> bool {
         | Kind::List(Kind::Table(_)) => false,
         // Braces mark a placeholder, a reference to a number or LaTeX.
         Kind::Text => example.contains('{'),
+        // A single word shows nothing.
+        Kind::Line => example.contains([' ', '{', '/']),
         Kind::OneOrMore(inner) => needs_example(inner, example),
         _ => true,
     }

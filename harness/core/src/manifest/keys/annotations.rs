@@ -39,7 +39,8 @@ pub(in crate::manifest) static PUBLISHED: Form = Form {
         required("what", Text, "The quantity.", "\"Test accuracy on MNIST\""),
         required("source", Text, "Where the number is printed.", "\"Figure 1\""),
         required("value", Line, "The number as printed.", "\"97.8 %\""),
-        required("ours", Text, "The measurement, with at least one [number in braces](#numbers-in-sentences).", "\"{C2.accuracy:%}\""),
+        required("ours", Text, "The measurement, with at least one [number in braces](#numbers-in-sentences).",
+            "\"{C2.accuracy:%}\""),
         optional("within", List(&Number), "The tolerance: *matched* if the first number in `ours` lies in this \
              range, otherwise *missed*.", "[0.958, 0.998]"),
         optional("note", Text, "A remark, such as a difference in the setting.",
@@ -63,6 +64,7 @@ pub(in crate::manifest) static STATEMENT: Form = Form {
         optional("published", Line, "The authors' number or rate.", "\"97.8 %\""),
         optional("measured", OneOrMore(&Text), "Short phrases with our numbers in braces, each omitted at sizes that \
              lack one of its numbers.", "\"{C2.accuracy:%}\""),
-        optional("size-note", Text, "Why quick and full results differ. `check` requires it if they are opposite.", "\"Quick trains too briefly.\""),
+        optional("size-note", Text, "Why quick and full results differ. `check` requires it if they are opposite.",
+            "\"Quick trains too briefly.\""),
     ],
 };

@@ -40,7 +40,8 @@ pub(in crate::manifest) static FORMULA: Form = Form {
     title: "`formula`",
     description: "The main result, displayed.",
     keys: &[
-        required("latex", Text, "The formula in LaTeX. Single quotes preserve backslashes.", "'f(x_t) - f^* \\le \\frac{C}{t}'"),
+        required("latex", Text, "The formula in LaTeX. Single quotes preserve backslashes.",
+            "'f(x_t) - f^* \\le \\frac{C}{t}'"),
         required("says", Text, "A sentence that explains every symbol.",
             "\"Here x_t is the t-th iterate, f* the minimum and C a constant.\""),
     ],

@@ -13,7 +13,7 @@ const SIZES: Kind = OneOrMore(&Words(&["smoke", "quick", "paper", "large"]));
 /// `[[claim]]`. The fact sheet is the paper's `SHEET.md`.
 pub(in crate::manifest) static CLAIM: Form = Form {
     title: "[[claim]]",
-    description: "A statement, the tests that it must pass, and the controls under which it must fail. \
+    description: "A statement that must pass its tests and fail under its controls. \
              `experiment`, `where`, `each` and `estimand` are defaults for its tests, but a test that \
              names another experiment inherits neither `where` nor `each`.",
     keys: &[
@@ -53,16 +53,17 @@ pub(in crate::manifest) static CLAIM: Form = Form {
         optional("untested", Text, "Why it is not tested.", "\"The data are not public.\""),
         optional("revised", OneOrMore(&Table(&REVISION)), "Changes made after results were seen, \
              oldest first. The claim is marked wherever it is counted.", "{ change = \"…\" }"),
-        optional("reclassified", Text, "Why a failed main claim is now untested or has another `kind`. Its statement still fails.", "\"Section 4 claims less.\""),
+        optional("reclassified", Text, "Why a failed main claim is now untested or has another `kind`. Its statement still fails.",
+            "\"Section 4 claims less.\""),
         optional("superseded-by", Line, "A later claim that tests the same statement on new seeds. A failure stands \
              until that claim passes.", "\"C9\""),
         optional("withdrawn", Text, "Why the run is invalid. Without a successor, its statement is not tested.",
             "\"The network did not train.\""),
         optional("detached", Text, "Why it decides no statement that lists it: it tests our own variant, or it or \
              its guard is a precondition that failed.", "\"The authors clip gradients.\""),
-        optional("expects-failed-runs", Text, "Why it reads runs that diverge or stay at chance level. This replaces \
-             the warning about them.", "\"It tests stability.\""),
-        optional("figure", Line, "The figure that shows it: an id of the claim's experiment, or \
+        optional("expects-failed-runs", Text, "Why it reads diverged or chance-level runs. This replaces the warning.",
+            "\"It tests stability.\""),
+        optional("figure", Line, "Its figure: an id in its experiment, or \
              `EXPERIMENT/ID`.", "\"loss\""),
     ],
 };
@@ -118,14 +119,15 @@ pub(in crate::manifest) static TEST: Form = Form {
         required("experiment", Name, "The experiment read.", "\"rates\"")
             .unless("the claim gives it"),
         optional("where", WHERE, "The cells read.", "{ n = { below = 0.4 } }").or("all"),
-        optional("each", OneOrMore(&Name), "Axes whose combinations of values each form one part.", "[\"graph\", \"nodes\"]"),
+        optional("each", OneOrMore(&Name), "Axes whose combinations of values each form one part.",
+            "[\"graph\", \"nodes\"]"),
         required("estimand", ESTIMAND, "What is estimated from the replicates.", "{ share = 0.9 }")
             .unless("the claim or `[defaults]` gives it"),
         optional("within", List(&Number), "Both ends, included.", "[-1.1, -0.9]").with(WITH_LIMITS),
         optional("at-least", BOUND, "The lower end, included; or a metric, which must be reached.",
             "0.5").with(WITH_LIMITS),
-        optional("at-most", BOUND, "The upper end, included; or a metric, a bound: the number is \
-             then the largest relative excess over it.", "\"bound\"").with(WITH_LIMITS),
+        optional("at-most", BOUND, "The upper end, included; or a bounding metric, over which the largest \
+             relative excess is measured.", "\"bound\"").with(WITH_LIMITS),
         optional("above", Number, "The lower end, excluded.", "0").with(WITH_LIMITS),
         optional("below", Number, "The upper end, excluded.", "1").with(WITH_LIMITS),
         optional("slack", Number, "The relative excess allowed over a bound.", "1e-12")
@@ -147,7 +149,7 @@ pub(in crate::manifest) static TEST: Form = Form {
         optional("numerator", POINT, "Axis values of the first side; the rest as in `where`.",
             "{ method = \"gd\" }").with(COMPARISONS),
         optional("denominator", Either(&[POINT, List(&POINT)]), "Axis values of the second side, \
-             or of several.", "[{ method = \"gd\" }, { method = \"sgd\" }]").with(COMPARISONS),
+             or of several.", "{ method = \"sgd\" }").with(COMPARISONS),
         optional("against", Line, "For a slope, another metric instead of the step; for \
              several denominators \"best\", the smallest (the largest where the metric says so).",
             "\"best\"").with(&["slope", "ratio", "difference"]),
@@ -162,7 +164,7 @@ pub(in crate::manifest) static TEST: Form = Form {
 /// An element of `controls`.
 pub(in crate::manifest) static CONTROL: Form = Form {
     title: "a control",
-    description: "Axis values that replace the claim's own; everything else is unchanged.",
+    description: "Axis values that replace the claim's own; nothing else changes.",
     keys: &[
         required("name", Line, "Unique in the claim.", "\"frozen order\""),
         required("set", POINT, "The axis values, which the grid need not have.",
@@ -193,7 +195,7 @@ pub(in crate::manifest) static COVERAGE: Form = Form {
 /// `[[deviation]]`.
 pub(in crate::manifest) static DEVIATION: Form = Form {
     title: "[[deviation]]",
-    description: "A stated difference from the paper or from its claims.",
+    description: "A difference from the paper or its claims.",
     keys: &[
         required("id", Line, "Unique in the paper.", "\"D1\""),
         optional("claims", OneOrMore(&Line), "The claims that it affects.", "\"C1\"").or("all"),

@@ -70,17 +70,21 @@ pub(in crate::manifest) static EXPERIMENT: Form = Form {
         optional("analysis", Text, "A paragraph written after seeing the results.",
             "\"As fast as it should.\""),
         optional("axes", Either(&[Map(&AXIS), List(&Either(&[Name, Map(&AXIS)]))]), "The product grid: values by \
-             axis, or a list of such tables and names from `[axes]`.", "[\"nodes\", { steps = { smoke = 10, quick = 1e4 } }]"),
+             axis, or a list of such tables and names from `[axes]`.",
+            "[\"nodes\", { steps = { smoke = 10, quick = 1e4 } }]"),
         optional("cases", List(&Map(&Value)), "Explicit points, each combined with the whole grid.",
             "[{ graph = \"path\", nodes = 9 }]"),
         optional("defaults", Map(&Value), "Values for the axes that a case omits.",
             "{ momentum = 0 }"),
         optional("control-axes", OneOrMore(&Name), "Axes outside the grid that only controls set. Each needs \
              `#[serde(default)]` in the code.", "\"oracle\""),
-        required("replicates", Sizes(&Integer(1)), "Runs per point, each with fresh randomness.", "{ smoke = 2, quick = 10 }").unless("`[defaults]` gives it"),
+        required("replicates", Sizes(&Integer(1)), "Runs per point, each with fresh randomness.",
+            "{ smoke = 2, quick = 10 }").unless("`[defaults]` gives it"),
         optional("looks", Integer(1), "How often it may be \
-             [judged on doubled replicates](methodology.md#7-more-replicates-until-a-claim-is-decided), up to 8.", "4").or("1"),
-        optional("looks-taken", Sizes(&Integer(1)), "How many looks the paper's report runs. Raise it while a claim is inconclusive.", "{ smoke = 1, paper = 3 }").or("1"),
+             [judged on doubled replicates](methodology.md#7-more-replicates-until-a-claim-is-decided), up to 8.",
+            "4").or("1"),
+        optional("looks-taken", Sizes(&Integer(1)), "How many looks the paper's report runs. Raise it while a claim is inconclusive.",
+            "{ smoke = 1, paper = 3 }").or("1"),
         optional("streams", Map(&SCOPE), "The [scope](methodology.md#1-random-numbers) of each random stream, by \
              label. An array lists the axes that it depends on.", "{ instance = \"paper\", noise = \
              [\"batch\"] }"),
@@ -129,7 +133,8 @@ pub(in crate::manifest) static FIGURE: Form = Form {
         optional("where", WHERE, "The cells drawn.", "{ graph = \"path\" }").or("all"),
         optional("with", OneOrMore(&Name), "Other experiments drawn into it; they have the axes \
              that it names.", "\"divergence\""),
-        optional("overlays", Map(&Text), "Bounds and predictions: metrics drawn dashed, with labels.", "{ bound = \"Theorem 4\" }"),
+        optional("overlays", Map(&Text), "Bounds and predictions: metrics drawn dashed, with labels.",
+            "{ bound = \"Theorem 4\" }"),
         optional("lines", List(&Table(&LINE)), "Reference lines.",
             "[{ coefficient = 2, exponent = -0.5, label = \"2/√t\" }]"),
         optional("caption", Text, "The caption.", "\"Both orders.\""),

@@ -22,7 +22,8 @@ schema = 2
 ```
 
 A *name* is lower-case letters, digits and hyphens and begins with a letter. A *line* is text without \
-line breaks. An *axis value* is a number, a word or a boolean. *By size* means one value for all sizes, or a table such as \
+line breaks. An *axis value* is a number, a word or a boolean. *By size* means one value for all \
+sizes, or a table such as \
 `{ smoke = 2, quick = 10, paper = 20 }`: an omitted size inherits from the next smaller one.
 
 Keys are optional unless marked; see the [example manifest](../examples/my-paper/paper.toml). \

@@ -17,7 +17,8 @@ pub(in crate::manifest) static RACE: Form = Form {
             "\"optimisers\""),
         optional("reference", Line, "The baseline over which speed-ups are measured. An experiment \
              `reference` runs it at `factor` times the budget.", "\"adamw\""),
-        optional("is-recorded", Flag, "Whether its own results ship with the program, so that only entries run.", "true").or("false"),
+        optional("is-recorded", Flag, "Whether its own results ship with the program, so that only entries run.",
+            "true").or("false"),
         optional("own-problem", Table(&ECONOMY), "Fewer runs for a user's problem.",
             "{ trials = 6, replicates = 3 }"),
         optional("scope", Text, "What the ranking shows, for the top of the page.",

@@ -30,7 +30,8 @@ pub(in crate::manifest) static STUDY: Form = Form {
         optional("tune-on", Line, "The default for claims.", "\"val_loss\""),
         optional("columns", Line, "The pattern of a wide table's result columns.", "\"{method}\""),
         optional("ignore", OneOrMore(&Line), "Columns that `columns` must not match.", "\"n_samples\""),
-        optional("unconfirmed", OneOrMore(&Line), "Doubtful choices, shown in every report until deleted.", "\"Assumes higher is better.\""),
+        optional("unconfirmed", OneOrMore(&Line), "Doubtful choices, shown in every report until deleted.",
+            "\"Assumes higher is better.\""),
         optional("step", Line, "The column of steps.", "\"epoch\"")
             .or("a usual name for a command; one row per run in a table"),
         optional("seed", Line, "A table's column of seeds or run identifiers.", "\"seed\"")

@@ -47,7 +47,6 @@ fn links_in_written_pages_lead_somewhere() {
         "docs/methods.md",
         "docs/pytorch.md",
         "docs/races.md",
-        "docs/scaling.md",
         "docs/studies.md",
         "docs/study-scripts.md",
         "docs/study-tables.md",

@@ -224,6 +224,8 @@ fn every_printed_command_runs() {
     let docs = fs::read_dir(repository().join("docs")).expect("the manual");
     let docs = docs.map(|entry| entry.expect("a page").path());
     let pages = docs.filter(|path| path.extension().is_some_and(|own| own == "md"));
+    // Its commands need a clone and a build; `repository.rs` checks those that call the program.
+    let pages = pages.filter(|path| !path.ends_with("benchmarking.md"));
     let mut failures = String::new();
     let in_readme = run_page(&repository().join("README.md"), &mut failures);
     let in_docs: usize = pages.map(|page| run_page(&page, &mut failures)).sum();

@@ -33,12 +33,12 @@ fn links_in_written_pages_lead_somewhere() {
     let pages = [
         "README.md",
         "ARCHITECTURE.md",
-        "BENCHMARKING.md",
         "CHANGELOG.md",
         "CONTRIBUTING.md",
         "harness/README.md",
         "datasets/README.md",
         "docs/artifact.md",
+        "docs/benchmarking.md",
         "docs/cluster.md",
         "docs/glossary.md",
         "docs/install.md",
@@ -92,10 +92,10 @@ fn printed_commands_work() {
     fs::write(world.path().join("mine.toml"), "").expect("a file");
     let pages = [
         "README.md",
-        "BENCHMARKING.md",
         "CONTRIBUTING.md",
         "datasets/README.md",
         "docs/artifact.md",
+        "docs/benchmarking.md",
         "docs/cluster.md",
         "docs/tables.md",
         "docs/workers.md",

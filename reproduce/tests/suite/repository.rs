@@ -39,6 +39,7 @@ fn links_in_written_pages_lead_somewhere() {
         "datasets/README.md",
         "docs/artifact.md",
         "docs/benchmarking.md",
+        "docs/cache.md",
         "docs/cluster.md",
         "docs/glossary.md",
         "docs/install.md",

@@ -26,11 +26,8 @@ const SKIPPED: &[(&str, &str)] = &[
     ("pip install", "installs packages; `.ci/install` does that"),
     ("cargo test", "runs this test"),
     ("just test", "runs this test"),
-    ("cargo vendor", "downloads every dependency"),
-    (".cargo/config.toml", "belongs to `cargo vendor`"),
     ("submit slurm", "needs Slurm; see `tests/slurm/run`"),
     ("--plan FILE", "needs the plan of `submit`"),
-    ("slurm/measure", "needs Slurm"),
     ("data fetch ", "downloads a dataset; `.ci/run` does that"),
     ("data import ", "needs a downloaded dataset"),
 ];

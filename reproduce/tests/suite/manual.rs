@@ -26,11 +26,8 @@ const SKIPPED: &[(&str, &str)] = &[
     ("pip install", "installs packages; `.ci/install` does that"),
     ("cargo test", "runs this test"),
     ("just test", "runs this test"),
-    ("cargo vendor", "downloads every dependency"),
-    (".cargo/config.toml", "belongs to `cargo vendor`"),
     ("submit slurm", "needs Slurm; see `tests/slurm/run`"),
     ("--plan FILE", "needs the plan of `submit`"),
-    ("slurm/measure", "needs Slurm"),
     ("data fetch ", "downloads a dataset; `.ci/run` does that"),
     ("data import ", "needs a downloaded dataset"),
 ];
@@ -231,6 +228,8 @@ fn every_printed_command_runs() {
     let docs = fs::read_dir(repository().join("docs")).expect("the manual");
     let docs = docs.map(|entry| entry.expect("a page").path());
     let pages = docs.filter(|path| path.extension().is_some_and(|own| own == "md"));
+    // Its commands need a clone and a build; `repository.rs` checks those that call the program.
+    let pages = pages.filter(|path| !path.ends_with("benchmarking.md"));
     let mut failures = String::new();
     let in_readme = run_page(&repository().join("README.md"), &mut failures);
     let in_docs: usize = pages.map(|page| run_page(&page, &mut failures)).sum();

@@ -2,37 +2,46 @@
 
 use std::fmt::Write as _;
 
+use super::claim::{CLAIM_AT, STATISTICS};
+use super::common::AT;
 use super::file::FILE;
-use super::form::{Form, Kind, Requirement, forms};
+use super::form::{Form, Key, Kind, Requirement, forms};
 
 const HEAD: &str = "\
 <!-- Generated from harness/core/src/manifest/keys by the test `the_key_documents_are_current`. -->
 
 # The manifest
 
-`paper.toml` says what a paper's reproduction runs, measures and claims. It is TOML 1.1: inline \
-tables may span lines, which the editor extension Tombi reads and Taplo does not yet. The first \
-line binds it to the schema, so that editors know its keys:
+`paper.toml` declares what a reproduction runs, measures and claims. It is TOML 1.1: inline \
+tables may span lines, which the editor extension Tombi reads and Taplo does not yet. Its first \
+line gives editors the schema:
 
 ```toml
 #:schema ../../manifest.schema.json
 schema = 2
 ```
 
-A *name* is lower-case letters, digits and hyphens and begins with a letter. An *axis value* is a \
-number, a word, true or false. *By size* means one value for all sizes, or a table such as \
-`{ smoke = 2, quick = 10, paper = 20 }`: a size that is left out takes the next smaller one's.
+A *name* is lower-case letters, digits and hyphens and begins with a letter. A *line* is text without \
+line breaks. An *axis value* is a number, a word or a boolean. *By size* means one value for all \
+sizes, or a table such as \
+`{ smoke = 2, quick = 10, paper = 20 }`: an omitted size inherits from the next smaller one.
 
-Most keys are optional. The papers of this repository must also give `authors`, `year`, `venue`, \
-`summary`, `basis`, `coverage`, `answers`, `lead` and `formula`, each experiment's `question`, and each \
-claim's `source`, `sheet`, `tolerance` and `controls` or `uncontrolled`. A file `EXAMPLE.md` beside the \
-manifest is shown on the paper's page under \"Use the method\".
+Keys are optional unless marked; see the [example manifest](../examples/my-paper/paper.toml). \
+This repository's papers also require:
+
+- `authors`, `year`, `venue`, `summary`, `basis`, `pseudocode`, `answers`, `limits`, `lead` and \
+`formula` in `[paper]`, and one or two `figures` if `featured`;
+- `coverage`, three to five statements and each experiment's `question`;
+- each claim's `source` and `sheet` and, unless it is `untested`, `tolerance` and either `controls` \
+or `uncontrolled`.
+
+An `EXAMPLE.md` beside the manifest appears on the paper's page under \"Use the method\".
 ";
 
 const NUMBERS: &str = "
 ## Numbers in sentences
 
-The texts of `answers`, `ours` and `measured` refer to numbers in braces. They are rounded to two or three \
+`answers`, `limits`, `ours` and `measured` refer to numbers in braces. They are rounded to two or three \
 digits, as their interval allows. `check` reports unknown names, and axis \
 values that match several groups or rows at some size. In `measured`, the number is followed by its \
 confidence interval.
@@ -50,30 +59,30 @@ pub(in crate::manifest) const NOTATION: [(&str, &str, &str); 8] = [
     ),
     (
         "{C2.accuracy[data=iris, batch=1]}",
-        "the same where the test has several groups (`each`): enough axis values to single out one",
+        "the same, for the one group of `each` that the axis values select",
         "0.967",
     ),
     (
         "{rates/loss[method=gd]}",
-        "the last value of metric `loss` of experiment `rates`, the median over replicates. A \
-         table of the experiment must show it; the axis values single out one of its rows",
+        "the median over replicates of the last `loss` in experiment `rates`. The axis values must \
+         select one row of a table that shows it",
         "0.0291",
     ),
     (
         "{rates/loss[method=gd] / rates/loss[method=sgd]}",
-        "one number divided by another (with spaces around the `/`)",
+        "a quotient, with spaces around the `/`",
         "0.85",
     ),
-    ("{1 / C4.bits sent}", "the inverse of a number", "1.7"),
+    ("{1 / C4.bits sent}", "a reciprocal", "1.7"),
     ("{C2.accuracy:%}", "a fraction as a percentage", "96.7 %"),
     (
         "{C4.bits sent:more|fewer}",
-        "a ratio with words of your choice, the first for a ratio above 1 and the second for one below",
+        "a ratio, with your words for above and below 1",
         "69 % more; 2.1× more; 600× fewer",
     ),
     (
         "{}",
-        "in `measured` of a test: its own number. `{:%}` and `{:more|fewer}` work as above",
+        "in a test's `measured`, its own number; also `{:%}` and `{:more|fewer}`",
         "0.967",
     ),
 ];
@@ -97,50 +106,91 @@ fn section(text: &mut String, form: &Form) {
     // Writing to a string cannot fail.
     let _ = write!(
         text,
-        "\n## {}\n\n{}\n\n| key | value | default | meaning | example |\n|---|---|---|---|---|\n",
+        "\n## {}\n\n{}\n\n| key | value | meaning |\n|---|---|---|\n",
         form.title, form.description
     );
     for key in form.keys {
-        let mut description = key.description.to_owned();
-        if !key.with.is_empty() {
-            let with: Vec<String> = key.with.iter().map(|name| format!("`{name}`")).collect();
-            let _ = write!(description, " Goes with {}.", with.join(", "));
+        // The description of `CLAIM_AT` links to the keys that it shares with `AT`.
+        if form.title == CLAIM_AT.title && AT.key(key.name).is_some() {
+            continue;
         }
-        let default_text = match key.requirement {
-            Requirement::Required => "*required*".to_owned(),
-            Requirement::Unless(other) => format!("*required* unless {other}"),
-            Requirement::Default(default) => default.to_owned(),
-            Requirement::Optional => "—".to_owned(),
-        };
-        let row = format!(
-            "| `{}` | {} | {default_text} | {description} | `{}` |\n",
-            key.name,
-            describe_kind(&key.kind),
-            key.example.replace('|', "\\|")
-        );
-        text.push_str(&row);
+        let (kind, meaning) = (describe_kind(&key.kind), describe_key(key));
+        let _ = writeln!(text, "| `{}` | {kind} | {meaning} |", key.name);
     }
+}
+
+/// Describes a key: its meaning, its statistics, its default and an example.
+fn describe_key(key: &Key) -> String {
+    let mut sentences = vec![key.description.to_owned()];
+    if !key.with.is_empty() {
+        let mut excluded = STATISTICS.to_vec();
+        excluded.retain(|name| !key.with.contains(name));
+        sentences.push(if excluded.len() < key.with.len() {
+            format!("Not with {}.", code_list(&excluded))
+        } else {
+            format!("Only with {}.", code_list(key.with))
+        });
+    }
+    match key.requirement {
+        Requirement::Required => sentences.push("**Required.**".to_owned()),
+        Requirement::Unless(other) => sentences.push(format!("**Required** unless {other}.")),
+        Requirement::Default(default) => sentences.push(format!("Default: {default}.")),
+        Requirement::Optional => {}
+    }
+    if needs_example(&key.kind, key.example) {
+        sentences.push(format!("Example: `{}`", key.example.replace('|', "\\|")));
+    }
+    sentences.join(" ")
+}
+
+/// Returns whether an example shows more than the type does. A form has its own section instead.
+fn needs_example(kind: &Kind, example: &str) -> bool {
+    match kind {
+        Kind::Name
+        | Kind::Words(_)
+        | Kind::Flag
+        | Kind::Number
+        | Kind::Integer(_)
+        | Kind::Table(_)
+        | Kind::List(Kind::Table(_)) => false,
+        // Braces mark a placeholder, a reference to a number or LaTeX.
+        Kind::Text => example.contains('{'),
+        // A single word shows nothing.
+        Kind::Line => example.contains([' ', '{', '/']),
+        Kind::OneOrMore(inner) => needs_example(inner, example),
+        _ => true,
+    }
+}
+
+/// Joins words with commas, each as a code span.
+fn code_list(words: &[&str]) -> String {
+    let words: Vec<String> = words.iter().map(|word| format!("`{word}`")).collect();
+    words.join(", ")
+}
+
+/// Returns the anchor of a form's heading.
+fn anchor(form: &Form) -> String {
+    let mut anchor = form.title.replace(' ', "-");
+    anchor.retain(|letter| letter.is_ascii_lowercase() || letter == '-');
+    anchor
 }
 
 /// Describes a value type in words.
 fn describe_kind(kind: &Kind) -> String {
     match kind {
         Kind::Text => "text".to_owned(),
-        Kind::Line => "line of text".to_owned(),
+        Kind::Line => "line".to_owned(),
         Kind::Name => "name".to_owned(),
-        Kind::Words(words) => {
-            let words: Vec<String> = words.iter().map(|word| format!("`{word}`")).collect();
-            words.join(", ")
-        }
-        Kind::Flag => "`true`, `false`".to_owned(),
+        Kind::Words(words) => code_list(words),
+        Kind::Flag => "boolean".to_owned(),
         Kind::Number => "number".to_owned(),
         Kind::Integer(min) => format!("integer ≥ {min}"),
         Kind::Value => "axis value".to_owned(),
         Kind::Map(inner) => format!("table: {}", describe_kind(inner)),
         Kind::List(inner) => format!("array: {}", describe_kind(inner)),
-        Kind::OneOrMore(inner) => format!("{}, or an array", describe_kind(inner)),
+        Kind::OneOrMore(inner) => format!("{} (or array)", describe_kind(inner)),
         Kind::Sizes(inner) => format!("{}; by size", describe_kind(inner)),
-        Kind::Table(form) => format!("{} (below)", form.title),
+        Kind::Table(form) => format!("[{}](#{})", form.title, anchor(form)),
         Kind::Either(kinds) => {
             let kinds: Vec<String> = kinds.iter().map(describe_kind).collect();
             kinds.join(" or ")

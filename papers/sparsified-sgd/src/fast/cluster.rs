@@ -6,7 +6,7 @@
 //!
 //! α is the step size, G^p the node's stochastic gradient, v the parameters and Q the compressor.
 
-use std::mem::replace;
+use std::mem::{replace, take};
 
 use harness_cell::{CellError, Outcome};
 use harness_numerics::{kernels, random};
@@ -337,13 +337,25 @@ impl Cluster {
 
 /// Adds `weight` times the residual to `dropped`, and clears the residual.
 fn drop_residual(weight: f64, residual: &mut [f64], dropped: &mut [f64]) {
+    const BLOCK: usize = 32;
     kernels::vectorised_call(
         #[inline(always)]
         || {
-            for (dropped, residual) in dropped.iter_mut().zip(&mut *residual) {
-                *dropped += weight * *residual;
-                *residual = 0.0;
+            let drop = |dropped: &mut [f64], residual: &mut [f64]| {
+                for (dropped, residual) in dropped.iter_mut().zip(residual) {
+                    *dropped += weight * take(residual);
+                }
+            };
+            let (dropped, dropped_rest) = dropped.as_chunks_mut::<BLOCK>();
+            let (residual, residual_rest) = residual.as_chunks_mut::<BLOCK>();
+            for (dropped, residual) in dropped.iter_mut().zip(residual) {
+                // On sparse rows most blocks are zero, and skipping them saves both stores.
+                let bits = residual.iter().map(|value| value.to_bits());
+                if bits.fold(0, |all, bits| all | bits) != 0 {
+                    drop(dropped, residual);
+                }
             }
+            drop(dropped_rest, residual_rest);
         },
     );
 }

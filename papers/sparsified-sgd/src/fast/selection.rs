@@ -12,8 +12,10 @@ const SAMPLE_SIZE: usize = 1024;
 const WORD_BITS: usize = 64;
 /// Up to this value of K · n, K linear passes are cheaper than thresholding and partitioning.
 const LINEAR_SCAN_LIMIT: usize = 400;
-/// Up to this K, the threshold comes from the maxima of blocks, if there are enough blocks.
-const BLOCK_MAXIMA_LIMIT: usize = 8;
+/// Up to this K, the maxima of blocks bound the threshold, if there are enough blocks.
+const BLOCK_MAXIMA_LIMIT: usize = 24;
+/// Up to this K, the block maxima alone give few enough candidates.
+const FEW_ENTRIES: usize = 8;
 /// The largest relative gap between the previous cutoff and the next threshold.
 const MAX_GAP: f64 = 0.3;
 
@@ -37,6 +39,8 @@ pub struct Selector {
     sample: Vec<u64>,
     /// For each word of the mask, the upper 32 bits of the largest magnitude among its entries.
     maxima: Vec<u32>,
+    /// The blocks whose maximum reaches the current threshold.
+    reached: Vec<u32>,
     /// The magnitudes of a short vector, with −1 for entries that are already selected.
     remaining: Vec<i64>,
 }
@@ -120,58 +124,99 @@ impl Selector {
         selected.sort_unstable();
     }
 
-    /// Marks the entries that reach the `k`-th largest block maximum. These include the `k` largest
-    /// entries and few others, and only about `k` blocks are read twice.
+    /// Marks at least `k` entries, including the `k` largest, in one pass over the values. The pass finds
+    /// the maximum of each block, and a threshold then only reads the blocks that reach it.
     fn mark_by_block_maxima(&mut self, values: &[f64], k: usize) {
-        let (blocks, rest) = values.as_chunks::<WORD_BITS>();
-        self.maxima.resize(blocks.len(), 0);
-        self.mask.resize(blocks.len() + 1, 0);
+        if !block_maxima(values, &mut self.maxima) {
+            return self.mark_candidates(values, k);
+        }
+        let bound = u64::from(self.lower_bound(k)) << 32;
+        // If the largest entries share few blocks, the previous cutoff is the tighter threshold.
+        let threshold = magnitude(self.cutoff * self.gap_factor());
+        if k > FEW_ENTRIES && threshold > bound {
+            if self.mark_in_blocks(values, threshold) >= k {
+                return;
+            }
+            self.widen_gap();
+        }
+        if bound == 0 {
+            return mark_non_zeros(values, k, &mut self.mask);
+        }
+        self.mark_in_blocks(values, bound);
+    }
+
+    /// Returns a number that at least `k` block maxima reach.
+    fn lower_bound(&self, k: usize) -> u32 {
         vectorised_call(
             #[inline(always)]
             || {
-                for (maximum, block) in self.maxima.iter_mut().zip(blocks) {
-                    let upper = block.iter().map(|value| (magnitude(*value) >> 32) as u32);
-                    *maximum = upper.fold(0, u32::max);
-                }
                 // Equal maxima count once, which can only lower the bound.
                 let mut bound = u32::MAX;
                 for _ in 0..k {
-                    let below = self
-                        .maxima
-                        .iter()
-                        .map(|max| if *max < bound { *max } else { 0 });
-                    bound = below.fold(0, u32::max);
+                    // Maxima that were counted wrap around to large gaps. Unlike a branch, this vectorises.
+                    let limit = bound.saturating_sub(1);
+                    let gaps = self.maxima.iter().map(|max| limit.wrapping_sub(*max));
+                    bound = limit.saturating_sub(gaps.fold(u32::MAX, u32::min));
                 }
-                let threshold = i64::from(bound) << 32;
-                for ((word, block), maximum) in self.mask.iter_mut().zip(blocks).zip(&self.maxima) {
-                    *word = if *maximum < bound {
-                        0
-                    } else {
-                        mask_word(block, threshold)
-                    };
-                }
-                self.mask[blocks.len()] = mask_word(rest, threshold);
+                bound
             },
-        );
+        )
     }
 
-    /// Marks at least `k` entries, including the `k` largest.
+    /// Like [`mark`], but skips the blocks whose maximum is below the threshold.
+    fn mark_in_blocks(&mut self, values: &[f64], threshold: u64) -> usize {
+        let (blocks, rest) = values.as_chunks::<WORD_BITS>();
+        self.mask.clear();
+        self.mask.resize(blocks.len() + 1, 0);
+        self.reached.resize(blocks.len(), 0);
+        let (mask, reached) = (&mut self.mask[..], &mut self.reached[..]);
+        // Listing the blocks first avoids an unpredictable branch.
+        let mut length = 0;
+        for (index, maximum) in self.maxima.iter().enumerate() {
+            reached[length] = index as u32;
+            length += usize::from(*maximum >= (threshold >> 32) as u32);
+        }
+        vectorised_call(
+            #[inline(always)]
+            || {
+                mask[blocks.len()] = mask_word(rest, threshold as i64);
+                let mut count = mask[blocks.len()].count_ones();
+                for index in &reached[..length] {
+                    let word = mask_word(&blocks[*index as usize], threshold as i64);
+                    mask[*index as usize] = word;
+                    count += word.count_ones();
+                }
+                count as usize
+            },
+        )
+    }
+
+    /// Marks at least `k` entries, including the `k` largest, in one pass per threshold.
     fn mark_candidates(&mut self, values: &[f64], k: usize) {
         let mut threshold = self.cutoff;
         for _ in 0..12 {
-            threshold *= 1.0 - MAX_GAP / (1.0 + self.tightness);
+            threshold *= self.gap_factor();
             if threshold > 0.0 && mark(values, magnitude(threshold), &mut self.mask) >= k {
                 return;
             }
-            self.tightness = (0.5 * (self.tightness - 1.0)).max(0.0);
+            self.widen_gap();
         }
         if values.len() >= MIN_SAMPLING_LENGTH
-            && let Some(threshold) = self.sampled_threshold(values, k)
+            && let Some(threshold @ 1..) = self.sampled_threshold(values, k)
             && mark(values, threshold, &mut self.mask) >= k
         {
             return;
         }
-        mark(values, 0, &mut self.mask);
+        mark_non_zeros(values, k, &mut self.mask);
+    }
+
+    /// Returns the ratio of the next threshold to the previous cutoff.
+    fn gap_factor(&self) -> f64 {
+        1.0 - MAX_GAP / (1.0 + self.tightness)
+    }
+
+    fn widen_gap(&mut self) {
+        self.tightness = (0.5 * (self.tightness - 1.0)).max(0.0);
     }
 
     /// Collects the indices and magnitudes of the marked entries.
@@ -212,6 +257,36 @@ fn magnitude(value: f64) -> u64 {
     value.to_bits() & MAGNITUDE_MASK
 }
 
+/// Writes the upper 32 bits of each block's largest magnitude. Returns false if a block has a NaN,
+/// which the maximum instruction would ignore.
+fn block_maxima(values: &[f64], maxima: &mut Vec<u32>) -> bool {
+    const LANES: usize = 8;
+    let blocks = values.as_chunks::<WORD_BITS>().0;
+    maxima.resize(blocks.len(), 0);
+    let larger = |a: f64, b: f64| if a > b { a } else { b };
+    vectorised_call(
+        #[inline(always)]
+        || {
+            let mut totals = [0.0; LANES];
+            for (maximum, block) in maxima.iter_mut().zip(blocks) {
+                let (mut lanes, mut sums) = ([0.0; LANES], [0.0; LANES]);
+                for values in block.as_chunks::<LANES>().0 {
+                    for lane in 0..LANES {
+                        lanes[lane] = larger(values[lane].abs(), lanes[lane]);
+                        sums[lane] += values[lane].abs();
+                    }
+                }
+                for lane in 0..LANES {
+                    totals[lane] += sums[lane];
+                }
+                let upper = lanes.map(|lane| (lane.to_bits() >> 32) as u32);
+                *maximum = upper.into_iter().fold(0, u32::max);
+            }
+            !totals.iter().sum::<f64>().is_nan()
+        },
+    )
+}
+
 /// Marks the entries whose magnitude is at least `threshold`, and returns their number.
 fn mark(values: &[f64], threshold: u64, mask: &mut Vec<u64>) -> usize {
     let (blocks, rest) = values.as_chunks::<WORD_BITS>();
@@ -228,6 +303,13 @@ fn mark(values: &[f64], threshold: u64, mask: &mut Vec<u64>) -> usize {
             count + mask[blocks.len()].count_ones() as usize
         },
     )
+}
+
+/// Marks the non-zero entries and the first `k`, which include the zeros that win a tie.
+fn mark_non_zeros(values: &[f64], k: usize, mask: &mut Vec<u64>) {
+    mark(values, 1, mask);
+    mask[..k / WORD_BITS].fill(u64::MAX);
+    mask[k / WORD_BITS] |= (1 << (k % WORD_BITS)) - 1;
 }
 
 /// Returns one bit per entry of a block: whether its magnitude reaches the threshold. Without the

@@ -64,15 +64,28 @@ fn long_vectors_take_the_sampled_threshold() {
 #[test]
 fn few_entries_are_selected_by_block_maxima() {
     let (mut selector, mut chosen) = (Selector::new(), Vec::new());
-    let shapes: [fn(f64) -> f64; 5] = [
+    let shapes: [fn(f64) -> f64; 7] = [
         |x| x,
         f64::round,
+        // Fewer non-zeros than are kept, and non-zeros whose upper 32 bits are zero.
+        |x| if x > 3.0 { x } else { 0.0 },
+        |x| if x > 2.0 { 1e-320 * x } else { 0.0 },
         |x| 0.0 * x,
         // These differ only in the lower 32 bits.
         |x| 1.5 + 1e-12 * x.abs(),
         |x| if x > 2.8 { f64::NAN } else { x },
     ];
-    for (length, kept) in [(512, 1), (575, 2), (2410, 2), (2410, 8)] {
+    // The last two keep too many entries for the block maxima.
+    for (length, kept) in [
+        (512, 1),
+        (575, 2),
+        (2410, 2),
+        (2410, 8),
+        (6200, 9),
+        (6200, 24),
+        (6200, 64),
+        (6200, 70),
+    ] {
         for shape in shapes {
             let mut values: Vec<f64> = normals(length, 1).into_iter().map(shape).collect();
             for last in [0.0, f64::NEG_INFINITY] {

@@ -6,17 +6,24 @@ import numpy as np
 from work import Cell, Peer, Work
 
 from compiled import F64, Ints, compiled, kernel, lpi_gd_photographs
-from compiled.shared import exp
+from compiled.lpi_gd_photographs import in_registers
+from compiled.shared import exp, sigmoid
 
 COUNT, WIDTH, CONDITION, TARGET = 10_000, 10, 100, 1e-6
 CONVEXITY = 0.5 / (CONDITION - 1)
+LENGTHS = np.array([2 * CONDITION, 8 * CONDITION, COUNT // 2, 2 * COUNT])
+STEP_SIZES = np.array([1.0, 0.5, 0.25, 0.1]) / (CONDITION * CONVEXITY)
+CHUNK, LANES = COUNT // 50, 4
+# The state of one epoch length has, for each parameter, the lanes of θ, of the snapshot and of the full gradient.
+STRIDE = 3 * LANES
+PREDICTIONS = WIDTH * STRIDE
 
 
 @compiled
 def probabilities(columns: F64, theta: F64) -> F64:
     z = theta @ columns
     for i in range(COUNT):
-        z[i] = 1 / (1 + exp(-z[i]))
+        z[i] = sigmoid(z[i])
     return z
 
 
@@ -37,37 +44,50 @@ def loss(columns: F64, labels: F64, theta: F64) -> float:
 
 
 @kernel
-def svrg_steps(rows: F64, drawn: Ints, step_size: float, snapshot: F64, full: F64, theta: F64) -> None:
-    for row in drawn:
-        here, there = 0.0, 0.0
-        for j in range(WIDTH):
-            here += rows[row, j] * theta[j]
-            there += rows[row, j] * snapshot[j]
-        difference = 1 / (1 + math.exp(-here)) - 1 / (1 + math.exp(-there))
-        for j in range(WIDTH):
-            theta[j] -= step_size * (difference * rows[row, j] + CONVEXITY * (theta[j] - snapshot[j]) + full[j])
+def svrg_steps(rows: F64, drawn: Ints, state: F64) -> None:
+    """Takes the same steps with four step sizes in SIMD lanes."""
+    for index in drawn:
+        row = in_registers(rows[index])
+        for lane in range(2 * LANES):
+            z = 0.0
+            for j in range(WIDTH):
+                z += row[j] * state[j * STRIDE + lane]
+            state[PREDICTIONS + lane] = sigmoid(z)
+        for lane in range(LANES):
+            difference = state[PREDICTIONS + lane] - state[PREDICTIONS + LANES + lane]
+            for j in range(WIDTH):
+                theta, snapshot = state[j * STRIDE + lane], state[j * STRIDE + LANES + lane]
+                change = difference * row[j] + CONVEXITY * (theta - snapshot) + state[j * STRIDE + 2 * LANES + lane]
+                state[j * STRIDE + lane] = theta - STEP_SIZES[lane] * change
 
 
 @compiled
 def tune(columns: F64, labels: F64, best: F64, curvature: F64, draws: Ints) -> int:
-    """Returns the fewest calls. As in our program, a quadratic lower bound spares most evaluations of the loss."""
-    rows, goal, fewest = columns.T.copy(), loss(columns, labels, best) + TARGET, 100 * COUNT
-    for length in (2 * CONDITION, 8 * CONDITION, COUNT // 2, 2 * COUNT):
-        for factor in (1.0, 0.5, 0.25, 0.1):
-            theta, calls, done = np.zeros(WIDTH), 0, 0
-            while calls <= fewest:
-                if done % length == 0:
-                    snapshot, full = theta.copy(), gradient(columns, labels, theta)
-                    calls += COUNT
-                drawn = draws[done % len(draws) :][: COUNT // 50]
-                svrg_steps(rows, drawn, factor / (CONDITION * CONVEXITY), snapshot, full, theta)
-                done, calls = done + len(drawn), calls + 2 * len(drawn)
-                offset = theta - best
-                lower = offset @ (curvature @ offset) / (2 + math.sqrt(2 * (offset @ offset)))
-                if lower <= TARGET and loss(columns, labels, theta) <= goal:
-                    fewest = min(fewest, calls)
-                    break
-    return fewest
+    """Returns the fewest calls.
+
+    As in our program, the epoch length with the fewest calls goes next, the first full gradient is shared, and
+    quadratic bounds spare most evaluations of the loss.
+    """
+    rows, goal = columns.T.copy(), loss(columns, labels, best) + TARGET
+    states, done = np.zeros((len(LENGTHS), PREDICTIONS + 2 * LANES)), np.zeros(len(LENGTHS), np.int64)
+    at_zero = gradient(columns, labels, np.zeros(WIDTH))
+    while True:
+        calls = (done // LENGTHS + 1) * COUNT + 2 * (done + CHUNK)
+        group = calls.argmin()
+        state = states[group, :PREDICTIONS].reshape(WIDTH, 3, LANES)
+        if done[group] % LENGTHS[group] == 0:
+            for lane in range(LANES):
+                snapshot = state[:, 0, lane].copy()
+                state[:, 1, lane] = snapshot
+                state[:, 2, lane] = gradient(columns, labels, snapshot) if done[group] else at_zero
+        svrg_steps(rows, draws[done[group] % len(draws) :][:CHUNK], states[group])
+        done[group] += CHUNK
+        for lane in range(LANES):
+            offset = state[:, 0, lane] - best
+            square, reach = offset @ (curvature @ offset), math.sqrt(2 * (offset @ offset))
+            is_certain = reach <= 1 and square * (0.5 + 0.25 * reach) <= TARGET
+            if is_certain or (square / (2 + reach) <= TARGET and loss(columns, labels, offset + best) <= goal):
+                return int(calls[group])
 
 
 def run(rng: np.random.Generator, _cell: Cell) -> float:

@@ -1,8 +1,7 @@
 """SGD on logistic regression of a photograph's green on its red: oracle calls to a mean gap of 1e-6 over five runs.
 
-As in our program, eight step-size schedules run in SIMD lanes on the same samples, full passes visit each distinct
-colour once, and quadratic bounds spare most evaluations of the loss. Unlike ours, this program tabulates the features
-for the 256 levels of red.
+As in our program, eight step-size schedules run in SIMD lanes on the same samples, full passes visit each of the
+256 levels of red once, and quadratic bounds spare most evaluations of the loss.
 """
 
 import math
@@ -14,7 +13,7 @@ from numpy.typing import NDArray
 from work import Cell, Peer, Work
 
 from compiled import F64, compiled, kernel
-from compiled.shared import exp
+from compiled.shared import sigmoid
 
 Colours = NDArray[np.uint16]
 
@@ -42,40 +41,23 @@ def pixels() -> Colours:
 
 @compiled
 def distinct(colours: Colours, features: F64) -> tuple[F64, F64, F64]:
-    """Returns the feature columns, labels and weights of the distinct colours."""
+    """Returns the feature columns, mean labels and weights of the levels of red. The loss is linear in the label."""
     counts = np.zeros(1 << 16, np.int32)
     for colour in colours:
         counts[colour] += 1
-    seen = np.flatnonzero(counts)
-    columns = np.empty((WIDTH, len(seen)))
-    for j in range(WIDTH):
-        for i in range(len(seen)):
-            columns[j, i] = features[seen[i] >> 8, j]
-    return columns, (seen & 255) / 255, counts[seen] / len(colours)
+    totals, greens = np.zeros(256), np.zeros(256)
+    for red in range(256):
+        for green in range(256):
+            totals[red] += counts[256 * red + green]
+            greens[red] += counts[256 * red + green] * green
+    return features.T.copy(), greens / (255 * np.maximum(totals, 1)), totals / len(colours)
 
 
-@compiled
 def derivatives(columns: F64, labels: F64, weights: F64, theta: F64) -> tuple[F64, F64]:
-    """Returns the gradient and the Hessian, accumulated over blocks that fit in the L1 cache."""
-    gradient, hessian = CONVEXITY * theta, CONVEXITY * np.eye(WIDTH)
-    z, residuals, curvatures = theta @ columns, np.empty(256), np.empty(256)
-    for start in range(0, len(z), 256):
-        block, label, weight = z[start : start + 256], labels[start:], weights[start:]
-        for i in range(len(block)):
-            p = 1 / (1 + exp(-block[i]))
-            residuals[i], curvatures[i] = weight[i] * (p - label[i]), weight[i] * p * (1 - p)
-        for j in range(WIDTH):
-            left, total = columns[j, start:], 0.0
-            for i in range(len(block)):
-                total += left[i] * residuals[i]
-            gradient[j] += total
-            for k in range(j + 1):
-                right, total = columns[k, start:], 0.0
-                for i in range(len(block)):
-                    total += left[i] * curvatures[i] * right[i]
-                hessian[j, k] += total
-                hessian[k, j] = hessian[j, k]
-    return gradient, hessian
+    """Returns the gradient and the Hessian."""
+    p = 1 / (1 + np.exp(-theta @ columns))
+    gradient = columns @ (weights * (p - labels)) + CONVEXITY * theta
+    return gradient, (columns * (weights * p * (1 - p))) @ columns.T + CONVEXITY * np.eye(WIDTH)
 
 
 def loss(columns: F64, labels: F64, weights: F64, theta: F64) -> float:
@@ -91,7 +73,7 @@ def in_registers(row: F64) -> tuple[float, ...]:
 
 @kernel
 def sgd_steps(features: F64, drawn: Colours, done: int, states: F64) -> None:
-    """Takes one step per row of `drawn` in every run. The runs are interleaved to hide the latency of `exp`."""
+    """Takes one step per row of `drawn` in every run. The runs are interleaved to hide the sigmoid's latency."""
     for step in range(len(drawn)):
         t = done + step
         first, second = 2 / (4 * SMOOTHNESS + CONVEXITY * t), 8 / (16 * SMOOTHNESS + CONVEXITY * t)
@@ -103,7 +85,7 @@ def sgd_steps(features: F64, drawn: Colours, done: int, states: F64) -> None:
                 z = 0.0
                 for j in range(WIDTH):
                     z += row[j] * state[j * LANES + lane]
-                state[RESIDUALS + lane] = 1 / (1 + exp(-z)) - label
+                state[RESIDUALS + lane] = sigmoid(z) - label
         for index in range(RUNS):
             state, row = states[index], in_registers(features[drawn[step, index] >> 8])
             for j in range(WIDTH):

@@ -7,18 +7,40 @@ import numpy as np
 from work import Cell, Peer, Work
 
 from compiled import F64, Ints, kernel
+from compiled.shared import sigmoid
 
 UNITS, ROWS = 16, 200
+BLOCK = 32
 
 
 @kernel
-def linear_steps(rows: F64, order: Ints, step_size: float, weights: F64) -> None:
-    a, b, c, d = weights[0], weights[1], weights[2], weights[3]
-    for i in order:
-        p, q, r, s = rows[i, 0], rows[i, 1], rows[i, 2], rows[i, 3]
-        step = step_size / (1 + math.exp(a * p + b * q + c * r + d * s))
-        a, b, c, d = a + step * p, b + step * q, c + step * r, d + step * s
-    weights[0], weights[1], weights[2], weights[3] = a, b, c, d
+def linear_steps(rows: F64, order: Ints, step_size: float, weights: F64, buffer: F64) -> None:
+    """As in our program, each block of steps is solved by fixed-point iteration, which vectorises the sigmoids.
+
+    `buffer` has a block's four columns, its margins and its increments. The length of `order` is a multiple of `BLOCK`.
+    """
+    margins, steps = 4 * BLOCK, 5 * BLOCK
+    for start in range(0, len(order), BLOCK):
+        for i in range(BLOCK):
+            for j in range(4):
+                buffer[j * BLOCK + i] = rows[order[start + i], j]
+        a, b, c, d = weights[0], weights[1], weights[2], weights[3]
+        for i in range(BLOCK):
+            p, q, r, s = buffer[i], buffer[BLOCK + i], buffer[2 * BLOCK + i], buffer[3 * BLOCK + i]
+            buffer[margins + i] = a * p + b * q + c * r + d * s
+        for _ in range(BLOCK):
+            for i in range(BLOCK):
+                buffer[steps + i] = step_size * sigmoid(-buffer[margins + i])
+            a, b, c, d, change = weights[0], weights[1], weights[2], weights[3], 0.0
+            for i in range(BLOCK):
+                p, q, r, s = buffer[i], buffer[BLOCK + i], buffer[2 * BLOCK + i], buffer[3 * BLOCK + i]
+                margin, step = a * p + b * q + c * r + d * s, buffer[steps + i]
+                change += abs(margin - buffer[margins + i])
+                buffer[margins + i] = margin
+                a, b, c, d = a + step * p, b + step * q, c + step * r, d + step * s
+            if change < 1e-12:
+                break
+        weights[0], weights[1], weights[2], weights[3] = a, b, c, d
 
 
 def real_data(rng: np.random.Generator, _cell: Cell) -> float:
@@ -27,8 +49,8 @@ def real_data(rng: np.random.Generator, _cell: Cell) -> float:
     inputs = (table[:, :-1] - table[:, :-1].mean(axis=0)) / table[:, :-1].std(axis=0)
     rows = np.where(table[:, -1:] == 0, inputs, -inputs)
     weights, step_size = np.zeros(4), 4 / np.linalg.norm(rows, 2) ** 2
-    for _ in range(200):
-        linear_steps(rows, rng.integers(len(rows), size=100 * len(rows)), step_size, weights)
+    for _ in range(125):
+        linear_steps(rows, rng.integers(len(rows), size=160 * len(rows)), step_size, weights, np.zeros(6 * BLOCK))
     return float(np.logaddexp(0, -rows @ weights).sum())
 
 
@@ -42,7 +64,7 @@ def network_steps(images: F64, labels: F64, order: Ints, hidden: F64, outer: F64
                 total += hidden[j, i] * images[row, i]
             units[j] = max(total, 0.0)
             output += outer[j] * units[j]
-        step = 0.02 * labels[row] / (1 + math.exp(labels[row] * output))
+        step = 0.02 * labels[row] * sigmoid(-labels[row] * output)
         for j in range(UNITS):
             if units[j] > 0:
                 delta = step * outer[j]

@@ -26,6 +26,19 @@ def exp(x: float) -> float:
 
 
 @kernel
+def sigmoid(x: float) -> float:
+    """Returns 1 / (1 + e⁻ˣ). As in our program, a rational approximation of eʳ lets one division serve both."""
+    x = min(max(x, -700.0), 64.0)
+    k = np.floor(0.5 - x * (1 / math.log(2)))
+    r = -x - k * math.log(2)
+    square = r * r
+    even = 1 + square * (0.11110789540903851 + square * 0.0009917419657173956)
+    odd = r * (0.5 + square * (0.013887281037853989 + square * 3.304200739576927e-5))
+    power = float(np.int64((np.int64(np.int32(k)) + 1023) << 52).view(np.float64))
+    return (even - odd) / (power * (even + odd) + (even - odd))
+
+
+@kernel
 def exp32(x: np.float32) -> np.float32:
     """Returns eˣ in single precision, for x < 88."""
     x = max(x, f32(-80))

@@ -50,6 +50,9 @@ pub fn cells(manifest: &Manifest, size: Size) -> Vec<Cell> {
     replicates(manifest, size, all).collect()
 }
 
+/// The maximum number of grid points of one experiment at one size; more is treated as a mistake.
+pub(crate) const MAX_POINTS: u64 = 200_000;
+
 /// Counts an experiment's grid points without building them. A duplicate case counts twice.
 pub fn count_points(experiment: &ExperimentSpec, size: Size) -> u64 {
     let cases = experiment.cases.len().max(1) as u64;

@@ -4,13 +4,12 @@ use std::collections::BTreeSet;
 
 use super::experiment::ExperimentDraft;
 use super::reader::{Node, Table};
-use super::rules::MAX_POINTS;
 use super::variation::differing;
 use super::{axes, scoring};
 use crate::axes::Axes;
 use crate::claims::{groups, tasks};
 use crate::diagnostics::{Problem, Span, list};
-use crate::grid;
+use crate::grid::{self, MAX_POINTS};
 use crate::model::{
     At, Checkpoint, Choice, Combine, Comparison, Criterion, Estimand, Field, Reading, Scoring,
     Selection, Statistic, Study, Test,

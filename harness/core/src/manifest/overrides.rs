@@ -1,9 +1,9 @@
 //! Overrides axis values for one run.
 
-use super::rules::{MAX_POINTS, MAX_STEPS, is_step, too_many};
+use super::rules::{MAX_STEPS, is_step, too_many};
 use crate::axes::Axes;
 use crate::diagnostics::{list, nearest};
-use crate::grid;
+use crate::grid::{self, MAX_POINTS};
 use crate::model::{ExperimentSpec, Manifest};
 use crate::size::{PerSize, Size};
 use crate::value::Value;

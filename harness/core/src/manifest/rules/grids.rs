@@ -5,14 +5,11 @@ use std::rc::Rc;
 
 use crate::axes::Axes;
 use crate::diagnostics::{Problem, Span};
-use crate::grid;
+use crate::grid::{self, MAX_POINTS};
 use crate::manifest::experiment::ExperimentDraft;
 use crate::manifest::paper::Draft;
 use crate::model::{ExperimentSpec, Selection};
 use crate::size::Size;
-
-/// The maximum number of grid points of one experiment at one size; more is treated as a mistake.
-pub(in crate::manifest) const MAX_POINTS: u64 = 200_000;
 
 /// The grid points of each experiment with a valid grid, keyed by the experiment's span.
 pub(in crate::manifest) struct Grids(BTreeMap<Span, [Rc<Vec<Axes>>; 4]>);

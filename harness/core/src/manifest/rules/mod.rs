@@ -19,7 +19,7 @@ use std::collections::BTreeMap;
 
 pub(super) use self::documented::documented;
 pub(super) use self::evidence::evidence;
-pub(super) use self::grids::{Grids, MAX_POINTS, Subject};
+pub(super) use self::grids::{Grids, Subject};
 pub(super) use self::recorded::{MAX_STEPS, is_step, too_many};
 pub(super) use self::refutable::refutable;
 use super::paper::Draft;

@@ -6,11 +6,10 @@ use toml::de::DeValue;
 
 use super::field;
 use crate::diagnostics::Problem;
-use crate::grid;
+use crate::grid::{self, MAX_POINTS};
 use crate::manifest::axes::{free_values, per_size};
 use crate::manifest::range;
 use crate::manifest::reader::Node;
-use crate::manifest::rules::MAX_POINTS;
 use crate::model::{ExperimentSpec, Study};
 use crate::size::{PerSize, Size};
 use crate::value::Value;

@@ -1,6 +1,6 @@
 //! Small dense factorisations with a fixed order of operations, safe to use inside iterations.
 //!
-//! For set-up and reference solutions, prefer `kit-linalg`, which is more accurate.
+//! For small matrices, `kit-linalg` is more accurate. It is much slower on large ones.
 
 use crate::kernels;
 

@@ -21,6 +21,8 @@ pub(crate) struct Papers {
     pub(crate) all: Vec<Paper>,
     /// Whether the project contains one of the compiled papers.
     pub(crate) has_builtin_paper: bool,
+    /// The folders of papers that this program was built without.
+    pub(crate) uncompiled: Vec<PathBuf>,
     folders: BTreeMap<&'static str, PathBuf>,
     workers: Vec<(&'static str, Worker)>,
     /// Created on first use, because that reads their sources and starts processes.
@@ -30,7 +32,7 @@ pub(crate) struct Papers {
 impl Papers {
     /// Scans a project. Fails if two folders hold papers with the same slug.
     pub(crate) fn scan(root: &Path, compiled: &[&Paper]) -> Result<Self> {
-        let (mut all, mut workers) = (Vec::new(), Vec::new());
+        let (mut all, mut workers, mut uncompiled) = (Vec::new(), Vec::new(), Vec::new());
         let mut found: BTreeMap<&str, PathBuf> = BTreeMap::new();
         let mut has_builtin_paper = false;
         for folder in folders(root) {
@@ -41,6 +43,7 @@ impl Papers {
             } else {
                 let is_here = |paper: &&&Paper| folder != root && folder.ends_with(paper.slug);
                 let Some(paper) = compiled.iter().find(is_here) else {
+                    uncompiled.push(folder);
                     continue;
                 };
                 has_builtin_paper = true;
@@ -68,6 +71,7 @@ impl Papers {
             root: root.to_owned(),
             all,
             has_builtin_paper,
+            uncompiled,
             folders: found,
             workers,
             programs: OnceLock::new(),

@@ -122,6 +122,17 @@ impl Project {
         self.papers().iter().any(|paper| paper.slug == slug)
     }
 
+    /// Returns whether a paper has a committed report, but is not compiled into this program.
+    pub(crate) fn has_uncompiled_report(&self) -> bool {
+        let reports = self.root.join("reports/quick");
+        let mut slugs = self
+            .papers
+            .uncompiled
+            .iter()
+            .filter_map(|folder| folder.file_name());
+        slugs.any(|slug| reports.join(slug).is_dir())
+    }
+
     /// Returns the command that starts the program in this project, for messages.
     pub const fn call(&self) -> &'static str {
         if self.papers.has_builtin_paper && !self.is_release() {

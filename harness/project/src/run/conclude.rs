@@ -162,6 +162,10 @@ fn update_other_pages(project: &Project, size: Size, papers: &[PaperRun]) -> Res
             render_report(project, &project.load_one(slug)?, other, check_only)?;
         }
     }
+    // The overview would lose the papers that this program was built without.
+    if project.has_uncompiled_report() {
+        return Ok(false);
+    }
     let check_only = false;
     let renewed = overview(project, check_only);
     if let Err(error) = &renewed {

@@ -134,3 +134,19 @@ fn a_lone_setting_keeps_its_name() {
     let folder = imported("method,acc\nadam,1\nadam,2\nsgd,\nsgd,\n", keys);
     assert_contains(&page(&folder), &["| method | runs |", "| adam | 2 |"]);
 }
+
+#[test]
+fn tied_tasks_are_named_and_not_counted() {
+    let mut table = "method,task,score\n".to_owned();
+    for task in 0..40 {
+        let lead = if task < 7 { 10 + task } else { 0 };
+        writeln!(table, "a,t{task},{}\nb,t{task},50", 50 + lead).expect("a string");
+    }
+    let keys = "axes = \"method\"\ntasks = \"task\"\nmetrics.score = \"higher\"\n\
+                [[claim]]\ntest = \"a beats b\"\n[[claim]]\ntest = \"a matches b within 1%\"\n";
+    let folder = imported(&table, keys);
+    folder.succeed(&RUN);
+    let page = |name: &str| read(&folder, &format!("{REPORT}/{name}"));
+    assert_contains(&page("README.md"), &["tie on 33 of 40 tasks"]);
+    assert_contains(&page("claims/C1.md"), &["n = 7"]);
+}

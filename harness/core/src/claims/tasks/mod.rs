@@ -124,7 +124,8 @@ fn judge(question: &Question<'_>, pairs: &[[&Score; 2]]) -> Comparison {
     });
     let interval = |level| Interval {
         low: plus.lower_limit(level),
-        high: -minus.lower_limit(level),
+        // Negation would give −0.
+        high: 0.0 - minus.lower_limit(level),
         coverage: level,
     };
     let inner = interval(levels.meet);
@@ -137,10 +138,8 @@ fn judge(question: &Question<'_>, pairs: &[[&Score; 2]]) -> Comparison {
     let [wins, losses] =
         [1.0, -1.0].map(|side| leads.iter().filter(|lead| side * **lead > 0.0).count());
     let ends = sorted(&[sign * leads[0], sign * leads[n - 1]]);
-    let cause = obstacle(
-        pairs,
-        (drops_ties && n >= MIN_TASKS).then_some(wins + losses),
-    );
+    let untied = (drops_ties && n >= MIN_TASKS).then_some(wins + losses);
+    let cause = obstacle(pairs, untied);
     let state = match cause {
         Some(_) => PartState::Undecided,
         None => part::state(&criterion, &inner, &interval(levels.miss)),
@@ -151,7 +150,7 @@ fn judge(question: &Question<'_>, pairs: &[[&Score; 2]]) -> Comparison {
         } else {
             Estimand::Median
         },
-        n,
+        n: untied.filter(|_| cause.is_none()).unwrap_or(n),
         estimate: plus.centre.max(inner.low).min(inner.high),
         low: inner.low,
         high: inner.high,
@@ -186,8 +185,15 @@ fn judge(question: &Question<'_>, pairs: &[[&Score; 2]]) -> Comparison {
         ""
     };
     let side = question.sides[0].clone().unwrap_or_default();
+    let note = match n - part.n {
+        // A few ties are usual, and hardly change the estimate.
+        ties if 10 * ties > n => Some(format!(
+            "the sides tie on {ties} of {n} tasks, which the estimate leaves out"
+        )),
+        _ => (n < MIN_TASKS && cause.is_none()).then_some(covered),
+    };
     Comparison {
-        notes: Vec::from_iter((n < MIN_TASKS && cause.is_none()).then_some(covered)),
+        notes: Vec::from_iter(note),
         description: format!(
             "{side} is better on {wins} and worse on {losses} of {n} tasks; {method}.{widened}"
         ),

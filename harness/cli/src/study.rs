@@ -5,6 +5,8 @@ use harness_report::{Results, StudySummary};
 use crate::output;
 
 const MAX_SETTINGS: usize = 12;
+/// The number of runs that a note names in the terminal.
+const MAX_NAMED: usize = 5;
 
 /// Returns the best settings and the notes on the runs; nothing for a paper that is no study.
 pub(crate) fn lines(results: &Results<'_>) -> Vec<String> {
@@ -25,10 +27,9 @@ pub(crate) fn lines(results: &Results<'_>) -> Vec<String> {
         lines.push(output::columns(&summary.table(MAX_SETTINGS, 1)));
     }
     lines.extend(
-        [summary.comparisons(results), summary.notes()]
-            .concat()
-            .iter()
-            .map(|note| output::wrapped(note) + "\n"),
+        (summary.comparisons(results).into_iter())
+            .chain(summary.notes().into_iter().map(shortened))
+            .map(|note| output::wrapped(&note) + "\n"),
     );
     if results.manifest.claims.is_empty() {
         lines.push(
@@ -36,4 +37,13 @@ pub(crate) fn lines(results: &Results<'_>) -> Vec<String> {
         );
     }
     lines
+}
+
+/// Cuts a note's list of runs, which would push the verdicts off the screen.
+fn shortened(note: String) -> String {
+    let list = note.find(": ").unwrap_or(note.len());
+    match note[list..].match_indices("; ").nth(MAX_NAMED - 1) {
+        Some((end, _)) => format!("{}; the report names more.", &note[..list + end]),
+        None => note,
+    }
 }

@@ -120,10 +120,13 @@ impl Source for Table {
     }
 }
 
+fn is_natural(step: f64) -> bool {
+    (0.0..1e18).contains(&step) && step.fract() == 0.0
+}
+
 /// Turns values in the order of their distinct steps into a curve. If a step is no natural number, such as epoch
 /// 0.5, or if the steps start again, the values are numbered from 1.
 fn curve(points: &[(f64, f64)]) -> impl Iterator<Item = (u64, f64)> {
-    let is_natural = |step: f64| (0.0..1e18).contains(&step) && step.fract() == 0.0;
     let keeps_steps =
         points.iter().all(|(step, _)| is_natural(*step)) && points.is_sorted_by(|a, b| a.0 < b.0);
     (1..).zip(points).map(move |(number, (step, value))| {

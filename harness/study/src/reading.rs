@@ -73,6 +73,9 @@ impl Reader<'_> {
             reading.notes.extend(best.map(|best| format!(
                 "Trainer's best checkpoint is not its last. If the script loads the best model at the end, score it with `at = {{ best = \"{best}\" }}`."
             )));
+            reading.notes.extend(curve.is_numbered.then(|| {
+                "Steps are fractional or negative, so each run's values are numbered from 1. Compare only runs that log equally often, or name a column of integers in `step`.".to_owned()
+            }));
             reading.curves.push(curve.points);
         }
         match step.filter(|step| !known.iter().any(|name| is_called(name, step))) {

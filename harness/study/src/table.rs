@@ -17,9 +17,9 @@ use harness_core::{Axes, Cell, CellResult, Outcome, Value};
 use self::files::Files;
 use self::notes::Notes;
 use crate::columns::{Column, Columns, NONE, refined};
-use crate::curve;
 use crate::names::Name;
 use crate::pattern::Pattern;
+use crate::{curve, is_natural};
 
 const MAX_SETTINGS: usize = 50_000;
 /// The states of runs whose metrics are not final, in Weights & Biases, `MLflow` and Optuna.
@@ -53,6 +53,8 @@ pub(crate) struct Table {
     settings: BTreeMap<Axes, Range<usize>>,
     /// The seed of each replicate. Runs without a seed have later replicates.
     seeds: Vec<Value>,
+    /// The distinct steps in ascending order if some are no natural numbers, and otherwise empty.
+    ranked_steps: Vec<f64>,
     /// The values of each metric, in the order of the file.
     metrics: Vec<Vec<Option<f64>>>,
 }
@@ -114,6 +116,7 @@ impl Table {
             rows: Vec::new(),
             settings: BTreeMap::new(),
             seeds: Vec::new(),
+            ranked_steps: Vec::new(),
             study,
         };
         let (points, spellings) = table.locate_rows(columns)?;
@@ -146,6 +149,7 @@ impl Table {
         if table.study.step.is_some() {
             blanks::mark_divergence(&table.rows, &columns.origins, &mut table.metrics);
         }
+        table.rank_steps();
         table.imported.unused_folds = table.unused_folds(columns);
         let notes = Notes {
             table: &table,
@@ -231,6 +235,26 @@ impl Table {
         Ok((points, spellings))
     }
 
+    /// Lists the steps if curves cannot hold them. Ranks over the whole table keep equal steps of different runs equal.
+    fn rank_steps(&mut self) {
+        let steps = self.rows.iter().map(|row| row.step);
+        let steps = steps.filter(|step| step.is_finite());
+        if !steps.clone().all(is_natural) {
+            self.ranked_steps = steps.collect();
+            self.ranked_steps.sort_by(f64::total_cmp);
+            self.ranked_steps.dedup();
+            self.imported.has_ranked_steps = true;
+        }
+    }
+
+    /// Returns a row's step, or its rank from 1.
+    fn step_number(&self, step: f64) -> f64 {
+        if self.ranked_steps.is_empty() {
+            return step;
+        }
+        (self.ranked_steps.partition_point(|other| *other < step) + 1) as f64
+    }
+
     /// Returns whether a column is the seed or an axis.
     fn identifies_runs(&self, name: &str) -> bool {
         self.study.seed.as_deref() == Some(name)
@@ -277,15 +301,18 @@ impl Table {
         let rows = &rows[rows.partition_point(|row| row.replicate < cell.replicate)..];
         let run = &rows[..rows.partition_point(|row| row.replicate == cell.replicate)];
         let (mut points, mut repeats) = (Vec::new(), Vec::new());
-        let after_last = last_step(run) + 1.0;
+        let after_last = self.step_number(last_step(run)) + 1.0;
         for (metric, values) in self.study.metrics.iter().zip(&self.metrics) {
             points.clear();
             for rows in steps(run) {
                 repeats.clear();
                 repeats.extend(rows.iter().filter_map(|row| values[row.index]));
-                points.extend(
-                    (!repeats.is_empty()).then(|| (rows[0].step.min(after_last), mean(&repeats))),
-                );
+                points.extend((!repeats.is_empty()).then(|| {
+                    (
+                        self.step_number(rows[0].step).min(after_last),
+                        mean(&repeats),
+                    )
+                }));
             }
             for (step, value) in curve(&points) {
                 match self.study.step {

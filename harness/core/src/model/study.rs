@@ -51,6 +51,8 @@ pub struct Study {
     pub notes: Vec<String>,
     /// See [`Imported::unused_folds`].
     pub(crate) unused_folds: Option<String>,
+    /// See [`Imported::has_ranked_steps`].
+    pub(crate) has_ranked_steps: bool,
     /// The default `at` and `tune-on` of claims.
     pub(crate) scoring: super::Scoring,
 }
@@ -70,6 +72,17 @@ pub struct Field {
 }
 
 impl Study {
+    /// Returns what the steps of the study's curves count.
+    pub(crate) fn step_label(&self) -> String {
+        let column = self.step.as_deref().unwrap_or("step");
+        let prefix = if self.has_ranked_steps {
+            "rank of "
+        } else {
+            ""
+        };
+        format!("{prefix}{column}")
+    }
+
     /// The name of a study's experiment.
     pub const EXPERIMENT: &str = "runs";
     /// The random stream behind `{seed}`.
@@ -196,6 +209,8 @@ pub struct Imported {
     pub runs: BTreeMap<Axes, Vec<u32>>,
     /// A column of cross-validation folds that the manifest does not use, so that the runs are not independent.
     pub unused_folds: Option<String>,
+    /// Whether steps are replaced by their ranks among all steps, because some are fractional or negative.
+    pub has_ranked_steps: bool,
     /// See [`Study::notes`].
     pub notes: Vec<String>,
 }

@@ -8,7 +8,7 @@ use harness_core::user_file::excerpt;
 
 use super::{Output, is_called};
 use crate::log::Split;
-use crate::{STEPS, listed};
+use crate::{STEPS, is_natural, listed};
 
 /// A row and its number; `None` is blank.
 type Entry = (usize, Option<f64>);
@@ -30,6 +30,8 @@ pub(crate) struct Curve<'a> {
     pub(crate) points: Vec<(u64, f64)>,
     pub(crate) column: &'a str,
     pub(crate) last_row: usize,
+    /// Whether the values are numbered because a step is fractional or negative.
+    pub(crate) is_numbered: bool,
 }
 
 impl Output {
@@ -58,6 +60,7 @@ impl Output {
             points: crate::curve(&points).collect(),
             column,
             last_row: *last_row,
+            is_numbered: points.len() > 1 && !points.iter().all(|(step, _)| is_natural(*step)),
         }))
     }
 

@@ -34,6 +34,7 @@ impl Notes<'_> {
                 "Unfinished runs are not used",
                 runs(unfinished).filter_map(state),
             ),
+            self.ranked_steps(),
             self.missing(),
             self.repeated(),
             self.short(),
@@ -89,6 +90,16 @@ impl Notes<'_> {
             }
         });
         note("Missing runs", names)
+    }
+
+    fn ranked_steps(&self) -> Option<String> {
+        let (column, steps) = (self.table.study.step.as_ref()?, &self.table.ranked_steps);
+        Some(format!(
+            "Steps are the ranks of {column}, which has fractional or negative values: step 1 is {column} {}, and step {} is {column} {}.",
+            steps.first()?,
+            steps.len(),
+            steps.last()?
+        ))
     }
 
     fn repeated(&self) -> Option<String> {

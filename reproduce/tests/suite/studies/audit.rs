@@ -204,3 +204,32 @@ fn a_confirmation_is_part_of_the_report_and_the_cache() {
         folder.succeed(&[command]);
     }
 }
+
+#[test]
+fn fractional_steps_of_different_runs_stay_aligned() {
+    let keys = "results = \"runs.csv\"\naxes = \"method\"\nseed = \"seed\"\nstep = \"epoch\"";
+    let claims = format!("{BEATS}\nat = {{ step = 4 }}\n[[claim]]\n{BEATS}");
+    let folder = folder(keys, &claims);
+    let mut text = "method,seed,epoch,acc\n".to_owned();
+    for seed in 0..5 {
+        // a leads by about 5 at every epoch, and logs twice as often.
+        for half in 1..=8_u32 {
+            let (epoch, base) = (0.5 * f64::from(half), f64::from(5 * half + seed));
+            let lead = 5.0 + 0.1 * f64::from(seed % 3);
+            writeln!(text, "a,{seed},{epoch},{}", base + lead).expect("a string");
+            if half % 2 == 0 {
+                writeln!(text, "b,{seed},{epoch},{base}").expect("a string");
+            }
+        }
+    }
+    folder.write("runs.csv", &text);
+    assert_contains(
+        &output(&folder),
+        &[
+            "C1 reproduced",
+            "C2 reproduced",
+            "step 4 is the rank of epoch, not epoch 4",
+            "step 1 is epoch 0.5, and step 8 is epoch 4",
+        ],
+    );
+}

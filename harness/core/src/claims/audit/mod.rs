@@ -11,7 +11,7 @@ pub(super) mod statistic;
 
 pub(super) use self::runs::{Facts, Observation, Question, Setting};
 use super::finding::{Part, PartState};
-use crate::model::{Concern, Rules, Study};
+use crate::model::{At, Concern, Rules, Study, Test};
 
 // The control names of the audit's rows in `claims.csv`.
 const MISSING: &str = "audit: missing run";
@@ -83,6 +83,18 @@ impl Comparison {
             self.leave_undecided(format!("{fact}, and that could decide the claim{remedy}"));
         } else {
             self.notes.push(fact);
+        }
+    }
+
+    /// Says what a claim's `step` means if it is not a value of the table's column.
+    fn note_ranked_step(&mut self, study: &Study, test: &Test) {
+        let at = test.statistic.reading().map(|reading| &reading.at);
+        if let (Some(At::Step(step)), true) = (at, study.has_ranked_steps) {
+            let column = study.step.as_deref().unwrap_or("step");
+            self.notes.push(format!(
+                "step {step} is the {}, not {column} {step}, because that column has fractional or negative values",
+                study.step_label()
+            ));
         }
     }
 

@@ -3,7 +3,7 @@
 use super::{Comparison, Observation, PEAK, PEAK_REMEDY, Question, Setting, is_shorter, range};
 use crate::claims::finding::PartState;
 use crate::diagnostics::list_of;
-use crate::model::Concern;
+use crate::model::{Concern, Study};
 use crate::statistics::standard_deviation;
 
 /// The number of settings that a note names.
@@ -33,6 +33,7 @@ pub(in crate::claims) fn audit<'a>(
     };
     if let Some(study) = question.study {
         result.check_folds(study);
+        result.note_ranked_step(study, question.test);
         if !study.unconfirmed.is_empty() {
             result.notes.push(
                 "the choices under `unconfirmed` in paper.toml could change this verdict"
@@ -244,8 +245,7 @@ impl<'a> Sides<'a> {
         let unit = self
             .question
             .study
-            .and_then(|study| study.step.as_deref())
-            .unwrap_or("step");
+            .map_or_else(|| "step".to_owned(), Study::step_label);
         let ends = pair.iter().filter_map(|index| {
             let (low, high) = self.steps(&[*index])?;
             Some(format!(

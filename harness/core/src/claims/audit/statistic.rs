@@ -44,6 +44,7 @@ pub(in crate::claims) fn audit(
     let holds_with = |others: &[&Measurement], state| judge(others, drops_diverged).state == state;
     let all = rows.len();
     result.check_folds(study);
+    result.note_ranked_step(study, test);
     let missing = rows.iter().filter(|row| is_missing(row)).count();
     if missing > 0 {
         let text = format!("runs are missing in {missing} of {all} replicates");

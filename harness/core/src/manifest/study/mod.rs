@@ -248,6 +248,7 @@ fn columns(
         runs,
         notes,
         unused_folds,
+        has_ranked_steps,
     }) = imported
     {
         spec.cases = runs
@@ -259,6 +260,7 @@ fn columns(
         spec.replicates = PerSize::same(last.map_or(1, |last| last + 1));
         study.notes.clone_from(notes);
         study.unused_folds.clone_from(unused_folds);
+        study.has_ranked_steps = *has_ranked_steps;
     }
 }
 
@@ -295,12 +297,12 @@ fn declare_metrics(study: &Study, spec: &mut ExperimentSpec) {
     // Each task has a panel, and folds are pooled like seeds.
     let panels = take(study.task_axis());
     take(study.fold_axis());
-    let step = study.step.as_deref().unwrap_or("step");
+    let step = study.step_label();
     let figure = |metric: &Field| Figure {
         id: metric.name.clone(),
         title: format!("{} by {step}", metric.column),
         y: metric.name.clone(),
-        x_label: step.to_owned(),
+        x_label: step.clone(),
         y_label: metric.column.clone(),
         series: series.clone(),
         panels: panels.clone(),

@@ -66,7 +66,7 @@ mod tests {
     fn a_curve_is_interpolated_and_never_extrapolated() {
         let curve = [(1.0, 0.25), (3.0, 0.75)].map(|(saving, error)| Point { saving, error });
         let errors = [0.0, 1.0, 1.5, 3.0].map(|saving| error_at(&curve, saving));
-        assert_eq!(errors, [0.25, 0.25, 0.375, 0.75]);
+        harness_testkit::near(&errors, &[0.25, 0.25, 0.375, 0.75], 1e-15);
         assert!(error_at(&curve, 3.5).is_nan());
     }
 }

@@ -31,7 +31,7 @@ struct BrowserView<'a> {
     groups: Vec<TopicGroup>,
     /// The name and page of each race that has a report.
     races: Vec<(String, String)>,
-    has_index: bool,
+    has_claims_page: bool,
     /// The normalisation rules of the search, as `from=to` separated by spaces.
     replacements: String,
     rows: Vec<ClaimRow<'a>>,
@@ -143,7 +143,7 @@ pub(crate) fn list(
             .into_iter()
             .map(|(name, page)| (name, links::html(&page)))
             .collect(),
-        has_index: root.join("reports/README.md").is_file(),
+        has_claims_page: root.join("reports/claims.md").is_file(),
         replacements: rules.collect::<Vec<_>>().join(" "),
         sizes: sizes.collect(),
         slugs,

@@ -60,6 +60,10 @@ fn flat_list(bytes: &[u8], file: &DataFile) -> Result<Vec<f64>, String> {
 
 /// Parses comma-separated numbers after `skipped` header lines, and checks their shape.
 fn numbers(text: &str, skipped: usize, file: &DataFile) -> Result<Vec<f64>, String> {
+    let body = text.splitn(skipped + 1, '\n').nth(skipped);
+    if let Some(values) = body.and_then(|body| integers(body, file.rows, file.columns)) {
+        return Ok(values);
+    }
     let mut values = Vec::with_capacity(file.rows * file.columns);
     let mut rows = 0;
     for (index, line) in text.lines().enumerate().skip(skipped) {
@@ -90,5 +94,59 @@ fn numbers(text: &str, skipped: usize, file: &DataFile) -> Result<Vec<f64>, Stri
         Ok(values)
     } else {
         Err(format!("{rows} rows, expected {}", file.rows))
+    }
+}
+
+/// A fast path for pixels: parses complete lines of unsigned integers with up to nine digits. Returns `None` for any
+/// other text or shape.
+fn integers(text: &str, rows: usize, columns: usize) -> Option<Vec<f64>> {
+    let mut values = vec![0.0; rows * columns];
+    let (mut bytes, mut slots) = (text.as_bytes(), &mut values[..]);
+    let (mut number, mut digits, mut column) = (0_u32, 0, 1);
+    // Unlike iterators, slice patterns need no inlining, which this crate's optimisation level limits.
+    while let [byte, rest @ ..] = bytes {
+        bytes = rest;
+        if matches!(byte, b'0'..=b'9') && digits < 9 {
+            (number, digits) = (10 * number + u32::from(byte - b'0'), digits + 1);
+            continue;
+        }
+        column = match (byte, digits) {
+            (b',', 1..) => column + 1,
+            (b'\n', 1..) if column == columns => 1,
+            _ => return None,
+        };
+        let [slot, rest @ ..] = slots else {
+            return None;
+        };
+        (*slot, slots, number, digits) = (f64::from(number), rest, 0, 0);
+    }
+    (slots.is_empty() && text.ends_with('\n')).then_some(values)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_fast_path_accepts_only_what_the_standard_parser_reads() {
+        let mut accepted = 0;
+        for length in 0..=8 {
+            for code in 0..5_usize.pow(length) {
+                let symbol = |place| ['0', '7', ',', '\n', '-'][code / 5_usize.pow(place) % 5];
+                let text: String = (0..length).map(symbol).collect();
+                for (rows, columns) in [(1, 1), (1, 2), (2, 1), (2, 2)] {
+                    let Some(values) = integers(&text, rows, columns) else {
+                        continue;
+                    };
+                    let row = |line: &str| line.split(',').map(|x| x.parse().unwrap()).collect();
+                    let expected: Vec<Vec<f64>> = text.lines().map(row).collect();
+                    assert_eq!(Vec::from_iter(values.chunks(columns)), expected, "{text:?}");
+                    accepted += 1;
+                }
+            }
+        }
+        assert!(accepted > 1000);
+        assert_eq!(integers("999999999\n", 1, 1), Some(vec![999_999_999.0]));
+        assert_eq!(integers("4294967296\n", 1, 1), None);
     }
 }

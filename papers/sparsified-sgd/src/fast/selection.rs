@@ -74,27 +74,34 @@ impl Selector {
         self.ranked.clear();
         self.ranked.extend_from_slice(&self.keys);
         let position = self.ranked.len() - k;
-        let (_, smallest, above) = self.ranked.select_nth_unstable(position);
-        let smallest = *smallest;
-        let larger = above.iter().filter(|key| **key > smallest).count();
-        // Candidates are in index order, so the result is sorted and ties go to the lowest index.
-        let mut ties = k - larger;
-        // One spare slot lets the loop write every candidate unconditionally, which avoids an
-        // unpredictable branch.
-        selected.resize(k + 1, 0);
-        let mut count = 0;
-        for (key, index) in self.keys.iter().zip(&self.candidates) {
-            let tied = *key == smallest && ties > 0;
-            selected[count] = *index;
-            count += usize::from(*key > smallest || tied);
-            ties -= usize::from(tied);
-        }
-        selected.truncate(k);
+        let (below, &mut smallest, _) = self.ranked.select_nth_unstable(position);
+        let losing_ties = below.iter().filter(|key| **key == smallest).count();
+        self.keep_candidates(smallest, losing_ties, selected);
         self.cutoff = f64::from_bits(smallest);
         // This many surplus candidates cost a fraction of another pass over the values.
         if self.candidates.len() > k + 4 + values.len() / 256 {
             self.tightness = (1.08 * (self.tightness + 1.0) - 1.0).min(60.0);
         }
+    }
+
+    /// Selects the candidates that reach `smallest`, except the last `losing_ties` that equal it.
+    fn keep_candidates(&self, smallest: u64, losing_ties: usize, selected: &mut Vec<u32>) {
+        let length = self.keys.len();
+        let ties = (0..length).rev().filter(|at| self.keys[*at] == smallest);
+        let first_loser = ties.take(losing_ties).last().unwrap_or(length);
+        selected.resize(length, 0);
+        let (slots, mut count) = (&mut selected[..], 0);
+        for (part, threshold) in [
+            (0..first_loser, smallest),
+            (first_loser..length, smallest + 1),
+        ] {
+            // Writing every candidate avoids an unpredictable branch.
+            for (key, index) in self.keys[part.clone()].iter().zip(&self.candidates[part]) {
+                slots[count] = *index;
+                count += usize::from(*key >= threshold);
+            }
+        }
+        selected.truncate(count);
     }
 
     /// Selects by removing the first maximum `k` times.
@@ -221,15 +228,7 @@ impl Selector {
 
     /// Collects the indices and magnitudes of the marked entries.
     fn collect_candidates(&mut self, values: &[f64]) {
-        self.candidates.clear();
-        for (word_index, word) in self.mask.iter().enumerate() {
-            let mut word = *word;
-            while word != 0 {
-                let index = word_index * WORD_BITS + word.trailing_zeros() as usize;
-                self.candidates.push(index as u32);
-                word &= word - 1;
-            }
-        }
+        set_bits(&self.mask, &mut self.reached, &mut self.candidates);
         self.keys.clear();
         let keys = self.candidates.iter();
         self.keys
@@ -255,6 +254,39 @@ impl Selector {
 
 fn magnitude(value: f64) -> u64 {
     value.to_bits() & MAGNITUDE_MASK
+}
+
+/// Writes the positions of the set bits to `positions`, in increasing order. `occupied` is a buffer.
+fn set_bits(mask: &[u64], occupied: &mut Vec<u32>, positions: &mut Vec<u32>) {
+    /// The number of positions per write. The next word overwrites any surplus, so most words take
+    /// one write and the loop's branch is predictable.
+    const GROUP: usize = 4;
+    occupied.resize(mask.len(), 0);
+    vectorised_call(
+        #[inline(always)]
+        || {
+            let (occupied, mut words, mut total) = (&mut occupied[..], 0, 0);
+            for (index, word) in mask.iter().enumerate() {
+                occupied[words] = index as u32;
+                words += usize::from(*word != 0);
+                total += word.count_ones() as usize;
+            }
+            positions.resize(total + GROUP, 0);
+            let (slots, mut end) = (&mut positions[..], 0);
+            for index in &occupied[..words] {
+                let (mut word, mut next) = (mask[*index as usize], end);
+                end += word.count_ones() as usize;
+                while next < end {
+                    for slot in &mut slots[next..next + GROUP] {
+                        *slot = index * WORD_BITS as u32 + word.trailing_zeros();
+                        word &= word.wrapping_sub(1);
+                    }
+                    next += GROUP;
+                }
+            }
+            positions.truncate(total);
+        },
+    );
 }
 
 /// Writes the upper 32 bits of each block's largest magnitude. Returns false if a block has a NaN,

@@ -89,7 +89,7 @@ pub struct Cluster {
     pub bits_down: u64,
     method: Method,
     rows: Vec<u32>,
-    /// The buffer for the joint gradient of dense SGD.
+    /// The buffer for the joint gradient of dense SGD, which is zero between steps.
     gradient: Vec<f64>,
     /// Without error feedback, the mean over nodes of everything that was dropped.
     dropped: Vec<f64>,
@@ -176,12 +176,18 @@ impl Cluster {
         for node in &mut self.nodes {
             node.sample_rows(self.batch, self.draws, &mut self.rows);
         }
-        self.gradient.clear();
         self.gradient.resize(self.parameters.len(), 0.0);
         let (point, gradient) = (&self.parameters, &mut self.gradient);
         model.add_gradient(point, &self.rows, step_size, gradient);
         model.add_regulariser(point, step_size, gradient);
-        kernels::axpy(-1.0, &self.gradient, &mut self.parameters);
+        kernels::vectorised_call(
+            #[inline(always)]
+            || {
+                for (parameter, gradient) in self.parameters.iter_mut().zip(&mut self.gradient) {
+                    *parameter -= take(gradient);
+                }
+            },
+        );
         self.steps += 1;
         let dense_bits = VALUE_BITS * self.parameters.len() as u64;
         self.bits_sent += dense_bits * self.nodes.len() as u64;

@@ -123,9 +123,16 @@ impl FusedClassifier {
         vectorised_call(
             #[inline(always)]
             || {
-                for (input, row) in first.chunks_exact(hidden).enumerate() {
-                    for (panel, values) in row.chunks(LANES).enumerate() {
-                        round_into(values, &mut panels[panel * width + input]);
+                for (panel, lanes) in panels.chunks_exact_mut(width).enumerate() {
+                    let (start, rows) = (panel * LANES, first.chunks_exact(hidden).zip(lanes));
+                    if start + LANES <= hidden {
+                        for (row, lanes) in rows {
+                            round_into(&row[start..start + LANES], lanes);
+                        }
+                    } else {
+                        for (row, lanes) in rows {
+                            round_into(&row[start..], lanes);
+                        }
                     }
                 }
             },
@@ -215,18 +222,24 @@ impl Gradients for FusedClassifier {
             || {
                 let (factor, gradient) = (factor / rows.len() as f64, &self.gradient);
                 let (first, second) = out.split_at_mut(self.width * self.hidden);
-                let (panels, width) = (&*gradient.first, self.width);
-                for (input, row) in first.chunks_exact_mut(self.hidden).enumerate() {
-                    for (panel, out) in row.chunks_mut(LANES).enumerate() {
-                        add_scaled(factor, &panels[panel * width + input], out);
+                let hidden = self.hidden;
+                for (panel, lanes) in gradient.first.chunks_exact(self.width).enumerate() {
+                    let (start, rows) = (panel * LANES, first.chunks_exact_mut(hidden).zip(lanes));
+                    if start + LANES <= hidden {
+                        for (row, lanes) in rows {
+                            add_scaled(factor, lanes, &mut row[start..start + LANES]);
+                        }
+                    } else {
+                        for (row, lanes) in rows {
+                            add_scaled(factor, lanes, &mut row[start..]);
+                        }
                     }
                 }
-                let lines = gradient.second[..self.hidden]
-                    .iter()
-                    .chain([&gradient.biases]);
-                for (lanes, row) in lines.zip(second.as_chunks_mut::<CLASSES>().0) {
+                let (second, biases) = second.as_chunks_mut::<CLASSES>().0.split_at_mut(hidden);
+                for (lanes, row) in gradient.second.iter().zip(second) {
                     add_scaled(factor, lanes, row);
                 }
+                add_scaled(factor, &gradient.biases, &mut biases[0]);
             },
         );
     }

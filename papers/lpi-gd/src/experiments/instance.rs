@@ -2,7 +2,7 @@
 
 use std::f64::consts::TAU;
 use std::iter::repeat_n;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
 
 use harness_cell::ranges::AtLeastOne;
 use harness_cell::{AxisError, CellContext, CellError, Setup, Shared};
@@ -19,7 +19,7 @@ use crate::experiments::pursuit::{Pursuit, until_next_test};
 use crate::experiments::weights::Weights;
 use crate::fast::catalyst::Catalyst;
 use crate::fast::optimisers::{Method, Rule};
-use crate::fast::stochastic::sampling::Compressed;
+use crate::fast::stochastic::sampling::{Compressed, Source};
 use crate::fast::stochastic::tuning::SvrgGrid;
 use crate::fast::stochastic::{ITERATES, Sgd, Svrg, Terms, checkpoints};
 use crate::problems::Smoothed;
@@ -140,30 +140,39 @@ impl Shared for Setting {
         let total: f64 = copies.iter().copied().map(f64::from).sum();
         let weights = copies.iter().map(|copies| f64::from(*copies) / total);
         let weights: Vec<f64> = weights.collect();
-        let mut order = Vec::with_capacity(total as usize);
-        for (copies, index) in copies.iter().zip(0..) {
-            order.extend(repeat_n(index, *copies as usize));
-        }
         let loss = self.draw_loss(&mut setup.stream("loss")?, points.dimension());
-        let rows = loss.rows(&points);
-        let mean = Mean::new(loss.sum(&rows, &weights), rows.width);
+        let (width, terms) = (loss.scales.len(), OnceLock::new());
+        // If green is the label, the features depend on red alone.
+        let by_red = matches!(
+            (&self.data, self.loss),
+            (Data::Photograph(_), Loss::Coordinate)
+        );
+        let groups = by_red.then(|| loss.grouped_rows(&points)).flatten();
+        let rows = || &terms.get_or_init(|| terms_of(&loss, &points, &copies)).rows;
+        let sum = match &groups {
+            Some(groups) => loss.grouped_sum(groups, &weights),
+            None => loss.sum(rows(), &weights),
+        };
+        let mean = Mean::new(sum, width);
         let mean = mean.ok_or_else(|| bug("Newton's method found no minimum of the mean loss"))?;
-        let method = |rule| Method::new(rule, loss.constants(), rows.width);
+        let method = |rule| Method::new(rule, loss.constants(), width);
         let rules = [Rule::Gd, Rule::Agd, Rule::Stm];
-        let svrg = Svrg::grid(&setup.substream("draws", "svrg")?, &rows, loss.constants());
+        let shape = [points.count(), width];
+        let svrg = Svrg::grid_for(&setup.substream("draws", "svrg")?, shape, loss.constants());
         let sgd = (0..RUNS).map(|run| -> Result<_, CellError> {
             let rng = setup.substream("draws", &format!("sgd={run}"))?;
-            Ok(Sgd::new(rng, loss.constants(), rows.width))
+            Ok(Sgd::new(rng, loss.constants(), width))
         });
         Ok(Instance {
-            initial_gap: mean.excess(&vec![0.0; rows.width]),
+            initial_gap: mean.excess(&vec![0.0; width]),
             runs: rules.map(|rule| Mutex::new(Pursuit::new(method(rule)))),
             svrg: Mutex::new(Pursuit::new(SvrgGrid::new(&svrg))),
             sgd: Mutex::new(vec![sgd.collect::<Result<_, _>>()?]),
             interpolated: Weights::default(),
             budget: self.budget.map_or(100_000, |budget| *budget),
-            compressed: Compressed::new(&rows, &copies),
-            terms: Terms { rows, order },
+            compressed: groups.and_then(|groups| Compressed::new(groups, &copies)),
+            terms,
+            copies,
             points,
             loss,
             weights,
@@ -172,10 +181,20 @@ impl Shared for Setting {
     }
 
     fn bytes(instance: &Instance) -> usize {
-        8 * instance.weights.len() * (2 * instance.terms.rows.width + 8)
-            + 4 * instance.terms.order.len()
+        8 * instance.weights.len() * (2 * instance.loss.scales.len() + 8)
+            + 4 * instance.copies.iter().sum::<u32>() as usize
             + instance.compressed.as_ref().map_or(0, Compressed::bytes)
     }
+}
+
+/// Returns the terms of data in which point k occurs `copies[k]` times.
+fn terms_of(loss: &Logistic, points: &Points, copies: &[u32]) -> Terms {
+    let mut order = Vec::with_capacity(copies.iter().sum::<u32>() as usize);
+    for (copies, index) in copies.iter().zip(0..) {
+        order.extend(repeat_n(index, *copies as usize));
+    }
+    let rows = loss.rows(points);
+    Terms { rows, order }
 }
 
 /// The mean loss F with its minimum, and the runs of the methods that use all data. A run is
@@ -184,13 +203,16 @@ pub(crate) struct Instance {
     pub(crate) loss: Logistic,
     /// The distinct data points.
     pub(crate) points: Points,
+    /// How often each occurs.
+    copies: Vec<u32>,
     /// Their weights in the mean.
     pub(crate) weights: Vec<f64>,
     pub(crate) mean: Mean,
     /// The initial suboptimality Δ₀ = F(0) − F*.
     pub(crate) initial_gap: f64,
-    terms: Terms,
-    /// A compact copy of `terms`, if most of their features repeat.
+    /// Computed on first use, since most methods do not need them on a photograph.
+    terms: OnceLock<Terms>,
+    /// A compact form of `terms`, if most of their features repeat.
     compressed: Option<Compressed>,
     /// The oracle budget of SGD.
     pub(crate) budget: u64,
@@ -211,6 +233,11 @@ fn lock<T>(value: &Mutex<T>) -> MutexGuard<'_, T> {
 }
 
 impl Instance {
+    fn terms(&self) -> &Terms {
+        let compute = || terms_of(&self.loss, &self.points, &self.copies);
+        self.terms.get_or_init(compute)
+    }
+
     /// Returns the oracle calls that a method with exact gradients needs to reach `target`.
     pub(crate) fn exact(&self, rule: Rule, target: f64, cell: &CellContext<'_>) -> Calls {
         let count = self.weights.len() as u64;
@@ -271,7 +298,7 @@ impl Instance {
         let max_calls = 100 * self.weights.len() as u64;
         lock(&self.svrg).calls_to((&self.mean, target), max_calls, |grid| {
             cell.check_stop()?;
-            Ok(grid.advance(&self.terms, &self.mean.sum))
+            Ok(grid.advance(self.terms(), &self.mean.sum))
         })
     }
 
@@ -282,12 +309,16 @@ impl Instance {
         cell: &CellContext<'_>,
         mut is_last: impl FnMut(u64, &[Sgd]) -> Result<bool, CellError>,
     ) -> Result<(), CellError> {
+        let source = match &self.compressed {
+            Some(compressed) => Source::Compressed(compressed),
+            None => Source::Plain(self.terms()),
+        };
         let history = &mut *lock(&self.sgd);
         for (index, calls) in checkpoints(self.budget).enumerate() {
             if index + 1 == history.len() {
                 let mut runs = history[index].clone();
                 cell.check_stop()?;
-                Sgd::run_all_to(&mut runs, &self.terms, self.compressed.as_ref(), calls);
+                Sgd::run_all_to(&mut runs, source, calls);
                 history.push(runs);
             }
             if is_last(calls, &history[index + 1])? {
@@ -367,7 +398,7 @@ impl Instance {
 
     /// Samples `count` data points with replacement and returns them with uniform weights.
     pub(crate) fn subset(&self, count: usize, rng: &mut impl Rng) -> (Points, Vec<f64>) {
-        let order = &self.terms.order;
+        let order = &self.terms().order;
         let draw = |_| order[uniform_below(rng, order.len() as u32) as usize] as usize;
         let points = self.points.select((0..count).map(draw));
         let weights = points.equal_weights();

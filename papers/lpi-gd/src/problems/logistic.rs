@@ -1,5 +1,7 @@
 //! Logistic regression on cosine features, with labels that are smooth in the data.
 
+mod groups;
+
 use std::f64::consts::{PI, SQRT_2};
 
 use harness_numerics::elementary::{exp_of_nonpositive, ln, sigmoid};
@@ -10,6 +12,8 @@ use harness_numerics::newton::{Smooth, minimise_with};
 use kit_linalg::solve_positive_definite;
 use libm::{cos, pow, sin};
 
+pub(crate) use self::groups::GroupedRows;
+use self::groups::run_length_encoded;
 use crate::problems::field::Field;
 use crate::problems::points::{MARGIN, Points};
 
@@ -126,28 +130,29 @@ impl Logistic {
     /// The loss is linear in the label, so consecutive points with equal features become one term.
     /// That saves time, and does not change how oracle calls are counted.
     pub fn sum(&self, rows: &Rows, weights: &[f64]) -> Sum {
-        let total: f64 = weights.iter().sum();
-        let [smoothness, convexity] = self.constants();
-        let labels: Vec<f64> = (rows.labels.iter().zip(weights))
-            .map(|(label, weight)| label * weight)
-            .collect();
-        let merged = run_length_encoded(&rows.features, rows.width).map(|(features, lengths)| {
-            [
+        if let Some((features, lengths)) = run_length_encoded(&rows.features, rows.width) {
+            let (width, labels) = (rows.width, rows.labels.clone());
+            let groups = GroupedRows {
+                width,
                 features,
-                run_sums(&labels, &lengths),
-                run_sums(weights, &lengths),
-            ]
-        });
-        let [features, labels, weights] = match &merged {
-            Some(merged) => merged.each_ref().map(Vec::as_slice),
-            None => [&rows.features, &labels, weights],
-        };
+                lengths,
+                labels,
+            };
+            return self.grouped_sum(&groups, weights);
+        }
+        let terms = [&rows.features, &products(&rows.labels, weights), weights];
+        self.sum_of(terms, rows.width, weights.iter().sum())
+    }
+
+    /// Returns the objective for row-major features, weighted labels, and weights that add up to `total`.
+    fn sum_of(&self, [features, labels, weights]: [&[f64]; 3], width: usize, total: f64) -> Sum {
+        let [smoothness, convexity] = self.constants();
         let labels = labels.chunks(BLOCK).zip(weights.chunks(BLOCK));
-        let blocks = features.chunks(BLOCK * rows.width).zip(labels);
+        let blocks = features.chunks(BLOCK * width).zip(labels);
         let blocks = blocks.map(|(features, (labels, weights))| {
             let is_first = |weight: &f64| weight.to_bits() == weights[0].to_bits();
             Block {
-                columns: transposed(features, rows.width),
+                columns: transposed(features, width),
                 labels: labels.to_vec(),
                 is_uniform: weights.iter().all(is_first),
                 weights: weights.to_vec(),
@@ -161,11 +166,9 @@ impl Logistic {
     }
 }
 
-/// Returns the sums of consecutive runs of `values` with the given lengths.
-fn run_sums(values: &[f64], lengths: &[u32]) -> Vec<f64> {
-    let mut values = values.iter();
-    let sum = |length: &u32| values.by_ref().take(*length as usize).sum();
-    lengths.iter().map(sum).collect()
+/// Returns the elementwise product.
+fn products(a: &[f64], b: &[f64]) -> Vec<f64> {
+    a.iter().zip(b).map(|(a, b)| a * b).collect()
 }
 
 /// Converts a row-major matrix with `width` columns to column-major order.
@@ -175,33 +178,6 @@ fn transposed(matrix: &[f64], width: usize) -> Vec<f64> {
         columns.extend(matrix.chunks_exact(width).map(|row| row[column]));
     }
     columns
-}
-
-/// Returns the rows of a matrix without consecutive repeats, and how often each occurs. Returns
-/// `None` if more than half of the rows remain.
-pub(crate) fn run_length_encoded(matrix: &[f64], width: usize) -> Option<(Vec<f64>, Vec<u32>)> {
-    let rows = || matrix.chunks_exact(width);
-    let is_repeat = |(a, b): (&[f64], &[f64])| {
-        let differences = a.iter().zip(b).map(|(a, b)| a.to_bits() ^ b.to_bits());
-        a[0].to_bits() == b[0].to_bits() && differences.fold(0, |all, bits| all | bits) == 0
-    };
-    let (mut lengths, mut length) = (Vec::new(), 1);
-    for pair in rows().zip(rows().skip(1)) {
-        if !is_repeat(pair) {
-            lengths.push(std::mem::take(&mut length));
-            if 2 * (lengths.len() + 1) * width > matrix.len() {
-                return None;
-            }
-        }
-        length += 1;
-    }
-    lengths.push(length);
-    let (mut distinct, mut start) = (Vec::new(), 0);
-    for length in &lengths {
-        distinct.extend_from_slice(matrix.get(start..start + width)?);
-        start += *length as usize * width;
-    }
-    (2 * distinct.len() <= matrix.len()).then_some((distinct, lengths))
 }
 
 /// The features and labels of a set of points.
@@ -450,6 +426,8 @@ mod tests {
         ] {
             let mut sum = loss.sum(&loss.rows(&points), &weights);
             assert_eq!(sum.blocks[0].weights.len(), 86);
+            let mut grouped = loss.grouped_sum(&loss.grouped_rows(&points).unwrap(), &weights);
+            harness_testkit::near(&evaluate(&mut grouped), &evaluate(&mut sum), 0.0);
             let mut expected = [0.0; 13];
             for (index, weight) in weights.iter().enumerate() {
                 let row = loss.rows(&points.select(index..=index));

@@ -11,7 +11,7 @@ use harness_numerics::kernels::vectorised_call;
 use libm::pow;
 use rand_chacha::ChaCha8Rng;
 
-use self::sampling::{Compressed, DRAWS, Draws};
+use self::sampling::{DRAWS, Draws, Source};
 use crate::problems::logistic::{Rows, Sum};
 
 /// The terms of the mean loss, for sampling.
@@ -25,6 +25,7 @@ pub struct Terms {
 
 /// The number of schedules that run in SIMD lanes on the same samples.
 const LANES: usize = 8;
+const HALF: usize = LANES / 2;
 /// The batch size of the last schedule, whose step size is 1/L.
 const BATCH: u64 = 16;
 /// The values of a in the step size a/(bL + cμt).
@@ -39,6 +40,10 @@ pub const UNTUNED: usize = 2;
 pub const ITERATES: usize = 2 * LANES;
 
 /// One parameter under every schedule, and the sum of t times its value after step t.
+///
+/// Stores limit the speed of a step, so the sums take two terms at a time: the first [`HALF`] of
+/// the lanes in even steps, and the rest in odd steps. A batch ends in an even step, when the last
+/// lane has no pending term.
 #[derive(Clone, Copy, Debug, Default)]
 #[repr(align(64))]
 struct State {
@@ -102,27 +107,22 @@ impl Sgd {
 
     /// Runs until the total number of oracle calls is `calls`.
     pub fn run_to(&mut self, terms: &Terms, calls: u64) {
-        Self::run_all_to(std::slice::from_mut(self), terms, None, calls);
+        Self::run_all_to(std::slice::from_mut(self), Source::Plain(terms), calls);
     }
 
     /// Like [`Sgd::run_to`], for runs with equal constants and calls. Their steps are interleaved,
     /// because each step of one run waits for the previous one.
-    pub(crate) fn run_all_to(
-        runs: &mut [Self],
-        terms: &Terms,
-        compressed: Option<&Compressed>,
-        calls: u64,
-    ) {
+    pub(crate) fn run_all_to(runs: &mut [Self], terms: Source<'_>, calls: u64) {
         let mut samples = vec![Draws::default(); runs.len()];
         let mut margins = vec![[0.0; LANES]; runs.len()];
-        let (mut predictions, features) = (margins.clone(), terms.features(compressed));
+        let (mut predictions, features) = (margins.clone(), terms.features());
         while runs[0].calls < calls {
             let count = (calls - runs[0].calls).min(DRAWS as u64) as usize;
             vectorised_call(
                 #[inline(always)]
                 || {
                     for (run, samples) in runs.iter_mut().zip(&mut samples) {
-                        terms.draw_block(compressed, &mut run.rng, count, samples);
+                        terms.draw_block(&mut run.rng, count, samples);
                     }
                 },
             );
@@ -157,20 +157,20 @@ impl Sgd {
             *schedule = Schedule::new(runs[0].constants, black_box(calls));
         }
         for (step, schedule) in schedules[..count].iter().enumerate() {
-            for (prediction, margin) in predictions
-                .as_flattened_mut()
-                .iter_mut()
-                .zip(margins.as_flattened())
-            {
-                *prediction = sigmoid(*margin);
-            }
+            sigmoids(margins.as_flattened(), predictions.as_flattened_mut());
             // The last step has no next sample, and its margins are not used.
             let next = (step + 1).min(count - 1);
+            let is_odd = runs[0].calls.is_multiple_of(2);
             let buffers = margins.iter_mut().zip(&*predictions);
             for ((run, draws), (margins, predictions)) in runs.iter_mut().zip(samples).zip(buffers)
             {
                 let term = (row(draws.rows[step]), draws.labels[step]);
-                *margins = run.step(term, predictions, schedule, row(draws.rows[next]));
+                let next = row(draws.rows[next]);
+                *margins = if is_odd {
+                    run.step::<1>(term, predictions, schedule, next)
+                } else {
+                    run.step::<0>(term, predictions, schedule, next)
+                };
             }
         }
     }
@@ -188,9 +188,9 @@ impl Sgd {
     }
 
     /// Takes one step on a row of features and its label. Returns the [`Sgd::margins`] of
-    /// `next_row`, which it computes in the same pass over θ.
+    /// `next_row`, which it computes in the same pass over θ. `PARITY` is that of the step's number.
     #[inline(always)]
-    fn step(
+    fn step<const PARITY: usize>(
         &mut self,
         (row, label): (&[f64], f64),
         predictions: &[f64; LANES],
@@ -210,7 +210,7 @@ impl Sgd {
             increment[lane] *= predictions[lane] - label;
         }
         short_axpy(predictions[LANES - 1] - label, row, batch);
-        if self.calls.is_multiple_of(BATCH) {
+        if PARITY == 0 && self.calls.is_multiple_of(BATCH) {
             for (State { theta, .. }, batch) in states.iter_mut().zip(batch) {
                 let gradient = *batch / BATCH as f64 + convexity * theta[LANES - 1];
                 theta[LANES - 1] -= gradient / smoothness;
@@ -220,16 +220,18 @@ impl Sgd {
         let mut margins = [0.0; LANES];
         for (state, (&feature, &next)) in states.iter_mut().zip(row.iter().zip(next_row)) {
             let State { mut theta, mut sum } = *state;
+            let previous = theta;
             for lane in 0..LANES {
                 theta[lane] = mul_add(-increment[lane], feature, decay[lane] * theta[lane]);
             }
             for lane in 0..LANES {
-                sum[lane] = mul_add(weight, theta[lane], sum[lane]);
-            }
-            for lane in 0..LANES {
                 margins[lane] = mul_add(next, theta[lane], margins[lane]);
             }
-            *state = State { theta, sum };
+            state.theta = theta;
+            for lane in PARITY * HALF..(PARITY + 1) * HALF {
+                sum[lane] = mul_add(weight - 1.0, previous[lane], sum[lane]);
+                state.sum[lane] = mul_add(weight, theta[lane], sum[lane]);
+            }
         }
         margins
     }
@@ -239,7 +241,14 @@ impl Sgd {
         let t = self.calls.max(1) as f64;
         let value = |state: &State| match index.checked_sub(LANES) {
             None => state.theta[index],
-            Some(lane) => state.sum[lane] / (0.5 * t * (t + 1.0)),
+            Some(lane) => {
+                let mut sum = state.sum[lane];
+                let has_pending_term = lane / HALF != (self.calls % 2) as usize;
+                if has_pending_term {
+                    sum = mul_add(t, state.theta[lane], sum);
+                }
+                sum / (0.5 * t * (t + 1.0))
+            }
         };
         self.states.iter().map(value).collect()
     }
@@ -257,6 +266,21 @@ fn with_width(width: usize, mut code: impl FnMut(usize)) {
             _ => code(width),
         },
     );
+}
+
+/// Writes the sigmoid of an even number of margins. Interleaving the two halves hides latency.
+#[inline(always)]
+fn sigmoids(margins: &[f64], out: &mut [f64]) {
+    let half = margins.len() / 2;
+    let ((first, second), (first_out, second_out)) =
+        (margins.split_at(half), out.split_at_mut(half));
+    for ((x, y), (p, q)) in first
+        .iter()
+        .zip(second)
+        .zip(first_out.iter_mut().zip(second_out))
+    {
+        (*p, *q) = (sigmoid(*x), sigmoid(*y));
+    }
 }
 
 /// Like [`axpy`], but reads each pair before writing it, so that it vectorises when unrolled.
@@ -324,10 +348,19 @@ pub struct Svrg {
 impl Svrg {
     /// Creates the tuning grid: epochs of 2σ, 8σ, n/2 and 2n steps, with the step sizes 1/L, 0.5/L,
     /// 0.25/L and 0.1/L.
-    pub fn grid(rng: &ChaCha8Rng, rows: &Rows, [smoothness, convexity]: [f64; 2]) -> Vec<Self> {
-        let (condition, count) = (smoothness / convexity, rows.labels.len() as f64);
+    pub fn grid(rng: &ChaCha8Rng, rows: &Rows, constants: [f64; 2]) -> Vec<Self> {
+        Self::grid_for(rng, [rows.labels.len(), rows.width], constants)
+    }
+
+    /// Like [`Svrg::grid`], given the numbers of rows and features.
+    pub(crate) fn grid_for(
+        rng: &ChaCha8Rng,
+        [count, width]: [usize; 2],
+        [smoothness, convexity]: [f64; 2],
+    ) -> Vec<Self> {
+        let (condition, count) = (smoothness / convexity, count as f64);
         let lengths = [2.0 * condition, 8.0 * condition, 0.5 * count, 2.0 * count];
-        let zero = vec![0.0; rows.width];
+        let zero = vec![0.0; width];
         let one = |length: f64, step: f64| Self {
             rng: rng.clone(),
             step_size: step / smoothness,
@@ -383,7 +416,9 @@ mod tests {
     use harness_numerics::random::uniform_below;
     use rand::SeedableRng;
 
+    use super::sampling::Compressed;
     use super::*;
+    use crate::problems::logistic::GroupedRows;
 
     const CONSTANTS: [f64; 2] = [1.1, 0.01];
 
@@ -424,23 +459,29 @@ mod tests {
                 labels: vec![0.1, 0.9, 0.4, 0.7, 0.2, 0.6],
             };
             let copies = [1, 2, 29, 1, 70, 1];
-            let compressed = Compressed::new(&rows, &copies).expect("half of the rows are repeats");
+            let groups = GroupedRows {
+                width,
+                features: (0..3).flat_map(row).collect(),
+                lengths: vec![3, 1, 2],
+                labels: rows.labels.clone(),
+            };
+            let compressed = Compressed::new(groups, &copies).unwrap();
             let order = (0..)
                 .zip(copies)
                 .flat_map(|(index, copies)| vec![index; copies as usize])
                 .collect();
             let terms = Terms { rows, order };
-            for compressed in [None, Some(&compressed)] {
+            for source in [Source::Plain(&terms), Source::Compressed(&compressed)] {
                 let start = |seed| Sgd::new(ChaCha8Rng::seed_from_u64(seed), CONSTANTS, width);
                 let mut runs = [0, 1, 2].map(start);
-                for calls in [1, 150] {
-                    Sgd::run_all_to(&mut runs, &terms, compressed, calls);
-                }
-                for (seed, run) in (0..).zip(runs) {
-                    for lane in 0..LANES {
-                        let found = [lane, LANES + lane].map(|index| run.iterate(index));
-                        let expected = naive_sgd(&terms, seed, lane, 150);
-                        harness_testkit::near(&found.concat(), &expected.concat(), 1e-12);
+                for calls in [1, 16, 150, 161] {
+                    Sgd::run_all_to(&mut runs, source, calls);
+                    for (seed, run) in (0..).zip(&runs) {
+                        for lane in 0..LANES {
+                            let found = [lane, LANES + lane].map(|index| run.iterate(index));
+                            let expected = naive_sgd(&terms, seed, lane, calls);
+                            harness_testkit::near(&found.concat(), &expected.concat(), 1e-12);
+                        }
                     }
                 }
             }

@@ -3,10 +3,11 @@
 use std::iter::repeat_n;
 
 use harness_numerics::random::uniform_below;
+use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 
 use super::{Terms, with_width};
-use crate::problems::logistic::{Rows, run_length_encoded};
+use crate::problems::logistic::GroupedRows;
 
 /// The number of samples that are drawn together.
 pub(super) const DRAWS: usize = 64;
@@ -23,13 +24,12 @@ pub(crate) struct Compressed {
 
 impl Compressed {
     /// Compresses the terms in which row k occurs `copies[k]` times in succession. Returns `None`
-    /// if few features repeat, or if they or the labels have too many values.
-    pub(crate) fn new(rows: &Rows, copies: &[u32]) -> Option<Self> {
-        let (features, lengths) = run_length_encoded(&rows.features, rows.width)?;
+    /// if the features or the labels have too many values.
+    pub(crate) fn new(rows: GroupedRows, copies: &[u32]) -> Option<Self> {
         let mut points = Vec::with_capacity(copies.iter().sum::<u32>() as usize);
         let mut labels = Box::new([f64::NAN; 256]);
         let mut terms = rows.labels.iter().zip(copies);
-        for (row, length) in lengths.iter().enumerate() {
+        for (row, length) in rows.lengths.iter().enumerate() {
             let row = u8::try_from(row).ok()?;
             for (label, copies) in terms.by_ref().take(*length as usize) {
                 let level = (255.0 * label + 0.5) as u8;
@@ -41,7 +41,7 @@ impl Compressed {
         }
         Some(Self {
             points,
-            features,
+            features: rows.features,
             labels,
         })
     }
@@ -69,52 +69,84 @@ impl Default for Draws {
     }
 }
 
-impl Terms {
+/// The terms from which a method samples. Both forms give the same samples.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Source<'a> {
+    Plain(&'a Terms),
+    Compressed(&'a Compressed),
+}
+
+impl<'a> Source<'a> {
     /// Returns the row-major features that [`Draws::rows`] index.
-    pub(super) fn features<'a>(&'a self, compressed: Option<&'a Compressed>) -> &'a [f64] {
-        compressed.map_or(&self.rows.features, |terms| &terms.features)
+    pub(super) fn features(self) -> &'a [f64] {
+        match self {
+            Self::Plain(terms) => &terms.rows.features,
+            Self::Compressed(terms) => &terms.features,
+        }
     }
 
     /// Samples `count` terms. Short loops over many samples overlap the cache misses.
     #[inline(always)]
-    pub(super) fn draw_block(
-        &self,
-        compressed: Option<&Compressed>,
-        rng: &mut ChaCha8Rng,
-        count: usize,
-        draws: &mut Draws,
-    ) {
-        let (order, labels) = (&self.order[..], &self.rows.labels[..]);
+    pub(super) fn draw_block(self, rng: &mut ChaCha8Rng, count: usize, draws: &mut Draws) {
         let indices = &mut draws.rows[..count];
-        for index in &mut *indices {
-            *index = uniform_below(rng, order.len() as u32);
-        }
-        if let Some(compressed) = compressed {
-            let (points, labels) = (&compressed.points[..], &*compressed.labels);
-            for (label, index) in draws.labels.iter_mut().zip(indices) {
-                let [row, level] = points[*index as usize];
-                (*index, *label) = (u32::from(row), labels[usize::from(level)]);
+        match self {
+            Self::Plain(terms) => {
+                let (order, labels) = (&terms.order[..], &terms.rows.labels[..]);
+                fill_uniform_below(rng, order.len() as u32, indices);
+                for index in &mut *indices {
+                    *index = order[*index as usize];
+                }
+                for (label, index) in draws.labels.iter_mut().zip(&*indices) {
+                    *label = labels[*index as usize];
+                }
             }
-            return;
-        }
-        for index in &mut *indices {
-            *index = order[*index as usize];
-        }
-        for (label, index) in draws.labels.iter_mut().zip(&*indices) {
-            *label = labels[*index as usize];
+            Self::Compressed(terms) => {
+                let (points, labels) = (&terms.points[..], &*terms.labels);
+                fill_uniform_below(rng, points.len() as u32, indices);
+                for index in &mut *indices {
+                    *index = u32::from(u16::from_le_bytes(points[*index as usize]));
+                }
+                for (label, index) in draws.labels.iter_mut().zip(indices) {
+                    let [row, level, ..] = index.to_le_bytes();
+                    (*index, *label) = (u32::from(row), labels[usize::from(level)]);
+                }
+            }
         }
     }
+}
 
+/// Writes up to [`DRAWS`] successive results of [`uniform_below`]. Rejections are rare, so one
+/// vectorised pass usually suffices.
+#[inline(always)]
+fn fill_uniform_below(rng: &mut ChaCha8Rng, bound: u32, out: &mut [u32]) {
+    let words = &mut [[0; 4]; DRAWS][..out.len()];
+    rng.fill_bytes(words.as_flattened_mut());
+    let product = |word: &[u8; 4]| u64::from(u32::from_le_bytes(*word)) * u64::from(bound);
+    let (biased, mut lowest) = (bound.wrapping_neg() % bound, u32::MAX);
+    for (out, word) in out.iter_mut().zip(&*words) {
+        *out = (product(word) >> 32) as u32;
+        lowest = lowest.min(product(word) as u32);
+    }
+    if lowest < biased {
+        let mut accepted = words.iter().map(product).filter(|x| *x as u32 >= biased);
+        out.fill_with(|| match accepted.next() {
+            Some(product) => (product >> 32) as u32,
+            None => uniform_below(rng, bound),
+        });
+    }
+}
+
+impl Terms {
     /// Samples `count` terms and writes the features and label of each to `samples`.
     pub(super) fn draw(&self, rng: &mut ChaCha8Rng, count: u64, samples: &mut Vec<f64>) {
         samples.resize(count as usize * (self.rows.width + 1), 0.0);
-        let (features, mut draws) = (self.features(None), Draws::default());
+        let (features, mut draws) = (&self.rows.features[..], Draws::default());
         with_width(
             self.rows.width,
             #[inline(always)]
             |width| {
                 for block in samples.chunks_mut(DRAWS * (width + 1)) {
-                    self.draw_block(None, rng, block.len() / (width + 1), &mut draws);
+                    Source::Plain(self).draw_block(rng, block.len() / (width + 1), &mut draws);
                     let terms = draws.rows.iter().zip(&draws.labels);
                     for (sample, (row, label)) in block.chunks_exact_mut(width + 1).zip(terms) {
                         sample[..width]
@@ -124,5 +156,26 @@ impl Terms {
                 }
             },
         );
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use rand::SeedableRng;
+
+    use super::*;
+
+    #[test]
+    fn blocks_equal_single_draws() {
+        // The last bound rejects half of all words.
+        for bound in [1, 256, 273_280, 100_000_000, (1 << 31) + 1] {
+            let [mut blocks, mut single] = [1, 1].map(ChaCha8Rng::seed_from_u64);
+            for count in 0..=DRAWS {
+                let mut found = vec![0; count];
+                fill_uniform_below(&mut blocks, bound, &mut found);
+                let expected = (0..count).map(|_| uniform_below(&mut single, bound));
+                assert_eq!(found, Vec::from_iter(expected), "{count} below {bound}");
+            }
+        }
     }
 }

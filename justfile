@@ -7,7 +7,7 @@ default:
 # Run the five core papers (`just reproduce core`), one (`just reproduce mspd --size full`) or all.
 [group("1. Run")]
 reproduce *ARGS:
-    cargo {{ if ARGS == "core" { "run --release --bin reproduce-core --" } else { "reproduce" } }} {{ARGS}}
+    cargo {{ if ARGS == "core" { "run --release --config .cargo/core.toml --bin reproduce-core --" } else { "reproduce" } }} {{ARGS}}
 
 # Race your method against tuned baselines: `just race examples/races/lion.py`.
 [group("1. Run")]

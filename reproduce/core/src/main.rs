@@ -1,5 +1,5 @@
 //! The program behind `just reproduce core`. It has only the five core papers, so a first result does not wait for the
-//! others to compile. It shares its compiled crates and its cached results with `reproduce`.
+//! others to compile. It shares most compiled crates and its cached results with `reproduce`.
 
 use std::process::ExitCode;
 

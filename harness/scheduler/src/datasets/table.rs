@@ -106,8 +106,9 @@ fn integers(text: &str, rows: usize, columns: usize) -> Option<Vec<f64>> {
     // Unlike iterators, slice patterns need no inlining, which this crate's optimisation level limits.
     while let [byte, rest @ ..] = bytes {
         bytes = rest;
-        if matches!(byte, b'0'..=b'9') && digits < 9 {
-            (number, digits) = (10 * number + u32::from(byte - b'0'), digits + 1);
+        let digit = byte.wrapping_sub(b'0');
+        if digit < 10 && digits < 9 {
+            (number, digits) = (10 * number + u32::from(digit), digits + 1);
             continue;
         }
         column = match (byte, digits) {
@@ -140,7 +141,7 @@ mod tests {
                     };
                     let row = |line: &str| line.split(',').map(|x| x.parse().unwrap()).collect();
                     let expected: Vec<Vec<f64>> = text.lines().map(row).collect();
-                    assert_eq!(Vec::from_iter(values.chunks(columns)), expected, "{text:?}");
+                    assert!(values.chunks(columns).eq(expected), "{text:?}");
                     accepted += 1;
                 }
             }

@@ -174,7 +174,7 @@ mod tests {
                 let mut found = vec![0; count];
                 fill_uniform_below(&mut blocks, bound, &mut found);
                 let expected = (0..count).map(|_| uniform_below(&mut single, bound));
-                assert_eq!(found, Vec::from_iter(expected), "{count} below {bound}");
+                assert_eq!(found, expected.collect::<Vec<_>>(), "{count} below {bound}");
             }
         }
     }

@@ -125,6 +125,7 @@ impl FusedClassifier {
             || {
                 for (panel, lanes) in panels.chunks_exact_mut(width).enumerate() {
                     let (start, rows) = (panel * LANES, first.chunks_exact(hidden).zip(lanes));
+                    // A full panel has its own loop, so that its rows have a constant length.
                     if start + LANES <= hidden {
                         for (row, lanes) in rows {
                             round_into(&row[start..start + LANES], lanes);

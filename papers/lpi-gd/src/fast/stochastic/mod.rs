@@ -160,13 +160,13 @@ impl Sgd {
             sigmoids(margins.as_flattened(), predictions.as_flattened_mut());
             // The last step has no next sample, and its margins are not used.
             let next = (step + 1).min(count - 1);
-            let is_odd = runs[0].calls.is_multiple_of(2);
+            let step_number = runs[0].calls + 1;
             let buffers = margins.iter_mut().zip(&*predictions);
             for ((run, draws), (margins, predictions)) in runs.iter_mut().zip(samples).zip(buffers)
             {
                 let term = (row(draws.rows[step]), draws.labels[step]);
                 let next = row(draws.rows[next]);
-                *margins = if is_odd {
+                *margins = if step_number % 2 == 1 {
                     run.step::<1>(term, predictions, schedule, next)
                 } else {
                     run.step::<0>(term, predictions, schedule, next)

@@ -98,7 +98,7 @@ bench-compare *ARGS:
 # Time the core papers at the released revisions and the last commit, in alternation, and draw their charts.
 [group("3. Measure")]
 bench-history *OPTIONS:
-    python3 harness/performance/history.py f50c675 0f4b328 9408df16 8a7bd516 HEAD {{OPTIONS}}
+    python3 harness/performance/history.py f50c675 0f4b328 9408df16 8a7bd516 fe5cef6a HEAD {{OPTIONS}}
     cargo reproduce report
 
 # Time the optimised Python peers against this program, for all papers or those named.

@@ -123,17 +123,13 @@ impl FusedClassifier {
         vectorised_call(
             #[inline(always)]
             || {
-                for (panel, lanes) in panels.chunks_exact_mut(width).enumerate() {
-                    let (start, rows) = (panel * LANES, first.chunks_exact(hidden).zip(lanes));
-                    // A full panel has its own loop, so that its rows have a constant length.
-                    if start + LANES <= hidden {
-                        for (row, lanes) in rows {
-                            round_into(&row[start..start + LANES], lanes);
-                        }
-                    } else {
-                        for (row, lanes) in rows {
-                            round_into(&row[start..], lanes);
-                        }
+                for (input, row) in first.chunks_exact(hidden).enumerate() {
+                    let (full, rest) = row.as_chunks::<LANES>();
+                    for (panel, values) in full.iter().enumerate() {
+                        round_into(values, &mut panels[panel * width + input]);
+                    }
+                    if !rest.is_empty() {
+                        round_into(rest, &mut panels[full.len() * width + input]);
                     }
                 }
             },
@@ -223,17 +219,14 @@ impl Gradients for FusedClassifier {
             || {
                 let (factor, gradient) = (factor / rows.len() as f64, &self.gradient);
                 let (first, second) = out.split_at_mut(self.width * self.hidden);
-                let hidden = self.hidden;
-                for (panel, lanes) in gradient.first.chunks_exact(self.width).enumerate() {
-                    let (start, rows) = (panel * LANES, first.chunks_exact_mut(hidden).zip(lanes));
-                    if start + LANES <= hidden {
-                        for (row, lanes) in rows {
-                            add_scaled(factor, lanes, &mut row[start..start + LANES]);
-                        }
-                    } else {
-                        for (row, lanes) in rows {
-                            add_scaled(factor, lanes, &mut row[start..]);
-                        }
+                let (panels, width, hidden) = (&*gradient.first, self.width, self.hidden);
+                for (input, row) in first.chunks_exact_mut(hidden).enumerate() {
+                    let (full, rest) = row.as_chunks_mut::<LANES>();
+                    for (panel, out) in full.iter_mut().enumerate() {
+                        add_scaled(factor, &panels[panel * width + input], out);
+                    }
+                    if !rest.is_empty() {
+                        add_scaled(factor, &panels[full.len() * width + input], rest);
                     }
                 }
                 let (second, biases) = second.as_chunks_mut::<CLASSES>().0.split_at_mut(hidden);

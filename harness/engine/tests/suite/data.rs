@@ -115,6 +115,8 @@ fn sparse_rows_in_two_files_become_one_table_of_entries() {
     let ordered = far("/{a,b}.txt");
     ordered.fetch().expect("both files are served");
     assert_eq!(ordered.files()["far/t.csv"], table.as_bytes());
+    let folder = ordered.import(&ordered.path()).expect_err("not a file");
+    assert_says(&folder.to_string(), &["concatenate", "/{a,b}.txt"]);
     assert_says(&far("/{b,a}.txt").refused(), &["SHA-256"]);
     assert_says(&far("/{a,b,a}.txt").refused(), &["more than"]);
     assert_says(&far("/{a,c}.txt").refused(), &["cannot fetch", "/c.txt"]);
@@ -220,6 +222,7 @@ fn a_file_is_imported_if_it_is_what_would_be_fetched() {
     let before = far.files();
     for (file, expected) in [
         (&wrong, "it was not used"),
+        (&scratch.path().to_owned(), "import the downloaded file"),
         (&scratch.path().join("none"), "cannot read"),
     ] {
         let message = far.import(file).expect_err("not it").to_string();

@@ -81,6 +81,9 @@ impl Datasets {
         if meta.fetch.is_none() && meta.files.len() > 1 {
             return Err(no_origin(&meta));
         }
+        if file.is_dir() {
+            return Err(not_a_file(&meta, file));
+        }
         let limit = meta.fetch.as_ref().map_or(u64::MAX, |origin| origin.bytes);
         let content = File::open(file)
             .and_then(|file| read(file, limit))
@@ -148,6 +151,19 @@ fn expand(url: &str) -> Vec<String> {
 fn no_origin(meta: &Meta) -> FetchError {
     let (name, remedy) = (&meta.name, meta.remedy());
     FetchError::NoOrigin(format!("dataset `{name}` cannot be fetched; {remedy}"))
+}
+
+fn not_a_file(meta: &Meta, folder: &Path) -> FetchError {
+    let remedy = match meta.fetch.as_ref().and_then(|origin| origin.url.as_ref()) {
+        Some(url) if expand(url).len() > 1 => {
+            format!("concatenate the files of {url} in that order, and import the result")
+        }
+        _ => "import the downloaded file itself".to_owned(),
+    };
+    let (name, folder) = (&meta.name, folder.display());
+    FetchError::Refused(format!(
+        "dataset `{name}`: `{folder}` is a folder; {remedy}"
+    ))
 }
 
 /// Reads to the end, but at most one byte more than `limit`.

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use crate::axes::Axes;
 use crate::cell::{Cell, Name};
-use crate::model::{Claim, ExperimentSpec, Manifest};
+use crate::model::{Claim, ExperimentSpec, Manifest, Replicates};
 use crate::size::Size;
 
 /// Returns an experiment's grid points at one size, sorted and without replicates.
@@ -63,7 +63,7 @@ pub fn count_points(experiment: &ExperimentSpec, size: Size) -> u64 {
 
 /// Counts the cells of the experiments' grids without building them. Controls are not included.
 pub fn count(manifest: &Manifest, size: Size) -> u64 {
-    if let Some(runs) = manifest.replicates().imported() {
+    if let Some(runs) = Replicates::new(manifest).imported() {
         return runs;
     }
     let experiments = manifest.experiments.iter();
@@ -128,7 +128,7 @@ fn replicates<'m>(
     points: impl IntoIterator<Item = (&'m str, Axes)>,
 ) -> impl Iterator<Item = Cell> {
     let paper = Name::from(manifest.paper.slug.as_str());
-    let existing = manifest.replicates();
+    let existing = Replicates::new(manifest);
     points.into_iter().flat_map(move |(experiment, axes)| {
         let spec = manifest.experiment(experiment);
         let count = spec.map_or(0, |spec| *spec.replicates.at(size));

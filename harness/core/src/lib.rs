@@ -12,6 +12,7 @@ pub mod model;
 pub mod run;
 pub mod size;
 pub mod statistics;
+mod verdict;
 
 pub use harness_cell::{
     axes, cell, dataset, experiment, follow, paper, ranges, record, recorder, running, seeds,

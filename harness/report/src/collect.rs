@@ -1,7 +1,7 @@
 //! Reduces runs to the data of a report.
 
 use harness_core::claims::Measurement;
-use harness_core::manifest::Manifest;
+use harness_core::manifest::{Manifest, Model};
 use harness_core::run::RunTable;
 use harness_core::size::Size;
 use harness_formats::claims::ordered;
@@ -22,7 +22,7 @@ pub fn collect(
     table: &RunTable,
     measurements: Vec<Measurement>,
 ) -> Report {
-    let runs = table.runs().iter();
+    let (manifest, runs) = (&Model::new(manifest), table.runs().iter());
     let mut report = Report {
         measurements: ordered(manifest, measurements),
         cells: runs

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use harness_core::claims::{Claim, Conclusion, Holds, Kind, Verdict};
-use harness_core::manifest::Manifest;
+use harness_core::manifest::{Manifest, Model};
 use harness_core::size::Size;
 use minijinja::{Value, context};
 
@@ -101,9 +101,11 @@ struct List<'a> {
 
 impl<'a> List<'a> {
     fn new(which: Overview, entries: &'a [IndexEntry<'a>], seeds: &SeedsByPaper) -> Self {
-        let mut annotations = entries.iter().map(|entry| entry.manifest.annotations());
-        let has_core =
-            annotations.any(|paper| paper.featured.is_some() && !paper.statements.is_empty());
+        let mut models = entries.iter().map(|entry| Model::new(entry.manifest));
+        let has_core = models.any(|model| {
+            let paper = model.annotations();
+            paper.featured.is_some() && !paper.statements.is_empty()
+        });
         let papers: Vec<Value> = entries
             .iter()
             .map(|entry| paper(which, entry, seeds))
@@ -190,7 +192,7 @@ const fn meaning(answer: Holds) -> &'static str {
 fn other_answers(entries: &[IndexEntry<'_>]) -> Value {
     let others = entries
         .iter()
-        .filter(|entry| entry.manifest.annotations().featured.is_none());
+        .filter(|entry| Model::new(entry.manifest).annotations().featured.is_none());
     let counts: Vec<(Holds, usize)> = answer_counts(others).collect();
     let answers = counts
         .iter()
@@ -207,10 +209,14 @@ pub fn topics(entries: &[IndexEntry<'_>]) -> Vec<(String, Vec<usize>)> {
     let mut core = Vec::new();
     let mut by_topic: BTreeMap<String, Vec<usize>> = BTreeMap::new();
     for (index, entry) in entries.iter().enumerate() {
-        let annotations = entry.manifest.annotations();
+        let model = Model::new(entry.manifest);
+        let annotations = model.annotations();
         match annotations.featured {
             Some(rank) => core.push((rank, index)),
-            None => by_topic.entry(annotations.topic).or_default().push(index),
+            None => by_topic
+                .entry(annotations.topic.clone())
+                .or_default()
+                .push(index),
         }
     }
     core.sort_unstable();
@@ -256,7 +262,7 @@ pub fn cards(entries: &[IndexEntry<'_>]) -> Vec<Card> {
             slug: paper.slug.clone(),
             title: escape_markdown(&paper.title),
             holds: results.conclusion().answer.name(),
-            says: summary_sentence(entry.manifest),
+            says: summary_sentence(&Model::new(entry.manifest)),
             headline: reproduced_count(results),
             report: format!("reports/{size}/{}", paper.slug),
             figure: lead_figure
@@ -304,19 +310,19 @@ fn reproduced_count(results: &Results<'_>) -> String {
 }
 
 /// Returns the paper's result in one sentence: `says`, or else its first main claim, or else its first claim.
-fn summary_sentence(manifest: &Manifest) -> String {
+fn summary_sentence(manifest: &Model<'_>) -> String {
     let mut claims = manifest.claims.iter();
     let first = claims.find(|claim| claim.kind == Kind::Headline);
     let first = first.or(manifest.claims.first());
     match (manifest.paper.says.as_str(), first) {
-        ("", Some(claim)) => crate::page::statement(manifest, claim),
+        ("", Some(claim)) => crate::page::statement_of(manifest, claim),
         (given, _) => escape_markdown(given),
     }
 }
 
 /// Returns the template data of one paper, with the claims that the page lists.
 fn paper(which: Overview, entry: &IndexEntry<'_>, seeds: &SeedsByPaper) -> Value {
-    let manifest = entry.manifest;
+    let manifest = &Model::new(entry.manifest);
     let seeds = seeds.get(&manifest.paper.slug).map(AsRef::as_ref);
     let tally = seeds.and_then(|seeds| Tally::of_main_claims(manifest, seeds));
     let views = |results: &Results<'_>| -> Value {

@@ -7,7 +7,7 @@ use minijinja::{Value, context};
 use serde::ser::{Error as _, Serialize, Serializer};
 
 use crate::page::{fill_in_numbers, is_matched};
-use crate::results::{JudgedClaim, Results};
+use crate::results::{JudgedClaim, Results, TypedResults};
 use harness_formats::axes_text::encode;
 use harness_formats::error::ReportError;
 use harness_formats::json::JsonNumber;
@@ -61,7 +61,7 @@ pub(crate) fn claims(results: &Results<'_>) -> Result<String, ReportError> {
 }
 
 /// Returns the text of `conclusion.json`: the paper's answer, and the data for which `claims.json` has no keys.
-pub(crate) fn conclusion(results: &Results<'_>) -> Result<String, ReportError> {
+pub(crate) fn conclusion(results: &TypedResults<'_>) -> Result<String, ReportError> {
     let manifest = results.manifest;
     let (conclusion, annotations) = (results.conclusion(), manifest.annotations());
     let counts = |counts: &Counts| {

@@ -11,7 +11,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use harness_core::claims::{self, Claim, Conclusion, Finding, Measurement};
-use harness_core::manifest::Manifest;
+use harness_core::manifest::{Manifest, Model};
 use harness_core::paper::Check;
 use harness_core::run::RunTable;
 use harness_core::size::Size;
@@ -194,7 +194,29 @@ pub struct Results<'a> {
     pub claims: Vec<JudgedClaim>,
 }
 
+/// [`Results`] with the typed model in place of the manifest, which a public function converts once.
+pub(crate) struct TypedResults<'a> {
+    pub(crate) manifest: &'a Model<'a>,
+    results: &'a Results<'a>,
+}
+
+impl<'a> Deref for TypedResults<'a> {
+    type Target = Results<'a>;
+
+    fn deref(&self) -> &Results<'a> {
+        self.results
+    }
+}
+
 impl<'a> Results<'a> {
+    /// Joins the results with the model of their manifest.
+    pub(crate) const fn typed(&'a self, manifest: &'a Model<'a>) -> TypedResults<'a> {
+        TypedResults {
+            manifest,
+            results: self,
+        }
+    }
+
     /// Computes the measurements from completed runs and evaluates the claims.
     pub fn of_runs(
         manifest: &'a Manifest,
@@ -297,7 +319,7 @@ impl<'a> Results<'a> {
     /// # Errors
     /// [`ReportError::Template`], which is a bug.
     pub fn render(&self, origin: &Origin) -> Result<Files, ReportError> {
-        render(self, origin, None)
+        self.render_with_seeds(origin, None)
     }
 
     /// Like [`Self::render`], but the pages also count the verdicts under other root seeds.
@@ -309,7 +331,7 @@ impl<'a> Results<'a> {
         origin: &Origin,
         seeds: Option<&JudgedSeeds>,
     ) -> Result<Files, ReportError> {
-        render(self, origin, seeds)
+        render(&self.typed(&Model::new(self.manifest)), origin, seeds)
     }
 
     /// Writes the whole report into its folder.
@@ -331,6 +353,6 @@ impl<'a> Results<'a> {
         seeds: Option<&JudgedSeeds>,
     ) -> Result<Synced, ReportError> {
         self.report
-            .write_with(folder, &render(self, origin, seeds)?)
+            .write_with(folder, &self.render_with_seeds(origin, seeds)?)
     }
 }

@@ -5,7 +5,7 @@
 use std::cmp::Reverse;
 
 use harness_core::claims::Claim;
-use harness_core::manifest::{Answers, Manifest, Piece};
+use harness_core::manifest::{Answers, Manifest, Model, Piece};
 
 /// Replacements applied in order to lower-case text and queries. They remove accents, spell out Greek
 /// letters, and map American and British spellings to one form.
@@ -38,13 +38,13 @@ pub struct SearchHit<'a> {
 pub fn search<'a>(manifests: &[&'a Manifest], query: &str) -> Vec<SearchHit<'a>> {
     let query = Query::new(query);
     let ranked = manifests.iter().filter_map(|manifest| {
-        let claims = manifest.claims.iter();
+        let (claims, model) = (manifest.claims.iter(), &Model::new(manifest));
         let claims: Vec<&Claim> = claims
             .filter(|claim| query.matches(&claim_terms(manifest, claim)))
             .collect();
         let rank = (
-            query.matches(&terms(&names(manifest))),
-            query.matches(&paper_terms(manifest)),
+            query.matches(&terms(&names(model))),
+            query.matches(&model_terms(model)),
             claims.len(),
         );
         (rank != (false, false, 0)).then_some((rank, SearchHit { manifest, claims }))
@@ -56,11 +56,14 @@ pub fn search<'a>(manifests: &[&'a Manifest], query: &str) -> Vec<SearchHit<'a>>
 
 /// Returns the indexed words of a paper, each preceded by a space.
 pub fn paper_terms(manifest: &Manifest) -> String {
-    let annotations = manifest.annotations();
+    model_terms(&Model::new(manifest))
+}
+
+fn model_terms(manifest: &Model<'_>) -> String {
     let mut texts = vec![
         names(manifest),
         manifest.paper.says.clone(),
-        annotations.intro,
+        manifest.annotations().intro.clone(),
     ];
     let answers = manifest.paper.answers.iter().flat_map(Answers::all);
     for piece in answers
@@ -83,7 +86,7 @@ pub fn claim_terms(manifest: &Manifest, claim: &Claim) -> String {
 }
 
 /// Returns the text that names a paper: slug, title, authors, topic and keywords.
-fn names(manifest: &Manifest) -> String {
+fn names(manifest: &Model<'_>) -> String {
     let (paper, annotations) = (&manifest.paper, manifest.annotations());
     let (authors, keywords) = (paper.authors.join(" "), annotations.keywords.join(" "));
     [

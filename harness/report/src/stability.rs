@@ -7,7 +7,7 @@ use std::path::Path;
 
 use harness_core::axes::Axes;
 use harness_core::claims::{Finding, Measured, Measurement, Part, PartState, Verdict, judge_at};
-use harness_core::manifest::Manifest;
+use harness_core::manifest::{Manifest, Model};
 use harness_core::size::Size;
 use harness_core::statistics::{Interval, binomial_interval};
 use minijinja::{Value, context};
@@ -305,7 +305,7 @@ pub fn stability_page_with_seeds(
         });
         context! {
             slug => &entry.manifest.paper.slug,
-            first_seed => entry.manifest.annotations().first_stability_seed,
+            first_seed => Model::new(entry.manifest).annotations().first_stability_seed,
             is_out_of_date => entry.is_out_of_date,
             claims => claims.collect::<Value>(),
         }

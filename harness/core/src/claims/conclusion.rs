@@ -6,7 +6,7 @@ use std::fmt;
 
 use super::finding::{Finding, Verdict};
 use super::statement::{self, JudgedStatement, result_name};
-use crate::model::{Annotations, Kind, Manifest, Scope, Setting};
+use crate::model::{Annotations, Kind, Manifest, Model, Scope, Setting};
 use crate::size::Size;
 
 /// Whether a paper holds. The first variant that applies is the answer.
@@ -189,26 +189,27 @@ pub struct Conclusion {
 impl Conclusion {
     /// Computes the conclusion. A claim without a finding counts as untested.
     pub fn new(manifest: &Manifest, findings: &[impl Borrow<Finding>], size: Size) -> Self {
-        let annotations = manifest.annotations();
+        let model = Model::new(manifest);
+        let annotations = model.annotations();
         let count = |kinds: &[Kind]| {
             let mut counts = Counts::default();
             for claim in manifest.claims.iter().filter(|c| kinds.contains(&c.kind)) {
                 let mut findings = findings.iter().map(Borrow::borrow);
                 let finding = findings.find(|finding| finding.claim == claim.id);
                 let verdict = finding.map_or(Verdict::Untested, |finding| finding.verdict);
-                counts.add(&claim.id, verdict, &annotations);
+                counts.add(&claim.id, verdict, annotations);
             }
             counts
         };
         let main = count(&[Kind::Headline]);
         let borrowed: Vec<&Finding> = findings.iter().map(Borrow::borrow).collect();
-        let statements = statement::judge(manifest, &annotations, &borrowed);
+        let statements = statement::judge(&model, &borrowed);
         let is_from_full_size = statements.iter().any(|one| one.at_full_size.is_some());
-        let scope = manifest.scope(if is_from_full_size { Size::Paper } else { size });
+        let scope = model.scope(if is_from_full_size { Size::Paper } else { size });
         let answer = match main.total() {
-            _ if !statements.is_empty() => Holds::of_statements(&statements, scope.as_ref()),
-            0 => Holds::new(&count(&[Kind::Secondary]), scope.as_ref()),
-            _ => Holds::new(&main, scope.as_ref()),
+            _ if !statements.is_empty() => Holds::of_statements(&statements, scope),
+            0 => Holds::new(&count(&[Kind::Secondary]), scope),
+            _ => Holds::new(&main, scope),
         };
         let ids_in = |marks: &BTreeMap<String, String>| {
             let ids = manifest.claims.iter().map(|claim| &claim.id);

@@ -10,7 +10,7 @@ use super::finding::PartState;
 use crate::axes::Axes;
 use crate::cell::Cell;
 use crate::grid;
-use crate::model::{Manifest, Study};
+use crate::model::{Manifest, Model, Study};
 use crate::size::Size;
 use crate::statistics::best::MIN_RUNS;
 
@@ -92,18 +92,15 @@ pub(super) fn cells(
 
 /// Returns every cell that a confirmation could run, whatever the results.
 pub fn possible_confirmations(manifest: &Manifest, size: Size) -> BTreeSet<Cell> {
-    let (Some(spec), Some(_)) = (
-        manifest.experiments.first(),
-        manifest.study().filter(can_confirm),
+    let model = Model::new(manifest);
+    let (Some(spec), true) = (
+        model.experiments.first(),
+        model.study().is_some_and(can_confirm),
     ) else {
         return BTreeSet::new();
     };
     let seeds = *spec.replicates.at(size);
-    let declared = manifest
-        .annotations()
-        .rules
-        .into_values()
-        .filter_map(|rules| rules.confirm);
+    let declared = model.typed_claims().filter_map(|claim| claim.rules.confirm);
     let count = declared.fold(seeds.max(MAX_DEFAULT), u32::max);
     let points = grid::points(spec, size).into_iter();
     points

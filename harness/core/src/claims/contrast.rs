@@ -83,11 +83,10 @@ impl<'a> Contrast<'a> {
             None => part::state(&criterion, &inner, &plus.interval(minus, levels.miss)),
         };
         let is_open = state == PartState::Undecided;
-        let cause = identical.or_else(|| {
-            self.unbounded()
-                .or_else(|| self.widened(difference.method))
-                .filter(|_| is_open)
-        });
+        let unbounded = self.unbounded().filter(|_| is_open && identical.is_none());
+        let (unbounded, is_diverged) = unbounded.unzip();
+        let widened = || self.widened(difference.method).filter(|_| is_open);
+        let cause = identical.or(unbounded).or_else(widened);
         let needed = (is_open && cause.is_none()).then(|| needed(plus, minus, &criterion, *levels));
         let part = Part {
             n: difference.runs,
@@ -115,6 +114,7 @@ impl<'a> Contrast<'a> {
             chosen: vec![
                 [0, 1].map(|side| self.indices[side].get(self.sides[side].chosen).copied()),
             ],
+            is_diverged: is_diverged == Some(true) && self.question.study.is_some(),
             description: self.describe(difference.method, difference.runs),
             ..Comparison::new(part, cause)
         }
@@ -203,18 +203,18 @@ impl<'a> Contrast<'a> {
         ))
     }
 
-    /// Explains an infinite end of the interval.
-    fn unbounded(&self) -> Option<String> {
+    /// Explains an infinite end of the interval, and says whether its cause is that runs diverged.
+    fn unbounded(&self) -> Option<(String, bool)> {
         for (side, indices) in self.measured() {
             for (position, (sample, index)) in side.samples.iter().zip(indices).enumerate() {
                 let (n, is_chosen) = (sample.values.len(), position == side.chosen);
                 if side.is_contender(position)
                     && sample.has_fewer(if is_chosen { MIN_RUNS } else { 2 })
                 {
-                    return Some(format!(
-                        "at least {MIN_RUNS} seeds are needed, and {} has {n}",
-                        self.label(*index)
-                    ));
+                    let label = self.label(*index);
+                    let cause =
+                        format!("at least {MIN_RUNS} seeds are needed, and {label} has {n}");
+                    return Some((cause, false));
                 }
                 if is_chosen && sample.diverged > 0 {
                     let remedy = self
@@ -222,18 +222,20 @@ impl<'a> Contrast<'a> {
                         .study
                         .map(|_| remedy(Concern::DivergedRuns, ""))
                         .unwrap_or_default();
-                    return Some(format!(
-                        "{} of the {n} runs of {} diverged{remedy}",
-                        sample.diverged,
-                        self.label(*index)
-                    ));
+                    let (count, label) = (sample.diverged, self.label(*index));
+                    let cause = format!("{count} of the {n} runs of {label} diverged{remedy}");
+                    return Some((cause, true));
                 }
             }
         }
         let [a, b] = [0, 1].map(|index| self.sides[index].best());
         let (shared, column) = (a.shared(b).count(), self.question.study?.seed.as_ref()?);
         (a.must_pair && shared < MIN_RUNS).then(|| {
-            format!("the sides share {shared} values of {column}, and at least {MIN_RUNS} are needed to compare like with like")
+            let needed = format!("at least {MIN_RUNS} are needed to compare like with like");
+            (
+                format!("the sides share {shared} values of {column}, and {needed}"),
+                false,
+            )
         })
     }
 }

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use crate::axes::Axes;
 use crate::model::{Claim, Control, Criterion, Estimand, Statistic, Test};
 use crate::size::Size;
+pub use crate::verdict::Verdict;
 
 /// The control name of measurements in which the metric is held at its first value, as for a method that
 /// does nothing.
@@ -138,32 +139,6 @@ pub struct Tested<'a> {
     pub controlled: Controlled<'a>,
     /// Whether doing nothing meets it.
     pub idle: Idle,
-}
-
-/// The four verdicts.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Verdict {
-    /// Every part's confidence interval lies inside its criterion.
-    Reproduced,
-    /// Some part's confidence interval lies wholly outside its criterion.
-    NotReproduced,
-    /// Neither.
-    Inconclusive,
-    /// Data are absent, a cell failed, or the manifest declares the claim untested.
-    #[default]
-    Untested,
-}
-
-impl Verdict {
-    /// Returns the name used in reports and `claims.json`.
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Reproduced => "reproduced",
-            Self::NotReproduced => "not reproduced",
-            Self::Inconclusive => "inconclusive",
-            Self::Untested => "untested",
-        }
-    }
 }
 
 /// One test of a claim at one combination of its `each` values, over all replicates.

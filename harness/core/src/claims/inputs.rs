@@ -3,7 +3,7 @@
 use super::finding::DOING_NOTHING;
 use super::measure::{groups, with_controls};
 use crate::axes::Axes;
-use crate::model::{Control, Criterion, Manifest};
+use crate::model::{Control, Criterion, Manifest, Model};
 use crate::size::Size;
 
 /// The measurements of one group of a test, under at most one control.
@@ -29,8 +29,7 @@ pub struct Inputs {
 /// Returns the inputs of everything that [`measure`](super::measure) measures.
 pub fn inputs(manifest: &Manifest, size: Size) -> Vec<Inputs> {
     let mut all = Vec::new();
-    let one_line = manifest.annotations().one_line_claims;
-    for claim in &manifest.claims {
+    for claim in Model::new(manifest).typed_claims() {
         for test in &claim.tests {
             let Some(experiment) = manifest.experiment(&test.experiment) else {
                 continue;
@@ -56,7 +55,7 @@ pub fn inputs(manifest: &Manifest, size: Size) -> Vec<Inputs> {
                         reduction: reduction.clone(),
                     }
                 };
-                if one_line.contains(&claim.id) {
+                if claim.is_one_line {
                     all.extend(group.all_points().map(|point| Inputs {
                         group: point.clone(),
                         points: vec![point.clone()],
@@ -65,7 +64,7 @@ pub fn inputs(manifest: &Manifest, size: Size) -> Vec<Inputs> {
                     }));
                     continue;
                 }
-                all.extend(with_controls(claim, test).map(inputs_under));
+                all.extend(with_controls(&claim, test).map(inputs_under));
                 if experiment.has_start(test.statistic.metric()) {
                     let side = (!group.against.is_empty()).then(|| favoured(&test.criterion));
                     all.push(Inputs {

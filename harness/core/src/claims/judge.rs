@@ -10,9 +10,9 @@ use super::finding::{
 use super::looks::Design;
 use super::one_line;
 use super::part::{self, Levels};
-use super::reasons::{summary, with_notes};
+use super::reasons::{Deferral, summary, with_notes};
 use crate::axes::Axes;
-use crate::model::{Claim, Control, Manifest, Test};
+use crate::model::{Claim, Control, Manifest, Model, Test, TypedClaim};
 use crate::size::Size;
 
 /// Evaluates every claim of a paper at one size, in the order of the manifest.
@@ -20,19 +20,18 @@ use crate::size::Size;
 /// The order of the measurements does not matter. A claim is untested unless it has one measurement for
 /// each replicate. Declared looks are replayed, and a claim keeps the first look that decides it.
 pub fn judge_at(manifest: &Manifest, size: Size, measurements: &[Measurement]) -> Vec<Finding> {
-    findings(manifest, &Design::new(manifest, Some(size)), measurements)
+    findings(
+        &Design::new(&Model::new(manifest), Some(size)),
+        measurements,
+    )
 }
 
 /// Like [`judge_at`], but treats all replicates as one look, since the looks depend on the size.
 pub fn judge(manifest: &Manifest, measurements: &[Measurement]) -> Vec<Finding> {
-    findings(manifest, &Design::new(manifest, None), measurements)
+    findings(&Design::new(&Model::new(manifest), None), measurements)
 }
 
-fn findings(
-    manifest: &Manifest,
-    design: &Design<'_>,
-    measurements: &[Measurement],
-) -> Vec<Finding> {
+fn findings(design: &Design<'_>, measurements: &[Measurement]) -> Vec<Finding> {
     let mut index = Index::new();
     for row in measurements {
         let key = (
@@ -45,15 +44,15 @@ fn findings(
     for rows in index.values_mut() {
         rows.sort_by_key(|row| (&row.group, row.replicate));
     }
-    let finding = |claim| finding(manifest, design, claim, &index);
-    manifest.claims.iter().map(finding).collect()
+    let finding = |claim| finding(design, claim, &index);
+    design.model.typed_claims().map(finding).collect()
 }
 
 /// Measurements by claim, control and test, each ordered by group and replicate.
 type Index<'a> = BTreeMap<(&'a str, Option<&'a str>, &'a str), Vec<&'a Measurement>>;
 
 /// Evaluates a claim, its controls, and its tests under doing nothing.
-fn finding(manifest: &Manifest, design: &Design<'_>, claim: &Claim, index: &Index<'_>) -> Finding {
+fn finding(design: &Design<'_>, claim: TypedClaim<'_>, index: &Index<'_>) -> Finding {
     if let Some(reason) = &claim.untested {
         return Finding {
             claim: claim.id.clone(),
@@ -68,11 +67,11 @@ fn finding(manifest: &Manifest, design: &Design<'_>, claim: &Claim, index: &Inde
         let (controlled, _) = replay(design, claim, Some(declared), look, index);
         (
             declared.name.clone(),
-            control(design, claim, &original, controlled),
+            control(design, &claim, &original, controlled),
         )
     });
     let tests = claim.tests.iter();
-    let idle = tests.map(|test| (test.name.clone(), idle(manifest, claim, test, index)));
+    let idle = tests.map(|test| (test.name.clone(), idle(design.model, &claim, test, index)));
     Finding {
         controls: controls.collect(),
         idle: idle.collect(),
@@ -139,7 +138,7 @@ struct LookResult {
 /// Evaluates the looks from `first` on, and returns the first that decides, or the last, with its index.
 fn replay(
     design: &Design<'_>,
-    claim: &Claim,
+    claim: TypedClaim<'_>,
     declared: Option<&Control>,
     first: u32,
     index: &Index<'_>,
@@ -163,7 +162,7 @@ fn replay(
 /// Evaluates a claim, or a claim under a control, at one look.
 fn judge_look(
     design: &Design<'_>,
-    claim: &Claim,
+    claim: TypedClaim<'_>,
     declared: Option<&Control>,
     look: u32,
     index: &Index<'_>,
@@ -173,7 +172,7 @@ fn judge_look(
     let mut failed = Vec::new();
     let mut absent = Vec::new();
     let mut out_of_budget = None;
-    let is_one_line = design.one_line.contains(&claim.id);
+    let mut deferred = None;
     let applies = |test: &&Test| declared.is_none_or(|declared| declared.is_for(&test.name));
     for test in claim.tests.iter().filter(applies) {
         let key = (claim.id.as_str(), name, test.name.as_str());
@@ -187,7 +186,7 @@ fn judge_look(
         for rows in rows.chunk_by(|a, b| a.group == b.group) {
             let rows = &rows[..design.replicates(test, look, rows.len())];
             let replicates = rows.iter().map(|row| row.replicate);
-            if !is_one_line && !replicates.eq(0..rows.len() as u32) {
+            if !claim.is_one_line && !replicates.eq(0..rows.len() as u32) {
                 absent.push(format!(
                     "test `{}` is not measured once for each replicate ({})",
                     test.name, rows[0].group
@@ -202,7 +201,12 @@ fn judge_look(
                     Measured::Failed(message) | Measured::NotComputable(message) => {
                         failed.push(format!("failed: {message}"));
                     }
-                    Measured::Absent(reason) => absent.push(reason.clone()),
+                    Measured::Absent(reason) => {
+                        if absent.is_empty() {
+                            deferred = Deferral::of(design.model, test, design.size);
+                        }
+                        absent.push(reason.clone());
+                    }
                     Measured::OutOfBudget(reason) => {
                         out_of_budget.get_or_insert_with(|| reason.clone());
                     }
@@ -233,9 +237,10 @@ fn judge_look(
     let finding = Finding {
         claim: claim.id.clone(),
         verdict,
-        reason: match verdict {
-            Verdict::Untested => summary(&missing),
-            Verdict::Inconclusive => with_notes(summary(&causes), notes),
+        reason: match (verdict, deferred) {
+            (Verdict::Untested, Some(deferred)) if !has_failed => deferred.sentence(),
+            (Verdict::Untested, _) => summary(&missing),
+            (Verdict::Inconclusive, _) => with_notes(summary(&causes), notes),
             _ => with_notes(String::new(), notes),
         },
         has_failed,
@@ -251,7 +256,7 @@ fn judge_look(
 /// Evaluates each part from the measurements of its group, or of its settings in a one-line claim.
 fn judge_parts(
     design: &Design<'_>,
-    claim: &Claim,
+    claim: TypedClaim<'_>,
     is_control: bool,
     groups: &[(&Test, &[&Measurement])],
     index: &Index<'_>,
@@ -264,7 +269,7 @@ fn judge_parts(
     };
     let judge_test = |own: &[(&Test, &[&Measurement])]| -> Vec<Comparison> {
         let (test, facts) = (own[0].0, facts(own[0].0));
-        if design.one_line.contains(&claim.id) {
+        if claim.is_one_line {
             let settings: Vec<_> = own.iter().map(|(_, rows)| *rows).collect();
             return one_line::judge(design, (claim, test), &settings, &facts);
         }
@@ -273,10 +278,10 @@ fn judge_parts(
         let judge = |(_, rows): &(&Test, &[&Measurement])| {
             let is_marked =
                 marks.is_some_and(|marks| marks.iter().any(|mark| mark.group == rows[0].group));
-            match &design.study {
+            match design.model.study() {
                 _ if is_marked && !is_control => identical(part::judge(test, rows, levels)),
                 Some(study) if !is_control => {
-                    statistic::audit(test, (study, design.rules(claim)), (rows, &facts), levels)
+                    statistic::audit(test, (study, claim.rules), (rows, &facts), levels)
                 }
                 _ => Comparison::new(part::judge(test, rows, levels), None),
             }

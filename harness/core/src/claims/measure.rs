@@ -7,11 +7,14 @@ use std::collections::BTreeMap;
 use super::finding::{DOING_NOTHING, IDENTICAL, Measured, Measurement, NOT_A_NUMBER};
 use super::looks::Design;
 use super::part::signed_distance;
+use super::reasons::Deferral;
 use super::reduce::{self, Labelled, recorded};
 use crate::axes::Axes;
 use crate::cell::Cell;
 use crate::grid;
-use crate::model::{Claim, Control, Estimand, ExperimentSpec, Manifest, Statistic, Study, Test};
+use crate::model::{
+    Claim, Control, Estimand, ExperimentSpec, Manifest, Model, Statistic, Study, Test,
+};
 use crate::paper::Check;
 use crate::run::{Outcome, Run, RunTable};
 use crate::size::Size;
@@ -29,19 +32,20 @@ pub fn measure(
     table: &RunTable,
 ) -> Vec<Measurement> {
     let mut measurements = Vec::new();
-    let design = Design::new(manifest, Some(size));
-    for claim in &manifest.claims {
+    let model = &Model::new(manifest);
+    let design = Design::new(model, Some(size));
+    for claim in model.typed_claims() {
         for test in &claim.tests {
             let Some(experiment) = manifest.experiment(&test.experiment) else {
                 continue;
             };
             let replicates = *experiment.replicates.at(size);
             let source = Source {
-                manifest,
+                model,
                 checks,
                 table,
                 test,
-                skip_reason: skip_reason(experiment, size),
+                skip_reason: Deferral::of(model, test, Some(size)).map(|it| it.stored()),
             };
             let row = |group: &Axes, control: Option<&str>, replicate, value| Measurement {
                 claim: claim.id.clone(),
@@ -55,13 +59,13 @@ pub fn measure(
                 measurements.push(row(group, control, replicate, value));
             };
             let groups = groups(experiment, test, size);
-            if design.one_line.contains(&claim.id) {
+            if claim.is_one_line {
                 source.single_runs(&design, claim, (groups.as_slice(), replicates), &mut push);
                 continue;
             }
             for group in groups {
-                for control in with_controls(claim, test) {
-                    if let Some(study) = &design.study {
+                for control in with_controls(&claim, test) {
+                    if let Some(study) = model.study() {
                         source.audited(study, (&group, control, replicates), &mut push);
                         continue;
                     }
@@ -145,27 +149,12 @@ const fn rank(reason: &Measured) -> u8 {
 }
 
 struct Source<'a> {
-    manifest: &'a Manifest,
+    model: &'a Model<'a>,
     checks: &'a [Check],
     table: &'a RunTable,
     test: &'a Test,
     /// The reason there are no runs at this size.
     skip_reason: Option<String>,
-}
-
-/// Explains why an experiment has no cells at a size.
-fn skip_reason(experiment: &ExperimentSpec, size: Size) -> Option<String> {
-    let name = experiment.waits_for(size)?;
-    let from = experiment.later.get(name)?;
-    if name.is_empty() {
-        let (experiment, from) = (&experiment.name, from.word());
-        return Some(format!(
-            "the experiment `{experiment}` runs from size {from} on"
-        ));
-    }
-    Some(format!(
-        "data set `{name}` is read from size {from} on; `cargo reproduce data fetch {name}` fetches it"
-    ))
 }
 
 impl<'a> Source<'a> {
@@ -206,9 +195,9 @@ impl<'a> Source<'a> {
             let is_inside = |run| recorded(run, metric).iter().any(|it| it.fract() != 0.0);
             problem.is_some_and(|id| id.contains('+'))
                 && self.run(point, None, 0).is_ok_and(is_inside)
-                && self.manifest.race().is_some()
+                && self.model.race().is_some()
         };
-        (self.manifest.worker.is_some() || group.all_points().any(is_own_problem))
+        (self.model.worker.is_some() || group.all_points().any(is_own_problem))
             && is_random
             && replicates > 1
             && group.all_points().all(is_constant)
@@ -283,7 +272,7 @@ impl<'a> Source<'a> {
         }
         let experiment = &self.test.experiment;
         let cell = Cell {
-            paper: self.manifest.paper.slug.as_str().into(),
+            paper: self.model.paper.slug.as_str().into(),
             experiment: experiment.as_str().into(),
             axes: control.map_or_else(|| label.clone(), |control| control.apply(experiment, label)),
             replicate,

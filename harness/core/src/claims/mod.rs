@@ -21,7 +21,7 @@ mod reasons;
 mod reduce;
 mod score;
 mod statement;
-pub(crate) mod tasks;
+mod tasks;
 mod validate;
 
 #[expect(deprecated, reason = "released name")]
@@ -45,4 +45,5 @@ pub use one_line::{confirmations, describe_comparison, describe_contrast};
 pub use problems::problems;
 pub use statement::JudgedStatement;
 pub use tasks::Tuning;
+pub(crate) use validate::irrefutable_tests;
 pub use validate::{validate_refutable, validate_replicates};

@@ -12,13 +12,13 @@ use super::part::Levels;
 use super::{folds, tasks};
 use crate::axes::Axes;
 use crate::cell::Cell;
-use crate::model::{Claim, Manifest, Test};
+use crate::model::{Claim, Manifest, Model, Test, TypedClaim};
 use crate::size::Size;
 
 /// Judges the parts of a one-line claim. `settings` holds the measurements of each grid point.
 pub(super) fn judge(
     design: &Design<'_>,
-    (claim, test): (&Claim, &Test),
+    (claim, test): (TypedClaim<'_>, &Test),
     settings: &[&[&Measurement]],
     facts: &Facts<'_>,
 ) -> Vec<Comparison> {
@@ -31,7 +31,7 @@ pub(super) fn judge(
 /// Returns the question of each part with its settings, which are none if a run is unusable.
 fn parts<'a>(
     design: &'a Design<'_>,
-    (claim, test): (&Claim, &'a Test),
+    (claim, test): (TypedClaim<'a>, &'a Test),
     settings: &[&[&'a Measurement]],
     facts: &Facts<'a>,
 ) -> Vec<(Question<'a>, Vec<Setting<'a>>)> {
@@ -48,12 +48,7 @@ fn parts<'a>(
     }
     let levels = Levels::new(groups.len(), design.looks(test));
     let part = |(group, settings): (Axes, Vec<Option<Setting<'a>>>)| {
-        let question = Question::new(
-            test,
-            (design.study.as_ref(), design.rules(claim)),
-            group,
-            levels,
-        );
+        let question = Question::new(test, (design.model.study(), claim.rules), group, levels);
         let usable = settings.into_iter().collect::<Option<_>>();
         let settings = folds::pool(&question, usable.unwrap_or_default());
         (question, settings)
@@ -115,10 +110,10 @@ fn compare(question: &Question<'_>, settings: &[Setting<'_>]) -> Comparison {
 /// Like [`parts`], from measurements in any order.
 fn parts_of<'a>(
     design: &'a Design<'_>,
-    claim: &'a Claim,
+    claim: TypedClaim<'a>,
     measurements: &'a [Measurement],
 ) -> Vec<(Question<'a>, Vec<Setting<'a>>)> {
-    let Some(test) = claim.tests.first() else {
+    let Some(test) = claim.claim.tests.first() else {
         return Vec::new();
     };
     let all = || measurements.iter().filter(|row| row.claim == claim.id);
@@ -137,7 +132,7 @@ pub fn describe_comparison(
     measurements: &[Measurement],
 ) -> Option<String> {
     describe(
-        &Design::new(manifest, Some(size)),
+        &Design::new(&Model::new(manifest), Some(size)),
         claim,
         part,
         measurements,
@@ -151,7 +146,7 @@ pub fn describe_contrast(
     measurements: &[Measurement],
 ) -> Option<String> {
     describe(
-        &Design::new(&Manifest::default(), None),
+        &Design::new(&Model::new(&Manifest::default()), None),
         claim,
         part,
         measurements,
@@ -164,7 +159,7 @@ fn describe(
     part: &Part,
     measurements: &[Measurement],
 ) -> Option<String> {
-    let mut parts = parts_of(design, claim, measurements).into_iter();
+    let mut parts = parts_of(design, design.model.typed(claim), measurements).into_iter();
     let (question, settings) = parts.find(|(question, _)| question.empty.group == part.group)?;
     Some(judge_part(design, &question, settings).description).filter(|text| !text.is_empty())
 }
@@ -175,11 +170,12 @@ pub fn confirmations(
     size: Size,
     measurements: &[Measurement],
 ) -> BTreeSet<Cell> {
-    let design = Design::new(manifest, Some(size));
-    let is_confirmed = |claim: &&Claim| {
-        design.one_line.contains(&claim.id) && claim.tests.iter().any(|test| design.confirms(test))
+    let model = Model::new(manifest);
+    let design = Design::new(&model, Some(size));
+    let is_confirmed = |claim: &TypedClaim<'_>| {
+        claim.is_one_line && claim.tests.iter().any(|test| design.confirms(test))
     };
-    let claims = manifest.claims.iter().filter(is_confirmed);
+    let claims = model.typed_claims().filter(is_confirmed);
     let parts = claims.flat_map(|claim| parts_of(&design, claim, measurements));
     let mut cells = BTreeSet::new();
     for plan in parts.filter_map(|(question, settings)| plan(&design, &question, &settings)) {

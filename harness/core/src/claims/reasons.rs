@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::finding::NOTE;
+use crate::model::{Manifest, Test};
 use crate::size::Size;
 
 /// Returns the first reason and the number of different ones.
@@ -10,9 +11,6 @@ pub(super) fn summary(reasons: &[String]) -> String {
     let Some(first) = reasons.first() else {
         return String::new();
     };
-    if let Some(sentence) = needed_size(first) {
-        return sentence;
-    }
     match reasons.iter().collect::<BTreeSet<_>>().len() - 1 {
         0 => first.clone(),
         1 => format!("{first} (and 1 more problem)"),
@@ -36,21 +34,56 @@ pub(super) fn with_notes(cause: String, mut notes: Vec<String>) -> String {
     }
 }
 
-/// Rewords the reason of an experiment that needs a larger size. The stored wording cannot change, because
-/// stability tables hold its digest.
-fn needed_size(reason: &str) -> Option<String> {
-    let (subject, rest) = reason.split_once(" from size ")?;
-    let (size, remedy) = rest.split_once(" on")?;
-    let size = size.parse::<Size>().ok()?.word();
-    if let Some(experiment) = subject.strip_suffix(" runs") {
-        return Some(format!("{experiment} needs `--size {size}`"));
+/// The reason that an experiment has no cells below a size.
+pub(super) struct Deferral<'a> {
+    experiment: &'a str,
+    /// The dataset that it waits for; empty if the experiment itself is deferred.
+    dataset: &'a str,
+    from: Size,
+}
+
+impl<'a> Deferral<'a> {
+    /// Returns `None` if the test's experiment runs at this size, or if the size is unknown.
+    pub(super) fn of(manifest: &'a Manifest, test: &Test, size: Option<Size>) -> Option<Self> {
+        let spec = manifest.experiment(&test.experiment)?;
+        let dataset = spec.waits_for(size?)?;
+        Some(Self {
+            experiment: &spec.name,
+            dataset,
+            from: *spec.later.get(dataset)?,
+        })
     }
-    let name = subject
-        .strip_prefix("data set ")?
-        .strip_suffix(" is read")?;
-    Some(format!(
-        "it needs `--size {size}` and the dataset {name}{remedy}"
-    ))
+
+    /// Returns the reason in `claims.csv`. Its wording cannot change, because stability tables hold its digest.
+    pub(super) fn stored(&self) -> String {
+        let (experiment, from) = (self.experiment, self.from);
+        match self.dataset {
+            "" => format!(
+                "the experiment `{experiment}` runs from size {} on",
+                from.word()
+            ),
+            name => format!(
+                "data set `{name}` is read from size {from} on; {}",
+                fetch(name)
+            ),
+        }
+    }
+
+    /// Returns the reason that readers see.
+    pub(super) fn sentence(&self) -> String {
+        let (experiment, size) = (self.experiment, self.from.word());
+        match self.dataset {
+            "" => format!("the experiment `{experiment}` needs `--size {size}`"),
+            name => format!(
+                "it needs `--size {size}` and the dataset `{name}`; {}",
+                fetch(name)
+            ),
+        }
+    }
+}
+
+fn fetch(dataset: &str) -> String {
+    format!("`cargo reproduce data fetch {dataset}` fetches it")
 }
 
 #[cfg(test)]
@@ -61,8 +94,21 @@ mod tests {
     fn a_reason_that_every_replicate_repeats_is_given_once() {
         let repeated = |reason: &str| summary(&vec![reason.to_owned(); 6]);
         assert_eq!(repeated("no data"), "no data");
+    }
+
+    #[test]
+    fn a_deferred_experiment_names_the_size_that_it_needs() {
+        let deferral = Deferral {
+            experiment: "deep",
+            dataset: "",
+            from: Size::Paper,
+        };
         assert_eq!(
-            repeated("the experiment `deep` runs from size full on"),
+            deferral.stored(),
+            "the experiment `deep` runs from size full on"
+        );
+        assert_eq!(
+            deferral.sentence(),
             "the experiment `deep` needs `--size full`"
         );
     }

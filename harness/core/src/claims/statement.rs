@@ -3,7 +3,7 @@
 use std::borrow::Borrow;
 
 use super::finding::{Finding, Verdict};
-use crate::model::{Annotations, FullSize, Manifest, Statement};
+use crate::model::{FullSize, Manifest, Model, Statement};
 
 /// A statement with its result.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -68,13 +68,13 @@ struct Lineage {
 
 /// Returns the evidence of each of a statement's claims; `None` if the manifest has lost one of them.
 fn lineages(
-    manifest: &Manifest,
-    annotations: &Annotations,
+    model: &Model<'_>,
     statement: &Statement,
     findings: &[&Finding],
 ) -> Option<Vec<Lineage>> {
+    let annotations = model.annotations();
     let single = |id: &str| {
-        let claim = manifest.claims.iter().find(|claim| claim.id == id)?;
+        let claim = model.claims.iter().find(|claim| claim.id == id)?;
         let finding = findings.iter().find(|finding| finding.claim == id);
         let has_failed_cell = finding.is_some_and(|finding| finding.has_failed);
         let evidence = match finding.map_or(Verdict::Untested, |finding| finding.verdict) {
@@ -141,33 +141,23 @@ fn judge_one(statement: &Statement, lineages: &[Lineage]) -> JudgedStatement {
         one.has_failed_cell || one.newest == Evidence::Failed && statement.size_note.is_empty()
     });
     let full = statement.full_size.as_ref();
-    let full = full.filter(|_| !is_binding).and_then(|full| {
-        let tested = [
-            Verdict::Reproduced,
-            Verdict::NotReproduced,
-            Verdict::Inconclusive,
-        ];
-        let decided = tested
-            .into_iter()
-            .find(|one| result_name(*one) == full.result)?;
-        ((decided, full.is_partial) != (verdict, is_partial)).then_some((decided, full))
+    let full = full.filter(|full| {
+        !is_binding
+            && full.verdict != Verdict::Untested
+            && (full.verdict, full.is_partial) != (verdict, is_partial)
     });
     JudgedStatement {
         statement: statement.clone(),
-        verdict: full.map_or(verdict, |(decided, _)| decided),
-        is_partial: full.map_or(is_partial, |(_, full)| full.is_partial),
-        at_full_size: full.map(|(_, full)| full.measured.clone()),
+        verdict: full.map_or(verdict, |full| full.verdict),
+        is_partial: full.map_or(is_partial, |full| full.is_partial),
+        at_full_size: full.map(|full| full.measured.clone()),
     }
 }
 
 /// Judges every statement. Returns none if the manifest was restricted to some of their claims.
-pub(super) fn judge(
-    manifest: &Manifest,
-    annotations: &Annotations,
-    findings: &[&Finding],
-) -> Vec<JudgedStatement> {
-    let judged = annotations.statements.iter().map(|statement| {
-        let lineages = lineages(manifest, annotations, statement, findings)?;
+pub(super) fn judge(model: &Model<'_>, findings: &[&Finding]) -> Vec<JudgedStatement> {
+    let judged = model.annotations().statements.iter().map(|statement| {
+        let lineages = lineages(model, statement, findings)?;
         Some(judge_one(statement, &lineages))
     });
     judged.collect::<Option<_>>().unwrap_or_default()
@@ -177,26 +167,26 @@ impl Manifest {
     /// Gives the statements their committed full-size results and numbers, in order, for judging a smaller run.
     #[doc(hidden)]
     pub fn set_full_size(&mut self, results: impl IntoIterator<Item = (JudgedStatement, String)>) {
-        let mut annotations = self.annotations();
-        for (statement, (judged, measured)) in annotations.statements.iter_mut().zip(results) {
-            statement.full_size = Some(FullSize {
-                result: judged.result().to_owned(),
-                is_partial: judged.is_partial,
-                measured,
-            });
-        }
-        self.set_annotations(&annotations);
+        self.edit(|_, annotations| {
+            for (statement, (judged, measured)) in annotations.statements.iter_mut().zip(results) {
+                statement.full_size = Some(FullSize {
+                    verdict: judged.verdict,
+                    is_partial: judged.is_partial,
+                    measured,
+                });
+            }
+        });
     }
 
     /// Describes each statement that held at one size and failed at the other, by a test that both ran, and that has
     /// no `size-note`.
     #[doc(hidden)]
     pub fn contradictions<F: Borrow<Finding>>(&self, quick: &[F], full: &[F]) -> Vec<String> {
-        let annotations = self.annotations();
+        let model = Model::new(self);
         let contradiction = |statement: &Statement| {
             let at = |findings: &[F]| {
                 let findings: Vec<&Finding> = findings.iter().map(Borrow::borrow).collect();
-                lineages(self, &annotations, statement, &findings)
+                lineages(&model, statement, &findings)
             };
             let (quick, full) = (at(quick)?, at(full)?);
             let (small, large) = (verdict_of(&quick), verdict_of(&full));
@@ -219,7 +209,7 @@ impl Manifest {
                 )
             })
         };
-        let statements = annotations.statements.iter();
+        let statements = model.annotations().statements.iter();
         statements.filter_map(contradiction).collect()
     }
 }

@@ -3,7 +3,7 @@
 use super::looks::Design;
 use super::measure;
 use super::part::{LEVEL, Levels};
-use crate::model::{Claim, Combine, ENDED, Estimand, Manifest, Statistic, Test};
+use crate::model::{Claim, Combine, ENDED, Estimand, Manifest, Model, Statistic, Test};
 use crate::size::Size;
 use crate::statistics::{binomial_interval, first_satisfying, median_is_bounded};
 
@@ -58,10 +58,20 @@ pub fn validate_replicates(test: &Test, replicates: u32) -> Result<(), String> {
 ///
 /// Returns one sentence for each test that no data could refute. Not meant for size `smoke`.
 pub fn validate_refutable(manifest: &Manifest, claim: &Claim, size: Size) -> Vec<String> {
-    let parts = measure::parts(manifest, claim, size);
-    let design = Design::new(manifest, Some(size));
-    let problem = |test: &Test| {
-        let experiment = manifest.experiment(&test.experiment)?;
+    let found = irrefutable_tests(&Model::new(manifest), claim, size).into_iter();
+    found.map(|(message, _)| message).collect()
+}
+
+/// Like [`validate_refutable`], with the index of each test.
+pub(crate) fn irrefutable_tests(
+    model: &Model<'_>,
+    claim: &Claim,
+    size: Size,
+) -> Vec<(String, usize)> {
+    let parts = measure::parts(model, claim, size);
+    let design = Design::new(model, Some(size));
+    let problem = |(index, test): (usize, &Test)| {
+        let experiment = model.experiment(&test.experiment)?;
         let n = *experiment.replicates.at(size) as usize;
         let looks = design.looks(test);
         let level = Levels::new(parts, looks).miss;
@@ -71,9 +81,9 @@ pub fn validate_refutable(manifest: &Manifest, claim: &Claim, size: Size) -> Vec
             "test `{}` could never fail: at level 1 - 0.05/{parts} its confidence interval",
             test.name
         );
-        check_enough(n, &missable, &what).err()
+        Some((check_enough(n, &missable, &what).err()?, index))
     };
-    claim.tests.iter().filter_map(problem).collect()
+    claim.tests.iter().enumerate().filter_map(problem).collect()
 }
 
 /// Returns whether the worst possible data would refute the test.

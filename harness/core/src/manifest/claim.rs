@@ -4,8 +4,7 @@ use super::control::{self, ControlDraft};
 use super::experiment::{ExperimentDraft, Shared};
 use super::keys::{CONTROL, TEST};
 use super::one_line;
-use super::reader::{Node, Table};
-use super::study::forbid;
+use super::reader::{Node, Table, forbid};
 use super::test::{self, TestDraft};
 use crate::diagnostics::Problem;
 use crate::model::{Claim, Deviation, Kind, Rules, Study};
@@ -83,22 +82,22 @@ pub(super) fn claim<'a>(
     }
 }
 
-/// Adds the test of a one-line claim, and its default id and statement.
+/// Adds the test of a one-line claim, and its default id and statement, and sets its scale.
 pub(super) fn complete_one_line(
     claim: &mut Claim,
     number: usize,
     table: &Table<'_>,
     experiments: &[ExperimentDraft<'_>],
     study: Option<&Study>,
-    rules: Option<&Rules>,
+    rules: &mut Rules,
 ) {
     if claim.id.is_empty() {
         claim.id = format!("C{number}");
     }
-    if let Some(test) = one_line::test(table, experiments, study) {
+    if let Some((test, scale)) = one_line::test(table, experiments, study) {
+        rules.scale = scale;
         if claim.says.is_empty() {
-            let scoring = study.and(rules).map(|rules| &rules.scoring);
-            claim.says = one_line::statement(table, &test, scoring);
+            claim.says = one_line::statement(table, &test, study.and(Some(rules)));
         }
         claim.tests.push(test);
     }

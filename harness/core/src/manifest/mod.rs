@@ -38,7 +38,6 @@ pub use extension::{Extends, extends};
 pub use keys::schema;
 pub use overrides::{add_case, override_axis};
 pub use race::declares_race;
-pub(crate) use sentence::parse as parse_sentence;
 pub use study::study;
 pub use variation::{drop_controls, judge_apart, leave_untested, pooled};
 pub use worker::worker;
@@ -175,7 +174,7 @@ fn validate_with(
     let mut draft = paper::draft(node, slug, imported);
     if files.len() > 1 {
         // These statements apply only to the paper's own grid and claims.
-        draft.manifest.forget_own_grid();
+        draft.manifest.forget_own_grid(&mut draft.annotations);
         draft.manifest.paper.lead = None;
     }
     let grids = Grids::new(&draft);
@@ -184,7 +183,7 @@ fn validate_with(
     let mut found = problems.take();
     let manifest = draft.manifest();
     if found.is_empty() {
-        rules::refutable(&draft, &manifest);
+        rules::refutable(&draft, &Model::new(&manifest));
         found = problems.take();
     }
     if found.is_empty() {

@@ -7,11 +7,11 @@ use super::reader::{Node, Table};
 use super::variation::differing;
 use super::{axes, scoring};
 use crate::axes::Axes;
-use crate::claims::{groups, tasks};
+use crate::claims::groups;
 use crate::diagnostics::{Problem, Span, list};
 use crate::grid::{self, MAX_POINTS};
 use crate::model::{
-    At, Checkpoint, Choice, Combine, Comparison, Criterion, Estimand, Field, Reading, Scoring,
+    At, Checkpoint, Choice, Combine, Comparison, Criterion, Estimand, Field, Reading, Rules, Scale,
     Selection, Statistic, Study, Test,
 };
 use crate::size::Size;
@@ -90,12 +90,12 @@ impl Sentence {
     }
 }
 
-/// Reads the test of a one-line claim. Returns `None` if it is invalid or its experiment's grid is unknown.
+/// Reads the test of a one-line claim, and its scale if it compares across tasks. Returns `None` if it is invalid or its experiment's grid is unknown.
 pub(super) fn test(
     table: &Table<'_>,
     experiments: &[ExperimentDraft<'_>],
     study: Option<&Study>,
-) -> Option<Test> {
+) -> Option<(Test, Option<Scale>)> {
     let node = table.get("test")?;
     let Some(sentence) = Sentence::parse(node.line()?) else {
         node.push(Problem::new(node.span, "`test` is not one of the known forms").note(FORMS));
@@ -137,8 +137,9 @@ pub(super) fn test(
 }
 
 /// Returns the default statement of a claim: its sentence, with everything that the sentence leaves implicit.
-/// Only a study has a `scoring`.
-pub(super) fn statement(table: &Table<'_>, test: &Test, scoring: Option<&Scoring>) -> String {
+/// Only a study has `rules`.
+pub(super) fn statement(table: &Table<'_>, test: &Test, rules: Option<&Rules>) -> String {
+    let scoring = rules.map(|rules| &rules.scoring);
     let mut parts = vec![table.text("test")];
     for (axis, choice) in &test.select.0 {
         if table.node.has("where")
@@ -155,7 +156,8 @@ pub(super) fn statement(table: &Table<'_>, test: &Test, scoring: Option<&Scoring
             tuned.distinct_strings(Node::line).join(" and ")
         ));
     }
-    parts.extend(tasks::is_aggregated(test).then(|| "across tasks".to_owned()));
+    let scale = rules.and_then(|rules| rules.scale);
+    parts.extend(scale.map(|_| "across tasks".to_owned()));
     if !test.each.is_empty() {
         parts.push(format!("for every {}", test.each.join(" and ")));
     }
@@ -195,7 +197,7 @@ struct Names<'a> {
 }
 
 impl Names<'_> {
-    fn test(&self, table: &Table<'_>, mut sentence: Sentence) -> Resolved<Test> {
+    fn test(&self, table: &Table<'_>, mut sentence: Sentence) -> Resolved<(Test, Option<Scale>)> {
         if sentence.metric.is_none()
             && self.side(&sentence.subject).is_err()
             && self.metric(Some(&sentence.subject)).is_ok()
@@ -246,18 +248,24 @@ impl Names<'_> {
             measured: None,
         };
         let tuned = self.axes(table.get("tune"))?;
-        let pooled = self.pool(&mut test, &sentence, &tuned)?;
+        let (pooled, scale) = self.pool(&test, &sentence, &tuned)?;
+        test.name.push_str(match scale {
+            Some(Scale::Relative) => " across tasks (%)",
+            Some(Scale::Absolute) => " across tasks",
+            None => "",
+        });
         self.range_over_untuned(&mut test, &[tuned, pooled].concat())?;
-        Ok(test)
+        Ok((test, scale))
     }
 
     /// Returns the axes whose runs a test combines: the folds, and the tasks of a comparison that reads several.
+    /// Also returns the scale of such a comparison.
     fn pool(
         &self,
-        test: &mut Test,
+        test: &Test,
         sentence: &Sentence,
         tuned: &[String],
-    ) -> Resolved<Vec<String>> {
+    ) -> Resolved<(Vec<String>, Option<Scale>)> {
         let [task, fold] =
             [Study::task_axis, Study::fold_axis].map(|axis| Some(axis(self.study?)?.name.clone()));
         if let Some(axis) = task.iter().chain(&fold).find(|axis| tuned.contains(axis)) {
@@ -281,15 +289,19 @@ impl Names<'_> {
                 .any(|side| side.get(axis).is_some());
             differing(selected).contains(axis) && !is_named && !test.each.contains(axis)
         });
-        if task.is_some() {
-            tasks::aggregate(test, sentence.is_percent || sentence.margin <= 0.0);
-        } else if sentence.is_percent {
+        if task.is_none() && sentence.is_percent {
             return self.problem(
                 "a margin in % needs a comparison across `tasks`; give it in the metric's units"
                     .to_owned(),
             );
         }
-        Ok(task.into_iter().chain(fold).collect())
+        let scale = if sentence.is_percent || sentence.margin <= 0.0 {
+            Scale::Relative
+        } else {
+            Scale::Absolute
+        };
+        let scale = task.is_some().then_some(scale);
+        Ok((task.into_iter().chain(fold).collect(), scale))
     }
 
     fn problem<T>(&self, message: String) -> Resolved<T> {

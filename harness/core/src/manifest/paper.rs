@@ -9,15 +9,18 @@ use super::reader::{Node, Table};
 use super::worker;
 use super::{annotations, answers};
 use crate::diagnostics::Problem;
-use crate::model::{Annotations, Covered, Deviation, Imported, Manifest, PaperInfo};
+use crate::model::{
+    Annotations, Covered, Deviation, Imported, Manifest, PaperInfo, RESERVED, Rules,
+};
 
 /// The version of the format that this program reads.
 const SCHEMA: i64 = 2;
 
 /// The manifest before validation, with the source nodes that later checks need.
 pub(super) struct Draft<'a> {
-    /// Everything except the lists below.
+    /// The plain fields, except the lists below.
     pub(super) manifest: Manifest,
+    pub(super) annotations: Annotations,
     pub(super) node: Node<'a>,
     pub(super) coverage: Vec<(Covered, Node<'a>)>,
     pub(super) experiments: Vec<ExperimentDraft<'a>>,
@@ -29,6 +32,7 @@ impl<'a> Draft<'a> {
     fn empty(node: Node<'a>) -> Self {
         Self {
             manifest: Manifest::default(),
+            annotations: Annotations::default(),
             node,
             coverage: Vec::new(),
             experiments: Vec::new(),
@@ -50,13 +54,15 @@ impl<'a> Draft<'a> {
         let experiments = self.experiments.iter();
         let deviations = self.deviations.iter();
         let coverage = self.coverage.iter();
-        Manifest {
+        let mut manifest = Manifest {
             coverage: coverage.map(|(item, _)| item.clone()).collect(),
             experiments: experiments.map(|draft| draft.spec.clone()).collect(),
             claims: claims.collect(),
             deviations: deviations.map(|(item, _)| item.clone()).collect(),
             ..self.manifest.clone()
-        }
+        };
+        manifest.set_annotations(&self.annotations);
+        manifest
     }
 
     /// Returns the experiment with this name.
@@ -117,7 +123,7 @@ pub(super) fn draft<'a>(
     }
     for table in file.tables("claim", &super::keys::CLAIM) {
         let mut next = claim::claim(&table, &shared, &draft.experiments);
-        let rules = super::scoring::rules(&table, notes.study.as_ref());
+        let mut rules = super::scoring::rules(&table, notes.study.as_ref());
         if table.node.has("test") {
             let number = draft.claims.len() + 1;
             claim::complete_one_line(
@@ -126,13 +132,13 @@ pub(super) fn draft<'a>(
                 &table,
                 &draft.experiments,
                 notes.study.as_ref(),
-                rules.as_ref(),
+                &mut rules,
             );
             notes.one_line_claims.push(next.claim.id.clone());
         }
-        notes
-            .rules
-            .extend(rules.map(|rules| (next.claim.id.clone(), rules)));
+        if rules != Rules::default() {
+            notes.rules.insert(next.claim.id.clone(), rules);
+        }
         annotations::claim(&table, &next.claim.id, &mut notes);
         draft.claims.push(next);
     }
@@ -143,7 +149,7 @@ pub(super) fn draft<'a>(
     if notes.scopes.iter().any(Option::is_some) {
         notes.scoped_claims = draft.claims.len();
     }
-    draft.manifest.set_annotations(&notes);
+    draft.annotations = notes;
     let deviations = file.tables("deviation", &DEVIATION).into_iter();
     draft.deviations = deviations.map(|table| claim::deviation(&table)).collect();
     for key in ["experiment", "claim"] {
@@ -158,7 +164,13 @@ pub(super) fn draft<'a>(
 /// Reads a table of single-line strings.
 fn lines(file: &Table<'_>, key: &str) -> BTreeMap<String, String> {
     let entries = file.entries(key, "names").into_iter();
-    let line = |entry: Node<'_>| Some((entry.key.to_owned(), entry.line()?.to_owned()));
+    let line = |entry: Node<'_>| {
+        if entry.key.starts_with(RESERVED) {
+            entry.problem("a name cannot start with a NUL character");
+            return None;
+        }
+        Some((entry.key.to_owned(), entry.line()?.to_owned()))
+    };
     entries.filter_map(line).collect()
 }
 

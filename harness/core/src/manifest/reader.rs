@@ -277,3 +277,13 @@ impl<'a> Table<'a> {
         tables.filter_map(|item| item.table(form)).collect()
     }
 }
+
+/// Reports those of `keys` that are present.
+pub(super) fn forbid(node: Node<'_>, keys: &[&str], reason: &str) {
+    for key in keys.iter().filter(|key| node.has(key)) {
+        node.push(Problem::new(
+            node.child(key).key_span,
+            format!("`{key}` {reason}"),
+        ));
+    }
+}

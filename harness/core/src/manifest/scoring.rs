@@ -2,9 +2,8 @@
 
 use super::experiment::MAX_REPLICATES;
 use super::keys::CLAIM_AT;
-use super::reader::{Node, Table};
+use super::reader::{Node, Table, forbid};
 use super::statistic;
-use super::study::forbid;
 use crate::diagnostics::Problem;
 use crate::model::{At, Checkpoint, Concern, Field, Rules, Scoring, Study};
 use crate::statistics::best::MIN_RUNS;
@@ -31,8 +30,8 @@ pub(super) fn defaults(table: &Table<'_>, metrics: &[Field]) -> Scoring {
     defaults
 }
 
-/// Reads the rules of a claim; `None` if they are all defaults.
-pub(super) fn rules(table: &Table<'_>, study: Option<&Study>) -> Option<Rules> {
+/// Reads the rules of a claim.
+pub(super) fn rules(table: &Table<'_>, study: Option<&Study>) -> Rules {
     let node = table.node;
     let mut rules = Rules {
         is_literal: node.has("test") && !node.has("says"),
@@ -64,7 +63,7 @@ pub(super) fn rules(table: &Table<'_>, study: Option<&Study>) -> Option<Rules> {
     if !node.has("tune") {
         forbid(node, &["tune-on", "confirm"], "needs the axes in `tune`");
     }
-    (rules != Rules::default()).then_some(rules)
+    rules
 }
 
 fn confirm(node: Node<'_>) -> Option<u32> {

@@ -187,7 +187,7 @@ fn along(statistic: &Statistic) -> Option<&str> {
 /// Marks claims whose experiments or cells are missing as untested, with the reason. Also removes the paper's
 /// answers, which depend on its complete grid.
 pub fn leave_untested(manifest: &mut Manifest, size: Size) {
-    manifest.forget_own_grid();
+    manifest.edit(Manifest::forget_own_grid);
     let experiments = &manifest.experiments;
     for claim in &mut manifest.claims {
         let spec = |test: &Test| experiments.iter().find(|spec| spec.name == test.experiment);

@@ -5,16 +5,11 @@ use std::ops::RangeInclusive;
 
 use serde::{Deserialize, Serialize};
 
+use super::sentence::parse_valid;
 use super::{Explanation, Manifest, Race, Sentence, Statement};
 use crate::size::Size;
 
-/// The entry of [`Manifest::units`] that holds the annotations as JSON.
-///
-/// Callers construct [`Manifest`] and its parts with struct literals, so a new field would break them.
-/// No axis or metric can have this name.
-const ENTRY: &str = "\0annotations";
-
-/// Optional data of a manifest, returned by [`Manifest::annotations`].
+/// Optional data of a manifest, returned by [`Model::annotations`](super::Model::annotations).
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Annotations {
@@ -63,7 +58,7 @@ pub struct Annotations {
     pub(crate) chance: BTreeMap<String, u64>,
     /// The scales that figures declare as logarithmic, as `EXPERIMENT.FIGURE.KEY`.
     pub(crate) log_scales: Vec<String>,
-    /// The `[race]` table; read it with [`Manifest::race`].
+    /// The `[race]` table; read it with [`Model::race`](super::Model::race).
     pub race: Option<Race>,
     /// The script or table of a study.
     pub study: Option<super::Study>,
@@ -172,8 +167,7 @@ impl Published {
 
     /// Returns the measurement, as a sentence with references to measured numbers.
     pub fn ours(&self) -> Sentence {
-        // The text was validated when the manifest was read.
-        crate::manifest::parse_sentence(&self.ours).unwrap_or_default()
+        parse_valid(&self.ours)
     }
 }
 
@@ -199,52 +193,25 @@ impl Looks {
 }
 
 impl Manifest {
-    /// Returns the optional data. Each call decodes them, so keep the result outside loops.
-    pub fn annotations(&self) -> Annotations {
-        let text = self.units.get(ENTRY);
-        text.and_then(|text| serde_json::from_str(text).ok())
-            .unwrap_or_default()
-    }
-
-    /// Replaces the optional data.
-    pub fn set_annotations(&mut self, annotations: &Annotations) {
-        self.units.remove(ENTRY);
-        if *annotations != Annotations::default()
-            && let Ok(text) = serde_json::to_string(annotations)
-        {
-            self.units.insert(ENTRY.to_owned(), text);
-        }
-    }
-
-    /// Returns the scope at one size; `None` if the manifest states none or has lost claims since.
-    pub fn scope(&self, size: Size) -> Option<Scope> {
-        let mut annotations = self.annotations();
-        let is_complete = annotations.scoped_claims == self.claims.len();
-        let scope = annotations.scopes[size as usize].take();
-        scope.filter(|scope| is_complete || matches!(scope, Scope::NotRun(_)))
-    }
-
     /// Declares `count` looks for every experiment that declares none. Returns whether there was one.
     pub fn declare_looks(&mut self, count: u32) -> bool {
-        let mut annotations = self.annotations();
-        let before = annotations.looks.len();
         let looks = Looks {
             declared: count.clamp(1, 8),
             planned: [1; 4],
         };
-        for spec in &self.experiments {
-            annotations.looks.entry(spec.name.clone()).or_insert(looks);
-        }
-        self.set_annotations(&annotations);
-        annotations.looks.len() > before
+        self.edit(|manifest, annotations| {
+            let before = annotations.looks.len();
+            for spec in &manifest.experiments {
+                annotations.looks.entry(spec.name.clone()).or_insert(looks);
+            }
+            annotations.looks.len() > before
+        })
     }
 
     /// Leaves every experiment a single look, which has the whole error rate.
     pub fn remove_looks(&mut self) {
         self.set_looks(1);
-        let mut annotations = self.annotations();
-        annotations.looks.clear();
-        self.set_annotations(&annotations);
+        self.edit(|_, annotations| annotations.looks.clear());
     }
 
     /// Sets how many looks the grid runs; a parsed manifest runs those of `looks-taken`.
@@ -256,29 +223,28 @@ impl Manifest {
 
     /// Sets each experiment's planned looks from its name and current count. Returns whether any changed.
     pub(crate) fn plan_looks(&mut self, wanted: impl Fn(&str, u32) -> u32) -> bool {
-        let mut annotations = self.annotations();
-        let mut changed = false;
-        for spec in &mut self.experiments {
-            let Some(looks) = annotations.looks.get_mut(&spec.name) else {
-                continue;
-            };
-            let before = *looks;
-            let plan = |planned| wanted(&spec.name, planned).clamp(1, before.declared);
-            looks.planned = before.planned.map(plan);
-            for size in Size::ALL {
-                let first = before.first(size, *spec.replicates.at(size));
-                spec.replicates.set(size, looks.last(size, first));
+        self.edit(|manifest, annotations| {
+            let mut changed = false;
+            for spec in &mut manifest.experiments {
+                let Some(looks) = annotations.looks.get_mut(&spec.name) else {
+                    continue;
+                };
+                let before = *looks;
+                let plan = |planned| wanted(&spec.name, planned).clamp(1, before.declared);
+                looks.planned = before.planned.map(plan);
+                for size in Size::ALL {
+                    let first = before.first(size, *spec.replicates.at(size));
+                    spec.replicates.set(size, looks.last(size, first));
+                }
+                changed |= *looks != before;
             }
-            changed |= *looks != before;
-        }
-        self.set_annotations(&annotations);
-        changed
+            changed
+        })
     }
 
     /// Removes the statements that hold only on the paper's own grid.
-    pub(crate) fn forget_own_grid(&mut self) {
+    pub(crate) fn forget_own_grid(&mut self, annotations: &mut Annotations) {
         self.paper.answers = None;
-        let mut annotations = self.annotations();
         annotations.published.clear();
         annotations.statements.clear();
         annotations.explanation.figures.clear();
@@ -286,6 +252,5 @@ impl Manifest {
         for scope in &mut annotations.scopes {
             scope.take_if(|scope| !matches!(scope, Scope::NotRun(_)));
         }
-        self.set_annotations(&annotations);
     }
 }

@@ -1,5 +1,6 @@
 //! The validated form of a manifest.
 
+mod adapter;
 mod annotations;
 mod answers;
 mod claim;
@@ -8,15 +9,18 @@ mod figure;
 mod race;
 mod rules;
 mod selection;
+pub(crate) mod sentence;
 mod statement;
 mod statistic;
 mod study;
+mod typed;
 mod worker;
 
 use std::collections::BTreeMap;
 
 #[expect(deprecated, reason = "released name")]
 pub use crate::compat::Ablation;
+pub(crate) use adapter::RESERVED;
 pub(crate) use annotations::Looks;
 pub use annotations::{Annotations, Published, Revision, Scope};
 pub use answers::*;
@@ -24,15 +28,18 @@ pub use claim::*;
 pub use experiment::*;
 pub use figure::*;
 pub use race::{Economy, Race};
-pub(crate) use rules::{Checkpoint, Concern, Rules, Scoring};
+pub(crate) use rules::{Checkpoint, Concern, Rules, Scale, Scoring};
 pub use selection::*;
 pub(crate) use statement::FullSize;
 pub use statement::{Explanation, Setting, Statement};
 pub use statistic::*;
+pub(crate) use study::Replicates;
 pub use study::{Field, Imported, Study};
+pub(crate) use typed::TypedClaim;
+pub use typed::{ManifestKind, Model};
 pub use worker::Worker;
 
-/// A whole `paper.toml`.
+/// A whole `paper.toml`, in the form that public functions exchange. [`Model`] gives access to all that it declares.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Manifest {
     /// Title, authors and summary.
@@ -41,7 +48,7 @@ pub struct Manifest {
     pub worker: Option<Worker>,
     /// Display names of axes and axis values.
     pub names: BTreeMap<String, String>,
-    /// The unit of each axis, for labels. One reserved entry holds [`Self::annotations`].
+    /// The unit of each axis, for labels. Entries whose name starts with a NUL character are reserved.
     pub units: BTreeMap<String, String>,
     /// The abstract's sentences, in the order of the file.
     pub coverage: Vec<Covered>,

@@ -2,9 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::Manifest;
-
-/// The settings of a race, returned by [`Manifest::race`].
+/// The settings of a race, returned by [`Model::race`](super::Model::race).
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Race {
@@ -50,14 +48,4 @@ impl Race {
 
     /// The topic that marks a race without a `[race]` table, if the leaderboard is its only experiment.
     pub const TOPIC: &str = "Races";
-}
-
-impl Manifest {
-    /// Returns the settings of a race; `None` for a paper, or if the leaderboard is not selected.
-    pub fn race(&self) -> Option<Race> {
-        self.experiment(Race::LEADERBOARD)?;
-        let annotations = self.annotations();
-        let has_topic = annotations.topic == Race::TOPIC && self.experiments.len() == 1;
-        annotations.race.or_else(|| has_topic.then(Race::default))
-    }
 }

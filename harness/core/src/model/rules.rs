@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{Claim, Field, Manifest};
+use super::Field;
 
 /// The value of a curve that counts, beyond the forms of [`At`](super::At).
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -64,7 +64,16 @@ impl Concern {
     }
 }
 
-/// The keys of a claim that [`Claim`] has no fields for.
+/// The unit of a task's difference.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum Scale {
+    /// Percent of the mean of both magnitudes, so between −200 and 200.
+    Relative,
+    /// The metric's own.
+    Absolute,
+}
+
+/// The rules by which a claim is judged, beyond its tests.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Rules {
     pub(crate) scoring: Scoring,
@@ -75,18 +84,12 @@ pub(crate) struct Rules {
     pub(crate) confirm: Option<u32>,
     /// Whether the statement was made from a one-line test.
     pub(crate) is_literal: bool,
+    /// The scale of a comparison across tasks; `None` for any other claim.
+    pub(crate) scale: Option<Scale>,
 }
 
 impl Rules {
     pub(crate) fn accepts(&self, concern: Concern) -> bool {
         self.accepted.contains(&concern)
-    }
-}
-
-impl Manifest {
-    /// Returns whether a claim's statement is plain text with the user's names, rather than Markdown.
-    pub fn has_literal_statement(&self, claim: &Claim) -> bool {
-        let rules = self.annotations().rules;
-        rules.get(&claim.id).is_some_and(|rules| rules.is_literal)
     }
 }

@@ -3,6 +3,8 @@
 use serde::{Deserialize, Serialize};
 
 use super::Sentence;
+use super::sentence::parse_valid;
+use crate::verdict::Verdict;
 
 /// One of the few statements that decide a paper's answer: `[[statement]]`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -31,8 +33,7 @@ pub struct Statement {
 /// A statement's row in the committed full-size report.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct FullSize {
-    /// `held`, `failed`, `inconclusive` or `not tested`.
-    pub(crate) result: String,
+    pub(crate) verdict: Verdict,
     pub(crate) is_partial: bool,
     pub(crate) measured: String,
 }
@@ -92,8 +93,6 @@ impl Explanation {
     }
 }
 
-/// Parses texts that were validated when the manifest was read.
 fn sentences(texts: &[String]) -> Vec<Sentence> {
-    let parse = |text: &String| crate::manifest::parse_sentence(text).unwrap_or_default();
-    texts.iter().map(parse).collect()
+    texts.iter().map(|text| parse_valid(text)).collect()
 }

@@ -4,12 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use super::Manifest;
 use crate::axes::Axes;
-
-/// The entry of `Manifest::units` that lists a table's runs. It can be large, so it is not among the annotations,
-/// which are decoded often.
-const RUNS: &str = "\0runs";
 
 /// The source of a study's results: `[study]`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -215,27 +210,9 @@ pub struct Imported {
     pub notes: Vec<String>,
 }
 
-impl Manifest {
-    /// Returns the manifest's `[study]`, if it has one.
-    pub fn study(&self) -> Option<Study> {
-        self.worker.as_ref().and_then(|_| self.annotations().study)
-    }
-
-    pub(crate) fn set_imported(&mut self, imported: &Imported) {
-        let runs = imported.runs.iter();
-        let runs: BTreeMap<_, _> = runs.map(|(point, all)| (point.to_string(), all)).collect();
-        let text = serde_json::to_string(&runs).unwrap_or_default();
-        self.units.insert(RUNS.to_owned(), text);
-    }
-
-    pub(crate) fn replicates(&self) -> Replicates {
-        let text = self.units.get(RUNS);
-        Replicates(text.and_then(|text| serde_json::from_str(text).ok()))
-    }
-}
-
 /// The replicates that exist: those of a table, or else all.
-pub(crate) struct Replicates(Option<BTreeMap<String, Vec<u32>>>);
+#[derive(Clone, Debug)]
+pub(crate) struct Replicates(pub(super) Option<BTreeMap<String, Vec<u32>>>);
 
 impl Replicates {
     /// Returns a point's replicates below `count`.

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use harness_core::axes::Axes;
-use harness_core::manifest::{ExperimentSpec, Figure, FigureX, Manifest, ReferenceLine};
+use harness_core::manifest::{ExperimentSpec, Figure, FigureX, Manifest, Model, ReferenceLine};
 use harness_core::value::Value;
 
 use super::plot::{Curve, Panel, Plot, Series};
@@ -19,7 +19,7 @@ use harness_formats::summaries::{FigureKind, FigureRow, Summary};
 impl Plot {
     /// Arranges the rows of a figure's CSV file.
     pub(crate) fn new(
-        manifest: &Manifest,
+        manifest: &Model<'_>,
         experiment: &ExperimentSpec,
         figure: &Figure,
         rows: &[FigureRow],

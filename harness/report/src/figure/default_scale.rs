@@ -1,6 +1,6 @@
 //! Chooses between a logarithmic and a linear axis where the manifest does not.
 
-use harness_core::manifest::{ExperimentSpec, Figure, FigureX, Manifest};
+use harness_core::manifest::{ExperimentSpec, Figure, FigureX, Model};
 use harness_formats::summaries::{FigureKind, FigureRow};
 
 /// A negative value below this fraction of the largest value is taken for rounding in a converged gap.
@@ -9,7 +9,7 @@ const ROUNDING: f64 = 1e-6;
 /// Returns whether the horizontal and the vertical axis are logarithmic. The default gives way to a linear
 /// axis if it would hide negative values, a whole curve or a grid point.
 pub(crate) fn log_axes(
-    manifest: &Manifest,
+    manifest: &Model<'_>,
     experiment: &ExperimentSpec,
     figure: &Figure,
     rows: &[FigureRow],

@@ -6,7 +6,7 @@ use harness_core::claims::{
     Basis, Claim, Control, Controlled, Finding, Idle, Kind, Part, PartState, Tested, Verdict,
     undecided,
 };
-use harness_core::manifest::{Annotations, Manifest};
+use harness_core::manifest::{Annotations, Manifest, Model};
 use harness_core::size::Size;
 use minijinja::{Value, context};
 
@@ -24,7 +24,7 @@ const MAX_PARTS_SHOWN: usize = 6;
 
 /// Returns the template data of a claim; every text is Markdown.
 pub(crate) fn claim_view(
-    manifest: &Manifest,
+    manifest: &Model<'_>,
     claim: &Claim,
     finding: &JudgedClaim,
     size: Size,
@@ -101,7 +101,7 @@ pub(crate) fn claim_view(
         id => &claim.id,
         kind => claim.kind.name(),
         kind_word => text::kind_word(claim.kind),
-        says => text::statement(manifest, claim),
+        says => text::statement_of(manifest, claim),
         source => escape_markdown(claim.source.trim().trim_end_matches('.')),
         basis => text::basis(&claim.basis),
         sign => text::symbol(claim.kind, verdict),
@@ -112,7 +112,7 @@ pub(crate) fn claim_view(
         measured,
         asked => criterion,
         // `measured` and the criterion (`asked`) as sentences.
-        seen => seen(manifest, claim, finding),
+        seen => describe_decision(manifest, claim, finding),
         departing_seeds => departing,
         agreeing_seeds => agreeing,
         deviations => deviations.collect::<Value>(),
@@ -314,6 +314,10 @@ fn is_recalled(claim: &Claim) -> bool {
 
 /// Describes the measurement that decides a claim and its criterion, in Markdown.
 pub fn seen(manifest: &Manifest, claim: &Claim, finding: &Finding) -> String {
+    describe_decision(&Model::new(manifest), claim, finding)
+}
+
+fn describe_decision(manifest: &Model<'_>, claim: &Claim, finding: &Finding) -> String {
     let (measured, criterion) = measured_and_criterion(manifest, claim, finding);
     let judged = Some(finding).filter(|finding| finding.cause().is_empty());
     let Some(part) = judged.and_then(|finding| finding.deciding(claim)) else {

@@ -11,7 +11,7 @@ use harness_core::size::Size;
 use minijinja::{Value, context};
 
 use crate::number::significant;
-use crate::results::{Report, Results, file_stem};
+use crate::results::{Report, TypedResults, file_stem};
 use crate::templates::{code, escape_literal, escape_markdown};
 use harness_formats::outcomes::CellRow;
 use harness_formats::summaries::{Band, FigureKind, Summary};
@@ -20,7 +20,7 @@ use harness_formats::summaries::{Band, FigureKind, Summary};
 const LONG_TABLE: usize = 16;
 
 /// Returns the template data of an experiment; every text is Markdown.
-pub(super) fn experiment_view(results: &Results<'_>, experiment: &ExperimentSpec) -> Value {
+pub(super) fn experiment_view(results: &TypedResults<'_>, experiment: &ExperimentSpec) -> Value {
     let size = results.size;
     let mut fixed = Axes::new();
     let mut axes = Vec::new();
@@ -134,7 +134,7 @@ pub(super) fn outcomes<'a>(cells: impl Iterator<Item = &'a CellRow>) -> String {
 
 /// Returns the template data of a figure and its caption.
 pub(super) fn figure_view(
-    results: &Results<'_>,
+    results: &TypedResults<'_>,
     experiment: &ExperimentSpec,
     figure: &Figure,
 ) -> Value {

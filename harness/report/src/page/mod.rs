@@ -13,7 +13,7 @@ mod words;
 
 use std::collections::BTreeMap;
 
-use harness_core::manifest::{Claim, ExperimentSpec, Figure, Manifest};
+use harness_core::manifest::{Claim, ExperimentSpec, Figure, Manifest, Model};
 use harness_core::seeds::ROOT_SEED;
 use harness_core::size::Size;
 use minijinja::{Value, context};
@@ -25,6 +25,7 @@ pub use self::numbers::{Numbers, numbers};
 pub(crate) use self::paper::{answer, describe_consulted_sources};
 pub use self::statements::StatementRow;
 pub(crate) use self::statements::is_matched;
+pub(crate) use self::text::statement_of;
 pub use self::text::{kind_word, statement, symbol, verdict_word};
 pub(crate) use self::words::fill_in_numbers;
 
@@ -35,7 +36,7 @@ use crate::figure::{self, Plot, Styles, WIDE, WIDTH, forest, series_names, value
 use crate::files::{EVIDENCE_PAGE, Files};
 use crate::json;
 use crate::race::{self, Leaderboard};
-use crate::results::{JudgedClaim, Report, Results, file_stem};
+use crate::results::{JudgedClaim, Report, TypedResults, file_stem};
 use crate::stability::JudgedSeeds;
 use crate::study::{self, Content, StudySummary};
 use crate::templates;
@@ -77,7 +78,7 @@ fn size_view(size: Size) -> Value {
 /// # Errors
 /// [`ReportError::Template`], which is a bug.
 pub(crate) fn render(
-    results: &Results<'_>,
+    results: &TypedResults<'_>,
     origin: &Origin,
     seeds: Option<&JudgedSeeds>,
 ) -> Result<Files, ReportError> {
@@ -143,7 +144,7 @@ pub(crate) fn render(
         draw_race(&board, (&chart, &figures), &mut add_file)?;
         let view = race::view(results, &board, (&chart, &figures), &origin.command);
         add_file("README.md".to_owned(), page("race.md", view)?);
-    } else if let Some(study) = StudySummary::new(results) {
+    } else if let Some(study) = StudySummary::of(results) {
         let study = draw_study(results, &study, &mut add_file)?;
         let text = page("study.md", context! { study })?;
         add_file("README.md".to_owned(), text);
@@ -183,7 +184,7 @@ pub(crate) fn render(
 
 /// Adds the figures of a study, and returns its template data.
 fn draw_study(
-    results: &Results<'_>,
+    results: &TypedResults<'_>,
     study: &StudySummary,
     add_file: &mut impl FnMut(String, String),
 ) -> Result<Value, ReportError> {
@@ -224,7 +225,7 @@ fn draw_race(
 
 /// Adds the figures of a claim, and returns what its page needs to show them.
 fn draw_claim(
-    results: &Results<'_>,
+    results: &TypedResults<'_>,
     (claim, finding): (&Claim, &JudgedClaim),
     plots: &BTreeMap<String, Plot>,
     add_file: &mut impl FnMut(String, String),
@@ -250,7 +251,7 @@ fn draw_claim(
 }
 
 /// Returns the figures that have data, by file name.
-pub(crate) fn plots(manifest: &Manifest, report: &Report) -> BTreeMap<String, Plot> {
+pub(crate) fn plots(manifest: &Model<'_>, report: &Report) -> BTreeMap<String, Plot> {
     let mut figures = Vec::new();
     for experiment in &manifest.experiments {
         for figure in &experiment.figures {
@@ -270,7 +271,7 @@ pub(crate) fn plots(manifest: &Manifest, report: &Report) -> BTreeMap<String, Pl
         .map(|(stem, experiment, figure, rows)| {
             let mut plot = Plot::new(manifest, experiment, figure, rows, &styles);
             if let Some(study) = manifest.study() {
-                study::adapt(manifest, &study, figure, rows, &mut plot);
+                study::adapt(manifest, study, figure, rows, &mut plot);
             }
             (stem, plot)
         })
@@ -279,7 +280,7 @@ pub(crate) fn plots(manifest: &Manifest, report: &Report) -> BTreeMap<String, Pl
 }
 
 /// Returns the figure of the front page. A paper with a worker shows its first by default.
-fn lead(manifest: &Manifest) -> Option<(String, String)> {
+fn lead(manifest: &Model<'_>) -> Option<(String, String)> {
     let first = |spec: &ExperimentSpec| Some((spec.name.clone(), spec.figures.first()?.id.clone()));
     let default = || {
         manifest

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use harness_core::axes::Axes;
 use harness_core::claims::{Claim, Finding, Measured, Measurement, Part};
-use harness_core::manifest::Manifest;
+use harness_core::manifest::Model;
 
 use super::{named_figure, plots, text};
 use crate::figure::{self, Curve, Panel, Plot, Series, WIDE, values, worst_parts};
@@ -39,9 +39,7 @@ impl Numbers {
 /// # Errors
 /// None in practice, since every plot can be serialised.
 pub fn numbers(results: &Results<'_>) -> Result<BTreeMap<String, Numbers>, ReportError> {
-    let Results {
-        manifest, report, ..
-    } = results;
+    let (manifest, report) = (&Model::new(results.manifest), &results.report);
     let mut all = BTreeMap::new();
     let templates = templates::environment()?;
     let wide = |plot: &Plot| figure::svg(templates, plot, WIDE);
@@ -80,7 +78,12 @@ pub fn numbers(results: &Results<'_>) -> Result<BTreeMap<String, Numbers>, Repor
 }
 
 /// Plots every replicate of a claim and its controls, with a panel for each part, worst first.
-fn replicates(manifest: &Manifest, claim: &Claim, finding: &Finding, rows: &[Measurement]) -> Plot {
+fn replicates(
+    manifest: &Model<'_>,
+    claim: &Claim,
+    finding: &Finding,
+    rows: &[Measurement],
+) -> Plot {
     let mut controls: BTreeSet<&str> = rows.iter().filter_map(|r| r.control.as_deref()).collect();
     controls.retain(|name| !harness_core::claims::is_audit(name));
     let mut series = vec![None];

@@ -10,16 +10,14 @@ use super::experiment::outcomes;
 use super::statements::is_matched;
 use super::text::{self, symbol};
 use super::words::{describe_range, fill_in_numbers};
-use crate::results::Results;
+use crate::results::{Results, TypedResults};
 use crate::stability::JudgedSeeds;
 use crate::tally::Tally;
 use crate::templates::escape_markdown;
 
 /// Returns the template data of a paper; every text is Markdown.
-pub(super) fn paper_view(results: &Results<'_>, seeds: Option<&JudgedSeeds>) -> Value {
-    let Results {
-        manifest, report, ..
-    } = results;
+pub(super) fn paper_view(results: &TypedResults<'_>, seeds: Option<&JudgedSeeds>) -> Value {
+    let (manifest, report) = (results.manifest, &results.report);
     let paper = &manifest.paper;
     let (conclusion, annotations) = (results.conclusion(), manifest.annotations());
     let main = &conclusion.main;

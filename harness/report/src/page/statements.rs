@@ -2,7 +2,7 @@
 
 use harness_core::Size;
 use harness_core::claims::{JudgedStatement, Verdict};
-use harness_core::manifest::Published;
+use harness_core::manifest::{Model, Published};
 
 use super::words::{fill_in_numbers, first_number};
 use crate::results::Results;
@@ -47,7 +47,8 @@ impl Results<'_> {
     /// Returns the sentences that qualify the answer: differences between the sizes, missed published numbers, and
     /// claims that were changed after their results were seen.
     pub fn caveats(&self) -> Vec<String> {
-        let annotations = self.manifest.annotations();
+        let model = Model::new(self.manifest);
+        let annotations = model.annotations();
         let size_notes = annotations
             .statements
             .iter()

@@ -2,13 +2,13 @@
 
 use minijinja::{Value, context};
 
-use crate::results::Results;
-use crate::suspect::suspect_runs;
+use crate::results::TypedResults;
+use crate::suspect::find_suspects;
 use crate::templates::escape_markdown;
 
 /// Adds `suspect` to the template data of each claim.
-pub(super) fn annotate(results: &Results<'_>, views: Vec<Value>) -> Vec<Value> {
-    let suspects = suspect_runs(results.manifest, results.size, &results.report);
+pub(super) fn annotate(results: &TypedResults<'_>, views: Vec<Value>) -> Vec<Value> {
+    let suspects = find_suspects(results.manifest, results.size, &results.report);
     let views = results.manifest.claims.iter().zip(views);
     let annotated = views.map(|(claim, view)| {
         let suspect = suspects.iter().find(|suspect| suspect.claim == claim.id);

@@ -2,7 +2,7 @@
 
 use harness_core::axes::Axes;
 use harness_core::claims::{Basis, Claim, Estimand, Kind, Part, PartState, Verdict};
-use harness_core::manifest::{Format, Manifest};
+use harness_core::manifest::{Format, Manifest, Model};
 
 use super::words::format_criterion;
 use crate::figure::value_label;
@@ -172,6 +172,10 @@ pub(crate) fn axes(manifest: &Manifest, axes: &Axes, escape: Escape) -> String {
 
 /// Returns a claim's statement as Markdown. The names in a one-line claim stay text.
 pub fn statement(manifest: &Manifest, claim: &Claim) -> String {
+    statement_of(&Model::new(manifest), claim)
+}
+
+pub(crate) fn statement_of(manifest: &Model<'_>, claim: &Claim) -> String {
     if manifest.has_literal_statement(claim) {
         escape_literal(claim.says.trim())
     } else {
@@ -180,7 +184,7 @@ pub fn statement(manifest: &Manifest, claim: &Claim) -> String {
 }
 
 /// Names a part by its test and group.
-pub(crate) fn part_name(manifest: &Manifest, part: &Part, escape: Escape) -> String {
+pub(crate) fn part_name(manifest: &Model<'_>, part: &Part, escape: Escape) -> String {
     // A study's tests are named after the user's columns.
     let is_study = manifest.study().is_some();
     let test = if is_study {

@@ -6,7 +6,7 @@ use harness_core::axes::Axes;
 use harness_core::claims::{
     Claim, Criterion, ENDED, Estimand, Finding, Part, PartState, Statistic, Test, Verdict,
 };
-use harness_core::manifest::{Format, Manifest, Piece, Quantity, Sentence, Shown};
+use harness_core::manifest::{Format, Manifest, Model, Piece, Quantity, Sentence, Shown};
 
 use super::text;
 use crate::figure::axes_label;
@@ -24,7 +24,7 @@ const ROUNDING: f64 = 1e-6;
 /// Returns the deciding measurement and its criterion in Markdown, or the reason why the claim is
 /// untested.
 pub(super) fn measured_and_criterion(
-    manifest: &Manifest,
+    manifest: &Model<'_>,
     claim: &Claim,
     finding: &Finding,
 ) -> (String, String) {

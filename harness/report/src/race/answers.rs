@@ -19,7 +19,7 @@ impl Leaderboard<'_> {
         for candidate in self.under_test() {
             let rows = self.compare_with_baselines(candidate);
             if candidate.is_entry {
-                let claim = claim_about(self.manifest, &candidate.id);
+                let claim = claim_about(&self.manifest, &candidate.id);
                 let finding = claim.and_then(|claim| results.finding(&claim.id));
                 let finding = finding.filter(|_| !rows.iter().any(|row| row.lacks_variance));
                 let verdict = finding.map_or_else(|| verdict_of(&rows), |it| it.verdict);
@@ -30,7 +30,7 @@ impl Leaderboard<'_> {
                 answers.push(self.entry_answer(candidate, None, verdict));
                 verdicts.push(verdict);
             } else {
-                answers.push(leader_answer(self.manifest, candidate, &rows));
+                answers.push(leader_answer(&self.manifest, candidate, &rows));
             }
             comparisons.extend(rows);
         }
@@ -44,7 +44,7 @@ impl Leaderboard<'_> {
         let is_open = [&verdicts, &self.verdicts]
             .iter()
             .any(|verdicts| verdicts.contains(&Verdict::Inconclusive));
-        let mut longest = self.manifest.clone();
+        let mut longest = Manifest::clone(&self.manifest);
         longest.set_looks(looks);
         self.can_decide = is_open
             && !self.has_identical_replicates()
@@ -73,14 +73,14 @@ impl Leaderboard<'_> {
     }
 
     pub(super) fn terms(&self, trials: &BTreeSet<&Value>) -> String {
-        let unit = unit(self.manifest);
+        let unit = unit(&self.manifest);
         let mut budgets: BTreeMap<&str, BTreeSet<&Value>> = BTreeMap::new();
         for case in self.runs.cases() {
             let of_problem = budgets.entry(&case.problem).or_default();
             of_problem.insert(&case.budget);
         }
         let distinct: BTreeSet<&BTreeSet<&Value>> = budgets.values().collect();
-        let name = |problem| display_name(self.manifest, problem);
+        let name = |problem| display_name(&self.manifest, problem);
         let plural = |count: usize| if count == 1 { "" } else { "s" };
         let problems =
             match distinct.first().filter(|_| distinct.len() == 1) {

@@ -117,7 +117,7 @@ impl Draft {
                 self.caption
             );
         }
-        let (manifest, styles) = (board.manifest, Styles::default());
+        let (manifest, styles) = (&board.manifest, Styles::default());
         let experiment = manifest.experiment(EXPERIMENT)?;
         let mut plot = Plot::new(manifest, experiment, &self.figure, &self.rows, &styles);
         for panel in &mut plot.panels {
@@ -163,7 +163,7 @@ fn series(method: &str) -> String {
 }
 
 fn convergence(board: &Leaderboard<'_>, budget: u64, rows: &[FigureRow]) -> Draft {
-    let unit = unit(board.manifest);
+    let unit = unit(&board.manifest);
     let has_loss = rows.iter().any(|row| row.metric == LOSS);
     // The first steps' losses would flatten the differences at the end.
     let is_shown =

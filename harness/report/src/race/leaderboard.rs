@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use harness_core::claims::Verdict;
-use harness_core::manifest::Manifest;
+use harness_core::manifest::Model;
 use harness_core::statistics::{mean, mean_interval};
 use harness_core::value::Value;
 use kit_race::MAX_SCORE;
@@ -57,7 +57,7 @@ pub struct Leaderboard<'a> {
     pub can_decide: bool,
     /// The problems, budgets and tuning trials in one line.
     pub terms: String,
-    pub(super) manifest: &'a Manifest,
+    pub(super) manifest: Model<'a>,
     pub(super) runs: Runs,
     pub(super) tried_choices: TriedChoices,
     /// The ids of the problems.
@@ -77,9 +77,9 @@ pub struct Leaderboard<'a> {
 impl<'a> Leaderboard<'a> {
     /// Aggregates a race's runs. Returns `None` for a paper, or if a run is missing.
     pub fn new(results: &Results<'a>) -> Option<Self> {
-        let (manifest, report) = (results.manifest, &results.report);
-        let race = manifest.race()?;
-        let controls = control_points(manifest, EXPERIMENT, results.size);
+        let (manifest, report) = (Model::new(results.manifest), &results.report);
+        let race = manifest.race()?.clone();
+        let controls = control_points(&manifest, EXPERIMENT, results.size);
         let cells = report.cells.iter();
         let cells =
             cells.filter(|cell| cell.experiment == EXPERIMENT && !controls.contains(&cell.axes));
@@ -139,7 +139,7 @@ impl<'a> Leaderboard<'a> {
                 let losses = runs.clone().map(|run| run.get(LOSS));
                 let losses: Vec<f64> = losses.map(|loss| loss.unwrap_or(f64::INFINITY)).collect();
                 ProblemStanding {
-                    problem: short_name(self.manifest, problem).to_owned(),
+                    problem: short_name(&self.manifest, problem).to_owned(),
                     score: mean(&replicate_scores(runs)),
                     loss: has_loss.then(|| mean(&losses)),
                     speedup: None,
@@ -152,7 +152,7 @@ impl<'a> Leaderboard<'a> {
             let interval = mean_interval(&scores, self.level);
             let metrics: Option<Vec<f64>> = runs.iter().map(|run| run.get(FINAL_METRIC)).collect();
             Standing {
-                method: short_name(self.manifest, id).to_owned(),
+                method: short_name(&self.manifest, id).to_owned(),
                 score: mean(&scores),
                 low: interval.low.max(0.0),
                 high: if is_linear {
@@ -353,7 +353,7 @@ impl<'a> Leaderboard<'a> {
 
     /// Returns the display name of a method or a problem.
     pub fn name<'b>(&'b self, id: &'b str) -> &'b str {
-        display_name(self.manifest, id)
+        display_name(&self.manifest, id)
     }
 }
 

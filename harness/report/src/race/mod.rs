@@ -22,7 +22,7 @@ mod tuning;
 mod variance;
 mod warnings;
 
-use harness_core::manifest::{Manifest, Race};
+use harness_core::manifest::{Manifest, Model, Race};
 use kit_race::names;
 
 pub use self::changes::{ScoreChange, ScoreChanges};
@@ -66,7 +66,7 @@ pub(crate) const DERIVED_FIGURES: [&str; 3] = [CHART, "leaderboard-profile", "le
 
 /// Returns whether a manifest describes a race.
 pub fn is_race(manifest: &Manifest) -> bool {
-    manifest.race().is_some()
+    Model::new(manifest).race().is_some()
 }
 
 /// Returns whether a race has experiments that test how far its leaderboard can be trusted.

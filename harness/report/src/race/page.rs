@@ -10,12 +10,12 @@ use super::{
     CHART, EXPERIMENT, Leaderboard, REFERENCE_RUNS, TRIALS, bibtex, has_checks, made_by, tables,
 };
 use crate::figure::BarChart;
-use crate::results::Results;
+use crate::results::TypedResults;
 use crate::templates::{escape_literal, escape_markdown, escape_outside_code};
 
 /// Returns what the template `race.md` shows, as Markdown.
 pub(crate) fn view(
-    results: &Results<'_>,
+    results: &TypedResults<'_>,
     board: &Leaderboard<'_>,
     (chart, figures): (&BarChart, &[RaceFigure]),
     command: &str,

@@ -147,7 +147,7 @@ fn losses(board: &Leaderboard<'_>) -> TextTable {
             "A speed-up of 2× means that {tuned} needs twice as many {} to do as well. It is interpolated \
              between runs of {name} with {factors} times the budget, and is a bound outside that range. Brackets \
              are {intervals}.",
-            unit(board.manifest)
+            unit(&board.manifest)
         ),
         None => format!("Methods are compared by paired {intervals}."),
     };

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use harness_core::manifest::{Figure, Manifest, Study};
+use harness_core::manifest::{Figure, Model, Study};
 use harness_core::{Axes, Run, RunTable};
 use harness_formats::axes_text::{encode, encode_value};
 use harness_formats::summaries::{FigureRow, TableRow, TableRows};
@@ -23,7 +23,7 @@ const MAX_POINTS: usize = 400;
 pub(super) type Settings<'a> = BTreeMap<Axes, Vec<&'a Run>>;
 
 /// Completes the report of a study. Other reports stay as they are.
-pub(crate) fn collect(manifest: &Manifest, table: &RunTable, report: &mut Report) {
+pub(crate) fn collect(manifest: &Model<'_>, table: &RunTable, report: &mut Report) {
     let Some((study, experiment)) = manifest.study().zip(manifest.experiments.first()) else {
         return;
     };

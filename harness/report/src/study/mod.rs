@@ -14,7 +14,7 @@ use std::collections::BTreeSet;
 
 use harness_core::Axes;
 use harness_core::claims::{Claim, Finding, PartState, Verdict, describe_comparison};
-use harness_core::manifest::{Field, Study};
+use harness_core::manifest::{Field, Model, Study};
 use harness_formats::summaries::TableRow;
 use minijinja::{Value, context};
 
@@ -27,7 +27,7 @@ use self::labels::{labels, naming_axes, value};
 use self::mean::{Mean, cost};
 use self::tasks::Tasks;
 use crate::figure::{Dot, DotChart};
-use crate::results::Results;
+use crate::results::{Results, TypedResults};
 use crate::templates::{code, escape_literal};
 
 /// The number of settings in the page's table, and in its chart.
@@ -50,7 +50,11 @@ pub struct StudySummary {
 impl StudySummary {
     /// Returns `None` for a paper that is no study.
     pub fn new(results: &Results<'_>) -> Option<Self> {
-        let mut study = results.manifest.study()?;
+        Self::of(&results.typed(&Model::new(results.manifest)))
+    }
+
+    pub(crate) fn of(results: &TypedResults<'_>) -> Option<Self> {
+        let mut study = results.manifest.study()?.clone();
         let rows = results
             .report
             .tables
@@ -125,6 +129,8 @@ impl StudySummary {
 
     /// Says how each claim across tasks or folds was tested, and what its interval covers.
     pub fn comparisons(&self, results: &Results<'_>) -> Vec<String> {
+        let model = Model::new(results.manifest);
+        let results = &results.typed(&model);
         let judged = results
             .judged()
             .filter(|_| self.study.tasks.is_some() || self.study.folds.is_some());
@@ -165,7 +171,7 @@ impl StudySummary {
     }
 
     /// Returns the tables and figures, apart from the curves.
-    pub(crate) fn exhibits(&self, results: &Results<'_>) -> Vec<Exhibit> {
+    pub(crate) fn exhibits(&self, results: &TypedResults<'_>) -> Vec<Exhibit> {
         if let Some(tasks) = &self.tasks {
             return tasks.exhibits(&self.study, results);
         }
@@ -259,7 +265,7 @@ impl StudySummary {
     }
 
     /// Returns the template data.
-    pub(crate) fn view(&self, results: &Results<'_>, exhibits: &[Exhibit]) -> Value {
+    pub(crate) fn view(&self, results: &TypedResults<'_>, exhibits: &[Exhibit]) -> Value {
         let escaped = |texts: &Vec<String>| {
             texts
                 .iter()
@@ -283,18 +289,13 @@ impl StudySummary {
 }
 
 /// Says how the deciding part of a one-line claim was tested.
-fn describe(results: &Results<'_>, claim: &Claim, finding: &Finding) -> Option<String> {
-    let Results {
-        manifest,
-        size,
-        report,
-        ..
-    } = results;
+fn describe(results: &TypedResults<'_>, claim: &Claim, finding: &Finding) -> Option<String> {
+    let (manifest, report) = (results.manifest, &results.report);
     let is_one_line = manifest.annotations().one_line_claims.contains(&claim.id);
     let part = finding
         .deciding(claim)
         .filter(|_| is_one_line && finding.verdict != Verdict::Untested)?;
-    describe_comparison(manifest, *size, claim, part, &report.measurements)
+    describe_comparison(manifest, results.size, claim, part, &report.measurements)
 }
 
 fn heading(metric: &Field) -> String {

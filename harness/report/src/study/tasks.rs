@@ -15,7 +15,7 @@ use super::ranks::Ranks;
 use super::{Content, Exhibit, MAX_DOTS, MISSING, best_of, covered, heading};
 use crate::figure::{Dot, DotChart, Plot, Styles, rank_diagram, series_names};
 use crate::number::significant;
-use crate::results::{Report, Results};
+use crate::results::{Report, TypedResults};
 
 /// The number of columns of numbers that fit on a page, and the number of tasks in a table.
 const MAX_COLUMNS: usize = 8;
@@ -118,7 +118,7 @@ impl Tasks {
         }
     }
 
-    pub(super) fn exhibits(&self, study: &Study, results: &Results<'_>) -> Vec<Exhibit> {
+    pub(super) fn exhibits(&self, study: &Study, results: &TypedResults<'_>) -> Vec<Exhibit> {
         let mut exhibits = Vec::new();
         if let Some(((caption, rows), ranks)) = self
             .overview(study, MAX_METHODS)
@@ -187,7 +187,7 @@ impl Tasks {
         Exhibit::new("iqm", caption, Content::Sketch(chart.sketch()))
     }
 
-    fn profiles(&self, study: &Study, results: &Results<'_>) -> Option<Exhibit> {
+    fn profiles(&self, study: &Study, results: &TypedResults<'_>) -> Option<Exhibit> {
         let (manifest, rows) = (results.manifest, results.report.figures.get(PROFILES)?);
         let figure = Figure {
             title: "Performance profiles".to_owned(),

@@ -11,14 +11,13 @@ use std::collections::BTreeMap;
 
 use harness_core::axes::Axes;
 use harness_core::claims::{self, Estimand, Inputs, Measured};
-use harness_core::manifest::{Annotations, ExperimentSpec, Manifest};
+use harness_core::manifest::{Annotations, ExperimentSpec, Manifest, Model};
 use harness_core::run::Outcome;
 use harness_core::size::Size;
 use harness_formats::reduce::ExperimentRuns;
 
 use self::symptom::{Quantity, Reference, Symptom};
 use crate::number::significant;
-use crate::race::is_race;
 use crate::results::Report;
 use crate::templates::code;
 
@@ -56,8 +55,12 @@ struct Failure {
 
 /// Returns the claims that read failed runs, in the order of the manifest.
 pub fn suspect_runs(manifest: &Manifest, size: Size, report: &Report) -> Vec<SuspectRuns> {
+    find_suspects(&Model::new(manifest), size, report)
+}
+
+pub(crate) fn find_suspects(manifest: &Model<'_>, size: Size, report: &Report) -> Vec<SuspectRuns> {
     // A leaderboard reports its own failures.
-    if is_race(manifest) {
+    if manifest.race().is_some() {
         return Vec::new();
     }
     let annotations = manifest.annotations();
@@ -66,7 +69,7 @@ pub fn suspect_runs(manifest: &Manifest, size: Size, report: &Report) -> Vec<Sus
         .map(|spec| {
             (
                 &spec.name,
-                failures(manifest, &annotations, size, report, spec),
+                failures(manifest, annotations, size, report, spec),
             )
         })
         .collect();
@@ -125,7 +128,7 @@ pub fn suspect_runs(manifest: &Manifest, size: Size, report: &Report) -> Vec<Sus
 ///
 /// Papers in Rust get none, because their committed reports must remain what a run writes.
 pub(crate) fn collect(
-    manifest: &Manifest,
+    manifest: &Model<'_>,
     size: Size,
     sources: &[ExperimentRuns<'_>],
     report: &mut Report,
@@ -136,9 +139,9 @@ pub(crate) fn collect(
     let annotations = manifest.annotations();
     for source in sources {
         let (spec, stem) = (source.experiment, values::stem(&source.experiment.name));
-        let table = values::tabulate(source, &watched(&annotations, spec));
+        let table = values::tabulate(source, &watched(annotations, spec));
         let has_failures =
-            |report: &Report| !failures(manifest, &annotations, size, report, spec).is_empty();
+            |report: &Report| !failures(manifest, annotations, size, report, spec).is_empty();
         // First values can also clear a suspicion.
         let is_suspected = has_failures(report);
         report.tables.insert(stem.clone(), table);

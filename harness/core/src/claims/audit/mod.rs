@@ -43,6 +43,8 @@ pub(super) struct Comparison {
     pub(super) part: Part,
     /// Why the runs cannot decide it.
     pub(super) cause: Option<String>,
+    /// Whether the cause is that runs diverged.
+    pub(super) is_diverged: bool,
     /// The irregularities that do not decide it.
     pub(super) notes: Vec<String>,
     /// For each task, the index of each side's setting; `None` if that side has none.
@@ -56,6 +58,7 @@ impl Comparison {
         Self {
             part,
             cause,
+            is_diverged: false,
             notes: Vec::new(),
             chosen: Vec::new(),
             description: String::new(),

@@ -305,10 +305,6 @@ impl<'a> Sides<'a> {
 
     /// Names the diverged runs of the chosen settings. They never help their side, so they need no second result.
     fn note_diverged(&self, result: &mut Comparison) {
-        let is_named = result
-            .cause
-            .as_ref()
-            .is_some_and(|cause| cause.contains(Concern::DivergedRuns.name()));
         let is_accepted = self.question.rules.accepts(Concern::DivergedRuns);
         for side in 0..2 {
             let diverged: usize = self
@@ -318,7 +314,7 @@ impl<'a> Sides<'a> {
             let later = self.runs(side).filter(|run| run.diverged_later).count();
             for (count, what) in [
                 (
-                    if is_named { 0 } else { diverged },
+                    if result.is_diverged { 0 } else { diverged },
                     if is_accepted { " and are left out" } else { "" },
                 ),
                 (later, " after the step that is read"),

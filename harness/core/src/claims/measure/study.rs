@@ -8,7 +8,7 @@ use crate::claims::audit::record::{Entry, Reader, Sink};
 use crate::claims::audit::statistic::MISSING_RUN;
 use crate::claims::finding::Measured;
 use crate::claims::looks::Design;
-use crate::model::{At, Claim, Control, Scoring, Statistic, Study};
+use crate::model::{At, Control, Scoring, Statistic, Study, TypedClaim};
 use crate::run::{Run, RunTable};
 
 impl Source<'_> {
@@ -16,14 +16,14 @@ impl Source<'_> {
     pub(super) fn single_runs(
         &self,
         design: &Design<'_>,
-        claim: &Claim,
+        claim: TypedClaim<'_>,
         (groups, replicates): (&[Group], u32),
         sink: Sink<'_>,
     ) {
         let Some(reading) = self.test.statistic.reading() else {
             return;
         };
-        let (existing, confirms) = (self.manifest.replicates(), design.confirms(self.test));
+        let (existing, confirms) = (self.model.replicates(), design.confirms(self.test));
         for group in groups {
             let mut entries = Vec::new();
             for point in group.all_points() {
@@ -45,8 +45,8 @@ impl Source<'_> {
                 }));
             }
             let reader = Reader {
-                study: design.study.as_ref(),
-                scoring: &design.rules(claim).scoring,
+                study: self.model.study(),
+                scoring: &claim.rules.scoring,
                 metric: &reading.metric,
                 at: reading.at.clone(),
             };

@@ -3,20 +3,12 @@
 //! They compare that side's held-out runs with the other side's best, and count a task on which it diverged as lost.
 
 use super::scores::Score;
+use crate::model::Scale;
 use crate::statistics::signed_rank::Differences;
 use crate::statistics::{mean, student_t_quantile};
 
 /// The relative difference, in percent, up to which two means tie: the rounding error of a sum.
 const TIE: f64 = 1e-10;
-
-/// The unit of a task's difference.
-#[derive(Clone, Copy, Debug)]
-pub(super) enum Scale {
-    /// Percent of the mean of both magnitudes, so between −200 and 200.
-    Relative,
-    /// The metric's own.
-    Absolute,
-}
 
 impl Scale {
     fn unit(self, a: f64, b: f64) -> f64 {

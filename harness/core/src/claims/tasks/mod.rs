@@ -3,30 +3,17 @@
 mod limits;
 mod scores;
 
-use self::limits::{Estimate, Scale};
+use self::limits::Estimate;
 use self::scores::Score;
 use super::audit::{Comparison, Question, REMEDY, Setting};
 use super::finding::{IDENTICAL_CAUSE, Part, PartState};
 use super::part;
-use crate::model::{Estimand, Field, Manifest, Test};
+use crate::model::{Estimand, Field, Manifest, Model, Scale};
 use crate::statistics::best::MIN_RUNS;
 use crate::statistics::{Interval, sorted};
 
 /// The number of tasks from which Wilcoxon's test can reach the 5 % level.
 const MIN_TASKS: usize = 6;
-/// The endings of the names of tests across tasks, which say how differences are measured.
-const RELATIVE: &str = " across tasks (%)";
-const ABSOLUTE: &str = " across tasks";
-
-/// Turns a comparison into one across tasks.
-pub(crate) fn aggregate(test: &mut Test, is_relative: bool) {
-    test.name
-        .push_str(if is_relative { RELATIVE } else { ABSOLUTE });
-}
-
-pub(crate) fn is_aggregated(test: &Test) -> bool {
-    test.name.ends_with(RELATIVE) || test.name.ends_with(ABSOLUTE)
-}
 
 /// How a study's report compares methods across tasks: as its first claim across tasks does, or else untuned on its first
 /// metric.
@@ -44,19 +31,17 @@ pub struct Tuning {
 impl Tuning {
     /// Returns `None` for a paper that is no study.
     pub fn new(manifest: &Manifest) -> Option<Self> {
-        let (study, mut rules) = (manifest.study()?, manifest.annotations().rules);
-        let claim = manifest
-            .claims
-            .iter()
-            .find(|claim| claim.tests.iter().any(is_aggregated));
-        let name = claim.and_then(|claim| claim.tests[0].statistic.metric());
+        let model = Model::new(manifest);
+        let study = model.study()?;
+        let claim = model
+            .typed_claims()
+            .find(|claim| claim.rules.scale.is_some());
+        let name = claim.and_then(|claim| claim.claim.tests.first()?.statistic.metric());
         let metric = study
             .metrics
             .iter()
             .find(|metric| name.is_none_or(|name| metric.name == name))?;
-        let rules = claim
-            .and_then(|claim| rules.remove(&claim.id))
-            .unwrap_or_default();
+        let rules = claim.map(|claim| claim.rules.clone()).unwrap_or_default();
         let on = rules
             .scoring
             .tuning_metric(&metric.name)
@@ -72,10 +57,7 @@ impl Tuning {
 
 /// Judges one part; `None` unless its test is across tasks.
 pub(super) fn compare(question: &Question<'_>, settings: &[Setting<'_>]) -> Option<Comparison> {
-    let axis = question
-        .study?
-        .task_axis()
-        .filter(|_| is_aggregated(question.test))?;
+    let (axis, scale) = (question.study?.task_axis()?, question.rules.scale?);
     let tasks = scores::by_task(question, settings, &axis.name);
     let pairs = tasks
         .iter()
@@ -85,7 +67,7 @@ pub(super) fn compare(question: &Question<'_>, settings: &[Setting<'_>]) -> Opti
         let cause = format!("the sides have no results for the same {}", axis.column);
         Comparison::new(question.empty.clone(), Some(cause))
     } else {
-        judge(question, &pairs)
+        judge(question, &pairs, scale)
     };
     let chosen = tasks
         .iter()
@@ -96,7 +78,7 @@ pub(super) fn compare(question: &Question<'_>, settings: &[Setting<'_>]) -> Opti
     })
 }
 
-fn judge(question: &Question<'_>, pairs: &[[&Score; 2]]) -> Comparison {
+fn judge(question: &Question<'_>, pairs: &[[&Score; 2]], scale: Scale) -> Comparison {
     let Question {
         empty,
         levels,
@@ -104,11 +86,6 @@ fn judge(question: &Question<'_>, pairs: &[[&Score; 2]]) -> Comparison {
         ..
     } = question;
     let (criterion, n) = (empty.criterion, pairs.len());
-    let scale = if question.test.name.ends_with(RELATIVE) {
-        Scale::Relative
-    } else {
-        Scale::Absolute
-    };
     // Swapping the sides gives the upper limit.
     let swapped: Vec<[&Score; 2]> = pairs.iter().map(|[a, b]| [*b, *a]).collect();
     let (plus, minus) = if *sign > 0.0 {

@@ -26,7 +26,7 @@ pub(super) fn check(draft: &Draft<'_>, grids: &Grids) {
             self::answer(draft, grids, answer, paper.child("answers").child(key));
         }
     }
-    let annotations = draft.manifest.annotations();
+    let annotations = &draft.annotations;
     let check_each = |sentences: Vec<Sentence>, node: Node<'_>| {
         for (sentence, location) in sentences.iter().zip(node.items()) {
             references(draft, grids, sentence, location);

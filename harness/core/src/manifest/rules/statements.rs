@@ -8,7 +8,7 @@ use crate::manifest::paper::Draft;
 
 /// Checks the ids, and that no failed claim has left the answer without a reason.
 pub(super) fn check(draft: &Draft<'_>) {
-    let annotations = draft.manifest.annotations();
+    let annotations = &draft.annotations;
     let (statements, nodes) = (&annotations.statements, draft.node.child("statement"));
     for (index, statement) in statements.iter().enumerate() {
         claims(draft, &statement.claims, nodes.nth(index).child("claims"));

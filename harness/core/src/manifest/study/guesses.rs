@@ -1,7 +1,6 @@
 //! Reads the keys that say how a table is laid out, and which of them are only guesses.
 
-use super::forbid;
-use crate::manifest::reader::{Node, Table};
+use crate::manifest::reader::{Node, Table, forbid};
 use crate::model::Study;
 
 /// Reads `columns`, `ignore` and `unconfirmed`, after the metrics.

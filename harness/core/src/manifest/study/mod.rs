@@ -9,7 +9,7 @@ use toml::de::{DeTable, DeValue};
 use super::axes::{RESERVED, per_size};
 use super::experiment::{ExperimentDraft, MAX_REPLICATES};
 use super::keys::STUDY;
-use super::reader::{Node, Problems, Table};
+use super::reader::{Node, Problems, Table, forbid};
 use crate::diagnostics::Problem;
 use crate::model::{ExperimentSpec, Field, Figure, Imported, Study, Worker};
 use crate::seeds::Scope;
@@ -87,16 +87,6 @@ pub(super) fn read<'a>(
     draft.larger_is_better = higher.map(|metric| metric.name.clone()).collect();
     let worker = worker(&table, &study);
     Some((study, worker, draft))
-}
-
-/// Reports those of `keys` that are present.
-pub(super) fn forbid(node: Node<'_>, keys: &[&str], reason: &str) {
-    for key in keys.iter().filter(|key| node.has(key)) {
-        node.push(Problem::new(
-            node.child(key).key_span,
-            format!("`{key}` {reason}"),
-        ));
-    }
 }
 
 /// Creates a field whose name is neither reserved nor taken.

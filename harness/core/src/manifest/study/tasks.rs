@@ -1,8 +1,8 @@
 //! Reads the keys that give an axis a role: `tasks` and `folds`.
 
-use super::{field, forbid};
+use super::field;
 use crate::diagnostics::Problem;
-use crate::manifest::reader::{Node, Table};
+use crate::manifest::reader::{Node, Table, forbid};
 use crate::model::Study;
 
 /// Reads the roles, after the axes. A table's column becomes an axis if `axes` omits it.

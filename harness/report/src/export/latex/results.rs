@@ -1,14 +1,14 @@
 //! The claims, figures and tables of a report as a LaTeX document.
 
 use harness_core::Size;
-use harness_core::manifest::{ExperimentSpec, Figure, Manifest, TableSpec};
+use harness_core::manifest::{ExperimentSpec, Figure, Manifest, Model, TableSpec};
 
 use super::{Column, Document, LinePlot, Table};
 use crate::figure::Plot;
 use crate::number::significant;
 use crate::page::{plots, text, verdict_word};
 use crate::race::{self, Leaderboard};
-use crate::results::{Results, file_stem};
+use crate::results::{Results, TypedResults, file_stem};
 use crate::study::StudySummary;
 use harness_formats::summaries::{Band, Summary, TableRows};
 
@@ -20,7 +20,8 @@ impl Document {
 
     /// Like [`Self::of_results`]. A race's leaderboard names the overrides in `command`.
     pub(crate) fn of_command(results: &Results<'_>, command: &str) -> Self {
-        let manifest = results.manifest;
+        let manifest = &Model::new(results.manifest);
+        let results = &results.typed(manifest);
         let mut document = Self::new(&manifest.paper.title);
         if let Some(leaderboard) = Leaderboard::new(results) {
             document.race(results, &leaderboard, command);
@@ -33,7 +34,7 @@ impl Document {
             document.table("claims", &claims(results));
             document.table("tests", &tests(results));
         }
-        let study = StudySummary::new(results);
+        let study = StudySummary::of(results);
         if let Some(study) = &study {
             document.study(results, study);
         }
@@ -66,7 +67,7 @@ pub(super) const fn smoke_warning(results: &Results<'_>) -> &'static str {
     }
 }
 
-fn claims(results: &Results<'_>) -> Table {
+fn claims(results: &TypedResults<'_>) -> Table {
     let caption = format!(
         "Claims and verdicts at size {}.{} The last column gives the deciding test and its estimate, \
          with a confidence interval (95 % or higher) in brackets.",
@@ -99,7 +100,7 @@ fn claims(results: &Results<'_>) -> Table {
     table
 }
 
-fn tests(results: &Results<'_>) -> Table {
+fn tests(results: &TypedResults<'_>) -> Table {
     let caption = "Tests of each claim. Brackets give confidence intervals (95 % or higher) over n replicates.";
     let header = [
         ("Claim", Column::Left),

@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 use super::text::escape;
 use super::{Column, Document, LinePlot, Table, caption};
 use crate::figure::{Mark, Sketch, Stroke};
-use crate::results::Results;
+use crate::results::TypedResults;
 use crate::study::{Content, StudySummary};
 
 /// The size of a pixel in points, at which the SVG file's text is as large as `\footnotesize`.
@@ -13,7 +13,7 @@ const PIXEL: f64 = 0.56;
 
 impl Document {
     /// Appends a study's tables and figures, apart from its curves.
-    pub(super) fn study(&mut self, results: &Results<'_>, summary: &StudySummary) {
+    pub(super) fn study(&mut self, results: &TypedResults<'_>, summary: &StudySummary) {
         for exhibit in summary.exhibits(results) {
             let (id, text) = (exhibit.id, &exhibit.caption);
             match exhibit.content {

@@ -7,9 +7,9 @@ use harness_report::{Context, Provenance, Results};
 
 use crate::committed::{committed_folder, expected_cells};
 use crate::layout::COMMITTED;
+use crate::maintenance::smoke::{SmokeDigests, listed};
+use crate::maintenance::stability::{self, TableState};
 use crate::project::{LoadedPaper, Project};
-use crate::smoke::{SmokeDigests, listed};
-use crate::stability::{self, TableState};
 use crate::text::count;
 
 /// The result of validating a project.
@@ -78,7 +78,7 @@ fn check(project: &Project, slugs: &[String], rule: Staleness) -> Result<Checked
         );
         for size in COMMITTED {
             problems.extend(report_problems(project, loaded, size)?);
-            problems.extend(crate::recorded::problem(project, loaded, size));
+            problems.extend(crate::maintenance::recorded::problem(project, loaded, size));
             match stability::table_state(project, loaded, size)? {
                 TableState::OutOfDate(problem) => problems.push(problem),
                 TableState::Missing if size == Size::Quick && !is_race(&loaded.manifest) => {

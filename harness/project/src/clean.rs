@@ -71,7 +71,7 @@ impl Project {
                 remove_variant_records(&directory)?;
                 harness_engine::remove_outputs(&directory)
                     .context("cannot remove the output of scripts")?;
-                crate::race::journal::remove_all(&directory);
+                crate::entries::journal::remove_all(&directory);
             }
             remove_unused_data(&directory)?;
             if let Some(installed) = installed {

@@ -6,14 +6,15 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use anyhow::{Context as _, Result};
-use harness_core::manifest::{self, ExperimentSpec, Manifest};
+use harness_core::manifest::{self, ExperimentSpec, Manifest, Model, Study};
 use harness_core::user_file::{EnteredScope, FileScope};
 use harness_core::{Paper, Size, user_file};
-use harness_engine::{BuildFacts, Datasets, Engine, StoreError, par_map};
+use harness_engine::{BuildFacts, Datasets, Engine, Recorded, StoreError, par_map};
 use harness_report::JudgedSeeds;
 
 use crate::config::Config;
 use crate::error::{UsageError, unknown, usage_error};
+use crate::layout::{COMMITTED, recorded_file};
 use crate::observer::Observer;
 use crate::outline::Outline;
 use crate::papers::{Papers, is_project};
@@ -175,7 +176,7 @@ impl Project {
         let mut compiled = self.config.papers.iter();
         let Some(unknown) = compiled.find(|paper| facts.of_paper(paper.slug).is_none()) else {
             let engine = Engine::open(store, datasets, facts)?;
-            let engine = engine.with_recorded(crate::recorded::current(self));
+            let engine = engine.with_recorded(self.current_recordings());
             return Ok(engine.with_programs(programs).signed(self.origin()));
         };
         self.warn(&format!(
@@ -185,6 +186,17 @@ impl Project {
             unknown.slug
         ));
         Ok(Engine::open(store, datasets, BuildFacts::UNSTATED)?.with_programs(programs))
+    }
+
+    /// Returns the recorded results that hold for this program's sources.
+    fn current_recordings(&self) -> Vec<Recorded> {
+        let slugs = self.papers().iter().map(|paper| paper.slug);
+        let files = slugs.flat_map(|slug| COMMITTED.map(|size| (slug, size)));
+        let read = |(slug, size)| {
+            let recorded = Recorded::read(&recorded_file(&self.root, slug, size));
+            recorded.filter(|it| it.sources == self.source_digest(slug))
+        };
+        files.filter_map(read).collect()
     }
 
     /// Describes the program that produces results. Its revision is a digest of the sources that it
@@ -349,9 +361,9 @@ impl Project {
         let mut loaded = self.parse(paper, text, datasets)?;
         if let Ok(example) = fs::read_to_string(self.root.join(&file).with_file_name("EXAMPLE.md"))
         {
-            let mut annotations = loaded.manifest.annotations();
-            annotations.example = example;
-            loaded.manifest.set_annotations(&annotations);
+            loaded
+                .manifest
+                .edit(|_, annotations| annotations.example = example);
         }
         let mut known = self.loaded.lock().unwrap_or_else(PoisonError::into_inner);
         known.insert(paper.slug, loaded.clone());
@@ -400,8 +412,12 @@ impl Project {
         paper: &Paper,
         extension: Option<(&str, &str)>,
     ) -> Result<Manifest, String> {
-        let table = manifest.study().filter(manifest::Study::is_imported);
-        let Some(program) = table.and_then(|_| self.papers.program(paper.slug)) else {
+        let is_table = |_: &_| {
+            Model::new(&manifest)
+                .study()
+                .is_some_and(Study::is_imported)
+        };
+        let Some(program) = self.papers.program(paper.slug).filter(is_table) else {
             return Ok(manifest);
         };
         program.facts()?;

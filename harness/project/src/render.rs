@@ -12,10 +12,10 @@ use crate::committed::{
 };
 use crate::error::usage_error;
 use crate::layout::COMMITTED;
-use crate::overview::overview;
-use crate::performance::performance_page;
+use crate::maintenance::overview::overview;
+use crate::maintenance::performance::performance_page;
+use crate::maintenance::stability;
 use crate::project::{LoadedPaper, Project};
-use crate::stability;
 
 impl Project {
     /// Renders the committed reports of some papers, or of all, from their CSV files. Returns the files that

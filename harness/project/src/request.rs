@@ -7,9 +7,9 @@ use anyhow::Result;
 use harness_core::Size;
 use harness_core::seeds::ROOT_SEED;
 
+use crate::entries::Entrants;
 use crate::error::usage_error;
 use crate::extension::Extension;
-use crate::race::Entrants;
 
 /// The cells to run and where to report them. Each field is the `run` option of the same name.
 ///

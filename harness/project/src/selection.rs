@@ -13,9 +13,8 @@ use crate::axes::{accepts_files, limits_beside_file};
 use crate::error::{UsageError, unknown, usage_error};
 use crate::project::{LoadedPaper, Project};
 use crate::request::RunRequest;
-use crate::variant::{
-    ManifestChange, apply_changes, check_experiment, mark_as_variant, prune_references, restrict,
-};
+use crate::restriction::{prune_references, restrict};
+use crate::variant::{ManifestChange, apply_changes, check_experiment, mark_as_variant};
 
 /// The maximum number of cells in one request.
 const MAX_CELLS: u64 = 5_000_000;

@@ -15,7 +15,7 @@ use self::stamp::{Inputs, SHARED, section, source};
 use crate::committed::{committed_folder, committed_results};
 use crate::error::usage_error;
 use crate::layout::COMMITTED;
-use crate::overview::entries;
+use crate::maintenance::overview::entries;
 use crate::project::Project;
 use crate::variant;
 use crate::writable::unwritable;

@@ -4,11 +4,8 @@
 //! cached results, and `open`, `export` and `submit` work on it.
 
 mod confirmation;
-mod cost;
-mod entrants;
-pub(crate) mod journal;
+mod fit;
 mod probe;
-pub(crate) mod scores;
 mod step_times;
 
 use std::path::{Path, PathBuf};
@@ -23,8 +20,8 @@ pub use kit_race::Entry;
 use kit_race::entry::Launch;
 use kit_race::names::{RECIPE, short_name};
 
-pub(crate) use self::cost::estimate;
-pub use self::entrants::{Entrant, Entrants};
+use crate::entries::entrants;
+pub use crate::entries::{Entrant, Entrants};
 use crate::error::{unknown, usage_error};
 use crate::project::{LoadedPaper, Project};
 use crate::request::{RunRequest, variant_name};
@@ -155,7 +152,7 @@ impl Project {
             }
         }
         if let Some(minutes) = request.minutes {
-            cost::fit(self, &run, &mut entrants, minutes)?;
+            fit::fit(self, &run, &mut entrants, minutes)?;
         }
         run.entries = Some(entrants);
         let entries: Vec<_> = methods.into_iter().chain(problem).collect();

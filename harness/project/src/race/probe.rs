@@ -12,9 +12,9 @@ use kit_race::Entry;
 use kit_race::entry::Probe;
 use kit_race::problem::inspect;
 
-use super::cost::{Cost, steps, text};
-use super::entrants::{Entrant, Entrants};
-use super::journal::{RunCache, has_stale_data};
+use crate::entries::cost::{steps, text};
+use crate::entries::entrants::{Cost, Entrant, Entrants};
+use crate::entries::journal::{RunCache, has_stale_data};
 use crate::error::usage_error;
 use crate::own_data;
 use crate::project::Project;
@@ -206,7 +206,7 @@ impl<'a> Prober<'a> {
         entrants: &mut Entrants,
     ) -> Result<()> {
         entrants.reference = self.race.manifest.race().and_then(|race| race.reference);
-        let all = super::entrants::baselines(&self.race.manifest, self.request.size);
+        let all = crate::entries::entrants::baselines(&self.race.manifest, self.request.size);
         let (mut kept, mut failures) = (Vec::new(), Vec::new());
         for id in all.into_iter().filter(|id| !kit_race::names::is_entry(id)) {
             let unmeasured = self

@@ -10,14 +10,11 @@ use harness_report::Provenance;
 use super::destination::Destination;
 use super::outcome::{PaperRun, RunOutcome};
 use super::writing::WrittenReport;
-use crate::committed::{committed_origin, with_full_size};
-use crate::error::error_text;
+use crate::committed::with_full_size;
 use crate::execution::{Executed, threads};
-use crate::overview::overview;
+use crate::maintenance::pages::update_other_pages;
 use crate::own_data::DataArgument;
-use crate::project::Project;
 use crate::provenance::cpu;
-use crate::render::render_report;
 use crate::selection::{Selected, Selection};
 use crate::variant;
 use crate::verdicts::{Verdicts, verdicts};
@@ -144,34 +141,4 @@ fn quoting_full_size(destination: &Destination<'_>, mut selection: Selection) ->
         }
     }
     selection
-}
-
-/// Regenerates the pages that refer to the new reports. Returns whether that succeeded.
-fn update_other_pages(project: &Project, size: Size, papers: &[PaperRun]) -> Result<bool> {
-    // The report of the other size links to a report that is new, and a quick one quotes the full size's statements.
-    let is_quoted =
-        |paper: &PaperRun| size == Size::Paper && !paper.conclusion().statements.is_empty();
-    for paper in papers
-        .iter()
-        .filter(|paper| paper.committed.is_empty() || is_quoted(paper))
-    {
-        let slug = &paper.manifest.paper.slug;
-        let folder = project.reports(size).join(slug);
-        if let Some(other) = committed_origin(project, &folder, slug, size).also {
-            let check_only = false;
-            render_report(project, &project.load_one(slug)?, other, check_only)?;
-        }
-    }
-    // The overview would lose the papers that this program was built without.
-    if project.has_uncompiled_report() {
-        return Ok(false);
-    }
-    let check_only = false;
-    let renewed = overview(project, check_only);
-    if let Err(error) = &renewed {
-        // Another paper's report may be damaged, which must not fail this run.
-        let error = error_text(error);
-        project.warn(&format!("{error}; the overview pages were not updated"));
-    }
-    Ok(renewed.is_ok())
 }

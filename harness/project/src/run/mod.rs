@@ -3,7 +3,7 @@
 mod conclude;
 mod destination;
 mod last;
-mod outcome;
+pub(crate) mod outcome;
 mod writing;
 
 use std::path::PathBuf;
@@ -18,12 +18,13 @@ pub use self::outcome::{PaperRun, RunOutcome, RunPlan};
 use crate::error::usage_error;
 use crate::estimates::estimate;
 use crate::execution::{Executed, execute, threads};
+use crate::maintenance::recorded;
+use crate::maintenance::smoke::SmokeDigests;
 use crate::observer::Purpose;
 use crate::project::Project;
 use crate::request::RunRequest;
 use crate::selection::{Selection, planned, recheck_workers, select};
-use crate::smoke::SmokeDigests;
-use crate::{own_data, race, recorded, variant};
+use crate::{entries, own_data, variant};
 
 impl Project {
     /// Runs the cells that are not cached, evaluates the claims and writes the reports.
@@ -144,13 +145,8 @@ impl<'a> RequestRunner<'a> {
 
     fn plan<'s>(&self, selection: &'s Selection, cells: Vec<Vec<Cell>>) -> Result<Plan<'s>> {
         let mut plan = planned(self.project, &self.engine, selection, cells, self.request)?;
-        if let (Some(entries), [paper]) = (&self.request.entries, selection.papers.as_slice()) {
-            let economy = paper.manifest.race().and_then(|race| race.own_problem);
-            race::estimate(
-                entries,
-                economy.and(entries.problem.as_ref()).is_some(),
-                &mut plan,
-            );
+        if let (Some(entrants), [race]) = (&self.request.entries, selection.papers.as_slice()) {
+            entries::cost::estimate(entrants, &race.manifest, &mut plan);
         }
         estimate(self.project, &self.datasets, self.request.size, &mut plan)?;
         Ok(plan)

@@ -14,6 +14,7 @@ use crate::error::{unknown, usage_error};
 use crate::own_data::DataArgument;
 use crate::project::{LoadedPaper, Project, experiment};
 use crate::request::RunRequest;
+use crate::restriction::restrict;
 use crate::text::split;
 
 /// One requested change.
@@ -233,27 +234,6 @@ pub(crate) fn apply_changes(
     leave_untested(&mut manifest, size);
     drop_controls(&mut manifest, paper, size);
     Ok(Some(manifest))
-}
-
-/// Keeps some experiments and the claims that read one of them.
-pub(crate) fn restrict(manifest: &mut Manifest, keep: impl Fn(&str) -> bool) {
-    manifest.experiments.retain(|spec| keep(&spec.name));
-    manifest
-        .claims
-        .retain(|claim| claim.tests.iter().any(|test| keep(&test.experiment)));
-}
-
-/// Removes the coverage and deviations that refer to removed claims.
-pub(crate) fn prune_references(manifest: &mut Manifest) {
-    manifest.coverage.clear();
-    let claims = &manifest.claims;
-    manifest.deviations.retain_mut(|deviation| {
-        let touched_all = deviation.claims.is_empty();
-        deviation
-            .claims
-            .retain(|id| claims.iter().any(|claim| claim.id == *id));
-        touched_all || !deviation.claims.is_empty()
-    });
 }
 
 /// Removes the text written about the paper's own results, and labels the manifest as a variant.

@@ -8,8 +8,6 @@ mod change;
 pub(crate) mod named;
 mod record;
 
-pub(crate) use change::{
-    ManifestChange, apply_changes, check_experiment, mark_as_variant, prune_references, restrict,
-};
+pub(crate) use change::{ManifestChange, apply_changes, check_experiment, mark_as_variant};
 pub use record::record;
 pub(crate) use record::{PREFIX, VariantRecord, command, folder_name, folders, recorded};

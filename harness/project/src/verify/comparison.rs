@@ -11,8 +11,8 @@ use harness_engine::Execution;
 use harness_report::{PROVENANCE_FILE, Report, Results};
 
 use crate::committed::{committed_folder, context, with_full_size, write_committed};
+use crate::maintenance::smoke::SMOKE_FILE;
 use crate::project::{LoadedPaper, Project};
-use crate::smoke::SMOKE_FILE;
 
 /// The counts and differences of a comparison.
 #[derive(Default)]

@@ -20,14 +20,14 @@ const EXTENSION: &str = "run";
 
 /// Texts by key, for one problem and one version of a race's sources.
 #[derive(Debug)]
-pub(super) struct RunCache {
+pub(crate) struct RunCache {
     folder: PathBuf,
     /// `None` if the build does not state them; nothing is cached then.
     sources: Option<String>,
 }
 
 impl RunCache {
-    pub(super) fn new(project: &Project, race: &str, problem: &str) -> Self {
+    pub(crate) fn new(project: &Project, race: &str, problem: &str) -> Self {
         Self {
             folder: project.store().join(FOLDER).join(problem),
             sources: project
@@ -44,13 +44,13 @@ impl RunCache {
     }
 
     /// Returns a key's text, unless it is missing or damaged.
-    pub(super) fn read(&self, key: &str) -> Option<String> {
+    pub(crate) fn read(&self, key: &str) -> Option<String> {
         let content = fs::read_to_string(self.path(key)?).ok()?;
         let (checksum, text) = content.split_once('\n')?;
         (checksum == digest(text)).then(|| text.to_owned())
     }
 
-    pub(super) fn write(&self, key: &str, text: &str) -> Result<(), ReportError> {
+    pub(crate) fn write(&self, key: &str, text: &str) -> Result<(), ReportError> {
         let content = format!("{}\n{text}", digest(text));
         self.path(key).map_or(Ok(()), |path| {
             write_atomically(&path, content.as_bytes()).map(drop)
@@ -128,7 +128,7 @@ pub(crate) fn with_journal<T>(
 }
 
 /// Returns whether a data file has changed since a run on this problem read it. `data_files.py` writes the list.
-pub(super) fn has_stale_data(project: &Project, problem: &str) -> bool {
+pub(crate) fn has_stale_data(project: &Project, problem: &str) -> bool {
     let log =
         fs::read(project.store().join(FOLDER).join(problem).join(READ_LOG)).unwrap_or_default();
     let mut files = log

@@ -98,9 +98,12 @@ fn documents(project: &Project) -> Result<()> {
         ("README.md", FRONT_PAGE),
         (
             "docs/methodology.md",
-            include_str!("../written/methodology.md"),
+            include_str!("../../written/methodology.md"),
         ),
-        ("docs/glossary.md", include_str!("../written/glossary.md")),
+        (
+            "docs/glossary.md",
+            include_str!("../../written/glossary.md"),
+        ),
     ] {
         let path = project.root.join(name);
         if !path.exists() {

@@ -7,12 +7,12 @@ use harness_report::{Provenance, Report};
 
 use crate::committed::{committed_folder, expected_cells};
 use crate::layout::COMMITTED;
+use crate::maintenance::smoke::{Drift, SmokeDigests};
+use crate::maintenance::update::UpdateRequest;
+use crate::maintenance::{recorded, stability};
 use crate::project::{LoadedPaper, Project};
 use crate::request::RunRequest;
-use crate::smoke::{Drift, SmokeDigests};
-use crate::update::UpdateRequest;
 use crate::verify::{Verification, VerifyRequest, verify_experiment};
-use crate::{recorded, stability};
 
 /// The CPU time for which a race's recorded results are sampled, at each size.
 const SAMPLE_MINUTES: f64 = 0.5;

@@ -1,40 +1,25 @@
 //! The results that ship with a race, in `reports/recorded/SIZE/RACE.bin`.
 
-use std::path::PathBuf;
-
 use anyhow::Result;
+use harness_core::manifest::Model;
 use harness_core::seeds::ROOT_SEED;
 use harness_core::{Size, grid};
 use harness_engine::{Engine, Identity, Recorded, Work};
 use harness_report::write_atomically;
 
+use crate::layout::{COMMITTED, recorded_file};
 use crate::project::{LoadedPaper, Project};
 
-/// The sizes whose results ship.
-const SIZES: [Size; 2] = [Size::Quick, Size::Paper];
-
-fn path(project: &Project, slug: &str, size: Size) -> PathBuf {
-    let folder = project.root().join("reports/recorded").join(size.name());
-    folder.join(format!("{slug}.bin"))
-}
-
 fn is_recorded(loaded: &LoadedPaper, size: Size) -> bool {
-    SIZES.contains(&size) && loaded.manifest.race().is_some_and(|race| race.is_recorded)
+    COMMITTED.contains(&size)
+        && Model::new(&loaded.manifest)
+            .race()
+            .is_some_and(|race| race.is_recorded)
 }
 
 /// Reads a race's recorded results, whatever sources they hold for.
 pub(crate) fn read(project: &Project, slug: &str, size: Size) -> Option<Recorded> {
-    Recorded::read(&path(project, slug, size))
-}
-
-/// Returns the recorded results that hold for this program's sources.
-pub(crate) fn current(project: &Project) -> Vec<Recorded> {
-    let slugs = project.papers().iter().map(|paper| paper.slug);
-    let files = slugs.flat_map(|slug| SIZES.map(|size| (slug, size)));
-    let read = |(slug, size)| {
-        read(project, slug, size).filter(|it| it.sources == project.source_digest(slug))
-    };
-    files.filter_map(read).collect()
+    Recorded::read(&recorded_file(project.root(), slug, size))
 }
 
 /// Reads a race's recorded results if they have exactly the manifest's cells.
@@ -80,7 +65,10 @@ pub(crate) fn write(
     let is_new =
         |fresh: &Recorded| read(project, slug, size).is_none_or(|old| !old.has_results_of(fresh));
     if let Some(fresh) = fresh.filter(is_new) {
-        write_atomically(&path(project, slug, size), &fresh.to_bytes())?;
+        write_atomically(
+            &recorded_file(project.root(), slug, size),
+            &fresh.to_bytes(),
+        )?;
     }
     Ok(())
 }
@@ -89,7 +77,10 @@ pub(crate) fn write(
 pub(crate) fn stamp(project: &Project, slug: &str, size: Size) -> Result<()> {
     if let Some(mut recorded) = read(project, slug, size) {
         recorded.sources = project.source_digest(slug);
-        write_atomically(&path(project, slug, size), &recorded.to_bytes())?;
+        write_atomically(
+            &recorded_file(project.root(), slug, size),
+            &recorded.to_bytes(),
+        )?;
     }
     Ok(())
 }

@@ -16,14 +16,14 @@ use crate::committed::{context, write_committed};
 use crate::error::usage_error;
 use crate::estimates::estimate;
 use crate::execution::{execute, threads};
+use crate::maintenance::overview::overview;
+use crate::maintenance::smoke::{Drift, SmokeDigests};
 use crate::observer::Purpose;
-use crate::overview::overview;
 use crate::project::{LoadedPaper, Project, experiment};
 use crate::provenance::report_with_manifest;
 use crate::render::render_report;
 use crate::run::RunPlan;
 use crate::scratch::Scratch;
-use crate::smoke::{Drift, SmokeDigests};
 
 /// Smaller sizes are cheap enough to run whole.
 const SIZE: Size = Size::Paper;

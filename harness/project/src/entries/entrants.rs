@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use anyhow::Result;
 use harness_core::manifest::{
-    At, Claim, Combine, Comparison, Criterion, Estimand, Manifest, Race, Reading, Selection,
+    At, Claim, Combine, Comparison, Criterion, Estimand, Manifest, Model, Race, Reading, Selection,
     Statistic, Test, override_axis,
 };
 use harness_core::{Axes, Size, Value};
@@ -16,13 +16,20 @@ use serde::{Deserialize, Serialize};
 
 use crate::error::usage_error;
 use crate::project::{LoadedPaper, Project};
-use crate::variant::{prune_references, restrict};
+use crate::restriction::{prune_references, restrict};
 
 /// Replaces a race's summary, which describes its own problems and search.
 const WORKLOAD_RULES: &str = "Each method trains the model for a fixed number of gradients. It is tuned on one half of the \
     validation data and scored on the other. The search scans the decades of the learning rate, which counts as one \
     trial, and then varies the other settings and refines the rate. The baselines warm up for a tenth of the steps \
     and then decay linearly to 0, except schedule-free AdamW and strong Adam. A workload's own recipe runs as it is, without tuning.";
+
+/// The seconds of one run: a fixed part, and a part for each step.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub(crate) struct Cost {
+    pub(crate) fixed: f64,
+    pub(crate) per_step: f64,
+}
 
 /// A user's methods and problem. They are recorded with the run, so that `export`, `clean --stale` and
 /// cluster jobs see the same cells without the files.
@@ -46,10 +53,10 @@ pub struct Entrants {
     pub warnings: Vec<String>,
     /// The measured costs of runs, by the id of their method or problem.
     #[serde(skip)]
-    pub(super) costs: BTreeMap<String, super::cost::Cost>,
+    pub(crate) costs: BTreeMap<String, Cost>,
     /// The method of the cells that have no axis `method`.
     #[serde(skip)]
-    pub(super) reference: Option<String>,
+    pub(crate) reference: Option<String>,
 }
 
 /// One user's method or problem.
@@ -81,7 +88,7 @@ pub struct Entrant {
 }
 
 impl Entrant {
-    pub(super) fn new(entry: &Entry, name: String) -> Self {
+    pub(crate) fn new(entry: &Entry, name: String) -> Self {
         Self {
             id: entry.id().to_owned(),
             name,
@@ -112,11 +119,11 @@ impl Entrant {
 }
 
 impl Entrants {
-    pub(super) fn all(&self) -> impl Iterator<Item = &Entrant> {
+    pub(crate) fn all(&self) -> impl Iterator<Item = &Entrant> {
         self.methods.iter().chain(&self.problem)
     }
 
-    pub(super) fn warn(&mut self, project: &Project, warning: String) {
+    pub(crate) fn warn(&mut self, project: &Project, warning: String) {
         project.warn(&warning);
         self.warnings.push(warning);
     }
@@ -125,7 +132,7 @@ impl Entrants {
     /// that it beats every baseline. `data` holds the `--data` options.
     pub(crate) fn enter(&self, race: &mut LoadedPaper, size: Size, data: &[String]) -> Result<()> {
         let manifest = &mut race.manifest;
-        let Some(mut settings) = manifest.race() else {
+        let Some(mut settings) = Model::new(manifest).race().cloned() else {
             return usage_error(format!("`{}` is not a race", race.paper.slug));
         };
         let mut baselines = self
@@ -209,7 +216,7 @@ impl Entrants {
 }
 
 /// Returns the ids of a race's own methods.
-pub(super) fn baselines(manifest: &Manifest, size: Size) -> Vec<String> {
+pub(crate) fn baselines(manifest: &Manifest, size: Size) -> Vec<String> {
     let leaderboard = manifest.experiment(Race::LEADERBOARD).into_iter();
     let methods = leaderboard.flat_map(|spec| spec.axis_values("method", size));
     methods.map(|method| method.to_string()).collect()
@@ -305,8 +312,6 @@ fn replace_problems(
              step-size range to the best of 15 decades.",
         );
     }
-    let mut annotations = manifest.annotations();
-    annotations.race = Some(race);
-    manifest.set_annotations(&annotations);
+    manifest.edit(|_, annotations| annotations.race = Some(race));
     Ok(())
 }

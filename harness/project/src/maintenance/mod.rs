@@ -1,0 +1,10 @@
+//! Keeps a project's committed files current: full-size reports, stability tables, recorded results and overview pages.
+
+pub(crate) mod overview;
+pub(crate) mod pages;
+pub mod performance;
+pub(crate) mod recorded;
+mod refresh;
+pub(crate) mod smoke;
+pub(crate) mod stability;
+pub(crate) mod update;

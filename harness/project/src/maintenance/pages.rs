@@ -1,0 +1,45 @@
+//! Updates the pages that refer to a paper's report, after a run has replaced it.
+
+use anyhow::Result;
+use harness_core::Size;
+
+use super::overview::overview;
+use crate::committed::committed_origin;
+use crate::error::error_text;
+use crate::project::Project;
+use crate::render::render_report;
+use crate::run::outcome::PaperRun;
+
+/// Regenerates the pages that refer to the new reports. Returns whether that succeeded.
+pub(crate) fn update_other_pages(
+    project: &Project,
+    size: Size,
+    papers: &[PaperRun],
+) -> Result<bool> {
+    // The report of the other size links to a report that is new, and a quick one quotes the full size's statements.
+    let is_quoted =
+        |paper: &PaperRun| size == Size::Paper && !paper.conclusion().statements.is_empty();
+    for paper in papers
+        .iter()
+        .filter(|paper| paper.committed.is_empty() || is_quoted(paper))
+    {
+        let slug = &paper.manifest.paper.slug;
+        let folder = project.reports(size).join(slug);
+        if let Some(other) = committed_origin(project, &folder, slug, size).also {
+            let check_only = false;
+            render_report(project, &project.load_one(slug)?, other, check_only)?;
+        }
+    }
+    // The overview would lose the papers that this program was built without.
+    if project.has_uncompiled_report() {
+        return Ok(false);
+    }
+    let check_only = false;
+    let renewed = overview(project, check_only);
+    if let Err(error) = &renewed {
+        // Another paper's report may be damaged, which must not fail this run.
+        let error = error_text(error);
+        project.warn(&format!("{error}; the overview pages were not updated"));
+    }
+    Ok(renewed.is_ok())
+}

@@ -13,7 +13,7 @@ use harness_cell::{Paper, Runner};
 pub use crate::compat::{data, descent, flow, losses, network, plane, separator, single, theory};
 use crate::experiments::network::Digits;
 use crate::experiments::{
-    convnet, full_batch, inequalities, log_time, noise_floor, real_data, stochastic,
+    convnet, full_batch, inequalities, log_time, noise_floor, picture, real_data, stochastic,
 };
 use crate::problems::data::Sets;
 use crate::problems::tables::{DataCheck, Separated};
@@ -30,6 +30,7 @@ pub static PAPER: Paper = Paper {
         Runner::with_setup::<Sets, full_batch::LateAdam>("late-adam"),
         Runner::with_setup::<Sets, log_time::LogTime>("log-time"),
         Runner::with_setup::<Sets, inequalities::Inequalities>("inequalities"),
+        Runner::with_setup::<Sets, picture::Picture>("picture"),
         Runner::with_setup::<Separated, real_data::RealData>("real-data"),
         Runner::of::<Digits>("network"),
         Runner::of::<convnet::Training>("convnet"),

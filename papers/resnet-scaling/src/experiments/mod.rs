@@ -9,6 +9,7 @@ pub(crate) mod random_weights;
 pub(crate) mod scalar_limit;
 pub(crate) mod study;
 pub(crate) mod system_limit;
+pub(crate) mod weights;
 
 use harness_cell::Runner;
 
@@ -18,6 +19,7 @@ use crate::problems::embedding::EmbeddedMnist;
 pub(crate) const RUNNERS: &[Runner] = &[
     Runner::with_setup::<study::Study, exponents::Exponents>("study"),
     Runner::with_setup::<study::Study, power_laws::PowerLaws>("power-laws"),
+    Runner::of::<weights::Weights>("weights"),
     Runner::with_setup::<EmbeddedMnist, mnist::Mnist>("mnist-network"),
     Runner::with_setup::<scalar_limit::LimitErrors, scalar_limit::Scalar>("scalar"),
     Runner::with_setup::<system_limit::LimitErrors, system_limit::System>("system"),

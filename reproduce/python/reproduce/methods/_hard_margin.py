@@ -2,18 +2,19 @@
 
 from __future__ import annotations
 
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 import numpy as np
 
 from .._program import InputError
 from ._active_set import RoundingError, dual_active_set
-from ._checks import Array, require
-from ._signed_rows import MAX_SPARSE_GRAM, SignedRows
+from ._checks import Array, require, warn
+from ._signed_rows import MAX_SMALL_SIDE, SignedRows
+from ._sparse_newton import SUSPECTS, augmented_lagrangian, has_contradiction
 
 MAX_PIVOTS = 30
-MAX_CG_STEPS = 2000
-SUSPECTS = 100
+# The dense solver needs seconds for more rows and columns than this.
+MAX_QUICK_SIDE = 1000
 
 
 class Separator(NamedTuple):
@@ -60,19 +61,27 @@ def _standardise(rows: SignedRows, intercept: bool) -> SignedRows:
 
 def _solve(rows: SignedRows) -> Separator | None:
     """Returns the solution, or `None` if there is none."""
-    if rows.is_wide or (rows.is_sparse and rows.matrix.shape[1] > MAX_SPARSE_GRAM):
-        multipliers, is_optimal = _block_pivoting(rows)
+    if rows.is_sparse and min(rows.matrix.shape) > MAX_SMALL_SIDE:
+        if (estimate := augmented_lagrangian(rows)) is None:
+            return None
+        if estimate.is_optimal:
+            return Separator(estimate.weights, np.flatnonzero(estimate.multipliers))
+        if min(rows.matrix.shape) > MAX_QUICK_SIDE:
+            warn(
+                "the classes overlap or their margin is tiny, so max_margin continues with a dense solver, which can "
+                "take minutes; add features, remove mislabelled rows or scale the columns of X"
+            )
+    if rows.is_wide and rows.gram is not None:
+        multipliers, is_optimal = _block_pivoting(rows, rows.gram)
         if is_optimal:
             return Separator(rows.matrix.T @ multipliers, np.flatnonzero(multipliers))
-        # Rows that contradict each other, such as duplicates with both labels, get the largest multipliers.
-        suspects = np.argsort(-np.abs(multipliers))[:SUSPECTS]
-        if len(multipliers) > 4 * SUSPECTS and dual_active_set(SignedRows(rows.matrix[suspects])) is None:
+        if len(multipliers) > 4 * SUSPECTS and has_contradiction(rows, multipliers):
             return None
     solution = dual_active_set(rows)
     return None if solution is None else Separator(*solution)
 
 
-def _block_pivoting(rows: SignedRows) -> tuple[Array, bool]:
+def _block_pivoting(rows: SignedRows, gram: Array) -> tuple[Array, bool]:
     """Returns multipliers λ for w = Σ λᵢ rowᵢ, and whether they meet the optimality conditions.
 
     Each iteration puts a guessed support on the margin, and then exchanges all rows that violate a condition. That
@@ -84,7 +93,7 @@ def _block_pivoting(rows: SignedRows) -> tuple[Array, bool]:
     for _ in range(MAX_PIVOTS):
         if wrong.any():
             multipliers, residual, support = np.zeros(count), np.ones(count), support ^ wrong
-        step, is_solved = _solve_gram(rows, support, residual[support])
+        step, is_solved = _solve_gram(gram[support][:, support], residual[support])
         multipliers[support] += step
         residual = 1 - rows.matrix @ (rows.matrix.T @ multipliers)
         wrong = np.where(support, multipliers < 0, residual > 1e-9)
@@ -96,11 +105,8 @@ def _block_pivoting(rows: SignedRows) -> tuple[Array, bool]:
     return multipliers, False
 
 
-def _solve_gram(rows: SignedRows, support: Array, target: Array) -> tuple[Array, bool]:
-    """Solves A Aᵀ x = `target` for the rows A of the support. Returns x, and whether to trust it."""
-    if rows.gram is None:
-        return _conjugate_gradients(rows.matrix[support], target)
-    gram = rows.gram[support][:, support]
+def _solve_gram(gram: Array, target: Array) -> tuple[Array, bool]:
+    """Solves `gram` x = `target`, overwriting `gram`. Returns x, and whether to trust it."""
     # The ridge admits duplicate rows; the caller's refinement removes its bias.
     np.fill_diagonal(gram, gram.diagonal() * (1 + 1e-13))
     try:
@@ -108,17 +114,3 @@ def _solve_gram(rows: SignedRows, support: Array, target: Array) -> tuple[Array,
     except np.linalg.LinAlgError:
         return (gram.diagonal() == 0).astype(float), False
     return x, bool(np.isfinite(x).all())
-
-
-def _conjugate_gradients(matrix: Any, target: Array) -> tuple[Array, bool]:
-    x, residual, direction, transposed = np.zeros(len(target)), target, target, matrix.T
-    initial = squares = target @ target
-    for _ in range(MAX_CG_STEPS):
-        product = matrix @ (transposed @ direction)
-        length = squares / (direction @ product)
-        x, residual = x + length * direction, residual - length * product
-        previous, squares = squares, residual @ residual
-        if not 1e-14 * initial < squares < 1e12 * initial:
-            break
-        direction = residual + squares / previous * direction
-    return x, bool(squares <= 1e-14 * initial)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import importlib.util
 import math
 from functools import cached_property
 from typing import Any
@@ -13,6 +14,10 @@ from ._checks import Array, finite_array, require
 
 # Sparse data get a dense Gram matrix of at most this many rows.
 MAX_SPARSE_GRAM = 2500
+# With no more rows or columns than this, dense algorithms are fast even for sparse data.
+MAX_SMALL_SIDE = 250
+# An array with a smaller fraction of non-zero entries is converted to a sparse matrix.
+MAX_SPARSE_DENSITY = 0.05
 
 
 class SignedRows:
@@ -30,8 +35,9 @@ class SignedRows:
             X = X.sparse.to_coo()
         if not hasattr(X, "tocsr") or len(X.shape) != 2:
             X = finite_array("X", X, (None, None))
-            signs = _signs(y, len(X))[:, None]
-            return cls(np.hstack([signs * X, signs]) if intercept else signs * X)
+            if not _is_better_sparse(X):
+                signs = _signs(y, len(X))[:, None]
+                return cls(np.hstack([signs * X, signs]) if intercept else signs * X)
         sparse = require("scipy.sparse", "a sparse X")
         X = sparse.csr_matrix(X)
         if X.dtype.kind == "c" or 0 in X.shape:
@@ -55,7 +61,7 @@ class SignedRows:
 
     def spectral_norm(self) -> float:
         """Returns the largest singular value."""
-        if self.is_sparse and min(self.matrix.shape) > MAX_SPARSE_GRAM // 10:
+        if self.is_sparse and min(self.matrix.shape) > MAX_SMALL_SIDE:
             svds = require("scipy.sparse.linalg", "a sparse X").svds
             start = np.random.default_rng(0).normal(size=min(self.matrix.shape))
             return float(svds(self.matrix, k=1, v0=start, return_singular_vectors=False)[0])
@@ -66,6 +72,11 @@ class SignedRows:
 def dense(matrix: Any) -> Array:
     """Returns a dense or sparse matrix as an array."""
     return matrix if isinstance(matrix, np.ndarray) else np.asarray(matrix.toarray())
+
+
+def _is_better_sparse(X: Array) -> bool:
+    is_mostly_zero = min(X.shape) > MAX_SMALL_SIDE and np.count_nonzero(X) < MAX_SPARSE_DENSITY * X.size
+    return bool(is_mostly_zero and importlib.util.find_spec("scipy"))
 
 
 def _signs(y: Any, count: int) -> Array:

@@ -9,10 +9,11 @@ from scipy import sparse
 from scipy.optimize import linprog, nnls
 from scipy.special import expit
 from sklearn.datasets import load_digits
+from sklearn.feature_extraction.text import TfidfTransformer
 from sklearn.svm import SVC
 
 from reproduce import InputError
-from reproduce.methods import _signed_rows, max_margin
+from reproduce.methods import _hard_margin, _signed_rows, _sparse_newton, max_margin
 
 
 def test_the_direction_is_that_of_a_hard_margin_svm():
@@ -87,9 +88,65 @@ def test_sparse_data_stay_sparse(gram_rows, monkeypatch):
         tracemalloc.stop()
     assert peak < 2 * result.iterates.nbytes  # A dense X would take ten times as much.
     used = np.unique(X.indices)
+    monkeypatch.setattr(_signed_rows, "MAX_SPARSE_DENSITY", 0)
     expected = max_margin(X[:, used].toarray(), y, intercept=True, epochs=50)
     np.testing.assert_allclose([result.margin, result.step_size], [expected.margin, expected.step_size], rtol=1e-7)
     np.testing.assert_allclose(result.angles, expected.angles, rtol=1e-6)
+
+
+def short_texts(count=1200):
+    """Returns the word counts of messages of which many are so short that they repeat or depend on each other."""
+    rng, frequency = np.random.default_rng(0), 1 / np.arange(1, 5001)
+    y = np.where(rng.random(count) < 0.15, 1, -1)
+    rows = np.repeat(np.arange(count), np.where(y > 0, rng.integers(15, 40, count), rng.integers(0, 12, count)))
+    words = rng.choice(5000, len(rows), p=frequency / frequency.sum())
+    words += 5000 * ((y[rows] > 0) & (rng.random(len(rows)) < 1 / 3))
+    return sparse.csr_matrix((np.ones(len(rows)), (rows, words))), y
+
+
+TEXT_FEATURES = {
+    "counts": lambda X: X,
+    "TF-IDF": lambda X: TfidfTransformer().fit_transform(X),
+    "an array": lambda X: X.toarray(),
+    "more rows than columns": lambda X: X[:, np.r_[:200, 5000:5400]],
+    "a column of large numbers": lambda X: sparse.hstack([X, 1000 * np.asarray(X.sum(axis=1))]),
+}
+
+
+@pytest.mark.parametrize("features", TEXT_FEATURES)
+def test_short_texts_need_no_dense_solver(features, monkeypatch):
+    monkeypatch.delattr(_hard_margin, "dual_active_set")
+    monkeypatch.delattr(_hard_margin, "_block_pivoting")
+    monkeypatch.setattr(_sparse_newton, "MAX_NEWTON_STEPS", 150)
+    X, y = short_texts()
+    X = TEXT_FEATURES[features](X)
+    result = max_margin(X, y, intercept=True, epochs=0)
+    rows = sparse.csr_matrix(sparse.diags(1.0 * y) @ sparse.hstack([sparse.csr_matrix(X), np.ones((len(y), 1))]))
+    assert (rows @ result.direction).min() == pytest.approx(result.margin, rel=1e-8)
+    # No margin exceeds the distance from 0 to the convex hull of any rows.
+    support = rows[result.support]
+    support = support[:, np.unique(support.indices)].toarray()
+    z = nnls(np.vstack([support.T, np.ones(len(support))]), np.append(np.zeros(support.shape[1]), 1))[0]
+    assert np.linalg.norm(z @ support) / z.sum() == pytest.approx(result.margin, rel=1e-6)
+
+
+def test_contradictory_short_texts_need_no_dense_solver(monkeypatch):
+    monkeypatch.delattr(_hard_margin, "dual_active_set")
+    X, y = short_texts()
+    with pytest.raises(InputError, match="through the origin; try intercept=True"):
+        max_margin(X, y, epochs=0)  # Some messages are empty.
+    with pytest.raises(InputError, match="not linearly separable"):
+        max_margin(sparse.vstack([X, X[:20]]), np.append(y, -y[:20]), intercept=True, epochs=0)
+
+
+def test_the_dense_solver_takes_over_with_a_warning(monkeypatch):
+    X, y = short_texts(300)
+    expected = max_margin(X, y, intercept=True, epochs=0)
+    monkeypatch.setattr(_sparse_newton, "MAX_NEWTON_STEPS", 2)
+    monkeypatch.setattr(_hard_margin, "MAX_QUICK_SIDE", 100)
+    with pytest.warns(UserWarning, match="continues with a dense solver"):
+        result = max_margin(X, y, intercept=True, epochs=0)
+    np.testing.assert_allclose(result.direction, expected.direction, rtol=0, atol=1e-7)
 
 
 def test_a_sparse_data_frame():

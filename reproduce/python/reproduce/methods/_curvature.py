@@ -12,7 +12,9 @@ from ._rules import Gradient
 
 MAX_HESSIAN_SIZE = 1000
 # Above this condition number, estimated constants come with a preconditioner.
-MAX_CONDITION = 1e4
+MAX_CONDITION = 2
+# Up to this one, finite differences are precise enough to trust the preconditioner without measuring again.
+MAX_TRUSTED_CONDITION = 100
 MAX_RESCALINGS = 4
 
 
@@ -59,13 +61,14 @@ def estimate_curvature(
         L, mu = smoothness or float(eigenvalues[-1]), convexity or float(eigenvalues[0])
         if not may_rescale:
             return Curvature(max(L, mu), mu) if mu > 0 else None
-        # Once there is a preconditioner, renewing it is cheaper than descending with a stale one.
-        if 0 < L <= mu * (MAX_CONDITION if basis is None else 10):
+        if 0 < L <= mu * MAX_CONDITION:
             return Curvature(L, mu, basis)
         whitening = _whitening(hessian)
         if whitening is None:
             return None
         basis = whitening if basis is None else basis @ whitening
+        if 0 < L <= mu * MAX_TRUSTED_CONDITION:
+            return Curvature(1, 1, basis)
     return None
 
 

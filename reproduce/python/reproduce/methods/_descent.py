@@ -18,6 +18,8 @@ MAX_STEPS = 10**6
 MAX_BACKOFF = 1e20
 # Momentum is unstable from 4/3 of the assumed smoothness on.
 MAX_SECANT = 1.3
+# Below this fraction of the estimated convexity, the steps are so short that a new Hessian pays.
+MIN_SECANT = 0.5
 
 
 class TooManySteps(InputError):
@@ -32,6 +34,8 @@ class Path:
     curvature: Curvature
     """The constants at the last iterate."""
     excess_loss: float
+    gradients: int
+    """The mean gradients that it took, including those for Hessians."""
 
 
 @dataclass
@@ -53,15 +57,21 @@ class Descent:
     convexity: float | None
     accuracy: float
 
-    def minimise(self, gradient: Gradient, g: Array) -> Path | None:
+    def minimise(self, mean_gradient: Gradient, g: Array) -> Path | None:
         """Descends from the start, whose gradient is g, until ‖g‖²/(2μ) ≤ `accuracy`. Returns `None` on failure."""
-        history, backoff = [self.start], 1.0
+        history, backoff, gradients = [self.start], 1.0, 1
+
+        def gradient(theta: Array) -> Array:
+            nonlocal gradients
+            gradients += 1
+            return mean_gradient(theta)
+
         curvature = estimate_curvature(gradient, self.start, g, self.smoothness, self.convexity, None)
         if curvature is None or not np.isfinite(g).all():
             return None
         for _ in range(MAX_RUNS):
             if (excess := curvature.excess_loss(g)) <= self.accuracy:
-                return Path(history, curvature, excess)
+                return Path(history, curvature, excess, gradients)
             run = self._run(gradient, history[-1], g, curvature, backoff)
             end = self._check(gradient, history[-1], g, run.iterates[-1], curvature) if run.iterates else None
             may_retry = self.smoothness is None and backoff < MAX_BACKOFF
@@ -124,6 +134,11 @@ class Descent:
             if norm <= target:
                 return _Run([*run.iterates, theta(y - g / L)])
             run.iterates.append(theta(iterate))
+            # A Hessian costs one gradient per parameter, so a run takes at least as many steps.
+            if last is not None and self.smoothness is None and self.convexity is None and len(run.iterates) >= len(g):
+                step = y - last[0]
+                if 0 < step @ (g - last[1]) < MIN_SECANT * mu * (step @ step):
+                    return run
             last = y, g
         # With a checked smoothness the loss falls, even where the gradient's norm does not.
         return run if self.smoothness is None or norm <= 0.9 * reduction * target else _Run()

@@ -63,10 +63,10 @@ def search_grids(oracle: Oracle, descent: Descent, accuracy: float, verify: bool
     too_coarse = f"no grid that is much smaller than the {count:,} rows reaches this accuracy"
     if count < 8 * (oracle.degree + 2):
         return too_coarse
-    pilot = _pilot(oracle, descent)
-    if pilot is None:
+    path = _pilot(oracle, descent)
+    if path is None:
         return "descent does not converge on a sample of the rows"
-    path, gradients = pilot
+    gradients = path.gradients
     # Two more passes pay for the probes and the verification if descent is very short.
     budget = (gradients + 2) * count
     probe, theta = oracle.sample(min(PROBE_ROWS, count)), path.history[-1]
@@ -97,16 +97,16 @@ def search_grids(oracle: Oracle, descent: Descent, accuracy: float, verify: bool
     return reason
 
 
-def _pilot(oracle: Oracle, descent: Descent) -> tuple[Path, int] | None:
-    """Descends on a sample. Returns the path, and the number of mean gradients that it took."""
+def _pilot(oracle: Oracle, descent: Descent) -> Path | None:
+    """Descends on a sample of the rows."""
     count = len(oracle.data)
     size = min(max(32 * 2**oracle.columns, 4 * len(descent.start)), count // 8)
     # A small sample can miss a rare class, and then has no strongly convex loss.
     while size <= count // 8:
-        sample, before = oracle.sample(size), oracle.evaluations
+        sample = oracle.sample(size)
         path = _try(descent, oracle.trial(sample), oracle.mean(sample, descent.start))
         if path is not None:
-            return path, (oracle.evaluations - before) // size
+            return path
         size *= 8
     return None
 

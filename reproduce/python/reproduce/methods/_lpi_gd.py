@@ -34,7 +34,7 @@ class LpiResult:
     evaluations: int
     """All per-sample gradients, including those that chose the grid and verified the solution."""
     saving: float
-    """The per-sample gradients that exact steps would need for `history`, divided by `evaluations`."""
+    """The per-sample gradients that the same descent would need on all rows, divided by `evaluations`."""
 
 
 def lpi_gd(
@@ -62,7 +62,7 @@ def lpi_gd(
         accelerated: The acceleration: `True` for Nesterov's momentum, `False` for none, or its name.
         smoothness: The smoothness L of F; by default estimated from the Hessian.
         convexity: The strong convexity μ of F; by default estimated from the Hessian. If both constants are
-            estimated and L/μ exceeds 10⁴, as with unscaled columns, the Hessian also preconditions the steps.
+            estimated and L/μ exceeds 2, the Hessian also preconditions the steps. Pass either to prevent that.
         degree: The degree of the local polynomials, at most 5.
         nodes_per_axis: A fixed grid, which is not refined.
         verify: Whether to check the solution with one pass over the data, rather than only on a finer grid.
@@ -92,7 +92,7 @@ def lpi_gd(
         solution = on_the_data(oracle, descent) if isinstance(found, str) else found
 
     history, points = np.array(solution.path.history), solution.points
-    exact_cost = len(history) * len(oracle.data)
+    exact_cost = solution.path.gradients * len(oracle.data)
     if solution.excess_loss > accuracy:
         warn(f"the excess loss may be as large as {solution.excess_loss:.1e}; raise or omit nodes_per_axis")
     if isinstance(found, str):

@@ -41,7 +41,9 @@ def test_lpi_gd():
     variables = run(example("lpi-gd"))
     result, data = variables["result"], variables["data"]
     error = result.solution[::-1] - np.polyfit(data, np.exp(data), 2)
-    assert np.mean(np.polyval(error, data) ** 2) / 2 <= 1e-8 and result.saving > 10
+    assert np.mean(np.polyval(error, data) ** 2) / 2 <= 1e-8
+    # Nearly all evaluations belong to the one pass that verifies the solution.
+    assert result.evaluations < 1.05 * len(data) and result.saving > 5
 
 
 def test_sgd_max_margin():

@@ -104,6 +104,30 @@ def test_raw_data_cost_at_most_three_exact_descents(loss, feature):
     assert result.nodes_per_axis is not None or result.saving <= 1
 
 
+@pytest.mark.filterwarnings("ignore:LPI-GD saves nothing")
+@pytest.mark.parametrize("noise", [1, 0.18, 0.05, 0.01])
+@pytest.mark.parametrize(("loss", "slope"), [("logistic", 1), ("logistic", 5), ("poisson", 0.5)])
+def test_correlated_raw_columns_cost_at_most_five_times_the_passes_of_lbfgs(loss, slope, noise):
+    rng, (value, derivative), losses = np.random.default_rng(0), LOSSES[loss], []
+    size = rng.normal(5.7, 1.1, 1500)
+    A = np.column_stack([np.ones(len(size)), size[:, None] * [1, 1, 0.6] + rng.normal(0, noise, (len(size), 3))])
+    y = rng.binomial(1, expit(slope * (size - 6.4))) if loss == "logistic" else rng.poisson(np.exp(slope * size))
+
+    def gradient(rows, theta):
+        features = np.column_stack([np.ones(len(rows)), rows[:, :3]])
+        return derivative(features @ theta, rows[:, 3])[:, None] * features
+
+    def evaluate(theta):
+        losses.append(value(A @ theta, y).mean())
+        return losses[-1], derivative(A @ theta, y) @ A / len(y)
+
+    minimum = minimize(evaluate, np.zeros(4), jac=True, method="L-BFGS-B", options={"ftol": 1e-14, "gtol": 1e-9}).fun
+    passes = 1 + np.argmax(np.array(losses) <= minimum + 1e-6)
+    result = lpi_gd(np.column_stack([A[:, 1:], y]), gradient, np.zeros(4), vectorised=True)
+    assert value(A @ result.solution, y).mean() <= minimum + 1e-6
+    assert result.evaluations <= 5 * passes * len(y)
+
+
 def test_grids_that_mislead_the_probe_exhaust_the_budget():
     # One row in 20,000 has a gradient of its own, which no sample and no grid shows.
     data = np.append(np.random.default_rng(0).uniform(-1, 1, 19_999), 0.123)

@@ -14,6 +14,7 @@ from ._checks import Array, check_integer, check_positive, finite_array, real_ar
 from ._gossip import Gossip, read_graph
 
 MAX_CALLS = 10**8
+MAX_CHECK_CALLS = 32
 
 Subgradient = Callable[[Array], Any]
 
@@ -33,9 +34,14 @@ class MspdResult:
     messages: int
     """The vectors sent by all nodes together."""
     evaluations: int
-    """The subgradients evaluated by each node."""
+    """The subgradients evaluated by each node, without the at most 32 that compare `solution` with the start."""
     eigengap: float
     """γ: the smallest non-zero eigenvalue of the graph's Laplacian, divided by the largest."""
+    error_bound: float = math.inf
+    """The theorem's bound on the excess loss of `solution` over the minimum in the ball.
+
+    It is infinite if the theorem does not apply: `step_factor` is not 1, or the subgradients contradict `lipschitz`.
+    """
 
 
 def mspd(
@@ -53,6 +59,8 @@ def mspd(
     vectorised: bool = False,
 ) -> MspdResult:
     """Minimises the mean of the nodes' convex functions over a ball around 0, simulating the network in this process.
+
+    It warns if the solution is no better than the starting point 0, or if `outer` and `inner` guarantee nothing.
 
     Args:
         subgradients: For each node, a function from x to a subgradient: in the graph's order, or keyed by node.
@@ -100,13 +108,53 @@ def mspd(
         total += x
         history[t] = total.mean(axis=0) / (t + 1)
 
+    root_gap = math.sqrt(gossip.eigengap)
+    inner_constant = root_gap if version == "journal" else 1 / root_gap
+    bound = radius * lipschitz * (1 / (root_gap * outer) + inner_constant / inner) if step_factor == 1 else math.inf
     observed = math.sqrt(largest_squares.mean())
     if observed > lipschitz * (1 + 1e-6):
         effect = "the step size may be too large" if accuracy is None else "the accuracy is not guaranteed"
         warn(f"{effect}: the subgradients show that lipschitz is at least {observed:.4g}")
+        bound = math.inf
+    _warn_if_useless(oracle, history[-1], len(nodes), radius, bound, has_own_schedule=accuracy is None)
     rounds = outer * gossip.rounds
     messages = rounds * int(adjacency.sum())
-    return MspdResult(history[-1], total / outer, history, rounds, messages, outer * inner, plain.eigengap)
+    return MspdResult(history[-1], total / outer, history, rounds, messages, outer * inner, plain.eigengap, bound)
+
+
+def _warn_if_useless(
+    oracle: Callable[[Array], Array], solution: Array, nodes: int, radius: float, bound: float, has_own_schedule: bool
+) -> None:
+    def subgradient(t: float) -> Array:
+        return np.asarray(oracle(np.tile(t * solution, (nodes, 1))).mean(axis=0))
+
+    first = subgradient(0)
+    low, high = _loss_change(lambda t: float(subgradient(t) @ solution), float(first @ solution))
+    # By convexity, no point of the ball improves on 0 by more than this.
+    initial = radius * float(np.linalg.norm(first))
+    remedy = "standardise the data, reduce the radius, or " + (
+        "raise outer and inner" if has_own_schedule else "ask for a smaller accuracy"
+    )
+    if high >= 0 and initial > 0:
+        verdict = f"at least {low:.3g} higher than" if low > 0 else "about the same as"
+        guarantee = f", and its error bound is {bound:.3g}" if bound < math.inf else ""
+        warn(f"the solution's loss is {verdict} that of the starting point 0{guarantee}; {remedy}")
+    elif has_own_schedule and initial <= bound < math.inf:
+        warn(f"the error bound, {bound:.3g}, is no better than that of the starting point 0, {initial:.3g}; {remedy}")
+
+
+def _loss_change(derivative: Callable[[float], float], first: float) -> tuple[float, float]:
+    """Returns bounds on f(1) − f(0) for a convex f whose derivative at 0 is `first`.
+
+    The derivative increases, so its left and right Riemann sums enclose its integral. They are refined until the change
+    is certainly negative.
+    """
+    points, values = np.array([0.0, 1.0]), np.array([first, derivative(1)])
+    while values[1:] @ np.diff(points) >= 0 and len(points) < MAX_CHECK_CALLS:
+        worst = int((np.diff(points) * np.diff(values)).argmax())
+        middle = float(points[worst : worst + 2].mean())
+        points, values = np.insert(points, worst + 1, middle), np.insert(values, worst + 1, derivative(middle))
+    return float(values[:-1] @ np.diff(points)), float(values[1:] @ np.diff(points))
 
 
 def _schedule(version: str, ratio: float, eigengap: float, nodes: int) -> tuple[int, int]:
@@ -116,7 +164,7 @@ def _schedule(version: str, ratio: float, eigengap: float, nodes: int) -> tuple[
     if (calls := nodes * outer * max(inner, 1)) > MAX_CALLS:
         raise InputError(
             f"this accuracy needs {calls:.1e} subgradients, above the limit of {MAX_CALLS:.0e}; "
-            "allow a larger error, reduce the radius, or pass outer and inner instead"
+            "standardise the data, reduce the radius, allow a larger error, or pass outer and inner instead"
         )
     # Rounding in the eigengap must not add an iteration.
     return math.ceil(outer * (1 - 1e-12)), math.ceil(inner * (1 - 1e-12))

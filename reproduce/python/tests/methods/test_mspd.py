@@ -1,9 +1,13 @@
-"""MSPD against linear programming, and its input checks."""
+"""MSPD against linear programming, its error bound and its input checks."""
+
+import re
+import warnings
 
 import networkx as nx
 import numpy as np
 import pytest
 from scipy.optimize import linprog
+from sklearn.datasets import load_diabetes
 
 from reproduce import InputError
 from reproduce.methods import mspd
@@ -27,6 +31,47 @@ def test_least_absolute_deviations(version):
     result = solve(functions, graph=nx.cycle_graph(8), dimension=2, accuracy=0.05, version=version)
     assert 0 <= np.abs(A @ result.solution - b).mean() - minimum <= 0.05 < np.abs(b).mean() - minimum
     assert result.eigengap == pytest.approx(np.sin(np.pi / 8) ** 2)
+    assert np.abs(A @ result.solution - b).mean() - minimum <= result.error_bound <= 0.05
+
+
+@pytest.mark.filterwarnings("error")
+def test_the_error_bound_is_the_theorems():
+    # The path of three nodes has the eigengap 1/3.
+    schedule = {"accuracy": None, "outer": 40, "inner": 20, "radius": 2}
+    assert solve(**schedule).error_bound == pytest.approx(2 * (3**0.5 / 40 + 3**-0.5 / 20))
+    assert solve(**schedule, version="conference").error_bound == pytest.approx(2 * 3**0.5 * (1 / 40 + 1 / 20))
+    assert solve(**schedule, step_factor=0.5).error_bound == np.inf
+
+
+def test_a_solution_that_is_worse_than_the_start_is_reported():
+    X, y = load_diabetes(return_X_y=True, scaled=False)
+
+    def regression(X, radius):
+        X = np.column_stack([X, np.ones(len(X))])
+        A, b = X.reshape(34, 13, 11), y.reshape(34, 13)
+        result = mspd(
+            lambda x: np.einsum("nmd,nm->nd", A, np.sign(np.einsum("nmd,nd->nm", A, x) - b)) / 13,
+            nx.karate_club_graph(),
+            dimension=11,
+            radius=radius,
+            lipschitz=np.linalg.norm(X, axis=1).max(),
+            outer=200,
+            inner=10,
+            vectorised=True,
+        )
+        return np.abs(X @ result.solution - y).mean() - np.abs(y).mean()
+
+    with pytest.warns(UserWarning, match="higher than that of the starting point 0.*standardise") as caught:
+        change = regression(X, 1000)
+    assert 0.9 * change <= float(re.search(r"at least (\S+)", str(caught[0].message))[1]) <= 1.01 * change
+    with warnings.catch_warnings():
+        warnings.simplefilter("error")
+        assert regression((X - X.mean(axis=0)) / X.std(axis=0), 1000) < -100
+
+
+def test_a_schedule_that_guarantees_nothing_is_reported():
+    with pytest.warns(UserWarning, match=r"the error bound, 0.539, is no better than .* 0, 0.333; .*raise outer"):
+        solve(accuracy=None, outer=5, inner=3)
 
 
 def test_all_forms_of_a_graph_agree():
@@ -36,6 +81,7 @@ def test_all_forms_of_a_graph_agree():
     np.testing.assert_array_equal(solve(dict(sorted(zip("cab", FUNCTIONS))), graph=named).history, expected)
 
 
+@pytest.mark.filterwarnings("ignore:the error bound")
 def test_a_schedule_of_your_own():
     result = solve(accuracy=None, outer=5, inner=3)
     assert (result.rounds, result.messages, result.evaluations, result.history.shape) == (5, 20, 15, (5, 1))
@@ -54,7 +100,7 @@ def test_a_vectorised_callback_gives_the_same_steps():
 @pytest.mark.parametrize("callback", [{}, {"subgradients": all_nodes, "vectorised": True}])
 def test_an_understated_lipschitz_constant_is_reported(schedule, callback):
     with pytest.warns(UserWarning, match="lipschitz is at least 1") as caught:
-        solve(lipschitz=0.5, **schedule, **callback)
+        assert solve(lipschitz=0.5, **schedule, **callback).error_bound == np.inf
     assert caught[0].filename == __file__
 
 

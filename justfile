@@ -27,8 +27,7 @@ install:
 # Run the Rust and Python tests, installing their packages, or some Rust tests: `just test -p mspd`.
 [group("2. Develop")]
 test *ARGS:
-    cargo test --release {{ARGS}}
-    {{ if ARGS == "" { "bash .ci/python clone" } else { "" } }}
+    {{ if ARGS == "" { "bash .ci/python with-rust" } else { "cargo test --release " + ARGS } }}
 
 # Run the Python tests, with pytest's options: `just test-python -k released`.
 [group("2. Develop")]

@@ -1,4 +1,4 @@
-"""Every test runs the installed package in an empty folder. The tests share one cache."""
+"""Every test runs the installed package in an empty folder. The tests of one pytest-xdist worker share a cache."""
 
 from __future__ import annotations
 
@@ -15,7 +15,8 @@ import pytest
 def pytest_sessionfinish(session: pytest.Session) -> None:
     """Fails the run if `FAIL_ON_SKIP` is set and a test or a module was skipped."""
     reporter = session.config.pluginmanager.get_plugin("terminalreporter")
-    if os.environ.get("FAIL_ON_SKIP") and reporter.stats.get("skipped"):
+    is_worker = hasattr(session.config, "workerinput")
+    if os.environ.get("FAIL_ON_SKIP") and not is_worker and reporter.stats.get("skipped"):
         reporter.write_line("\nFAIL_ON_SKIP is set, so the skipped tests below count as failures", red=True)
         session.exitstatus = pytest.ExitCode.TESTS_FAILED
 

@@ -11,8 +11,9 @@ import torch
 import torch.distributed as dist
 
 from .._program import InputError
+from ._checks import warn
 from ._ddp_exchange import agree, gather_entries
-from ._ddp_model import counts_joined_ranks, find_model, has_joined, parameter_count
+from ._ddp_model import counts_joined_ranks, delayed_bytes, find_model, has_joined, parameter_count
 from ._sparsified_sgd import top_k
 
 _SAVED_KEYS = ("rank", "world_size", "density", "shapes", "residual", "bytes_sent", "dense_bytes")
@@ -76,12 +77,21 @@ class TopKState:
             "dense_bytes": self.dense_bytes,
         }
 
-    def load_state_dict(self, saved: Mapping[str, Any]) -> None:
-        """Restores what `state_dict` returned on the same rank, including the density."""
+    def load_state_dict(self, saved: Mapping[str, Any], *, density: float | None = None) -> None:
+        """Restores what `state_dict` returned on the same rank.
+
+        Training continues with `density`. By default that is the saved one, with a warning if it replaces another.
+        """
         if missing := sorted(set(_SAVED_KEYS) - set(saved)):
             raise InputError(f"expected the result of TopKState.state_dict(), but {', '.join(missing)} are missing")
         _check_position((saved["rank"], saved["world_size"]), self.process_group)
-        self.density, self.bytes_sent, self.dense_bytes = saved["density"], saved["bytes_sent"], saved["dense_bytes"]
+        if density is None and saved["density"] != self.density:
+            warn(
+                f"the checkpoint's density, {saved['density']}, replaces {self.density}; to keep the latter, call "
+                f"load_state_dict(saved, density={self.density})"
+            )
+        self.density = saved["density"] if density is None else density
+        self.bytes_sent, self.dense_bytes = saved["bytes_sent"], saved["dense_bytes"]
         self._shapes, self._residual = saved["shapes"], saved["residual"].clone()
         self._is_in_model_order, self._pickled_by = saved.get("is_in_model_order", False), None
         if self._ranges:
@@ -109,6 +119,11 @@ class TopKState:
         if (model := self._model()) is None:
             model = find_model(self, parameters[0])
             self._model = weakref.ref(model)
+            if delayed_bytes(model):
+                warn(
+                    "DDP averages delay_all_reduce_named_params itself, without compression. Their gradients are wrong, "
+                    "with or without top_k_hook, unless they are computed before that of param_to_hook_all_reduce"
+                )
         # If the first bucket comes again, the previous backward pass was aborted.
         if not self._pending or self._pending[0][0].parameters()[0] is parameters[0]:
             self._pending, self._missing_parameters = [], parameter_count(model)
@@ -171,7 +186,9 @@ class TopKState:
         # DDP discards what is sent for an unused parameter, so its residual waits.
         used = {parameter for parameter in parameters if is_active and parameter.grad is not None}
         dense_bytes = 2 * sum(buffer.nbytes for buffer in buffers) * (ranks - 1) // ranks
-        self.dense_bytes += dense_bytes
+        bypassed_bytes = 2 * delayed_bytes(model) * (ranks - 1) // ranks
+        self.dense_bytes += dense_bytes + bypassed_bytes
+        self.bytes_sent += bypassed_bytes
         if density == 1:
             self._dense_step(gradients, used, buffers, divisor, group)
             self.bytes_sent += dense_bytes
@@ -235,7 +252,7 @@ class TopKState:
 
 
 def _position(group: Any) -> tuple[int, int]:
-    return dist.get_rank(group), dist.get_world_size(group)
+    return (dist.get_rank(group), dist.get_world_size(group)) if dist.is_initialized() else (0, 1)
 
 
 def _check_position(saved: tuple[int, int], group: Any) -> None:

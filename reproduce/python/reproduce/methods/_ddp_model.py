@@ -52,6 +52,12 @@ def parameter_count(model: Any) -> int:
     return len(model.reducer.get_backward_stats())
 
 
+def delayed_bytes(model: Any) -> int:
+    """Returns the size of the gradients in `delay_all_reduce_named_params`, which are in no bucket."""
+    buffer = getattr(model, "_delay_grad_buffer", None)
+    return 0 if buffer is None else int(buffer.nbytes)
+
+
 def has_joined(model: Any) -> bool:
     """Returns whether this rank has run out of inputs, and only accompanies the others."""
     return bool(model._join_config.enable and torch._C._current_graph_task_id() == -1)

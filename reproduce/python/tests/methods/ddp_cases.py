@@ -6,6 +6,7 @@ import faulthandler
 import gc
 import json
 import pickle
+import warnings
 from pathlib import Path
 
 import ddp_options
@@ -123,6 +124,38 @@ def check_a_restart_is_exact(rank, ranks):
     if rank > 0:
         with pytest.raises(InputError, match="from rank 0.*one state per rank"):
             TopKState().load_state_dict(torch.load("rank-0.pt", weights_only=True)["state"])
+
+
+def check_a_saved_density_never_replaces_another_silently(rank, ranks):
+    first = Training()
+    first.run([0])
+    saved, state = first.state.state_dict(), TopKState(0.5)
+    with warnings.catch_warnings():
+        warnings.simplefilter("error")
+        TopKState(0.05).load_state_dict(saved)
+        state.load_state_dict(saved, density=0.5)
+    assert state.density == 0.5 and state.state_dict()["residual"].equal(saved["residual"])
+    with pytest.warns(UserWarning, match=r"0.05, replaces 0.5; .*load_state_dict\(saved, density=0.5\)"):
+        state.load_state_dict(saved)
+    assert state.density == 0.05
+
+
+def check_delayed_parameters_bypass_the_hook(rank, ranks):
+    module, expected, state = network(torch.float32), network(torch.float32), TopKState(0.25)
+    # The backward pass reaches the last layer before the first.
+    delay = {"delay_all_reduce_named_params": [("4.weight", module[4].weight)]}
+    model = DistributedDataParallel(module, **delay, param_to_hook_all_reduce=module[0].weight)
+    model.register_comm_hook(state, top_k_hook)
+    with pytest.warns(UserWarning, match="without compression.*param_to_hook_all_reduce"):
+        loss(model, 0, rank).backward()
+    dist.barrier()  # DDP does not wait for the delayed all-reduce.
+    (sum(loss(expected, 0, other) for other in range(ranks)) / ranks).backward()
+    torch.testing.assert_close(module[4].weight.grad, expected[4].weight.grad)
+    dist.all_reduce(residual := state.state_dict()["residual"])
+    sent, whole = ([it.grad for it in each.parameters() if it is not each[4].weight] for each in (module, expected))
+    torch.testing.assert_close(parameters_to_vector(sent) + residual / ranks, parameters_to_vector(whole))
+    assert state.dense_bytes == 2 * 4 * SIZE * (ranks - 1) / ranks
+    assert state.bytes_sent == (2 * (SIZE - 64) + 2 * 4 * 64 / ranks) * (ranks - 1)
 
 
 def check_a_pickled_state_resumes(rank, ranks):

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use harness_core::dataset::DatasetError;
 use harness_core::{Dataset, Outcome};
-use harness_engine::Datasets;
+use harness_scheduler::Datasets;
 use harness_testkit::tempfile::{TempDir, tempdir};
 use sha2::{Digest as _, Sha256};
 
@@ -520,7 +520,7 @@ fn changed_after_planning(folder: &Path, change: impl FnOnce()) -> (Outcome, boo
     let planned = plan(&engine, &manifest);
     change();
     let stop = std::sync::atomic::AtomicBool::new(false);
-    let options = harness_engine::Options::new(&stop);
+    let options = harness_scheduler::Options::new(&stop);
     let execution = engine.execute(&planned, &options).expect("it runs");
     let (table, _) = crate::support::split(execution);
     let outcome = table.runs()[0].outcome.clone();

@@ -4,7 +4,7 @@ use std::fs;
 use std::path::Path;
 
 use harness_core::dataset::DatasetError;
-use harness_engine::{Clients, Datasets};
+use harness_scheduler::{Clients, Datasets};
 use harness_testkit::tempfile::{TempDir, tempdir};
 
 use crate::far::assert_says;

@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::PathBuf;
 
-use harness_engine::Clients;
+use harness_scheduler::Clients;
 use harness_testkit::tempfile::tempdir;
 
 use crate::far::{Far, TABLE, assert_says};

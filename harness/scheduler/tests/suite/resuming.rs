@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::Duration;
 
 use harness_core::RunTable;
-use harness_engine::{Finished, Options, Order, Progress, Store};
+use harness_scheduler::{Finished, Options, Order, Progress, Store};
 use harness_testkit::tempfile::tempdir;
 
 use crate::support::{
@@ -136,8 +136,8 @@ fn two_stores_on_one_folder_do_not_harm_each_other() {
     );
 }
 
-fn third_summary() -> harness_engine::Summary {
-    harness_engine::Summary {
+fn third_summary() -> harness_scheduler::Summary {
+    harness_scheduler::Summary {
         cached: 4,
         ..Default::default()
     }

@@ -3,7 +3,7 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use harness_core::{Outcome, RunTable};
-use harness_engine::{Options, Summary};
+use harness_scheduler::{Options, Summary};
 use harness_testkit::tempfile::tempdir;
 
 use crate::support::{MADE, contest, engine, manifest, plan, split, threads};

@@ -3,7 +3,7 @@
 use std::sync::atomic::AtomicBool;
 
 use harness_core::Outcome;
-use harness_engine::{EngineError, Options, PlanError};
+use harness_scheduler::{EngineError, Options, PlanError};
 use harness_testkit::tempfile::tempdir;
 
 use crate::support::{Ears, engine, manifest, misbehave, plan, run, split, walk, work};

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::sync::atomic::AtomicBool;
 
 use harness_core::size::PerSize;
-use harness_engine::{BuildFacts, Component, Merged, Options, Store};
+use harness_scheduler::{BuildFacts, Component, Merged, Options, Store};
 use harness_testkit::tempfile::tempdir;
 
 use crate::support::{

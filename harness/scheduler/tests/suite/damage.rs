@@ -5,9 +5,9 @@ use std::sync::atomic::AtomicBool;
 
 use harness_core::RunTable;
 use harness_core::manifest::Manifest;
-use harness_engine::Options;
+use harness_scheduler::Options;
 #[cfg(target_os = "linux")]
-use harness_engine::{EngineError, StoreError};
+use harness_scheduler::{EngineError, StoreError};
 use harness_testkit::tempfile::{TempDir, tempdir};
 
 use crate::support::{Ears, engine, manifest, only_segment, plan, run, run_with, split, walk};
@@ -50,7 +50,7 @@ impl Stored {
     }
 
     /// Runs the paper on a store that holds only `bytes`. Returns (damage found, table, cells run).
-    fn run_on(&self, bytes: &[u8]) -> (Vec<harness_engine::Damage>, RunTable, usize) {
+    fn run_on(&self, bytes: &[u8]) -> (Vec<harness_scheduler::Damage>, RunTable, usize) {
         let segments = self.path().join("runs/segments");
         std::fs::remove_dir_all(&segments).expect("it was there");
         std::fs::create_dir(&segments).expect("it can be made");
@@ -72,7 +72,7 @@ fn a_small_cell_takes_less_than_a_kilobyte() {
 /// Data common to all replicates is shared, so this is the entire cost of an extra replicate.
 #[test]
 fn a_planned_cell_takes_less_than_300_bytes() {
-    let bytes = size_of::<harness_engine::Job>();
+    let bytes = size_of::<harness_scheduler::Job>();
     assert!(bytes < 300, "{bytes} bytes");
     let manifest = manifest(vec![walk()]);
     let cells = harness_core::grid::cells(&manifest, harness_core::Size::Smoke);

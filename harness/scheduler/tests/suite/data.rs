@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use harness_engine::Clients;
+use harness_scheduler::Clients;
 use harness_testkit::tempfile::tempdir;
 
 use crate::far::{Far, TABLE, assert_says};

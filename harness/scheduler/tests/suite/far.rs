@@ -5,7 +5,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use harness_core::dataset::DatasetError;
-use harness_engine::{Clients, Datasets, FetchError};
+use harness_scheduler::{Clients, Datasets, FetchError};
 use harness_testkit::tempfile::{TempDir, tempdir};
 
 use crate::server::sha256;

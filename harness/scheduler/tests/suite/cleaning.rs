@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::atomic::AtomicBool;
 
-use harness_engine::{Cleaned, Identity, Options, Store};
+use harness_scheduler::{Cleaned, Identity, Options, Store};
 use harness_testkit::tempfile::tempdir;
 
 use crate::support::{engine, manifest, only_segment, plan, run, run_with, split, walk};

@@ -1,4 +1,4 @@
-//! Tests of the engine's public API: planning, execution, caching and recovery from corruption.
+//! Tests of the scheduler's public API: planning, execution, caching and recovery from corruption.
 
 mod archives; // hostile and broken archives
 mod cleaning; // removing records and snapshots

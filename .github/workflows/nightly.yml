@@ -28,6 +28,16 @@ jobs:
       - run: cat reports/reliability/README.md >>"$GITHUB_STEP_SUMMARY"
         if: "!cancelled()"
 
+  overflow:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v6
+      - run: rustup show
+      - run: sudo apt-get update -qq && sudo apt-get install -y -qq qemu-user python3-numpy
+      - name: the harness's tests with overflow checks
+        run: cargo test --release --config .cargo/overflow.toml -p 'harness-*' -p reproduce
+
   outside:
     runs-on: ubuntu-24.04
     timeout-minutes: 60

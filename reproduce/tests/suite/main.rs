@@ -16,6 +16,7 @@ mod exporting;
 mod failed_runs;
 mod faults;
 mod formats;
+mod imports;
 mod installed;
 mod kill;
 mod manual;

@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use crate::world::{World, json, repository, slugs, verbs};
+use crate::world::{World, files, json, repository, slugs, verbs};
 
 #[test]
 fn the_registry_is_the_sorted_list_of_folders() {
@@ -37,32 +37,15 @@ fn links_in_written_pages_lead_somewhere() {
         "CONTRIBUTING.md",
         "harness/README.md",
         "datasets/README.md",
-        "docs/artifact.md",
-        "docs/benchmarking.md",
-        "docs/cache.md",
-        "docs/cluster.md",
-        "docs/glossary.md",
-        "docs/install.md",
-        "docs/manifest.md",
-        "docs/methodology.md",
-        "docs/methods.md",
-        "docs/pytorch.md",
-        "docs/races.md",
-        "docs/studies.md",
-        "docs/study-scripts.md",
-        "docs/study-tables.md",
-        "docs/study-tasks.md",
-        "docs/top-k-hook.md",
-        "docs/tables.md",
-        "docs/workers.md",
-        "docs/yours.md",
         "examples/README.md",
         "examples/races/README.md",
         "examples/python-paper/README.md",
         "reports/README.md",
     ];
-    for page in pages {
-        let path = root.join(page);
+    let manual = files(&root.join("docs")).into_keys();
+    let manual = manual.map(|name| format!("docs/{name}"));
+    for page in manual.chain(pages.map(str::to_owned)) {
+        let path = root.join(&page);
         let text = fs::read_to_string(&path).unwrap_or_else(|error| panic!("{page}: {error}"));
         for target in text
             .split("](")
@@ -81,6 +64,17 @@ fn links_in_written_pages_lead_somewhere() {
             );
         }
     }
+}
+
+#[test]
+fn the_worked_example_of_the_methodology_quotes_the_committed_report() {
+    let read = |path: &str| fs::read_to_string(repository().join(path)).expect("a page");
+    let manual = read("docs/methodology.md");
+    let row = manual
+        .lines()
+        .find(|line| line.starts_with("| fall of the loss"));
+    let page = read("reports/quick/sgd-max-margin/claims/C1.md");
+    assert!(page.contains(row.expect("the example has a row")));
 }
 
 /// Placeholders for the reader's own names. Commands that contain one are only parsed.

@@ -1,0 +1,139 @@
+//! Tests what ARCHITECTURE.md says about the imports between files.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::world::{files, repository};
+
+/// The path of a module below its crate's root.
+type Module = Vec<String>;
+type Imports = BTreeMap<Module, BTreeSet<Module>>;
+
+/// Returns the code of each file of a harness crate, without comments and unit tests.
+fn sources(name: &str) -> BTreeMap<Module, String> {
+    let source = |(path, bytes): (String, Vec<u8>)| {
+        let parts = path.strip_suffix(".rs")?.split('/');
+        let parts = parts.filter(|part| !["mod", "lib"].contains(part));
+        let text = String::from_utf8(bytes).expect("Rust is UTF-8");
+        let lines = text.lines().take_while(|line| *line != "mod tests {");
+        let lines = lines.filter(|line| !line.trim_start().starts_with("//"));
+        Some((parts.map(str::to_owned).collect(), lines.collect()))
+    };
+    let folder = repository().join("harness").join(name).join("src");
+    files(&folder).into_iter().filter_map(source).collect()
+}
+
+/// Returns the paths that start with `crate`, `super` or `self`, with braces expanded.
+fn paths(code: &str) -> Vec<Vec<&str>> {
+    let is_word = |c: char| c.is_alphanumeric() || c == '_';
+    let starts = ["crate::", "super::", "self::"].map(|start| code.match_indices(start));
+    let mut found = Vec::new();
+    for (start, _) in starts.into_iter().flatten() {
+        if code[..start].ends_with(|c| is_word(c) || c == ':') {
+            continue;
+        }
+        // The length of the path at each open brace.
+        let (mut path, mut braces) = (Vec::new(), Vec::new());
+        for token in code[start..].split_inclusive(|c| !is_word(c)) {
+            let word = token.trim_end_matches(|c| !is_word(c));
+            path.extend((!word.is_empty()).then_some(word));
+            match &token[word.len()..] {
+                ":" => {}
+                " " if !braces.is_empty() => {}
+                "{" if word.is_empty() => braces.push(path.len()),
+                end => {
+                    found.push(path.clone());
+                    path.truncate(braces.last().copied().unwrap_or(0));
+                    if end == "}" {
+                        braces.pop();
+                    }
+                    if braces.is_empty() {
+                        break;
+                    }
+                }
+            }
+        }
+    }
+    found
+}
+
+/// Returns the files that each file uses, apart from its parent modules and the deprecated names in `compat`.
+fn imports(sources: &BTreeMap<Module, String>) -> Imports {
+    let resolve = |from: &Module, path: Vec<&str>| {
+        let mut module = from.clone();
+        for segment in path {
+            match segment {
+                "crate" => module.clear(),
+                "super" => drop(module.pop()),
+                "self" => {}
+                name => {
+                    module.push(name.to_owned());
+                    if !sources.contains_key(&module) {
+                        module.pop();
+                        break;
+                    }
+                }
+            }
+        }
+        (!from.starts_with(&module) && module != ["compat"]).then_some(module)
+    };
+    let used = |(module, code): (&Module, &String)| {
+        let paths = paths(code).into_iter();
+        let used = paths.filter_map(|path| resolve(module, path));
+        (module.clone(), used.collect())
+    };
+    sources.iter().map(used).collect()
+}
+
+/// Returns the files that a file uses, directly or through others.
+fn reachable<'a>(imports: &'a Imports, from: &Module) -> BTreeSet<&'a Module> {
+    let (mut reached, mut pending) = (BTreeSet::new(), Vec::from_iter(&imports[from]));
+    while let Some(module) = pending.pop() {
+        if reached.insert(module) {
+            pending.extend(&imports[module]);
+        }
+    }
+    reached
+}
+
+fn cyclic(imports: &Imports) -> Vec<String> {
+    let modules = imports.keys();
+    let cyclic = modules.filter(|module| reachable(imports, module).contains(module));
+    cyclic.map(|module| module.join("::")).collect()
+}
+
+#[test]
+fn a_cycle_through_nested_braces_is_found() {
+    let sources = [
+        ("a", "use crate::{c, b::{self, inner::Item}};"),
+        ("b", ""),
+        ("b/inner", "fn f() { super::super::a::g(super::X); }"),
+        ("c", "use crate::b::Other;"),
+    ];
+    let module = |path: &str| path.split('/').map(str::to_owned).collect();
+    let sources = sources.map(|(path, code)| (module(path), code.to_owned()));
+    assert_eq!(cyclic(&imports(&sources.into())), ["a", "b::inner"]);
+}
+
+#[test]
+fn the_files_of_five_crates_have_no_cycles() {
+    for name in ["cli", "cluster", "core", "performance", "project"] {
+        let imports = imports(&sources(name));
+        assert!(imports.values().any(|used| !used.is_empty()), "{name}");
+        assert_eq!(cyclic(&imports), [""; 0], "cycles in harness/{name}");
+    }
+}
+
+#[test]
+fn the_executor_knows_nothing_about_races_or_studies() {
+    let (sources, executor) = (sources("project"), vec!["executor".to_owned()]);
+    for module in reachable(&imports(&sources), &executor) {
+        let folder = module[0].as_str();
+        assert!(
+            !["entries", "maintenance", "race"].contains(&folder),
+            "{module:?}"
+        );
+    }
+    for word in ["kit_race", "Race", "Study", "study("] {
+        assert!(!sources[&executor].contains(word), "{word}");
+    }
+}

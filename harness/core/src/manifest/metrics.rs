@@ -7,6 +7,14 @@ use super::reader::{Node, Table};
 use crate::diagnostics::Problem;
 use crate::model::Declared;
 
+/// The words for the better direction of a metric, and whether that is the higher one.
+pub(super) const DIRECTIONS: [(&str, bool); 4] = [
+    ("lower", false),
+    ("higher", true),
+    ("smaller", false),
+    ("larger", true),
+];
+
 /// The metrics that an experiment records.
 #[derive(Default)]
 pub(super) struct Metrics {
@@ -70,8 +78,7 @@ fn description(entry: Node<'_>, found: &mut Metrics) -> String {
     let Some(table) = entry.table(&METRIC) else {
         return String::new();
     };
-    let words = [("smaller", false), ("larger", true)];
-    let better = table.get("better").and_then(|node| node.word(&words));
+    let better = table.get("better").and_then(|node| node.word(&DIRECTIONS));
     if better == Some(true) {
         found.larger_is_better.insert(entry.key.to_owned());
     }

@@ -59,8 +59,8 @@ pub(in crate::manifest) static CLAIM: Form = Form {
              until that claim passes.", "\"C9\""),
         optional("withdrawn", Text, "Why the run is invalid. Without a successor, its statement is not tested.",
             "\"The network did not train.\""),
-        optional("detached", Text, "Why it decides no statement that lists it: it tests our own variant, or it or \
-             its guard is a precondition that failed.", "\"The authors clip gradients.\""),
+        optional("detached", Text, "Why it decides no statement that lists it: it tests our own variant of the method, \
+             or a precondition of its test failed, such as that the network trains.", "\"The authors clip gradients.\""),
         optional("expects-failed-runs", Text, "Why it reads diverged or chance-level runs. This replaces the warning.",
             "\"It tests stability.\""),
         optional("figure", Line, "Its figure: an id in its experiment, or \
@@ -105,7 +105,7 @@ pub(in crate::manifest) static TEST: Form = Form {
     description: "One number for each replicate, and its criterion. Exactly one of the first seven \
            keys names the statistic.",
     keys: &[
-        optional("metric", READ, "A metric's value. An [outcome](methodology.md#3-statistics), such as \
+        optional("metric", READ, "A metric's value. An [outcome](methodology.md#4-no-run-is-dropped), such as \
              `outcome:diverged`, can replace any metric that is read as one number.", "\"loss\""),
         optional("slope", READ, "A metric's log–log slope over a run's steps, or along the axis `over`.", "\"loss\""),
         optional("ratio", READ, "A metric at `numerator` divided by its value at `denominator`.", "\"loss\""),

@@ -62,8 +62,8 @@ pub(in crate::manifest) static METRIC: Form = Form {
     description: "A metric with options.",
     keys: &[
         required("says", Text, "The description.", "\"accuracy on the test set\""),
-        optional("better", Words(&["smaller", "larger"]), "Which values are better, for `against = \"best\"`. \
-             `[study]` writes `lower` and `higher` instead.", "\"larger\"").or("smaller"),
+        optional("better", Words(&["lower", "higher", "smaller", "larger"]), "Which values are better, for `against = \"best\"`. \
+             `smaller` means `lower`, and `larger` means `higher`.", "\"higher\"").or("lower"),
     ],
 };
 

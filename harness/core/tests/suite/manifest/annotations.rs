@@ -4,7 +4,8 @@ use harness_core::claims::{
     Conclusion, Finding, Holds, Measured, Measurement, Verdict, excuse_changed_grid, judge,
 };
 use harness_core::manifest::{
-    Annotations, Manifest, judge_apart, leave_untested, override_axis, parse, parse_documented,
+    Annotations, Manifest, ManifestKind, Model, judge_apart, leave_untested, override_axis, parse,
+    parse_documented,
 };
 use harness_core::{Axes, Size, Value};
 
@@ -216,4 +217,47 @@ fn a_custom_statistic_is_untested_without_its_cells() {
         Verdict::Untested
     );
     assert_eq!(verdict("diverged at step 3"), Verdict::NotReproduced);
+}
+
+#[test]
+fn the_model_has_what_the_manifest_declares() {
+    let manifest = with("topic = \"Sampling\"", "");
+    let model = Model::new(&manifest);
+    assert_eq!(model.kind(), &ManifestKind::Paper);
+    assert_eq!(model.annotations(), &manifest.annotations());
+    assert_eq!(model.annotations().topic, "Sampling");
+}
+
+#[test]
+#[should_panic(expected = "was overwritten")]
+fn an_overwritten_reserved_entry_gives_no_default_values() {
+    let mut manifest = with("topic = \"Sampling\"", "");
+    manifest.units.values_mut().for_each(String::clear);
+    Model::new(&manifest);
+}
+
+#[test]
+fn a_unit_cannot_have_a_reserved_name() {
+    let text = text("", "[units]\n\"\\u0000runs\" = \"steps\"");
+    let problems = parse("small.toml", &text).expect_err("a reserved name");
+    assert!(problems.to_string().contains("NUL character"), "{problems}");
+}
+
+#[test]
+fn both_words_for_a_direction_are_accepted() {
+    for (word, is_higher) in [
+        ("lower", false),
+        ("smaller", false),
+        ("higher", true),
+        ("larger", true),
+    ] {
+        let metric = format!("x = {{ says = \"x\", better = \"{word}\" }} }}");
+        let text = text("", "[[claim]]\ntest = \"a beats b\"").replace("x = \"x\" }", &metric);
+        let manifest = parse("small.toml", &text).unwrap_or_else(|problems| panic!("{problems}"));
+        assert_eq!(
+            manifest.claims[2].tests[0].criterion.holds(1.0),
+            is_higher,
+            "{word}"
+        );
+    }
 }

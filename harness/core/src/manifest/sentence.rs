@@ -16,3 +16,18 @@ pub(super) fn sentence(node: Node<'_>) -> Option<Sentence> {
         .map_err(|message| node.push(Problem::new(node.span, message).note(NOTE)))
         .ok()
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::manifest::keys::NOTATION;
+    use crate::model::Piece;
+
+    #[test]
+    fn the_documented_notation_is_read() {
+        for (example, ..) in NOTATION {
+            let Sentence(pieces) = parse(example).expect(example);
+            assert!(matches!(pieces[..], [Piece::Number(_)]), "{example}");
+        }
+    }
+}

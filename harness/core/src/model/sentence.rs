@@ -149,7 +149,6 @@ fn axes(text: &str) -> Result<Axes, String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::manifest::keys::NOTATION;
 
     fn number(text: &str) -> Shown {
         let Ok(Sentence(pieces)) = parse(text) else {
@@ -158,13 +157,6 @@ mod tests {
         match pieces.as_slice() {
             [Piece::Number(number)] => number.clone(),
             other => panic!("{text}: {other:?}"),
-        }
-    }
-
-    #[test]
-    fn the_documented_notation_is_read() {
-        for (example, ..) in NOTATION {
-            number(example);
         }
     }
 

@@ -3,7 +3,8 @@
 
 // ---- The papers and the list of all claims
 
-const FIRST = 25; // the number of claims shown initially
+const FIRST = 25; // the number of claims that a search shows initially
+const PREVIEW = 5; // the same without a search
 
 /** Returns a test of indexed terms for a query; mirrors `Query` in harness/report/src/search.rs. */
 function matcher(query, replacements) {
@@ -39,7 +40,8 @@ function listClaims(form) {
     const sorted = [...rows].sort((a, b) => (sortKey(a) > sortKey(b)) - (sortKey(a) < sortKey(b)));
     document.getElementById("list").append(...sorted);
     const found = sorted.filter(row => fits(row, asked, matches));
-    const shown = new Set(found.slice(0, limit));
+    const isPreview = limit === FIRST && !Object.values(asked).some(Boolean);
+    const shown = new Set(found.slice(0, isPreview ? PREVIEW : limit));
     for (const row of rows) row.hidden = !shown.has(row);
     for (const verdict of document.querySelectorAll("#list [data-verdict]")) {
       verdict.hidden = Boolean(asked.size) && verdict.dataset.size !== asked.size;
@@ -279,6 +281,16 @@ if (filters) listClaims(filters);
 for (const details of document.querySelectorAll("details.numbers")) {
   details.addEventListener("toggle", () => explore(details), { once: true });
 }
+/** Shrinks each equation that is wider than the page. */
+function fitFormulas() {
+  for (const math of document.querySelectorAll(".formula math")) {
+    math.style.zoom = "";
+    const ratio = math.parentElement.clientWidth / math.scrollWidth;
+    if (ratio < 1) math.style.zoom = 0.97 * ratio;
+  }
+}
+addEventListener("load", () => document.fonts.ready.then(fitFormulas));
+addEventListener("resize", fitFormulas);
 document.addEventListener("keydown", event => {
   if (event.key !== "/" || event.target.closest("input, select, textarea")) return;
   event.preventDefault();

@@ -18,6 +18,9 @@ use serde::Serialize;
 use crate::front::CardView;
 use crate::{links, markdown, marks};
 
+/// The table of all papers, to which the list links.
+pub(crate) const OVERVIEW: &str = "reports/README.md";
+
 const WORST_FIRST: [Verdict; 4] = [
     Verdict::NotReproduced,
     Verdict::Inconclusive,
@@ -32,6 +35,7 @@ struct BrowserView<'a> {
     /// The name and page of each race that has a report.
     races: Vec<(String, String)>,
     has_claims_page: bool,
+    has_overview: bool,
     /// The normalisation rules of the search, as `from=to` separated by spaces.
     replacements: String,
     rows: Vec<ClaimRow<'a>>,
@@ -144,6 +148,7 @@ pub(crate) fn list(
             .map(|(name, page)| (name, links::html(&page)))
             .collect(),
         has_claims_page: root.join("reports/claims.md").is_file(),
+        has_overview: root.join(OVERVIEW).is_file(),
         replacements: rules.collect::<Vec<_>>().join(" "),
         sizes: sizes.collect(),
         slugs,

@@ -5,13 +5,41 @@ use base64::engine::general_purpose::STANDARD;
 use pulldown_latex::config::DisplayMode;
 use pulldown_latex::{Parser, RenderConfig, Storage, push_mathml};
 
-use crate::html::escaped;
+use crate::code;
 
 /// Latin Modern Math 1.959, under the GUST Font License.
 const FONT: &[u8] = include_bytes!("../assets/latinmodern-math.woff2");
 
+/// The operators of formulas in running text.
+const OPERATORS: [&str; 13] = [
+    "=", "≈", "∝", "<", ">", "≤", "≥", "←", "+", "−", "×", "·", "÷",
+];
+
+/// Replaces the spaces around operators and before `%` with non-breaking ones.
+pub(crate) fn unbreakable(text: &str) -> String {
+    let mut text = text.replace(" %", "\u{a0}%");
+    for operator in OPERATORS {
+        if text.contains(operator) {
+            text = text.replace(&format!(" {operator} "), &format!("\u{a0}{operator}\u{a0}"));
+        }
+    }
+    text
+}
+
 /// Renders a display formula. Invalid LaTeX is shown as source.
 pub(crate) fn typeset(latex: &str) -> String {
+    // Browsers do not wrap a formula, so each equation of a list is one of its own.
+    let equations: Option<Vec<String>> = latex.split(r"\qquad").map(mathml).collect();
+    match equations.map(|all| all.concat()).or_else(|| mathml(latex)) {
+        // Without scripts, a formula wider than the screen scrolls, also by keyboard.
+        Some(mathml) => format!(
+            "<div class=\"formula\" role=\"group\" aria-label=\"Formula\" tabindex=\"0\">{mathml}</div>\n"
+        ),
+        None => code::block("latex", latex),
+    }
+}
+
+fn mathml(latex: &str) -> Option<String> {
     let storage = Storage::new();
     let events: Result<Vec<_>, _> = Parser::new(latex, &storage).collect();
     let config = RenderConfig {
@@ -19,22 +47,9 @@ pub(crate) fn typeset(latex: &str) -> String {
         ..RenderConfig::default()
     };
     let mut mathml = String::new();
-    let written = events.is_ok_and(|events| {
-        let events = events.into_iter().map(Ok::<_, std::fmt::Error>);
-        push_mathml(&mut mathml, events, config).is_ok()
-    });
-    let mathml = fix_mathml(&mathml);
-    if written {
-        // A formula wider than the screen scrolls, also by keyboard.
-        format!(
-            "<div class=\"formula\" role=\"group\" aria-label=\"Formula\" tabindex=\"0\">{mathml}</div>\n"
-        )
-    } else {
-        format!(
-            "<pre tabindex=\"0\"><code>{}</code></pre>\n",
-            escaped(latex)
-        )
-    }
+    let events = events.ok()?.into_iter().map(Ok::<_, std::fmt::Error>);
+    push_mathml(&mut mathml, events, config).ok()?;
+    Some(fix_mathml(&mathml))
 }
 
 /// Works around bugs in pulldown-latex 0.8. It escapes its own fixed spaces, does not escape `<`, and puts the
@@ -62,6 +77,14 @@ pub(crate) fn style_sheet() -> Vec<u8> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn formulas_break_only_between_equations() {
+        let text = unbreakable("set a = b + 1 to 5 % or so");
+        assert_eq!(text.replace('\u{a0}', "~"), "set a~=~b~+~1 to 5~% or so");
+        assert_eq!(typeset(r"a = 1, \qquad b = 2").matches("<math").count(), 2);
+        assert_eq!(typeset(r"\frac{a \qquad b}{c}").matches("<math").count(), 1);
+    }
 
     #[test]
     fn formulas_are_mathml_or_stay_as_written() {

@@ -19,10 +19,26 @@ pub(crate) fn arranged(text: &str) -> String {
     let table = text
         .find(TABLE[0])
         .filter(|_| text.trim_end().ends_with(TABLE[1]));
-    format!(
-        "{}\n\n{PLACEHOLDER}\n",
-        text[..table.unwrap_or(text.len())].trim_end()
-    )
+    let text = captioned(text[..table.unwrap_or(text.len())].trim_end());
+    format!("{text}\n\n{PLACEHOLDER}\n")
+}
+
+/// Repeats a figure's alternative text below it, unless a caption in italics follows.
+fn captioned(text: &str) -> String {
+    let mut paragraphs = text.split("\n\n").peekable();
+    let mut result = Vec::new();
+    while let Some(paragraph) = paragraphs.next() {
+        result.push(paragraph.to_owned());
+        let image = paragraph
+            .strip_prefix("![")
+            .and_then(|rest| rest.split_once("]("));
+        let has_caption = paragraphs.peek().is_some_and(|next| next.starts_with('*'));
+        let is_bare = |(alt, file): &(&str, &str)| !alt.is_empty() && file.ends_with(".svg)");
+        if let Some((alt, _)) = image.filter(|image| is_bare(image) && !has_caption) {
+            result.push(format!("*{}.*", alt.trim_end_matches('.')));
+        }
+    }
+    result.join("\n\n")
 }
 
 /// A paper on the front page; everything is HTML.
@@ -71,6 +87,13 @@ mod tests {
     fn the_readme_keeps_its_order() {
         let text = format!("{PAGE}\n## More\n");
         assert_eq!(arranged(&text), format!("{text}\n{PLACEHOLDER}\n"));
+    }
+
+    #[test]
+    fn a_figure_has_one_caption() {
+        let expected = "![Loss](a.svg)\n\n*Loss.*\n\nText";
+        assert_eq!(captioned("![Loss](a.svg)\n\nText"), expected);
+        assert_eq!(captioned(expected), expected);
     }
 
     #[test]

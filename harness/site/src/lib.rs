@@ -6,6 +6,7 @@
 //! interactive chart. [`write()`] writes the files into a folder.
 
 mod browser;
+mod code;
 mod folder;
 mod formula;
 mod front;
@@ -13,6 +14,7 @@ mod html;
 mod links;
 mod markdown;
 mod marks;
+mod quotes;
 mod tables;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -32,10 +34,8 @@ pub use folder::{listed, write, write_part};
 pub type Pictures = BTreeMap<String, Numbers>;
 
 /// The pages in the navigation bar, if the repository has them.
-const NAVIGATION: [(&str, &str); 5] = [
-    ("reports/README.md", "Reports"),
+const NAVIGATION: [(&str, &str); 3] = [
     ("reports/performance/README.md", "Performance"),
-    ("reports/performance/history.md", "Benchmarks"),
     ("docs/methodology.md", "Methodology"),
     ("docs/glossary.md", "Glossary"),
 ];
@@ -104,6 +104,7 @@ pub fn render_part(
     let pages = NAVIGATION
         .iter()
         .map(|(page, _)| *page)
+        .chain([browser::OVERVIEW])
         .filter(|page| root.join(page).is_file());
     let pages = std::iter::once("README.md")
         .chain(pages)

@@ -5,12 +5,14 @@ use std::fs;
 use std::path::Path;
 
 use harness_core::Size;
-use pulldown_cmark::{CodeBlockKind, CowStr, Event, Options, Parser, Tag, TagEnd, html};
+use pulldown_cmark::{
+    CodeBlockKind, CowStr, Event, Options, Parser, Tag, TagEnd, TextMergeStream, html,
+};
 
 use crate::html::{attribute, escaped, image, name, pieces, sanitise, strip_attributes};
 use crate::links::{self, LinkTarget};
 use crate::tables::Tables;
-use crate::{Pictures, formula, marks};
+use crate::{Pictures, code, formula, marks, quotes};
 
 /// A converted page.
 #[derive(Debug, Default)]
@@ -26,9 +28,11 @@ pub(crate) struct Page {
 
 /// Converts the text of the page at `path`.
 pub(crate) fn convert(root: &Path, path: &str, text: &str, pictures: &Pictures) -> Page {
-    let options =
-        Options::ENABLE_TABLES | Options::ENABLE_STRIKETHROUGH | Options::ENABLE_FOOTNOTES;
-    let events: Vec<Event<'_>> = Parser::new_ext(text, options).collect();
+    let options = Options::ENABLE_TABLES
+        | Options::ENABLE_STRIKETHROUGH
+        | Options::ENABLE_FOOTNOTES
+        | Options::ENABLE_GFM;
+    let events: Vec<Event<'_>> = TextMergeStream::new(Parser::new_ext(text, options)).collect();
     let mut converter = Converter {
         root,
         path,
@@ -40,7 +44,7 @@ pub(crate) fn convert(root: &Path, path: &str, text: &str, pictures: &Pictures) 
         is_captioned: false,
         tables: Tables::default(),
         block: String::new(),
-        is_formula: false,
+        language: None,
     };
     let mut out = Vec::with_capacity(events.len());
     for (index, event) in events.iter().enumerate() {
@@ -79,10 +83,10 @@ struct Converter<'a> {
     pending_html: String,
     is_captioned: bool,
     tables: Tables,
-    /// The HTML of the current block, which arrives line by line.
+    /// The current block of HTML or code, which arrives line by line.
     block: String,
-    /// Whether the current code block is a formula.
-    is_formula: bool,
+    /// The language of the current code block; `None` outside one.
+    language: Option<String>,
 }
 
 impl Converter<'_> {
@@ -126,18 +130,23 @@ impl Converter<'_> {
                 out.push(raw(self.html(&block)));
             }
             Event::InlineHtml(html) => out.push(raw(self.html(&html))),
-            // Its text is the formula.
-            Event::Start(Tag::CodeBlock(CodeBlockKind::Fenced(language)))
-                if *language == *"math" =>
-            {
-                self.is_formula = true;
+            Event::Start(Tag::CodeBlock(kind)) => {
+                self.language = Some(match kind {
+                    CodeBlockKind::Fenced(language) => language.into_string(),
+                    CodeBlockKind::Indented => String::new(),
+                });
             }
-            Event::Text(text) if self.is_formula => self.block.push_str(&text),
-            Event::End(TagEnd::CodeBlock) if self.is_formula => {
-                self.is_formula = false;
-                self.page.has_formula = true;
-                out.push(raw(formula::typeset(&std::mem::take(&mut self.block))));
+            Event::Text(text) if self.language.is_some() => self.block.push_str(&text),
+            Event::End(TagEnd::CodeBlock) => {
+                let text = std::mem::take(&mut self.block);
+                let language = self.language.take().unwrap_or_default();
+                self.page.has_formula |= language == "math";
+                out.push(raw(match language.as_str() {
+                    "math" => formula::typeset(&text),
+                    language => code::block(language, &text),
+                }));
             }
+            Event::Start(Tag::BlockQuote(kind)) => out.push(raw(quotes::opening(kind, rest))),
             // The name of a file beside the page becomes a link to it.
             Event::Code(ref name) if self.open_links.is_empty() && self.is_sibling_file(name) => {
                 let href = self.resolve_link(name).unwrap_or_default();
@@ -147,14 +156,6 @@ impl Converter<'_> {
                     raw("</a>".to_owned()),
                 ]);
             }
-            // Commands wrap, but text diagrams do not.
-            Event::Start(Tag::CodeBlock(CodeBlockKind::Fenced(language))) if *language == *"sh" => {
-                out.push(raw("<pre class=\"commands\"><code>".to_owned()));
-            }
-            Event::Start(Tag::CodeBlock(_)) => {
-                out.push(raw("<pre tabindex=\"0\"><code>".to_owned()));
-            }
-            Event::End(TagEnd::CodeBlock) => out.push(raw("</code></pre>\n".to_owned())),
             Event::End(TagEnd::Paragraph) if self.pending_html.is_empty() => out.push(event),
             Event::End(TagEnd::Paragraph) => {
                 out.push(event);
@@ -167,7 +168,7 @@ impl Converter<'_> {
             Event::Text(_) | Event::Code(_) if is_in_image(rest) => {}
             Event::Text(text) => {
                 for (words, sign) in marks::pieces(&text) {
-                    out.push(Event::Text(words.to_owned().into()));
+                    out.push(Event::Text(formula::unbreakable(words).into()));
                     out.extend(sign.map(|sign| raw(marks::icon(sign))));
                 }
             }
@@ -364,6 +365,8 @@ mod tests {
         assert!(page.contains("class=\"wide stacked\""), "{page}");
         let row = format!("<tr><td>x</td><td>{long}</td><td data-label=\"Asked\">1</td></tr>");
         assert!(page.contains(&row), "{page}");
+        let numbers = format!("{}|\n{}|\n{0}|\n", "| 0.123 ".repeat(8), "|-".repeat(8));
+        assert!(converted(&numbers).html.contains("stacked"));
         let page = converted("| a | b |\n|-|-|\n| 1 | 2 |\n").html;
         assert!(
             page.contains("class=\"wide\"") && !page.contains("data-label"),
@@ -389,6 +392,16 @@ mod tests {
         assert!(page.contains("role=\"group\"") && page.contains("<a href=\"b.html\">"));
         let page = converted("[![Words](linked.svg)](README.md)").html;
         assert!(page.contains("<a href=\"../a/index.html\"><img "));
+    }
+
+    #[test]
+    fn answers_and_alerts_stand_out() {
+        let page = converted("> ❌ **No.**\n\n> [!IMPORTANT]\n> Read this.\n\n> Plain.").html;
+        for opening in [" class=\"answer no\">", " class=\"alert\">", ">"] {
+            let count = page.matches(&format!("<blockquote{opening}")).count();
+            assert_eq!(count, 1, "{page}");
+        }
+        assert!(!page.contains("[!"), "{page}");
     }
 
     #[test]

@@ -25,7 +25,7 @@ const MARKS: [(&str, &str, &str, &str); 7] = [
     ),
     (
         "⚠️",
-        "unsure",
+        "warning",
         "warning",
         "M8 3L14 13H2ZM8 6.7v2.8M8 11.2v.2",
     ),
@@ -40,6 +40,12 @@ pub(crate) fn icon(sign: &str) -> String {
         "<svg class=\"sign {class}\" viewBox=\"0 0 16 16\" role=\"img\"><title>{title}</title>\
          <path d=\"{outline}\"/></svg>"
     )
+}
+
+/// Returns the CSS class of the sign with which a text starts.
+pub(crate) fn leading_class(text: &str) -> Option<&'static str> {
+    let mark = MARKS.iter().find(|mark| text.starts_with(mark.0))?;
+    Some(mark.1)
 }
 
 /// Splits text into pieces, each with the sign that follows it.

@@ -1,12 +1,17 @@
-//! Responsive tables: on a phone, tables of sentences are stacked and others scroll.
+//! Responsive tables: on a phone, tables of sentences and wide tables are stacked.
 
 use pulldown_cmark::{Event, Tag, TagEnd};
 
+use crate::formula::unbreakable;
 use crate::html::escaped;
 use crate::markdown::raw;
 
 /// A table is stacked if one of its texts has more bytes than this.
 const STACK_THRESHOLD: usize = 50;
+/// A table is also stacked if it needs more characters than a phone shows in one line.
+const PHONE_CHARACTERS: usize = 38;
+/// The padding and border of a column, in characters.
+const COLUMN_PADDING: usize = 2;
 
 /// The state of the current table.
 #[derive(Debug, Default)]
@@ -68,7 +73,9 @@ impl Tables {
 fn labels(table: &[Event<'_>]) -> Vec<String> {
     let is_inside = |event: &&Event<'_>| !matches!(event, Event::End(TagEnd::Table));
     let mut texts = table.iter().take_while(is_inside);
-    if !texts.any(|event| matches!(event, Event::Text(text) if text.len() > STACK_THRESHOLD)) {
+    let has_sentence =
+        texts.any(|event| matches!(event, Event::Text(text) if text.len() > STACK_THRESHOLD));
+    if !has_sentence && min_width(table.iter().take_while(is_inside)) <= PHONE_CHARACTERS {
         return Vec::new();
     }
     let is_head = |event: &&Event<'_>| !matches!(event, Event::End(TagEnd::TableHead));
@@ -84,4 +91,24 @@ fn labels(table: &[Event<'_>]) -> Vec<String> {
     let unlabelled = 1 + usize::from(is_sign);
     names.iter_mut().take(unlabelled).for_each(String::clear);
     names
+}
+
+/// Returns a table's width in characters if its cells wrap at every space.
+fn min_width<'a>(table: impl Iterator<Item = &'a Event<'a>>) -> usize {
+    let (mut widths, mut column, mut cell) = (Vec::new(), 0, String::new());
+    for event in table {
+        match event {
+            Event::Start(Tag::TableRow) => column = 0,
+            Event::Text(text) | Event::Code(text) => cell.push_str(&unbreakable(text)),
+            Event::End(TagEnd::TableCell) => {
+                widths.resize(widths.len().max(column + 1), 0);
+                for word in std::mem::take(&mut cell).split(' ') {
+                    widths[column] = word.chars().count().max(widths[column]);
+                }
+                column += 1;
+            }
+            _ => {}
+        }
+    }
+    widths.iter().map(|width| width + COLUMN_PADDING).sum()
 }

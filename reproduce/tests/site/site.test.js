@@ -158,8 +158,11 @@ test("the start page has the order of the README, then every paper and race", as
   assert.ok(await cards.count() >= 13);
   for (const card of await cards.all()) {
     assert.match(await card.textContent(), /Does it hold\? (Yes|Partly|No|Undecided)[^]*\d/);
-    assert.ok(await card.locator("img").evaluate(image => image.naturalWidth > 0 || !image.complete), "a figure");
   }
+  const figures = await page.locator("#cards img").evaluateAll(all => all.map(image => image.naturalWidth > 0 || !image.complete));
+  assert.deepEqual(figures, Array(5).fill(true), "each core paper has a figure");
+  assert.ok(await page.evaluate(() => document.documentElement.scrollHeight) < 9000);
+  assert.ok(await page.locator("main > p:has(img) + p > em").first().isVisible(), "the first figure has a caption");
   const order = await tops(page, ["pre.commands", "main img", "main table", "#your-own-paper", "#your-own-optimiser", "#use-a-method", "#filters", "#cards"]);
   assert.deepEqual(order, [...order].sort((a, b) => a - b));
   assert.equal(await page.locator("main table").first().locator("tbody tr").count(), 5);
@@ -168,17 +171,48 @@ test("the start page has the order of the README, then every paper and race", as
   await page.waitForURL(/reports\/performance/);
 });
 
-test("a paper's page shows its method, its statements and then a figure", async () => {
-  const front = await open(FRONT);
+test("no two links of the navigation look alike", async () => {
   const page = await open(PAPER);
-  for (const path of await papers(front)) {
+  const names = await page.locator("nav a").allTextContents();
+  assert.deepEqual(names, ["Home", "Papers", "Claims", "Performance", "Methodology", "Glossary"]);
+});
+
+test("a paper's first screen has its answer and its first figure, and the method follows", async () => {
+  const paths = await papers(await open(FRONT));
+  assert.ok(paths.length >= 30);
+  const page = await open(PAPER);
+  for (const path of paths) {
     await page.goto(pathToFileURL(join(SITE, path)).href);
     const lead = await page.locator("main img").first().boundingBox();
-    const column = await page.locator("main").boundingBox();
-    const [method, table] = await tops(page, ["main pre", "main table"]);
-    assert.ok(method < table && table < lead.y && table < 1100, `${path}: ${[method, table, lead.y]} px`);
-    assert.ok(lead.width > 0.95 * column.width, `${path}: the figure fills the column`);
+    const order = await tops(page, ["main .answer", "main img", "main pre", "main table"]);
+    assert.deepEqual(order, [...order].sort((a, b) => a - b), path);
+    assert.ok(lead.y + lead.height <= DESK.height, `${path}: the figure ends at ${lead.y + lead.height} px`);
+    assert.ok(lead.width >= 900 && lead.height >= 280, `${path}: the figure is ${lead.width} × ${lead.height} px`);
+    const [answer, body] = await Promise.all([".answer", "body"].map(part =>
+      page.locator(part).evaluate(element => getComputedStyle(element).backgroundColor)));
+    assert.notEqual(answer, body);
+    assert.match(await page.locator(".answer strong").first().textContent(), /^Does it hold\?/);
   }
+});
+
+test("nothing is cut off on a phone", async () => {
+  const summaries = await papers(await open(FRONT));
+  const races = ["compression", "decentralised", "networks", "optimisers"].map(race => `reports/paper/${race}/index.html`);
+  const evidence = summaries.map(path => path.replace("index.html", "evidence.html"));
+  const others = [FRONT, CLAIM, EXPERIMENT, "reports/index.html", "reports/performance/index.html", "reports/performance/history.html"];
+  const page = await open(PAPER, { viewport: PHONE });
+  const cut = [];
+  for (const path of [...summaries, ...evidence, ...races, ...others]) {
+    await page.goto(pathToFileURL(join(SITE, path)).href);
+    const found = await page.evaluate(async () => {
+      for (const details of document.querySelectorAll("details:not(.numbers)")) details.open = true;
+      await document.fonts.ready;
+      const boxes = [...document.querySelectorAll("html, pre, .wide, .formula")];
+      return boxes.filter(box => box.scrollWidth > box.clientWidth + 1).map(box => box.textContent.trim().slice(0, 40));
+    });
+    cut.push(...found.map(text => `${path}: ${text}`));
+  }
+  assert.deepEqual(cut, []);
 });
 
 test("formulas are typeset with the font of the site", async () => {

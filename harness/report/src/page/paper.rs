@@ -1,6 +1,6 @@
 //! The template data for a paper as a whole.
 
-use harness_core::claims::{Basis, Kind, Verdict};
+use harness_core::claims::{Basis, Holds, Kind, Verdict};
 use harness_core::manifest::{Annotations, Answer, Answers, PaperInfo, Published};
 use harness_core::run::Outcome;
 use minijinja::{Value, context};
@@ -81,6 +81,7 @@ pub(super) fn paper_view(results: &TypedResults<'_>, seeds: Option<&JudgedSeeds>
         summary => escape_markdown(paper.summary.trim()),
         basis => describe_consulted_sources(&paper.basis),
         answer => conclusion.headline(),
+        answer_sign => answer_sign(conclusion.answer),
         statement_counts => conclusion.statement_counts(),
         scope => escape_markdown(&conclusion.scope),
         answers => answers.collect::<Value>(),
@@ -102,6 +103,17 @@ pub(super) fn paper_view(results: &TypedResults<'_>, seeds: Option<&JudgedSeeds>
         failed => failed.count(),
         program => program.map(|worker| worker.command.join(" ")),
         ..statements_view(results, &annotations, &|ids| links(ids, true))
+    }
+}
+
+/// Returns the sign before a paper's answer. The site takes the answer's colour from it.
+const fn answer_sign(answer: Holds) -> &'static str {
+    match answer {
+        Holds::Yes | Holds::YesOnSmallerProblems | Holds::YesInTheseTests => "✅",
+        Holds::Partly => "⚠️",
+        Holds::No => "❌",
+        Holds::Undecided => "❔",
+        _ => "➖",
     }
 }
 

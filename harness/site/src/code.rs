@@ -1,0 +1,51 @@
+//! Renders code blocks, whose lines wrap under their own indentation on a narrow screen.
+
+use std::fmt::Write as _;
+
+use crate::html::escaped;
+
+/// Returns the HTML of a code block in this language.
+pub(crate) fn block(language: &str, text: &str) -> String {
+    // A wrapped diagram is unreadable, so it scrolls, also by keyboard.
+    if text.contains(|c| ('─'..='╿').contains(&c)) {
+        let text = escaped(text);
+        return format!("<pre class=\"diagram\" tabindex=\"0\"><code>{text}</code></pre>\n");
+    }
+    let class = if language == "sh" { "commands" } else { "code" };
+    let mut html = format!("<pre class=\"{class}\"><code>");
+    for line in text.lines() {
+        let indent = line.len() - line.trim_start_matches(' ').len();
+        // Writing to a string cannot fail.
+        let _ = write!(html, "<span class=\"line\" style=\"--indent:{indent}\">");
+        let _ = match line[indent..].find("  # ") {
+            Some(position) => {
+                let (code, comment) = line.split_at(indent + position + 2);
+                let (code, padding) = code.split_at(code.trim_end().len());
+                let (code, comment) = (escaped(code), escaped(comment));
+                writeln!(
+                    html,
+                    "{code}<span class=\"comment\">{padding}{comment}</span>"
+                )
+            }
+            None => writeln!(html, "{}", escaped(line)),
+        };
+        html.push_str("</span>");
+    }
+    html + "</code></pre>\n"
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::html::pieces;
+
+    #[test]
+    fn a_block_keeps_its_text() {
+        let text = "for x:\n\n    y ← 1    # one\n    # two\n";
+        let html = block("text", text);
+        let copied: String = pieces(&html).iter().map(|(text, _)| *text).collect();
+        assert_eq!(copied, format!("{text}\n"));
+        assert!(html.contains("--indent:4\">    y ← 1<span class=\"comment\">    # one<"));
+        assert!(!block("", "<b> ──▶ c").contains("<b>") && !block("", "<b>").contains("<b>"));
+    }
+}

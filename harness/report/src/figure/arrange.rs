@@ -6,6 +6,7 @@ use harness_core::axes::Axes;
 use harness_core::manifest::{ExperimentSpec, Figure, FigureX, Manifest, Model, ReferenceLine};
 use harness_core::value::Value;
 
+use super::default_scale::log_axes;
 use super::plot::{Curve, Panel, Plot, Series};
 use super::range::extent;
 use super::simplify::{
@@ -25,7 +26,7 @@ impl Plot {
         rows: &[FigureRow],
         styles: &Styles,
     ) -> Self {
-        let (x_log, y_log) = super::log_axes(manifest, experiment, figure, rows);
+        let (x_log, y_log) = log_axes(manifest, experiment, figure, rows);
         let distinct: BTreeSet<&str> = rows.iter().map(|row| row.series.as_str()).collect();
         let mut series: Vec<(String, &str)> = distinct
             .into_iter()
@@ -90,6 +91,7 @@ impl Plot {
             x_limits: figure.x_limits,
             y_limits: figure.y_limits,
             x_values,
+            is_over_steps: matches!(figure.x, FigureX::Step),
             series: series
                 .into_iter()
                 .map(|(name, text)| Series {

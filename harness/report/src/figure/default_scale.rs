@@ -5,10 +5,12 @@ use harness_formats::summaries::{FigureKind, FigureRow};
 
 /// A negative value below this fraction of the largest value is taken for rounding in a converged gap.
 const ROUNDING: f64 = 1e-6;
+/// A run of at most this many steps needs no logarithmic axis, so its step 0 is shown on a linear one.
+const FEW_STEPS: f64 = 30.0;
 
 /// Returns whether the horizontal and the vertical axis are logarithmic. The default gives way to a linear
-/// axis if it would hide negative values, a whole curve or a grid point.
-pub(crate) fn log_axes(
+/// axis if it would hide negative values, a whole curve, a grid point or the start of a short run.
+pub(super) fn log_axes(
     manifest: &Model<'_>,
     experiment: &ExperimentSpec,
     figure: &Figure,
@@ -19,9 +21,10 @@ pub(crate) fn log_axes(
         .filter(|row| row.kind == FigureKind::Measured)
         .collect();
     let is_grid = matches!(figure.x, FigureX::Axis(_));
+    let is_short = matches!(figure.x, FigureX::Step) && rows.iter().all(|row| row.x <= FEW_STEPS);
     let hides_x = rows
         .iter()
-        .any(|row| row.x < 0.0 || is_grid && row.x <= 0.0);
+        .any(|row| row.x < 0.0 || (is_grid || is_short) && row.x <= 0.0);
     let mut curves = rows.chunk_by(|a, b| (&a.panel, &a.series) == (&b.panel, &b.series));
     let hides_y = curves.any(|curve| {
         let values = || {

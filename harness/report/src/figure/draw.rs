@@ -1,16 +1,18 @@
 //! Draws a plot and its layout as SVG marks.
 
+use std::collections::BTreeSet;
+
 use super::layout::{Layout, LegendEntry, PanelFrame, SAMPLE_WIDTH};
 use super::plot::{Curve, Panel, Plot, Weight};
 use super::scale::Tick;
-use super::scene::{LINE_HEIGHT, Scene, Text, line};
+use super::scene::{LINE_HEIGHT, Scene, Text, line, wrapped};
 use super::style::{colour, cross, marker, overlay_class};
 use harness_formats::summaries::Summary;
 
 /// The approximate number of markers per curve.
 const MARKERS: usize = 7;
 
-/// Draws a plot, omitting points that are closer together than `distance` pixels.
+/// Draws a plot. A positive `distance` thins the curves to their extremes within that many pixels.
 pub(crate) fn scene(plot: &Plot, layout: &Layout, distance: f64) -> Scene {
     let mut scene = Scene {
         width: layout.width,
@@ -43,7 +45,29 @@ pub(crate) fn scene(plot: &Plot, layout: &Layout, distance: f64) -> Scene {
         let baseline = layout.height - 8.0 - LINE_HEIGHT * index as f64;
         scene.text(Text::new(layout.width / 2.0, baseline, "middle", words));
     }
+    if distance > 0.0 {
+        note_thinning(&mut scene, plot, layout, distance);
+    }
     scene
+}
+
+/// Says below the figure how many points are drawn.
+fn note_thinning(scene: &mut Scene, plot: &Plot, layout: &Layout, distance: f64) {
+    let count = |distance: f64| -> usize {
+        let panels = plot.panels.iter().zip(&layout.panels);
+        let curves = panels.flat_map(|(panel, frame)| {
+            let measured = panel.measured();
+            measured.flat_map(move |curve| pieces(curve, frame, distance))
+        });
+        curves.map(|piece| piece.len()).sum()
+    };
+    let (drawn, all) = (count(distance), count(0.0));
+    if drawn < all {
+        let note = format!("Thinned to {drawn} of {all} points, keeping local extremes.");
+        let lines = wrapped(&note, scene.width - 16.0);
+        scene.lines(8.0, scene.height + LINE_HEIGHT - 8.0, "start", &lines);
+        scene.height += LINE_HEIGHT * lines.len() as f64;
+    }
 }
 
 fn description(plot: &Plot) -> String {
@@ -195,18 +219,22 @@ fn pieces(curve: &Curve, frame: &PanelFrame, distance: f64) -> Vec<Vec<Point>> {
         .collect()
 }
 
+/// Keeps both ends, and the lowest and highest point of each run within `distance` pixels, so that no spike is lost.
 fn thinned(points: Vec<Point>, distance: f64) -> Vec<Point> {
-    let count = points.len();
-    let mut kept: Vec<Point> = Vec::new();
-    for (index, point) in points.into_iter().enumerate() {
-        let is_far_enough = kept
-            .last()
-            .is_none_or(|last| (point.x - last.x).abs() >= distance);
-        if is_far_enough || index + 1 == count {
-            kept.push(point);
-        }
+    if distance <= 0.0 || points.is_empty() {
+        return points;
     }
-    kept
+    let mut kept = BTreeSet::from([0, points.len() - 1]);
+    let mut start = 0;
+    while let Some(first) = points.get(start) {
+        let is_near = |point: &&Point| (point.x - first.x).abs() < distance;
+        let run = start..start + points[start..].iter().take_while(is_near).count().max(1);
+        let by_height = |a: &usize, b: &usize| points[*a].y.total_cmp(&points[*b].y);
+        kept.extend(run.clone().min_by(by_height));
+        kept.extend(run.clone().max_by(by_height));
+        start = run.end;
+    }
+    kept.into_iter().map(|index| points[index]).collect()
 }
 
 /// Returns the path data of a band.

@@ -14,6 +14,7 @@ mod end_labels;
 mod focus;
 mod forest;
 mod layout;
+mod omitted;
 mod plot;
 mod range;
 mod ranks;
@@ -30,9 +31,9 @@ use harness_formats::error::ReportError;
 
 pub(crate) use arrange::{axes_label, series_names, value_label};
 pub(crate) use bars::{Bar, BarChart, Role};
-pub(crate) use default_scale::log_axes;
 pub(crate) use dots::{Dot, DotChart};
 pub(crate) use forest::{forest, worst_parts};
+pub(crate) use omitted::thinning;
 pub(crate) use plot::{Curve, Panel, Plot, Series, Weight};
 pub(crate) use range::{horizontal, vertical};
 pub(crate) use ranks::rank_diagram;
@@ -56,20 +57,20 @@ pub(crate) fn is_drawing(bytes: &[u8]) -> bool {
     line.starts_with(BEGIN) && line.windows(FONTS.len()).any(|window| window == FONTS)
 }
 
-/// Renders a plot at this width, thinning its points if there are many.
+/// Renders a plot at this width. If the file would be too large, its curves are thinned, and it says so.
 pub(crate) fn svg(
     templates: &Environment<'_>,
     plot: &Plot,
     width: f64,
 ) -> Result<String, ReportError> {
     let layout = layout::Layout::new(plot, width);
-    // The minimum distance between points in pixels, raised until the file is small enough.
-    let mut distance = 0.5;
+    // The width in pixels within which only extreme points are kept, raised until the file is small enough.
+    let mut distance = 0.0;
     loop {
         let svg = draw::scene(plot, &layout, distance).svg(templates)?;
         if svg.len() < LARGEST_SVG || distance > 100.0 {
             return Ok(svg);
         }
-        distance *= 2.0;
+        distance = (2.0 * distance).max(0.5);
     }
 }

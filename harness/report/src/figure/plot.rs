@@ -33,6 +33,15 @@ pub(crate) struct Plot {
     /// Whether everything was divided by the prediction.
     #[serde(skip)]
     pub(crate) is_divided: bool,
+    /// The number of measured points that this division dropped, because they have no prediction.
+    #[serde(skip)]
+    pub(crate) unpredicted: usize,
+    /// The number of points to which long curves were thinned before they were stored, if one reaches it.
+    #[serde(skip)]
+    pub(crate) point_limit: Option<usize>,
+    /// Whether the horizontal axis counts steps.
+    #[serde(skip)]
+    pub(crate) is_over_steps: bool,
     /// Whether this is a scatter plot with one point per replicate.
     pub(crate) is_scattered: bool,
     /// Whether the panels show unrelated problems, so that each is large and has its own ranges.

@@ -126,8 +126,10 @@ pub(super) fn divide_by_prediction(plot: &mut Plot) {
     }
     for (panel, predicted) in plot.panels.iter_mut().zip(predictions) {
         for curve in &mut panel.curves {
+            let is_measured = curve.overlay.is_none();
             curve.points.retain_mut(|(x, y)| {
                 let Some(prediction) = predicted.get(&x.to_bits()) else {
+                    plot.unpredicted += usize::from(is_measured);
                     return false;
                 };
                 (y.median, y.low, y.high) = (

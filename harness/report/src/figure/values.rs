@@ -87,6 +87,15 @@ pub(crate) fn values(
         let region = CriterionRuler::new(claim, parts[0].2).region();
         draw(&mut scene, parts, region, top, column)
     });
+    let shown = tests.iter().flatten();
+    let shown = shown.filter(|(_, state, _)| state.is_some()).count();
+    let parts = worst_parts(claim, finding).into_iter();
+    let measured = parts.filter(|part| !part.estimate.is_nan()).count();
+    if shown < measured {
+        let note = format!("Showing {shown} of {measured} measurements, worst first.");
+        scene.text(Text::new(MARGIN, scene.height + 12.0, "start", note));
+        scene.height += LINE_HEIGHT;
+    }
     (!tests.is_empty()).then_some(scene)
 }
 

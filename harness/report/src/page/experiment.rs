@@ -5,16 +5,18 @@ use std::collections::BTreeMap;
 use harness_core::axes::Axes;
 use harness_core::claims::Claim;
 use harness_core::grid;
-use harness_core::manifest::{ExperimentSpec, Figure, TableSpec, pooled};
+use harness_core::manifest::{ExperimentSpec, Figure, Model, TableSpec, pooled};
 use harness_core::run::Outcome;
 use harness_core::size::Size;
 use minijinja::{Value, context};
 
+use crate::figure::{Plot, Styles};
 use crate::number::significant;
 use crate::results::{Report, TypedResults, file_stem};
+use crate::study;
 use crate::templates::{code, escape_literal, escape_markdown};
 use harness_formats::outcomes::CellRow;
-use harness_formats::summaries::{Band, FigureKind, Summary};
+use harness_formats::summaries::{Band, FigureKind, FigureRow, Summary};
 
 /// Tables with more rows than this are folded.
 const LONG_TABLE: usize = 16;
@@ -144,7 +146,6 @@ pub(super) fn figure_view(
         .figures
         .get(&stem)
         .map_or(&[][..], Vec::as_slice);
-    let (_, y_log) = crate::figure::log_axes(results.manifest, experiment, figure, rows);
     let measured: Vec<&Summary> = rows
         .iter()
         .filter(|row| row.kind == FigureKind::Measured)
@@ -175,11 +176,14 @@ pub(super) fn figure_view(
             format!("Line: median of {largest} runs{over}; band: their 10–90 % quantiles.")
         }
     };
-    let missing = if y_log {
-        missing(&measured.iter().map(|y| y.median).collect::<Vec<_>>())
-    } else {
-        String::new()
-    };
+    let plot = plot(
+        results.manifest,
+        experiment,
+        figure,
+        rows,
+        &Styles::default(),
+    );
+    let missing = plot.omitted();
     context! {
         title => escape_markdown(figure.title.trim_end_matches('.')),
         // Unescaped, for HTML attributes.
@@ -191,22 +195,19 @@ pub(super) fn figure_view(
     }
 }
 
-/// Describes the points that a logarithmic axis cannot show; empty if there are none.
-fn missing(medians: &[f64]) -> String {
-    let count = |is_missing: fn(f64) -> bool| medians.iter().filter(|y| is_missing(**y)).count();
-    let reasons: Vec<String> = [
-        ("0", count(|y| y == 0.0)),
-        ("below 0", count(|y| y < 0.0)),
-        ("∞", count(|y| y == f64::INFINITY)),
-    ]
-    .iter()
-    .filter(|(_, count)| *count > 0)
-    .map(|(value, count)| format!("{count} of {} points with the value {value}", medians.len()))
-    .collect();
-    if reasons.is_empty() {
-        return String::new();
+/// Returns the plot of a figure's rows.
+pub(super) fn plot(
+    manifest: &Model<'_>,
+    experiment: &ExperimentSpec,
+    figure: &Figure,
+    rows: &[FigureRow],
+    styles: &Styles,
+) -> Plot {
+    let mut plot = Plot::new(manifest, experiment, figure, rows, styles);
+    if let Some(study) = manifest.study() {
+        study::adapt(manifest, study, figure, rows, &mut plot);
     }
-    format!(" Not shown: {}.", reasons.join(", "))
+    plot
 }
 
 /// `None` for a table that the report was written without.
@@ -262,19 +263,5 @@ fn spread(summary: &Summary) -> String {
         median
     } else {
         format!("{median} [{low}, {high}]")
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_caption_names_the_points_that_a_logarithmic_axis_leaves_out() {
-        assert_eq!(missing(&[1.0, 2.0]), "");
-        assert_eq!(
-            missing(&[0.0, 1.0, 0.0, f64::INFINITY]),
-            " Not shown: 2 of 4 points with the value 0, 1 of 4 points with the value ∞."
-        );
     }
 }

@@ -29,7 +29,7 @@ pub(crate) use self::text::statement_of;
 pub use self::text::{kind_word, statement, symbol, verdict_word};
 pub(crate) use self::words::fill_in_numbers;
 
-use self::experiment::{experiment_view, figure_view};
+use self::experiment::{experiment_view, figure_view, plot};
 use self::paper::paper_view;
 use crate::command::Command;
 use crate::figure::{self, Plot, Styles, WIDE, WIDTH, forest, series_names, values};
@@ -38,7 +38,7 @@ use crate::json;
 use crate::race::{self, Leaderboard};
 use crate::results::{JudgedClaim, Report, TypedResults, file_stem};
 use crate::stability::JudgedSeeds;
-use crate::study::{self, Content, StudySummary};
+use crate::study::{Content, StudySummary};
 use crate::templates;
 use harness_formats::error::ReportError;
 
@@ -269,11 +269,7 @@ pub(crate) fn plots(manifest: &Model<'_>, report: &Report) -> BTreeMap<String, P
     figures
         .into_iter()
         .map(|(stem, experiment, figure, rows)| {
-            let mut plot = Plot::new(manifest, experiment, figure, rows, &styles);
-            if let Some(study) = manifest.study() {
-                study::adapt(manifest, study, figure, rows, &mut plot);
-            }
-            (stem, plot)
+            (stem, plot(manifest, experiment, figure, rows, &styles))
         })
         .filter(|(_, plot)| plot.shows_something())
         .collect()

@@ -28,7 +28,13 @@ pub(crate) fn view(
     };
     let pictures = |kind: &str| -> Value {
         let figures = figures.iter().filter(|figure| figure.stem.contains(kind));
-        let view = |it: &RaceFigure| picture(&it.plot.title, &it.stem, &it.caption);
+        let view = |it: &RaceFigure| {
+            picture(
+                &it.plot.title,
+                &it.stem,
+                &(it.caption.clone() + &it.plot.omitted()),
+            )
+        };
         figures.map(view).collect()
     };
     let answer = |text: &String| {

@@ -17,7 +17,7 @@ pub(super) const MEANS: &str = "runs-means";
 pub(super) const MAX_CURVES: usize = 8;
 pub(super) const MAX_PANELS: usize = 12;
 /// The number of points of one curve.
-const MAX_POINTS: usize = 400;
+pub(super) const MAX_POINTS: usize = 400;
 
 /// The runs of each setting, with those of all folds together.
 pub(super) type Settings<'a> = BTreeMap<Axes, Vec<&'a Run>>;

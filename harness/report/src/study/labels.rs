@@ -7,6 +7,7 @@ use harness_core::manifest::{Field, Figure, Manifest, Study};
 use harness_formats::axes_text::decode_value;
 use harness_formats::summaries::FigureRow;
 
+use super::collect::MAX_POINTS;
 use crate::figure::{Plot, value_label};
 
 /// The value that stands for an empty cell.
@@ -118,5 +119,9 @@ pub(crate) fn adapt(
         }
     }
     let metric = study.metrics.iter().find(|metric| metric.name == figure.y);
+    let mut curves = rows.chunk_by(|a, b| (&a.panel, &a.series) == (&b.panel, &b.series));
+    plot.point_limit = curves
+        .any(|curve| curve.len() == MAX_POINTS)
+        .then_some(MAX_POINTS);
     plot.focus(metric.is_some_and(|metric| metric.higher_is_better));
 }

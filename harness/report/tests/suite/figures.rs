@@ -382,3 +382,35 @@ proptest! {
         prop_assert!(svg.len() < LARGEST_SVG);
     }
 }
+
+#[test]
+fn curves_are_thinned_only_if_they_must_be_and_say_so() {
+    let curve = |points: u32| {
+        let value = |step| if step == points - 7 { 1e3 } else { 1.0 };
+        let steps = 1..=points;
+        steps
+            .map(|step| row("", 0, step.into(), [value(step); 3]))
+            .collect()
+    };
+    let heights = |svg: &str| -> Vec<String> {
+        let (_, path) = svg
+            .split_once("<path class=\"line c0\" d=\"M")
+            .expect("a line");
+        let points = path.split('"').next().expect("its end").split('L');
+        points
+            .filter_map(|point| Some(point.split_once(' ')?.1.to_owned()))
+            .collect()
+    };
+    let short = drawn(&paper(), curve(199));
+    assert_eq!(heights(&short).len(), 199);
+    assert!(!short.contains("Thinned"));
+    let long = drawn(&paper(), curve(50_000));
+    let kept = heights(&long);
+    let note = format!("Thinned to {} of 50000 points", kept.len());
+    assert!(long.contains(&note), "{note}");
+    assert!(
+        kept.iter().any(|height| *height != kept[0]),
+        "the spike is drawn"
+    );
+    assert_inside(&long);
+}

@@ -8,7 +8,7 @@ use harness_core::axes::Axes;
 use super::axis::Axis;
 use super::caption;
 use super::text::{escape, escape_with_code_spans};
-use crate::figure::{Curve, Panel, Plot, Series, Weight, horizontal, vertical};
+use crate::figure::{Curve, Panel, Plot, Series, Weight, horizontal, thinning, vertical};
 use harness_formats::summaries::Summary;
 
 /// The number of colours that the preamble defines.
@@ -112,8 +112,13 @@ impl LinePlot {
                     _ => "\\par\n",
                 });
             }
+            let mut text = self.caption.clone() + &plot.omitted();
+            if curves.clone().any(|curve| curve.points.len() > max_points) {
+                // The last point is kept in addition.
+                text.push_str(&thinning(max_points + 1));
+            }
             source.push_str(&legend(plot, curves));
-            source.push_str(&caption(&self.caption, label, float));
+            source.push_str(&caption(&text, label, float));
             source.push_str("\\end{figure}\n");
         }
         source

@@ -112,7 +112,7 @@ pub(crate) enum Command {
     /// List papers, experiments and claims
     #[command(after_help = "Example: cargo reproduce list sgd-max-margin")]
     List {
-        /// Papers to list with their experiments and claims
+        /// Papers to list with their experiments and claims, or `core` for the core papers
         papers: Vec<String>,
     },
     /// Find papers and claims by keyword

@@ -1,7 +1,5 @@
 //! The summary that is printed after a run.
 
-use std::collections::BTreeMap;
-
 use anyhow::Result;
 use harness_core::Size;
 use harness_core::claims::{Claim, Counts, Kind, Verdict, undecided};
@@ -12,9 +10,9 @@ use harness_report::race::StepTimes;
 use serde_json::{Value, json};
 
 use crate::leaderboard::leaderboard_text;
-use crate::output::{self, Colour};
+use crate::output;
 use crate::session::Session;
-use crate::verdicts::{rows, statement_rows};
+use crate::verdicts::{comparison, rows, statement_rows};
 
 /// A run with at most this many claims prints all of them.
 const FEW_CLAIMS: usize = 5;
@@ -22,37 +20,11 @@ const FEW_CLAIMS: usize = 5;
 /// A run with at most this many papers prints the path of each report.
 const FEW_PAPERS: usize = 5;
 
-/// Names the report that a run's verdicts are compared with.
-pub(crate) const fn compared_with(project: &Project) -> &'static str {
-    if project.is_release() {
-        "the release"
-    } else {
-        "the committed report"
-    }
-}
-
-fn has_tested_claim(paper: &PaperRun) -> bool {
-    let mut findings = paper.claims.iter();
-    findings.any(|finding| finding.verdict != Verdict::Untested)
-}
-
-/// Groups the changed verdicts, as in `reproduced → inconclusive: C2, C4`.
-pub(crate) fn changes(paper: &PaperRun) -> String {
-    let mut groups: BTreeMap<(&str, &str), Vec<&str>> = BTreeMap::new();
-    for (claim, before, after) in paper.changed_verdicts() {
-        groups.entry((before, after)).or_default().push(claim);
-    }
-    let groups = groups
-        .iter()
-        .map(|((before, after), ids)| format!("{before} → {after}: {}", ids.join(", ")));
-    groups.collect::<Vec<_>>().join("; ")
-}
-
 fn as_json(paper: &PaperRun) -> Value {
     let claims = paper.claims.iter().map(|finding| {
         json!({
             "id": finding.claim, "verdict": finding.verdict.name(), "reason": finding.reason,
-            "committed": paper.committed.get(&finding.claim),
+            "committed": paper.committed.get(&finding.claim).filter(|_| paper.has_commit),
         })
     });
     json!({ "paper": paper.manifest.paper.slug, "claims": claims.collect::<Vec<_>>() })
@@ -92,21 +64,7 @@ pub(crate) fn summary(session: &Session, outcome: &RunOutcome) -> Result<String>
         _ => many_papers(project, request, papers, session.verbose),
     };
     lines.extend(crate::suspect::warnings(papers));
-    let baseline = compared_with(project);
-    let compared: Vec<_> = papers
-        .iter()
-        .filter(|paper| !paper.committed.is_empty())
-        .collect();
-    let mut is_same = !request.is_variant() && compared.iter().any(|paper| has_tested_claim(paper));
-    for paper in compared {
-        let (slug, changes) = (paper.paper.slug, changes(paper));
-        if !changes.is_empty() {
-            let text = format!("{slug} differs from {baseline}: {changes}");
-            lines.push(output::paint(Colour::Yellow, &output::wrapped(&text)));
-            is_same = false;
-        }
-    }
-    lines.extend(is_same.then(|| format!("Same verdicts as {baseline}.")));
+    lines.extend(comparison(project, request, papers));
     if size == Size::Smoke {
         lines.push(
             "Size smoke only checks that the code runs; its verdicts are not meaningful."
@@ -176,7 +134,7 @@ fn one_paper(
         statements = statement_rows(&results.statements());
         lines.extend((!statements.is_empty()).then(|| output::columns(&statements)));
         if let Some(full) = full_size_answer(project, paper) {
-            let text = format!("At size full, {} answers: {full}.", compared_with(project));
+            let text = format!("At size full, the answer is: {full}.");
             lines.push(output::wrapped(&text) + "\n");
         }
     }

@@ -1,7 +1,9 @@
-//! Formats the verdicts of single claims and statements.
+//! Formats the verdicts of single claims and statements, and their changes.
+
+use std::collections::{BTreeMap, BTreeSet};
 
 use harness_core::claims::{Claim, Criterion, Estimand, Finding, Part, PartState, Verdict};
-use harness_project::PaperRun;
+use harness_project::{PaperRun, Project, RunRequest};
 use harness_report::StatementRow;
 
 use crate::output::{self, Colour};
@@ -71,6 +73,61 @@ pub(crate) fn statement_rows(statements: &[StatementRow]) -> Vec<Vec<String>> {
         }
     }
     rows
+}
+
+/// Names the report that a run's verdicts are compared with.
+const fn baseline(project: &Project, paper: &PaperRun) -> &'static str {
+    match (project.is_release(), paper.has_commit) {
+        (true, _) => "the release",
+        (false, true) => "the committed report",
+        (false, false) => "the previous run",
+    }
+}
+
+/// Describes the changed verdicts in groups, such as `reproduced → inconclusive: C2, C4`; `None` if there are none.
+pub(crate) fn difference(project: &Project, paper: &PaperRun) -> Option<String> {
+    let mut groups: BTreeMap<(&str, &str), Vec<&str>> = BTreeMap::new();
+    for (claim, before, after) in paper.changed_verdicts() {
+        groups.entry((before, after)).or_default().push(claim);
+    }
+    let groups = groups
+        .iter()
+        .map(|((before, after), ids)| format!("{before} → {after}: {}", ids.join(", ")));
+    let changes = groups.collect::<Vec<_>>().join("; ");
+    let (slug, baseline) = (paper.paper.slug, baseline(project, paper));
+    (!changes.is_empty()).then(|| format!("{slug} differs from {baseline}: {changes}"))
+}
+
+/// Returns the lines that compare the verdicts with earlier ones.
+pub(crate) fn comparison(
+    project: &Project,
+    request: &RunRequest,
+    papers: &[PaperRun],
+) -> Vec<String> {
+    let (compared, new): (Vec<_>, Vec<_>) =
+        papers.iter().partition(|paper| !paper.committed.is_empty());
+    let differences = papers.iter().filter_map(|paper| difference(project, paper));
+    let paint = |text: String| output::paint(Colour::Yellow, &output::wrapped(&text));
+    let mut lines: Vec<String> = differences.map(paint).collect();
+    let mut findings = compared.iter().flat_map(|paper| &paper.claims);
+    let is_tested = findings.any(|finding| finding.verdict != Verdict::Untested);
+    if lines.is_empty() && is_tested && !request.is_variant() {
+        let names = compared.iter().map(|paper| baseline(project, paper));
+        let names = Vec::from_iter(names.collect::<BTreeSet<_>>()).join(" or ");
+        let mut text = format!("Same verdicts as {names}.");
+        let new = new.iter().filter(|paper| !paper.claims.is_empty());
+        let mut new: Vec<String> = new.map(|paper| paper.paper.slug.to_owned()).collect();
+        for paper in compared {
+            let ids = paper.claims.iter().map(|finding| &finding.claim);
+            let ids = ids.filter(|id| !paper.committed.contains_key(*id));
+            new.extend(ids.map(|id| format!("{}/{id}", paper.paper.slug)));
+        }
+        if !new.is_empty() {
+            text = format!("{text} New, so not compared: {}.", new.join(", "));
+        }
+        lines.push(output::wrapped(&text));
+    }
+    lines
 }
 
 const fn colour(verdict: Verdict) -> Colour {

@@ -1,6 +1,9 @@
 //! The name that selects the core papers.
 
+use std::fs;
+
 use anyhow::Result;
+use serde::Deserialize;
 
 use crate::error::usage_error;
 use crate::project::Project;
@@ -9,6 +12,19 @@ use crate::project::Project;
 pub const CORE: &str = "core";
 
 impl Project {
+    /// Returns the slugs of the core papers by rank, without validating any manifest.
+    pub fn core_slugs(&self) -> Vec<&'static str> {
+        let rank = |slug: &'static str| {
+            let text = fs::read_to_string(self.manifest_file(slug)).ok();
+            let text = text.filter(|text| text.contains("featured"))?;
+            Some((toml::from_str::<Ranked>(&text).ok()?.paper.featured, slug))
+        };
+        let papers = self.papers().iter();
+        let mut ranked: Vec<_> = papers.filter_map(|paper| rank(paper.slug)).collect();
+        ranked.sort_unstable();
+        ranked.into_iter().map(|(_, slug)| slug).collect()
+    }
+
     /// Replaces [`CORE`] in a list of slugs by the core papers.
     pub fn expand_core(&self, slugs: &[String]) -> Result<Vec<String>> {
         if self.has_paper(CORE) || !slugs.iter().any(|slug| slug == CORE) {
@@ -28,4 +44,15 @@ impl Project {
         expanded.dedup();
         Ok(expanded)
     }
+}
+
+/// The part of a manifest that gives its rank.
+#[derive(Deserialize)]
+struct Ranked {
+    paper: Rank,
+}
+
+#[derive(Deserialize)]
+struct Rank {
+    featured: u32,
 }

@@ -77,6 +77,22 @@ pub(crate) fn committed_reports(root: &Path, revision: &str) -> Option<Vec<u8>> 
     output(root, &archive, &[])
 }
 
+/// Returns the text of a file at `HEAD`. The path is relative to `root`, which may lie inside a repository.
+pub(crate) fn committed_text(root: &Path, path: &str) -> Option<String> {
+    git(root, "cat-file blob", &[&format!("HEAD:./{path}")])
+}
+
+/// Returns whether a committed file differs from its version at `HEAD`.
+pub(crate) fn is_modified(root: &Path, path: &str) -> bool {
+    git(root, "diff --name-only HEAD --", &[path]).is_some_and(|names| !names.is_empty())
+}
+
+/// Returns Git's hash of a folder at `HEAD`; empty if the folder is not committed.
+pub(crate) fn committed_hash(root: &Path, path: &str) -> String {
+    let object = format!("HEAD:./{path}");
+    git(root, "rev-parse --verify --quiet", &[&object]).unwrap_or_default()
+}
+
 /// Returns a report's data and provenance at `HEAD` as a tar archive, and the text of `manifest` in the
 /// last commit that changed the data. Both paths are relative to `root`.
 pub(crate) fn report_with_manifest(

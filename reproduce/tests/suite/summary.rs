@@ -1,6 +1,7 @@
 //! The terminal summary, sequential runs, search and the cached website.
 
 use std::fs;
+use std::process::Command;
 
 use crate::own_programs::Folder;
 use crate::world::{World, json};
@@ -85,7 +86,7 @@ fn the_summary_answers_and_names_the_command_that_decides() {
     let verbose = folder.succeed(&["run", "--verbose"]);
     assert!(verbose.contains("The mean is small"), "{verbose}");
     assert!(
-        verbose.contains("Same verdicts as the committed report."),
+        verbose.contains("Same verdicts as the previous run."),
         "{verbose}"
     );
 
@@ -201,4 +202,62 @@ fn open_updates_the_site_to_what_a_full_build_gives() {
             .lines()
             .all(|line| with_variant.contains(line))
     );
+}
+
+#[test]
+fn committed_means_the_head_of_git() {
+    let folder = alternating(MANIFEST);
+    let git = |arguments: &str| {
+        let mut command = Command::new("git");
+        command.args(["-c", "user.name=test", "-c", "user.email=test@localhost"]);
+        let output = command
+            .current_dir(folder.path())
+            .args(arguments.split(' '))
+            .output();
+        assert!(output.expect("git starts").status.success(), "{arguments}");
+    };
+    git("init --quiet");
+    folder.succeed(&["run"]);
+    assert!(!folder.succeed(&["run"]).contains("committed"));
+    git("add reports");
+    git("commit --quiet --message first");
+    assert!(
+        folder
+            .succeed(&["run"])
+            .contains("Same verdicts as the committed report.")
+    );
+    folder.write(
+        "paper.toml",
+        &MANIFEST.replace("centre = 1 }", "centre = -100 }"),
+    );
+    for _ in 0..2 {
+        let (code, text, _) = folder.run(&["run"]);
+        assert!(
+            text.contains("differs from the committed report: inconclusive →"),
+            "{text}"
+        );
+        assert!(code == Some(1) && !text.contains("Same verdicts"), "{text}");
+    }
+    let (_, _, warning) = folder.run(&["verify"]);
+    assert!(warning.contains("differ from those in Git"), "{warning}");
+    git("commit --quiet --all --message second");
+    assert!(
+        folder
+            .succeed(&["run"])
+            .contains("Same verdicts as the committed report.")
+    );
+}
+
+#[test]
+fn the_list_marks_the_core_papers() {
+    let world = World::new();
+    let marked = |text: &str| -> Vec<String> {
+        let slugs = text.lines().filter_map(|line| line.split_once(" *"));
+        slugs.map(|(slug, _)| slug.to_owned()).collect()
+    };
+    let (all, core) = (world.succeed(&["list"]), world.succeed(&["list", "core"]));
+    let expected = "mspd sparsified-sgd lpi-gd sgd-max-margin resnet-scaling";
+    assert_eq!(marked(&all).join(" "), expected);
+    assert_eq!(marked(&core), marked(&all));
+    assert!(all.contains("swalp") && !core.contains("swalp"), "{core}");
 }

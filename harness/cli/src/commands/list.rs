@@ -10,11 +10,14 @@ use crate::output;
 use crate::session::Session;
 use crate::summary::citation;
 
-/// Lists all papers briefly, or the named ones with their experiments and claims.
+/// Lists all papers or the core ones briefly, or the named ones with their experiments and claims.
 pub(crate) fn list(session: &Session, slugs: &[String]) -> Result<Status> {
     let project = session.project()?;
+    let named = project.expand_core(slugs)?;
+    let is_brief = slugs.is_empty() || slugs.len() == 1 && named != slugs;
+    let mut papers = project.outlines(&named)?;
+    let core = project.core_slugs();
     // `reproduce race` lists the races.
-    let mut papers = project.outlines(slugs)?;
     let races = project.races()?;
     papers.retain(|(slug, _)| !slugs.is_empty() || !races.contains(slug));
     if session.json {
@@ -22,19 +25,23 @@ pub(crate) fn list(session: &Session, slugs: &[String]) -> Result<Status> {
             json!({
                 "slug": slug, "title": outline.paper.title, "year": outline.paper.year,
                 "experiments": outline.experiments, "claims": outline.claims,
+                "core": core.contains(slug),
             })
         });
         let papers: Vec<_> = papers.collect();
         output::json(&json!({ "schema": 1, "papers": papers }))?;
-    } else if slugs.is_empty() {
+    } else if is_brief {
+        let rank = |slug: &str| core.iter().position(|other| *other == slug);
+        papers.sort_by_key(|(slug, _)| rank(slug).unwrap_or(core.len()));
         let mut rows = vec![
             ["paper", "year", "claims", "title"]
                 .map(str::to_owned)
                 .to_vec(),
         ];
         for (slug, outline) in papers {
+            let mark = if core.contains(&slug) { " *" } else { "" };
             rows.push(vec![
-                slug.to_owned(),
+                format!("{slug}{mark}"),
                 outline
                     .paper
                     .year
@@ -45,6 +52,10 @@ pub(crate) fn list(session: &Session, slugs: &[String]) -> Result<Status> {
             ]);
         }
         output::line(output::columns(&rows).trim_end())?;
+        if !core.is_empty() {
+            let call = project.call();
+            output::line(&format!("\n* Core paper; `{call} core` runs them all."))?;
+        }
     } else {
         project.load(slugs)?.iter().try_for_each(print_details)?;
     }

@@ -10,7 +10,8 @@ use crate::args::RunArguments;
 use crate::exit::Status;
 use crate::output;
 use crate::session::Session;
-use crate::summary::{changes, compared_with, summary};
+use crate::summary::summary;
+use crate::verdicts::difference;
 
 /// Runs the selected cells, or prints the plan.
 pub(crate) fn run(session: &Session, arguments: RunArguments) -> Result<Status> {
@@ -42,17 +43,10 @@ pub(crate) fn run_request(session: &Session, request: &RunRequest) -> Result<Sta
     }
     let outcome = project.run(request)?;
     // The text summary includes these.
-    for paper in outcome
-        .papers
-        .iter()
-        .filter(|_| session.quiet || session.json)
-    {
-        let (slug, changes) = (paper.paper.slug, changes(paper));
-        if !changes.is_empty() {
-            output::error_line(&format!(
-                "{slug} differs from {}: {changes}",
-                compared_with(project)
-            ));
+    if session.quiet || session.json {
+        let papers = outcome.papers.iter();
+        for line in papers.filter_map(|paper| difference(project, paper)) {
+            output::error_line(&line);
         }
     }
     let printed = summary(session, &outcome)?;

@@ -17,7 +17,7 @@ use crate::own_data::DataArgument;
 use crate::provenance::cpu;
 use crate::selection::{Selected, Selection};
 use crate::variant;
-use crate::verdicts::{Verdicts, verdicts};
+use crate::verdicts::Baseline;
 
 /// Evaluates the claims and writes the reports.
 pub(super) fn conclude(
@@ -34,10 +34,10 @@ pub(super) fn conclude(
     let (size, summary) = (request.size, execution.summary);
     // Read them first: the new reports may replace them.
     let committed = |paper: &Selected| match request.own_command() {
-        Some(_) => Verdicts::new(),
-        None => verdicts(&project.reports(size).join(paper.paper.slug)),
+        Some(_) => Baseline::default(),
+        None => Baseline::read(project, size, paper.paper.slug),
     };
-    let committed: Vec<Verdicts> = selection.papers.iter().map(committed).collect();
+    let committed = par_map(&selection.papers, committed);
     let selection = quoting_full_size(destination, selection);
     let write = |paper| destination.write(paper, selection.root_seed, &execution);
     let ((revision, dirty), written) =
@@ -96,7 +96,8 @@ pub(super) fn conclude(
             runs,
             report,
             claims: findings,
-            committed,
+            committed: committed.verdicts,
+            has_commit: committed.is_committed,
             is_own: destination.is_committed,
             replaced: replaced.clone(),
             folder,

@@ -7,6 +7,7 @@ use harness_engine::LastRun;
 
 use crate::layout::COMMITTED;
 use crate::project::Project;
+use crate::provenance::committed_hash;
 use crate::request::RunRequest;
 
 impl Project {
@@ -26,7 +27,11 @@ impl Project {
         }
         let (root, store) = (&self.root, self.store());
         let program = fs::metadata(std::env::current_exe().ok()?).ok()?;
-        let facts = format!("{} {:?}", program.len(), program.modified().ok()?);
+        let mut facts = format!("{} {:?}", program.len(), program.modified().ok()?);
+        if !self.is_release() {
+            // The run compares its verdicts with those in Git.
+            facts += &committed_hash(root, &format!("reports/{}", size.name()));
+        }
         let mut reads = vec![
             self.datasets(),
             root.join("reports"),

@@ -72,8 +72,10 @@ pub struct PaperRun {
     pub report: Report,
     /// The verdict of each claim.
     pub claims: Vec<JudgedClaim>,
-    /// The verdicts of the committed report before this run; empty if there is none.
+    /// The verdicts of the report in Git's `HEAD` or the release, or else of the previous run; empty if there is none.
     pub committed: Verdicts,
+    /// Whether [`Self::committed`] comes from Git or the release.
+    pub has_commit: bool,
     /// Whether these are the paper's own cells at a committed size.
     pub is_own: bool,
     /// The datasets that the user replaced.

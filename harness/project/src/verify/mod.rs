@@ -98,6 +98,7 @@ fn verify(
     let mut missing = Vec::new();
     papers.retain(|loaded| {
         let slug = loaded.paper.slug;
+        crate::verdicts::warn_if_rewritten(project, size, slug);
         let has_report = committed_folder(project, size, slug).is_dir();
         missing.extend((!has_report).then_some(slug));
         has_report

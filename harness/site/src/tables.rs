@@ -1,6 +1,6 @@
 //! Responsive tables: on a phone, tables of sentences and wide tables are stacked.
 
-use pulldown_cmark::{Event, Tag, TagEnd};
+use pulldown_cmark::{Alignment, Event, Tag, TagEnd};
 
 use crate::formula::unbreakable;
 use crate::html::escaped;
@@ -20,6 +20,7 @@ pub(crate) struct Tables {
     labels: Vec<String>,
     /// The current column in the body of a stacked table.
     column: Option<usize>,
+    alignments: Vec<Alignment>,
 }
 
 impl Tables {
@@ -31,7 +32,8 @@ impl Tables {
         out: &mut Vec<Event<'e>>,
     ) -> Option<Event<'e>> {
         match event {
-            Event::Start(Tag::Table(_)) => {
+            Event::Start(Tag::Table(ref alignments)) => {
+                self.alignments.clone_from(alignments);
                 self.labels = labels(rest);
                 let stacked = if self.labels.is_empty() {
                     ""
@@ -56,8 +58,12 @@ impl Tables {
                 let column = self.column.as_mut()?;
                 let label = self.labels.get(*column).filter(|label| !label.is_empty());
                 let label = label.map(|label| format!(" data-label=\"{}\"", escaped(label)));
+                let class = match self.alignments.get(*column) {
+                    Some(Alignment::Right) => " class=\"right\"",
+                    _ => "",
+                };
                 *column += 1;
-                out.push(raw(format!("<td{}>", label.unwrap_or_default())));
+                out.push(raw(format!("<td{class}{}>", label.unwrap_or_default())));
             }
             Event::End(TagEnd::TableCell) if self.column.is_some() => {
                 out.push(raw("</td>".to_owned()));

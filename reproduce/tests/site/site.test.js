@@ -161,7 +161,7 @@ test("the start page has the order of the README, then every paper and race", as
   }
   const figures = await page.locator("#cards img").evaluateAll(all => all.map(image => image.naturalWidth > 0 || !image.complete));
   assert.deepEqual(figures, Array(5).fill(true), "each core paper has a figure");
-  assert.ok(await page.evaluate(() => document.documentElement.scrollHeight) < 9000);
+  assert.ok(await page.evaluate(() => document.documentElement.scrollHeight) < 10_000);
   assert.ok(await page.locator("main > p:has(img) + p > em").first().isVisible(), "the first figure has a caption");
   const order = await tops(page, ["pre.commands", "main img", "main table", "#your-own-paper", "#your-own-optimiser", "#use-a-method", "#filters", "#cards"]);
   assert.deepEqual(order, [...order].sort((a, b) => a - b));

@@ -1,8 +1,9 @@
 //! Reads the estimates that Criterion writes to disk.
 
+use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 use serde::{Deserialize, Serialize};
 
@@ -47,6 +48,34 @@ pub struct Estimates {
     pub outdated: Vec<String>,
 }
 
+/// An estimate with the circumstances of its run.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Timing {
+    /// The result.
+    pub estimate: Estimate,
+    /// The time at which the result was written.
+    pub written: SystemTime,
+    /// What the benchmark recorded; `None` if it did not use the `criterion_main!` of `harness-tools`.
+    pub recorded: Option<Recorded>,
+}
+
+/// The state of the repository and the machine when a benchmark started.
+#[derive(Clone, Debug, Deserialize)]
+#[non_exhaustive]
+pub struct Recorded {
+    /// The commit; empty outside a repository.
+    pub commit: String,
+    /// The commit's date.
+    pub date: String,
+    /// The output of `git status --porcelain`.
+    pub status: String,
+    /// The first entry of `/proc/cpuinfo`.
+    pub cpuinfo: String,
+    /// The text of the estimates that this describes.
+    estimates: String,
+}
+
 #[derive(Deserialize)]
 struct BenchmarkFile {
     full_id: String,
@@ -84,26 +113,45 @@ struct Bounds {
 /// # Errors
 /// Fails if there are no estimates, or a file is unreadable or malformed.
 pub fn read(folder: &Path) -> Result<Estimates, PerformanceError> {
+    let (current, outdated) = read_timings(folder)?;
+    let current = current.into_iter().map(|timing| timing.estimate).collect();
+    Ok(Estimates { current, outdated })
+}
+
+/// Returns the timings of the latest run under `folder`, and the names of the older ones. Both are sorted by name.
+///
+/// # Errors
+/// Fails like [`read`].
+pub fn read_timings(folder: &Path) -> Result<(Vec<Timing>, Vec<String>), PerformanceError> {
     let mut found = Vec::new();
     for path in files_below(folder, &|path| path.ends_with("new/estimates.json"))? {
         let written = path.metadata().and_then(|data| data.modified());
-        found.push((written.map_err(PerformanceError::io("read", &path))?, path));
+        let recorded: Option<Recorded> = json(&path.with_file_name("origin.json")).ok();
+        let text = fs::read_to_string(&path).unwrap_or_default();
+        found.push(Timing {
+            written: written.map_err(PerformanceError::io("read", &path))?,
+            estimate: estimate(&path)?,
+            recorded: recorded.filter(|recorded| recorded.estimates == text),
+        });
     }
-    let Some(newest) = found.iter().map(|(written, _)| *written).max() else {
+    found.sort_by_key(|timing| timing.written);
+    let Some(newest) = found.last().map(|timing| timing.written) else {
         return Err(PerformanceError::NoEstimates(folder.to_owned()));
     };
-    let mut estimates = Estimates::default();
-    for (written, path) in found {
-        let estimate = estimate(&path)?;
-        if newest.duration_since(written).unwrap_or_default() > MAX_RUN_DURATION {
-            estimates.outdated.push(estimate.bench);
+    // After a change of its declared work, a benchmark has two folders. The newer one counts.
+    let named = found
+        .into_iter()
+        .map(|timing| (timing.estimate.bench.clone(), timing));
+    let (mut by_name, mut outdated, mut current) = (BTreeMap::new(), Vec::new(), Vec::new());
+    by_name.extend(named);
+    for (name, timing) in by_name {
+        if newest.duration_since(timing.written).unwrap_or_default() > MAX_RUN_DURATION {
+            outdated.push(name);
         } else {
-            estimates.current.push(estimate);
+            current.push(timing);
         }
     }
-    estimates.current.sort_by(|a, b| a.bench.cmp(&b.bench));
-    estimates.outdated.sort_unstable();
-    Ok(estimates)
+    Ok((current, outdated))
 }
 
 fn estimate(path: &Path) -> Result<Estimate, PerformanceError> {

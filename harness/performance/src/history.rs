@@ -71,6 +71,11 @@ impl Row {
         median.iter().all(|time| time.is_finite() && *time > 0.0)
     }
 
+    /// Returns whether this row timed the given workload. Times of different workloads are not comparable.
+    pub fn has_workload(&self, elements: u64, work: &str) -> bool {
+        self.elements == elements && self.work == work
+    }
+
     /// Returns the median with its confidence interval, in seconds.
     pub fn median(&self) -> Interval {
         Interval {
@@ -167,6 +172,13 @@ impl History {
             .filter(|row| row.saved)
             .last()
             .map(|row| row.point.as_str())
+    }
+
+    /// Like [`Self::last_saved`], but returns the last saved timing of one benchmark, whichever point has it.
+    pub fn last_saved_row(&self, bench: &str, cpu: &str, before: &str) -> Option<&Row> {
+        let rows = self.rows.iter().filter(|row| row.cpu == cpu);
+        let earlier = rows.take_while(|row| row.point != before);
+        earlier.filter(|row| row.saved && row.bench == bench).last()
     }
 }
 

@@ -48,6 +48,8 @@ pub(crate) struct RenderedNote {
 /// The measured medians, and the origins of those that a note has used.
 struct Measurements {
     medians: BTreeMap<String, (f64, u64, Origin)>,
+    /// The processor of each median.
+    cpus: BTreeMap<String, String>,
     used: Mutex<BTreeSet<Origin>>,
 }
 
@@ -65,7 +67,7 @@ impl Measurements {
     }
 }
 
-/// Renders the notes. Returns none if nothing was measured.
+/// Renders the notes with the last row of each benchmark. Returns none if nothing was measured.
 pub(crate) fn render_notes(
     notes: &[Note],
     rows: &[&Row],
@@ -86,6 +88,10 @@ fn render_note(note: &Note, rows: &[&Row]) -> Result<RenderedNote, PerformanceEr
     };
     let measurements = Arc::new(Measurements {
         medians: rows.iter().map(median).collect(),
+        cpus: rows
+            .iter()
+            .map(|row| (row.bench.clone(), row.cpu.clone()))
+            .collect(),
         used: Mutex::default(),
     });
     let times = measurements.clone();
@@ -100,6 +106,9 @@ fn render_note(note: &Note, rows: &[&Row]) -> Result<RenderedNote, PerformanceEr
     });
     let times = measurements.clone();
     environment.add_function("ratio", move |numerator: String, denominator: String| {
+        if times.cpus.get(&numerator) != times.cpus.get(&denominator) {
+            return NOT_MEASURED.to_owned();
+        }
         times.format(&numerator, |numerator, _| {
             times.format(&denominator, |denominator, _| {
                 quantity::digits(numerator / denominator)

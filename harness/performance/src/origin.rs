@@ -27,8 +27,14 @@ impl fmt::Display for Origin {
     }
 }
 
-/// Formats origins as `on … at … and on … at …`.
+/// Formats one origin in full, and several as their dates and number.
 pub(crate) fn list(origins: &BTreeSet<Origin>) -> String {
-    let texts: Vec<String> = origins.iter().map(Origin::to_string).collect();
-    texts.join(" and ")
+    let (Some(first), Some(last)) = (origins.first(), origins.last()) else {
+        return String::new();
+    };
+    match (origins.len(), &first.date, &last.date) {
+        (1, ..) => first.to_string(),
+        (count, from, to) if from == to => format!("on {from} at {count} revisions"),
+        (count, from, to) => format!("between {from} and {to} at {count} revisions"),
+    }
 }

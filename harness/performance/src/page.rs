@@ -1,22 +1,21 @@
 //! The performance report, a pure function of its data files and the papers' notes.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::path::Path;
 
 use minijinja::value::Serde;
 use serde::Serialize;
 
 use crate::PerformanceError;
-use crate::change::Change;
-use crate::estimates::Interval;
 use crate::history::{History, Row};
 use crate::instructions::{ALLOWED_GROWTH, Counts};
-use crate::limits::{Limits, MACHINE, Reached};
+use crate::kernels::{self, BenchmarkGroup, group_and_name};
+use crate::limits::{Limits, MACHINE};
 use crate::notes::{self, Note};
 use crate::origin::{self, Origin};
 use crate::peers::PeerTime;
-use crate::quantity;
 use crate::seconds::ExperimentSeconds;
+use crate::summary::Summary;
 use crate::template::{environment, template_error};
 use crate::trend::{Trend, TrendPoint};
 
@@ -74,11 +73,12 @@ pub struct Report {
 #[derive(Serialize)]
 struct TemplateData<'a> {
     point: Option<&'a Row>,
-    baseline: Option<&'a str>,
+    summary: &'a Summary,
     /// The allowed growth of an instruction count in per cent.
     growth: f64,
     machine: Vec<[String; 2]>,
     machine_measured: String,
+    machine_cpu: &'a str,
     groups: Vec<BenchmarkGroup<'a>>,
     notes: Vec<String>,
     seconds: &'a [ExperimentSeconds],
@@ -87,23 +87,6 @@ struct TemplateData<'a> {
     plain: Vec<&'a PeerTime>,
     instructions: &'a Counts,
     trend: Vec<TrendPoint<'a>>,
-}
-
-/// The benchmarks of a crate that were measured together.
-#[derive(Serialize)]
-struct BenchmarkGroup<'a> {
-    name: &'a str,
-    measured: String,
-    rows: Vec<Kernel<'a>>,
-}
-
-#[derive(Serialize)]
-struct Kernel<'a> {
-    name: &'a str,
-    median: Interval,
-    elements: u64,
-    reached: Reached,
-    change: String,
 }
 
 /// Renders all pages as one text, without the trend.
@@ -122,15 +105,45 @@ pub fn render(input: &Input<'_>) -> Result<Page, PerformanceError> {
 /// # Errors
 /// Fails if a note is not a valid template.
 pub fn render_report(input: &Input<'_>, trend: &Trend) -> Result<Report, PerformanceError> {
-    let last = input.history.rows().last();
-    let rows = last.map_or_else(Vec::new, |last| newest_rows(input.history, last));
-    let baseline = last.and_then(|last| input.history.last_saved(&last.cpu, &last.point));
-    let limits = Limits::of(rows.iter().copied());
-    let notes = notes::render_notes(input.notes, &rows)?;
+    render_pages(input, trend, &Summary::default())
+}
+
+/// Like [`render_report`], with the trend, timings of releases and known slowdowns in `folder`. The front page opens
+/// with a row for each of the `core` papers.
+///
+/// # Errors
+/// Fails if a file is malformed, or a note is not a valid template.
+pub fn render_folder(
+    input: &Input<'_>,
+    folder: &Path,
+    core: &[&str],
+) -> Result<Report, PerformanceError> {
+    let summary = Summary::read(input, folder, core)?;
+    let mut report = render_pages(input, &Trend::read(folder)?, &summary)?;
+    report
+        .files
+        .extend(summary.chart.map(|svg| ("releases.svg", svg)));
+    Ok(report)
+}
+
+fn render_pages(
+    input: &Input<'_>,
+    trend: &Trend,
+    summary: &Summary,
+) -> Result<Report, PerformanceError> {
+    let rows = kernels::newest(input.history.rows().iter());
+    let point = kernels::main_processor(&rows);
+    let on_main = point.map_or_else(Vec::new, |main| {
+        kernels::newest_on(input.history, &main.cpu)
+    });
+    // The notes compare timings, so they prefer those of one processor.
+    let notes = notes::render_notes(input.notes, &[&rows[..], &on_main].concat())?;
     let is_machine_benchmark = |row: &&Row| row.bench.starts_with(MACHINE);
-    let (machine_rows, kernels): (Vec<&Row>, Vec<&Row>) =
-        rows.into_iter().partition(is_machine_benchmark);
-    let machine_rows = machine_rows.iter();
+    let (peaks, kernels): (Vec<&Row>, Vec<&Row>) = rows.into_iter().partition(is_machine_benchmark);
+    let calibrated = kernels::main_processor(&peaks);
+    let peaks = calibrated.map_or_else(Vec::new, |row| kernels::newest_on(input.history, &row.cpu));
+    let machine_rows = peaks.iter().copied().filter(is_machine_benchmark);
+    let limits = Limits::of(machine_rows.clone());
     let machine_origins = machine_rows.map(|row| Origin::new(&row.date, &row.revision));
     let mut origins = BTreeSet::new();
     for (note, rendered) in input.notes.iter().zip(&notes) {
@@ -154,12 +167,13 @@ pub fn render_report(input: &Input<'_>, trend: &Trend) -> Result<Report, Perform
     let optimised_origins = optimised.iter();
     let optimised_origins = optimised_origins.map(|row| Origin::new(&row.date, &row.revision));
     let values = TemplateData {
-        point: last,
-        baseline,
+        point,
+        summary,
         growth: 100.0 * ALLOWED_GROWTH,
-        machine: machine(&limits),
+        machine: kernels::machine(&limits),
+        machine_cpu: calibrated.map_or("", |row| &row.cpu),
         machine_measured: origin::list(&machine_origins.collect()),
-        groups: groups(input, &kernels, &limits, baseline),
+        groups: kernels::groups(input.history, &kernels),
         notes: notes.into_iter().map(|note| note.text).collect(),
         seconds: input.seconds,
         optimised_measured: origin::list(&optimised_origins.collect()),
@@ -176,85 +190,4 @@ pub fn render_report(input: &Input<'_>, trend: &Trend) -> Result<Report, Perform
     }
     files.extend(trend.chart()?.map(|svg| ("trend.svg", svg)));
     Ok(Report { files, origins })
-}
-
-/// Returns the newest row of each benchmark in the last point or its baseline.
-fn newest_rows<'a>(history: &'a History, last: &'a Row) -> Vec<&'a Row> {
-    let baseline = history.last_saved(&last.cpu, &last.point);
-    let mut benches: BTreeSet<&str> = BTreeSet::new();
-    for name in [Some(last.point.as_str()), baseline].into_iter().flatten() {
-        benches.extend(history.point(name, &last.cpu).map(|row| row.bench.as_str()));
-    }
-    let newest = |bench: &&str| {
-        let is_match = |row: &&Row| row.cpu == last.cpu && row.bench == *bench;
-        history.rows().iter().rfind(is_match)
-    };
-    benches.iter().filter_map(newest).collect()
-}
-
-fn machine(limits: &Limits<'_>) -> Vec<[String; 2]> {
-    let triads = limits.bandwidth.iter().map(|(size, rate)| {
-        let label = format!("triad over {}", quantity::bytes(*size));
-        [label, quantity::rate(*rate, "B")]
-    });
-    let others = [
-        ("operations/multiply-add-f64", "multiply and add, f64"),
-        ("operations/multiply-add-f32", "multiply and add, f32"),
-        ("operations/fused-f64", "FMA, f64 (for reference)"),
-        ("operations/fused-f32", "FMA, f32 (for reference)"),
-        ("functions/exp", "one exp"),
-        ("functions/tanh", "one tanh"),
-    ];
-    let others = others.into_iter().filter_map(|(name, label)| {
-        let rate = *limits.rates.get(name)?;
-        let measured = if name.starts_with("functions/") {
-            quantity::time(1.0 / rate)
-        } else {
-            quantity::rate(rate, "flop")
-        };
-        Some([label.to_owned(), measured])
-    });
-    triads.chain(others).collect()
-}
-
-/// Splits a benchmark's name into its crate and the rest.
-fn group_and_name(row: &Row) -> (&str, &str) {
-    row.bench.split_once('/').unwrap_or(("other", &row.bench))
-}
-
-fn groups<'a>(
-    input: &Input<'_>,
-    rows: &[&'a Row],
-    limits: &Limits<'_>,
-    baseline: Option<&str>,
-) -> Vec<BenchmarkGroup<'a>> {
-    let mut groups: BTreeMap<(&str, Origin), Vec<Kernel<'_>>> = BTreeMap::new();
-    for row in rows {
-        let (group, name) = group_and_name(row);
-        let change = baseline.filter(|point| *point != row.point).map(|point| {
-            let mut rows = input.history.point(point, &row.cpu);
-            match rows.find(|before| before.bench == row.bench) {
-                Some(before) => {
-                    quantity::percent(Change::between(before.median(), row.median()).value)
-                }
-                None => "new".to_owned(),
-            }
-        });
-        let key = (group, Origin::new(&row.date, &row.revision));
-        groups.entry(key).or_default().push(Kernel {
-            name,
-            median: row.median(),
-            elements: row.elements,
-            reached: limits.reached(row).unwrap_or_default(),
-            change: change.unwrap_or_default(),
-        });
-    }
-    let groups = groups
-        .into_iter()
-        .map(|((name, origin), rows)| BenchmarkGroup {
-            name,
-            measured: origin.to_string(),
-            rows,
-        });
-    groups.collect()
 }

@@ -38,6 +38,12 @@ pub(crate) fn percent(fraction: f64) -> String {
     format!("{:+.1} %", 100.0 * fraction)
 }
 
+/// Formats a ratio of times, such as `0.81×` or `0.014×`.
+pub(crate) fn ratio(value: f64) -> String {
+    let decimals = if value < 0.0995 { 3 } else { 2 };
+    format!("{value:.decimals$}×")
+}
+
 /// Formats three significant digits, without an exponent.
 pub(crate) fn digits(value: f64) -> String {
     match value.abs() {

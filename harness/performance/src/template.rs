@@ -21,6 +21,7 @@ pub(crate) fn environment(path: &Path) -> Result<Environment<'static>, Performan
     environment.set_syntax(syntax);
     environment.add_filter("time", quantity::time);
     environment.add_filter("digits", quantity::digits);
+    environment.add_filter("ratio", quantity::ratio);
     Ok(environment)
 }
 

@@ -123,43 +123,24 @@ impl Trend {
         steps
     }
 
-    /// Returns each current benchmark's counts relative to its last, newest first, as far back as
-    /// they are comparable.
-    fn curves(&self) -> Vec<Vec<f64>> {
-        let points = self.points();
-        let links = points.windows(2).rev();
-        let links: Vec<_> = links.map(|pair| ratios(pair[0], pair[1])).collect();
-        let curve = |row: &Row| {
-            let mut curve = vec![1.0];
-            for ratio in links.iter().map_while(|link| link.get(row.bench.as_str())) {
-                curve.push(curve[curve.len() - 1] * ratio);
-            }
-            curve
-        };
-        let last = points.last().copied().unwrap_or_default();
-        last.iter().map(curve).collect()
-    }
-
-    /// Draws the index and all curves on a logarithmic axis, as SVG. Needs two points.
+    /// Draws the index on a logarithmic axis, as SVG. Needs two points.
     pub(crate) fn chart(&self) -> Result<Option<String>, PerformanceError> {
         #[derive(Serialize)]
         struct Chart<'a> {
             steps: &'a [TrendPoint<'a>],
             columns: Vec<String>,
             ticks: Vec<(String, String)>,
-            curves: Vec<String>,
             index: String,
         }
 
-        let (steps, curves) = (self.steps(), self.curves());
+        let steps = self.steps();
         if steps.len() < 2 {
             return Ok(None);
         }
         let index: Vec<f64> = steps.iter().rev().map(|step| step.index).collect();
-        let logs = curves.iter().flatten().chain(&index);
-        let logs = logs.map(|value| libm::log2(*value));
-        let low = logs.clone().fold(0.0, f64::min).floor();
-        let high = logs.fold(1.0, f64::max).ceil();
+        let logs = index.iter().map(|value| libm::log2(*value));
+        let low = (logs.clone().fold(0.0, f64::min) + 1e-9).floor();
+        let high = (logs.fold(1.0, f64::max) - 1e-9).ceil();
         let last = steps.len() - 1;
         let x = |step: usize| format!("{:.1}", 50.0 + 380.0 * step as f64 / last as f64);
         let y = |log: f64| format!("{:.1}", 280.0 - 230.0 * (log - low) / (high - low));
@@ -176,7 +157,6 @@ impl Trend {
             ticks: ticks
                 .map(|log| (y(log), format!("{}×", libm::exp2(log))))
                 .collect(),
-            curves: curves.iter().map(line).collect(),
             index: line(&index),
         };
         let (name, template) = (
@@ -215,12 +195,11 @@ mod tests {
         ]);
         near(&indices(&trend), &[1.0, 0.5, 1.0], 1e-12);
         let chart = trend.chart().expect("a template").expect("three points");
-        // The axis runs from 1/8 to 4, at 46 pixels per doubling.
-        let index = r#"points="430.0,142.0 240.0,188.0 50.0,142.0""#;
+        // The axis runs from ½ to 2, at 115 pixels per doubling.
+        let index = r#"points="430.0,165.0 240.0,280.0 50.0,165.0""#;
         assert!(chart.contains(index), "{chart}");
         trend.rows[6].comparable = false;
         near(&indices(&trend), &[2.0, 1.0, 1.0], 1e-12);
-        assert_eq!(trend.curves()[1].len(), 1);
     }
 
     #[test]

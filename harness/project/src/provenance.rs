@@ -4,7 +4,7 @@ use std::io::Read;
 use std::path::Path;
 use std::process::{Command, Stdio};
 use std::sync::mpsc;
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 /// The time limit for git, counted in polls so that a suspended process does not time out.
 const TIMEOUT: Duration = Duration::from_secs(10);
@@ -29,6 +29,34 @@ pub(crate) fn revision(root: &Path) -> (String, bool) {
     let revision = git(root, "rev-parse HEAD", &[]).unwrap_or_default();
     let changes = git(root, "status --porcelain -- .", &OUTPUTS);
     (revision, changes.is_none_or(|text| !text.is_empty()))
+}
+
+/// Returns whether the output of `git status --porcelain` names anything that a run does not write.
+pub(crate) fn is_dirty(status: &str) -> bool {
+    let mut paths = status.lines().filter_map(|line| line.get(3..));
+    paths.any(|path| {
+        let mut outputs = OUTPUTS.iter().map(|output| output.trim_start_matches(":!"));
+        !outputs.any(|output| Path::new(path.trim_matches('"')).starts_with(output))
+    })
+}
+
+/// Returns the time of the last commit or of the last edit to a source file, whichever is later; `None` outside a
+/// repository.
+pub(crate) fn last_change(root: &Path) -> Option<SystemTime> {
+    let files = git(
+        root,
+        "ls-files -z --cached --others --exclude-standard -- . :!target",
+        &OUTPUTS,
+    )?;
+    let files = files.split('\0').filter(|file| !file.is_empty());
+    let edits = files.filter_map(|file| root.join(file).metadata().ok()?.modified().ok());
+    let commit = git(root, "log -1 --format=%ct -- .", &OUTPUTS).and_then(|text| text.parse().ok());
+    let commit = commit.map(|seconds| SystemTime::UNIX_EPOCH + Duration::from_secs(seconds));
+    // A time in the future would reject every timing.
+    edits
+        .chain(commit)
+        .filter(|time| time.elapsed().is_ok())
+        .max()
 }
 
 /// Returns whether `root` is the top level of a repository.
@@ -172,7 +200,7 @@ pub(crate) fn cpu() -> String {
 }
 
 /// Names the first processor in the text of `/proc/cpuinfo`. Arm processors have only numeric codes.
-fn cpu_in(text: &str) -> Option<String> {
+pub(crate) fn cpu_in(text: &str) -> Option<String> {
     let field = |name: &str| {
         let value = text.lines().find_map(|line| line.strip_prefix(name))?;
         Some(value.trim_start_matches([' ', '\t', ':']))

@@ -3,4 +3,28 @@
 //! They are ordinary dependencies of this crate, so that building the command and building the
 //! benchmarks resolve to the same features and nothing is compiled twice.
 
-pub use {criterion, gungraun, insta};
+mod origin;
+
+pub use {gungraun, insta};
+
+#[doc(hidden)]
+pub use origin::recording_origin;
+
+/// The criterion crate, with a `criterion_main!` that records the revision and processor of each timing.
+pub mod criterion {
+    pub use ::criterion::*;
+
+    pub use crate::main_with_origin as criterion_main;
+}
+
+/// Defines a `main` function that runs these criterion groups, and records where their timings come from.
+#[doc(hidden)]
+#[macro_export]
+macro_rules! main_with_origin {
+    ($($group:path),+ $(,)*) => {
+        fn main() {
+            $($crate::recording_origin($group);)+
+            $crate::criterion::Criterion::default().configure_from_args().final_summary();
+        }
+    };
+}

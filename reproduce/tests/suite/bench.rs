@@ -2,6 +2,8 @@
 
 use std::fs;
 use std::path::Path;
+use std::process::Command;
+use std::time::{Duration, SystemTime};
 
 use crate::own_programs::Folder;
 use crate::world::World;
@@ -212,4 +214,69 @@ fn the_time_of_a_first_run_is_judged_by_recorded_seconds() {
     // Two of six cells.
     let third = folder.succeed(&[&plan[..], &["--set", "start=2"]].concat());
     assert!(third.contains("about 40 minutes"), "{third}");
+}
+
+#[test]
+fn a_timing_keeps_its_own_revision_and_processor() {
+    let world = World::new();
+    for arguments in [
+        "init --quiet",
+        "add README.md papers",
+        "commit --quiet --message first",
+    ] {
+        let mut git = Command::new("git");
+        git.args(["-c", "user.name=test", "-c", "user.email=test@localhost"]);
+        let status = git
+            .current_dir(world.path())
+            .args(arguments.split(' '))
+            .status();
+        assert!(status.expect("git starts").success(), "{arguments}");
+    }
+    estimate(&world, "toy/old", 100.0, 0.01);
+    let path = world
+        .path()
+        .join("target/criterion/toy/old/new/estimates.json");
+    let written = fs::metadata(&path).and_then(|data| data.modified());
+    let written: SystemTime = written.expect("a time") - Duration::from_hours(1);
+    let file = fs::File::options().write(true).open(&path);
+    file.and_then(|file| file.set_modified(written))
+        .expect("a new time");
+    let errors = world.fail(2, &["bench", "--save", "mine"]);
+    assert!(errors.contains("older than the sources"), "{errors}");
+
+    let record = |estimates: &str| {
+        let origin = serde_json::json!({
+            "commit": "0123456789abcdef", "date": "2020-01-31", "status": " M papers/a.rs",
+            "cpuinfo": "model name\t: Old CPU", "estimates": estimates,
+        });
+        fs::write(path.with_file_name("origin.json"), origin.to_string()).expect("a file");
+    };
+    record("those of another run");
+    world.fail(2, &["bench", "--save", "mine"]);
+    record(&fs::read_to_string(&path).expect("the estimates"));
+    let (code, text) = outcome(&world, &["bench", "--save", "mine"]);
+    assert!(
+        code == 0 && text.contains("measured earlier, at 0123456789+ on Old CPU"),
+        "{text}"
+    );
+    let history = page(world.path(), "history.csv");
+    let row = history.lines().last().expect("a row");
+    assert!(
+        row.starts_with("mine,true,2020-01-31,0123456789+,") && row.contains(",Old CPU,toy/old,"),
+        "{row}"
+    );
+}
+
+#[test]
+fn another_workload_is_not_compared() {
+    let world = World::new();
+    estimate(&world, "toy/kernel [2 flop]", 100.0, 0.01);
+    world.succeed(&["bench", "--save", "first"]);
+    fs::remove_dir_all(world.path().join("target")).expect("removed");
+    estimate(&world, "toy/kernel [8 flop]", 400.0, 0.01);
+    let text = world.succeed(&["bench"]);
+    assert!(
+        text.contains("workload changed: toy/kernel") && !text.contains("+300"),
+        "{text}"
+    );
 }

@@ -197,3 +197,40 @@ fn every_figure_has_the_day_and_the_commit_of_its_measurement() {
         [("mine", "def"), ("toy", "0123456789"), ("toy", "abc")]
     );
 }
+
+#[test]
+fn saving_one_benchmark_removes_no_other() {
+    let mut history = History::default();
+    let all = ["toy/a", "toy/b", "toy/c"].map(|bench| estimate(bench, 4.0, 0, ""));
+    history.add(&point("release", "server"), &all);
+    for (name, cpu, seconds) in [
+        ("x", "server", 2.0),
+        ("y", "server", 1.0),
+        ("z", "laptop", 8.0),
+    ] {
+        history.add(&point(name, cpu), &[estimate("toy/a", seconds, 0, "")]);
+        let text = page(&history, &note(r#"<{{ ratio("toy/b", "toy/a") }}>"#));
+        assert!(
+            text.contains("| b | 4.00 s") && text.contains("| c | 4.00 s"),
+            "{text}"
+        );
+        assert!(text.contains(&format!("| a | {seconds:.2} s")), "{text}");
+        assert_eq!(text.contains(", on laptop."), cpu == "laptop", "{text}");
+        // The note never divides times of different processors.
+        let ratio = if name == "x" { "<2.00>" } else { "<4.00>" };
+        assert!(text.contains(ratio), "{text}");
+    }
+    history.add(
+        &point("later", "server"),
+        &[estimate("toy/b", 5.0, 0, ""), estimate("toy/c", 8.0, 2, "")],
+    );
+    let text = page(&history, &[]);
+    assert!(
+        text.contains("| +25.0 % |") && text.contains("against `release`"),
+        "{text}"
+    );
+    assert!(
+        text.contains("| workload changed |") && !text.contains("+100"),
+        "{text}"
+    );
+}

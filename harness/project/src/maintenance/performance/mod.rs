@@ -3,7 +3,9 @@
 mod outdated;
 mod page;
 mod seconds;
+mod timings;
 
 pub use outdated::outdated;
 pub use page::{BAR, performance_page, point};
 pub use seconds::record_seconds;
+pub use timings::{Timings, timings};

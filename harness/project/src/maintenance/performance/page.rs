@@ -6,8 +6,7 @@ use std::path::PathBuf;
 use anyhow::Result;
 use harness_performance::history::{History, Point};
 use harness_performance::notes::Note;
-use harness_performance::page::{Input, Report, render_report};
-use harness_performance::trend::Trend;
+use harness_performance::page::{Input, Report, render_folder};
 use harness_performance::{instructions, peers, revisions, seconds as recorded};
 
 use crate::committed::write_or_check;
@@ -21,10 +20,7 @@ pub const BAR: f64 = 0.1;
 /// Describes the current revision and machine as a point of the benchmark history.
 pub fn point(project: &Project, save: Option<&str>) -> Result<Point> {
     let (commit, dirty) = revision(&project.root);
-    let mut short = commit.get(..10).unwrap_or("unknown").to_owned();
-    if dirty {
-        short.push('+');
-    }
+    let short = short_revision(&commit, dirty);
     let plain = |c: char| c.is_ascii_alphanumeric() || "._+-".contains(c);
     if let Some(name) = save
         && (name.is_empty() || !name.chars().all(plain))
@@ -41,6 +37,12 @@ pub fn point(project: &Project, save: Option<&str>) -> Result<Point> {
         toolchain: project.config.facts.toolchain.to_owned(),
         cpu: cpu(),
     })
+}
+
+/// Abbreviates a commit, with `+` if the working tree was modified.
+pub(super) fn short_revision(commit: &str, dirty: bool) -> String {
+    let mark = if dirty { "+" } else { "" };
+    format!("{}{mark}", commit.get(..10).unwrap_or("unknown"))
 }
 
 /// Regenerates the performance pages or, with `check`, only compares them. Returns the files that differ.
@@ -65,7 +67,7 @@ pub(super) fn page(project: &Project) -> Result<Report> {
         peers: &peers::read(&folder)?,
         bar: BAR,
     };
-    Ok(render_report(&input, &Trend::read(&folder)?)?)
+    Ok(render_folder(&input, &folder, &project.core_slugs())?)
 }
 
 /// Reads the benchmark notes of the engine and of each paper.

@@ -67,7 +67,7 @@ attack TEXTS="100000" ROUNDS="5" SEED="1":
     ATTACK_TEXTS={{TEXTS}} ATTACK_ROUNDS={{ROUNDS}} ATTACK_SEED={{SEED}} ATTACK_PAGE=1 \
       cargo test --release -p reproduce --test suite -- --ignored --exact attack::attack --nocapture
 
-# Run all benchmarks, or those matching FILTER: `just bench mspd` or `mspd/outer` builds only that paper.
+# Run all benchmarks, or those of one paper or crate: `just bench mspd` or `just bench mspd/outer`.
 [group("3. Measure")]
 [positional-arguments]
 bench FILTER="" *OPTIONS:
@@ -81,11 +81,20 @@ bench FILTER="" *OPTIONS:
       linalg) targets=(-p kit-linalg --bench kernels) ;;
       harness) targets=(-p harness-engine --bench overhead) ;;
       reading) targets=(-p kit-files --bench reading) ;;
-      *) targets=(--workspace --bench calibration --bench kernels --bench overhead --bench reading) ;;
+      "") targets=(--workspace --bench calibration --bench kernels --bench overhead --bench reading) ;;
+      *)
+        # A slug selects its paper. Any other text selects the papers whose benchmarks contain it.
+        files=$(find papers races -path "*/$name/benches/kernels.rs")
+        files=${files:-$(grep -lsE -- "$name" {papers,races}/*/benches/kernels.rs || true)}
+        if [ -z "$files" ]; then
+          known=$(find papers races -path '*/benches/kernels.rs' | cut -d/ -f2 | sort | xargs)
+          echo "error: \`$name\` has no benches/kernels.rs; expected one of: $known" \
+            "machine numerics layers linalg harness reading" >&2
+          exit 2
+        fi
+        targets=(--bench kernels)
+        for file in $files; do targets+=(-p "$(cut -d/ -f2 <<<"$file")"); done ;;
     esac
-    if [ -f "papers/$name/benches/kernels.rs" ] || [ -f "races/$name/benches/kernels.rs" ]; then
-      targets=(-p "$name" --bench kernels)
-    fi
     cargo bench "${targets[@]}" -- --noplot ${1:+"$1"} "${@:2}"
 
 # Compare the working tree's benchmarks with a revision's: `just bench-compare main mspd`. Exits 1 on a regression.
@@ -97,7 +106,7 @@ bench-compare *ARGS:
 # Time the core papers at the released revisions and the last commit, in alternation, and draw their charts.
 [group("3. Measure")]
 bench-history *OPTIONS:
-    python3 harness/performance/history.py f50c675 0f4b328 9408df16 8a7bd516 fe5cef6a HEAD {{OPTIONS}}
+    python3 harness/performance/history.py f50c675 0f4b328 9408df16 8a7bd516 fe5cef6a 210e506b HEAD {{OPTIONS}}
     cargo reproduce report
 
 # Time the optimised Python peers against this program, for all papers or those named.

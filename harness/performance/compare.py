@@ -7,6 +7,7 @@ build, and 128 for any other error. The script needs only Python 3.8 and can be 
 from __future__ import annotations
 
 import argparse
+import difflib
 import io
 import json
 import math
@@ -88,22 +89,53 @@ def select(packages: list[dict[str, Any]], pattern: str) -> list[tuple[str, str]
     return by_crate or [key for key, text in sources.items() if head in text]
 
 
+def unused_libraries(packages: list[dict[str, Any]], selected: set[str]) -> list[Path]:
+    """Returns the root files of the workspace's libraries that the selected packages' benchmarks cannot call."""
+    by_name = {package["name"]: package for package in packages}
+    pending = list(selected)
+    for name in selected:
+        benches = Path(by_name[name]["manifest_path"]).with_name("benches")
+        text = "".join(path.read_text() for path in benches.rglob("*.rs"))
+        named = [
+            one for one in by_name[name]["dependencies"] if (one["rename"] or one["name"]).replace("-", "_") in text
+        ]
+        pending += [one["name"] for one in named]
+    used = set()
+    while pending:
+        name = pending.pop()
+        if name in by_name and name not in used:
+            used.add(name)
+            pending += [one["name"] for one in by_name[name]["dependencies"] if one["kind"] != "dev"]
+    targets = [target for name in by_name.keys() - used for target in by_name[name]["targets"]]
+    return [Path(target["src_path"]) for target in targets if target["kind"] == ["lib"]]
+
+
 @dataclass(frozen=True)
 class Benchmark:
     executable: Path
     id: str
 
+    def workload(self) -> tuple[str, object]:
+        """Returns the id, which has the work per element, and the declared throughput."""
+        return self.id, self.run(0.001)[1]
+
     def seconds(self, duration: float) -> float:
-        """Runs the benchmark once and returns the median time per iteration."""
+        return self.run(duration)[0]
+
+    def run(self, duration: float) -> tuple[float, object]:
+        """Runs the benchmark once, and returns the median time per iteration and the declared throughput."""
         with tempfile.TemporaryDirectory() as home:
             times = ["--warm-up-time", str(duration / 4), "--measurement-time", str(duration)]
             options = ["--bench", "--noplot", "--sample-size", "10", "--nresamples", "1001", *times, "--exact", self.id]
             env = {**os.environ, "CRITERION_HOME": home}
-            done = subprocess.run([self.executable, *options], env=env, capture_output=True, text=True, check=False)
+            # Outside a repository, the benchmark spends no time on recording its revision.
+            command = [str(self.executable), *options]
+            done = subprocess.run(command, cwd=home, env=env, capture_output=True, text=True, check=False)
             estimates = list(Path(home).rglob("new/estimates.json"))
             if done.returncode != 0 or len(estimates) != 1:
                 fail(f"benchmark `{self.id}` failed:\n{done.stderr}")
-            return 1e-9 * json.loads(estimates[0].read_text())["median"]["point_estimate"]
+            declared = json.loads(estimates[0].with_name("benchmark.json").read_text())["throughput"]
+            return 1e-9 * json.loads(estimates[0].read_text())["median"]["point_estimate"], declared
 
 
 def build(files: dict[str, bytes], target: Path, pattern: str, keep: Path, code: int) -> dict[str, Benchmark]:
@@ -114,6 +146,10 @@ def build(files: dict[str, bytes], target: Path, pattern: str, keep: Path, code:
     selected = select(packages, pattern)
     if not selected:
         return {}
+    # Cargo builds every dev-dependency, although most serve only the tests. Emptying them, unlike removing them, keeps
+    # the features of the compiled third-party crates.
+    for library in unused_libraries(packages, {package for package, _ in selected}):
+        library.write_text("//! Not used by these benchmarks.\n")
     command = ["cargo", "bench", "--no-run", "--message-format=json-render-diagnostics"]
     command += sorted({f"--package={package}" for package, _ in selected} | {f"--bench={name}" for _, name in selected})
     # Without debug information this setting has no effect on the code. It gives the workspace's crates hashes of
@@ -176,7 +212,13 @@ def main() -> int:
     if not (arguments.rounds >= 5 and arguments.seconds > 0 and arguments.bar > 0):
         parser.error("--rounds must be at least 5, and --seconds and --bar must be positive")
     root = Path(os.fsdecode(output(Path.cwd(), "git", "rev-parse", "--show-toplevel")).strip())
-    baseline, target = committed_files(root, arguments.revision), Path(metadata(root, SKIP)["target_directory"])
+    baseline, workspace = committed_files(root, arguments.revision), metadata(root, SKIP)
+    target, head = Path(workspace["target_directory"]), arguments.filter.split("/")[0]
+    # Refuse a typing error before anything is built. During a bisection, the baseline may have the benchmark.
+    is_in_baseline = any(head.encode() in text for name, text in baseline.items() if "/benches/" in name)
+    if not is_in_baseline and not select(workspace["packages"], arguments.filter):
+        close = difflib.get_close_matches(head, [package["name"] for package in workspace["packages"]], n=1)
+        fail(f"no benchmark's name contains `{head}`" + "".join(f"; did you mean `{name}`?" for name in close))
     with tempfile.TemporaryDirectory() as folder:
         old = build(baseline, target, arguments.filter, Path(folder, "old"), ABORT)
         new = build(working_files(root), target, arguments.filter, Path(folder, "new"), SKIP)
@@ -186,6 +228,12 @@ def main() -> int:
         if not names:
             message = f"both revisions need a benchmark whose name contains `{arguments.filter}`"
             fail(f"{message}; names start with the crate, as in mspd/outer", SKIP if old else ABORT)
+        changed = [name for name in names if old[name].workload() != new[name].workload()]
+        for name in changed:
+            print(f"{name}: not compared, because its workload changed")
+            names.remove(name)
+        if not names:
+            fail("no benchmark has the same workload in both revisions", SKIP)
         width, slower = max(map(len, names)), 0
         print(f"{'benchmark':{width}}  {'before':>12}  {'after':>12}  {'change':>8}  95 % confidence interval")
         for name in names:

@@ -12,12 +12,13 @@ import platform
 import re
 import shutil
 import statistics
+import subprocess
 from pathlib import Path
 
 from compare import ABORT, Benchmark, build, change, committed_files, fail, metadata, output
 
 TABLE = Path("reports/performance/revisions.csv")
-COLUMNS = ["bench", "date", "revision", "seconds", "ratio", "low", "high", "rounds", "cpu"]
+COLUMNS = ["bench", "date", "revision", "seconds", "ratio", "low", "high", "rounds", "cpu", "version"]
 
 
 def core_papers(root: Path) -> list[str]:
@@ -30,6 +31,15 @@ def describe(root: Path, revision: str) -> tuple[str, str]:
     line = output(root, "git", "log", "-1", "--format=%cs %H", "--end-of-options", revision, "--")
     date, commit = line.decode().split()
     return date, commit[:10]
+
+
+def version(root: Path, commit: str) -> str:
+    """Returns the program's version at a commit, or the commit if there is none."""
+    for manifest in ("reproduce/Cargo.toml", "Cargo.toml"):
+        done = subprocess.run(["git", "show", f"{commit}:{manifest}"], cwd=root, capture_output=True, check=False)
+        if found := re.search(rb'(?m)^version = "(.+)"', done.stdout):
+            return found[1].decode()
+    return commit[:8]
 
 
 def benchmarks(root: Path, commit: str, paper: str) -> dict[str, Benchmark]:
@@ -76,17 +86,20 @@ def main() -> None:
         (date, commit): dict(item for paper in core_papers(root) for item in benchmarks(root, commit, paper).items())
         for date, commit in points
     }
+    labels = [version(root, commit) for _, commit in points]
+    if labels[-1] == labels[-2]:
+        # The last commit is not released yet.
+        labels[-1] += "+"
     rows = []
     for name, newest in built[points[-1]].items():
-        # An id includes the work per element, so another id means another workload.
-        versions = {
-            point: found[name] for point, found in built.items() if name in found and found[name].id == newest.id
-        }
+        workload = newest.workload()
+        having = {point: found[name] for point, found in built.items() if name in found}
+        versions = {point: benchmark for point, benchmark in having.items() if benchmark.workload() == workload}
         times = alternate(list(versions.values()), arguments.rounds, arguments.seconds)
         for point, seconds in zip(versions, times):
             ratios = [1 + value for value in change(list(zip(times[-1], seconds)))]
             numbers = [f"{value:.4g}" for value in (statistics.geometric_mean(seconds), *ratios)]
-            rows.append([name, *point, *numbers, arguments.rounds, cpu()])
+            rows.append([name, *point, *numbers, arguments.rounds, cpu(), labels[points.index(point)]])
         print(f"{name}:", ", ".join(f"{row[4]}×" for row in rows[-len(versions) :]), flush=True)
     if not rows:
         fail("no core paper has a benchmark; add `featured` to a paper.toml, and benches/kernels.rs beside it")

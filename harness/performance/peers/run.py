@@ -132,7 +132,7 @@ def main() -> None:
         measured = []
         for peer in peers(paper, arguments.plain):
             ours, theirs = measure(arguments.program.resolve(), paper, peer, arguments.turns)
-            print(f"{paper}/{peer.work.name}: {ours:.3g} s, {peer.library} {theirs:.3g} s, ratio {theirs / ours:.3g}")
+            print(f"{paper}/{peer.work.name}: {ours:.3g} s, {peer.library} {theirs:.3g} s, ratio {ours / theirs:.3g}")
             library = f"{peer.library} {version(peer.library)}"
             measured.append([paper, peer.work.name, library, f"{ours:.4g}", f"{theirs:.4g}"])
         if not arguments.dry_run:

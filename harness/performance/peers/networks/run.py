@@ -70,7 +70,7 @@ def compare(program: str, name: str, turns: int) -> str:
                 step()
             times[peer] = min(times[peer], (time.process_time() - before) / steps)
     seconds = (whole - start) / steps
-    cells = [f"{1e3 * other:.2f} ms ({other / seconds:.1f}×)" for other in times.values()]
+    cells = [f"{1e3 * other:.2f} ms ({seconds / other:.2f}×)" for other in times.values()]
     return f"| {name} | {1e3 * seconds:.2f} ms | {flops / seconds / 1e9:.0f} | {' | '.join(cells)} |"
 
 

@@ -53,9 +53,9 @@ def rows() -> Iterator[list[str]]:
                 raise SystemExit(f"{model}, {name}: SciPy's roughness is {roughness}, not {result.roughness}")
             yield [
                 *(f"`{model}`, {name}", str(result.depth), f"{result.roughness:.3f}"),
-                *("{:.3f} to {:.3f}".format(*result.shuffled), digits(result.p_value), digits(ours / theirs)),
+                *("{:.3f} to {:.3f}".format(*result.shuffled), digits(result.p_value), digits(theirs / ours)),
             ]
 
 
 def tables() -> dict[str, str]:
-    return {"layers": table(["Tensor", "Layers", "Roughness", "95 % of shuffles", "p", "Time ÷ SciPy's"], rows())}
+    return {"layers": table(["Tensor", "Layers", "Roughness", "95 % of shuffles", "p", "SciPy's time ÷ ours"], rows())}

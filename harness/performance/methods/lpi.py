@@ -76,9 +76,19 @@ def logistic(count: int, features: int, quadrature: int = 1) -> Regression:
     return Regression(np.column_stack([x, y]), quadrature=quadrature)
 
 
+def boxes(count: int, noise: float) -> Regression:
+    """Predicts whether a box is heavy from its length, width and height, which differ little but for `noise`."""
+    rng = np.random.default_rng(0)
+    size = rng.normal(5.7, 1.1, count)
+    sides = size[:, None] * [1, 1, 0.6] + rng.normal(0, noise, (count, 3))
+    return Regression(np.column_stack([sides, rng.random(count) < special.expit(5 * (size - 6.4))]))
+
+
 def problems() -> Iterator[tuple[str, Regression]]:
     for features in (1, 2, 3):
         yield f"Gaussian features: {features}", logistic(100_000, features)
+    for noise, correlation in [(0.18, 0.97), (0.03, 0.999)]:
+        yield f"Three raw columns, correlation {correlation}", boxes(5000, noise)
     visits, affairs = datasets.randhie.load_pandas().data, datasets.fair.load_pandas().data
     pixels = load_sample_image("china.jpg").reshape(-1, 3).astype(float)
     yield "`randhie`, Poisson", Regression(visits[["disea", "mdvis"]].to_numpy(float), is_poisson=True)
@@ -95,12 +105,20 @@ def compare(name: str, problem: Regression) -> list[str]:
     return [
         *(name, f"{count:,}", digits(1e6 * pass_seconds / count), str(result.nodes_per_axis or "none")),
         f"{digits(result.evaluations / count)} / {exact_passes} / {passes}",
-        *(ms(seconds), digits(seconds / (exact_passes * pass_seconds)), digits(seconds / (passes * pass_seconds))),
+        *(ms(seconds), digits(exact_passes * pass_seconds / seconds), digits(passes * pass_seconds / seconds)),
     ]
 
 
 def tables() -> dict[str, str]:
-    header = ["Rows", "µs per gradient", "Grid", "Passes: ours / exact / L-BFGS", "Ours, ms", "÷ exact", "÷ L-BFGS"]
+    header = [
+        "Rows",
+        "µs per gradient",
+        "Grid",
+        "Passes: ours / exact / L-BFGS",
+        "Ours, ms",
+        "Exact ÷ ours",
+        "L-BFGS ÷ ours",
+    ]
     costs = ((f"{points}", logistic(count, 1, points)) for count in (10_000, 100_000) for points in (1, 4, 16, 64))
     return {
         "lpi": table(["Data", *header], (compare(*problem) for problem in problems())),

@@ -1,4 +1,4 @@
-"""`max_margin` against SciPy's `nnls`, and its SGD against scikit-learn's."""
+"""`max_margin` against SciPy's `nnls` and `LinearSVC`, and its SGD against scikit-learn's."""
 
 from __future__ import annotations
 
@@ -8,7 +8,8 @@ from typing import Any
 import numpy as np
 from measure import Array, digits, ms, table, timed
 from scipy import optimize, sparse
-from sklearn import datasets, linear_model
+from sklearn import datasets, linear_model, svm
+from sklearn.feature_extraction.text import TfidfTransformer
 
 from reproduce.methods import max_margin
 
@@ -30,6 +31,36 @@ def problems() -> Iterator[tuple[str, Any, Array]]:
         yield f"`{name}`", np.column_stack([X, np.ones(len(X))]), np.isin(y, labels)
 
 
+def messages(count: int, words: int = 40_000) -> tuple[Any, Array]:
+    """Returns the word counts of short messages. The rarer class takes a third of its words from its own vocabulary."""
+    rng, frequency = np.random.default_rng(0), 1 / np.arange(1, words + 1)
+    y = rng.random(count) < 0.15
+    rows = np.repeat(np.arange(count), np.where(y, rng.integers(15, 40, count), rng.integers(1, 30, count)))
+    columns = rng.choice(words, len(rows), p=frequency / frequency.sum())
+    columns += words * (y[rows] & (rng.random(len(rows)) < 1 / 3))
+    X = sparse.csr_matrix((np.ones(len(rows)), (rows, columns)))
+    return X[:, np.flatnonzero(X.getnnz(axis=0))], y
+
+
+def texts() -> Iterator[tuple[str, Any, Array]]:
+    for count in (2000, 5000, 20_000):
+        X, y = messages(count)
+        yield "Word counts", X, y
+        yield "TF-IDF", TfidfTransformer().fit_transform(X), y
+
+
+def compare_on_texts(name: str, X: Any, y: Array) -> list[str]:
+    ours, result = timed(max_margin, X, y, intercept=True, epochs=0)
+    theirs, model = timed(svm.LinearSVC(C=1e4, loss="hinge", tol=1e-6, max_iter=100_000, random_state=0).fit, X, y)
+    margin = ((2 * y - 1) * model.decision_function(X)).min() / np.linalg.norm(np.append(model.coef_, model.intercept_))
+    return row(name, X, ours, theirs, result.margin / margin)
+
+
+def row(name: str, X: Any, ours: float, theirs: float, margin_ratio: float) -> list[str]:
+    shape = f"{X.shape[0]:,} × {X.shape[1]:,}"
+    return [name, shape, ms(ours), ms(theirs), digits(theirs / ours), f"{abs(margin_ratio - 1):.0e}"]
+
+
 def nnls_margin(X: Array, y: Array) -> float:
     """Returns the margin of the least-distance fit of (0, …, 0, 1) by the vectors (y x, 1)."""
     columns = np.vstack([X.T * (2 * y - 1), np.ones(len(X))])
@@ -40,8 +71,7 @@ def nnls_margin(X: Array, y: Array) -> float:
 def compare_solvers(name: str, X: Any, y: Array) -> list[str]:
     ours, result = timed(max_margin, X, y, epochs=0)
     theirs, margin = timed(nnls_margin, X.toarray() if sparse.issparse(X) else X, y)
-    shape, difference = f"{X.shape[0]:,} × {X.shape[1]:,}", f"{abs(result.margin / margin - 1):.0e}"
-    return [name, shape, ms(ours), ms(theirs), digits(ours / theirs), difference]
+    return row(name, X, ours, theirs, result.margin / margin)
 
 
 def compare_sgd(count: int, dimension: int, epochs: int) -> list[str]:
@@ -55,14 +85,17 @@ def compare_sgd(count: int, dimension: int, epochs: int) -> list[str]:
         f"{count:,} × {dimension:,}",
         digits(1e6 * ours / steps),
         digits(1e6 * theirs / steps),
-        digits(ours / theirs),
+        digits(theirs / ours),
     ]
 
 
 def tables() -> dict[str, str]:
-    header = ["Data", "Shape", "Ours, ms", "`nnls`, ms", "Ratio", "Relative difference of margins"]
+    def header(peer: str) -> list[str]:
+        return ["Data", "Shape", "Ours, ms", f"`{peer}`, ms", "Ratio", "Relative difference of margins"]
+
     shapes = [(2000, 10, 100), (2000, 100, 200), (400, 2000, 200)]
     return {
-        "margin": table(header, (compare_solvers(*problem) for problem in problems())),
+        "margin": table(header("nnls"), (compare_solvers(*problem) for problem in problems())),
+        "texts": table(header("LinearSVC"), (compare_on_texts(*problem) for problem in texts())),
         "sgd": table(["Shape", "Ours, µs", "scikit-learn, µs", "Ratio"], (compare_sgd(*shape) for shape in shapes)),
     }

@@ -137,6 +137,11 @@ bench-search *SPLITS:
 bench-methods:
     PYTHONPATH=reproduce/python python3 harness/performance/methods/run.py
 
+# Measure what the top-k hook costs in quality; needs this package's dependencies, PyTorch and transformers.
+[group("3. Measure")]
+bench-hook:
+    PYTHONPATH=reproduce/python python3 harness/performance/hook/run.py
+
 # Time a race's first look, a rerun after an edit, and one oracle call; needs python3 with NumPy.
 [group("3. Measure")]
 bench-races:

@@ -1,0 +1,78 @@
+"""Writes the finished runs as the tables of reports/performance/top-k-quality.md and docs/top-k-hook.md."""
+
+from __future__ import annotations
+
+import math
+import re
+from collections.abc import Iterable
+from pathlib import Path
+from statistics import mean, stdev
+
+from experiments import BASELINE, EXPERIMENTS, METHODS, SEEDS, Result, Runs
+
+FOLDER = Path(__file__).resolve().parent
+ROOT = FOLDER.parents[2]
+# The 97.5 % quantile of Student's t with len(SEEDS) − 1 degrees of freedom.
+T_QUANTILE = {3: 4.303}[len(SEEDS)]
+
+
+def scored(runs: Runs, experiment: str, method: str) -> dict[int, tuple[float, Result]]:
+    """Returns the tuned learning rate and the result of each seed."""
+    return {key[3]: (key[2], it) for key, it in runs.items() if key[:2] == (experiment, method) and key[3] in SEEDS}
+
+
+def has_all_seeds(runs: Runs, experiment: str, method: str) -> bool:
+    return len(scored(runs, experiment, method)) == len(SEEDS)
+
+
+def results(runs: Runs, experiment: str, method: str) -> list[Result]:
+    return [scored(runs, experiment, method)[seed][1] for seed in SEEDS]
+
+
+def table(header: list[str], rows: Iterable[list[str]]) -> str:
+    lines = [header, [":--", *["--:"] * (len(header) - 1)], *rows]
+    return "\n".join(f"| {' | '.join(line)} |" for line in lines)
+
+
+def percent(fractions: Iterable[float], decimals: int = 0) -> str:
+    return f"{100 * mean(fractions):.{decimals}f} %"
+
+
+def details(runs: Runs, experiment: str) -> str:
+    def row(method: str) -> list[str]:
+        own, rate = results(runs, experiment, method), scored(runs, experiment, method)[SEEDS[0]][0]
+        gaps = [ours.loss - theirs.loss for ours, theirs in zip(own, results(runs, experiment, BASELINE))]
+        gap, error = mean(gaps), T_QUANTILE * stdev(gaps) / math.sqrt(len(gaps))
+        return [
+            *(method, percent(it.upload for it in own), f"{rate:g}", percent((it.accuracy for it in own), 1)),
+            ", ".join(f"{it.loss:.3f}" for it in own),
+            "" if method == BASELINE else f"{gap:+.3f} [{gap - error:+.3f}, {gap + error:+.3f}]".replace("-", "−"),
+        ]
+
+    header = ["Method", "Upload", "Learning rate", "Accuracy", "Loss, by seed", "Loss minus all-reduce's"]
+    return table(header, map(row, METHODS))
+
+
+def summary(runs: Runs) -> str:
+    def row(method: str) -> list[str]:
+        own = {name: results(runs, name, method) for name in EXPERIMENTS}
+        uploads = sorted({round(100 * it[0].upload) for it in own.values()})
+        scores = [
+            percent((it.accuracy for it in own[name]), 1)
+            if experiment.is_pretrained
+            else f"{mean(it.loss for it in own[name]):.3f}"
+            for name, experiment in EXPERIMENTS.items()
+        ]
+        return [method, f"{uploads[0]} %" if len(uploads) == 1 else f"{uploads[0]} to {uploads[-1]} %", *scores]
+
+    titles = [f"{it.title}: {'accuracy' if it.is_pretrained else 'loss'}" for it in EXPERIMENTS.values()]
+    return table(["Method", "Upload", *titles], map(row, METHODS))
+
+
+def write(runs: Runs) -> None:
+    tables = {name: details(runs, name) for name in EXPERIMENTS}
+    page = (FOLDER / "page.txt").read_text(encoding="utf-8").format(**tables)
+    (ROOT / "reports/performance/top-k-quality.md").write_text(page, encoding="utf-8")
+    manual = ROOT / "docs/top-k-hook.md"
+    text = re.sub(r"(?m)^\| Method \|.*(\n\|.*)*", summary(runs), manual.read_text(encoding="utf-8"))
+    manual.write_text(text, encoding="utf-8")

@@ -21,8 +21,8 @@ def example(paper):
     return blocks(f"papers/{paper}/EXAMPLE.md")[0]
 
 
-def manual(word):
-    return next(block for block in blocks("docs/methods.md") if word in block)
+def manual(word, page="docs/methods.md"):
+    return next(block for block in blocks(page) if word in block)
 
 
 def run(code):
@@ -69,9 +69,8 @@ def test_scaling_with_depth():
 def test_sparsified_sgd_under_torchrun(torch):
     *training, shutdown = example("sparsified-sgd").splitlines()
     checks = "assert loss < 0.05 and state.bytes_sent == 500 * 10 * 8"
-    Path("train.py").write_text(
-        "\n".join([*training, blocks("docs/top-k-hook.md")[0], checks, shutdown]), encoding="utf-8"
-    )
+    checkpoints = manual("parts.items()", "docs/top-k-hook.md")
+    Path("train.py").write_text("\n".join([*training, checkpoints, checks, shutdown]), encoding="utf-8")
     with socket.create_server(("127.0.0.1", 0)) as server:
         port = server.getsockname()[1]
     options = ["--nproc-per-node=2", "--master-addr=127.0.0.1", f"--master-port={port}"]

@@ -20,8 +20,14 @@ pub struct Study {
     pub patterns: Vec<String>,
     /// Whether a script's crash or time-out counts as a divergence.
     pub failures_diverge: bool,
-    /// The CUDA devices that a script's runs take, one each; empty if runs share all.
+    /// The CUDA devices that a script's runs take, one each; empty if the study lists none.
     pub devices: Vec<u32>,
+    /// Whether `devices = []` lets any number of runs use all devices at once.
+    pub shares_devices: bool,
+    /// The files and folders that a script's runs use in place, relative to its folder.
+    pub shared: Vec<String>,
+    /// The values of `{seed}` for the first replicates; empty if all derive from the root seed.
+    pub seeds: Vec<u64>,
     /// The axes, as placeholders or columns.
     pub axes: Vec<Field>,
     /// The metrics, most important first.
@@ -86,6 +92,10 @@ impl Study {
     pub const REPEATS: &str = "study:repeats";
     /// The prefix of a run's scalars that carry a note for the report in their name.
     pub const NOTE: &str = "study:note:";
+    /// The prefix of a run's scalars that hold the highest value of a counter, such as `epoch`.
+    pub const LENGTH: &str = "study:length:";
+    /// A scalar of a run that logs no counter, so that its steps only number the values.
+    pub const UNCOUNTED: &str = "study:uncounted";
     /// Separates a failed run's error from its command and log, which differ between runs.
     pub const REPEAT_WITH: &str = "\n  to repeat it: ";
 

@@ -36,15 +36,20 @@ pub(in crate::manifest) static STUDY: Form = Form {
             .or("a usual name for a command; one row per run in a table"),
         optional("seed", Line, "A table's column of seeds or run identifiers.", "\"seed\"")
             .or("runs are not paired"),
-        optional("replicates", Sizes(&Integer(1)), "The number of seeds of a command.", "10").or("5"),
+        optional("replicates", Sizes(&Integer(1)), "The number of seeds of a command.", "10")
+            .or("5, or the number of `seeds`"),
+        optional("seeds", List(&Integer(0)), "The values of `{seed}`. Further replicates get new seeds.", "[0, 1, 2]")
+            .or("derived from the root seed"),
         optional("folder", Line, "The script's folder, relative to the manifest.", "\"..\"").or("`.`"),
         optional("sources", OneOrMore(&Line), "Further input files and folders, relative to `folder`.", "\"../data\""),
+        optional("shared", OneOrMore(&Line), "Files and folders that runs [use in place](study-scripts.md#your-files-stay-untouched) \
+             and may overwrite, relative to `folder`.", "\"data\""),
         optional("version", List(&Line), "As in `[worker]`.", "[\"python3\", \"-m\", \"pip\", \"freeze\"]")
             .or("Python's version, if it is the program"),
         optional("timeout", Integer(1), "Seconds allowed per run.", "3600").or("no limit"),
         optional("failures", Words(&["error", "diverged"]), "What a run's crash or time-out counts as.",
             "\"diverged\"").or("`error`"),
-        optional("devices", List(&Integer(0)), "CUDA devices, one per running job.", "[0, 1]")
-            .or("jobs share all devices"),
+        optional("devices", List(&Integer(0)), "CUDA devices, one per running job. With `[]`, all jobs share all \
+             devices.", "[0, 1]").or("every visible device"),
     ],
 };

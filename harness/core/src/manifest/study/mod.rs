@@ -4,6 +4,8 @@ mod grid;
 mod guesses;
 mod tasks;
 
+use std::collections::BTreeSet;
+
 use toml::de::{DeTable, DeValue};
 
 use super::axes::{RESERVED, per_size};
@@ -19,7 +21,7 @@ const DEFAULT_REPLICATES: u32 = 5;
 /// The number of metrics whose curves are drawn.
 const MAX_FIGURES: usize = 4;
 /// The keys that a table has no use for.
-const COMMAND_KEYS: [&str; 8] = [
+const COMMAND_KEYS: [&str; 10] = [
     "pattern",
     "replicates",
     "folder",
@@ -28,6 +30,8 @@ const COMMAND_KEYS: [&str; 8] = [
     "timeout",
     "failures",
     "devices",
+    "seeds",
+    "shared",
 ];
 
 /// Returns a manifest's `[study]`. The manifest need not be valid; [`check`](super::check) reports its problems.
@@ -136,14 +140,19 @@ fn script(table: &Table<'_>, study: &mut Study, spec: &mut ExperimentSpec) {
     forbid(
         table.node,
         &["seed"],
-        "names a table's column; a command takes `{seed}` and `replicates`",
+        "names a table's column; a command takes `{seed}`, and `replicates` or `seeds`",
     );
     let replicates = table.get("replicates").and_then(|given| {
         per_size(given, |count| {
             count.integer(1, MAX_REPLICATES).map(|count| count as u32)
         })
     });
-    spec.replicates = replicates.unwrap_or(PerSize::same(DEFAULT_REPLICATES));
+    study.seeds = table.get("seeds").map(seeds).unwrap_or_default();
+    let default = match study.seeds.len() {
+        0 => DEFAULT_REPLICATES,
+        count => count as u32,
+    };
+    spec.replicates = replicates.unwrap_or(PerSize::same(default));
     spec.streams
         .insert(Study::STREAM.to_owned(), Scope::Experiment);
     match node.text().map(Study::split) {
@@ -198,8 +207,34 @@ fn script(table: &Table<'_>, study: &mut Study, spec: &mut ExperimentSpec) {
     }
 }
 
-/// Reads `failures` and `devices`.
+/// Reads the seeds that the user has chosen.
+fn seeds(node: Node<'_>) -> Vec<u64> {
+    let (mut seeds, mut seen) = (Vec::new(), BTreeSet::new());
+    let Some(items) = node.array("seeds; `replicates` takes a number of seeds") else {
+        return seeds;
+    };
+    if items.is_empty() || items.len() > MAX_REPLICATES as usize {
+        node.problem(format!("`seeds` must list 1 to {MAX_REPLICATES} seeds"));
+    }
+    for item in items {
+        let Some(seed) = item.integer(0, i64::MAX) else {
+            continue;
+        };
+        if !seen.insert(seed) {
+            item.problem(format!(
+                "`seeds` lists {seed} twice, but equal runs are no further evidence"
+            ));
+        }
+        seeds.push(seed.unsigned_abs());
+    }
+    seeds
+}
+
+/// Reads `shared`, `failures` and `devices`.
 fn run_options(table: &Table<'_>, study: &mut Study) {
+    if let Some(shared) = table.get("shared") {
+        study.shared = shared.distinct_strings(Node::line);
+    }
     let failures = table.get("failures");
     let words = [("error", false), ("diverged", true)];
     study.failures_diverge = failures.and_then(|node| node.word(&words)) == Some(true);
@@ -209,6 +244,7 @@ fn run_options(table: &Table<'_>, study: &mut Study) {
     let items = node.array("device numbers").unwrap_or_default();
     let numbers = items.iter().filter_map(|item| item.integer(0, 1023));
     study.devices = numbers.map(|number| number as u32).collect();
+    study.shares_devices = items.is_empty();
     let sets_device = |word: &String| word.starts_with("CUDA_VISIBLE_DEVICES=");
     if study.command.iter().any(sets_device) {
         node.problem("`devices` has no effect while the command sets CUDA_VISIBLE_DEVICES");

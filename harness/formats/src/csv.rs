@@ -77,6 +77,14 @@ pub(crate) fn write_rows<'a, const N: usize>(
     file.into_inner().unwrap_or_default()
 }
 
+/// Encodes rows of text whose first is the header. Unlike a data frame's, its names may repeat.
+pub fn write_texts(rows: impl Iterator<Item = Vec<String>>) -> Vec<u8> {
+    let mut file = csv::Writer::from_writer(Vec::new());
+    rows.for_each(|row| record(&mut file, row.iter()));
+    // Flushing to a vector cannot fail.
+    file.into_inner().unwrap_or_default()
+}
+
 /// Returns whether a field is a formula after any apostrophes. Counting those keeps escaping reversible.
 fn needs_escape(field: &str) -> bool {
     let rest = field.trim_start_matches('\'');

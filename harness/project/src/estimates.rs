@@ -21,6 +21,7 @@ pub(crate) fn estimate(
     size: Size,
     plan: &mut Plan<'_>,
 ) -> Result<()> {
+    plan.discount_saved_runs();
     let unknown = plan.misses().filter(|job| job.estimate.is_none());
     let slugs: BTreeSet<String> = unknown.map(|job| job.cell.paper.to_string()).collect();
     let [shipped, own] = [&project.datasets(), datasets].map(Datasets::new);

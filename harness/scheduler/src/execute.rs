@@ -177,7 +177,9 @@ fn gather(plan: &Plan<'_>, parts: Vec<ThreadResults>) -> Execution {
 fn in_order<'p>(plan: &'p Plan<'_>, order: Order) -> Vec<&'p Job> {
     let mut misses: Vec<&Job> = plan.misses().collect();
     let length = |job: &&Job| {
-        let estimate = job.estimate.unwrap_or(Duration::MAX);
+        // A script's saved runs take no time. They come first, so that a wrong name is found before any training.
+        let estimate = job.estimate.filter(|time| !time.is_zero());
+        let estimate = estimate.unwrap_or(Duration::MAX);
         (estimate, plan.point(job).work.last_step)
     };
     misses.sort_by_key(|job| std::cmp::Reverse(length(job)));

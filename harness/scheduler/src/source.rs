@@ -3,15 +3,17 @@
 use std::fmt::Debug;
 use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::path::Path;
+use std::time::Duration;
 
 use harness_core::manifest::{ExperimentSpec, Imported};
 use harness_core::running::CellContext;
 use harness_core::seeds::Streams;
-use harness_core::{Axes, Cell, CellResult};
+use harness_core::{Axes, Cell, CellResult, Run};
 
 pub use crate::clock::now;
 pub use crate::key::{Digest, PROTOCOL, digest, short_digest};
-use crate::progress::Progress;
+use crate::plan::Plan;
+use crate::progress::{Progress, Quiet};
 pub use crate::worker::process::output_of;
 use crate::worker::protocol::seed_from;
 pub use crate::worker::recheck::{Recheck, budget};
@@ -30,9 +32,20 @@ pub trait Source: Debug + Send + Sync + RefUnwindSafe + UnwindSafe {
 
     /// Runs or reads one cell, and records its metrics.
     fn run(&self, task: &Task<'_>, context: &CellContext<'_>) -> CellResult;
+
+    /// Returns whether a cell's script has already run, so that only its output has to be read.
+    fn is_saved(&self, _task: &Task<'_>) -> bool {
+        false
+    }
+
+    /// Returns a CSV file with one row for each of a script's runs; `None` for a table.
+    fn list(&self, _runs: &[(Task<'_>, &Run)]) -> Option<Vec<u8>> {
+        None
+    }
 }
 
 /// A cell for a [`Source`] to run.
+#[non_exhaustive]
 pub struct Task<'a> {
     /// The cell.
     pub cell: &'a Cell,
@@ -42,10 +55,27 @@ pub struct Task<'a> {
     pub store: &'a Path,
     /// The receiver of messages for the user.
     pub progress: &'a dyn Progress,
-    pub(crate) root_seed: u64,
+    /// The seed from which the cell's streams derive.
+    pub root_seed: u64,
 }
 
-impl Task<'_> {
+impl<'a> Task<'a> {
+    /// Describes a cell that is only looked up.
+    pub const fn new(
+        cell: &'a Cell,
+        experiment: &'a ExperimentSpec,
+        store: &'a Path,
+        root_seed: u64,
+    ) -> Self {
+        Self {
+            cell,
+            experiment,
+            store,
+            progress: &Quiet,
+            root_seed,
+        }
+    }
+
     /// Returns a worker's seed for a stream and a replicate of the cell; `None` if the stream is not declared.
     pub fn seed(&self, label: &str, replicate: u32) -> Option<u64> {
         let streams = Streams {
@@ -57,5 +87,20 @@ impl Task<'_> {
             scopes: &self.experiment.streams,
         };
         Some(seed_from(streams.stream(label, "")?.get_seed()))
+    }
+}
+
+impl Plan<'_> {
+    /// Expects no time for the cells whose script has already run.
+    #[doc(hidden)]
+    pub fn discount_saved_runs(&mut self) {
+        for job in self.jobs.iter_mut().filter(|job| !job.is_hit()) {
+            let point = &self.points[job.point];
+            let source = point.program.as_ref().and_then(|program| program.source());
+            let task = Task::new(&job.cell, point.experiment, &point.store, point.root_seed);
+            if source.is_some_and(|source| source.is_saved(&task)) {
+                job.estimate = Some(Duration::ZERO);
+            }
+        }
     }
 }

@@ -3,14 +3,15 @@
 //! Use it through `harness-engine`; its own interface is not stable.
 
 mod columns;
+mod counters;
 mod failure;
-mod kept;
 mod log;
 mod names;
 mod output;
 mod pattern;
 mod proposal;
 mod reading;
+mod run_folder;
 mod script;
 mod table;
 mod workspace;
@@ -19,17 +20,17 @@ use std::path::Path;
 
 use harness_core::manifest::{ExperimentSpec, Imported, Study, Worker};
 use harness_core::running::CellContext;
-use harness_core::{Axes, CellResult};
+use harness_core::{Axes, CellResult, Run};
 use harness_scheduler::PaperFacts;
 use harness_scheduler::source::{Digest, PROTOCOL, Recheck, Source, Task, digest, output_of};
 
-pub use self::kept::remove_outputs;
 pub use self::proposal::Proposal;
+pub use self::run_folder::remove_outputs;
 use self::script::Script;
 use self::table::Table;
 
 /// The version of the readers in this crate. Raise it when they read the same bytes as other numbers.
-const READERS: &str = "2";
+const READERS: &str = "3";
 /// The usual names of a column of steps, most specific first.
 const STEPS: [&str; 9] = [
     "step",
@@ -84,7 +85,8 @@ impl Source for Script {
     /// Covers how the script's output becomes metrics.
     fn reading(&self, experiment: &ExperimentSpec, point: &Axes) -> Option<Digest> {
         let arguments = self.arguments(point, 0);
-        let details = format!("{arguments:?} {}", script::is_repeated(experiment, point));
+        let is_repeated = script::is_repeated(experiment, point);
+        let details = format!("{arguments:?} {is_repeated} {:?}", self.study.seeds);
         Some(digest([
             READERS,
             &details,
@@ -99,6 +101,14 @@ impl Source for Script {
 
     fn run(&self, task: &Task<'_>, context: &CellContext<'_>) -> CellResult {
         Self::run(self, task, context)
+    }
+
+    fn is_saved(&self, task: &Task<'_>) -> bool {
+        Self::is_saved(self, task)
+    }
+
+    fn list(&self, runs: &[(Task<'_>, &Run)]) -> Option<Vec<u8>> {
+        Some(Self::list(self, runs))
     }
 }
 

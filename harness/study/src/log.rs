@@ -15,6 +15,8 @@ use super::output::Output;
 
 /// The characters between a name and its number.
 const SEPARATORS: &str = r#"[ \t'":=|│]+"#;
+/// The same for a step, as in `Epoch [3/10]`.
+pub(super) const STEP_SEPARATORS: &str = r#"[ \t'":=|│\[#]+"#;
 /// The number of lines that an error shows, and their maximum length.
 const TAIL: (usize, usize) = (12, 400);
 
@@ -38,23 +40,29 @@ impl Patterns {
             .iter()
             .map(|metric| metric.column.clone())
             .collect();
-        let labelled = |name: &String| {
+        let labelled = |name: &String, separators: &str| {
             let (label, number) = (regex::escape(name), number::expression(true));
             let regex = Regex::new(&format!(
-                "(?:^|[^A-Za-z0-9_/.-]){label}{SEPARATORS}{number}"
+                "(?:^|[^A-Za-z0-9_/.-]){label}{separators}{number}"
             ))?;
             Ok((regex, vec![name.clone()]))
         };
         let is_given = !study.patterns.is_empty();
-        let all: Result<_, regex::Error> = if is_given {
-            study
-                .patterns
-                .iter()
-                .map(|pattern| compile(pattern, labels))
-                .collect()
+        let mut all: Vec<Result<_, regex::Error>> = if is_given {
+            let patterns = study.patterns.iter();
+            patterns.map(|pattern| compile(pattern, labels)).collect()
         } else {
-            metrics.iter().chain(&study.step).map(labelled).collect()
+            metrics
+                .iter()
+                .map(|name| labelled(name, SEPARATORS))
+                .collect()
         };
+        let is_described =
+            |step: &String| all.iter().flatten().any(|(_, names)| names.contains(step));
+        if let Some(step) = study.step.as_ref().filter(|step| !is_described(step)) {
+            all.push(labelled(step, STEP_SEPARATORS));
+        }
+        let all: Result<_, _> = all.into_iter().collect();
         Ok(Self {
             all: all.map_err(|error| format!("`pattern`: {error}"))?,
             is_given,
@@ -94,7 +102,7 @@ impl Patterns {
                             number: group.range(),
                         };
                         if row > first_row && !names.iter().any(|name| self.labels.contains(name)) {
-                            return Err(found.second_in_line(name));
+                            return Err(found.second_in_line(matches.last(), name));
                         }
                         let whole = groups.get(0).filter(|_| self.metrics.contains(name));
                         matches.add(
@@ -172,7 +180,7 @@ pub(super) fn names(log: &[u8]) -> BTreeSet<String> {
 }
 
 /// Returns the lines without colour codes. Each state of a progress bar is a line.
-fn lines(log: &[u8]) -> Vec<String> {
+pub(super) fn lines(log: &[u8]) -> Vec<String> {
     let plain = |line: &str| {
         let mut parts = line.split("\u{1b}[");
         let first = parts.next().into_iter();

@@ -61,6 +61,12 @@ impl Output {
         self.columns.keys().map(String::as_str)
     }
 
+    /// Returns the numbers of a column.
+    pub(super) fn values(&self, name: &str) -> Vec<f64> {
+        let entries = self.columns.get(name).into_iter().flatten();
+        entries.filter_map(|(_, value)| *value).collect()
+    }
+
     /// Parses a table, JSON or JSON Lines, whatever the file is called.
     pub(super) fn parse(bytes: &[u8]) -> Result<Self, String> {
         let mut output = Self::default();

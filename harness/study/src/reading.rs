@@ -1,4 +1,4 @@
-//! Reads a study's metrics from a kept run, and says where each came from.
+//! Reads a study's metrics from a saved run, and says where each came from.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -7,10 +7,11 @@ use harness_core::diagnostics::nearest;
 use harness_core::manifest::Study;
 use harness_core::user_file;
 
+use super::counters::{self, Lengths};
 use super::failure::Failure;
-use super::kept::{Call, Kept, Receipt};
 use super::log::{self, Patterns, Split};
 use super::output::{Curve, Output, Query, is_called};
+use super::run_folder::{Call, RunFolder, RunRecord};
 use super::{listed, unknown_column};
 
 /// The results of one run.
@@ -20,6 +21,8 @@ pub(super) struct Reading {
     pub(super) curves: Vec<Vec<(u64, f64)>>,
     /// Each metric's final value, with its line or file.
     pub(super) origins: Vec<String>,
+    /// How long it trained.
+    pub(super) lengths: Lengths,
     /// What a reader of the report must know about the run.
     pub(super) notes: Vec<String>,
 }
@@ -33,12 +36,12 @@ impl Reading {
     }
 }
 
-/// A reader of one kept run.
+/// A reader of one saved run.
 pub(super) struct Reader<'a> {
     pub(super) study: &'a Study,
     pub(super) patterns: &'a Patterns,
-    pub(super) kept: &'a Kept,
-    pub(super) receipt: &'a Receipt,
+    pub(super) run: &'a RunFolder,
+    pub(super) record: &'a RunRecord,
     pub(super) call: &'a Call,
 }
 
@@ -53,6 +56,9 @@ impl Reader<'_> {
         let absent =
             |name: &str| Failure::Unreadable(self.absent(name, &known, outputs.is_empty()));
         let mut reading = Reading::default();
+        if self.call.results.is_empty() {
+            reading.lengths = counters::in_log(&bytes(&self.run.log()).unwrap_or_default());
+        }
         for metric in self
             .study
             .metrics
@@ -77,6 +83,7 @@ impl Reader<'_> {
                 "Steps are fractional or negative, so each run's values are numbered from 1. Compare only runs that log equally often, or name a column of integers in `step`.".to_owned()
             }));
             reading.curves.push(curve.points);
+            reading.lengths.extend(counters::in_columns(output, step));
         }
         match step.filter(|step| !known.iter().any(|name| is_called(name, step))) {
             Some(step) => Err(absent(step)),
@@ -86,18 +93,18 @@ impl Reader<'_> {
 
     /// Parses the log, or else the files of results with their names, newest first.
     fn outputs(&self) -> Result<Vec<(String, Output)>, Failure> {
-        let (kept, results) = (self.kept, &self.call.results);
+        let (run, results) = (self.run, &self.call.results);
         if results.is_empty() {
-            let log = bytes(&kept.log()).map_err(Failure::Unreadable)?;
+            let log = bytes(&run.log()).map_err(Failure::Unreadable)?;
             return Ok(vec![(
                 String::new(),
                 self.patterns.read(&log).map_err(Failure::Fatal)?,
             )]);
         }
-        let directory = kept.0.join(&self.receipt.directory);
+        let directory = run.0.join(&self.record.directory);
         let parse = |file: &Path| {
             let own = file
-                .strip_prefix(kept.out())
+                .strip_prefix(run.out())
                 .map(|name| Path::new("{out}").join(name));
             let own = own.or_else(|_| file.strip_prefix(&directory).map(Path::to_owned));
             let name = own.map_or_else(|_| results.clone(), |name| name.display().to_string());
@@ -106,7 +113,7 @@ impl Reader<'_> {
                 Err(problem) => Err(Failure::Unreadable(format!("{name}: {problem}"))),
             }
         };
-        kept.results(results, &directory)
+        run.results(results, &directory)
             .iter()
             .rev()
             .map(|file| parse(file))
@@ -116,10 +123,7 @@ impl Reader<'_> {
     /// Says that a name is absent, and which names or files there are instead.
     fn absent(&self, name: &str, known: &[&str], has_no_file: bool) -> String {
         let results = &self.study.results;
-        let written = || {
-            self.kept
-                .written(&self.kept.0.join(&self.receipt.directory))
-        };
+        let written = || self.run.written(&self.run.0.join(&self.record.directory));
         if !results.is_empty() {
             let selection = self
                 .call
@@ -140,7 +144,7 @@ impl Reader<'_> {
                 ),
             };
         }
-        let mut seen = Vec::from_iter(log::names(&bytes(&self.kept.log()).unwrap_or_default()));
+        let mut seen = Vec::from_iter(log::names(&bytes(&self.run.log()).unwrap_or_default()));
         let near = nearest(name, seen.iter().map(String::as_str)).map(str::to_owned);
         let overlaps = |other: &str| {
             Study::name_of(other).contains(&Study::name_of(name)) || name.contains(other)

@@ -6,6 +6,9 @@ mod environment;
 mod first;
 mod launch;
 mod leftovers;
+mod list;
+mod observer;
+mod provide;
 mod recheck;
 mod runs;
 mod shared;
@@ -13,36 +16,42 @@ mod shared;
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
+use std::time::SystemTime;
 
 use harness_core::manifest::{ExperimentSpec, Study, Worker};
 use harness_core::running::CellContext;
+use harness_core::seeds::ROOT_SEED;
 use harness_core::{Axes, CellError, CellResult, Outcome, Size};
 use harness_scheduler::Progress;
 use harness_scheduler::source::{Sources, Task, short_digest};
 
+use self::devices::Occupancy;
 use self::environment::Environment;
 use self::first::FirstRun;
 use super::failure::Failure;
-use super::kept::{Call, Kept, OUTPUTS, Stop};
 use super::log::Patterns;
 use super::reading::Reading;
-use super::workspace::{Code, Inputs, Listing};
+use super::run_folder::{Call, OUTPUTS, RunFolder, Stop};
+use super::workspace::{Inputs, Listing, Provided, content, is_code};
 
 /// A script with its folder.
 #[derive(Debug)]
 pub(crate) struct Script {
     pub(super) study: Study,
-    /// A digest of the command, the code that it reaches, the `sources` and the versions.
+    /// A digest of the command, the code that it names, the `sources` and the versions. Each run's record covers the
+    /// other files that it read.
     pub(super) digest: String,
     /// The same with all code of the folder, as in version 0.2.
     former_digest: String,
     slug: &'static str,
     worker: Worker,
     listing: Listing,
-    code: Code,
-    /// The fingerprints of the code when the command began.
-    code_fingerprints: Inputs,
+    /// The source files that the command names, as they were when the command began.
+    named_code: Inputs,
+    provided: Mutex<Provided>,
+    /// The CUDA devices of the runs that may be running at once, or why there are none.
+    devices: OnceLock<Result<Vec<String>, String>>,
     environment: Environment,
     patterns: Patterns,
     /// The axes that the command does not pass, so that one call gives results for all their values.
@@ -63,13 +72,17 @@ struct State {
     /// The files that earlier runs by hand have left, and rewritten ones that the script needs.
     leftovers: BTreeSet<String>,
     needed: BTreeSet<String>,
-    /// The indices of the `devices` that are in use.
-    busy: BTreeSet<usize>,
+    /// The deferred paths that the runs of earlier commands used.
+    used: BTreeSet<PathBuf>,
+    /// When the first run began, by the clock of the file system.
+    began: Option<SystemTime>,
+    occupancy: Occupancy,
+    has_warned_of_crowding: bool,
 }
 
 /// A run's means of noticing an interrupt and of telling the user.
 #[derive(Clone, Copy)]
-struct Control<'a> {
+struct Callbacks<'a> {
     stop: Stop<'a>,
     progress: &'a dyn Progress,
 }
@@ -104,21 +117,32 @@ impl Script {
                 .map_or_else(|_| path.to_owned(), |name| home.join(name));
             path.ends_with("paper.toml") || path.join("paper.toml").is_file() || is_output(&given)
         };
-        let mut listing = Listing::read(&home.join(&study.folder), &is_excluded).map_err(fail)?;
-        let code = Code::new(&listing, &study.command);
-        listing.include_mentioned(
-            &code,
-            &[&study.command[..], &worker.sources].concat(),
-            &is_excluded,
-        );
-        // Files in the command may be outputs; each run's receipt covers those that are not.
+        let mut listing =
+            Listing::read(&home.join(&study.folder), &study.shared, &is_excluded).map_err(fail)?;
+        listing.include_named(&[&study.command[..], &worker.sources].concat());
+        let code = listing.copied.iter().filter(|name| is_code(name));
+        let all: Vec<_> = code
+            .map(|name| (name.clone(), content(&listing.root.join(name))))
+            .collect();
+        let mut named = all.clone();
+        named.retain(|(name, _)| {
+            study
+                .command
+                .iter()
+                .any(|word| name == Path::new(word.trim_start_matches("./")))
+        });
+        // Files in the command may be outputs; each run's record covers those that are not.
         let worker = Worker {
             command: Vec::new(),
             ..worker.clone()
         };
         let sources = Sources::read(&listing.root, &worker, &is_excluded)?;
-        let [digest, former_digest] = code.digests(&listing.root).map(|code| {
-            let code = code.to_string();
+        let [digest, former_digest] = [&named, &all].map(|code| {
+            let files: Vec<_> = code
+                .iter()
+                .map(|(name, content)| format!("{} {content}", name.display()))
+                .collect();
+            let code = short_digest(files.iter().map(String::as_str)).to_string();
             let parts = [&code, &sources.digest].into_iter().chain(&study.command);
             format!(
                 "{:016x}",
@@ -133,13 +157,14 @@ impl Script {
             former_digest,
             patterns: Patterns::new(&study, &selecting)?,
             selecting,
-            code_fingerprints: code.fingerprints(&listing.root).collect(),
+            named_code: named.into_iter().collect(),
+            provided: Mutex::default(),
+            devices: OnceLock::new(),
             environment: Environment::new(&listing),
             study,
             slug,
             worker,
             listing,
-            code,
             first: FirstRun::default(),
             state: Mutex::default(),
         })
@@ -180,10 +205,21 @@ impl Script {
         folder
     }
 
+    /// Returns a replicate's `{seed}`. Replicates beyond the study's `seeds`, and all under another root seed, get new ones.
+    fn seed(&self, task: &Task<'_>, replicate: u32) -> u64 {
+        let chosen = self
+            .study
+            .seeds
+            .get(replicate as usize)
+            .filter(|_| task.root_seed == ROOT_SEED);
+        // 31 of a worker's 53 bits, which every library accepts.
+        let derived = || task.seed(Study::STREAM, replicate).unwrap_or_default() >> 22;
+        chosen.copied().unwrap_or_else(derived)
+    }
+
     /// Returns the name of a run's folder, and its call.
     fn call(&self, task: &Task<'_>, point: &Axes, replicate: u32) -> (String, Call) {
-        // 31 of a worker's 53 bits, which every library accepts.
-        let seed = task.seed(Study::STREAM, replicate).unwrap_or_default() >> 22;
+        let seed = self.seed(task, replicate);
         let in_results = Study::placeholders(std::slice::from_ref(&self.study.results));
         let selection = self
             .selecting
@@ -220,16 +256,16 @@ impl Script {
 
     pub(super) fn run(&self, task: &Task<'_>, context: &CellContext<'_>) -> CellResult {
         let stop = || context.check_stop().map_err(|_| Failure::Interrupted);
-        let control = Control {
+        let callbacks = Callbacks {
             stop: &stop,
             progress: task.progress,
         };
         let (cell, folder) = (task.cell, self.folder(task.store));
         let (name, call) = self.call(task, &cell.axes, cell.replicate);
-        let mut result = self.examined(task, control);
+        let mut result = self.examined(task, callbacks);
         let is_first = cell.replicate == 0 && is_repeated(task.experiment, &cell.axes);
         if is_first && let Ok(reading) = &result {
-            match self.obtain(&folder, &format!("{name}-again"), &call, control) {
+            match self.obtain(&folder, &format!("{name}-again"), &call, callbacks) {
                 Ok(again) => context.scalar(Study::REPEATS, f64::from(reading.is_same(&again)))?,
                 Err(Failure::Crash(_)) if self.study.failures_diverge => {
                     context.scalar(Study::REPEATS, 0.0)?;
@@ -245,7 +281,7 @@ impl Script {
                 return Ok(Outcome::Skipped { reason });
             }
             Err(Failure::Crash(message)) if self.study.failures_diverge => {
-                self.as_diverged(&Kept(folder.join(name)), &call, &message)
+                self.as_diverged(&RunFolder(folder.join(name)), &call, &message)
             }
             Err(Failure::Crash(message)) => {
                 let remedy = "; to count that as a divergence, set `failures = \"diverged\"`\n";
@@ -256,6 +292,12 @@ impl Script {
         for note in BTreeSet::from_iter(reading.notes) {
             context.scalar(&format!("{}{note}", Study::NOTE), 1.0)?;
         }
+        if reading.lengths.is_empty() && self.study.step.is_none() {
+            context.scalar(Study::UNCOUNTED, 1.0)?;
+        }
+        for (counter, length) in reading.lengths {
+            context.scalar(&format!("{}{counter}", Study::LENGTH), length)?;
+        }
         for (metric, curve) in self.study.metrics.iter().zip(reading.curves) {
             for (step, value) in curve {
                 context.at(step, &[(&metric.name, value)])?;
@@ -265,10 +307,10 @@ impl Script {
     }
 
     /// Returns what a crashed run had reported, followed by NaN.
-    fn as_diverged(&self, kept: &Kept, call: &Call, message: &str) -> (Reading, Outcome) {
-        let partial = kept
-            .receipt()
-            .and_then(|receipt| self.read(kept, &receipt, call).ok());
+    fn as_diverged(&self, run: &RunFolder, call: &Call, message: &str) -> (Reading, Outcome) {
+        let partial = run
+            .record()
+            .and_then(|record| self.read(run, &record, call).ok());
         let mut reading = partial.unwrap_or_default();
         reading.curves.resize(self.study.metrics.len(), Vec::new());
         let last_steps = reading.curves.iter().filter_map(|curve| curve.last());

@@ -3,8 +3,10 @@
 //! Scripts write checkpoints and results to fixed paths, and resume from what they find there. In a copy they
 //! neither see other runs nor change the user's files. The copy also shows which files a run has read.
 
-mod code;
+mod deferred;
+mod fingerprint;
 mod listing;
+mod tree;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File, FileTimes};
@@ -13,20 +15,17 @@ use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use harness_scheduler::source::names;
 use rustix::fs::{AtFlags, CWD, Timespec, Timestamps, utimensat};
 
-pub(super) use self::code::Code;
+pub(super) use self::deferred::{Provided, Provision};
+pub(super) use self::fingerprint::{Inputs, content, fingerprint, is_current, modified, stamp};
 pub(super) use self::listing::{LEVELS, Listing};
-use crate::kept::glob;
+use crate::run_folder::glob;
 
 /// The extensions of source files.
 const CODE: [&str; 8] = ["py", "sh", "r", "R", "jl", "m", "lua", "js"];
 /// The time of every copy and link in seconds, which a read or a write replaces. ZIP files admit none before 1980.
 const LONG_AGO: u32 = 1_000_000_000;
-
-/// Fingerprints of the files that a run has read, by their path from the script's folder.
-pub(super) type Inputs = BTreeMap<PathBuf, String>;
 
 /// One run's copy. On drop, it is reduced to the files that the run wrote.
 pub(super) struct Workspace<'a> {
@@ -34,81 +33,97 @@ pub(super) struct Workspace<'a> {
     base: PathBuf,
     /// The run's working directory.
     pub(super) directory: PathBuf,
-    copies: Vec<&'a PathBuf>,
-    /// The names of all links.
-    linked: Vec<PathBuf>,
-    /// The linked files, as they were before the run.
-    pub(super) links: Inputs,
+    copies: Vec<PathBuf>,
+    /// The deferred paths that no run has used yet. Each is a link to nothing, whose access time shows a use.
+    placeholders: Vec<&'a PathBuf>,
+    /// The links to the user's own files and folders, with each file's stamp before the run.
+    in_place: BTreeMap<PathBuf, Option<String>>,
     /// Whether the file system records reads.
-    has_access_times: bool,
+    pub(super) has_access_times: bool,
 }
 
 impl<'a> Workspace<'a> {
     /// Makes a copy under `base`, without the files that are omitted.
     pub(super) fn new(
         listing: &'a Listing,
+        provided: &Provided,
         base: &Path,
         is_omitted: &dyn Fn(&Path) -> bool,
     ) -> io::Result<Self> {
-        let (root, directory) = (&listing.root, listing.directory(base));
+        let directory = listing.directory(base);
         let mut workspace = Self {
             listing,
             base: base.to_owned(),
             directory: directory.clone(),
             copies: Vec::new(),
-            linked: listing.neighbours(),
-            links: Inputs::new(),
+            placeholders: Vec::new(),
+            in_place: BTreeMap::new(),
             has_access_times: false,
         };
         for folder in &listing.folders {
             fs::create_dir_all(directory.join(folder))?;
         }
-        for name in listing.linked.iter().filter(|name| !is_omitted(name)) {
-            let real = root.join(name);
-            workspace
-                .links
-                .extend(real.is_file().then(|| (name.clone(), stamp(&real))));
-            workspace.linked.push(name.clone());
+        workspace.has_access_times = has_access_times(base)?;
+        let (mut files, mut links) = (listing.copied.clone(), listing.in_place.clone());
+        for name in listing.deferred.iter().filter(|name| !is_omitted(name)) {
+            match provided.get(name).map(AsRef::as_ref) {
+                None if workspace.has_access_times => {
+                    link(&base.join("not/provided"), &directory.join(name))?;
+                    workspace.placeholders.push(name);
+                }
+                None | Some(Provision::InPlace) => links.push(name.clone()),
+                Some(Provision::Common { copy, .. }) => link(copy, &directory.join(name))?,
+                Some(Provision::Private(tree)) => {
+                    for folder in &tree.folders {
+                        fs::create_dir_all(directory.join(name).join(folder))?;
+                    }
+                    files.extend(tree.files.iter().map(|file| tree::below(name, file)));
+                    links.extend(tree.links.iter().map(|file| tree::below(name, file)));
+                }
+            }
         }
-        let time = Timespec {
-            tv_sec: LONG_AGO.into(),
-            tv_nsec: 0,
-        };
-        let times = Timestamps {
-            last_access: time,
-            last_modification: time,
-        };
-        for name in &workspace.linked {
-            symlink(root.join(name), directory.join(name))?;
-            // Without its time, a link counts as followed.
-            let _ = utimensat(CWD, directory.join(name), &times, AtFlags::SYMLINK_NOFOLLOW);
+        for name in links {
+            let real = listing.root.join(&name);
+            link(&real, &directory.join(&name))?;
+            workspace
+                .in_place
+                .insert(name, real.is_file().then(|| stamp(&real)));
         }
         // A file that has gone or is unreadable is none that the script could use.
-        let is_wanted = |name: &&PathBuf| !is_omitted(name) && File::open(root.join(name)).is_ok();
-        for name in listing.copied.iter().filter(is_wanted) {
+        files.retain(|name| !is_omitted(name) && File::open(listing.root.join(name)).is_ok());
+        for name in &files {
             let copy = directory.join(name);
-            fs::copy(root.join(name), &copy)?;
+            fs::copy(listing.root.join(name), &copy)?;
             backdate(&copy)?;
-            workspace.copies.push(name);
         }
-        let probe = base.with_extension("probe");
-        fs::write(&probe, "?")?;
-        backdate(&probe)?;
-        fs::read(&probe)?;
-        workspace.has_access_times = is_accessed(&probe);
-        fs::remove_file(probe)?;
+        workspace.copies = files;
         Ok(workspace)
     }
 
-    /// Returns the links that the run has followed.
-    pub(super) fn followed(&self) -> impl Iterator<Item = &PathBuf> {
-        self.linked
-            .iter()
-            .filter(|name| is_accessed(&self.directory.join(name)))
+    /// Returns the deferred paths that the run has tried to use in vain.
+    pub(super) fn missed(&self) -> Vec<PathBuf> {
+        let names = self.placeholders.iter().copied();
+        names
+            .filter(|name| self.has_followed(name))
+            .cloned()
+            .collect()
+    }
+
+    /// Returns whether the run may have followed a link.
+    pub(super) fn has_followed(&self, name: &Path) -> bool {
+        !self.has_access_times || is_accessed(&self.directory.join(name))
+    }
+
+    /// Returns the user's own files and folders that the run may have used.
+    pub(super) fn used_in_place(&self) -> impl Iterator<Item = &PathBuf> {
+        // Without access times, every neighbour would count.
+        let is_near = |name: &Path| self.has_access_times || !name.starts_with("..");
+        let names = self.in_place.keys();
+        names.filter(move |name| is_near(name) && self.has_followed(name))
     }
 
     /// Returns the copies that the run may have read.
-    pub(super) fn read(&self) -> Vec<&'a PathBuf> {
+    pub(super) fn read(&self) -> Vec<&PathBuf> {
         let is_read = |name: &&PathBuf| {
             if self.has_access_times {
                 is_accessed(&self.directory.join(name))
@@ -116,7 +131,7 @@ impl<'a> Workspace<'a> {
                 !has_extension(name, &["log", "out", "err", "md"])
             }
         };
-        self.copies.iter().copied().filter(is_read).collect()
+        self.copies.iter().filter(is_read).collect()
     }
 
     /// Returns the [`series`] of those copies of which the run has saved another version.
@@ -144,15 +159,22 @@ impl<'a> Workspace<'a> {
 
     /// Fingerprints the files that were `read`, with their subfolders, in which a new file may be new data.
     pub(super) fn inputs(&self, read: &[&PathBuf]) -> Inputs {
-        let (root, mut inputs) = (&self.listing.root, self.links.clone());
+        let root = &self.listing.root;
+        let stamps = self
+            .used_in_place()
+            .filter_map(|name| Some((name.clone(), self.in_place[name].clone()?)));
+        // A shared file that changed during the run is an output.
+        let mut inputs: Inputs = stamps
+            .filter(|(name, old)| is_current(&root.join(name), old))
+            .collect();
         for &name in read {
             let copy = self.directory.join(name);
-            let source = if is_unchanged(&copy) {
-                copy
+            let version = if is_unchanged(&copy) {
+                content(&copy)
             } else {
-                root.join(name)
+                fingerprint(&root.join(name))
             };
-            inputs.insert(name.clone(), content(&source));
+            inputs.insert(name.clone(), version);
             let parent = name
                 .parent()
                 .filter(|parent| parent.file_name().is_some() && !is_code(name));
@@ -190,12 +212,6 @@ fn prune(folder: &Path) {
 
 pub(super) fn entries(folder: &Path) -> impl Iterator<Item = fs::DirEntry> + use<> {
     fs::read_dir(folder).into_iter().flatten().flatten()
-}
-
-/// Returns whether a folder is hidden or holds installed packages.
-pub(super) fn is_tooling(folder: &Path) -> bool {
-    let name = folder.file_name().unwrap_or_default().to_string_lossy();
-    name.starts_with('.') || is_managed(folder)
 }
 
 /// Returns whether a folder belongs to Git, a package manager or a cache, so that runs may share it.
@@ -268,36 +284,31 @@ fn is_unchanged(copy: &Path) -> bool {
     modified(copy) == Some(long_ago())
 }
 
-pub(super) fn modified(file: &Path) -> Option<SystemTime> {
-    file.metadata().and_then(|file| file.modified()).ok()
+/// Makes a link whose access time shows whether it has been followed.
+fn link(target: &Path, name: &Path) -> io::Result<()> {
+    let time = Timespec {
+        tv_sec: LONG_AGO.into(),
+        tv_nsec: 0,
+    };
+    let times = Timestamps {
+        last_access: time,
+        last_modification: time,
+    };
+    symlink(target, name)?;
+    // `has_access_times` notices if this fails.
+    let _ = utimensat(CWD, name, &times, AtFlags::SYMLINK_NOFOLLOW);
+    Ok(())
 }
 
-/// Fingerprints a file that may be too large to read.
-pub(super) fn stamp(file: &Path) -> String {
-    let time = modified(file).and_then(|time| time.duration_since(UNIX_EPOCH).ok());
-    format!(
-        "{} bytes at {}",
-        file.metadata().map_or(0, |file| file.len()),
-        time.unwrap_or_default().as_nanos()
-    )
-}
-
-/// Fingerprints a file by its bytes, or a folder by its names.
-fn content(path: &Path) -> String {
-    let bytes = fs::read(path).unwrap_or_else(|_| {
-        let mut names = names(path);
-        names.sort();
-        names.join("/").into_bytes()
-    });
-    blake3::hash(&bytes).to_hex()[..32].to_owned()
-}
-
-/// Returns whether a file still has its fingerprint of either kind.
-pub(super) fn is_current(path: &Path, fingerprint: &str) -> bool {
-    fingerprint
-        == if fingerprint.contains(' ') {
-            stamp(path)
-        } else {
-            content(path)
-        }
+/// Returns whether the file system beside `base` records that a file was read and that a link was followed.
+pub(super) fn has_access_times(base: &Path) -> io::Result<bool> {
+    let probes = ["probe", "link"].map(|extension| base.with_extension(extension));
+    fs::write(&probes[0], "?")?;
+    backdate(&probes[0])?;
+    link(&probes[0], &probes[1])?;
+    let is_reset = !probes.iter().any(|probe| is_accessed(probe));
+    fs::read(&probes[1])?;
+    let is_recorded = probes.iter().all(|probe| is_accessed(probe));
+    probes.iter().try_for_each(fs::remove_file)?;
+    Ok(is_reset && is_recorded)
 }

@@ -151,6 +151,12 @@ impl Program {
         self.study.as_ref()?.imported()
     }
 
+    /// Returns the script or table of a study.
+    #[doc(hidden)]
+    pub fn source(&self) -> Option<&dyn Source> {
+        self.study.as_deref()
+    }
+
     /// Returns the digest that replaces the recording schedule in a study's cache keys.
     pub(crate) fn reading(&self, experiment: &ExperimentSpec, cell: &Cell) -> Option<Digest> {
         self.study.as_ref()?.reading(experiment, &cell.axes)

@@ -31,26 +31,61 @@ impl Found<'_> {
         format!("`{name}` is not a plain number in the line `{line}`; give a `pattern`")
     }
 
-    pub(super) fn second_in_line(&self, name: &str) -> String {
-        let line = shortened(self.line);
+    /// Returns the part of the data that the nearest word before the number names, or else the line's last word.
+    fn split(&self) -> Option<Split> {
+        let [before, after] = [
+            &self.line[..self.number.start],
+            &self.line[self.number.end..],
+        ];
+        Split::all_in(before)
+            .pop()
+            .or_else(|| Kind::of("", after).splits.pop())
+    }
+
+    /// Describes two numbers of one name in one line, and suggests that of held-out data.
+    pub(super) fn second_in_line(&self, first: Option<&Self>, name: &str) -> String {
+        let held_out = first.filter(|first| first.split() > self.split());
         format!(
-            "`{name}` matches twice in the line `{line}`; {}",
-            self.remedy(name)
+            "`{name}` matches twice in the line `{}`; {}",
+            shortened(self.line),
+            held_out.unwrap_or(self).remedy(name)
         )
     }
 
     /// Suggests a pattern for this number, in which other numbers may vary.
     fn remedy(&self, name: &str) -> String {
-        let before = self.line[..self.number.start].trim_start();
-        let varies =
-            |word: &str| word.contains(|c: char| c.is_ascii_digit()) && !word.contains(name);
-        let words = before.split([' ', '\t']);
-        let mut words: Vec<&str> = words
-            .map(|word| if varies(word) { "*" } else { word })
-            .collect();
-        words.dedup();
+        let general = |text: &str| {
+            let has_digit = |text: &str| text.contains(|c: char| c.is_ascii_digit());
+            let masked = |word: &str| {
+                // The name stays, with the sign that follows it.
+                let pieces =
+                    word.split(name)
+                        .map(|piece| match piece.find(|c| !":='\"".contains(c)) {
+                            Some(start) if has_digit(piece) && word.contains(name) => {
+                                format!("{}*", &piece[..start])
+                            }
+                            _ if has_digit(piece) => "*".to_owned(),
+                            _ => piece.to_owned(),
+                        });
+                pieces.collect::<Vec<_>>().join(name)
+            };
+            let mut words: Vec<String> = text.split([' ', '\t']).map(masked).collect();
+            words.dedup();
+            words.join(" ")
+        };
+        let (before, after) = (
+            self.line[..self.number.start].trim_start(),
+            &self.line[self.number.end..],
+        );
         let anchor = if before.starts_with(name) { "^" } else { "" };
-        let pattern = format!("{anchor}{}{{{name}}}", words.join(" "));
+        // In `loss: 0.3 (test)`, only the end tells the kinds of line apart.
+        let is_named_after = Split::all_in(before).is_empty() && self.split().is_some();
+        let end = if is_named_after {
+            general(after.trim_end())
+        } else {
+            String::new()
+        };
+        let pattern = format!("{anchor}{}{{{name}}}{end}", general(before));
         format!("choose one, as with `pattern = {}`", json!(pattern))
     }
 }
@@ -64,6 +99,10 @@ pub(super) struct Matches<'a> {
 }
 
 impl<'a> Matches<'a> {
+    pub(super) fn last(&self) -> Option<&Found<'a>> {
+        self.all.last()
+    }
+
     /// Adds a number. That of a metric comes with the range of its `whole` match, by a pattern that the user may have
     /// given.
     pub(super) fn add(

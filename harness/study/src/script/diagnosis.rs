@@ -6,8 +6,8 @@ use harness_core::manifest::Study;
 
 use super::{Script, launch};
 use crate::failure::Failure;
-use crate::kept::{Call, Kept};
 use crate::log::tail;
+use crate::run_folder::{Call, RunFolder};
 
 /// Errors that no setting causes by diverging, in lower case.
 const MISTAKES: [&str; 7] = [
@@ -22,8 +22,8 @@ const MISTAKES: [&str; 7] = [
 
 impl Script {
     /// Tells a possible divergence from a mistake, and adds the cause if isolation is to blame.
-    pub(super) fn diagnosed(&self, crash: &str, kept: &Kept, call: &Call) -> Failure {
-        let last_lines = self.last_lines(kept);
+    pub(super) fn diagnosed(&self, crash: &str, run: &RunFolder, call: &Call) -> Failure {
+        let last_lines = self.last_lines(run);
         let error = last_lines.lines().rev().take(3).collect::<String>();
         let has = |text: &str| error.to_lowercase().contains(text);
         let lacks_file =
@@ -34,10 +34,9 @@ impl Script {
             .iter()
             .any(|word| word == "uv" || word == "poetry");
         let hint = if has("address already in use") {
-            Some(
-                "parallel runs use the same port, so let the script choose one or pass `--jobs 1`"
-                    .to_owned(),
-            )
+            Some("its port is in use, so let the script choose a free one".to_owned())
+        } else if has("invalid device ordinal") || has("but your machine only has") {
+            Some("each run sees one GPU; to give it all of them, add `devices = []` to [study] and pass `--jobs 1`".to_owned())
         } else if has("modulenotfounderror") && is_managed {
             Some("runs install nothing, so install the project by hand, into `.venv`".to_owned())
         } else {
@@ -51,7 +50,7 @@ impl Script {
             }
             None => Failure::Crash(crash.to_owned()),
         };
-        failure.with(&self.details(kept, call, true))
+        failure.with(&self.details(run, call, true))
     }
 
     /// Returns a folder or leftover that a text mentions, and that runs do not see.
@@ -71,34 +70,34 @@ impl Script {
             .or_else(|| leftovers.into_iter().find(is_mentioned))
     }
 
-    fn last_lines(&self, kept: &Kept) -> String {
-        let base = kept.0.join(launch::COPY);
-        let log = String::from_utf8_lossy(&fs::read(kept.log()).unwrap_or_default())
+    fn last_lines(&self, run: &RunFolder) -> String {
+        let base = run.0.join(launch::COPY);
+        let log = String::from_utf8_lossy(&fs::read(run.log()).unwrap_or_default())
             .replace(&format!("{}/", self.listing.directory(&base).display()), "")
             .replace(&*base.to_string_lossy(), "…")
-            .replace(&*kept.out().to_string_lossy(), "{out}");
+            .replace(&*run.out().to_string_lossy(), "{out}");
         tail(log.as_bytes())
     }
 
     /// Returns the script's last lines if they are wanted, its command and the path of its log.
-    pub(super) fn details(&self, kept: &Kept, call: &Call, shows_log: bool) -> String {
+    pub(super) fn details(&self, run: &RunFolder, call: &Call, shows_log: bool) -> String {
         let quoted =
             |word: &str| shlex::try_quote(word).map_or_else(|_| word.to_owned(), String::from);
-        let command: Vec<String> = launch::command(kept, call)
+        let command: Vec<String> = launch::command(run, call)
             .iter()
             .map(|word| quoted(word))
             .collect();
         format!(
             "{}{}(cd {} && {})\n  log: {}",
             if shows_log {
-                self.last_lines(kept)
+                self.last_lines(run)
             } else {
                 String::new()
             },
             Study::REPEAT_WITH,
             quoted(&self.listing.root.to_string_lossy()),
             command.join(" "),
-            kept.log().display(),
+            run.log().display(),
         )
     }
 }

@@ -9,8 +9,8 @@ use std::sync::{LazyLock, OnceLock};
 use regex::Regex;
 
 use crate::failure::Failure;
-use crate::kept::glob;
-use crate::workspace::{Code, Inputs, LEVELS, Listing, is_current, is_environment, stamp};
+use crate::run_folder::glob;
+use crate::workspace::{Inputs, LEVELS, Listing, is_current, is_environment, stamp};
 
 /// A line of a shell script that installs the working directory.
 static INSTALLS: LazyLock<Option<Regex>> = LazyLock::new(|| {
@@ -39,7 +39,11 @@ impl Environment {
         let name = env::var_os("UV_PROJECT_ENVIRONMENT").unwrap_or_else(|| ".venv".into());
         let mut folders: Vec<PathBuf> = projects.map(|project| project.join(&name)).collect();
         let is_uv_project = folders.iter().any(|folder| is_environment(folder));
-        folders.extend(listing.linked.iter().map(|name| listing.root.join(name)));
+        let own = listing
+            .in_place
+            .iter()
+            .filter(|name| !name.starts_with(".."));
+        folders.extend(own.map(|name| listing.root.join(name)));
         folders.extend(
             ["VIRTUAL_ENV", "CONDA_PREFIX"]
                 .iter()
@@ -69,12 +73,13 @@ impl Environment {
     /// Refuses a command or shell script that would point a shared environment at one run's copy.
     pub(super) fn check_commands(
         &self,
-        code: &Code,
+        code: &Inputs,
         root: &Path,
         arguments: &[String],
     ) -> Result<(), Failure> {
         let scripts = code
-            .shell_scripts()
+            .keys()
+            .filter(|name| name.extension().is_some_and(|extension| extension == "sh"))
             .filter_map(|name| fs::read_to_string(root.join(name)).ok());
         let text = scripts
             .chain([arguments.join(" ")])

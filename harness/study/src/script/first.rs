@@ -7,11 +7,12 @@ use std::time::Duration;
 use harness_core::{Axes, Size, grid};
 use harness_scheduler::source::Task;
 
-use super::recheck::kept_runs;
-use super::{Control, Script};
+use super::recheck::saved_runs;
+use super::{Callbacks, Script};
 use crate::failure::Failure;
-use crate::kept::{POLL_INTERVAL, Stop};
+use crate::listed;
 use crate::reading::Reading;
+use crate::run_folder::{POLL_INTERVAL, RunFolder, RunRecord, Stop};
 
 /// How long the other jobs wait for the first run. Those that start before it ends are kept, so they are not lost.
 const PATIENCE: Duration = Duration::from_secs(30);
@@ -33,6 +34,10 @@ impl FirstRun {
             .unwrap_or_else(PoisonError::into_inner) = false;
         self.is_overdue.store(false, Ordering::Relaxed);
         self.is_shown.store(false, Ordering::Relaxed);
+    }
+
+    pub(super) fn has_succeeded(&self) -> bool {
+        self.is_shown.load(Ordering::Relaxed)
     }
 
     /// Returns the lock to the first caller. Others wait for its release, unless `may_give_up` and it is overdue.
@@ -66,11 +71,11 @@ impl Script {
     pub(super) fn examined(
         &self,
         task: &Task<'_>,
-        control: Control<'_>,
+        callbacks: Callbacks<'_>,
     ) -> Result<Reading, Failure> {
-        let first = self.first.enter(true, control.stop)?;
+        let first = self.first.enter(true, callbacks.stop)?;
         self.check_halt()?;
-        let failure = match self.shown(task, &task.cell.axes, task.cell.replicate, control) {
+        let failure = match self.shown(task, &task.cell.axes, task.cell.replicate, callbacks) {
             Ok(reading) => return Ok(reading),
             Err(failure @ (Failure::Interrupted | Failure::Halted(_) | Failure::Fatal(_))) => {
                 return Err(failure);
@@ -78,8 +83,8 @@ impl Script {
             Err(failure) => failure,
         };
         if first.is_none() {
-            self.first.enter(false, control.stop)?;
-        } else if let Some(count) = self.count_like_failures(&failure, task, control)? {
+            self.first.enter(false, callbacks.stop)?;
+        } else if let Some(count) = self.count_like_failures(&failure, task, callbacks)? {
             self.state().halt = Some(match count {
                 1 => "the first run failed".to_owned(),
                 _ => format!("the first {count} runs failed in the same way"),
@@ -105,15 +110,20 @@ impl Script {
         task: &Task<'_>,
         point: &Axes,
         replicate: u32,
-        control: Control<'_>,
+        callbacks: Callbacks<'_>,
     ) -> Result<Reading, Failure> {
         let (name, call) = self.call(task, point, replicate);
-        let reading = self.obtain(&self.folder(task.store), &name, &call, control)?;
+        let folder = self.folder(task.store);
+        let reading = self.obtain(&folder, &name, &call, callbacks)?;
         if !self.first.is_shown.swap(true, Ordering::Relaxed) {
             let command = call.arguments.join(" ");
-            control.progress.notice(&format!(
-                "First run: {command}\n  {}",
-                reading.origins.join("\n  ")
+            callbacks.progress.notice(&format!(
+                "First run: {command}\n  {}{}",
+                reading.origins.join("\n  "),
+                RunFolder(folder.join(name))
+                    .record()
+                    .map(tracked)
+                    .unwrap_or_default()
             ));
         }
         Ok(reading)
@@ -125,11 +135,11 @@ impl Script {
         &self,
         failure: &Failure,
         task: &Task<'_>,
-        control: Control<'_>,
+        callbacks: Callbacks<'_>,
     ) -> Result<Option<usize>, Failure> {
-        let mut kept =
-            kept_runs(&self.folder(task.store)).filter(|(receipt, _)| receipt.crash.is_none());
-        if kept.any(|(receipt, kept)| self.read(&kept, &receipt, &receipt.call).is_ok()) {
+        let mut saved =
+            saved_runs(&self.folder(task.store)).filter(|(record, _)| record.crash.is_none());
+        if saved.any(|(record, run)| self.read(&run, &record, &record.call).is_ok()) {
             return Ok(None);
         }
         let mut others = other_runs(task);
@@ -139,7 +149,7 @@ impl Script {
             _ => 2,
         });
         for (point, replicate) in &others {
-            match self.shown(task, point, *replicate, control) {
+            match self.shown(task, point, *replicate, callbacks) {
                 Err(other) if other.is_like(failure) => {}
                 Err(other @ (Failure::Interrupted | Failure::Halted(_) | Failure::Fatal(_))) => {
                     return Err(other);
@@ -149,6 +159,24 @@ impl Script {
         }
         Ok(Some(others.len() + 1))
     }
+}
+
+/// Says which files a run has read, and which reads cannot be seen.
+fn tracked(record: RunRecord) -> String {
+    let names = record
+        .inputs
+        .into_keys()
+        .map(|name| name.display().to_string());
+    let names = Some(listed(names, 5, ", ")).filter(|names| !names.is_empty());
+    let opener = if record.is_observed {
+        "compiled code"
+    } else {
+        "the script"
+    };
+    format!(
+        "\n  Tracked files: {}\n  Not tracked: packages, and files that {opener} opens by an absolute path (list those in `sources`)",
+        names.as_deref().unwrap_or("none")
+    )
 }
 
 /// Returns a run of every other grid point, starting at the far end and in the middle of the grid.

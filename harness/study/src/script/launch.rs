@@ -10,20 +10,25 @@ use std::time::Duration;
 use harness_scheduler::source::now;
 use kit_process::{Group, cannot_start, prepared};
 
-use super::devices::{self, Device};
+use super::devices::{self, Slot};
 use super::leftovers::Attempt;
-use super::shared::SharedFiles;
-use super::{Control, Script};
+use super::observer::{self, Observer};
+use super::shared::{SharedFiles, file_time};
+use super::{Callbacks, Script};
 use crate::failure::Failure;
-use crate::kept::{Call, Kept, POLL_INTERVAL, Receipt, Stop, is_outside, lock, unwritable};
+use crate::run_folder::{
+    Call, POLL_INTERVAL, RunFolder, RunRecord, Stop, glob, is_outside, lock, unwritable,
+};
 use crate::workspace::{Inputs, Workspace, is_current, series, stamp};
 
+/// The number of polls between two checks of whether a run must start again.
+const POLLS_PER_LOOK: u64 = 10;
 /// The folder of a run that holds its copy of the script's folder.
 pub(super) const COPY: &str = "files";
 
 /// Returns the complete command of a run.
-pub(super) fn command(kept: &Kept, call: &Call) -> Vec<String> {
-    let out = kept.out();
+pub(super) fn command(run: &RunFolder, call: &Call) -> Vec<String> {
+    let out = run.out();
     call.arguments
         .iter()
         .map(|word| word.replace("{out}", &out.to_string_lossy()))
@@ -31,38 +36,49 @@ pub(super) fn command(kept: &Kept, call: &Call) -> Vec<String> {
 }
 
 impl Script {
-    /// Runs the script from scratch, and leaves a receipt if it ends.
+    /// Runs the script from scratch, and leaves a record if it ends. If it must run `alone`, no other run is running.
     pub(super) fn launch(
         &self,
-        kept: &Kept,
+        run: &RunFolder,
         call: &Call,
-        control: Control<'_>,
+        alone: bool,
+        callbacks: Callbacks<'_>,
     ) -> Result<(), Failure> {
-        let all_studies = kept.0.ancestors().nth(2).unwrap_or(&kept.0);
         let _turn = self
             .is_shared(&call.results)
-            .then(|| lock(all_studies, "shared", control.stop))
+            .then(|| lock(run.outputs(), "shared", callbacks.stop))
             .transpose()?;
-        let device = self.take_device(control.stop)?;
-        self.check_halt()?;
-        let known = self.state().inputs.clone();
-        self.check_current(&known)?;
         self.environment
-            .check_commands(&self.code, &self.listing.root, &call.arguments)?;
-        self.state().started.insert(kept.0.clone());
+            .check_commands(&self.named_code, &self.listing.root, &call.arguments)?;
         let attempt = |omitted: &BTreeSet<String>| {
-            self.attempt(kept, call, omitted, device.as_ref(), control.stop)
+            let first = self.attempt(run, call, omitted, alone, callbacks)?;
+            if first.record.crash.is_none() || !first.record.had_company {
+                return Ok(first);
+            }
+            // Other runs may have taken the memory, the time or the port that it needed.
+            let second = self.attempt(run, call, omitted, true, callbacks)?;
+            if second.record.crash.is_none() {
+                self.warn_of_crowding(callbacks);
+            }
+            Ok(second)
         };
-        let receipt = self.without_leftovers(kept, &attempt, control)?;
-        // Installed code is imported from the user's folder, at any time during the run.
+        let record = self.without_leftovers(run, &attempt, callbacks)?;
         self.check_current(&Inputs::new())?;
-        self.add_inputs(&receipt.inputs)?;
-        kept.finish(&receipt).map_err(|error| unwritable(&error))
+        self.add_inputs(&record.inputs)?;
+        run.finish(&record).map_err(|error| unwritable(&error))
+    }
+
+    pub(super) fn warn_of_crowding(&self, callbacks: Callbacks<'_>) {
+        if !std::mem::replace(&mut self.state().has_warned_of_crowding, true) {
+            callbacks.progress.warning(
+                "A run failed beside other runs and then succeeded alone, so its second result counts. Fewer `--jobs` avoid such repeats.",
+            );
+        }
     }
 
     /// Fails if the packages, the code or the `known` files have changed since the command began.
     fn check_current(&self, known: &Inputs) -> Result<(), Failure> {
-        let mut files = self.code_fingerprints.iter().chain(known);
+        let mut files = self.named_code.iter().chain(known);
         let changed = files.find(|(name, old)| !is_current(&self.listing.root.join(name), old));
         changed.map_or_else(
             || self.environment.check_packages(),
@@ -90,49 +106,94 @@ impl Script {
         Ok(())
     }
 
-    /// Runs the script once, in a copy without the `omitted` series of files.
+    /// Runs the script to its end, in a copy without the `omitted` series of files.
     fn attempt(
         &self,
-        kept: &Kept,
+        run: &RunFolder,
         call: &Call,
         omitted: &BTreeSet<String>,
-        device: Option<&Device<'_>>,
-        stop: Stop<'_>,
+        alone: bool,
+        callbacks: Callbacks<'_>,
     ) -> Result<Attempt, Failure> {
-        let fail = |error| unwritable(&error);
-        if kept.0.exists() {
-            kept.revoke();
-            fs::remove_dir_all(&kept.0).map_err(fail)?;
+        let slot = self.take_slot(alone, callbacks)?;
+        self.check_halt()?;
+        let known = self.state().inputs.clone();
+        self.check_current(&known)?;
+        self.state().started.insert(run.0.clone());
+        // Each new start has one more path, or one more private copy, so this ends.
+        loop {
+            if run.0.exists() {
+                run.revoke();
+                fs::remove_dir_all(&run.0).map_err(|error| unwritable(&error))?;
+            }
+            fs::create_dir_all(run.out()).map_err(|error| unwritable(&error))?;
+            self.provide_known(run, call, callbacks)?;
+            if let Some(attempt) = self.start(run, call, omitted, &slot, callbacks)? {
+                return Ok(attempt);
+            }
         }
-        fs::create_dir_all(kept.out()).map_err(fail)?;
+    }
+
+    /// Starts the script once. Returns `None` if it must start again, because its copy proved insufficient.
+    fn start(
+        &self,
+        run: &RunFolder,
+        call: &Call,
+        omitted: &BTreeSet<String>,
+        slot: &Slot<'_>,
+        callbacks: Callbacks<'_>,
+    ) -> Result<Option<Attempt>, Failure> {
+        let (root, fail) = (&self.listing.root, |error| unwritable(&error));
         let results = Path::new(call.results.trim_start_matches("./"));
         let is_omitted =
             |name: &Path| name == results || !omitted.is_empty() && omitted.contains(&series(name));
+        let mut used = self.provided().clone();
+        used.retain(|name, _| !is_omitted(name));
         let workspace =
-            Workspace::new(&self.listing, &kept.0.join(COPY), &is_omitted).map_err(fail)?;
-        let shared = SharedFiles::before(self, kept, call, &workspace).map_err(fail)?;
+            Workspace::new(&self.listing, &used, &run.0.join(COPY), &is_omitted).map_err(fail)?;
+        let shared = SharedFiles::before(self, run, call, &workspace).map_err(fail)?;
+        let observer = self.observer(run, call).map_err(fail)?;
         let mut inputs = self.files_in_arguments(call);
 
         let begin = now();
-        let log = File::create(kept.log()).map_err(fail)?;
-        let crash = self.wait(
-            &command(kept, call),
-            &workspace.directory,
-            device,
-            log,
-            stop,
-        )?;
-        let duration = begin.elapsed();
+        let is_in_vain = || {
+            let mut spoilt = used
+                .iter()
+                .filter(|(_, provision)| provision.is_spoilt_file());
+            !workspace.missed().is_empty() || spoilt.any(|(name, _)| workspace.has_followed(name))
+        };
+        let launch = (&*workspace.directory, &observer, slot);
+        let ending = self.wait(run, call, launch, &is_in_vain, callbacks.stop);
+        let (duration, had_company) = (begin.elapsed(), slot.has_had_company());
 
         // Any further look at the copy would count as a read.
-        let read = workspace.read();
-        let mut notes = shared.after()?;
-        notes.extend(self.checkpoint_note(read.iter().copied().chain(workspace.followed()), call));
-        inputs.retain(|name, old| is_current(&self.listing.root.join(name), old));
+        let (read, missed) = (workspace.read(), workspace.missed());
+        (callbacks.stop)()?;
+        if !missed.is_empty() {
+            return self.provide_missed(&missed, run, callbacks).map(|()| None);
+        }
+        let (crash, observed) = (ending?, observer.finish());
+        used.retain(|name, _| workspace.has_followed(name));
+        if self.separate_spoilt(&used) {
+            return Ok(None);
+        }
+        if let Some(file) = &observed.refused {
+            return Err(refused(file).with(&self.details(run, call, false)));
+        }
+        inputs.retain(|name, old| is_current(&root.join(name), old));
+        let mut notes = shared.after(&observed, &mut inputs)?;
         inputs.extend(workspace.inputs(&read));
-        Ok(Attempt {
+        inputs.extend(
+            used.iter()
+                .filter_map(|(name, how)| Some((name.clone(), how.version()?.clone()))),
+        );
+        notes.extend(self.checkpoint_note(inputs.keys(), call));
+        notes.extend(observed.is_truncated.then(|| {
+            "Runs read too many files outside the script's folder to track them all. After changing such data, run `reproduce clean`.".to_owned()
+        }));
+        Ok(Some(Attempt {
             rewritten: self.rewritten(&workspace, &read, call),
-            receipt: Receipt {
+            record: RunRecord {
                 call: call.clone(),
                 duration,
                 inputs,
@@ -140,8 +201,22 @@ impl Script {
                 crash,
                 notes: Some(notes),
                 rejected_by: None,
+                used: Some(used.into_keys().collect()),
+                is_observed: observed.has_started,
+                had_company,
             },
-        })
+        }))
+    }
+
+    fn observer(&self, run: &RunFolder, call: &Call) -> io::Result<Observer> {
+        let time = file_time(run)?;
+        let began = *self.state().began.get_or_insert(time);
+        let mut shared = self.listing.shared.clone();
+        if self.is_shared(&call.results) {
+            let results = glob(&self.listing.root, &call.results);
+            shared.extend(results.iter().filter_map(|file| file.canonicalize().ok()));
+        }
+        Observer::new(run, &self.listing.root, &shared, began)
     }
 
     /// Fingerprints the files outside the script's folder that the command names.
@@ -166,21 +241,26 @@ impl Script {
             .collect()
     }
 
-    /// Runs a command to its end. Returns how it crashed or timed out, if it did.
+    /// Runs a command until it ends or `is_in_vain`. Returns how it crashed or timed out, if it did.
     fn wait(
         &self,
-        command: &[String],
-        directory: &Path,
-        device: Option<&Device<'_>>,
-        log: File,
+        run: &RunFolder,
+        call: &Call,
+        (directory, observer, slot): (&Path, &Observer, &Slot<'_>),
+        is_in_vain: &dyn Fn() -> bool,
         stop: Stop<'_>,
     ) -> Result<Option<String>, Failure> {
-        let fail = |error| Failure::Broken(cannot_start(command, &self.listing.root, &error));
-        let mut prepared = prepared(command, directory);
+        let given = command(run, call);
+        let fail = |error| Failure::Broken(cannot_start(&given, &self.listing.root, &error));
+        let log = File::create(run.log()).map_err(|error| unwritable(&error))?;
+        let mut command = given.clone();
+        observer.keep_in(&mut command);
+        let mut prepared = prepared(&command, directory);
         prepared
             .env("PYTHONUNBUFFERED", "1")
             .env("PWD", directory)
-            .envs(device.map(|device| (devices::VARIABLE, &device.name)))
+            .env(observer::VARIABLE, observer.search_path())
+            .envs(slot.device.map(|device| (devices::VARIABLE, device)))
             .envs(self.environment.variables())
             .stdin(Stdio::null());
         prepared.stdout(log.try_clone().map_err(fail)?).stderr(log);
@@ -194,12 +274,19 @@ impl Script {
         };
         // Counting polls excludes the time in which a job is suspended.
         let mut remaining = Duration::from_secs(self.worker.timeout);
+        let mut polls = 0;
         while !remaining.is_zero() {
             let status = group.wait(POLL_INTERVAL);
             // A script that is told to stop may exit with 0 after only some of its steps.
             stop()?;
             if let Some(status) = status {
                 return Ok((!status.success()).then(|| format!("the script failed ({status})")));
+            }
+            polls += 1;
+            if polls % POLLS_PER_LOOK == 0 && is_in_vain() {
+                return Ok(Some(
+                    "the run was stopped, because its files had to change".to_owned(),
+                ));
             }
             remaining = remaining.saturating_sub(POLL_INTERVAL);
         }
@@ -210,9 +297,18 @@ impl Script {
     }
 }
 
-fn edited(name: &Path) -> Failure {
+pub(super) fn edited(name: &Path) -> Failure {
     Failure::Fatal(format!(
         "`{}` changed while the study was running, and all runs must see one version; run it again",
         name.display()
+    ))
+}
+
+fn refused(file: &Path) -> Failure {
+    Failure::Fatal(format!(
+        "the script tried to overwrite or delete your file `{}`, and was stopped; let it write under `{{out}}` or to a \
+         relative path, or add `shared = [{:?}]` to [study] to allow it",
+        file.display(),
+        file.to_string_lossy()
     ))
 }

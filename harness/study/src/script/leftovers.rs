@@ -6,15 +6,15 @@ use std::path::{Path, PathBuf};
 
 use harness_scheduler::source::matches_pattern;
 
-use super::{Control, Script};
+use super::{Callbacks, Script};
 use crate::failure::Failure;
-use crate::kept::{Call, Kept, Receipt, glob, unwritable};
 use crate::listed;
+use crate::run_folder::{Call, RunFolder, RunRecord, glob, unwritable};
 use crate::workspace::{Workspace, is_checkpoint, is_code};
 
 /// One execution of a script.
 pub(super) struct Attempt {
-    pub(super) receipt: Receipt,
+    pub(super) record: RunRecord,
     /// The series of the files that were there before it, and that it may have continued.
     pub(super) rewritten: BTreeSet<String>,
 }
@@ -24,31 +24,31 @@ impl Script {
     /// fails, and otherwise leftovers, which no further run sees.
     pub(super) fn without_leftovers(
         &self,
-        kept: &Kept,
+        run: &RunFolder,
         attempt: &dyn Fn(&BTreeSet<String>) -> Result<Attempt, Failure>,
-        control: Control<'_>,
-    ) -> Result<Receipt, Failure> {
-        let (aside, fail) = (kept.0.with_extension("aside"), |error| unwritable(&error));
+        callbacks: Callbacks<'_>,
+    ) -> Result<RunRecord, Failure> {
+        let (aside, fail) = (run.0.with_extension("aside"), |error| unwritable(&error));
         let mut omitted = self.state().leftovers.clone();
         let (mut current, mut at_once) = (attempt(&omitted)?, usize::MAX);
         loop {
             let suspects = &(&current.rewritten - &omitted) - &self.state().needed;
             let suspects: BTreeSet<String> = suspects.into_iter().take(at_once).collect();
-            if suspects.is_empty() || current.receipt.crash.is_some() {
-                return Ok(current.receipt);
+            if suspects.is_empty() || current.record.crash.is_some() {
+                return Ok(current.record);
             }
             // It exists only after a kill.
             drop(fs::remove_dir_all(&aside));
-            fs::rename(&kept.0, &aside).map_err(fail)?;
+            fs::rename(&run.0, &aside).map_err(fail)?;
             let without = attempt(&(&omitted | &suspects))?;
-            if without.receipt.crash.is_none() {
+            if without.record.crash.is_none() {
                 fs::remove_dir_all(&aside).map_err(fail)?;
-                self.leave_out(&suspects, control);
+                self.leave_out(&suspects, callbacks);
                 omitted.extend(suspects);
                 current = without;
             } else {
-                fs::remove_dir_all(&kept.0)
-                    .and_then(|()| fs::rename(&aside, &kept.0))
+                fs::remove_dir_all(&run.0)
+                    .and_then(|()| fs::rename(&aside, &run.0))
                     .map_err(fail)?;
                 if suspects.len() == 1 {
                     self.state().needed.extend(suspects);
@@ -58,13 +58,13 @@ impl Script {
         }
     }
 
-    fn leave_out(&self, leftovers: &BTreeSet<String>, control: Control<'_>) {
+    fn leave_out(&self, leftovers: &BTreeSet<String>, callbacks: Callbacks<'_>) {
         let new: Vec<&String> = leftovers
             .iter()
             .filter(|name| self.state().leftovers.insert((*name).clone()))
             .collect();
         if !new.is_empty() {
-            control.progress.warning(&format!(
+            callbacks.progress.warning(&format!(
                 "Runs start without {}, which the script reads and rewrites as it would a checkpoint. List an input in `sources` to keep it.",
                 listed(new.iter().map(|name| format!("`{name}`")), 5, ", ")
             ));
@@ -116,8 +116,11 @@ impl Script {
                 .arguments
                 .iter()
                 .filter_map(|word| word.rsplit('=').next());
-            values
-                .any(|value| !value.is_empty() && name.starts_with(value.trim_start_matches("./")))
+            values.any(|value| {
+                let given = Path::new(value.trim_start_matches("./"));
+                !value.is_empty()
+                    && (name.starts_with(given) || name.starts_with(self.listing.name_of(given)))
+            })
         };
         let is_unasked = |name: &&PathBuf| {
             is_checkpoint(name)
@@ -129,12 +132,12 @@ impl Script {
     }
 
     /// Returns the notes of a run of version 0.2, which may have resumed from a file.
-    pub(super) fn former_notes(&self, kept: &Kept, receipt: &Receipt) -> Vec<String> {
-        let directory = kept.0.join(&receipt.directory);
+    pub(super) fn former_notes(&self, run: &RunFolder, record: &RunRecord) -> Vec<String> {
+        let directory = run.0.join(&record.directory);
         let is_rewritten = |name: &&PathBuf| {
             name.is_relative() && !self.is_source(name) && directory.join(name).is_file()
         };
-        receipt
+        record
             .inputs
             .keys()
             .filter(is_rewritten)

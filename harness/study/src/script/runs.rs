@@ -1,51 +1,51 @@
-//! Chooses between a kept run and a new one.
+//! Chooses between a saved run and a new one.
 
 use std::path::Path;
 use std::time::Duration;
 
 use harness_scheduler::source::budget;
 
-use super::{Control, Script};
+use super::{Callbacks, Script};
 use crate::failure::Failure;
-use crate::kept::{Call, Kept, Receipt, lock};
 use crate::reading::{Reader, Reading};
+use crate::run_folder::{Call, RunFolder, RunRecord, lock};
 use crate::workspace::is_current;
 
 impl Script {
     pub(super) fn read(
         &self,
-        kept: &Kept,
-        receipt: &Receipt,
+        run: &RunFolder,
+        record: &RunRecord,
         call: &Call,
     ) -> Result<Reading, Failure> {
         let (study, patterns) = (&self.study, &self.patterns);
         let mut reading = Reader {
             study,
             patterns,
-            kept,
-            receipt,
+            run,
+            record,
             call,
         }
         .read()?;
         reading.notes.extend(
-            receipt
+            record
                 .notes
                 .clone()
-                .unwrap_or_else(|| self.former_notes(kept, receipt)),
+                .unwrap_or_else(|| self.former_notes(run, record)),
         );
         Ok(reading)
     }
 
-    /// Reads a kept run, or else makes it. A fatal failure stops the study.
+    /// Reads a saved run, or else makes it. A fatal failure stops the study.
     pub(super) fn obtain(
         &self,
         folder: &Path,
         name: &str,
         call: &Call,
-        control: Control<'_>,
+        callbacks: Callbacks<'_>,
     ) -> Result<Reading, Failure> {
-        let result = lock(folder, name, control.stop)
-            .and_then(|_lock| self.kept_or_new(&Kept(folder.join(name)), call, control));
+        let result = lock(folder, name, callbacks.stop)
+            .and_then(|_lock| self.saved_or_new(&RunFolder(folder.join(name)), call, callbacks));
         if let Err(Failure::Fatal(_)) = result {
             self.state()
                 .halt
@@ -54,63 +54,90 @@ impl Script {
         result
     }
 
-    fn kept_or_new(
+    fn saved_or_new(
         &self,
-        kept: &Kept,
+        run: &RunFolder,
         call: &Call,
-        control: Control<'_>,
+        callbacks: Callbacks<'_>,
     ) -> Result<Reading, Failure> {
-        let is_fresh = self.state().started.contains(&kept.0);
+        let is_fresh = self.state().started.contains(&run.0);
         // The cause of an earlier command's crash may have been fixed.
-        let is_valid = |receipt: &Receipt| {
-            let mut inputs = receipt.inputs.iter();
+        let is_valid = |record: &RunRecord| {
+            let mut inputs = record.inputs.iter();
             is_fresh
-                || receipt.crash.is_none()
+                || record.crash.is_none()
                     && inputs.all(|(name, old)| is_current(&self.listing.root.join(name), old))
         };
-        let Some(receipt) = kept.receipt().filter(is_valid) else {
-            self.launch(kept, call, control)?;
-            let receipt = kept
-                .receipt()
-                .ok_or_else(|| Failure::Broken("the run's receipt is gone".to_owned()))?;
-            return self.outcome(kept, receipt, call);
+        let Some(record) = run.record().filter(is_valid) else {
+            return self.new_run(run, call, callbacks);
         };
         // A misspelt metric must not cost a run its output. If the study is unchanged, the script's environment may
         // have been fixed instead, which a cheap run finds out.
-        let is_cheap_retry = receipt.rejected_by == Some(self.reading_keys())
-            && receipt.duration <= budget(Duration::ZERO);
-        let is_uncollected = receipt.call.results != call.results && self.is_shared(&call.results);
-        match self.outcome(kept, receipt, call) {
+        let is_cheap_retry = record.rejected_by == Some(self.reading_keys())
+            && record.duration <= budget(Duration::ZERO);
+        let is_uncollected = record.call.results != call.results && self.is_shared(&call.results);
+        match self.outcome(run, record, call) {
             Err(Failure::Unreadable(_)) if !is_fresh && is_cheap_retry || is_uncollected => {
-                kept.revoke();
-                self.kept_or_new(kept, call, control)
+                run.revoke();
+                self.saved_or_new(run, call, callbacks)
             }
             result => result,
         }
     }
 
-    /// Reads a run that has ended, and notes in its receipt how it was read.
-    fn outcome(&self, kept: &Kept, mut receipt: Receipt, call: &Call) -> Result<Reading, Failure> {
-        if let Some(crash) = &receipt.crash {
-            return Err(self.diagnosed(crash, kept, call));
+    /// Makes a run and reads it. A script may catch its own lack of memory and end without results, so such a run is
+    /// repeated alone, as a crashed one is.
+    fn new_run(
+        &self,
+        run: &RunFolder,
+        call: &Call,
+        callbacks: Callbacks<'_>,
+    ) -> Result<Reading, Failure> {
+        let launch = |alone| {
+            self.launch(run, call, alone, callbacks)?;
+            run.record()
+                .ok_or_else(|| Failure::Broken("the run's record is gone".to_owned()))
+        };
+        let record = launch(false)?;
+        let had_company = record.had_company;
+        match self.outcome(run, record, call) {
+            // Until some run has been read, the study's names are the likelier cause.
+            Err(Failure::Unreadable(_)) if had_company && self.first.has_succeeded() => {
+                run.revoke();
+                let result = self.outcome(run, launch(true)?, call);
+                result.inspect(|_| self.warn_of_crowding(callbacks))
+            }
+            result => result,
         }
-        let result = self.read(kept, &receipt, call);
+    }
+
+    /// Reads a run that has ended, and notes in its record how it was read.
+    fn outcome(
+        &self,
+        run: &RunFolder,
+        mut record: RunRecord,
+        call: &Call,
+    ) -> Result<Reading, Failure> {
+        if let Some(crash) = &record.crash {
+            return Err(self.diagnosed(crash, run, call));
+        }
+        let result = self.read(run, &record, call);
         match &result {
             Ok(_)
-                if receipt.call.results == call.results
-                    && receipt.call.selection == call.selection =>
+                if record.call.results == call.results
+                    && record.call.selection == call.selection =>
             {
                 return result;
             }
             // The next check for stale results repeats this call.
-            Ok(_) => receipt.call = call.clone(),
-            Err(_) => receipt.rejected_by = Some(self.reading_keys()),
+            Ok(_) => record.call = call.clone(),
+            Err(_) => record.rejected_by = Some(self.reading_keys()),
         }
-        // If the receipt cannot be updated, that check or a retry is skipped.
-        drop(kept.finish(&receipt));
+        // If the record cannot be updated, that check or a retry is skipped.
+        drop(run.finish(&record));
         result.map_err(|failure| {
             let shows_log = matches!(failure, Failure::Unreadable(_));
-            failure.with(&self.details(kept, call, shows_log))
+            failure.with(&self.details(run, call, shows_log))
         })
     }
 }

@@ -1,4 +1,4 @@
-//! The files that runs share because no copy can hold them: large ones, links and absolute paths.
+//! The files that runs use outside their copies: those at absolute paths, and those that are used in place.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -7,14 +7,18 @@ use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
 use super::Script;
+use super::launch::edited;
+use super::observer::Observed;
 use crate::failure::Failure;
-use crate::kept::{Call, Kept, glob, is_outside, unwritable};
-use crate::workspace::{Workspace, entries, is_current, is_managed, modified, series, stamp};
+use crate::run_folder::{Call, RunFolder, glob, is_outside, unwritable};
+use crate::workspace::{
+    Inputs, Workspace, entries, fingerprint, is_managed, modified, series, stamp,
+};
 
 /// The number of entries of a shared folder that are searched for written files.
 const MAX_SEARCHED: usize = 5000;
-/// Folders of the system, whose files change by themselves.
-const SYSTEM: [&str; 5] = ["/dev/null", "/dev/std", "/dev/fd", "/proc/", "/sys/"];
+/// The number of written files that one run names.
+const MAX_NOTES: usize = 3;
 
 impl Script {
     /// Returns whether all runs write their results to the same place, outside their copies.
@@ -22,19 +26,15 @@ impl Script {
         let folder = Path::new(results.trim_start_matches("./"))
             .parent()
             .unwrap_or(Path::new(""));
-        is_outside(results)
-            || self
-                .listing
-                .linked
-                .iter()
-                .any(|link| folder.starts_with(link))
+        let mut links = self.listing.in_place.iter().chain(&self.listing.deferred);
+        is_outside(results) || links.any(|link| folder.starts_with(link))
     }
 }
 
 /// The state of the shared files before a run.
 pub(super) struct SharedFiles<'a> {
     script: &'a Script,
-    kept: &'a Kept,
+    run: &'a RunFolder,
     call: &'a Call,
     workspace: &'a Workspace<'a>,
     /// The stamp and bytes of each shared file of results.
@@ -45,17 +45,17 @@ pub(super) struct SharedFiles<'a> {
 impl<'a> SharedFiles<'a> {
     pub(super) fn before(
         script: &'a Script,
-        kept: &'a Kept,
+        run: &'a RunFolder,
         call: &'a Call,
         workspace: &'a Workspace<'a>,
     ) -> io::Result<Self> {
         let mut shared = Self {
             script,
-            kept,
+            run,
             call,
             workspace,
             results: BTreeMap::new(),
-            start: file_time(kept)?,
+            start: file_time(run)?,
         };
         for file in shared.result_files() {
             shared.results.insert(
@@ -74,115 +74,92 @@ impl<'a> SharedFiles<'a> {
         }
     }
 
-    /// Collects the run's shared results. Returns a note for each other shared place that it wrote to.
-    pub(super) fn after(self) -> Result<Vec<String>, Failure> {
-        let (root, fail) = (&self.script.listing.root, |error| unwritable(&error));
-        let mut links = self.workspace.links.iter();
-        if let Some((name, _)) = links.find(|(name, old)| !is_current(&root.join(name), old)) {
-            return Err(Failure::Fatal(format!(
-                "`{}` changed during the run, but all runs share it, because it is large or a link; if it is an output, move it away",
-                name.display()
-            )));
-        }
-        let places: BTreeSet<PathBuf> = self
-            .workspace
-            .followed()
-            .cloned()
-            .chain(self.absolute_paths())
-            .collect();
-        let mut skipped = Vec::from_iter(self.kept.0.ancestors().nth(3).map(Path::to_owned));
+    /// Collects the run's shared results, and adds the shared files that it read to `inputs`. Returns a note for each
+    /// other shared place that it wrote to.
+    pub(super) fn after(
+        self,
+        observed: &Observed,
+        inputs: &mut Inputs,
+    ) -> Result<Vec<String>, Failure> {
+        let (listing, fail) = (&self.script.listing, |error| unwritable(&error));
+        let mut skipped = Vec::from_iter(self.run.outputs().parent().map(Path::to_owned));
         for (index, file) in self.result_files().iter().enumerate() {
             let (old_stamp, old) = self.results.get(file).cloned().unwrap_or_default();
             if stamp(file) != old_stamp {
-                collect(file, &old, &self.kept.collected().join(index.to_string()))
-                    .map_err(fail)?;
+                collect(file, &old, &self.run.collected().join(index.to_string())).map_err(fail)?;
             }
             skipped.extend(file.canonicalize());
         }
-        let during = self.start..=file_time(self.kept).map_err(fail)?;
-        let is_written = |file: &Path| modified(file).is_some_and(|time| during.contains(&time));
-        let note = |place: &PathBuf| {
-            let file = find(
-                &root.join(place).canonicalize().ok()?,
-                &skipped,
-                &is_written,
-            )?;
-            let name = if file.as_os_str().is_empty() {
-                place.clone()
-            } else {
-                place.join(series(&file))
-            };
+        let end = file_time(self.run).map_err(fail)?;
+        let is_written =
+            |file: &Path| modified(file).is_some_and(|time| self.start < time && time <= end);
+        if let Some(module) = observed.modules.iter().find(|module| is_written(module)) {
+            return Err(edited(&listing.name_of(module)));
+        }
+        // A file that a run wrote is an output, even if the run read it again.
+        let (outputs, data): (Vec<_>, Vec<_>) =
+            observed.data.iter().partition(|file| is_written(file));
+        let read = observed
+            .modules
+            .iter()
+            .chain(data)
+            .filter(|file| file.is_file());
+        inputs.extend(read.map(|file| (listing.name_of(file), fingerprint(file))));
+
+        let used = self
+            .workspace
+            .used_in_place()
+            .map(|name| listing.root.join(name));
+        let places = used
+            .chain(self.absolute_arguments())
+            .chain(observed.folders.iter().cloned());
+        let places = places.filter_map(|place| place.canonicalize().ok());
+        let found = places
+            // Other programs write to `/tmp` itself.
+            .filter(|place| !listing.root.starts_with(place) && place.components().count() > 2)
+            .filter_map(|place| find(&place, &skipped, &is_written));
+        let mut files: Vec<PathBuf> = observed
+            .written
+            .iter()
+            .chain(outputs)
+            .cloned()
+            .chain(found)
+            .collect();
+        // Temporary files have gone by now.
+        files.retain(|file| file.is_file() && !skipped.contains(file));
+        let note = |file: &PathBuf| {
+            let name = listing
+                .name_of(file)
+                .with_file_name(series(Path::new(file.file_name()?)));
             Some(format!(
                 "Runs wrote to `{}`, which they all share. If they also read it, they are not independent; write under `{{out}}` instead.",
                 name.display()
             ))
         };
-        Ok(places.iter().filter_map(note).collect())
+        let notes: BTreeSet<String> = files.iter().filter_map(note).collect();
+        Ok(notes.into_iter().take(MAX_NOTES).collect())
     }
 
-    /// Returns the existing paths that start with an absolute path of the command, the code or a configuration.
-    fn absolute_paths(&self) -> Vec<PathBuf> {
-        let texts = self
+    /// Returns the absolute paths in the command.
+    fn absolute_arguments(&self) -> impl Iterator<Item = PathBuf> {
+        let values = self
             .call
             .arguments
             .iter()
-            .map(String::as_str)
-            .chain([self.script.code.text()]);
-        let words =
-            texts.flat_map(|text| text.split(|c: char| c.is_whitespace() || "\"'=>(,".contains(c)));
-        let is_path_char = |c: char| c.is_alphanumeric() || "/._-~".contains(c);
-        let starts: BTreeSet<&str> = words
-            .filter(|word| {
-                word.starts_with(['/', '~'])
-                    && !SYSTEM.iter().any(|system| word.starts_with(system))
-            })
-            .filter_map(|word| word.split(|c| !is_path_char(c)).next())
-            .collect();
-        let home = std::env::home_dir().unwrap_or_default();
-        let mut paths = Vec::new();
-        for start in starts {
-            let start = start
-                .strip_prefix("~/")
-                .map_or_else(|| PathBuf::from(start), |rest| home.join(rest));
-            // Other programs write to `/tmp` itself.
-            if let (Some(folder), Some(name), 3..) = (
-                start.parent(),
-                start.file_name(),
-                start.components().count(),
-            ) {
-                let exists = start.exists();
-                let is_meant = |entry: &fs::DirEntry| {
-                    if exists {
-                        entry.file_name() == name
-                    } else {
-                        entry
-                            .file_name()
-                            .as_encoded_bytes()
-                            .starts_with(name.as_encoded_bytes())
-                    }
-                };
-                paths.extend(
-                    entries(folder)
-                        .take(MAX_SEARCHED)
-                        .filter(is_meant)
-                        .map(|entry| entry.path()),
-                );
-            }
-        }
-        paths.retain(|path| !self.script.listing.root.starts_with(path));
-        paths
+            .filter_map(|word| word.rsplit('=').next());
+        values.map(PathBuf::from).filter(|path| path.is_absolute())
     }
 }
 
 /// Returns the present time by the clock of the file system, which on a cluster is not the node's.
-fn file_time(kept: &Kept) -> io::Result<SystemTime> {
-    let probe = kept.0.join("time.probe");
+pub(super) fn file_time(run: &RunFolder) -> io::Result<SystemTime> {
+    let probe = run.0.join("time.probe");
     fs::write(&probe, "?")?;
     let time = probe.metadata()?.modified();
     fs::remove_file(probe).and(time)
 }
 
-/// Returns the first matching file at or under `start`, relative to it.
+/// Returns the first matching file at or under `start`.
 fn find(start: &Path, skipped: &[PathBuf], matches: &dyn Fn(&Path) -> bool) -> Option<PathBuf> {
     let mut pending = BTreeSet::from([start.to_owned()]);
     for _ in 0..MAX_SEARCHED {
@@ -194,7 +171,7 @@ fn find(start: &Path, skipped: &[PathBuf], matches: &dyn Fn(&Path) -> bool) -> O
             continue;
         }
         if path.is_file() && matches(&path) {
-            return path.strip_prefix(start).ok().map(Path::to_owned);
+            return Some(path);
         }
         if path.is_dir() && !is_managed(&path) {
             pending.extend(entries(&path).take(MAX_SEARCHED).map(|entry| entry.path()));

@@ -1,4 +1,4 @@
-//! Decides which files a run's copy holds, and which it links.
+//! Decides which files every run's copy holds, which are deferred, and which are used in place.
 
 use std::collections::VecDeque;
 use std::fs;
@@ -7,17 +7,17 @@ use std::path::{Path, PathBuf};
 
 use harness_core::manifest::Study;
 
-use super::{Code, entries, is_managed, is_tooling};
-use crate::kept::glob;
+use super::{entries, is_managed};
+use crate::run_folder::glob;
 
-/// The bytes that are copied, smallest files first. The remaining files are linked.
-const MAX_COPIED_BYTES: u64 = 256 << 20;
-/// A subfolder with more entries is linked, and so are all subfolders beyond ten times as many in total.
-const MAX_ENTRIES: usize = 1000;
+/// The bytes that are copied, smallest files first. The remaining files are deferred.
+pub(super) const MAX_COPIED_BYTES: u64 = 256 << 20;
+/// A subfolder with more entries is deferred, and so are all subfolders beyond ten times as many in total.
+pub(super) const MAX_ENTRIES: usize = 1000;
 /// The number of folders above the script's that are mirrored, for paths such as `../data`.
 pub(crate) const LEVELS: usize = 2;
 /// Folders of earlier runs, which are left out.
-const GENERATED: [&str; 5] = [
+pub(super) const GENERATED: [&str; 5] = [
     "__pycache__",
     "lightning_logs",
     "mlruns",
@@ -25,107 +25,107 @@ const GENERATED: [&str; 5] = [
     "wandb",
 ];
 
-/// The contents of a script's folder, as relative paths.
+/// The contents of a script's folder and of the folders above it, as paths from the script's folder.
 #[derive(Debug, Default)]
 pub(crate) struct Listing {
     pub(crate) root: PathBuf,
     pub(super) folders: Vec<PathBuf>,
-    pub(super) copied: Vec<PathBuf>,
-    pub(crate) linked: Vec<PathBuf>,
+    pub(crate) copied: Vec<PathBuf>,
+    /// What is copied only once a run uses it: large files and folders, hidden folders, links and neighbours.
+    pub(crate) deferred: Vec<PathBuf>,
+    /// What runs use in place: environments, caches and the paths in `shared`.
+    pub(crate) in_place: Vec<PathBuf>,
     /// The folders of earlier runs and of other studies.
     pub(crate) omitted: Vec<PathBuf>,
-    /// The paths that were added by [`Self::include`].
-    included: Vec<PathBuf>,
-    entries: usize,
-    bytes: u64,
+    /// The real paths of the study's `shared`.
+    pub(crate) shared: Vec<PathBuf>,
 }
 
 impl Listing {
-    pub(crate) fn read(root: &Path, is_excluded: &dyn Fn(&Path) -> bool) -> io::Result<Self> {
+    pub(crate) fn read(
+        root: &Path,
+        shared: &[String],
+        is_excluded: &dyn Fn(&Path) -> bool,
+    ) -> io::Result<Self> {
+        let root = root.canonicalize()?;
+        let real = |name: &String| {
+            root.join(name)
+                .canonicalize()
+                .unwrap_or_else(|_| root.join(name))
+        };
         let mut listing = Self {
-            root: root.canonicalize()?,
+            shared: shared.iter().map(real).collect(),
+            root,
             ..Self::default()
         };
-        listing.walk(PathBuf::new(), is_excluded);
+        listing.walk(is_excluded);
+        listing.add_neighbours();
         Ok(listing)
     }
 
-    /// Adds the neighbours and hidden folders that the code mentions, and the paths in omitted folders that `arguments`
-    /// name. Those in the code may be a run's own output, which an earlier one must not replace.
-    pub(crate) fn include_mentioned(
-        &mut self,
-        code: &Code,
-        arguments: &[String],
-        is_excluded: &dyn Fn(&Path) -> bool,
-    ) {
-        let is_excluded =
-            |path: &Path| is_excluded(&path.canonicalize().unwrap_or_else(|_| path.to_owned()));
-        let mut names = self.includable();
-        names.retain(|name| code.mentions(name) && !is_excluded(&self.root.join(name)));
+    /// Adds the paths in omitted folders that `arguments` name.
+    pub(crate) fn include_named(&mut self, arguments: &[String]) {
         for word in arguments.iter().filter_map(|word| word.rsplit('=').next()) {
             let pattern = Study::fill(word.trim_start_matches("./"), |_| Some("*".to_owned()));
-            let is_below = |folder: &PathBuf| {
-                Path::new(&pattern)
-                    .parent()
-                    .is_some_and(|parent| parent.starts_with(folder))
-            };
-            if self.omitted.iter().any(is_below) {
-                let files = glob(&self.root, &pattern);
-                names.extend(
-                    files
-                        .iter()
-                        .filter_map(|file| Some(file.strip_prefix(&self.root).ok()?.to_owned())),
-                );
-                names.extend(self.root.join(&pattern).is_dir().then(|| pattern.into()));
+            let parent = Path::new(&pattern).parent().unwrap_or(Path::new(""));
+            if !self.omitted.iter().any(|folder| parent.starts_with(folder)) {
+                continue;
+            }
+            let mut paths = glob(&self.root, &pattern);
+            paths.extend(Some(self.root.join(&pattern)).filter(|path| path.is_dir()));
+            for path in paths {
+                let name = path.strip_prefix(&self.root).unwrap_or(&path);
+                let overlaps = |other: &PathBuf| name.starts_with(other) || other.starts_with(name);
+                if !self.deferred.iter().any(overlaps) {
+                    self.folders.extend(name.parent().map(Path::to_owned));
+                    self.defer(name.to_owned());
+                }
             }
         }
-        names
-            .iter()
-            .for_each(|name| self.include(name, &is_excluded));
     }
 
-    fn include(&mut self, name: &Path, is_excluded: &dyn Fn(&Path) -> bool) {
-        let path = self.root.join(name);
-        let overlaps = |other: &PathBuf| name.starts_with(other) || other.starts_with(name);
-        if self.included.iter().any(overlaps) {
-            return;
-        }
-        self.linked.retain(|other| other != name);
-        self.included.push(name.to_owned());
-        self.folders.extend(name.parent().map(Path::to_owned));
-        match path.metadata() {
-            Ok(file) if file.is_dir() => self.walk(name.to_owned(), is_excluded),
-            Ok(file) if file.is_file() => self.add_files(vec![(file.len(), name.to_owned())]),
-            _ => self.linked.push(name.to_owned()),
-        }
-    }
-
-    /// Returns the entries of the mirrored folders above the script's that are not included.
-    pub(super) fn neighbours(&self) -> Vec<PathBuf> {
-        let (mut names, mut up) = (Vec::new(), PathBuf::new());
-        for folder in self.root.ancestors().skip(1).take(LEVELS) {
+    /// Adds the entries of the folders above the script's.
+    fn add_neighbours(&mut self) {
+        let (root, mut up) = (self.root.clone(), PathBuf::new());
+        for folder in root.ancestors().skip(1).take(LEVELS) {
             up.push("..");
-            let others = entries(folder)
-                .take(MAX_ENTRIES)
-                .filter(|entry| !self.root.starts_with(entry.path()));
-            names.extend(others.map(|entry| up.join(entry.file_name())));
+            for entry in entries(folder).take(MAX_ENTRIES) {
+                if !root.starts_with(entry.path()) {
+                    self.defer(up.join(entry.file_name()));
+                }
+            }
         }
-        names.retain(|name| !self.included.contains(name));
-        names
     }
 
-    /// Returns the neighbours and hidden folders, which are shared unless they are included.
-    fn includable(&self) -> Vec<PathBuf> {
-        let hidden = self
-            .linked
-            .iter()
-            .filter(|name| is_tooling(&self.root.join(name)));
-        let mut names: Vec<PathBuf> = hidden.cloned().chain(self.neighbours()).collect();
-        names.retain(|name| {
-            !self.root.join(name).is_symlink() && !is_managed(&self.root.join(name))
+    fn is_shared(&self, path: &Path) -> bool {
+        let is_listed = |real: PathBuf| self.shared.iter().any(|shared| real.starts_with(shared));
+        !self.shared.is_empty() && path.canonicalize().is_ok_and(is_listed)
+    }
+
+    fn defer(&mut self, name: PathBuf) {
+        let path = self.root.join(&name);
+        let holds_shared =
+            |real: PathBuf| self.shared.iter().any(|shared| shared.starts_with(&real));
+        let is_shared = self.is_shared(&path)
+            || !self.shared.is_empty() && path.canonicalize().is_ok_and(holds_shared);
+        if (path.is_file() || path.is_dir() && !is_managed(&path)) && !is_shared {
+            self.deferred.push(name);
+        } else {
+            self.in_place.push(name);
+        }
+    }
+
+    /// Returns a real path as seen from the script's folder if it is near, so that the project can be moved.
+    pub(crate) fn name_of(&self, path: &Path) -> PathBuf {
+        // Every path is below the top of the file system.
+        let folders = self.root.ancestors().take(LEVELS + 1);
+        let mut folders = folders
+            .filter(|folder| folder.parent().is_some())
+            .enumerate();
+        let near = folders.find_map(|(levels, folder)| {
+            Some(Path::new(&"../".repeat(levels)).join(path.strip_prefix(folder).ok()?))
         });
-        names.sort();
-        names
+        near.unwrap_or_else(|| path.to_owned())
     }
 
     /// Returns the working directory of a copy under `base`.
@@ -139,10 +139,11 @@ impl Listing {
         base.join(self.root.strip_prefix(top).unwrap_or(Path::new("")))
     }
 
-    fn walk(&mut self, start: PathBuf, is_excluded: &dyn Fn(&Path) -> bool) {
-        let (mut pending, mut files) = (VecDeque::from([start]), Vec::new());
+    fn walk(&mut self, is_excluded: &dyn Fn(&Path) -> bool) {
+        let (mut pending, mut files) = (VecDeque::from([PathBuf::new()]), Vec::new());
+        let mut count = 0;
         while let Some(folder) = pending.pop_front() {
-            let limit = match self.entries {
+            let limit = match count {
                 _ if folder.as_os_str().is_empty() => usize::MAX,
                 count if count > 10 * MAX_ENTRIES => 0,
                 _ => MAX_ENTRIES,
@@ -150,38 +151,39 @@ impl Listing {
             let mut found: Vec<_> = entries(&self.root.join(&folder))
                 .take(limit.saturating_add(1))
                 .collect();
-            self.entries += found.len();
+            count += found.len();
             if found.len() > limit {
-                self.linked.push(folder);
+                self.defer(folder);
                 continue;
             }
             found.sort_by_key(fs::DirEntry::file_name);
             for entry in found {
                 let (name, path) = (folder.join(entry.file_name()), entry.path());
+                let is_hidden = entry.file_name().as_encoded_bytes().starts_with(b".");
                 match entry.metadata() {
+                    _ if self.is_shared(&path) => self.in_place.push(name),
                     _ if is_excluded(&path)
                         || GENERATED.iter().any(|other| name.ends_with(other)) =>
                     {
                         self.omitted.push(name);
                     }
                     Ok(file) if file.is_file() => files.push((file.len(), name)),
-                    Ok(file) if file.is_dir() && !is_tooling(&path) => pending.push_back(name),
-                    _ => self.linked.push(name),
+                    Ok(file) if file.is_dir() && !is_hidden && !is_managed(&path) => {
+                        pending.push_back(name);
+                    }
+                    _ => self.defer(name),
                 }
             }
             self.folders.push(folder);
         }
-        self.add_files(files);
-    }
-
-    fn add_files(&mut self, mut files: Vec<(u64, PathBuf)>) {
         files.sort();
+        let mut bytes = 0_u64;
         for (length, name) in files {
-            if self.bytes + length <= MAX_COPIED_BYTES {
-                self.bytes += length;
+            bytes = bytes.saturating_add(length);
+            if bytes <= MAX_COPIED_BYTES {
                 self.copied.push(name);
             } else {
-                self.linked.push(name);
+                self.deferred.push(name);
             }
         }
     }

@@ -5,10 +5,11 @@ use std::collections::BTreeSet;
 use super::scripts::{calls, shell};
 use super::{RUN, assert_contains, edit, page, read};
 use crate::own_programs::Folder;
+use crate::world::script;
 
 const METRICS: &str = "metrics = {";
 
-fn add_keys(folder: &Folder, keys: &str) {
+pub(super) fn add_keys(folder: &Folder, keys: &str) {
     edit(folder, METRICS, &format!("{keys}\n{METRICS}"));
 }
 
@@ -156,4 +157,48 @@ fn each_running_job_has_a_granted_device_to_itself() {
     let seen = read(&folder, "../calls-seen");
     let seen: BTreeSet<&str> = seen.lines().collect();
     assert_eq!(Vec::from_iter(seen), ["4", "6"]);
+}
+
+#[test]
+fn visible_gpus_run_one_job_each_unless_the_study_says_otherwise() {
+    let body = "own=$CALLS-$CUDA_VISIBLE_DEVICES; mkdir $own || echo clash >>$CALLS-seen; sleep 0.1; rm -rf $own; \
+        echo $CUDA_VISIBLE_DEVICES >>$CALLS-seen; echo loss $loss";
+    for (granted, keys, expected) in [
+        (Some("4,6"), "", &["4", "6"][..]),
+        (None, "", &["0"]),
+        (Some("4,6"), "devices = []", &["4,6", "clash"]),
+    ] {
+        let folder = shell(body, &[]);
+        add_keys(&folder, keys);
+        let tools = folder.path().with_file_name("");
+        script(&tools, "nvidia-smi", "echo 'GPU 0: Test (UUID: GPU-f0)'");
+        let mut command = folder.command(&RUN);
+        command
+            .env("PATH", format!("{}:/usr/bin:/bin", tools.display()))
+            .env_remove("CUDA_VISIBLE_DEVICES")
+            .envs(granted.map(|list| ("CUDA_VISIBLE_DEVICES", list)));
+        assert!(command.output().unwrap().status.success());
+        let seen = read(&folder, "../calls-seen");
+        assert_eq!(
+            Vec::from_iter(seen.lines().collect::<BTreeSet<_>>()),
+            expected
+        );
+    }
+}
+
+#[test]
+fn a_run_that_fails_beside_others_is_repeated_alone() {
+    let report = |folder: &Folder| read(folder, "study/reports/quick/study/claims.csv");
+    let undisturbed = shell("echo loss $loss", &[]);
+    page(&undisturbed);
+    // The second script catches its error, and ends without results.
+    for (keys, code) in [("", 1), ("failures = \"diverged\"", 1), ("", 0)] {
+        let body = format!(
+            "mkdir $CALLS-gpu || {{ echo OutOfMemoryError; exit {code}; }}; sleep 0.2; rmdir $CALLS-gpu; echo loss $loss"
+        );
+        let folder = shell(&body, &[]);
+        add_keys(&folder, keys);
+        assert_contains(&folder.run(&RUN).2, &["succeeded alone"]);
+        assert_eq!(report(&folder), report(&undisturbed));
+    }
 }

@@ -2,15 +2,32 @@
 
 use std::fs;
 
-use super::first_run::errors;
+use super::first_run::{add_keys, errors};
 use super::scripts::{calls, shell};
-use super::{RUN, assert_contains, edit, page, read};
+use super::{CLAIM, RUN, assert_contains, edit, page, read, study};
 use crate::own_programs::Folder;
 
 fn write(folder: &Folder, name: &str, text: &str) {
     let path = folder.path().join(name);
     fs::create_dir_all(path.parent().expect("a folder")).expect("it is writable");
     folder.write(name, text);
+}
+
+/// Creates a study of a Python script, which starts with `method`, and a `loss` that never repeats.
+fn python(body: &str) -> Folder {
+    let start = "import os, random, sys\nmethod = sys.argv[1]\nloss = random.random() + (1 if method == 'a' else 5)";
+    study(
+        &[(
+            "train.py",
+            &format!("{start}\n{body}\nprint('loss', loss)\n"),
+        )],
+        &["--command", "python3 train.py {method} {seed}"],
+        &[
+            ("method = []", "method = [\"a\", \"b\"]"),
+            ("replicates = 5", "replicates = 4"),
+            CLAIM,
+        ],
+    )
 }
 
 #[test]
@@ -44,33 +61,156 @@ fn a_checkpoint_that_is_only_read_is_named() {
 
 #[test]
 fn output_beside_the_folder_or_hidden_in_it_is_private() {
-    for place in ["../out", ".saved"] {
+    for place in ["../out", ".saved", "link", "crowded"] {
+        // The script's text does not show the path.
+        let (start, end) = place.split_at(1);
         let body = format!(
-            "[ ! -f {place}/new ]; touch {place}/new; echo $1 >{place}/old; echo loss $loss"
+            "out={start}''{end}; [ ! -f $out/new ]; touch $out/new; echo $1 >$out/old; echo loss $loss"
         );
         let folder = shell(&body, &[]);
+        write(&folder, "../elsewhere/old", "");
+        std::os::unix::fs::symlink("../elsewhere", folder.path().join("link")).unwrap();
+        for index in (0..1001).filter(|_| place == "crowded") {
+            write(&folder, &format!("crowded/{index}"), "");
+        }
         write(&folder, &format!("{place}/old"), "mine");
         assert!(!page(&folder).contains("all share"));
         assert_eq!(read(&folder, &format!("{place}/old")), "mine");
+        assert!(!folder.path().join(place).join("new").exists());
     }
 }
 
 #[test]
+fn a_large_file_is_never_overwritten_and_is_copied_only_if_used() {
+    let folder = shell(
+        "[ $1 = b ] || [ $2 != 42824063 ] || echo $1 >best.pt; echo loss $loss",
+        &[],
+    );
+    let sizes = [("best.pt", 257 << 20), ("unused.bin", 1 << 40)];
+    for (name, size) in sizes {
+        let file = fs::File::create(folder.path().join(name)).unwrap();
+        file.set_len(size).unwrap();
+    }
+    let (_, printed, messages) = folder.run(&RUN);
+    assert_contains(&printed, &["hold? Yes"]);
+    assert_contains(&messages, &["Copying `best.pt` (270 MB) once"]);
+    for (name, size) in sizes {
+        assert_eq!(folder.path().join(name).metadata().unwrap().len(), size);
+    }
+}
+
+#[test]
+fn a_change_in_a_large_or_neighbouring_folder_reruns_the_study() {
+    for (place, count) in [("../data", 1), ("data", 1001)] {
+        let folder = shell(&format!("echo loss $(cat {place}/$1)$loss"), &[]);
+        for name in (0..count)
+            .map(|index| index.to_string())
+            .chain(["a", "b"].map(String::from))
+        {
+            write(&folder, &format!("{place}/{name}"), "0");
+        }
+        assert_contains(&page(&folder), &["hold? Yes"]);
+        assert_contains(&folder.run(&RUN).2, &["10 cached, 0 to run"]);
+        folder.write(&format!("{place}/a"), "99");
+        assert_contains(&folder.run(&RUN).2, &[place, "changed, so the runs"]);
+        assert_contains(&page(&folder), &["hold? No."]);
+    }
+}
+
+#[test]
+fn python_reports_the_modules_and_data_that_it_reads_anywhere() {
+    let folder = python(
+        "sys.path.append('..')\nimport near, far\nloss += (near.X + far.X + float(open(far.DATA).read())) * (method == 'a')",
+    );
+    // An editable install is a folder on the search path, whose own `sitecustomize` must still run.
+    let library = folder.path().with_file_name("library");
+    let far = |shift| format!("import builtins\nDATA = builtins.DATA\nX = {shift}");
+    let customise = format!(
+        "import builtins\nbuiltins.DATA = {:?}",
+        library.join("x.txt")
+    );
+    write(&folder, "../library/sitecustomize.py", &customise);
+    let files = [
+        ("../near.py", "X = 0".to_owned(), "X = 10".to_owned()),
+        ("../library/far.py", far(0), far(10)),
+        ("../library/x.txt", "0".to_owned(), "10".to_owned()),
+    ];
+    let run = || {
+        let output = folder
+            .command(&RUN)
+            .env("PYTHONPATH", &library)
+            .output()
+            .unwrap();
+        String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned()
+    };
+    files
+        .iter()
+        .for_each(|(name, text, _)| folder.write(name, text));
+    assert_contains(
+        &run(),
+        &[
+            "hold? Yes",
+            "Tracked files: ../library/far.py",
+            "Not tracked",
+        ],
+    );
+    assert_contains(&run(), &["8 cached, 0 to run"]);
+    for (name, before, after) in &files {
+        folder.write(name, after);
+        assert_contains(&run(), &[name, "hold? No."]);
+        folder.write(name, before);
+        assert_contains(&run(), &["hold? Yes"]);
+    }
+}
+
+#[test]
+fn python_cannot_destroy_a_file_at_an_absolute_path_until_it_is_shared() {
+    for statement in [
+        "open(path, 'w').write('new')",
+        "open('new', 'w').write('new'); os.replace('new', path)",
+        "import shutil; shutil.rmtree(os.path.dirname(path))",
+    ] {
+        let folder = python(&format!("path = open('where').read()\n{statement}"));
+        write(&folder, "../elsewhere/best", "mine");
+        let path = folder.path().with_file_name("elsewhere").join("best");
+        folder.write("where", &path.to_string_lossy());
+        let messages = errors(&folder);
+        assert_eq!(read(&folder, "../elsewhere/best"), "mine");
+        if !statement.contains("rmtree") {
+            add_keys(&folder, super::remedies::suggested(&messages, "shared"));
+            assert_contains(
+                &page(&folder),
+                &["hold? Yes", "elsewhere/best", "all share"],
+            );
+        }
+    }
+}
+
+#[test]
+fn runs_may_replace_their_own_output_at_an_absolute_path() {
+    let folder = python("open(open('where').read(), 'w').write('new')");
+    let path = folder.path().with_file_name("last");
+    folder.write("where", &path.to_string_lossy());
+    assert_contains(&page(&folder), &["hold? Yes", "all share"]);
+    folder.succeed(&["--root", "study", "clean"]);
+    assert_contains(&page(&folder), &["hold? Yes"]);
+}
+
+#[test]
 fn output_that_cannot_be_isolated_is_named() {
-    for is_linked in [true, false] {
-        let folder = shell("echo $1 >$OUT/saved; echo loss $loss", &[]);
-        let place = folder.path().with_file_name("elsewhere");
+    for is_declared in [true, false] {
+        let folder = shell("sleep 0.02; echo $1 >${4:-out}/saved; echo loss $loss", &[]);
+        let place = folder.path().join("out");
         fs::create_dir(&place).unwrap();
-        std::os::unix::fs::symlink(&place, folder.path().join("link")).unwrap();
-        let out = if is_linked {
-            "link"
+        if is_declared {
+            add_keys(&folder, "shared = \"out\"");
         } else {
-            place.to_str().unwrap()
-        };
-        folder.write(
-            "train.sh",
-            &format!("OUT={out}\n{}", read(&folder, "train.sh")),
-        );
+            edit(
+                &folder,
+                "{out}\"",
+                &format!("{{out}} {}\"", place.display()),
+            );
+        }
         assert_contains(&page(&folder), &["/saved", "all share"]);
     }
 }
@@ -97,15 +237,14 @@ fn a_file_in_an_omitted_folder_is_copied_if_the_study_names_it() {
 }
 
 #[test]
-fn only_code_that_the_command_reaches_reruns_it() {
-    let folder = shell("echo loss $loss # main.py", &[]);
-    folder.write("main.py", "from nets import small");
+fn only_code_that_runs_load_reruns_them() {
+    let folder = python("__import__('ne' + 'ts.small')\nif False: import plot");
     write(&folder, "nets/small.py", "");
     page(&folder);
-    folder.write("plot.py", "import main, seaborn");
-    assert_contains(&folder.run(&RUN).2, &["10 cached, 0 to run"]);
+    folder.write("plot.py", "import seaborn");
+    assert_contains(&folder.run(&RUN).2, &["8 cached, 0 to run"]);
     folder.write("nets/small.py", "width = 2");
-    assert_contains(&folder.run(&RUN).2, &["0 cached, 10 to run"]);
+    assert_contains(&folder.run(&RUN).2, &["0 cached, 8 to run"]);
 }
 
 #[test]

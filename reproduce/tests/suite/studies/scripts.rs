@@ -190,3 +190,71 @@ fn a_worker_cannot_hide_a_fixed_seed_a_changed_file_or_an_error() {
         assert_contains(&reader.run(&["run"]).1, &[verdict]);
     }
 }
+
+#[test]
+fn chosen_seeds_are_passed_and_listed_with_each_run() {
+    let folder = shell("echo loss $loss", &[]);
+    edit(&folder, "replicates = 5", "seeds = [7, 0, 42]");
+    let file = "study/runs/tables/quick/study/runs.csv";
+    assert_contains(&folder.succeed(&RUN), &["hold? Yes", "runs.csv"]);
+    let table = read(&folder, file);
+    let rows: Vec<_> = table
+        .lines()
+        .map(|line| line.rsplit_once(',').unwrap())
+        .collect();
+    let values: Vec<&str> = rows.iter().map(|row| row.0).collect();
+    assert_eq!(
+        values.join(" "),
+        "method,seed,loss,outcome a,7,1.7,done a,0,1,done a,42,1.42,done b,7,5.7,done b,0,5,done b,42,5.42,done"
+    );
+    let log = std::fs::read_to_string(format!("{}/log.txt", rows[6].1));
+    assert_eq!(log.unwrap(), "loss 5.42\n");
+    let before = calls(&folder);
+    edit(&folder, "[7, 0, 42]", "[7, 1, 42]");
+    page(&folder);
+    assert_contains(&read(&folder, file), &["a,1,1.1,done"]);
+    assert_eq!(
+        calls(&folder),
+        before + 3,
+        "the new seed, and the check for stale results"
+    );
+    edit(&folder, "[7, 1, 42]", "[7, 7]");
+    assert_contains(&folder.run(&RUN).2, &["lists 7 twice"]);
+}
+
+#[test]
+fn more_seeds_are_added_to_the_runs_that_exist() {
+    let folder = shell(
+        "[ $1 = a ] && echo loss 0.$2 || echo loss 0.$((9 - ${2##${2%?}}))",
+        &[],
+    );
+    assert_contains(&page(&folder), &["hold? Undecided"]);
+    let messages = folder.run(&[&RUN[..], &["--until-decided"]].concat()).2;
+    assert_contains(
+        &messages,
+        &["10 cells: 10 cached, 0 to run", "20 cells: 10 cached"],
+    );
+}
+
+#[test]
+fn reading_saved_logs_again_is_announced_as_quick() {
+    let folder = shell("sleep 0.5; echo loss $loss other 1", &[]);
+    page(&folder);
+    edit(&folder, "\"lower\" }", "\"lower\", other = \"lower\" }");
+    let messages = folder.run(&["--root", "study", "run", "--jobs", "1"]).2;
+    assert_contains(&messages, &["10 to run, about a second"]);
+}
+
+#[test]
+fn settings_that_tuning_rejects_cause_no_warning() {
+    let folder = shell("[ $4 = 1 ] || loss=nan; echo loss $loss", &[]);
+    edit(&folder, "{out}\"", "{out} {lr}\"");
+    edit(&folder, "\"b\"]", "\"b\"], lr = [1, 9]");
+    assert_contains(&folder.succeed(&RUN), &["includes failed runs"]);
+    edit(&folder, "a beats b\"", "a beats b\"\ntune = \"lr\"");
+    let printed = folder.succeed(&RUN);
+    assert!(
+        printed.contains("hold? Yes") && !printed.contains("failed runs"),
+        "{printed}"
+    );
+}

@@ -1,4 +1,4 @@
-//! The kept folder of one run of a script. Metrics are read from it, so a corrected name or pattern reruns nothing.
+//! The saved folder of one run of a script. Metrics are read from it, so a corrected name or pattern reruns nothing.
 
 use std::fs::{self, File, TryLockError};
 use std::io;
@@ -12,10 +12,10 @@ use super::failure::Failure;
 use super::listed;
 use super::workspace::{Inputs, entries, modified};
 
-/// The store's folder of all kept runs.
+/// The store's folder of all saved runs.
 pub(super) const OUTPUTS: &str = "script-runs";
 pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(50);
-const RECEIPT: &str = "finished.json";
+const RECORD: &str = "finished.json";
 
 /// A function that fails once the run should stop.
 pub(super) type Stop<'a> = &'a dyn Fn() -> Result<(), Failure>;
@@ -30,9 +30,9 @@ pub(super) struct Call {
     pub(super) selection: Vec<(String, String)>,
 }
 
-/// The proof that a run ended.
+/// What is known about a run that has ended.
 #[derive(Debug, Deserialize, Serialize)]
-pub(super) struct Receipt {
+pub(super) struct RunRecord {
     pub(super) call: Call,
     pub(super) duration: Duration,
     pub(super) inputs: Inputs,
@@ -44,13 +44,26 @@ pub(super) struct Receipt {
     pub(super) notes: Option<Vec<String>>,
     /// The study's names and patterns when they last failed to read this run.
     pub(super) rejected_by: Option<String>,
+    /// The deferred paths that it used; `None` if an earlier version made it, which saw no reads outside the copy.
+    pub(super) used: Option<Vec<PathBuf>>,
+    /// Whether Python reported the files that it opened.
+    #[serde(default)]
+    pub(super) is_observed: bool,
+    /// Whether other runs of the study were running at the same time.
+    #[serde(default)]
+    pub(super) had_company: bool,
 }
 
 /// A run's folder.
 #[derive(Debug)]
-pub(super) struct Kept(pub(super) PathBuf);
+pub(super) struct RunFolder(pub(super) PathBuf);
 
-impl Kept {
+impl RunFolder {
+    /// Returns the folder that holds the runs of all studies and versions.
+    pub(super) fn outputs(&self) -> &Path {
+        self.0.ancestors().nth(2).unwrap_or(&self.0)
+    }
+
     pub(super) fn log(&self) -> PathBuf {
         self.0.join("log.txt")
     }
@@ -64,18 +77,18 @@ impl Kept {
         self.0.join("collected")
     }
 
-    pub(super) fn receipt(&self) -> Option<Receipt> {
-        serde_json::from_slice(&fs::read(self.0.join(RECEIPT)).ok()?).ok()
+    pub(super) fn record(&self) -> Option<RunRecord> {
+        serde_json::from_slice(&fs::read(self.0.join(RECORD)).ok()?).ok()
     }
 
-    pub(super) fn finish(&self, receipt: &Receipt) -> io::Result<()> {
-        fs::write(self.0.join(RECEIPT), serde_json::to_vec(receipt)?)
+    pub(super) fn finish(&self, record: &RunRecord) -> io::Result<()> {
+        fs::write(self.0.join(RECORD), serde_json::to_vec(record)?)
     }
 
     /// Marks the run as outdated.
     pub(super) fn revoke(&self) {
         // In a read-only store, the change of the cache keys fails too and is reported.
-        drop(fs::remove_file(self.0.join(RECEIPT)));
+        drop(fs::remove_file(self.0.join(RECORD)));
     }
 
     /// Returns the run's own files that match `results`, oldest first.

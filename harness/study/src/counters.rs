@@ -1,0 +1,98 @@
+//! Finds how long a run trained, in every unit that it logs. The audit compares runs in the unit on which they agree.
+
+use std::collections::BTreeMap;
+use std::sync::LazyLock;
+
+use harness_core::manifest::Study;
+use regex::Regex;
+
+use crate::STEPS;
+use crate::log::{STEP_SEPARATORS, lines};
+use crate::output::{Output, is_called};
+
+/// Counters of training besides the usual names of steps.
+const AMOUNTS: [&str; 6] = [
+    "tokens",
+    "num-input-tokens-seen",
+    "samples",
+    "examples",
+    "timesteps",
+    "frames",
+];
+
+/// A word with a number after it.
+static LABELLED: LazyLock<Option<Regex>> = LazyLock::new(|| {
+    let names: Vec<String> = STEPS
+        .iter()
+        .chain(&AMOUNTS)
+        .map(|name| name.replace('-', "_"))
+        .collect();
+    let names = names.join("|");
+    Regex::new(&format!(
+        r"(?i-u:(?:^|[\s\[(|,'\x22])({names})){STEP_SEPARATORS}([0-9]+(?:\.[0-9]+)?)"
+    ))
+    .ok()
+});
+
+/// The highest value of each counter, by the script's name for it.
+pub(super) type Lengths = BTreeMap<String, f64>;
+
+/// Returns the lengths in a run's columns. `step` is the study's own counter, if it names one.
+pub(super) fn in_columns(output: &Output, step: Option<&str>) -> Lengths {
+    let of_column = |path: &str| {
+        let last = path.rsplit('.').next().unwrap_or(path);
+        let is_usual = STEPS
+            .iter()
+            .chain(&AMOUNTS)
+            .any(|name| *name == Study::name_of(last));
+        let name = step
+            .filter(|step| is_called(path, step))
+            .or(is_usual.then_some(last))?;
+        Some((name.to_owned(), length(&output.values(path))?))
+    };
+    output.names().filter_map(of_column).collect()
+}
+
+/// Returns the lengths in printed lines such as `Epoch 3/10`.
+pub(super) fn in_log(log: &[u8]) -> Lengths {
+    let mut counters: BTreeMap<String, Vec<f64>> = BTreeMap::new();
+    for line in lines(log) {
+        for groups in LABELLED.iter().flat_map(|regex| regex.captures_iter(&line)) {
+            counters
+                .entry(groups[1].to_owned())
+                .or_default()
+                .extend(groups[2].parse::<f64>());
+        }
+    }
+    let counters = counters.into_iter();
+    counters
+        .filter_map(|(name, values)| Some((name, length(&values)?)))
+        .collect()
+}
+
+/// Returns a counter's highest value. `None` if it never advances, like an echoed setting, or if it starts again, like
+/// the batches of each epoch.
+fn length(values: &[f64]) -> Option<f64> {
+    let first = *values.first()?;
+    let later = &values[values.iter().position(|value| *value > first)?..];
+    let highest = later.iter().copied().fold(first, f64::max);
+    (highest.is_finite() && later.iter().all(|value| *value > first)).then_some(highest)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_counters_that_advance_through_the_run_give_a_length() {
+        let log = "samples: 500\nEpoch [1/3] iter 0\nEpoch [1/3] iter 9 global_step=10\nEpoch [2/3] iter 0\n\
+                   Epoch [3/3] iter 9 global_step=30 2ms/step 7\nbest: Epoch 2";
+        let expected = [("Epoch".to_owned(), 3.0), ("global_step".to_owned(), 30.0)];
+        assert_eq!(in_log(log.as_bytes()), Lengths::from(expected));
+        let table = Output::parse(b"epoch,n,loss\n0,5,1\n0,9,1\n").unwrap();
+        assert_eq!(
+            in_columns(&table, Some("n")),
+            Lengths::from([("n".to_owned(), 9.0)])
+        );
+    }
+}

@@ -1,0 +1,43 @@
+//! Looks up a script's runs without starting any.
+
+use harness_core::Run;
+use harness_formats::csv;
+use harness_scheduler::source::Task;
+
+use super::Script;
+use crate::run_folder::RunFolder;
+
+impl Script {
+    fn run_folder(&self, task: &Task<'_>) -> RunFolder {
+        let (name, _) = self.call(task, &task.cell.axes, task.cell.replicate);
+        RunFolder(self.folder(task.store).join(name))
+    }
+
+    pub(crate) fn is_saved(&self, task: &Task<'_>) -> bool {
+        let record = self.run_folder(task).record();
+        record.is_some_and(|record| record.crash.is_none())
+    }
+
+    /// Returns a CSV file with each run's settings, seed, metrics, outcome and folder. The metrics are read under the
+    /// study's `at`, as in the table of means.
+    pub(crate) fn list(&self, runs: &[(Task<'_>, &Run)]) -> Vec<u8> {
+        let (axes, metrics) = (&self.study.axes, &self.study.metrics);
+        let header = (axes.iter().map(|axis| axis.column.clone()))
+            .chain(["seed".to_owned()])
+            .chain(metrics.iter().map(|metric| metric.column.clone()))
+            .chain(["outcome", "folder"].map(str::to_owned));
+        let row = |(task, run): &(Task<'_>, &Run)| {
+            let seed = self.seed(task, run.cell.replicate);
+            let value = |column: &str| self.fill(&format!("{{{column}}}"), &run.cell.axes, seed);
+            let scores = metrics.iter().map(|metric| self.study.score(run, metric));
+            let folder = self.run_folder(task).0;
+            let folder = folder.is_dir().then(|| folder.display().to_string());
+            (axes.iter().map(|axis| value(&axis.column)))
+                .chain([seed.to_string()])
+                .chain(scores.map(|score| score.map(csv::number).unwrap_or_default()))
+                .chain([run.outcome.name().to_owned(), folder.unwrap_or_default()])
+                .collect()
+        };
+        csv::write_texts(std::iter::once(header.collect()).chain(runs.iter().map(row)))
+    }
+}

@@ -1,0 +1,87 @@
+//! Keeps track of the deferred paths that a study's runs use.
+
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, MutexGuard, PoisonError};
+
+use super::{Callbacks, Script};
+use crate::failure::Failure;
+use crate::run_folder::{Call, RunFolder, unwritable};
+use crate::workspace::{Provided, Provision, has_access_times, series};
+
+impl Script {
+    pub(super) fn provided(&self) -> MutexGuard<'_, Provided> {
+        self.provided.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Provides the deferred paths that the study names or that earlier runs have used, so that this run need not
+    /// start again for them.
+    pub(super) fn provide_known(
+        &self,
+        run: &RunFolder,
+        call: &Call,
+        callbacks: Callbacks<'_>,
+    ) -> Result<(), Failure> {
+        let words = call
+            .arguments
+            .iter()
+            .chain(&self.worker.sources)
+            .chain([&call.results]);
+        let words = words.filter_map(|word| word.rsplit('=').next());
+        let mut paths: Vec<PathBuf> = words
+            .map(|word| word.trim_start_matches("./").into())
+            .collect();
+        paths.extend(self.state().used.iter().cloned());
+        // Without access times a use would go unseen, so all of the script's own folder is provided.
+        let is_blind = !has_access_times(&run.0.join("use")).map_err(|error| unwritable(&error))?;
+        let mut names = self.listing.deferred.clone();
+        names.retain(|name| {
+            is_blind && !name.starts_with("..") || paths.iter().any(|path| path.starts_with(name))
+        });
+        self.provide(&names, run, callbacks)
+    }
+
+    /// Provides what a run has missed. Numbered files come together, since each would cost another start.
+    pub(super) fn provide_missed(
+        &self,
+        missed: &[PathBuf],
+        run: &RunFolder,
+        callbacks: Callbacks<'_>,
+    ) -> Result<(), Failure> {
+        let is_file = |name: &Path| self.listing.root.join(name).is_file();
+        let files = missed.iter().filter(|name| is_file(name));
+        let patterns: Vec<String> = files.map(|name| series(name)).collect();
+        let mut names = self.listing.deferred.clone();
+        names.retain(|name| missed.contains(name) || patterns.contains(&series(name)));
+        self.provide(&names, run, callbacks)
+    }
+
+    fn provide(
+        &self,
+        names: &[PathBuf],
+        run: &RunFolder,
+        Callbacks { stop, progress }: Callbacks<'_>,
+    ) -> Result<(), Failure> {
+        let mut provided = self.provided();
+        for name in names {
+            if !provided.contains_key(name) {
+                stop()?;
+                let provision =
+                    Provision::new((&self.listing.root, name), run.outputs(), stop, progress)?;
+                provided.insert(name.clone(), Arc::new(provision));
+            }
+        }
+        Ok(())
+    }
+
+    /// Gives each further run its own copy of every common copy in `used` that was written to. Returns whether there
+    /// was one, in which case the run may have seen another run's output.
+    pub(super) fn separate_spoilt(&self, used: &Provided) -> bool {
+        let mut is_spoilt = false;
+        for (name, _) in used.iter().filter(|(_, provision)| provision.is_spoilt()) {
+            let private = Provision::private(&self.listing.root.join(name));
+            self.provided().insert(name.clone(), Arc::new(private));
+            is_spoilt = true;
+        }
+        is_spoilt
+    }
+}

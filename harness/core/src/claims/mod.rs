@@ -41,7 +41,7 @@ pub use judge::{judge, judge_at};
 pub use looks::{next_look, undecided};
 pub(crate) use measure::groups;
 pub use measure::{excuse_changed_grid, measure};
-pub use one_line::{confirmations, describe_comparison, describe_contrast};
+pub use one_line::{chosen_settings, confirmations, describe_comparison, describe_contrast};
 pub use problems::problems;
 pub use statement::JudgedStatement;
 pub use tasks::Tuning;

@@ -164,6 +164,27 @@ fn describe(
     Some(judge_part(design, &question, settings).description).filter(|text| !text.is_empty())
 }
 
+/// Returns the settings that a one-line claim compares after tuning. They lack the axis of folds.
+pub fn chosen_settings(
+    model: &Model<'_>,
+    size: Size,
+    claim: &Claim,
+    measurements: &[Measurement],
+) -> Vec<Axes> {
+    let design = Design::new(model, Some(size));
+    let mut chosen = Vec::new();
+    for (question, mut settings) in parts_of(&design, model.typed(claim), measurements) {
+        settings.retain(|setting| !setting.runs.is_empty());
+        let indices = compare(&question, &settings)
+            .chosen
+            .into_iter()
+            .flatten()
+            .flatten();
+        chosen.extend(indices.map(|index| settings[index].axes().clone()));
+    }
+    chosen
+}
+
 /// Returns the runs on new seeds that these measurements of a script's grid call for, whether or not they have run.
 pub fn confirmations(
     manifest: &Manifest,

@@ -83,9 +83,19 @@ pub(crate) fn find_suspects(manifest: &Model<'_>, size: Size, report: &Report) -
     let inputs = claims::inputs(manifest, size);
     let suspects = manifest.claims.iter().map(|claim| {
         let mut runs = BTreeMap::new();
+        // The settings that tuning has rejected do not enter a one-line claim.
+        let is_one_line = annotations.one_line_claims.contains(&claim.id);
+        let chosen = is_one_line
+            .then(|| claims::chosen_settings(manifest, size, claim, &report.measurements));
+        let is_chosen = |point: &Axes| {
+            chosen
+                .as_ref()
+                .is_none_or(|all| all.iter().any(|chosen| point.overlaid(chosen) == *point))
+        };
         for inputs in inputs
             .iter()
             .filter(|inputs| inputs.claim == claim.id && inputs.control.is_none())
+            .filter(|inputs| inputs.points.iter().any(&is_chosen))
         {
             let test = claim.tests.iter().find(|test| test.name == inputs.test);
             let Some((test, spec)) = test.zip(manifest.experiment(&inputs.experiment)) else {

@@ -5,6 +5,7 @@ mod files;
 mod first_run;
 mod isolation;
 mod proposals;
+mod remedies;
 mod scripts;
 mod tables;
 mod tasks;

@@ -4,6 +4,7 @@
 //! For each irregularity, [`sides`] and [`statistic`] judge the claim again without its possible effect. If the result
 //! changes, the part is undecided and its cause names the remedy. Otherwise the irregularity becomes a note.
 
+mod lengths;
 pub(super) mod record;
 mod runs;
 pub(super) mod sides;
@@ -11,11 +12,16 @@ pub(super) mod statistic;
 
 pub(super) use self::runs::{Facts, Observation, Question, Setting};
 use super::finding::{Part, PartState};
-use crate::model::{At, Concern, Rules, Study, Test};
+use crate::model::{At, Concern, Field, Rules, Study, Test};
 
 // The control names of the audit's rows in `claims.csv`.
 const MISSING: &str = "audit: missing run";
 const STEP: &str = "audit: step read";
+const IN_COUNTER: &str = "audit: length in ";
+const PRINTED: &str = "audit: values printed";
+const PATIENCE: &str = "audit: values after the best";
+const FLAT: &str = "audit: ends on a plateau";
+const COMPLETE: &str = "audit: complete";
 const AT_COMMON_STEP: &str = "audit: at the common step";
 const OFF_PEAK: &str = "audit: at another run's peak";
 const DIVERGED_LATER: &str = "audit: diverged later";
@@ -25,16 +31,25 @@ const CONFIRMATION: &str = "audit: confirmation";
 /// The start of every remedy.
 pub(super) const REMEDY: &str = "; to resolve this, ";
 const PEAK: &str = "each run is read at its own peak, which favours the noisier method";
-const PEAK_REMEDY: &str = "use `at = { best = \"VALIDATION_METRIC\" }` or `at = { last = 5 }`, or ";
 
 /// Returns whether a control name marks a row of the audit.
 pub fn is_audit(control: &str) -> bool {
     control.starts_with("audit: ")
 }
 
-/// Returns whether a run is shorter than another by at least 1 %. Episodes and batches rarely end at the same step.
-fn is_shorter(step: u64, other: u64) -> bool {
-    step < other && (other - step).saturating_mul(100) >= other
+/// Returns the ways to read a run that do not depend on its own peak, followed by "or". `place` says where `at` goes.
+fn peak_remedy(study: Option<&Study>, test: &Test, place: &str) -> String {
+    let is_validation = |metric: &&Field| {
+        let mut words = metric.name.split('-');
+        Some(metric.name.as_str()) != test.statistic.metric()
+            && words.any(|word| ["val", "valid", "validation", "dev", "eval"].contains(&word))
+    };
+    let best = study.and_then(|study| study.metrics.iter().find(is_validation));
+    let best = best.map(|metric| format!("`at = {{ best = {:?} }}` or ", metric.column));
+    format!(
+        "use {}`at = {{ last = 5 }}`{place}, or ",
+        best.unwrap_or_default()
+    )
 }
 
 /// One judged part of a claim.
@@ -141,9 +156,9 @@ pub(super) fn remedy(concern: Concern, other: &str) -> String {
     format!("{REMEDY}{other}add `accept = \"{name}\"` to the claim {purpose}")
 }
 
-/// Formats a count or a step that may differ between runs.
-fn range(low: u64, high: u64) -> String {
-    if low == high {
+/// Formats a length that may differ between runs.
+fn range(low: f64, high: f64) -> String {
+    if low >= high {
         low.to_string()
     } else {
         format!("{low} to {high}")

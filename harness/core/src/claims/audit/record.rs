@@ -3,8 +3,10 @@
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
+use super::lengths::{Ending, Lengths, Unit, extremes, is_axis, is_by_design};
 use super::{
-    AT_COMMON_STEP, CONFIRMATION, DIVERGED_LATER, MISSING, OFF_PEAK, STEP, TUNING, is_shorter,
+    AT_COMMON_STEP, COMPLETE, CONFIRMATION, DIVERGED_LATER, FLAT, MISSING, OFF_PEAK, PATIENCE,
+    TUNING,
 };
 use crate::axes::Axes;
 use crate::claims::finding::{Measured, NOT_A_NUMBER};
@@ -103,6 +105,8 @@ impl Reader<'_> {
 
     /// Measures the runs of one part of a one-line claim, which are ordered by side, grid point and replicate.
     pub(in crate::claims) fn record_runs(mut self, mut entries: Vec<Entry<'_>>, sink: Sink<'_>) {
+        // The counters of a run describe its end, not the step at which it is read.
+        let uses_counters = !matches!(self.at, At::Step(_));
         self.stop_at_step(&mut entries);
         entries.retain(|entry| {
             let reason = match &entry.run {
@@ -174,7 +178,7 @@ impl Reader<'_> {
         }
         tasks
             .values()
-            .for_each(|runs| self.record_steps(runs, sink));
+            .for_each(|runs| self.record_lengths(runs, uses_counters, sink));
     }
 
     /// Ends every run at the claim's `step`. Runs that log at other steps give their latest value.
@@ -220,28 +224,78 @@ impl Reader<'_> {
         Some(sign * self.scoring.read(run, &metric.name, at).unwrap_or(f64::NAN))
     }
 
-    /// Records each run's last step and its value at the common step, if the lengths differ. The common step is the
-    /// last that all runs of some setting on each side reach, so that pruned settings do not count.
-    fn record_steps(&self, runs: &[(&Entry<'_>, &Run, u64)], sink: Sink<'_>) {
-        let longest = runs.iter().map(|run| run.2).max().unwrap_or(0);
-        if !runs.iter().any(|run| is_shorter(run.2, longest)) {
+    /// Describes how each run ended, by the metric that a rule for stopping would watch.
+    fn endings(&self, runs: &[(&Run, u64)], lengths: &Lengths<'_>) -> Vec<Ending> {
+        let judged = || {
+            self.study?
+                .metrics
+                .iter()
+                .find(|field| field.name == self.metric)
+        };
+        let watched = match &self.scoring.checkpoint {
+            Some(Checkpoint::Best(metric)) => Some(metric),
+            _ => self.scoring.tune_on.as_ref().or_else(judged),
+        };
+        let is_planned = is_axis(runs);
+        let describe = |((run, _), length): (&(&Run, u64), &f64)| {
+            let curve = watched.and_then(|metric| {
+                Some((
+                    run.records.curves.get(&metric.name)?,
+                    metric.higher_is_better,
+                ))
+            });
+            let mut ending = Ending::new(*length, curve);
+            ending.is_complete |= is_planned;
+            ending
+        };
+        runs.iter().zip(&lengths.values).map(describe).collect()
+    }
+
+    /// Records how each run ended and its value at the common length, if the lengths differ. The common length is the
+    /// greatest that all runs of some setting on each side reach, so that pruned settings do not count.
+    fn record_lengths(
+        &self,
+        entries: &[(&Entry<'_>, &Run, u64)],
+        uses_counters: bool,
+        sink: Sink<'_>,
+    ) {
+        let runs: Vec<(&Run, u64)> = entries.iter().map(|(_, run, end)| (*run, *end)).collect();
+        let Some(lengths) = Lengths::new(&runs, uses_counters) else {
             return;
-        }
-        let sides = runs
+        };
+        let ended: Vec<(&Entry<'_>, Ending)> = entries
+            .iter()
+            .map(|entry| entry.0)
+            .zip(self.endings(&runs, &lengths))
+            .collect();
+        let sides = ended
             .chunk_by(|a, b| a.0.side == b.0.side)
             .filter_map(|side| {
                 let settings = side.chunk_by(|a, b| a.0.point == b.0.point);
-                settings
-                    .filter_map(|setting| setting.iter().map(|run| run.2).min())
-                    .max()
+                let shortest = settings
+                    .filter_map(|setting| setting.iter().map(|run| run.1.length).reduce(f64::min));
+                shortest.reduce(f64::max)
             });
-        let common = sides.min().unwrap_or(longest);
-        for (entry, run, end) in runs {
-            let mut push =
-                |control, value| sink(Some(control), entry.point, entry.replicate, measured(value));
-            push(STEP, Ok(*end as f64));
-            if *end > common {
-                push(AT_COMMON_STEP, self.read(&truncated(run, common)));
+        let (common, control) = (sides.fold(f64::INFINITY, f64::min), lengths.unit.control());
+        for ((entry, ending), (run, end)) in ended.iter().zip(runs) {
+            let mut push = |control: &str, value: Result<f64, Measured>| {
+                sink(Some(control), entry.point, entry.replicate, measured(value));
+            };
+            push(&control, Ok(ending.length));
+            for (control, value) in [
+                (PATIENCE, ending.patience as f64),
+                (FLAT, f64::from(ending.is_flat)),
+                (COMPLETE, f64::from(ending.is_complete)),
+            ] {
+                if value > 0.0 {
+                    push(control, Ok(value));
+                }
+            }
+            if ending.length > common {
+                push(
+                    AT_COMMON_STEP,
+                    self.read(&shortened(run, end, ending.length, common)),
+                );
             }
         }
     }
@@ -269,26 +323,42 @@ impl Reader<'_> {
         evaluate: impl Fn(&RunTable, bool) -> Vec<Measured>,
         sink: Sink<'_>,
     ) {
-        let mut push = |control, values: Vec<Measured>| {
+        let mut push = |control: &str, values: Vec<Measured>| {
             (0..)
                 .zip(values)
                 .for_each(|(replicate, value)| sink(Some(control), group, replicate, value));
         };
-        let ends = || runs.iter().filter_map(|run| self.end(run));
-        if let Some((common, longest)) = ends().min().zip(ends().max())
-            && is_shorter(common, longest)
+        let finished: Vec<(&Run, u64)> = runs
+            .iter()
+            .filter_map(|run| Some((*run, self.end(run)?)))
+            .collect();
+        let is_irregular = |lengths: &Lengths<'_>| {
+            let ended: Vec<_> = finished
+                .iter()
+                .zip(self.endings(&finished, lengths))
+                .collect();
+            let settings = ended.chunk_by(|a, b| a.0.0.cell.axes == b.0.0.cell.axes);
+            let settings: Vec<Vec<Ending>> = settings
+                .map(|runs| runs.iter().map(|run| run.1).collect())
+                .collect();
+            lengths.unit == Unit::Printed
+                || !is_by_design(&settings, self.study.is_some_and(Study::is_imported))
+        };
+        if let Some(lengths) = Lengths::new(&finished, true).filter(is_irregular)
+            && let Some((common, longest)) = extremes(lengths.values.iter().copied())
             && !matches!(self.at, At::Step(_))
         {
-            let cut = |run: &&Run| truncated(run, self.end(run).map_or(u64::MAX, |_| common));
-            let mut table = RunTable::new(runs.iter().map(cut).collect());
+            let cut = finished.iter().zip(&lengths.values);
+            let cut = cut.map(|((run, end), length)| shortened(run, *end, *length, common));
+            // Of two runs of one cell, a table keeps the first.
+            let mut table =
+                RunTable::new(cut.chain(runs.iter().map(|run| (*run).clone())).collect());
             if self.scoring.checkpoint.is_some() {
                 table = self.scored(table.runs().iter());
             }
             push(
-                STEP,
-                [common, longest]
-                    .map(|step| Measured::Number(step as f64))
-                    .to_vec(),
+                &lengths.unit.control(),
+                [common, longest].map(Measured::Number).to_vec(),
             );
             push(AT_COMMON_STEP, evaluate(&table, false));
         }
@@ -305,6 +375,12 @@ impl Reader<'_> {
             push(OFF_PEAK, evaluate(&RunTable::new(all.collect()), true));
         }
     }
+}
+
+/// Returns a run whose last step is `end` as if its `length` had been `common`.
+fn shortened(run: &Run, end: u64, length: f64, common: f64) -> Run {
+    let step = (end as f64 * common / length).round();
+    truncated(run, if length > common { step as u64 } else { end })
 }
 
 /// The reason that a run has no value at a claim's `step`.

@@ -1,6 +1,10 @@
 //! The runs of a one-line claim, with the facts that were recorded about them.
 
-use super::{AT_COMMON_STEP, CONFIRMATION, DIVERGED_LATER, MISSING, OFF_PEAK, STEP, TUNING};
+use super::lengths::{Ending, Unit};
+use super::{
+    AT_COMMON_STEP, COMPLETE, CONFIRMATION, DIVERGED_LATER, FLAT, MISSING, OFF_PEAK, PATIENCE,
+    TUNING,
+};
 use crate::axes::Axes;
 use crate::claims::finding::{Measured, Measurement, Part};
 use crate::claims::part::{self, Levels};
@@ -23,6 +27,19 @@ impl<'a> Facts<'a> {
             |row: &&Measurement| (row.control.as_deref(), &row.group).cmp(&(Some(control), point));
         let rows = &self.0[self.0.partition_point(|row| order(row).is_lt())..];
         &rows[..rows.partition_point(|row| order(row).is_eq())]
+    }
+
+    /// Returns the lengths that were recorded for a grid point, with their unit.
+    pub(super) fn lengths(&self, point: &Axes) -> (Unit<'a>, &[&'a Measurement]) {
+        let mut rest = self.0.as_slice();
+        while let Some(&first) = rest.first() {
+            let control = first.control.as_deref().unwrap_or_default();
+            if let (Some(unit), rows @ [_, ..]) = (Unit::of(control), self.rows(control, point)) {
+                return (unit, rows);
+            }
+            rest = &rest[rest.partition_point(|row| row.control == first.control)..];
+        }
+        (Unit::Step, &[])
     }
 
     /// Returns the grid points that lack a run, each once.
@@ -51,8 +68,8 @@ pub(in crate::claims) struct Observation {
     pub(in crate::claims) value: f64,
     /// The metric that chooses settings, if it is another one. Higher is better.
     pub(super) tuning: Option<f64>,
-    /// The last step, if the runs differ in length.
-    pub(super) step: Option<u64>,
+    /// How it ended, if the runs differ in length.
+    pub(super) ending: Option<Ending>,
     pub(super) at_common_step: Option<f64>,
     pub(super) off_peak: Option<f64>,
     /// Whether it diverged after the step that is read.
@@ -73,6 +90,8 @@ pub(in crate::claims) struct Setting<'a> {
     pub(in crate::claims) dropped: Vec<u32>,
     /// The point without its fold and the number of folds, if these are the runs of all folds.
     pub(in crate::claims) pooled: Option<(Axes, usize)>,
+    /// What the lengths of its runs count.
+    pub(in crate::claims) unit: Unit<'a>,
 }
 
 impl<'a> Setting<'a> {
@@ -80,20 +99,43 @@ impl<'a> Setting<'a> {
     pub(in crate::claims) fn new(
         point: &'a Axes,
         rows: &[&Measurement],
-        facts: &Facts<'_>,
+        facts: &Facts<'a>,
     ) -> Option<Self> {
-        let controls = [TUNING, STEP, AT_COMMON_STEP, OFF_PEAK, DIVERGED_LATER];
+        let controls = [
+            TUNING,
+            AT_COMMON_STEP,
+            OFF_PEAK,
+            DIVERGED_LATER,
+            PATIENCE,
+            FLAT,
+            COMPLETE,
+        ];
         let columns = controls.map(|control| facts.rows(control, point));
+        let (unit, lengths) = facts.lengths(point);
         let observe = |row: &&Measurement| {
-            let [tuning, step, at_common_step, off_peak, later] = columns.map(|rows| {
+            let find = |rows: &[&Measurement]| {
                 let index = rows.binary_search_by_key(&row.replicate, |fact| fact.replicate);
                 number(rows[index.ok()?])
-            });
+            };
+            let [
+                tuning,
+                at_common_step,
+                off_peak,
+                later,
+                patience,
+                flat,
+                complete,
+            ] = columns.map(find);
             Some(Observation {
                 replicate: row.replicate,
                 value: number(row)?,
                 tuning,
-                step: step.map(|step| step as u64),
+                ending: find(lengths).map(|length| Ending {
+                    length,
+                    patience: patience.unwrap_or_default() as usize,
+                    is_flat: flat.is_some(),
+                    is_complete: complete.is_some(),
+                }),
                 at_common_step,
                 off_peak,
                 diverged_later: later.is_some(),
@@ -114,6 +156,7 @@ impl<'a> Setting<'a> {
                 .collect(),
             dropped: Vec::new(),
             pooled: None,
+            unit,
         })
     }
 

@@ -1,9 +1,10 @@
 //! Audits the two sides of a one-line claim.
 
-use super::{Comparison, Observation, PEAK, PEAK_REMEDY, Question, Setting, is_shorter, range};
+use super::lengths::{Ending, PRINTED_NOTE, Unit, extremes, is_by_design, is_shorter};
+use super::{Comparison, Observation, PEAK, Question, Setting, peak_remedy, range};
 use crate::claims::finding::PartState;
 use crate::diagnostics::list_of;
-use crate::model::{Concern, Study};
+use crate::model::{Checkpoint, Concern, Study};
 use crate::statistics::standard_deviation;
 
 /// The number of settings that a note names.
@@ -41,7 +42,7 @@ pub(in crate::claims) fn audit<'a>(
             );
         }
         sides.check_missing(&mut result);
-        sides.check_steps(&mut result);
+        sides.check_lengths(&mut result);
         sides.check_peak(&mut result);
         sides.note_diverged(&mut result);
         sides.note_others(&rejected, &mut result);
@@ -221,35 +222,65 @@ impl<'a> Sides<'a> {
             .collect()
     }
 
-    /// Returns the first and last step at which some runs end.
-    fn steps(&self, settings: &[Option<usize>]) -> Option<(u64, u64)> {
-        let runs = || {
-            settings
-                .iter()
-                .flatten()
-                .flat_map(|index| &self.settings[*index].runs)
-        };
-        let steps = || runs().filter_map(|run| run.step);
-        steps().min().zip(steps().max())
+    /// Returns how the runs of each of some settings ended.
+    fn endings(&self, settings: &[Option<usize>]) -> Vec<Vec<Ending>> {
+        let settings = settings
+            .iter()
+            .flatten()
+            .map(|index| &self.settings[*index]);
+        settings
+            .map(|setting| setting.runs.iter().filter_map(|run| run.ending).collect())
+            .collect()
     }
 
-    fn check_steps(&self, result: &mut Comparison) {
-        let mut uneven = self
+    /// Returns the lengths of the shortest and the longest run of some settings.
+    fn span(&self, settings: &[Option<usize>]) -> Option<(f64, f64)> {
+        extremes(
+            self.endings(settings)
+                .iter()
+                .flatten()
+                .map(|ending| ending.length),
+        )
+    }
+
+    fn check_lengths(&self, result: &mut Comparison) {
+        let study = self.question.study;
+        let spans = self
             .chosen
             .iter()
-            .filter_map(|pair| Some((pair, self.steps(pair)?)));
-        let Some((pair, (common, _))) = uneven.find(|(_, (low, high))| is_shorter(*low, *high))
+            .filter_map(|pair| Some((pair, self.span(pair)?)));
+        let uneven = spans.filter(|(_, (low, high))| is_shorter(*low, *high));
+        let judged = uneven.map(|(pair, (common, _))| {
+            (
+                is_by_design(&self.endings(pair), study.is_some_and(Study::is_imported)),
+                pair,
+                common,
+            )
+        });
+        let Some((is_designed, pair, common)) = judged.min_by_key(|(is_designed, ..)| *is_designed)
         else {
             return;
         };
-        let unit = self
-            .question
-            .study
-            .map_or_else(|| "step".to_owned(), Study::step_label);
+        let checkpoint = &self.question.rules.scoring.checkpoint;
+        // Early stopping is the reason to read each run at its best validation step.
+        if is_designed && matches!(checkpoint, Some(Checkpoint::Best(_))) {
+            return;
+        }
+        let unit = pair
+            .iter()
+            .flatten()
+            .next()
+            .map(|index| self.settings[*index].unit);
+        let unit = unit.unwrap_or_default();
+        let name = match unit {
+            Unit::Printed => return result.notes.push(PRINTED_NOTE.to_owned()),
+            Unit::Counter(name) => name.to_owned(),
+            Unit::Step => study.map_or_else(|| "step".to_owned(), Study::step_label),
+        };
         let ends = pair.iter().filter_map(|index| {
-            let (low, high) = self.steps(&[*index])?;
+            let (low, high) = self.span(&[*index])?;
             Some(format!(
-                "{} at {unit} {}",
+                "{} at {name} {}",
                 self.settings[(*index)?].label(),
                 range(low, high)
             ))
@@ -258,8 +289,11 @@ impl<'a> Sides<'a> {
             "the runs end at different steps ({})",
             ends.collect::<Vec<_>>().join(", ")
         );
-        let remedy = match self.question.rules.scoring.checkpoint {
-            None if self.chosen.len() == 1 => format!("use `at = {{ step = {common} }}`, or "),
+        if is_designed {
+            return result.notes.push(fact);
+        }
+        let remedy = match checkpoint {
+            None if self.chosen.len() == 1 => unit.remedy(common, " in the claim"),
             _ => String::new(),
         };
         result.raise(
@@ -276,11 +310,12 @@ impl<'a> Sides<'a> {
     fn survives_without_short_runs(&self, state: PartState) -> bool {
         let mut long = self.clone();
         for pair in &self.chosen {
-            let longest = self.steps(pair).map_or(0, |(_, longest)| longest);
+            let longest = self.span(pair).unwrap_or_default().1;
             for index in pair.iter().flatten() {
                 let Setting { runs, missing, .. } = &mut long.settings[*index];
                 let short = runs.extract_if(.., |run| {
-                    run.step.is_some_and(|step| is_shorter(step, longest))
+                    run.ending
+                        .is_some_and(|ending| is_shorter(ending.length, longest))
                 });
                 missing.extend(short.map(|run| run.replicate));
                 if runs.is_empty() {
@@ -296,7 +331,8 @@ impl<'a> Sides<'a> {
             .flat_map(|side| self.runs(side))
             .any(|run| run.off_peak.is_some())
         {
-            let concern = (Concern::Peak, PEAK.to_owned(), PEAK_REMEDY);
+            let remedy = peak_remedy(self.question.study, self.question.test, "");
+            let concern = (Concern::Peak, PEAK.to_owned(), remedy.as_str());
             result.raise(self.question.rules, concern, |state| {
                 self.state_with(|run| run.off_peak) == state
             });
@@ -343,14 +379,18 @@ impl<'a> Sides<'a> {
             .zip(is_chosen)
             .filter(|(_, is_chosen)| !is_chosen);
         let others: Vec<&Setting<'_>> = others.map(|(setting, _)| setting).chain(lost).collect();
-        let shortest = (0..2)
-            .flat_map(|side| self.runs(side))
-            .filter_map(|run| run.step)
-            .min();
+        let chosen = (0..2).flat_map(|side| self.runs(side));
+        let shortest = chosen
+            .filter_map(|run| Some(run.ending?.length))
+            .reduce(f64::min);
         let is_short = |run: &Observation| {
-            run.step
+            // A run that stopped after its best value could not have done better.
+            let cut_off = run
+                .ending
+                .filter(|ending| ending.patience == 0 && !ending.is_complete);
+            cut_off
                 .zip(shortest)
-                .is_some_and(|(step, chosen)| is_shorter(step, chosen))
+                .is_some_and(|(ending, chosen)| is_shorter(ending.length, chosen))
         };
         let mut note = |what: &str, applies: &dyn Fn(&Setting<'_>) -> bool| {
             let labels = others.iter().filter(|setting| applies(setting));
@@ -363,6 +403,8 @@ impl<'a> Sides<'a> {
         };
         note("diverged", &|setting| setting.diverged() > 0);
         note("are missing", &|setting| !setting.missing.is_empty());
-        note("end early", &|setting| setting.runs.iter().any(is_short));
+        note("end early", &|setting| {
+            setting.unit != Unit::Printed && setting.runs.iter().any(is_short)
+        });
     }
 }

@@ -1,7 +1,8 @@
 //! Audits a study's longer claims, such as ratios and medians, which have one number for each replicate.
 
+use super::lengths::{PRINTED_NOTE, Unit};
 use super::runs::number;
-use super::{AT_COMMON_STEP, Comparison, Facts, OFF_PEAK, PEAK, PEAK_REMEDY, STEP, range};
+use super::{AT_COMMON_STEP, Comparison, Facts, OFF_PEAK, PEAK, peak_remedy, range};
 use crate::claims::finding::{Measured, Measurement, PartState};
 use crate::claims::part::{self, Levels};
 use crate::model::{self, Concern, Estimand, Rules, Statistic, Study, Test};
@@ -61,14 +62,17 @@ pub(in crate::claims) fn audit(
             state == PartState::Missed || judge(rows, true).state == state
         });
     }
-    if let [Some(common), Some(longest)] =
-        fact(STEP).iter().map(|row| number(row)).collect::<Vec<_>>()[..]
+    let (unit, span) = facts.lengths(&rows[0].group);
+    if unit == Unit::Printed {
+        result.notes.push(PRINTED_NOTE.to_owned());
+    } else if let [Some(common), Some(longest)] =
+        span.iter().map(|row| number(row)).collect::<Vec<_>>()[..]
     {
         let text = format!(
             "the runs end at different steps ({})",
-            range(common as u64, longest as u64)
+            range(common, longest)
         );
-        let remedy = format!("use `at = {{ step = {common} }}` in the test, or ");
+        let remedy = unit.remedy(common, " in the test");
         result.raise(
             rules,
             (Concern::UnequalSteps, text, remedy.as_str()),
@@ -76,7 +80,7 @@ pub(in crate::claims) fn audit(
         );
     }
     if !fact(OFF_PEAK).is_empty() {
-        let remedy = PEAK_REMEDY.replace(", or ", " in [study], or ");
+        let remedy = peak_remedy(Some(study), test, " in [study]");
         result.raise(
             rules,
             (Concern::Peak, PEAK.to_owned(), remedy.as_str()),

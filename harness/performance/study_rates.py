@@ -8,14 +8,18 @@ from __future__ import annotations
 import json
 import math
 import subprocess
+import tempfile
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
 from random import Random
 
+from study_ordinary import LEAD, ORDINARY, SEEDS, UNFAIR, Situation
+
 PAGE = Path(__file__).parents[2] / "reports/performance/study-rates.md"
 TABLE_TRIALS, SCRIPT_TRIALS = 400, 200
-MAX_FALSE, MIN_CONFIRMED_POWER, MAX_RUNS = 0.05, 0.6, 1.5
+ORDINARY_TABLE_TRIALS, ORDINARY_SCRIPT_TRIALS = 200, 40
+MAX_FALSE, MIN_DECIDED, MIN_CONFIRMED_POWER, MAX_RUNS = 0.05, 0.9, 0.6, 1.5
 # Prints a sum of four uniform numbers, from a hash of its arguments. Its standard deviation is 1.
 SCRIPT = """hash=$(sha256sum <<<"$*")
 sum=$((16#${hash:0:4} + 16#${hash:4:4} + 16#${hash:8:4} + 16#${hash:12:4}))
@@ -213,6 +217,56 @@ def script_rate(program: str, folder: Path, settings: tuple[int, int], effect: i
     return met / SCRIPT_TRIALS, runs / (3 * sum(settings) * SCRIPT_TRIALS)
 
 
+def ordinary_rates(program: str, folder: Path, situation: Situation, lead: float) -> tuple[float, float]:
+    """Returns the rate of trials that meet the claim, and of those that meet it only once the audit is overruled."""
+    trials = ORDINARY_SCRIPT_TRIALS if situation.line else ORDINARY_TABLE_TRIALS
+    study = f'metrics = {{ loss = "lower", val = "lower" }}\n{situation.keys}\n'
+    with tempfile.TemporaryDirectory(dir=folder.parent) as parent:
+        own, logs = Path(parent, "a/b/study"), Path(parent, "logs")
+        own.mkdir(parents=True)
+        if situation.line:
+            logs.mkdir()
+            for trial, method, seed, curve in situation.curves(trials, lead):
+                (logs / f"{trial}-{method}-{seed}").write_text("\n".join(situation.line.format(*row) for row in curve))
+            study += f'command = "cat {logs}/{{trial}}-{{method}}-{{seed}}"\nseeds = {list(range(SEEDS))}\n'
+            study += f'axes = {{ trial = {list(range(trials))}, method = ["a", "b"] }}'
+        else:
+            rows = [(*run, *row) for *run, curve in situation.curves(trials, lead) for row in curve]
+            lines = ["trial,method,seed,epoch,step,val,loss", *(",".join(map(str, row)) for row in rows)]
+            (own / "runs.csv").write_text("\n".join(lines) + "\n")
+            study += 'results = "runs.csv"\naxes = ["trial", "method"]\nseed = "seed"\n'
+            study += "" if "step =" in study else 'step = "epoch"'
+        met = measure(program, own, study, "", trials)[0]
+        overruled = measure(program, own, study, 'accept = "unequal-steps"', trials)[0] if lead else met
+    return met / trials, (overruled - met) / trials
+
+
+def ordinary(program: str, folder: Path, add: Callable[[str], None]) -> bool:
+    """Adds the rates of ordinary studies to the page, and returns whether they are within their limits."""
+    add(
+        f"\n## Ordinary studies\n\nEach method has {SEEDS} seeds, and the claim has no key beyond `test`. A table has"
+        f" {ORDINARY_TABLE_TRIALS} trials and a script {ORDINARY_SCRIPT_TRIALS};\n"
+        "[study_ordinary.py](../../harness/performance/study_ordinary.py) defines them.\n"
+        f"With a lead of {LEAD} standard deviations, at least {100 * MIN_DECIDED:.0f} % must be decided. A trial is *blocked* if"
+        " its confidence interval\nmeets the claim, but the audit leaves it inconclusive. Without a lead, every"
+        " reproduced trial is a false verdict.\n\n| Study | Decided | Blocked | False verdicts |\n|---|--:|--:|--:|"
+    )
+    is_within = True
+    for situation in ORDINARY:
+        decided, blocked = ordinary_rates(program, folder, situation, LEAD)
+        false = ordinary_rates(program, folder, situation, 0)[0]
+        add(f"| {situation.name} | {percent(decided)} | {percent(blocked)} | {percent(false)} |")
+        is_within &= decided >= MIN_DECIDED and false <= MAX_FALSE
+    add(
+        "\nIn these studies a only trains longer, which the audit must notice.\n\n| Study | False verdicts |\n|---|--:|"
+    )
+    for situation in UNFAIR:
+        false = ordinary_rates(program, folder, situation, 0)[0]
+        add(f"| {situation.name} | {percent(false)} |")
+        is_within &= false <= MAX_FALSE
+    return is_within
+
+
 def percent(rate: float) -> str:
     return f"{100 * rate:.1f} %"
 
@@ -252,6 +306,7 @@ def rates(program: str, folder: Path) -> bool:
             rate = table_rate(program, folder, table)
             add(f"| {table.name} | {percent(rate)} |")
             is_within &= rate <= limit
+    is_within &= ordinary(program, folder, add)
     add(
         "\n## Scripts with confirmation\n\nEach setting has 3 seeds. Undecided trials run their chosen settings on new seeds.\n",
         "| Settings of a and b | Effect in standard deviations | Reproduced | Runs, relative to the grid |",

@@ -6,8 +6,9 @@ default:
 
 # Run the five core papers (`just reproduce core`), one (`just reproduce mspd --size full`) or all.
 [group("1. Run")]
+[positional-arguments]
 reproduce *ARGS:
-    cargo {{ if ARGS == "core" { "run --release --config .cargo/core.toml --bin reproduce-core --" } else { "reproduce" } }} {{ARGS}}
+    @bash reproduce/launch "$@"
 
 # Race your method against tuned baselines: `just race examples/races/lion.py`.
 [group("1. Run")]
@@ -45,16 +46,16 @@ lint:
 # Validate manifests and find stale reports, for all papers or those named.
 [group("2. Develop")]
 check *PAPERS:
-    cargo reproduce check {{PAPERS}}
-    cargo reproduce report --check {{PAPERS}}
+    @bash reproduce/launch check {{PAPERS}}
+    @bash reproduce/launch report --check {{PAPERS}}
 
 # Regenerate whatever `just check` names, for all papers or one.
 [group("2. Develop")]
 refresh PAPER="":
     @# A changed verdict gives exit code 1, and is no reason to stop.
-    cargo reproduce run --quiet {{PAPER}} || [ $? = 1 ]
-    cargo reproduce check --fix {{PAPER}}
-    cargo reproduce report {{PAPER}}
+    bash reproduce/launch run --quiet {{PAPER}} || [ $? = 1 ]
+    bash reproduce/launch check --fix {{PAPER}}
+    bash reproduce/launch report {{PAPER}}
 
 # Everything that continuous integration runs.
 [group("2. Develop")]

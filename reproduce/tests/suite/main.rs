@@ -19,6 +19,7 @@ mod formats;
 mod imports;
 mod installed;
 mod kill;
+mod launching;
 mod manual;
 mod own_data;
 mod own_programs;

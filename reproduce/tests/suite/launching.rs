@@ -1,0 +1,107 @@
+//! Tests of `reproduce/launch`, the script behind `just reproduce`, with a stand-in for cargo.
+
+use std::fs::{self, File};
+use std::process::Command;
+use std::time::{Duration, UNIX_EPOCH};
+
+use harness_testkit::tempfile::{TempDir, tempdir};
+
+use crate::world::{repository, script};
+
+const INPUTS: [&str; 7] = [
+    "papers/one/paper.toml",
+    "papers/one/claims.toml",
+    "papers/one/Cargo.toml",
+    "papers/one/src/lib.rs",
+    "reports/README.md",
+    ".cargo/config.toml",
+    "rust-toolchain.toml",
+];
+
+/// Writes a program that prints its name and arguments, and its list of inputs. Fails if there is a file `broken`.
+const CARGO: &str = r#"[ ! -e broken ] || exit 101
+while [ "$1" != --bin ]; do shift; done
+program=$PWD/target/$2 root=$(echo "$PWD" | sed 's/ /\\ /g')
+printf '#!/bin/sh\nprintf "%%s|" %s "$@"\n' "$2" >"$program"
+chmod +x "$program"
+one=$root/papers/one
+printf '%s\n' "$root/target/$2: $one/paper.toml $one/claims.toml $one/Cargo.toml $one/src $root/reports/README.md" >"$program.d"
+echo '{"executable":null}'
+echo "{\"executable\":\"$program\",\"fresh\":false}"
+echo Compiling >&2"#;
+
+struct Checkout(TempDir);
+
+impl Checkout {
+    fn new() -> Self {
+        let clone = Self(tempdir().expect("a folder"));
+        for name in INPUTS {
+            let path = clone.0.path().join("a clone").join(name);
+            fs::create_dir_all(path.parent().expect("a folder")).expect("made");
+            fs::write(path, "").expect("written");
+        }
+        script(clone.0.path(), "cargo", CARGO);
+        clone
+    }
+
+    /// Dates a file in the future, or in the past.
+    fn date(&self, name: &str, is_edited: bool) {
+        let time = UNIX_EPOCH + Duration::from_secs(if is_edited { 1 << 33 } else { 1 });
+        let file = File::open(self.0.path().join("a clone").join(name)).expect("a file");
+        file.set_modified(time).expect("own file");
+    }
+
+    /// Returns whether cargo built the program, and what the program printed.
+    fn launch(&self, line: &str) -> (bool, String) {
+        let script = repository().join("reproduce/launch");
+        let line = format!("unset CARGO_TARGET_DIR; PATH=\"$0:$PATH\"; {line}");
+        let mut command = Command::new("sh");
+        command.args(["-c", &line.replace("launch", "bash \"$1\"")]);
+        command.arg(self.0.path()).arg(script);
+        let output = command.current_dir(self.0.path().join("a clone")).output();
+        let output = output.expect("a shell starts");
+        let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
+        (
+            text(&output.stderr).contains("Compiling"),
+            text(&output.stdout),
+        )
+    }
+}
+
+#[test]
+fn only_an_edit_of_manifests_skips_the_build() {
+    let clone = Checkout::new();
+    clone.date(INPUTS[0], true);
+    let printed = || "reproduce|one|a b|".to_owned();
+    assert_eq!(clone.launch("launch one 'a b'"), (true, printed()));
+    assert_eq!(clone.launch("launch one 'a b'"), (false, printed()));
+    for (name, builds) in INPUTS[1..]
+        .iter()
+        .zip([false, true, true, false, true, true])
+    {
+        clone.date(name, true);
+        assert_eq!(clone.launch("launch one").0, builds, "{name}");
+        clone.date(name, false);
+    }
+    assert!(clone.launch("RUSTFLAGS=-g launch one").0);
+    // A failed build neither runs the old program nor counts as done.
+    assert_eq!(clone.launch("touch broken; launch one").1, "");
+    assert!(clone.launch("rm broken; launch one").0);
+    assert!(clone.launch("rm papers/one/claims.toml; launch one").0);
+}
+
+#[test]
+fn core_alone_builds_the_smaller_program() {
+    let clone = Checkout::new();
+    for (arguments, program) in [
+        ("core", "reproduce-core|"),
+        ("core --size full", "reproduce-core|"),
+        ("run core --plan", "reproduce-core|"),
+        ("core --size full one", "reproduce|"),
+        ("check core", "reproduce|"),
+        ("", "reproduce|"),
+    ] {
+        let (_, printed) = clone.launch(&format!("launch {arguments}"));
+        assert!(printed.starts_with(program), "{arguments}: {printed}");
+    }
+}

@@ -5,6 +5,7 @@
 //! | module | table | one row for each |
 //! |---|---|---|
 //! | [`runs`] | `cells`, `values` | finished cell; number that it recorded |
+//! | [`tidy`] | an experiment, for Rust programs | cell and step |
 //! | [`outcomes`] | `cells.csv` of a report | cell: how it ended |
 //! | [`claims`] | `claims`, `parts` | number measured of a claim; evaluated part of a claim or control |
 //! | [`summaries`] | figures and tables | point: median and range over the replicates |
@@ -23,6 +24,7 @@ pub mod reduce;
 pub mod runs;
 pub mod stored;
 pub mod summaries;
+pub mod tidy;
 pub mod trials;
 
 use std::collections::BTreeMap;

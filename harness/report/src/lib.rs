@@ -44,6 +44,7 @@ pub use harness_formats::parquet_table::{ParquetTable, ParquetValue, parquet_as_
 pub use harness_formats::runs::{CELLS_FILE, VALUES_FILE, cells_frame, values_frame};
 pub use harness_formats::stored::read_runs;
 pub use harness_formats::summaries::{FigureKind, FigureRow, Summary, TableRow, TableRows};
+pub use harness_formats::tidy::{frame_as_csv, tidy_frame};
 pub use index::{
     Card, IndexEntry, OtherReports, Overview, cards, claims_page, index_pages, overview,
     overview_with_seeds, topics,

@@ -4,6 +4,7 @@ use harness_core::Size;
 use harness_core::claims::{JudgedStatement, Verdict};
 use harness_core::manifest::{Model, Published};
 
+use super::text;
 use super::words::{fill_in_numbers, first_number};
 use crate::results::Results;
 
@@ -77,6 +78,9 @@ fn measured(results: &Results<'_>, judged: &JudgedStatement) -> String {
         .iter()
         .filter_map(|phrase| fill_in_numbers(results, phrase));
     let mut phrases: Vec<String> = phrases.collect();
+    if sentences.is_empty() {
+        phrases.extend(deciding_numbers(results, &statement.claims));
+    }
     if !statement.untested.is_empty() {
         phrases.push(statement.untested.trim_end_matches('.').to_owned());
     }
@@ -84,6 +88,18 @@ fn measured(results: &Results<'_>, judged: &JudgedStatement) -> String {
         return "not measured at this size".to_owned();
     }
     phrases.join("; ")
+}
+
+/// Returns the test that decides each of these claims with its number, for a statement without `measured`.
+fn deciding_numbers(results: &Results<'_>, ids: &[String]) -> Vec<String> {
+    let claims = results
+        .judged()
+        .filter(|(claim, _)| ids.contains(&claim.id));
+    let parts = claims.filter_map(|(claim, finding)| finding.deciding(claim));
+    parts
+        .filter(|part| part.n > 0 && !part.estimate.is_nan())
+        .map(|part| format!("{}: {}", part.test, text::measured(part)))
+        .collect()
 }
 
 /// Returns whether our number lies within the tolerance of a published one; `None` without a tolerance or a number.

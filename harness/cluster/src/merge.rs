@@ -98,6 +98,8 @@ fn check_complete(project: &Project, engine: &Engine, submitted: &SubmittedPlan)
     if submitted.request.allow_mixed {
         engine.adopt(&mut plan);
     }
+    let adopt = true;
+    engine.on_other_processors(&mut plan, adopt);
     let missing: BTreeSet<String> = plan.misses().map(|job| id_prefix(&job.cell)).collect();
     let (mut cells, mut shards) = (0, Vec::new());
     for (number, line) in (1..).zip(&submitted.shards) {

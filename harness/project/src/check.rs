@@ -9,7 +9,9 @@ use crate::committed::{committed_folder, expected_cells};
 use crate::layout::COMMITTED;
 use crate::maintenance::smoke::{SmokeDigests, listed};
 use crate::maintenance::stability::{self, TableState};
+use crate::native::{self, NATIVE_FILE, Samples};
 use crate::project::{LoadedPaper, Project};
+use crate::requirements;
 use crate::text::count;
 
 /// The result of validating a project.
@@ -68,14 +70,23 @@ fn check(project: &Project, slugs: &[String], rule: Staleness) -> Result<Checked
     }
     let (mut without_stability, mut warnings) = (Vec::new(), Vec::new());
     let mut unstamped = 0;
+    let has_requirements = requirements::apply_to(project);
+    if has_requirements {
+        problems.extend(requirements::unregistered(project));
+    }
     for loaded in &papers {
         let slug = loaded.paper.slug;
         let file = project.manifest_name(slug);
-        let evidence = manifest::evidence(&loaded.paper, &file);
-        let found = evidence.err().into_iter().flat_map(|found| found.0);
-        warnings.extend(
-            found.map(|diagnostic| diagnostic.to_string().replacen("error: ", "warning: ", 1)),
-        );
+        if has_requirements && !is_race(&loaded.manifest) {
+            problems.extend(requirements::unmet(project, loaded));
+        } else if let Err(found) = manifest::evidence(&loaded.paper, &file) {
+            let found = found.0.iter().map(ToString::to_string);
+            warnings.extend(found.map(|text| text.replacen("error: ", "warning: ", 1)));
+        }
+        match requirements::arithmetic(project, loaded) {
+            Some(problem) if has_requirements => problems.push(problem),
+            problem => warnings.extend(problem.map(|problem| format!("warning: {problem}"))),
+        }
         for size in COMMITTED {
             problems.extend(report_problems(project, loaded, size)?);
             problems.extend(crate::maintenance::recorded::problem(project, loaded, size));
@@ -143,6 +154,11 @@ fn report_problems(project: &Project, loaded: &LoadedPaper, size: Size) -> Resul
     if cells != expected_cells(&loaded.manifest, size, &report.measurements) {
         problems.push(format!(
             "reports/{size}/{slug} has different cells than the manifest; {command}"
+        ));
+    }
+    if native::tolerance(&loaded.manifest).is_some() && Samples::read(&folder)?.is_none() {
+        problems.push(format!(
+            "reports/{size}/{slug} has no {NATIVE_FILE}, which other processors compare with; {command}"
         ));
     }
     let found = results.problems(size).into_iter();

@@ -51,6 +51,12 @@ pub(crate) fn stored_in(
     let _files = project.enter_file_scope();
     let slug = work.paper.slug;
     let mut plan = engine.plan([work.clone()])?;
+    let adopt = true;
+    for (origin, count) in engine.on_other_processors(&mut plan, adopt) {
+        project.warn(&format!(
+            "{count} results with native arithmetic come from {origin}"
+        ));
+    }
     let missing = plan.misses().count();
     if missing > 0 {
         let cells: Vec<Cell> = plan.hits().map(|job| job.cell.clone()).collect();
@@ -65,6 +71,7 @@ pub(crate) fn stored_in(
             ..work.clone()
         };
         plan = engine.plan([work])?;
+        engine.on_other_processors(&mut plan, adopt);
     }
     let mut execution =
         execute(project, engine, &plan, threads(None), Purpose::Read, &[])?.execution;

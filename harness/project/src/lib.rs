@@ -21,14 +21,13 @@
 //!
 //! let mut request = RunRequest::new("my-paper/rates", Size::Smoke);
 //! request.set.push("step-size=0.05".to_owned());
-//! let outcome = project.run(&request)?;
+//! let runs = project.frame(&request)?;
+//! println!("{runs}"); // the axes, replicate, outcome, step and loss
+//! assert_eq!(runs.column("method")?.n_unique()?, 2);
 //!
-//! let paper = &outcome.papers[0];
-//! assert_eq!(paper.cells().height(), 4); // two methods, two replicates
-//! let values = paper.values();
-//! let losses = values.column("value")?.f64()?;
-//! assert!(losses.into_no_null_iter().all(|loss| loss > 0.0));
-//! assert_eq!(paper.claims[0].claim, "C1");
+//! // `run` also judges the claims and writes a report.
+//! let outcome = project.run(&request)?;
+//! assert_eq!(outcome.papers[0].claims[0].claim, "C1");
 //! # anyhow::Ok(())
 //! ```
 //!
@@ -53,18 +52,22 @@ mod executor;
 mod export;
 mod extension;
 mod featured;
+mod frame;
 pub mod layout;
 mod maintenance;
+mod native;
 mod observer;
 pub mod outline;
 pub mod own_data;
 mod papers;
+mod processor;
 mod project;
 mod provenance;
 pub mod race;
 mod release;
 mod render;
 mod request;
+mod requirements;
 mod restriction;
 mod run;
 mod scratch;
@@ -85,6 +88,7 @@ pub use error::{ErrorKind, error_text, unknown, usage_error};
 pub use export::{ExportRequest, Exported};
 pub use extension::{CheckedExtension, Extension};
 pub use featured::CORE;
+pub use frame::write_csv;
 pub use harness_core::{Paper, Size};
 pub use harness_engine::{BuildFacts, Finished, PaperFacts, Progress};
 pub use harness_report::{ExportFormat, Format};
@@ -93,6 +97,7 @@ pub use maintenance::performance;
 pub use maintenance::stability::{FragileClaim, StabilityRequest};
 pub use maintenance::update::{UpdateRequest, Updated};
 pub use observer::{Batch, Monitor, Observer, Purpose};
+pub use polars;
 pub use polars::prelude::DataFrame;
 pub use project::{LoadedPaper, Project, experiment};
 pub use release::Installation;

@@ -18,7 +18,8 @@ use crate::layout::{COMMITTED, recorded_file};
 use crate::observer::Observer;
 use crate::outline::Outline;
 use crate::papers::{Papers, is_project};
-use crate::provenance::{self, cpu_level};
+use crate::processor::processor;
+use crate::provenance;
 use crate::release::Installation;
 
 /// Stability results by paper and size; `None` where none were measured.
@@ -177,6 +178,7 @@ impl Project {
         let Some(unknown) = compiled.find(|paper| facts.of_paper(paper.slug).is_none()) else {
             let engine = Engine::open(store, datasets, facts)?;
             let engine = engine.with_recorded(self.current_recordings());
+            let engine = engine.on_processor(processor());
             return Ok(engine.with_programs(programs).signed(self.origin()));
         };
         self.warn(&format!(
@@ -207,7 +209,7 @@ impl Project {
         } = self.config.facts;
         let sources = papers.iter().map(|paper| self.source_digest(paper.slug));
         let sources = blake3::hash(sources.collect::<String>().as_bytes()).to_hex();
-        format!("{toolchain}, revision {}, {}", &sources[..12], cpu_level())
+        format!("{toolchain}, revision {}, {}", &sources[..12], processor())
     }
 
     /// Returns a digest of all sources that a paper's results depend on.

@@ -222,7 +222,7 @@ fn cpu_from_sysctl() -> Option<String> {
     Some(name.trim().to_owned())
 }
 
-/// Returns the instruction set level, such as `x86-64-v3`. No result depends on it.
+/// Returns the instruction set level, such as `x86-64-v3`.
 pub(crate) fn cpu_level() -> String {
     #[cfg(target_arch = "x86_64")]
     {

@@ -53,7 +53,8 @@ pub struct RunRequest {
     pub name: Option<String>,
     /// Accepts cached results of other toolchains and revisions.
     pub allow_mixed: bool,
-    /// Uses workers' cached results without running a sample again. No option sets it.
+    /// Uses workers' cached results without running a sample again, and native results of other processors. No
+    /// option sets it.
     pub trust_cache: bool,
     /// Overrides the folder of the reports.
     pub out: Option<PathBuf>,

@@ -221,6 +221,14 @@ pub fn planned<'a>(
             project.warn(&format!("{count} results of {origin}"));
         }
     }
+    for (origin, count) in engine.on_other_processors(&mut plan, request.trust_cache) {
+        let results = format!("{count} results with native arithmetic come from {origin}");
+        project.warn(&if request.trust_cache {
+            format!("{results}, so their last digits may differ from this processor's")
+        } else {
+            format!("{results}, so their cells run again; pass --allow-mixed to use them")
+        });
+    }
     Ok(plan)
 }
 

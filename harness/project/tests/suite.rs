@@ -1,5 +1,7 @@
 //! The library used without the command line.
 
+mod native;
+mod scaffold;
 mod staleness;
 
 use std::fs;
@@ -29,9 +31,9 @@ const FACTS: BuildFacts = BuildFacts {
     ..BuildFacts::UNSTATED
 };
 
-/// The example's manifest with a problem that is small at every size.
+/// A manifest for the example's code, with a problem that is small at every size.
 fn manifest(dimension: usize) -> String {
-    let text = PAPER.manifest.replace("quick = 1e4", "quick = 300");
+    let text = include_str!("rates.toml").replace("quick = 1e4", "quick = 300");
     text.replace("dimension = 1000", &format!("dimension = {dimension}"))
 }
 

@@ -27,6 +27,7 @@ pub struct Engine<P = ()> {
     uses_temporary_store: bool,
     datasets: Datasets,
     facts: BuildFacts,
+    processor: String,
     programs: Vec<Arc<Program>>,
     recorded: Vec<Recorded>,
     program_type: PhantomData<fn(P)>,
@@ -55,6 +56,7 @@ impl<P> Engine<P> {
             uses_temporary_store: false,
             datasets: Datasets::new(datasets),
             facts,
+            processor: String::new(),
             programs: Vec::new(),
             recorded: Vec::new(),
             program_type: PhantomData,
@@ -132,6 +134,14 @@ impl<P> Engine<P> {
         self
     }
 
+    /// Sets the processor's name, which enters the cache keys of papers with native arithmetic. The
+    /// [origin](Self::signed) should end with it.
+    #[must_use]
+    pub fn on_processor(mut self, processor: String) -> Self {
+        self.processor = processor;
+        self
+    }
+
     /// Writes results and snapshots to a temporary directory, such as a node's local disk, and
     /// merges them into the store at the end of each run, even an interrupted one.
     pub const fn keep_apart(&mut self) {
@@ -160,6 +170,7 @@ impl<P> Engine<P> {
         let work = work.into_iter().collect();
         let build = BuildInfo {
             facts: &self.facts,
+            processor: &self.processor,
             programs: &self.programs,
             store: self.store.directory(),
         };
@@ -245,6 +256,12 @@ impl<P> Engine<P> {
     /// the number of adopted results per origin.
     pub fn adopt(&self, plan: &mut Plan<'_>) -> BTreeMap<String, usize> {
         self.store.adopt(&mut plan.jobs)
+    }
+
+    /// Counts the cache misses of papers with native arithmetic that this build has computed on another processor,
+    /// by origin. If `adopt` is true, those results fill the misses.
+    pub fn on_other_processors(&self, plan: &mut Plan<'_>, adopt: bool) -> BTreeMap<String, usize> {
+        self.store.on_other_processors(plan, &self.processor, adopt)
     }
 
     /// Explains, for each cache miss, how it differs from the nearest cached cell.

@@ -25,7 +25,7 @@ pub enum Reason {
     NothingStored,
     /// The same cell is stored under a different cache key.
     Changed {
-        /// The key components that differ from the closest stored version.
+        /// The key components that differ from the closest stored version; none if only the processor does.
         components: Vec<Component>,
     },
     /// Only other cells of the experiment are stored.
@@ -66,6 +66,9 @@ impl fmt::Display for Explanation {
         write!(f, "{}: ", self.cell)?;
         match &self.reason {
             Reason::NothingStored => f.write_str("no cell of this experiment is cached"),
+            Reason::Changed { components } if components.is_empty() => {
+                f.write_str("cached, but on another processor")
+            }
             Reason::Changed { components } => {
                 write!(f, "cached, but with different inputs: ")?;
                 list(f, components)

@@ -185,9 +185,15 @@ fn first_eight(digest: &Digest) -> [u8; 8] {
     short
 }
 
-/// The digests of all components of one cell, in the order of [`Component::ALL`].
+/// The digests from which one cell's key is computed.
 #[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct KeyDigests([Digest; Component::ALL.len()]);
+pub(crate) struct KeyDigests {
+    /// In the order of [`Component::ALL`].
+    components: [Digest; Component::ALL.len()],
+    /// The processor, for a paper with native arithmetic. It is no component, so results that differ in nothing else
+    /// have different keys and equal [`KeyParts`].
+    pub(crate) processor: Option<Digest>,
+}
 
 impl KeyDigests {
     /// Sets the build components, which all cells of a paper share. The caller sets the rest.
@@ -211,23 +217,26 @@ impl KeyDigests {
     }
 
     pub(crate) const fn set(&mut self, component: Component, digest: Digest) {
-        self.0[component as usize] = digest;
+        self.components[component as usize] = digest;
     }
 
     /// Returns the cache key: a hash of all components with their names.
     pub(crate) fn key(&self) -> Key {
         let mut hasher = blake3::Hasher::new_derive_key("optimisation-claims store key v1");
-        for (component, digest) in Component::ALL.iter().zip(&self.0) {
+        for (component, digest) in Component::ALL.iter().zip(&self.components) {
             hasher.update(component.name().as_bytes());
             hasher.update(&[0]);
             hasher.update(digest);
+        }
+        if let Some(processor) = &self.processor {
+            hasher.update(processor);
         }
         Key(*hasher.finalize().as_bytes())
     }
 
     /// Returns the truncated digests, which are stored with a result to explain later cache misses.
     pub(crate) fn parts(&self) -> KeyParts {
-        KeyParts(self.0.map(|digest| first_eight(&digest)))
+        KeyParts(self.components.map(|digest| first_eight(&digest)))
     }
 }
 

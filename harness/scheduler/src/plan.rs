@@ -51,6 +51,7 @@ impl<'a> Work<'a> {
 #[derive(Clone, Copy)]
 pub(crate) struct BuildInfo<'b> {
     pub(crate) facts: &'b BuildFacts,
+    pub(crate) processor: &'b str,
     pub(crate) programs: &'b [Arc<Program>],
     pub(crate) store: &'b Path,
 }
@@ -82,6 +83,8 @@ pub struct Job {
     is_assumed: bool,
     /// Whether the result is a run of a study's table, which is read directly and never stored.
     is_imported: bool,
+    /// Whether the result comes from another build or processor.
+    pub(crate) is_adopted: bool,
 }
 
 impl Job {
@@ -125,6 +128,11 @@ impl<'a> Plan<'a> {
         let start = self.jobs.partition_point(|job| *job.cell.paper < *slug);
         let end = self.jobs.partition_point(|job| *job.cell.paper <= *slug);
         &self.jobs[start..end]
+    }
+
+    /// Returns whether some result of a paper was adopted from another build or processor.
+    pub fn has_adopted(&self, slug: &str) -> bool {
+        self.of_paper(slug).iter().any(|job| job.is_adopted)
     }
 
     /// Estimates the time to run the cache misses on `threads` threads.
@@ -237,6 +245,7 @@ impl<'a> Plan<'a> {
                     location,
                     estimate: known.or_else(|| index.estimate(point.work)),
                     is_assumed: false,
+                    is_adopted: false,
                     is_imported: imported.is_some(),
                 }
             }));

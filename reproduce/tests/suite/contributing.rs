@@ -18,6 +18,18 @@ fn the_guide_quotes_the_example_verbatim() {
 }
 
 #[test]
+fn the_walk_through_has_at_most_600_words() {
+    let guide = std::fs::read_to_string(repository().join("CONTRIBUTING.md")).expect("it is there");
+    let opening: Vec<&str> = guide.split("\n## ").take(2).collect();
+    assert!(opening[1].starts_with("Add a paper") && opening[1].contains("just bench"));
+    let words = opening.iter().flat_map(|text| text.split_whitespace());
+    let count = words
+        .filter(|word| word.contains(char::is_alphanumeric))
+        .count();
+    assert!(count <= 600, "{count} words");
+}
+
+#[test]
 fn the_example_conforms() {
     harness_testkit::conform(&example_paper::PAPER);
 }

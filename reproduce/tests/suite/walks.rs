@@ -22,6 +22,11 @@ fn walk<'a>(folder: &Path, lines: impl IntoIterator<Item = &'a str>) -> Vec<(i32
     let tools = folder.join("home/tools");
     fs::create_dir_all(&tools).expect("made");
     script(&tools, "cargo", "shift\nexec \"$REPRODUCE\" \"$@\"");
+    script(
+        &tools,
+        "just",
+        "[ \"$1\" != reproduce ] || shift\nexec \"$REPRODUCE\" \"$@\"",
+    );
     script(&tools, "reproduce", "exec \"$REPRODUCE\" \"$@\"");
     let steps = lines.into_iter().map(|line| {
         let mut command = Command::new("sh");
@@ -153,10 +158,11 @@ fn a_reviewer_in_a_project_that_they_do_not_know() {
 fn a_maintainer_with_a_new_paper() {
     let folder = project();
     let page = page("CONTRIBUTING.md").replace("my-paper", "halving");
-    let (_, step) = page.split_once("**7. Look at it.**").expect("a step");
+    let (_, step) = page.split_once("**6. The reports.**").expect("a step");
     let commands = blocks(step, "sh").swap_remove(0);
     let steps = walk(&folder.path(), commands.lines());
     ended(&steps, &[0; 5]);
+    ended(&walk(&folder.path(), ["reproduce report --check"]), &[0]);
     for size in ["scratch/smoke", "reports/quick", "reports/paper"] {
         assert!(
             folder.path().join(size).join("halving/README.md").is_file(),

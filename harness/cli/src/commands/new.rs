@@ -23,13 +23,19 @@ use crate::session::Session;
 
 /// The template: the example paper of CONTRIBUTING.md.
 const MANIFEST: &str = include_str!("../../written/paper/paper.toml");
-const EXAMPLE: [(&str, &str); 3] = [
+const EXAMPLE: [(&str, &str); 6] = [
     (
         "Cargo.toml",
         include_str!("../../written/paper/package.toml"),
     ),
     ("src/lib.rs", include_str!("../../written/paper/lib.rs")),
     ("src/sgd.rs", include_str!("../../written/paper/sgd.rs")),
+    (
+        "benches/kernels.rs",
+        include_str!("../../written/paper/kernels.rs"),
+    ),
+    ("README.md", include_str!("../../written/paper/readme.md")),
+    ("SHEET.md", include_str!("../../written/paper/sheet.md")),
 ];
 
 const LINTS: &str = "[lints]\nworkspace = true\n\n";
@@ -79,19 +85,20 @@ pub(crate) fn new(session: &Session, arguments: &NewArguments) -> Result<Status>
     check_name(&root, slug)?;
     let has_lints = read(&root.join("Cargo.toml"))?.contains("[workspace.lints");
     changes.write(&folder.join("paper.toml"), &manifest_text)?;
+    let crate_name = slug.replace('-', "_");
     for (name, text) in EXAMPLE {
         let placeholder = if name == "Cargo.toml" {
             "example-paper"
         } else {
             "my-paper"
         };
-        let mut text = text.replace(placeholder, slug);
+        let text = text.replace(placeholder, slug);
+        let mut text = text.replace("example_paper", &crate_name);
         if !has_lints {
             text = text.replace(LINTS, "");
         }
         changes.write(&folder.join(name), &text)?;
     }
-    let crate_name = slug.replace('-', "_");
     register(
         &mut changes,
         &root.join(cargo_file),
@@ -111,8 +118,8 @@ pub(crate) fn new(session: &Session, arguments: &NewArguments) -> Result<Status>
     let change_directory =
         outside.map_or_else(String::new, |folder| format!("cd {}\n", folder.display()));
     let message = format!(
-        "wrote {}: an example algorithm, experiment, figure, claim and control\n\
-         {change_directory}cargo reproduce run {slug} --size smoke",
+        "wrote {}: an example with its algorithm, test, benchmark, claims and page\n\
+         {change_directory}cargo reproduce run {slug}",
         folder.display()
     );
     session.print_result(&value, &message)?;

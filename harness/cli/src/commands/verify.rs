@@ -27,10 +27,13 @@ pub(crate) fn verify(session: &Session, arguments: VerifyArguments) -> Result<St
         for line in &result.differences {
             output::error_line(&format!("differs: {line}"));
         }
+        for line in result.notes.iter().filter(|_| !session.quiet) {
+            output::line(line)?;
+        }
     }
     let value = json!({
         "schema": 1, "size": request.size.name(), "cells": cells, "files": files,
-        "not_compared": result.not_compared, "differences": result.differences,
+        "not_compared": result.not_compared, "differences": result.differences, "notes": result.notes,
     });
     let count = result.differences.len();
     session.print_result(

@@ -1,11 +1,13 @@
 //! Reads the keys that make up [`Annotations`].
 
 use super::axes::per_size;
-use super::keys::{PUBLISHED, REVISION, SCOPE};
+use super::keys::{NATIVE_ARITHMETIC, PUBLISHED, REVISION, SCOPE};
 use super::reader::{Node, Table};
 use super::sentence::sentence;
 use crate::diagnostics::Problem;
-use crate::model::{Annotations, ExperimentSpec, Looks, Published, Revision, Scope};
+use crate::model::{
+    Annotations, ExperimentSpec, Looks, NativeArithmetic, Published, Revision, Scope,
+};
 use crate::size::Size;
 
 /// The last of eight looks has 128 times the replicates of the first.
@@ -21,6 +23,7 @@ pub(super) fn paper(table: &Table<'_>, into: &mut Annotations) {
     let first_seed = table.get("first-stability-seed");
     let first_seed = first_seed.and_then(|node| node.integer(0, 1_000_000));
     into.first_stability_seed = first_seed.unwrap_or(0) as u32;
+    into.native_arithmetic = table.get("native-arithmetic").and_then(native_arithmetic);
     into.topic = table.line("topic");
     into.keywords = list("keywords").unwrap_or_default();
     into.featured = featured.map(|rank| rank as u32);
@@ -31,6 +34,24 @@ pub(super) fn paper(table: &Table<'_>, into: &mut Annotations) {
     if let Some(scope) = table.get("scope").and_then(|node| node.table(&SCOPE)) {
         into.scopes = scopes(&scope);
     }
+}
+
+/// Reads `native-arithmetic`.
+fn native_arithmetic(node: Node<'_>) -> Option<NativeArithmetic> {
+    let table = node.table(&NATIVE_ARITHMETIC)?;
+    let (relative, absolute) = (table.get("relative")?, table.get("absolute"));
+    let terms = (
+        relative.number()?,
+        absolute.map_or(Some(0.0), Node::number)?,
+    );
+    // A relative tolerance of 1 would accept any two numbers of one sign.
+    if !(terms.0 > 0.0 && terms.0 < 1.0) {
+        relative.problem("`relative` must lie between 0 and 1, such as 1e-9");
+    }
+    if let Some(absolute) = absolute.filter(|_| !(0.0..f64::INFINITY).contains(&terms.1)) {
+        absolute.problem("`absolute` must be finite and at least 0, such as 1e-12");
+    }
+    Some(NativeArithmetic::new(terms.0, terms.1))
 }
 
 /// Reads `scope` and returns its value at each size.

@@ -96,6 +96,10 @@ pub(super) fn draft<'a>(
         draft.manifest.paper = info(&paper, default_slug);
         annotations::paper(&paper, &mut notes);
     }
+    if node.has("race") || node.has("study") {
+        let reason = "is only for papers, not for a race or a study";
+        super::reader::forbid(node.child("paper"), &["native-arithmetic"], reason);
+    }
     draft.manifest.worker = file.get("worker").map(worker::read);
     draft.manifest.names = lines(&file, "names");
     draft.manifest.units = lines(&file, "units");

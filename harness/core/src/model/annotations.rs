@@ -29,6 +29,9 @@ pub struct Annotations {
     pub validated: Vec<String>,
     /// The index of the first root seed that `stability` uses.
     pub first_stability_seed: u32,
+    /// The tolerance between processors; `None` if the results have the same bits on all.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub native_arithmetic: Option<super::NativeArithmetic>,
     /// The description of each axis, keyed by `AXIS` or `EXPERIMENT.AXIS`.
     pub axis_help: BTreeMap<String, String>,
     /// Numbers from the paper, each with the corresponding measurement.

@@ -3,6 +3,7 @@
 mod adapter;
 mod annotations;
 mod answers;
+mod arithmetic;
 mod claim;
 mod experiment;
 mod figure;
@@ -24,6 +25,7 @@ pub(crate) use adapter::RESERVED;
 pub(crate) use annotations::Looks;
 pub use annotations::{Annotations, Published, Revision, Scope};
 pub use answers::*;
+pub use arithmetic::NativeArithmetic;
 pub use claim::*;
 pub use experiment::*;
 pub use figure::*;

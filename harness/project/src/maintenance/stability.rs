@@ -1,6 +1,7 @@
 //! Evaluates every claim again under other root seeds.
 
 mod digest;
+mod operation;
 
 use std::path::PathBuf;
 use std::sync::PoisonError;
@@ -62,16 +63,6 @@ pub struct FragileClaim {
     pub flipped: String,
     /// The counts of the seeds' verdicts, formatted for display.
     pub verdicts: String,
-}
-
-impl Project {
-    /// Evaluates every claim under other root seeds, writes `reports/stability` and returns the fragile
-    /// claims.
-    pub fn stability(&self, request: &StabilityRequest) -> Result<Vec<FragileClaim>> {
-        let _files = self.enter_file_scope();
-        self.require_own("stability")?;
-        stability(self, request)
-    }
 }
 
 fn stability(project: &Project, request: &StabilityRequest) -> Result<Vec<FragileClaim>> {

@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::{Result, bail};
+use harness_engine::Plan;
 use harness_report::{Provenance, check_place, is_same_file};
 
 use crate::error::usage_error;
@@ -22,6 +23,8 @@ pub(super) struct Destination<'a> {
     pub(super) is_committed: bool,
     /// The parent of each paper's report.
     pub(super) folder: PathBuf,
+    /// The papers with results of other builds or processors.
+    pub(super) mixed: Vec<&'static str>,
 }
 
 impl<'a> Destination<'a> {
@@ -48,7 +51,14 @@ impl<'a> Destination<'a> {
                 .collect(),
             is_committed,
             folder,
+            mixed: Vec::new(),
         }
+    }
+
+    /// Notes the papers for which a plan has adopted results.
+    pub(super) fn note_mixed(&mut self, plan: &Plan<'_>) {
+        let slugs = self.slugs.iter().copied();
+        self.mixed = slugs.filter(|slug| plan.has_adopted(slug)).collect();
     }
 
     /// Rejects folders that hold something other than a report.

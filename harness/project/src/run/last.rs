@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use harness_engine::LastRun;
 
 use crate::layout::COMMITTED;
+use crate::processor::processor;
 use crate::project::Project;
 use crate::provenance::committed_hash;
 use crate::request::RunRequest;
@@ -28,6 +29,7 @@ impl Project {
         let (root, store) = (&self.root, self.store());
         let program = fs::metadata(std::env::current_exe().ok()?).ok()?;
         let mut facts = format!("{} {:?}", program.len(), program.modified().ok()?);
+        facts += &processor();
         if !self.is_release() {
             // The run compares its verdicts with those in Git.
             facts += &committed_hash(root, &format!("reports/{}", size.name()));

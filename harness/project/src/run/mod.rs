@@ -35,12 +35,15 @@ impl Project {
             return usage_error("single cells have no report; use `Project::run_cells`");
         }
         let (mut runner, mut selection) = RequestRunner::open(self, request)?;
-        let destination = Destination::new(self, request, &selection);
+        let mut destination = Destination::new(self, request, &selection);
         destination.check_folders()?;
         let is_intact = runner.report_store();
         recheck_workers(self, &mut runner.engine, &selection, request)?;
         let cells = selection.take_cells();
-        let mut executed = runner.execute(&runner.plan(&selection, cells)?, Some(&destination))?;
+        let plan = runner.plan(&selection, cells)?;
+        destination.note_mixed(&plan);
+        let mut executed = runner.execute(&plan, Some(&destination))?;
+        drop(plan);
         if request.until_decided {
             executed = runner.more_looks(&mut selection, executed)?;
         } else {

@@ -10,7 +10,7 @@ use harness_report::{Context, JudgedClaim, Origin, Report, ReportError, Results,
 use super::destination::Destination;
 use crate::committed::{committed_origin, context, methodology_link};
 use crate::selection::Selected;
-use crate::variant;
+use crate::{native, variant};
 
 /// A paper's written report.
 pub(super) struct WrittenReport {
@@ -47,7 +47,12 @@ impl Destination<'_> {
                 }
             };
             let results = Results::of_runs(manifest, paper.checks, size, table, &context);
-            let origin = if self.is_committed && folder.starts_with(&self.folder) {
+            let is_own = self.is_committed && folder.starts_with(&self.folder);
+            let kept = || native::confirmed(self.project, &results, table, (&folder, &context));
+            let kept = is_own.then(kept).flatten();
+            let is_new = is_own && kept.is_none();
+            let results = kept.unwrap_or(results);
+            let origin = if is_own {
                 committed_origin(self.project, &folder, slug, size)
             } else {
                 Origin {
@@ -58,6 +63,9 @@ impl Destination<'_> {
                 }
             };
             results.write_with_seeds(&folder, &origin, context.other_seeds.as_deref())?;
+            if is_new {
+                native::write_samples(&results, table, &folder, self.mixed.contains(&slug))?;
+            }
             anyhow::Ok((results.report, results.claims))
         };
         let tables = || match manifest.study() {

@@ -5,13 +5,15 @@ use std::fs;
 use std::path::Path;
 
 use anyhow::{Context as _, Result};
+use harness_core::manifest::NativeArithmetic;
 use harness_core::run::Run;
 use harness_core::{Cell, Outcome, RunTable, Size};
 use harness_engine::Execution;
-use harness_report::{PROVENANCE_FILE, Report, Results};
+use harness_report::{Context, PROVENANCE_FILE, Report, Results};
 
 use crate::committed::{committed_folder, context, with_full_size, write_committed};
 use crate::maintenance::smoke::SMOKE_FILE;
+use crate::native::{self, Gap, NATIVE_FILE, Samples, report_gap};
 use crate::project::{LoadedPaper, Project};
 
 /// The counts and differences of a comparison.
@@ -24,6 +26,10 @@ pub(super) struct DifferenceLog {
     /// Files that hold results of such cells.
     files_with_skipped: Vec<String>,
     pub(super) differences: Vec<String>,
+    /// The size of each portable paper's disagreement.
+    notes: Vec<String>,
+    /// The processor of each native report from elsewhere, and its largest tolerated difference.
+    tolerated: BTreeMap<String, (String, Gap)>,
 }
 
 impl DifferenceLog {
@@ -40,13 +46,25 @@ impl DifferenceLog {
         let rows = committed.cells.iter();
         let digests = rows.map(|row| (row.cell(slug), row.digest.as_str()));
         let runs = execution.tables.get(slug).map_or(&[][..], RunTable::runs);
-        self.runs(&digests.collect(), runs);
+        let samples = Samples::read(&committed_folder(project, size, slug))?;
+        let native = samples.as_ref().zip(native::tolerance(&loaded.manifest));
+        if let Some((samples, _)) = native.filter(|(samples, _)| samples.is_foreign()) {
+            let origin = samples.processor().to_owned();
+            self.tolerated
+                .insert(slug.to_owned(), (origin, Gap::default()));
+        }
+        self.runs(&digests.collect(), runs, native);
         Ok(())
     }
 
     /// Compares runs with the committed digests. A cell skipped in both is not counted; one
     /// skipped only in this run cannot be compared.
-    fn runs(&mut self, digests: &BTreeMap<Cell, &str>, runs: &[Run]) {
+    fn runs(
+        &mut self,
+        digests: &BTreeMap<Cell, &str>,
+        runs: &[Run],
+        native: Option<(&Samples, NativeArithmetic)>,
+    ) {
         for run in runs {
             let committed_digest = digests.get(&run.cell);
             let digest = run.records.digest(&run.outcome);
@@ -60,14 +78,71 @@ impl DifferenceLog {
                 continue;
             }
             self.cells += usize::from(!matches!(run.outcome, Outcome::Skipped { .. }));
-            if committed_digest.is_none() {
-                let message = format!("{}: not in the committed report", run.cell);
-                self.differences.push(message);
-            } else if !same {
-                self.differences
-                    .push(format!("{}: results differ", run.cell));
-            }
+            let problem = match (committed_digest, native) {
+                _ if same => None,
+                (None, _) => Some("not in the committed report".to_owned()),
+                (Some(_), None) => Some("results differ".to_owned()),
+                (Some(digest), Some((samples, tolerance))) => {
+                    self.judge(&run.cell.paper, samples.gap(digest, run, tolerance))
+                }
+            };
+            self.differences
+                .extend(problem.map(|problem| format!("{}: {problem}", run.cell)));
         }
+    }
+
+    /// Describes a native paper's disagreement, unless the tolerance applies and covers it.
+    fn judge(&mut self, slug: &str, gap: Gap) -> Option<String> {
+        let Some((_, largest)) = self.tolerated.get_mut(slug) else {
+            return Some(format!(
+                "results differ on the processor that computed the report: {gap}"
+            ));
+        };
+        if !gap.is_tolerated() {
+            return Some(format!("results differ beyond the tolerance: {gap}"));
+        }
+        *largest = gap.max(largest.clone());
+        None
+    }
+
+    /// Compares the numbers of two reports, and returns the results whose files must equal the committed ones.
+    fn numbers<'a>(
+        &mut self,
+        committed: Report,
+        fresh: Results<'a>,
+        context: &Context,
+    ) -> Option<Results<'a>> {
+        let (slug, size) = (&fresh.manifest.paper.slug, fresh.size);
+        let folder = format!("reports/{size}/{slug}");
+        let has_skipped = self.skipped.keys().any(|(paper, ..)| paper == slug);
+        let tolerance = native::tolerance(fresh.manifest);
+        let Some(tolerance) = tolerance.filter(|_| self.tolerated.contains_key(slug)) else {
+            let differs = !has_skipped && committed != fresh.report;
+            let gap = differs.then(|| Gap::of_reports(&committed, &fresh.report, None));
+            if let Some(gap) = gap.filter(|gap| !gap.is_zero()) {
+                self.notes
+                    .push(format!("{slug}: the largest difference: {gap}"));
+            }
+            return Some(fresh);
+        };
+        if has_skipped {
+            self.files_with_skipped.push(folder);
+            return None;
+        }
+        let committed = Results::new(fresh.manifest, size, committed, context);
+        match self.judge(slug, report_gap(&committed, &fresh, tolerance)) {
+            None => return Some(committed),
+            Some(problem) => self.differences.push(format!("{folder}: {problem}")),
+        }
+        None
+    }
+
+    /// Returns the size of each paper's disagreement.
+    pub(super) fn notes(&self) -> Vec<String> {
+        let tolerated = self.tolerated.iter().map(|(slug, (origin, gap))| {
+            format!("{slug}: native arithmetic, with a report from {origin}; the largest tolerated difference: {gap}")
+        });
+        tolerated.chain(self.notes.iter().cloned()).collect()
     }
 
     /// Returns whether a report file depends on skipped cells: it covers the whole paper, or such an experiment.
@@ -102,6 +177,9 @@ impl DifferenceLog {
         let context = context(project, manifest, size)?;
         let committed = committed_folder(project, size, slug);
         let results = Results::of_runs(manifest, paper.checks, size, table, &context);
+        let Some(results) = self.numbers(Report::read(&committed)?, results, &context) else {
+            return Ok(());
+        };
         write_committed(project, &results, &committed, &fresh)?;
         let (mut fresh, committed) = (files_in(&fresh)?, files_in(&committed)?);
         if project.is_release() {
@@ -168,7 +246,7 @@ fn files_in(folder: &Path) -> Result<BTreeMap<String, Vec<u8>>> {
             let is_hidden = entry_name(&path).starts_with('.');
             if path.is_dir() {
                 folders.push(path);
-            } else if ![PROVENANCE_FILE, SMOKE_FILE].contains(&name.as_str())
+            } else if ![PROVENANCE_FILE, SMOKE_FILE, NATIVE_FILE].contains(&name.as_str())
                 && !is_hidden
                 && extension.is_some_and(|end| ["csv", "json", "md", "svg"].contains(&end))
             {
@@ -245,7 +323,7 @@ mod tests {
             .iter()
             .map(|(cell, text)| (cell.clone(), text.as_str()));
         let mut comparison = DifferenceLog::default();
-        comparison.runs(&digests.collect(), &here);
+        comparison.runs(&digests.collect(), &here, None);
         assert_eq!(comparison.not_compared(), ["2 cells of paper/a: not here"]);
         assert_eq!(comparison.cells, 3);
         assert_eq!(

@@ -52,6 +52,8 @@ pub struct Verification {
     pub not_compared: Vec<String>,
     /// One line per difference.
     pub differences: Vec<String>,
+    /// The size of each paper's largest disagreement, including those that native arithmetic tolerates.
+    pub notes: Vec<String>,
     /// Papers that could not be stamped, with the reason.
     pub unstamped: Vec<(&'static str, String)>,
 }
@@ -166,6 +168,7 @@ fn verify(
         cells: comparison.cells,
         files: comparison.files,
         not_compared: comparison.not_compared(),
+        notes: comparison.notes(),
         differences: comparison.differences,
         unstamped: Vec::new(),
     };

@@ -147,7 +147,7 @@ fn committed() -> TempDir {
     folder
 }
 
-fn files(path: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
+pub(crate) fn files(path: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
     match fs::read_dir(path) {
         Ok(entries) => entries
             .flatten()

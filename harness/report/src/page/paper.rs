@@ -1,7 +1,9 @@
 //! The template data for a paper as a whole.
 
 use harness_core::claims::{Basis, Holds, Kind, Verdict};
-use harness_core::manifest::{Annotations, Answer, Answers, PaperInfo, Published};
+use harness_core::manifest::{
+    Annotations, Answer, Answers, NativeArithmetic, PaperInfo, Published,
+};
 use harness_core::run::Outcome;
 use minijinja::{Value, context};
 
@@ -166,7 +168,8 @@ fn statements_view(
     let limits = explanation.limits();
     let limits = limits
         .iter()
-        .filter_map(|limit| fill_in_numbers(results, limit));
+        .filter_map(|limit| fill_in_numbers(results, limit))
+        .chain(annotations.native_arithmetic.map(describe_tolerance));
     context! {
         statements => statements.collect::<Value>(),
         pseudocode => &explanation.pseudocode,
@@ -174,6 +177,18 @@ fn statements_view(
         limits => limits.map(|limit| escape_markdown(&limit)).collect::<Value>(),
         caveats => results.caveats().join(" "),
     }
+}
+
+/// States what a paper with native arithmetic promises.
+fn describe_tolerance(tolerance: NativeArithmetic) -> String {
+    let absolute = (tolerance.absolute() > 0.0)
+        .then(|| format!(" plus an absolute {:e}", tolerance.absolute()));
+    format!(
+        "The code uses native arithmetic. One machine gives the same bytes for any number of threads; other \
+         processors must agree within a relative {:e}{}.",
+        tolerance.relative(),
+        absolute.unwrap_or_default()
+    )
 }
 
 /// Lists the sources that were read, and says so if the full text was not; empty if none is stated.

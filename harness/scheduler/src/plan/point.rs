@@ -7,7 +7,7 @@ use std::sync::Arc;
 use blake3::Hasher;
 use harness_core::cell::{CellId, hash_text};
 use harness_core::experiment::Runner;
-use harness_core::manifest::{DATA_CHECK, ExperimentSpec, Manifest, Spacing};
+use harness_core::manifest::{DATA_CHECK, ExperimentSpec, Manifest, Model, Spacing};
 use harness_core::seeds::Streams;
 use harness_core::setup::SetupKey;
 use harness_core::{Cell, Paper, Value};
@@ -44,6 +44,11 @@ impl Point<'_> {
         self.program
             .as_ref()
             .is_some_and(|program| program.imported().is_some())
+    }
+
+    /// Returns whether the point's results depend on the processor.
+    pub(crate) const fn is_native(&self) -> bool {
+        self.digests.processor.is_some()
     }
 
     /// Returns the keys of the set-ups that a cell of this point may share.
@@ -99,6 +104,8 @@ pub(super) struct PointBuilder<'a, 'b> {
     manifest: &'a Manifest,
     root_seed: u64,
     facts: &'b BuildFacts,
+    /// The processor, if the paper has native arithmetic.
+    processor: Option<Digest>,
     store: Arc<Path>,
     program: Option<Arc<Program>>,
     datasets: &'b Datasets,
@@ -114,11 +121,13 @@ impl<'a, 'b> PointBuilder<'a, 'b> {
         build: BuildInfo<'b>,
         datasets: &'b Datasets,
     ) -> Result<Self, PlanError> {
+        let native = Model::new(work.manifest).annotations().native_arithmetic;
         Ok(Self {
             paper: work.paper,
             manifest: work.manifest,
             root_seed: work.root_seed,
             facts: build.facts,
+            processor: native.map(|_| digest([build.processor])),
             store: build.store.into(),
             program: Program::of(work, build.programs)?,
             datasets,
@@ -241,7 +250,8 @@ impl<'a, 'b> PointBuilder<'a, 'b> {
                 )));
             }
         };
-        let shared = KeyDigests::of_build(self.facts, &facts);
+        let mut shared = KeyDigests::of_build(self.facts, &facts);
+        shared.processor = self.processor;
         self.schedules.clear();
         let current = (runner, experiment, shared);
         self.current = Some(current);

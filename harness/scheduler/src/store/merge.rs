@@ -10,7 +10,7 @@ use super::scan::{Damage, scan};
 use super::{Identity, Store, segments};
 use crate::error::StoreError;
 use crate::key::{BuildFacts, Component, Key, KeyDigests, KeyParts};
-use crate::plan::Job;
+use crate::plan::{Job, Plan};
 
 /// Statistics of a merge.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -83,7 +83,7 @@ impl Store {
             missing.map(|job| (job.parts.of_cell(), job)).collect();
         self.visit(|key, location, stored| {
             if let Some(job) = missing.get_mut(&stored.parts.of_cell()) {
-                (job.key, job.location) = (key, Some(location));
+                (job.key, job.location, job.is_adopted) = (key, Some(location), true);
             }
         });
         let mut origins = BTreeMap::new();
@@ -91,6 +91,41 @@ impl Store {
             let origin = origin_name(&self.index().spans[location.span as usize].1);
             *origins.entry(origin).or_default() += 1;
         }
+        origins
+    }
+
+    /// Counts the uncached jobs whose results differ from stored ones only in the processor, by origin. Assigns those
+    /// results to them if `adopt` is true.
+    pub(crate) fn on_other_processors(
+        &self,
+        plan: &mut Plan<'_>,
+        processor: &str,
+        adopt: bool,
+    ) -> BTreeMap<String, usize> {
+        let is_wanted = |job: &&mut Job| !job.is_hit() && plan.points[job.point].is_native();
+        let missing = plan.jobs.iter_mut().filter(is_wanted);
+        let mut missing: BTreeMap<_, &mut Job> =
+            missing.map(|job| (job.parts.of_cell(), job)).collect();
+        let mut origins = BTreeMap::new();
+        // Visiting decodes the whole store, which is wasted if only this processor has written to it.
+        let is_own = |origin: &str| origin.ends_with(processor);
+        if missing.is_empty() || self.index().spans.iter().all(|span| is_own(&span.1)) {
+            return origins;
+        }
+        self.visit(|key, location, stored| {
+            let cell = stored.parts.of_cell();
+            if missing
+                .get(&cell)
+                .is_some_and(|job| job.parts == stored.parts)
+                && let Some(job) = missing.remove(&cell)
+            {
+                let origin = origin_name(&self.index().spans[location.span as usize].1);
+                *origins.entry(origin).or_default() += 1;
+                if adopt {
+                    (job.key, job.location, job.is_adopted) = (key, Some(location), true);
+                }
+            }
+        });
         origins
     }
 }

@@ -19,6 +19,16 @@ pub(in crate::manifest) static SCOPE: Form = Form {
     ],
 };
 
+/// `native-arithmetic` of `[paper]`.
+pub(in crate::manifest) static NATIVE_ARITHMETIC: Form = Form {
+    title: "`native-arithmetic`",
+    description: "How closely results [agree between processors](cache.md#native-arithmetic). The tolerance is the sum of both terms.",
+    keys: &[
+        required("relative", Number, "The tolerated fraction of the larger number, between 0 and 1.", "1e-9"),
+        optional("absolute", Number, "The tolerated difference near zero.", "1e-12").or("0"),
+    ],
+};
+
 /// An element of `revised`.
 pub(in crate::manifest) static REVISION: Form = Form {
     title: "a revision",

@@ -1,6 +1,6 @@
 //! The top-level keys.
 
-use super::annotations::{PUBLISHED, SCOPE, STATEMENT};
+use super::annotations::{NATIVE_ARITHMETIC, PUBLISHED, SCOPE, STATEMENT};
 use super::answers::{ANSWERS, FORMULA};
 use super::claim::{CLAIM, COVERAGE, DEVIATION};
 use super::common::{AXIS, BASIS, METRIC_TEXT};
@@ -83,6 +83,9 @@ pub(in crate::manifest) static PAPER: Form = Form {
         optional("validated", OneOrMore(&Text), "What the code was validated against and how \
              closely, one sentence each.", "\"The optimiser matches PyTorch's to 12 digits.\"")
             .or("the page says that none is recorded"),
+        optional("native-arithmetic", Table(&NATIVE_ARITHMETIC), "Lets the code call faer and \
+             the C library, whose last bits depend on the processor.", "{ relative = 1e-9 }")
+            .or("the same bits on every processor"),
         optional("first-stability-seed", Integer(0), "The index of the first root seed of `stability`. \
              Raise it to test a revised claim on unused seeds.", "20").or("0"),
         optional("answers", Table(&ANSWERS), "The first lines of the paper's page.", "{ holds = { claims = \"C1\", says = \"…\" } }"),

@@ -27,7 +27,7 @@ mod study;
 #[rustfmt::skip]
 mod worker;
 
-pub(super) use self::annotations::{PUBLISHED, REVISION, SCOPE, STATEMENT};
+pub(super) use self::annotations::{NATIVE_ARITHMETIC, PUBLISHED, REVISION, SCOPE, STATEMENT};
 pub(super) use self::answers::{ANSWER, ANSWERS, FORMULA};
 pub(super) use self::claim::{CLAIM, CLAIM_AT, CONTROL, COVERAGE, DEVIATION, STATISTICS, TEST};
 pub(super) use self::common::{AT, CONDITION, METRIC, PROBABILITY, RANGE};

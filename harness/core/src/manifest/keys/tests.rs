@@ -22,6 +22,7 @@ topic = "Toys"
 keywords = ["order"]
 featured = 1
 first-stability-seed = 20
+native-arithmetic = { relative = 1e-9, absolute = 1e-12 }
 races = "optimisers"
 intro = "Gradient descent."
 pseudocode = "w ← w − g"

@@ -8,7 +8,7 @@ use std::path::Path;
 use std::{fs, io};
 
 use anyhow::{Context as _, Result};
-use harness_core::manifest::Manifest;
+use harness_core::manifest::{Manifest, NativeArithmetic};
 use harness_core::seeds::ROOT_SEED;
 use harness_core::{Cell, Outcome, Run, Size, grid};
 use harness_engine::Work;
@@ -16,6 +16,7 @@ use harness_report::write_atomically;
 use serde::{Deserialize, Serialize};
 
 use crate::execution::{execute, threads};
+use crate::native::{self, Samples};
 use crate::observer::Purpose;
 use crate::project::{LoadedPaper, Project};
 use crate::scratch::Scratch;
@@ -27,6 +28,12 @@ pub(crate) const SMOKE_FILE: &str = "smoke.json";
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub(crate) struct SmokeDigests {
     experiments: BTreeMap<String, BTreeMap<String, Option<String>>>,
+    /// The numbers behind the digests, for a paper with native arithmetic.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    native: Option<Samples>,
+    /// The tolerance of such a paper, in fresh digests.
+    #[serde(skip)]
+    tolerance: Option<NativeArithmetic>,
 }
 
 /// The experiments whose full-size results the current code is not known to give.
@@ -98,9 +105,10 @@ impl SmokeDigests {
         }])?;
         let executed = execute(project, &engine, &plan, threads(jobs), Purpose::Smoke, &[])?;
         let tables = executed.execution.tables.values();
-        let digests: BTreeMap<&Cell, String> = tables
-            .flat_map(harness_core::RunTable::runs)
-            .filter(|run| has_result(&run.outcome))
+        let runs = tables.flat_map(harness_core::RunTable::runs);
+        let runs = runs.filter(|run| has_result(&run.outcome));
+        let digests: BTreeMap<&Cell, String> = runs
+            .clone()
             .map(|run| (&run.cell, run.records.digest(&run.outcome)))
             .collect();
         let entry = |cell: &Cell| (cell.id().short(), digests.get(cell).cloned());
@@ -108,7 +116,12 @@ impl SmokeDigests {
             .into_iter()
             .map(|(name, cells)| (name.to_owned(), cells.iter().map(entry).collect()))
             .collect();
-        Ok(Self { experiments })
+        let (tolerance, is_mixed) = (native::tolerance(manifest), false);
+        Ok(Self {
+            experiments,
+            native: tolerance.map(|_| Samples::of(runs, is_mixed)),
+            tolerance,
+        })
     }
 
     pub(crate) fn is_empty(&self) -> bool {
@@ -117,12 +130,23 @@ impl SmokeDigests {
 
     /// Compares fresh digests with the committed ones, on the cells that both have.
     pub(crate) fn drift_from(&self, committed: &Self) -> Drift {
+        let foreign = committed
+            .native
+            .as_ref()
+            .filter(|samples| samples.is_foreign());
+        let agree = |before: &str, now: &str| match (foreign, &self.native, self.tolerance) {
+            _ if before == now => true,
+            (Some(foreign), Some(fresh), Some(tolerance)) => foreign
+                .gap_to(before, (fresh, now), tolerance)
+                .is_tolerated(),
+            _ => false,
+        };
         let mut drift = Drift::default();
         for (name, fresh) in &self.experiments {
             let known = committed.experiments.get(name).into_iter().flatten();
             let matches: Vec<bool> = known
-                .filter(|(_, digest)| digest.is_some())
-                .filter_map(|(id, digest)| Some(fresh.get(id)? == digest))
+                .filter_map(|(id, digest)| Some((digest.as_deref()?, fresh.get(id)?.as_deref())))
+                .map(|(before, now)| now.is_some_and(|now| agree(before, now)))
                 .collect();
             if matches.is_empty() {
                 drift.unknown.insert(name.clone());
@@ -140,13 +164,33 @@ impl SmokeDigests {
             self.experiments
                 .extend(committed.experiments.remove_entry(name));
         }
+        if let Some(samples) = &mut self.native {
+            let digests = self.experiments.values().flat_map(BTreeMap::values);
+            let digests = digests.flatten().map(String::as_str).collect();
+            samples.complete(&digests, committed.native.unwrap_or_default());
+        }
         self
     }
 
-    /// Writes the digests into a report's folder, unless there are none to write or to replace.
+    /// Returns whether the digests in a folder come from another processor, and agree with these in every cell.
+    fn confirms(&self, folder: &Path) -> bool {
+        let ids = |digests: &Self| -> Vec<String> {
+            let cells = digests.experiments.values().flat_map(BTreeMap::keys);
+            cells.cloned().collect()
+        };
+        self.tolerance.is_some()
+            && Self::read(folder).is_ok_and(|committed| {
+                committed.native.as_ref().is_some_and(Samples::is_foreign)
+                    && ids(&committed) == ids(self)
+                    && self.drift_from(&committed).is_empty()
+            })
+    }
+
+    /// Writes the digests into a report's folder, unless there are none to write or to replace, or they only confirm
+    /// those of another processor.
     pub(crate) fn write(&self, folder: &Path) -> Result<()> {
         let path = folder.join(SMOKE_FILE);
-        if !self.is_empty() || path.exists() {
+        if (!self.is_empty() || path.exists()) && !self.confirms(folder) {
             let text = serde_json::to_string_pretty(self)? + "\n";
             write_atomically(&path, text.as_bytes())?;
         }

@@ -18,6 +18,7 @@ use crate::estimates::estimate;
 use crate::execution::{execute, threads};
 use crate::maintenance::overview::overview;
 use crate::maintenance::smoke::{Drift, SmokeDigests};
+use crate::native::{self, Samples};
 use crate::observer::Purpose;
 use crate::project::{LoadedPaper, Project, experiment};
 use crate::provenance::report_with_manifest;
@@ -107,6 +108,13 @@ impl Project {
         let folder = self.reports(SIZE).join(slug);
         write_committed(self, &results, &folder, &folder)?;
         provenance.write(&folder)?;
+        if native::tolerance(manifest).is_some() {
+            let is_mixed = false;
+            let mut samples = Samples::of(runs.runs(), is_mixed);
+            let digests = results.report.cells.iter().map(|row| &*row.digest);
+            samples.complete(&digests.collect(), update.samples.unwrap_or_default());
+            samples.write(&folder)?;
+        }
         smoke.except(&drift, update.smoke).write(&folder)?;
         let check_only = false;
         if self.reports(Size::Quick).join(slug).is_dir() {
@@ -136,6 +144,7 @@ struct Update {
     committed: Report,
     provenance: Provenance,
     smoke: SmokeDigests,
+    samples: Option<Samples>,
     /// Experiments of which no result is kept.
     stale: BTreeSet<String>,
     reuse: ReusePlan,
@@ -183,6 +192,7 @@ impl Update {
             committed,
             provenance,
             smoke: SmokeDigests::read(&folder)?,
+            samples: Samples::read(&folder)?,
             stale,
         })
     }
@@ -204,9 +214,15 @@ impl Update {
         let rows: BTreeMap<_, _> = rows
             .map(|row| (row.cell(self.loaded.paper.slug), row))
             .collect();
+        let foreign = self.samples.as_ref().filter(|samples| samples.is_foreign());
+        let foreign = foreign.zip(native::tolerance(&self.loaded.manifest));
         for run in runs.runs() {
             let (cell, name) = (&run.cell, &*run.cell.experiment);
-            let differs = |digest: &str| digest != run.records.digest(&run.outcome);
+            let differs = |digest: &str| {
+                let gap = foreign.map(|(samples, tolerance)| samples.gap(digest, run, tolerance));
+                digest != run.records.digest(&run.outcome)
+                    && !gap.is_some_and(|gap| gap.is_tolerated())
+            };
             let is_changed = rows.get(cell).is_some_and(|row| differs(&row.digest));
             let problem = match &run.outcome {
                 Outcome::Failed { message } => format!("failed: {message}"),

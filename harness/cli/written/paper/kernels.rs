@@ -1,0 +1,1 @@
+../../../../examples/my-paper/benches/kernels.rs

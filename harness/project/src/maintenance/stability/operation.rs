@@ -1,0 +1,36 @@
+//! Measures stability, and updates the pages that quote it.
+
+use anyhow::Result;
+
+use super::{FragileClaim, StabilityRequest, stability};
+use crate::committed::committed_folder;
+use crate::layout::COMMITTED;
+use crate::maintenance::overview::overview;
+use crate::project::Project;
+use crate::render::render_report;
+
+impl Project {
+    /// Evaluates every claim under other root seeds, writes `reports/stability` and returns the fragile
+    /// claims. The papers' reports are rendered again, since they show the result.
+    pub fn stability(&self, request: &StabilityRequest) -> Result<Vec<FragileClaim>> {
+        let _files = self.enter_file_scope();
+        self.require_own("stability")?;
+        let fragile = stability(self, request)?;
+        if !COMMITTED.contains(&request.size) {
+            return Ok(fragile);
+        }
+        let check_only = false;
+        for loaded in self.load(&request.papers)? {
+            for size in COMMITTED {
+                if committed_folder(self, size, loaded.paper.slug).is_dir() {
+                    render_report(self, &loaded, size, check_only)?;
+                }
+            }
+        }
+        // The overview would lose the papers that this program was built without.
+        if !self.has_uncompiled_report() {
+            overview(self, check_only)?;
+        }
+        Ok(fragile)
+    }
+}

@@ -1,0 +1,167 @@
+//! The example that `new` copies is complete, and `check` names what an edit has removed from it.
+
+use std::fs;
+use std::path::Path;
+
+use example_paper::PAPER;
+use harness_project::{Project, RunRequest, Size, StabilityRequest};
+use harness_testkit::tempfile::{TempDir, tempdir};
+
+use crate::config;
+
+const FILES: [&str; 5] = [
+    "Cargo.toml",
+    "README.md",
+    "SHEET.md",
+    "benches/kernels.rs",
+    "paper.toml",
+];
+const LIST: &str = "reproduce/src/main.rs";
+
+/// Creates a clone that has only the example, with its quick report.
+fn repository() -> TempDir {
+    let folder = tempdir().expect("a folder");
+    for name in [
+        "papers/my-paper/benches",
+        "reproduce/tests/suite",
+        "reproduce/src",
+    ] {
+        fs::create_dir_all(folder.path().join(name)).expect("made");
+    }
+    let example = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../examples/my-paper");
+    for name in FILES {
+        fs::copy(
+            example.join(name),
+            folder.path().join("papers/my-paper").join(name),
+        )
+        .expect("copied");
+    }
+    fs::write(folder.path().join(LIST), "&my_paper::PAPER,").expect("written");
+    let outcome = open(&folder).run(&RunRequest::new("my-paper", Size::Quick));
+    assert!(outcome.expect("it runs").is_success);
+    folder
+}
+
+fn open(folder: &TempDir) -> Project {
+    Project::open(folder.path(), config()).expect("a project")
+}
+
+#[test]
+fn the_example_passes_and_every_omission_is_named() {
+    let folder = repository();
+    let checked = open(&folder).check(&[]).expect("it checks");
+    assert_eq!([checked.problems, checked.warnings].concat(), [""; 0]);
+    let page = "reports/quick/my-paper/README.md";
+    let text = fs::read_to_string(folder.path().join(page)).expect("a page");
+    assert!(
+        text.contains("Does it hold? Yes") && text.contains("| slope: −"),
+        "{text}"
+    );
+    assert!(
+        !text.contains("| – |") && text.contains("native arithmetic"),
+        "{text}"
+    );
+
+    let statement = "[[statement]]\nsays = \"Averaging gives a far lower loss\"\nclaims = \"C3\"";
+    let words = "word ".repeat(901);
+    let own = |name: &str| format!("papers/my-paper/{name}");
+    for (file, from, to, expected) in [
+        (own("SHEET.md"), None, "", "SHEET.md is missing"),
+        (own("README.md"), None, "# Title", "README.md is missing"),
+        (
+            own("Cargo.toml"),
+            Some("harness = false"),
+            "",
+            "harness = false",
+        ),
+        (
+            own("Cargo.toml"),
+            Some("faer.workspace = true"),
+            "faer = \"0.24\"",
+            "`rayon`",
+        ),
+        (
+            own("paper.toml"),
+            Some("\nnative-"),
+            "\n# ",
+            "add `native-arithmetic",
+        ),
+        (own("paper.toml"), Some("\nlead"), "\n#", "needs `lead`"),
+        (
+            own("paper.toml"),
+            Some("\nvenue"),
+            "\n#",
+            "missing key `venue`",
+        ),
+        (own("paper.toml"), Some(statement), "", "three to five"),
+        (LIST.to_owned(), None, "", "is not registered"),
+        (page.to_owned(), None, words.as_str(), "901 words"),
+    ] {
+        let path = folder.path().join(&file);
+        let before = fs::read_to_string(&path).expect("a file");
+        fs::write(
+            &path,
+            from.map_or(to.to_owned(), |from| before.replace(from, to)),
+        )
+        .expect("written");
+        let problems = open(&folder).check(&[]).expect("it checks").problems;
+        assert!(
+            problems.len() == 1 && problems[0].contains(expected),
+            "{expected}: {problems:?}"
+        );
+        fs::write(&path, before).expect("written");
+    }
+}
+
+#[test]
+fn stability_leaves_no_page_stale() {
+    let (folder, _) = crate::open(3, config());
+    let manifest = PAPER.manifest.replace("dimension = 100", "dimension = 3");
+    let project = crate::edited(&folder, &manifest.replace("paper = 1e5", "paper = 1e4"));
+    for size in [Size::Quick, Size::Paper] {
+        project
+            .run(&RunRequest::new("my-paper", size))
+            .expect("it runs");
+    }
+    project
+        .stability(&StabilityRequest::new(2, Size::Quick))
+        .expect("it runs");
+    let stale = open(&folder).render(&[], None, true).expect("it renders");
+    assert!(stale.is_empty(), "{stale:?}");
+}
+
+#[test]
+fn a_frame_has_the_grid_without_the_controls() {
+    let (folder, _) = crate::open(3, config());
+    let manifest = crate::manifest(3).replace("[\"last\", \"averaged\"]", "\"averaged\"");
+    let frame = crate::edited(&folder, &manifest).frame(&crate::smoke());
+    let frame = frame.expect("it runs");
+    let names: Vec<&str> = frame
+        .columns()
+        .iter()
+        .map(|column| column.name().as_str())
+        .collect();
+    assert_eq!(
+        names,
+        [
+            "dimension",
+            "method",
+            "step-size",
+            "steps",
+            "replicate",
+            "outcome",
+            "step",
+            "loss"
+        ]
+    );
+    let distinct = |name| {
+        frame
+            .column(name)
+            .expect("a column")
+            .n_unique()
+            .expect("countable")
+    };
+    assert_eq!((distinct("method"), distinct("replicate")), (1, 2));
+    assert_eq!(frame.height(), 2 * distinct("step"));
+    assert!(frame.to_string().contains("averaged"), "{frame}");
+}

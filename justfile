@@ -82,7 +82,7 @@ bench FILTER="" *OPTIONS:
       linalg) targets=(-p kit-linalg --bench kernels) ;;
       harness) targets=(-p harness-engine --bench overhead) ;;
       reading) targets=(-p kit-files --bench reading) ;;
-      "") targets=(--workspace --bench calibration --bench kernels --bench overhead --bench reading) ;;
+      "") targets=(--workspace --exclude example-paper --bench calibration --bench kernels --bench overhead --bench reading) ;;
       *)
         # A slug selects its paper. Any other text selects the papers whose benchmarks contain it.
         files=$(find papers races -path "*/$name/benches/kernels.rs")

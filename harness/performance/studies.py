@@ -48,11 +48,12 @@ def rows(program: str, folder: Path) -> bool:
 
 
 def tasks(program: str, folder: Path) -> bool:
-    """Compares verdicts across tasks with autorank and rliable, which it installs in an environment of their own."""
+    """Compares with TensorBoard, autorank and rliable, which it installs in an environment of their own."""
     source, python = Path(__file__).with_name("tasks"), folder / "bin/python"
     subprocess.run([sys.executable, "-m", "venv", folder], check=True)
     subprocess.run([python, "-m", "pip", "install", "--quiet", "-r", source / "requirements.txt"], check=True)
-    return subprocess.run([python, source / "run.py", program], check=False).returncode == 0
+    scripts = [source / "events.py", source / "run.py"]
+    return not sum(abs(subprocess.run([python, script, program], check=False).returncode) for script in scripts)
 
 
 def main() -> None:

@@ -14,8 +14,8 @@ use kit_files::Options;
 use kit_files::limits::check_shape;
 use kit_files::records::Records;
 
-pub(crate) use self::events::Events;
-pub(crate) use self::numbers::{is_empty, is_summary, number};
+pub(crate) use self::events::{Events, Subfolder};
+pub(crate) use self::numbers::{is_empty, is_failure, is_summary, number};
 
 /// The axis value of an empty cell.
 pub(crate) const NONE: &str = "none";
@@ -27,6 +27,8 @@ pub(crate) struct Column {
     pub(crate) name: String,
     text: String,
     ends: Vec<usize>,
+    /// The ascending indices of the files that have this column; empty for a single table.
+    files: Vec<u32>,
 }
 
 impl Column {
@@ -60,6 +62,11 @@ impl Column {
 
     pub(crate) fn cells(&self) -> impl Iterator<Item = &str> + Clone {
         (0..self.ends.len()).map(|row| self.cell(row))
+    }
+
+    /// Returns whether a row's file has this column. If not, its cell is only padding.
+    fn exists_at(&self, origin: Origin) -> bool {
+        self.files.is_empty() || self.files.binary_search(&origin.file).is_ok()
     }
 
     pub(crate) fn varies(&self) -> bool {
@@ -155,7 +162,7 @@ impl Columns {
             Self::parquet(bytes, is_wanted)
         } else if Events::is_start(bytes) {
             let mut events = Events::default();
-            events.read(bytes, "", is_wanted)?;
+            events.read(bytes, &Subfolder::default(), is_wanted)?;
             events.into_columns()
         } else {
             Self::delimited(bytes, is_wanted)
@@ -201,7 +208,10 @@ impl Columns {
             .iter_mut()
             .filter(|column| column.ends.len() == self.rows)
         {
-            *column = Column::from_cells(&column.name, rows.iter().map(|row| column.cell(*row)));
+            *column = Column {
+                files: std::mem::take(&mut column.files),
+                ..Column::from_cells(&column.name, rows.iter().map(|row| column.cell(*row)))
+            };
         }
         self.origins = rows.iter().map(|row| self.origins[*row]).collect();
         self.rows = rows.len();
@@ -233,6 +243,7 @@ impl Columns {
             let index = self.all.iter().position(is_match).unwrap_or(self.all.len());
             self.all
                 .extend((index == self.all.len()).then(|| Column::new(&column.name)));
+            self.all[index].files.push(self.files.len() as u32);
             if column.ends.len() == other.rows {
                 self.all[index].pad(start);
                 column.cells().for_each(|cell| self.all[index].push(cell));

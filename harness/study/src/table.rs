@@ -3,6 +3,7 @@
 mod blanks;
 pub(crate) mod files;
 mod notes;
+mod subfolders;
 pub(crate) mod totals;
 
 use std::collections::BTreeMap;

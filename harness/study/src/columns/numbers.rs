@@ -42,6 +42,14 @@ pub(crate) fn is_empty(cell: &str) -> bool {
     ["-", "--", "–", "—"].contains(&cell) || is_missing(cell)
 }
 
+/// Returns whether a cell says why a run gave no result, as the tables of papers do.
+pub(crate) fn is_failure(cell: &str) -> bool {
+    const WORDS: &str =
+        "oom,oot,out of memory,out of time,timeout,time-out,t/o,dnf,fail,failed,crash,crashed";
+    cell.starts_with(char::is_alphabetic)
+        && WORDS.split(',').any(|word| word.eq_ignore_ascii_case(cell))
+}
+
 /// Returns whether a cell is a mean with its spread, such as `91.2 ± 0.3` or `91.2 (0.3)`.
 pub(crate) fn is_summary(cell: &str) -> bool {
     let is_number = |text: &str| {
@@ -122,7 +130,7 @@ impl Columns {
                 } else if decimal_sign(cell).is_some() {
                     "could have a decimal comma or group digits; write numbers as 1234.5"
                 } else {
-                    "is not a number; each cell needs the result of one run, or `nan` if it diverged"
+                    "is not a number; each cell needs the result of one run, `nan` if it diverged, or nothing if it is missing"
                 };
                 Err(format!(
                     "{}: `{}` in column `{name}` {problem}",

@@ -3,7 +3,8 @@
 use foldhash::fast::FixedState;
 use indexmap::{IndexMap, IndexSet};
 
-use super::{Column, Columns, check_size};
+use super::{Column, Columns, check_size, is_failure};
+use crate::listed;
 use crate::names::Name;
 use crate::pattern::Pattern;
 
@@ -27,6 +28,7 @@ pub(super) fn is_chart(names: &[String]) -> bool {
 impl Columns {
     /// Unpivots the columns that match a pattern such as `split{fold}_{metric}`, except those that are kept. Without
     /// `{metric}`, their cells go to the column `metric`. In curves, an empty cell only pads a shorter run.
+    /// A cell such as `OOM` becomes empty.
     pub(crate) fn unpivot(
         &mut self,
         pattern: &str,
@@ -57,9 +59,22 @@ impl Columns {
         if series.is_empty() {
             return Err(format!("no column matches `columns = \"{pattern}\"`"));
         }
+        self.remarks.extend(self.failures(&series));
         self.stack(&names, &series, !has_steps)?;
         self.placeholders.extend(names);
         Ok(())
+    }
+
+    /// Names the cells that say why they have no result.
+    fn failures(&self, series: &[Series]) -> Option<String> {
+        let cells = series.iter().flat_map(|one| {
+            let column = &self.all[one.index];
+            let failures = column.cells().enumerate().filter(|cell| is_failure(cell.1));
+            failures
+                .map(|(row, cell)| format!("{cell} for {} ({})", column.name, self.position(row)))
+        });
+        let cells = listed(cells, 20, ", ");
+        (!cells.is_empty()).then(|| format!("these cells count as missing runs: {cells}"))
     }
 
     /// Unpivots a chart to the columns `group`, `seed` and `step`, and one for each metric.
@@ -148,7 +163,11 @@ impl Columns {
                 let values = sources
                     .iter()
                     .map(|source| source.map_or("", |column| column.cell(row)));
-                if keeps_empty || values.clone().any(|value| !value.is_empty()) {
+                let values = values.map(|value| if is_failure(value) { "" } else { value });
+                let is_listed = |column: &&Column| column.exists_at(self.origins[row]);
+                if keeps_empty && sources.iter().flatten().any(is_listed)
+                    || values.clone().any(|value| !value.is_empty())
+                {
                     let cells = keys.iter().map(String::as_str).chain(values);
                     added
                         .iter_mut()

@@ -6,9 +6,10 @@ use std::path::{Path, PathBuf};
 
 use harness_core::user_file;
 
-use crate::columns::{Columns, Events};
-use crate::listed;
+use super::subfolders;
+use crate::columns::{Columns, Events, Subfolder};
 use crate::pattern::{Pattern, Values};
+use crate::{READERS, listed};
 
 const MAX_PATHS: usize = 1_000_000;
 /// The number of damaged files that an error names.
@@ -27,8 +28,8 @@ pub(crate) struct Files<'a> {
 #[derive(Default)]
 struct Source {
     values: Values,
-    /// Each event file, with the prefix of its tags; empty for a table.
-    events: Vec<(PathBuf, String)>,
+    /// Each event file, with its subfolder; empty for a table.
+    events: Vec<(PathBuf, Subfolder)>,
 }
 
 impl Files<'_> {
@@ -38,6 +39,7 @@ impl Files<'_> {
         is_wanted: &dyn Fn(&str) -> bool,
     ) -> Result<(Columns, String), String> {
         let mut hasher = blake3::Hasher::new();
+        hasher.update(READERS.as_bytes());
         let mut bytes = |path: &Path| {
             let bytes = user_file::read(&self.folder.join(path).to_string_lossy())?;
             hasher.update(&bytes);
@@ -96,7 +98,7 @@ impl Files<'_> {
             {
                 let run = sources.entry(parent.to_owned()).or_default();
                 run.values = values;
-                run.events.push((path, String::new()));
+                run.events.push((path, Subfolder::default()));
             } else {
                 sources.insert(
                     path,
@@ -107,6 +109,7 @@ impl Files<'_> {
                 );
             }
         }
+        subfolders::name(sources.values_mut().map(|run| &mut run.events).collect());
         Ok((sources, remarks))
     }
 
@@ -172,8 +175,8 @@ impl Files<'_> {
         Ok(found)
     }
 
-    /// Returns the event files of a run. If several folders have some, their names tell the tags apart.
-    fn events_below(&self, run: &Path) -> Result<Vec<(PathBuf, String)>, String> {
+    /// Returns the event files of a run.
+    fn events_below(&self, run: &Path) -> Result<Vec<(PathBuf, Subfolder)>, String> {
         let mut files = Vec::new();
         for folder in self.folders_below(run)? {
             files.extend(
@@ -193,17 +196,18 @@ impl Files<'_> {
                 example.unwrap_or_default()
             ));
         }
-        let prefixed = |file: &PathBuf| {
+        let located = |file: &PathBuf| {
             let below = file
                 .parent()
                 .and_then(|folder| folder.strip_prefix(run).ok());
-            let below = below.filter(|below| folders.len() > 1 && below.file_name().is_some());
-            (
-                file.clone(),
-                below.map_or_else(String::new, |below| format!("{}/", below.display())),
-            )
+            let names = below.into_iter().flatten();
+            let subfolder = Subfolder {
+                path: names.map(|name| name.to_string_lossy() + "/").collect(),
+                ..Subfolder::default()
+            };
+            (file.clone(), subfolder)
         };
-        Ok(files.iter().map(prefixed).collect())
+        Ok(files.iter().map(located).collect())
     }
 
     /// Returns a folder and all folders below it, without following links.
@@ -254,8 +258,8 @@ fn read_source(
 ) -> Result<Columns, String> {
     let named = |path: &Path, problem: String| format!("{}: {problem}", path.display());
     let mut events = Events::default();
-    for (file, prefix) in &source.events {
-        let read = bytes(file).and_then(|bytes| events.read(&bytes, prefix, is_wanted));
+    for (file, subfolder) in &source.events {
+        let read = bytes(file).and_then(|bytes| events.read(&bytes, subfolder, is_wanted));
         read.map_err(|problem| named(file, problem))?;
     }
     let table = if source.events.is_empty() {

@@ -35,10 +35,10 @@ impl Notes<'_> {
                 runs(unfinished).filter_map(state),
             ),
             self.ranked_steps(),
-            self.missing(),
             self.repeated(),
             self.short(),
         ];
+        notes.extend(self.missing());
         for (metric, values) in self.table.study.metrics.iter().zip(&self.table.metrics) {
             notes.extend(self.lacking(&metric.column, values));
         }
@@ -56,8 +56,8 @@ impl Notes<'_> {
     }
 
     /// Names the seeds that a setting lacks although at least half of the settings have them. A setting with seeds
-    /// of its own is named only if it has fewer runs than is usual.
-    fn missing(&self) -> Option<String> {
+    /// of its own, or with only the first few, is named if it has fewer runs than is usual.
+    fn missing(&self) -> [Option<String>; 2] {
         let (all, seeds) = (&self.table.imported.runs, &self.table.seeds);
         let mut uses = vec![0; seeds.len()];
         for replicate in all.values().flatten() {
@@ -71,25 +71,34 @@ impl Notes<'_> {
         let mut sizes: Vec<usize> = all.values().map(Vec::len).collect();
         sizes.sort_unstable();
         let size = sizes[sizes.len() / 2];
-        let names = all.iter().filter_map(|(point, own)| {
+        let (mut missing, mut fewer) = (Vec::new(), Vec::new());
+        for (point, own) in all {
             let shares_seeds = own
                 .iter()
                 .any(|seed| uses.get(*seed as usize).is_some_and(|count| *count > 1));
+            let is_planned =
+                !shares_seeds || usual.starts_with(own) && 4 * own.len() < 3 * usual.len();
             let absent = usual
                 .iter()
-                .filter(|seed| shares_seeds && own.binary_search(seed).is_err());
-            match listed(
+                .filter(|seed| !is_planned && own.binary_search(seed).is_err());
+            let absent = listed(
                 absent.map(|seed| seeds[*seed as usize].to_string()),
                 10,
                 ", ",
-            )
-            .as_str()
-            {
-                "" => (own.len() < size).then(|| format!("{point} has {} of {size}", own.len())),
-                seeds => Some(format!("{point} seed {seeds}")),
+            );
+            if !absent.is_empty() {
+                missing.push(format!("{point} seed {absent}"));
+            } else if own.len() < size {
+                fewer.push(format!("{point} has {}", own.len()));
             }
-        });
-        note("Missing runs", names)
+        }
+        [
+            note("Missing runs", missing.into_iter()),
+            note(
+                &format!("Settings with fewer than the usual {size} runs"),
+                fewer.into_iter(),
+            ),
+        ]
     }
 
     fn ranked_steps(&self) -> Option<String> {

@@ -1,6 +1,8 @@
 //! Proposes the axes, seed, step and metrics of a table, and lists the choices that rest on weak evidence.
 
 mod candidate;
+mod members;
+mod redundant;
 mod roles;
 mod steps;
 mod wide;
@@ -71,7 +73,10 @@ impl Proposal {
         if let Some(wide) = &wide {
             wide.apply(&mut columns, &mut proposal)?;
         }
-        let rest = proposal.choose_roles(&columns, candidates(&columns));
+        let mut rest = proposal.choose_roles(&columns, candidates(&columns));
+        if let Some(wide) = &wide {
+            rest.retain(|candidate| wide.allows_metric(&candidate.column.name));
+        }
         proposal.choose_metrics(&columns, rest)?;
         let names = columns.all.iter().map(|column| &column.name);
         proposal.unused = names.filter(|name| !proposal.uses(name)).cloned().collect();

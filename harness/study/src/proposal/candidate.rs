@@ -1,6 +1,6 @@
 //! The columns that can have a role.
 
-use crate::columns::{Column, Columns, is_empty, is_summary, number};
+use crate::columns::{Column, Columns, is_empty, is_failure, is_summary, number};
 use crate::names::Name;
 
 /// The number of cells from which a column's type is decided.
@@ -29,17 +29,29 @@ impl Candidate<'_> {
         self.name.higher_is_better().filter(|_| !is_negated)
     }
 
+    pub(super) fn is_integer(&self) -> bool {
+        let mut values = self.column.cells().filter_map(number);
+        values.all(|value| value.fract() == 0.0)
+    }
+
     pub(super) fn is_result(&self) -> bool {
         !self.is_placeholder && self.name.is_result() && (self.is_numeric || self.name.is_cost())
     }
 }
 
 pub(super) fn candidates(columns: &Columns) -> Vec<Candidate<'_>> {
+    let all = filled(columns);
+    all.filter(|candidate| candidate.is_placeholder || !candidate.name.is_incidental())
+        .collect()
+}
+
+/// Returns the columns that are not empty, including those of bookkeeping.
+pub(super) fn filled(columns: &Columns) -> impl Iterator<Item = Candidate<'_>> {
     let readable = columns
         .all
         .iter()
         .filter_map(|column| columns.get(&column.name).ok());
-    let all = readable
+    readable
         .filter(|column| !column.cells().all(is_empty))
         .map(|column| {
             // A few stray words do not make a column text; the import reports their lines.
@@ -50,15 +62,15 @@ pub(super) fn candidates(columns: &Columns) -> Vec<Candidate<'_>> {
                     .is_some()
                     || is_summary(cell)
             });
+            let numbers = numbers.count();
+            let others = sample.filter(|cell| !is_failure(cell)).count();
             Candidate {
                 column,
                 name: Name::new(&column.name),
-                is_numeric: 5 * numbers.count() >= 4 * sample.count(),
+                is_numeric: numbers > 0 && 5 * numbers >= 4 * others,
                 is_placeholder: columns.placeholders.contains(&column.name),
             }
-        });
-    all.filter(|candidate| candidate.is_placeholder || !candidate.name.is_incidental())
-        .collect()
+        })
 }
 
 /// Removes the columns with these names, and returns them in the order of the names.

@@ -12,23 +12,23 @@ const MAX_LEVELS: usize = 30;
 const SCHEDULED: &str = "lr learning momentum epsilon eps temperature alpha beta";
 
 /// The rows, grouped by the columns chosen so far.
-struct Groups {
+pub(super) struct Groups {
     /// The number of settings, and each row's setting.
-    settings: (usize, Vec<u32>),
+    pub(super) settings: (usize, Vec<u32>),
     /// Each row's seed and fold, if these vary.
-    replicates: Option<Vec<u32>>,
+    pub(super) replicates: Option<Vec<u32>>,
     /// Each row's step, or the likeliest.
     steps: Option<Vec<u32>>,
 }
 
 impl Groups {
     /// Returns the number of runs with these settings, and each row's run.
-    fn runs(&self, settings: &[u32]) -> (usize, Vec<u32>) {
+    pub(super) fn runs(&self, settings: &[u32]) -> (usize, Vec<u32>) {
         refined(settings, self.replicates.as_deref().unwrap_or(settings))
     }
 
     /// Returns the number of rows that setting, replicate and step tell apart.
-    fn distinct(&self, settings: &[u32]) -> usize {
+    pub(super) fn distinct(&self, settings: &[u32]) -> usize {
         let (count, runs) = self.runs(settings);
         self.steps
             .as_ref()
@@ -97,6 +97,7 @@ impl Proposal {
                 )
             }));
         }
+        self.drop_redundant_axes(columns, &mut groups);
         self.check_runs(columns.rows, &groups, &rest);
         let is_task = |name: &&String| Name::new(name).is_task();
         let varying: Vec<&String> = self

@@ -3,22 +3,18 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use harness_core::statistics::median;
-
 use super::Proposal;
-use super::candidate::{Candidate, candidates};
-use crate::columns::{Columns, number};
+use super::candidate::{Candidate, filled};
+use super::members::{has_result, members};
+use crate::columns::Columns;
 use crate::listed;
 use crate::names::Name;
 use crate::pattern::Pattern;
-use crate::table::totals::is_summary_label;
 
 /// The columns of results in scikit-learn's `cv_results_`.
 const SEARCH: &str = "split{fold}_{metric}";
-const METHODS: &str =
+pub(super) const METHODS: &str =
     "method model algorithm algo optimiser optimizer estimator classifier agent approach";
-/// Columns are comparable if their medians differ by at most this factor.
-const MAX_RATIO: f64 = 10.0;
 
 /// The columns of results in a wide table.
 pub(super) struct Wide {
@@ -33,7 +29,11 @@ pub(super) struct Wide {
 
 /// Returns `None` for a table with one column per metric.
 pub(super) fn detect(columns: &Columns, path: &Path) -> Option<Wide> {
-    let all = candidates(columns);
+    let all: Vec<Candidate<'_>> = filled(columns)
+        .filter(|candidate| {
+            candidate.is_numeric || candidate.is_placeholder || !candidate.name.is_incidental()
+        })
+        .collect();
     let has_methods = all
         .iter()
         .any(|candidate| candidate.name.has(METHODS) && !candidate.is_numeric);
@@ -76,7 +76,7 @@ pub(super) fn detect(columns: &Columns, path: &Path) -> Option<Wide> {
         .or_else(|| {
             Some((
                 if has_methods { "{task}" } else { "{method}" }.to_owned(),
-                named(&all, columns.rows, has_methods)?,
+                members(&all, has_methods)?,
             ))
         })?;
     let members: BTreeSet<String> = members
@@ -103,57 +103,6 @@ pub(super) fn detect(columns: &Columns, path: &Path) -> Option<Wide> {
         pattern,
         members,
     })
-}
-
-/// Returns whether a column is named after a result other than a cost.
-fn has_result(all: &[Candidate<'_>]) -> bool {
-    all.iter()
-        .any(|candidate| candidate.is_result() && !candidate.name.is_cost())
-}
-
-/// Returns the columns that are named after methods or tasks: they have one scale, and no column names a result.
-fn named<'a, 'c>(
-    all: &'a [Candidate<'c>],
-    rows: usize,
-    has_methods: bool,
-) -> Option<Vec<&'a Candidate<'c>>> {
-    let is_index =
-        |name: &Name| name.is_seed() || name.is_run() || name.is_fold() || name.is_step();
-    // `momentum` can name a method, whose results rarely repeat.
-    let is_member = |candidate: &&Candidate<'_>| {
-        let Candidate { name, column, .. } = candidate;
-        candidate.is_numeric
-            && !(candidate.is_placeholder
-                || is_index(name)
-                || name.is_task()
-                || name.is_counter()
-                || name.is_cost()
-                || name.is_parameter())
-            && !is_summary_label(&column.name)
-            && (!name.is_setting() || 2 * column.levels().0.len() > rows)
-    };
-    let members: Vec<&Candidate<'_>> = all.iter().filter(is_member).collect();
-    let size = |member: &&Candidate<'_>| {
-        let values = member
-            .column
-            .cells()
-            .filter_map(number)
-            .filter(|value| value.is_finite());
-        let values: Vec<f64> = values.map(f64::abs).collect();
-        (!values.is_empty()).then(|| median(&values))
-    };
-    let sizes = members.iter().filter_map(size);
-    let is_comparable =
-        sizes.clone().fold(0.0, f64::max) <= MAX_RATIO * sizes.fold(f64::INFINITY, f64::min);
-    let has_tasks = all.iter().any(|candidate| candidate.name.is_task());
-    // These are the reward and the length of an episode in the monitor files of Stable-Baselines.
-    let is_monitor = members.iter().all(|member| member.name.is("r l"));
-    let is_long =
-        has_methods && (has_tasks || all.iter().any(|candidate| is_index(&candidate.name)));
-    let is_wide = members.len() > 1
-        && (is_comparable || has_tasks)
-        && !(has_result(all) || is_monitor || is_long);
-    is_wide.then_some(members)
 }
 
 impl Wide {
@@ -183,12 +132,23 @@ impl Wide {
         Ok(())
     }
 
+    /// Returns whether a column of the unpivoted table can be a metric.
+    pub(super) fn allows_metric(&self, column: &str) -> bool {
+        self.pattern == SEARCH || column == self.metric
+    }
+
     /// Completes a proposal whose roles have been chosen.
     pub(super) fn complete(self, proposal: &mut Proposal) {
         let pattern = Pattern::new(&self.pattern);
         let is_ignored =
             |name: &String| !proposal.uses(name) && !pattern.matches(name, &[]).is_empty();
         proposal.ignore = self.others.into_iter().filter(is_ignored).collect();
+        if !proposal.ignore.is_empty() {
+            proposal.unconfirmed.push(format!(
+                "These columns are not compared: {} (ignore).",
+                proposal.ignore.join(", ")
+            ));
+        }
         if proposal.tasks.is_none() && proposal.axes.len() > 1 {
             proposal.tasks = self
                 .label

@@ -1,0 +1,76 @@
+//! Removes the axes that only describe single runs, such as a count of parameters, a host or a remark.
+
+use super::Proposal;
+use super::roles::Groups;
+use super::wide::METHODS;
+use crate::columns::{Column, Columns, number, refined};
+use crate::names::Name;
+
+impl Proposal {
+    /// Removes each axis that the rows do not need, if it leaves runs alone in their setting.
+    pub(super) fn drop_redundant_axes(&mut self, columns: &Columns, groups: &mut Groups) {
+        let mut axes: Vec<(&Column, Vec<u32>)> = self
+            .axes
+            .iter()
+            .filter_map(|axis| columns.get(&axis.0).ok())
+            .map(|column| (column, column.levels().1))
+            .collect();
+        for index in (0..axes.len()).rev() {
+            let column = axes[index].0;
+            let name = Name::new(&column.name);
+            let others = || axes.iter().filter(|other| other.0.name != column.name);
+            if columns.placeholders.contains(&column.name)
+                || name.is_task()
+                || name.has(METHODS) && column.cells().all(|cell| number(cell).is_none())
+                || others().all(|other| Name::new(&other.0.name).is_task())
+            {
+                continue;
+            }
+            let start = (1, vec![0; columns.rows]);
+            let without = others().fold(start, |all, other| refined(&all.1, &other.1));
+            let [before, after] =
+                [&groups.settings, &without].map(|settings| groups.sizes(settings));
+            let is_redundant = match &groups.replicates {
+                // Identifiers that differ in every run would make any axis look redundant.
+                Some(seeds) => {
+                    refined(seeds, seeds).0 < after.iter().sum()
+                        && groups.distinct(&without.1) == groups.distinct(&groups.settings.1)
+                }
+                None => is_remark(column) && before.iter().any(|runs| *runs > 1),
+            };
+            let singles = |sizes: &[usize]| sizes.iter().filter(|runs| **runs == 1).count();
+            if is_redundant && (singles(&before) > singles(&after) || is_remark(column)) {
+                self.axes.retain(|axis| axis.0 != column.name);
+                let doubt = format!("{} has few values", column.name);
+                self.unconfirmed.retain(|other| !other.starts_with(&doubt));
+                self.unconfirmed.push(format!(
+                    "{} describes single runs, so it is not taken as a setting (axes).",
+                    column.name
+                ));
+                groups.settings = without;
+                axes.remove(index);
+            }
+        }
+    }
+}
+
+impl Groups {
+    /// Returns the number of runs of each setting. Without replicates, each row counts as one.
+    fn sizes(&self, (count, settings): &(usize, Vec<u32>)) -> Vec<usize> {
+        let (mut sizes, mut seen) = (vec![0; *count], 0);
+        for (setting, run) in settings.iter().zip(self.runs(settings).1) {
+            // Runs are numbered in the order of their first rows.
+            if self.replicates.is_none() || run == seen {
+                sizes[*setting as usize] += 1;
+                seen += 1;
+            }
+        }
+        sizes
+    }
+}
+
+/// Returns whether a column is free text: mostly empty, and somewhere several words long.
+fn is_remark(column: &Column) -> bool {
+    let empty = column.cells().filter(|cell| cell.is_empty()).count();
+    2 * empty > column.cells().count() && column.cells().any(|cell| cell.split(' ').count() > 2)
+}

@@ -139,6 +139,64 @@ pub(crate) fn decimal_place_for(estimate: f64, low: f64, high: f64, limits: [f64
     wanted.clamp(size - 8, size - 2)
 }
 
+/// Returns the coarsest decimal place, from `place` on, at which no end of an interval looks like a limit that it
+/// differs from.
+pub(crate) fn place_apart(place: i32, ends: [f64; 2], limits: [f64; 2]) -> i32 {
+    let gaps = ends
+        .into_iter()
+        .flat_map(|end| limits.map(|limit| (end - limit).abs()));
+    let gaps = gaps.filter(|gap| gap.is_finite() && *gap > 0.0);
+    gaps.map(magnitude).fold(place, i32::min).max(place - 6)
+}
+
+/// Rounds numbers to one decimal place and joins them. They share one power of ten if they need any.
+pub(crate) fn alike<const N: usize>(
+    values: [f64; N],
+    place: i32,
+    join: impl FnOnce([String; N]) -> String,
+) -> String {
+    let sizes = values.into_iter().filter(|value| value.is_normal());
+    let size = sizes.map(magnitude).max().unwrap_or(0);
+    let is_plain = size < 7 && (size >= -3 || place >= -5);
+    let power = if is_plain { 0 } else { size };
+    let text = join(values.map(|value| {
+        let scaled = |power: i32| value / libm::exp10(f64::from(power));
+        match place - power {
+            _ if !value.is_normal() => rounded(value, 0),
+            zeros @ 1.. if scaled(place).abs() > 0.5 => signed(&format!(
+                "{:.0}{}",
+                scaled(place),
+                "0".repeat(zeros as usize)
+            )),
+            1.. => "0".to_owned(),
+            decimals => signed(&format!(
+                "{:.*}",
+                decimals.unsigned_abs() as usize,
+                scaled(power)
+            )),
+        }
+    }));
+    match (is_plain, N) {
+        (true, _) => text,
+        (false, 1) => format!("{text}×10{}", superscript(power)),
+        (false, _) => format!("({text})×10{}", superscript(power)),
+    }
+}
+
+/// Formats an estimate and its interval as `0.91 [0.89, 0.93]`, with the digits that the interval supports.
+pub(crate) fn with_limits(values: [f64; 3], limits: [f64; 2]) -> String {
+    let [estimate, low, high] = values;
+    let place = decimal_place_for(estimate, low, high, [f64::INFINITY; 2]);
+    let place = place_apart(place, [low, high], limits);
+    alike(values, place, |[estimate, low, high]| {
+        if low == high {
+            estimate
+        } else {
+            format!("{estimate} [{low}, {high}]")
+        }
+    })
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -156,6 +214,20 @@ mod tests {
         assert_eq!(significant(f64::NEG_INFINITY, 3), "−∞");
         assert_eq!(significant(0.0, 3), "0");
         assert_eq!(significant(300.0, 2), "300");
+    }
+
+    #[test]
+    fn an_interval_has_one_notation_and_stays_clear_of_its_limit() {
+        let above_zero = [0.0, f64::INFINITY];
+        for (values, text) in [
+            ([1.4, 0.3, 4.1], "1.40 [0.30, 4.10]"),
+            ([1.4, 0.0004, 4.1], "1.4000 [0.0004, 4.1000]"),
+            ([140_560.0, 94_321.0, 186_799.0], "141000 [94000, 187000]"),
+            ([2.5e-9, 9e-10, 4.1e-9], "(2.50 [0.90, 4.10])×10⁻⁹"),
+            ([-2.5e9, -4.1e9, -9e8], "(−2.50 [−4.10, −0.90])×10⁹"),
+        ] {
+            assert_eq!(with_limits(values, above_zero), text);
+        }
     }
 
     #[test]

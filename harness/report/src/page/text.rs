@@ -6,7 +6,7 @@ use harness_core::manifest::{Format, Manifest, Model};
 
 use super::words::format_criterion;
 use crate::figure::value_label;
-use crate::number::{decimal_place_for, rounded, significant};
+use crate::number::{decimal_place_for, place_apart, rounded, significant};
 use crate::templates::{escape_literal, escape_markdown};
 
 /// The default number of significant digits.
@@ -123,7 +123,11 @@ pub(crate) fn measured(part: &Part) -> String {
 /// Formats the estimate with its interval, if it has one.
 fn value(part: &Part) -> String {
     let limits = [part.criterion.low, part.criterion.high];
-    let decimal_place = decimal_place_for(part.estimate, part.low, part.high, limits);
+    let mut decimal_place = decimal_place_for(part.estimate, part.low, part.high, limits);
+    // An interval that seems to touch an open limit would not meet it.
+    if part.criterion.open && part.state == PartState::Met {
+        decimal_place = place_apart(decimal_place, [part.low, part.high], limits);
+    }
     let estimate = rounded(part.estimate, decimal_place);
     if part.low.total_cmp(&part.high).is_eq() {
         return estimate;

@@ -10,7 +10,7 @@ use harness_core::manifest::{Format, Manifest, Model, Piece, Quantity, Sentence,
 
 use super::text;
 use crate::figure::axes_label;
-use crate::number::{magnitude, round_to_precision, rounded, significant};
+use crate::number::{magnitude, round_to_precision, rounded, significant, with_limits};
 use crate::results::{Results, file_stem};
 use crate::templates::{escape_literal, escape_markdown, escape_outside_code};
 
@@ -98,9 +98,14 @@ fn format_part(manifest: &Manifest, test: &Test, part: &Part) -> (String, String
 
 /// Returns the estimate, with its confidence interval if it has one.
 fn measured(manifest: &Manifest, test: &Test, part: &Part) -> String {
+    let numbers = [part.estimate, part.low, part.high];
+    let is_study = manifest.study().is_some() && numbers.iter().all(|x| x.is_finite());
     let number = |format: &Format| {
         let has_interval = matches!(part.estimand, Estimand::Mean | Estimand::Median);
-        with_interval(format, [part.estimate, part.low, part.high])
+        if is_study && has_interval && matches!(format, Format::Plain) {
+            return with_limits(numbers, [part.criterion.low, part.criterion.high]);
+        }
+        with_interval(format, numbers)
             .filter(|_| has_interval)
             .or_else(|| format_number(format, MeasuredNumber::of(part)?))
             .or_else(|| MeasuredNumber::of(part).map(|number| number.text(3)))

@@ -24,6 +24,8 @@ pub(crate) enum Content {
         labels: usize,
         /// The row and column of each bold cell.
         bold: BTreeSet<(usize, usize)>,
+        /// Whether the last row summarises the others.
+        has_footer: bool,
     },
     Sketch(Sketch),
     Plot(Box<Plot>),

@@ -104,6 +104,17 @@ impl Grid {
         self.ranks = Some(ranks);
     }
 
+    /// Says how settings were chosen, after a space; empty if nothing is tuned.
+    pub(super) fn tuning_note(&self) -> String {
+        match self.tuning.axes.join(" and ") {
+            axes if axes.is_empty() => axes,
+            axes => format!(
+                " Each method has its best {axes} on each task, by {}.",
+                self.tuning.on.column
+            ),
+        }
+    }
+
     /// Returns the methods that have a rank, with it.
     pub(super) fn ranked(&self) -> impl Iterator<Item = (&Method, f64)> + Clone {
         self.methods

@@ -7,7 +7,7 @@ use harness_core::statistics::{fold_correction, mean, mean_interval};
 use harness_core::{Axes, Run};
 use harness_formats::summaries::{Summary, TableRow};
 
-use crate::number::{decimal_place_for, magnitude, rounded};
+use crate::number::{alike, decimal_place_for, magnitude, with_limits};
 
 /// The rows of a quantity in a table are called `NAME:STATISTIC`.
 const STATISTICS: [&str; 3] = ["mean", "ci-low", "ci-high"];
@@ -63,38 +63,112 @@ impl Mean {
         })
     }
 
+    /// Returns half the width of the confidence interval; `None` for a single run or runs that are all the same.
+    pub(super) fn half_width(self) -> Option<f64> {
+        let [centre, low, high] = self.values;
+        // The mean of equal numbers has a rounding error.
+        Some(0.5 * (high - low)).filter(|half| half.is_finite() && *half > 1e-12 * centre.abs())
+    }
+
     /// Formats the mean as `0.91 [0.89, 0.93]`.
     pub(super) fn with_limits(self) -> String {
-        let [centre, low, high] = self.values;
-        if !centre.is_finite() {
-            return "diverged".to_owned();
-        }
-        let place = decimal_place_for(centre, low, high, [f64::INFINITY; 2]);
-        let [centre, low, high] = self.values.map(|value| rounded(value, place));
-        if self.n < 2 || low == high {
-            centre
-        } else {
-            format!("{centre} [{low}, {high}]")
+        let centre = self.values[0];
+        match self.half_width() {
+            Some(_) => with_limits(self.values, [f64::INFINITY; 2]),
+            None => self.alone(decimal_place_for(
+                centre,
+                centre,
+                centre,
+                [f64::INFINITY; 2],
+            )),
         }
     }
 
-    /// Formats the mean as `0.91 ± 0.02`, which suits a wide table.
-    pub(super) fn with_half_width(self) -> String {
-        let [centre, low, high] = self.values;
-        let half = 0.5 * (high - low);
-        if !half.is_finite() || half <= 0.0 {
-            return self.with_limits();
-        }
-        let place =
-            decimal_place_for(centre, low, high, [f64::INFINITY; 2]).max(magnitude(half) - 1);
-        match [centre, half].map(|value| rounded(value, place)) {
-            // Only the half-width would have a power of ten.
-            [centre, _] if !centre.contains('×') && place < -5 => {
-                format!("{centre} ± {half:.*}", place.unsigned_abs() as usize)
-            }
-            [centre, half] => format!("{centre} ± {half}"),
+    /// Formats the mean as `0.912 ± 0.021`, which suits a wide table. Without an interval, it is rounded to `place`.
+    pub(super) fn with_half_width(self, place: i32) -> String {
+        let Some(half) = self.half_width() else {
+            return self.alone(place);
+        };
+        let centre = self.values[0];
+        let finest = magnitude(centre.abs().max(half)) - 8;
+        let place = (magnitude(half) - 1).max(finest);
+        alike([centre, half], place, |[centre, half]| {
+            format!("{centre} ± {half}")
+        })
+    }
+
+    fn alone(self, place: i32) -> String {
+        match self.values[0] {
+            centre if centre.is_finite() => alike([centre], place, |[text]| text),
+            _ => "diverged".to_owned(),
         }
     }
+}
+
+/// Returns the decimal place for results that stand side by side without intervals. It shows up to four significant
+/// digits of the smallest, and up to six if two results would otherwise look equal.
+pub(super) fn common_place(means: impl Iterator<Item = Mean>) -> i32 {
+    let values: Vec<f64> = means
+        .map(|mean| mean.values[0])
+        .filter(|value| value.is_normal())
+        .collect();
+    let size = values
+        .iter()
+        .map(|value| magnitude(*value))
+        .min()
+        .unwrap_or(0);
+    let units = |place: i32| {
+        values
+            .iter()
+            .map(move |value| value / libm::exp10(f64::from(place)))
+    };
+    let distinct = |place| {
+        units(place)
+            .map(|units| libm::round(units).to_bits())
+            .collect::<BTreeSet<_>>()
+            .len()
+    };
+    let is_exact =
+        |place: &i32| units(*place).all(|units| (units - libm::round(units)).abs() < 1e-7);
+    let exact = (size - 3..=size.min(0)).rev().find(is_exact);
+    let apart = || {
+        (size - 5..=size - 3)
+            .rev()
+            .find(|place| distinct(*place) == distinct(size - 5))
+    };
+    let place = exact.or_else(apart).unwrap_or(size - 3);
+    // Without an interval, zeros in place of digits would look exact.
+    if size < 7 { place.min(0) } else { place }
+}
+
+/// Says what the numbers of a table are. `notation` names the form of an interval.
+pub(super) fn legend(study: &Study, means: &[Mean], notation: &str) -> String {
+    let counts = || means.iter().map(|mean| mean.n);
+    let (fewest, most) = (counts().min().unwrap_or(1), counts().max().unwrap_or(1));
+    let (unit, covered) = match study.folds {
+        Some(_) => ("folds", "new data, by the Nadeau–Bengio correction"),
+        None => ("runs", "new seeds"),
+    };
+    let count = if fewest == most {
+        most.to_string()
+    } else {
+        format!("{fewest} to {most}")
+    };
+    let finite = || means.iter().filter(|mean| mean.values[0].is_finite());
+    if most == 1 {
+        return "Each number is a single result, so it has no confidence interval.".to_owned();
+    }
+    if finite().all(|mean| mean.half_width().is_none()) {
+        return format!("Mean of {count} {unit}, which do not vary.");
+    }
+    let bare = if finite().any(|mean| mean.half_width().is_none()) {
+        " Single or identical results have no interval."
+    } else {
+        ""
+    };
+    format!(
+        "Mean of {count} {unit} {notation} 95 % confidence interval, which covers {covered}.{bare}"
+    )
 }
 
 /// Returns a number that is lower for a better mean, and infinite for a missing or diverged one.

@@ -8,6 +8,7 @@ mod grid;
 mod labels;
 mod mean;
 mod ranks;
+mod task_table;
 mod tasks;
 
 use std::collections::BTreeSet;
@@ -24,7 +25,7 @@ pub(crate) use self::exhibit::{Content, Exhibit};
 use self::grid::Grid;
 pub(crate) use self::labels::adapt;
 use self::labels::{labels, naming_axes, value};
-use self::mean::{Mean, cost};
+use self::mean::{Mean, cost, legend};
 use self::tasks::Tasks;
 use crate::figure::{Dot, DotChart};
 use crate::results::{Results, TypedResults};
@@ -99,7 +100,7 @@ impl StudySummary {
         let axes = naming_axes(&self.study, &points);
         let names = axes
             .iter()
-            .map(|axis| axis.column.clone())
+            .map(|axis| axis_heading(axis, "setting"))
             .chain(["runs".to_owned()]);
         let header = names
             .chain(self.study.metrics.iter().take(metrics).map(heading))
@@ -175,18 +176,20 @@ impl StudySummary {
         if let Some(tasks) = &self.tasks {
             return tasks.exhibits(&self.study, results);
         }
-        let caption = |order: &str, count| {
+        let caption = |metrics: usize, order: &str, count| {
+            let shown = self.settings.iter().take(count);
+            let means = shown.flat_map(|(_, means)| means.iter().take(metrics).flatten());
             format!(
-                "{}: mean and 95 % confidence interval, which covers {}{order}.{}",
-                self.study.score_name(),
-                covered(&self.study),
+                "{} of each setting{order}. {}{}",
+                scored(&self.study, "results"),
+                legend(&self.study, &means.copied().collect::<Vec<_>>(), "with its"),
                 best_of(count, self.settings(), "settings")
             )
         };
         let chart = self.chart().map(|chart| {
             Exhibit::new(
                 "means",
-                caption("", chart.dots.len()),
+                caption(1, "", chart.dots.len()),
                 Content::Sketch(chart.sketch()),
             )
         });
@@ -195,11 +198,12 @@ impl StudySummary {
             let labels = rows[0].len() - 1 - self.study.metrics.len();
             Exhibit::new(
                 "means",
-                caption("; best first", MAX_ROWS),
+                caption(usize::MAX, ", best first", MAX_ROWS),
                 Content::Table {
                     rows,
                     labels,
                     bold: BTreeSet::new(),
+                    has_footer: false,
                 },
             )
         });
@@ -272,6 +276,8 @@ impl StudySummary {
                 .map(|text| escape_literal(text))
                 .collect::<Value>()
         };
+        let (warning, mut notes) = (self.study.unconfirmed_note(), self.notes());
+        notes.retain(|note| Some(note) != warning.as_ref());
         let contrasts = results.judged().filter_map(|(claim, finding)| {
             let (part, text) = (finding.deciding(claim)?, describe(results, claim, finding)?);
             let met = finding.parts.iter().filter(|part| part.state == PartState::Met).count();
@@ -280,7 +286,8 @@ impl StudySummary {
         context! {
             command => (!self.study.is_imported()).then(|| code(&self.study.command.join(" "))),
             repeats => self.repeats,
-            notes => escaped(&self.notes()),
+            warning => warning.as_deref().map(escape_literal),
+            notes => escaped(&notes),
             contrasts => contrasts.collect::<Value>(),
             exhibits => exhibits.iter().map(Exhibit::view).collect::<Value>(),
             curves_note => self.curves_note(),
@@ -307,11 +314,22 @@ fn heading(metric: &Field) -> String {
     format!("{} ({better} is better)", metric.column)
 }
 
-/// Names the variation that the interval of a mean covers.
-const fn covered(study: &Study) -> &'static str {
-    match study.folds {
-        Some(_) => "new data, by the Nadeau–Bengio correction",
-        None => "new seeds",
+/// Returns the heading of an axis: its column, or its role if the corner of a table gave it no name, as in `column 1`,
+/// `Unnamed: 0` or `folds:`.
+fn axis_heading(axis: &Field, role: &str) -> String {
+    let stem = axis.name.trim_end_matches(|c: char| c.is_ascii_digit());
+    if ["column-", "unnamed-"].contains(&stem) || axis.column.ends_with(':') {
+        role.to_owned()
+    } else {
+        axis.column.clone()
+    }
+}
+
+/// Names a quantity with the point of a run at which it is read, as the start of a caption.
+fn scored(study: &Study, quantity: &str) -> String {
+    match study.score_name() {
+        name if name == Study::default().score_name() => format!("{name} {quantity}"),
+        name => format!("{name}: {quantity}"),
     }
 }
 

@@ -8,18 +8,14 @@ use harness_core::manifest::{Figure, Study};
 use super::aggregate::{AGGREGATES, MAX_METHODS, PROFILES, iqm_name};
 use super::bootstrap::Resampled;
 use super::collect::MAX_CURVES;
-use super::grid::{Grid, Method};
+use super::grid::Grid;
 use super::labels::{labels, relabel};
-use super::mean::{Mean, cost};
+use super::mean::Mean;
 use super::ranks::Ranks;
-use super::{Content, Exhibit, MAX_DOTS, MISSING, best_of, covered, heading};
+use super::{Content, Exhibit, MAX_DOTS, best_of, heading, task_table};
 use crate::figure::{Dot, DotChart, Plot, Styles, rank_diagram, series_names};
 use crate::number::significant;
 use crate::results::{Report, TypedResults};
-
-/// The number of columns of numbers that fit on a page, and the number of tasks in a table.
-const MAX_COLUMNS: usize = 8;
-const MAX_TASKS: usize = 200;
 
 /// A study's results across tasks.
 #[derive(Debug)]
@@ -80,13 +76,7 @@ impl Tasks {
         let rows = methods.map(|((name, (_, rank)), iqm)| {
             vec![name.clone(), format!("{rank:.2}"), iqm.with_limits()]
         });
-        let tasks = match grid.shared.len() {
-            all if all == grid.tasks.len() => format!("{all} tasks"),
-            some => format!(
-                "the {some} of {} tasks that all ranked methods have",
-                grid.tasks.len()
-            ),
-        };
+        let tasks = self.shared_tasks();
         let unranked = match grid.methods.len() - ranks.means.len() {
             0 => "",
             _ => " Methods that lack half of the tasks are not ranked.",
@@ -98,6 +88,15 @@ impl Tasks {
             best_of(count.min(MAX_METHODS), ranks.means.len(), "methods"),
         );
         Some((caption, std::iter::once(header).chain(rows).collect()))
+    }
+
+    fn shared_tasks(&self) -> String {
+        match (self.grid.shared.len(), self.grid.tasks.len()) {
+            (some, all) if some < all => {
+                format!("the {some} of {all} tasks that all ranked methods have")
+            }
+            (_, all) => format!("{all} tasks"),
+        }
     }
 
     fn score(&self, study: &Study) -> String {
@@ -133,12 +132,13 @@ impl Tasks {
                 rows,
                 labels: 1,
                 bold: BTreeSet::new(),
+                has_footer: false,
             };
             exhibits.push(Exhibit::new("aggregates", caption + scale, content));
             exhibits.extend([self.diagram(ranks), self.iqm_chart(study)]);
             exhibits.extend(self.profiles(study, results));
         }
-        exhibits.extend(self.tables(study));
+        exhibits.extend(task_table::tables(study, &self.grid, &self.names));
         exhibits
     }
 
@@ -154,9 +154,9 @@ impl Tasks {
             ranks.differ(),
         );
         let caption = format!(
-            "Mean ranks on {} tasks; 1 is best. Friedman's test gives p = {}. Bars join methods that {} at the 5 % level. \
+            "Mean ranks on {}; 1 is best. Friedman's test gives p = {}. Bars join methods that {} at the 5 % level. \
              These tests cover new tasks.",
-            self.grid.shared.len(),
+            self.shared_tasks(),
             significant(ranks.p_value.max(f64::MIN_POSITIVE), 2),
             if ranks.differ() {
                 "Nemenyi's test does not separate"
@@ -214,91 +214,5 @@ impl Tasks {
             caption,
             Content::Plot(Box::new(plot)),
         ))
-    }
-
-    /// Returns the table of methods by tasks: with a row for each method if that is narrower, or else in several parts.
-    fn tables(&self, study: &Study) -> Vec<Exhibit> {
-        let Grid { tasks, tuning, .. } = &self.grid;
-        let methods: Vec<(&String, &Method)> = self.names.iter().zip(&self.grid.methods).collect();
-        let tuned = match tuning.axes.join(" and ") {
-            axes if axes.is_empty() => axes,
-            axes => format!(
-                " Each method has its best {axes} on each task, by {}.",
-                tuning.on.column
-            ),
-        };
-        let omitted = if tasks.len() > MAX_TASKS {
-            format!(" Only the first {MAX_TASKS} tasks are shown.")
-        } else {
-            String::new()
-        };
-        let caption = format!(
-            "{}: {}. Mean ± half of its 95 % confidence interval, which covers {}; the best mean is bold.{tuned}{}{omitted}",
-            study.score_name(),
-            heading(&tuning.metric),
-            covered(study),
-            best_of(MAX_METHODS, self.grid.methods.len(), "methods"),
-        );
-        let is_tall = tasks.len() < methods.len() && tasks.len() <= MAX_COLUMNS;
-        let parts = methods
-            .chunks(if is_tall { MAX_METHODS } else { MAX_COLUMNS })
-            .zip(1..);
-        let part = |(methods, number)| {
-            let id = if number == 1 {
-                "tasks".to_owned()
-            } else {
-                format!("tasks-{number}")
-            };
-            Exhibit::new(id, caption.clone(), self.table(methods, is_tall))
-        };
-        parts.map(part).collect()
-    }
-
-    fn table(&self, methods: &[(&String, &Method)], is_tall: bool) -> Content {
-        let grid = &self.grid;
-        let line =
-            |first: String, cell: &dyn Fn(&String, &Method) -> Option<String>| -> Vec<String> {
-                let cells = methods
-                    .iter()
-                    .map(|(name, method)| cell(name, method).unwrap_or_else(|| MISSING.to_owned()));
-                std::iter::once(first).chain(cells).collect()
-            };
-        let corner = if is_tall { "method" } else { &grid.axis.column };
-        let (mut rows, mut bold) = (
-            vec![line(corner.to_owned(), &|name, _| Some(name.clone()))],
-            BTreeSet::new(),
-        );
-        for task in grid.tasks.iter().take(MAX_TASKS) {
-            let cost = |method: &Method| cost(&grid.tuning.metric, method.means.get(task).copied());
-            let best = grid.methods.iter().map(cost).fold(f64::MAX, f64::min);
-            for (column, _) in (1..)
-                .zip(methods)
-                .filter(|(_, (_, method))| cost(method) <= best)
-            {
-                bold.insert(if is_tall {
-                    (column, rows.len())
-                } else {
-                    (rows.len(), column)
-                });
-            }
-            rows.push(line(task.to_string(), &|_, method| {
-                Some(method.means.get(task)?.with_half_width())
-            }));
-        }
-        if grid.ranks.is_some() {
-            rows.push(line("mean rank".to_owned(), &|_, method| {
-                Some(format!("{:.2}", method.rank?))
-            }));
-        }
-        if is_tall {
-            rows = (0..=methods.len())
-                .map(|column| rows.iter().map(|row| row[column].clone()).collect())
-                .collect();
-        }
-        Content::Table {
-            rows,
-            labels: 1,
-            bold,
-        }
     }
 }

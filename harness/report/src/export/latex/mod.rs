@@ -21,6 +21,7 @@
 
 mod axis;
 mod bars;
+mod fitted;
 mod plot;
 mod race;
 mod results;

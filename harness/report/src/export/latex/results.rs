@@ -30,11 +30,13 @@ impl Document {
                 return document;
             }
         }
-        if !results.claims.is_empty() {
-            document.table("claims", &claims(results));
-            document.table("tests", &tests(results));
-        }
         let study = StudySummary::of(results);
+        if !results.claims.is_empty() {
+            for (name, mut table) in [("claims", claims(results)), ("tests", tests(results))] {
+                table.is_wide = study.is_some();
+                document.table(name, &table);
+            }
+        }
         if let Some(study) = &study {
             document.study(results, study);
         }
@@ -68,10 +70,14 @@ pub(super) const fn smoke_warning(results: &Results<'_>) -> &'static str {
 }
 
 fn claims(results: &TypedResults<'_>) -> Table {
+    // The readers of a study's paper do not know its sizes.
+    let size = match results.manifest.study() {
+        Some(_) if results.size != Size::Smoke => String::new(),
+        _ => format!(" at size {}", results.size.word()),
+    };
     let caption = format!(
-        "Claims and verdicts at size {}.{} The last column gives the deciding test and its estimate, \
+        "Claims and verdicts{size}.{} The last column gives the deciding test and its estimate, \
          with a confidence interval (95 % or higher) in brackets.",
-        results.size.word(),
         smoke_warning(results)
     );
     let header = [
@@ -101,7 +107,15 @@ fn claims(results: &TypedResults<'_>) -> Table {
 }
 
 fn tests(results: &TypedResults<'_>) -> Table {
-    let caption = "Tests of each claim. Brackets give confidence intervals (95 % or higher) over n replicates.";
+    let caption = if results
+        .manifest
+        .study()
+        .is_some_and(|study| study.tasks.is_some())
+    {
+        "Tests of each claim. Brackets give confidence intervals (95 % or higher). Across tasks, n counts the tasks."
+    } else {
+        "Tests of each claim. Brackets give confidence intervals (95 % or higher) over n replicates."
+    };
     let header = [
         ("Claim", Column::Left),
         ("Test", Column::Wrapped(0.28)),

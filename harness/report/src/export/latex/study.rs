@@ -2,8 +2,9 @@
 
 use std::fmt::Write as _;
 
-use super::text::escape;
-use super::{Column, Document, LinePlot, Table, caption};
+use super::fitted::Fitted;
+use super::text::{escape, escape_with_code_spans};
+use super::{Document, LinePlot, caption};
 use crate::figure::{Mark, Sketch, Stroke};
 use crate::results::TypedResults;
 use crate::study::{Content, StudySummary};
@@ -17,22 +18,20 @@ impl Document {
         for exhibit in summary.exhibits(results) {
             let (id, text) = (exhibit.id, &exhibit.caption);
             match exhibit.content {
-                Content::Table { rows, labels, bold } => {
-                    let column = |index| {
-                        if index < labels {
-                            Column::Left
-                        } else {
-                            Column::Right
-                        }
+                Content::Table {
+                    rows,
+                    labels,
+                    bold,
+                    has_footer,
+                } => {
+                    let table = Fitted {
+                        rows: &rows,
+                        labels,
+                        bold: &bold,
+                        has_footer,
                     };
-                    let header = rows[0]
-                        .iter()
-                        .enumerate()
-                        .map(|(index, name)| (name, column(index)));
-                    let mut table = Table::new(text, header);
-                    rows[1..].iter().for_each(|row| table.row(row));
-                    table.bold = bold;
-                    self.table(&id, &table);
+                    let source = table.source(text, &format!("tab:{id}"));
+                    self.parts.push((format!("tables/{id}"), source));
                 }
                 Content::Sketch(sketch) => {
                     let caption = caption(text, &format!("fig:{id}"), 0);
@@ -44,6 +43,17 @@ impl Document {
                 }
                 Content::Plot(plot) => self.plot(&id, &LinePlot::of_figure(text, *plot)),
             }
+        }
+        let notes = summary.notes();
+        if !notes.is_empty() {
+            let items = notes
+                .iter()
+                .map(|note| ["\\item{} ", &escape_with_code_spans(note), "\n"].concat());
+            let source = format!(
+                "\\paragraph{{Notes on the runs}}\n\\begin{{itemize}}\\raggedright\n{}\\end{{itemize}}\n",
+                items.collect::<String>()
+            );
+            self.parts.push(("tables/notes".to_owned(), source));
         }
     }
 }

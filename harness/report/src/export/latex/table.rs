@@ -1,6 +1,5 @@
 //! booktabs tables.
 
-use std::collections::BTreeSet;
 use std::fmt::Write as _;
 use std::ops::Range;
 
@@ -30,8 +29,8 @@ pub struct Table {
     header: Vec<String>,
     columns: Vec<Column>,
     rows: Vec<Vec<String>>,
-    /// The row and column of each bold cell. The header is row 0.
-    pub(super) bold: BTreeSet<(usize, usize)>,
+    /// Whether it spans both columns of a two-column paper.
+    pub(super) is_wide: bool,
 }
 
 impl Table {
@@ -47,7 +46,7 @@ impl Table {
             header,
             columns,
             rows: Vec::new(),
-            bold: BTreeSet::new(),
+            is_wide: false,
         }
     }
 
@@ -67,17 +66,22 @@ impl Table {
             }
         });
         let layout: String = layout.collect();
+        let (float, placement) = if self.is_wide {
+            ("table*", "tp")
+        } else {
+            ("table", "htbp")
+        };
         let mut source = String::new();
         for (index, rows) in self.floats().into_iter().enumerate() {
             let _ = write!(
                 source,
-                "\\begin{{table}}[htbp]\n\\centering\\small\n{}\\smallskip\n\
+                "\\begin{{{float}}}[{placement}]\n\\centering\\small\n{}\\smallskip\n\
                  \\resizebox{{\\ifdim\\width>\\linewidth\\linewidth\\else\\width\\fi}}{{!}}{{%\n\
                  \\begin{{tabular}}{{{layout}}}\n\\toprule\n{}\\midrule\n{}\\bottomrule\n\
-                 \\end{{tabular}}}}\n\\end{{table}}\n",
+                 \\end{{tabular}}}}\n\\end{{{float}}}\n",
                 caption(&self.caption, label, index),
-                self.line(0, &self.header),
-                rows.map(|row| self.line(row + 1, &self.rows[row]))
+                Self::line(&self.header),
+                rows.map(|row| Self::line(&self.rows[row]))
                     .collect::<String>(),
             );
         }
@@ -113,19 +117,9 @@ impl Table {
         heights.fold(1, usize::max)
     }
 
-    fn line(&self, row: usize, cells: &[String]) -> String {
-        let cell = |(column, text): (usize, &String)| match text::escape_with_code_spans(text) {
-            text if self.bold.contains(&(row, column)) => {
-                format!("{{\\bfseries\\boldmath {text}}}")
-            }
-            text => text,
-        };
-        let line = cells
-            .iter()
-            .enumerate()
-            .map(cell)
-            .collect::<Vec<_>>()
-            .join(" & ");
+    fn line(cells: &[String]) -> String {
+        let cells = cells.iter().map(|cell| text::escape_with_code_spans(cell));
+        let line = cells.collect::<Vec<_>>().join(" & ");
         // The `\\` or rule before the row would take these as its argument.
         let needs_guard = line.trim_start().starts_with(['[', '*']);
         format!("{}{line} \\\\\n", if needs_guard { "{}" } else { "" })

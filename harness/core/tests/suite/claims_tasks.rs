@@ -26,7 +26,11 @@ tune = "lr"
 
 /// Judges the runs that have a value, among five learning rates, 20 tasks or folds and three seeds.
 fn finding(role: &str, test: &str, value: impl Fn(Run) -> Option<f64>) -> Finding {
-    let manifest = manifest(role, &format!("test = {test:?}")).expect("a valid claim");
+    judged(role, &format!("test = {test:?}"), value)
+}
+
+fn judged(role: &str, claim: &str, value: impl Fn(Run) -> Option<f64>) -> Finding {
+    let manifest = manifest(role, claim).expect("a valid claim");
     let row = |index: u32| {
         let run @ [method, lr, task, replicate] =
             [index / 300, index / 60 % 5, index / 3 % 20, index % 3];
@@ -72,7 +76,7 @@ fn intervals_agree_with_scipy() {
             [0.075_709_571, 0.112_013_201],
         ),
         (
-            finding("tasks", "a beats b", scaled(4)),
+            finding("tasks", "a beats b by 0%", scaled(4)),
             [2.986_190_970, 11.318_899_780],
         ),
         (
@@ -177,4 +181,68 @@ fn a_claim_on_single_tasks_is_not_aggregated() {
         let percent = manifest("tasks", &text.replace(" b\"", " b by 5%\""));
         assert!(percent.is_err_and(|message| message.contains("a margin in %")));
     }
+}
+
+#[test]
+fn an_undeclared_scale_must_not_decide() {
+    // a makes a quarter fewer errors on 12 easy tasks, and 3 points more on 5 hard ones.
+    let error = |[method, lr, task, seed]: Run| {
+        let pair = if task < 12 { [3.0, 4.0] } else { [43.0, 40.0] };
+        (lr == 0 && seed == 0 && task < 17).then(|| pair[method as usize] + 0.01 * f64::from(task * (1 + method)))
+    };
+    let on_error = |keys: &str| judged("tasks", &format!("test = \"a beats b on loss\"\n{keys}"), error);
+    let both = on_error("");
+    assert_eq!(both.verdict, Verdict::Inconclusive);
+    assert!(both.reason.contains("depends on the scale"), "{both:?}");
+    assert_eq!(on_error("differences = \"relative\"").verdict, Verdict::Reproduced);
+    let absolute = &on_error("differences = \"absolute\"").parts[0];
+    let accuracy = &finding("tasks", "a beats b by 0", |run| Some(100.0 - error(run)?)).parts[0];
+    assert!((absolute.low + accuracy.high).abs() + (absolute.high + accuracy.low).abs() < 1e-9);
+    assert!(absolute.low < 0.0 && absolute.high > 0.0);
+    let conflict = manifest("tasks", "test = \"a beats b by 5%\"\ndifferences = \"absolute\"");
+    assert!(conflict.is_err_and(|message| message.contains("remove `differences`")));
+}
+
+#[test]
+fn scores_of_both_signs_have_no_relative_differences() {
+    let centred = |run| Some(score(run, 12)? - 1.15);
+    let relative = finding("tasks", "a beats b by 5%", centred);
+    assert_eq!(relative.verdict, Verdict::Inconclusive);
+    assert!(relative.reason.contains("one sign"), "{relative:?}");
+    for test in ["a beats b", "a beats b by 0"] {
+        assert_eq!(finding("tasks", test, centred).verdict, Verdict::Reproduced);
+    }
+}
+
+#[test]
+fn tasks_that_a_side_lacks_count_as_its_worst() {
+    let value = |lacking: u32| {
+        move |[method, lr, task, seed]: Run| {
+            let lead = if task < 3 { -0.1 } else { 1.0 } * f64::from(1 + task);
+            (lr == 0 && seed == 0 && task < if method == lacking { 12 } else { 17 })
+                .then(|| 70.0 + lead * f64::from(1 - method))
+        }
+    };
+    let found = finding("tasks", "a beats b", value(0));
+    assert_eq!(found.verdict, Verdict::Inconclusive);
+    assert!(found.cause().contains("missing 5 of 17 tasks"), "{found:?}");
+    let accepted = judged("tasks", "test = \"a beats b\"\naccept = \"missing-runs\"", value(0));
+    assert_eq!(accepted.verdict, Verdict::Reproduced);
+    assert_eq!(finding("tasks", "a beats b", value(1)).verdict, Verdict::Reproduced);
+    assert_eq!(finding("tasks", "b beats a", value(0)).verdict, Verdict::Inconclusive);
+}
+
+#[test]
+fn a_reversed_task_counts_and_tunes_in_its_own_direction() {
+    const ROLE: &str = "reversed.score = 1\ntasks";
+    let upright = |[method, lr, task, seed]: Run| Some(score([method, 0, task, seed], 4)? - f64::from(lr));
+    let reversed = |run: Run| Some(upright(run)? * if run[2] == 1 { -1.0 } else { 1.0 });
+    let [expected, found] = [finding("tasks", "a beats b by 0", upright), finding(ROLE, "a beats b by 0", reversed)];
+    assert_eq!(found.parts, expected.parts);
+    let alone = manifest(ROLE, "test = \"a beats b\"\nwhere.part = 1").expect("a valid claim");
+    assert!(alone.claims[0].tests[0].criterion.high <= 0.0);
+    let each = manifest(ROLE, "test = \"a beats b\"\neach = \"part\"");
+    assert!(each.is_err_and(|message| message.contains("direction differs")));
+    let unknown = manifest("reversed.score = 7\ntasks", "test = \"a beats b\"");
+    assert!(unknown.is_err_and(|message| message.contains("unknown task `7`")));
 }

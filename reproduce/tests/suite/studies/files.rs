@@ -9,6 +9,19 @@ use crate::own_programs::Folder;
 const EVENTS: &str = "0f000000000000006d532b091a0d627261696e2e4576656e743a32fc985129\
     1500000000000000d6ab6b2b10012a110a0f0a0876616c2f6c6f7373150000003f0899c138\
     1500000000000000d6ab6b2b10022a110a0f0a0876616c2f6c6f7373150000803ec0f9c6f6";
+/// `purge_step=2`.
+const PURGE: &str = "06000000000000007369d53710023a020801c44b9a6b";
+/// `val/loss` is 0.75 at step 1.
+const RERUN: &str = "1500000000000000d6ab6b2b10012a110a0f0a0876616c2f6c6f7373150000403ff73ababc";
+/// At step 0, `hparam/test_acc` is 0.875 and `val/loss` is 0.125. `samples` is an image.
+const HPARAMS: &str = "\
+    3a000000000000001295eae22a380a160a0f68706172616d2f746573745f616363150000603f0a0f\
+    0a0876616c2f6c6f7373150000003e0a0d0a0773616d706c657322020801769ab01c";
+
+fn decoded(text: &str) -> Vec<u8> {
+    let byte = |index| u8::from_str_radix(&text[index..index + 2], 16).expect("hexadecimal");
+    (0..text.len()).step_by(2).map(byte).collect()
+}
 
 fn write(folder: &Folder, name: &str, bytes: &[u8]) {
     let path = folder.path().join(name);
@@ -66,8 +79,7 @@ fn a_pattern_reads_a_file_per_run_and_names_damaged_ones() {
 
 #[test]
 fn event_files_are_read_and_their_damage_is_named() {
-    let byte = |index| u8::from_str_radix(&EVENTS[index..index + 2], 16).expect("hexadecimal");
-    let mut bytes: Vec<u8> = (0..EVENTS.len()).step_by(2).map(byte).collect();
+    let mut bytes = decoded(EVENTS);
     let folder = empty_folder();
     write(&folder, "tb/a_0/events.out.tfevents.1", &bytes);
     write(
@@ -90,6 +102,67 @@ fn event_files_are_read_and_their_damage_is_named() {
         &folder.run(&RUN).2,
         &["a_0/events.out.tfevents.1: the event at byte 31 is damaged"],
     );
+}
+
+/// `harness/performance/tasks/events.py` compares random restarts with `TensorBoard`'s own readers.
+#[test]
+fn a_restart_discards_the_earlier_attempt() {
+    let folder = empty_folder();
+    for (file, events) in [
+        ("purged/events.out.tfevents.1", EVENTS),
+        ("purged/events.out.tfevents.2", PURGE),
+        ("rerun/events.out.tfevents.1", EVENTS),
+        ("rerun/events.out.tfevents.2", RERUN),
+        ("versions/version_9/events.out.tfevents.1", EVENTS),
+        ("versions/version_10/events.out.tfevents.2", RERUN),
+        ("zeros/events.out.tfevents.1", &format!("{EVENTS}{}", "00".repeat(50))),
+    ] {
+        write(&folder, &format!("tb/{file}"), &decoded(events));
+    }
+    folder.succeed(&["new", "study", "--results", "tb/{method}"]);
+    assert_contains(
+        &page(&folder),
+        &[
+            "| purged | 1 | 0.5",
+            "| rerun | 1 | 0.75",
+            "| versions | 1 | 0.75",
+            "| zeros | 1 | 0.25",
+            "discarded from step 2 on",
+        ],
+    );
+}
+
+#[test]
+fn the_results_of_add_hparams_form_one_metric_and_leave_curves_alone() {
+    let folder = empty_folder();
+    for (seed, time) in [(0, "1700000050.25"), (1, "1700000150.5")] {
+        write(&folder, &format!("tb/a_{seed}/events.out.tfevents.1"), &decoded(EVENTS));
+        write(&folder, &format!("tb/a_{seed}/{time}/events.out.tfevents.2"), &decoded(HPARAMS));
+    }
+    folder.succeed(&["new", "study", "--results", "tb/{method}_{seed}"]);
+    edit(&folder, ", \"hparams/val/loss\" = \"lower\"", "");
+    assert_contains(
+        &page(&folder),
+        &["| 2 | 0.8750 | 0.2500 |", "not used: hparams/val/loss, samples."],
+    );
+}
+
+#[test]
+fn a_file_with_fewer_columns_of_seeds_lacks_no_runs() {
+    let folder = empty_folder();
+    for (method, level, seeds) in [("a", 90, 3), ("b", 80, 10), ("c", 70, 10)] {
+        let row = |first: String, cell: &dyn Fn(usize) -> String| {
+            format!("{first},{}\n", Vec::from_iter((0..seeds).map(cell)).join(","))
+        };
+        let mut text = row("folds:".to_owned(), &|seed| seed.to_string());
+        text.extend((0..8).map(|task| row(format!("d{task}"), &|seed| format!("{level}.{}", (seed + task * level) % 9))));
+        write(&folder, &format!("all/{method}.csv"), text.as_bytes());
+    }
+    folder.succeed(&["new", "study", "--results", "all/{method}.csv"]);
+    edit(&folder, CLAIM.0, CLAIM.1);
+    let page = page(&folder);
+    assert_contains(&page, &["hold? Yes", "| task | a | b | c |", "Mean of 3 to 10 runs"]);
+    assert!(!page.to_lowercase().contains("missing"), "{page}");
 }
 
 #[test]

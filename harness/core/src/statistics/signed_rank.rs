@@ -1,6 +1,10 @@
 //! Wilcoxon's signed-rank test, and the Hodges–Lehmann estimate and confidence interval that invert it.
 //!
 //! All three are order statistics or counts of the Walsh averages (dᵢ + dⱼ)/2, i ≤ j, of the differences d.
+//! Differences of equal size share the mean of their ranks, and the null distribution is that of these ranks. Ranks and
+//! their sums are doubled, so that they are integers.
+
+use std::cell::OnceCell;
 
 use super::sorted;
 
@@ -8,32 +12,34 @@ use super::sorted;
 const MAX_EXACT: usize = 200;
 /// The magnitude that stands for an infinite difference, so that opposite infinities average to 0.
 const HUGE: f64 = 1e300;
+/// The relative gap up to which two sizes are equal. In floating point, 97.2 − 96.1 differs from 3.9 − 2.8.
+const TIE: f64 = 1e-9;
 
 /// Paired differences, none of which is NaN.
 pub(crate) struct Differences {
     /// Ascending.
     values: Vec<f64>,
-    /// The exact null distribution function of the rank sum; empty for a large sample.
-    cumulative: Vec<f64>,
+    /// The doubled ranks of their sizes.
+    ranks: Vec<usize>,
+    /// The exact null distribution function of the rank sum.
+    cumulative: OnceCell<Vec<f64>>,
 }
 
 impl Differences {
     pub(crate) fn new(values: &[f64]) -> Self {
-        let mut values = sorted(values);
-        values.iter_mut().for_each(|x| *x = x.clamp(-HUGE, HUGE));
-        let mut cumulative = Vec::new();
-        if values.len() <= MAX_EXACT {
-            // Each rank enters the sum with probability ½.
-            cumulative.push(1.0);
-            for rank in 1..=values.len() {
-                cumulative.resize(cumulative.len() + rank, 1.0);
-                for sum in (0..cumulative.len()).rev() {
-                    let with_rank = sum.checked_sub(rank).map_or(0.0, |rest| cumulative[rest]);
-                    cumulative[sum] = 0.5 * (cumulative[sum] + with_rank);
-                }
-            }
+        let mut values: Vec<f64> = values.iter().map(|x| x.clamp(-HUGE, HUGE)).collect();
+        values.sort_by(|a, b| a.abs().total_cmp(&b.abs()));
+        let mut ranks = Vec::new();
+        for tied in values.chunk_by_mut(|a, b| b.abs() - a.abs() <= TIE * a.abs()) {
+            let (size, below) = (tied[0], ranks.len());
+            tied.iter_mut().for_each(|x| *x = size.copysign(*x));
+            ranks.resize(below + tied.len(), 2 * below + tied.len() + 1);
         }
-        Self { values, cumulative }
+        Self {
+            values: sorted(&values),
+            ranks,
+            cumulative: OnceCell::new(),
+        }
     }
 
     /// Returns the median of the Walsh averages; 0 if there are none.
@@ -48,31 +54,73 @@ impl Differences {
 
     /// Returns the lower end of the two-sided confidence interval; −∞ if there are too few differences.
     pub(crate) fn lower_limit(&self, level: f64) -> f64 {
-        let tail = 0.5 * (1.0 - level);
-        match first(0, self.averages() as i64, |sum| {
-            self.null_probability(sum as usize) > tail
-        }) {
+        match self.critical_sum(level) {
             0 => f64::NEG_INFINITY,
-            rank => self.nth(rank as usize),
+            sum => self.nth(sum.div_ceil(2)),
         }
     }
 
-    /// Returns the one-sided p-value for a positive difference. Ties count against it.
+    /// Like [`Self::lower_limit`], but positive exactly if the test rejects 0. Ties such as 1 and −1 can put the limit
+    /// at 0 although the test rejects it. The rank sum is then interpolated between 0 and the next average.
+    pub(crate) fn lower_limit_against_zero(&self, level: f64) -> f64 {
+        let (limit, critical) = (self.lower_limit(level), self.critical_sum(level));
+        let at_zero = self.rank_sum(0.0);
+        if limit != 0.0 || at_zero >= critical {
+            return limit;
+        }
+        match self.nth(self.count_at_most(0.0) + 1) {
+            next if next.is_finite() => {
+                next * (critical - at_zero) as f64 / (self.rank_sum(next) - at_zero) as f64
+            }
+            _ => limit,
+        }
+    }
+
+    /// Returns the one-sided p-value for a positive difference.
     pub(crate) fn p_value(&self) -> f64 {
-        self.null_probability(self.count_at_most(0.0))
+        self.null_probability(self.rank_sum(0.0))
     }
 
     const fn averages(&self) -> usize {
         self.values.len() * (self.values.len() + 1) / 2
     }
 
+    /// Returns the rank sum of the differences below `shift`, after subtracting it.
+    fn rank_sum(&self, shift: f64) -> usize {
+        self.count_at_most(shift) + self.count_at_most(shift.next_down())
+    }
+
+    /// Returns the lowest rank sum that the two-sided test does not reject.
+    fn critical_sum(&self, level: f64) -> usize {
+        let is_likely = |sum: i64| self.null_probability(sum as usize) > 0.5 * (1.0 - level);
+        first(0, 2 * self.averages() as i64, is_likely) as usize
+    }
+
     /// Returns the probability of a rank sum of at most `sum`, if each sign is a fair coin.
     fn null_probability(&self, sum: usize) -> f64 {
-        self.cumulative.get(sum).copied().unwrap_or_else(|| {
-            let (n, mean) = (self.values.len() as f64, 0.5 * self.averages() as f64);
-            let variance = mean * (2.0 * n + 1.0) / 6.0;
-            0.5 * libm::erfc((mean - sum as f64 - 0.5) / (2.0 * variance).sqrt())
-        })
+        if self.values.len() > MAX_EXACT {
+            let variance: f64 = self
+                .ranks
+                .iter()
+                .map(|rank| 0.25 * (rank * rank) as f64)
+                .sum();
+            return 0.5
+                * libm::erfc(
+                    (self.averages() as f64 - sum as f64 - 1.0) / (2.0 * variance).sqrt(),
+                );
+        }
+        self.cumulative.get_or_init(|| {
+            // Each rank enters the sum with probability ½.
+            let mut cumulative = vec![1.0];
+            for rank in &self.ranks {
+                cumulative.resize(cumulative.len() + rank, 1.0);
+                for sum in (0..cumulative.len()).rev() {
+                    let with_rank = sum.checked_sub(*rank).map_or(0.0, |rest| cumulative[rest]);
+                    cumulative[sum] = 0.5 * (cumulative[sum] + with_rank);
+                }
+            }
+            cumulative
+        })[sum]
     }
 
     fn count_at_most(&self, limit: f64) -> usize {
@@ -128,6 +176,42 @@ mod tests {
             (normal.p_value(), 0.085_930_017_302_958),
         ] {
             assert!((found - expected).abs() < 1e-12, "{found} for {expected}");
+        }
+    }
+
+    /// The references are `scipy.stats.wilcoxon` with all permutations, and with its normal approximation.
+    #[test]
+    fn tied_differences_share_their_ranks_as_in_scipy() {
+        let tied = [1.0, 1.0, 1.0, -1.0, 2.0, 2.0, -2.0, 3.0, 3.0, 3.0, 4.0, 5.0];
+        let noisy = tied
+            .iter()
+            .zip(1..)
+            .map(|(x, i)| (0.1 * f64::from(i) + 0.1 * x) - 0.1 * f64::from(i));
+        let many: Vec<f64> = (0..300)
+            .map(|i| [-2.0, -1.0, 1.0, 1.0, 2.0][i % 5])
+            .collect();
+        for (values, expected) in [
+            (tied.to_vec(), 0.007_324_218_75),
+            (noisy.collect(), 0.007_324_218_75),
+            (many, 0.030_637_602_180_339),
+        ] {
+            let found = Differences::new(&values).p_value();
+            assert!((found - expected).abs() < 1e-12, "{found} for {expected}");
+        }
+    }
+
+    #[test]
+    fn the_interval_excludes_zero_exactly_if_the_test_rejects_it() {
+        for (wins, losses, twos) in (0..1000).map(|i| (i % 20, i / 20 % 10, i / 200)) {
+            let differences =
+                Differences::new(&[vec![1.0; wins], vec![-1.0; losses], vec![2.0; twos]].concat());
+            let limit = differences.lower_limit_against_zero(0.95);
+            assert_eq!(
+                limit > 0.0,
+                differences.p_value() <= 0.025,
+                "{wins} {losses} {twos}"
+            );
+            assert!(limit <= differences.estimate());
         }
     }
 

@@ -38,7 +38,10 @@ impl Scoring {
                 &curve.values[curve.values.len().saturating_sub(*count)..],
             )),
             Checkpoint::Best(other) => {
-                let step = best_step(reduce::curve(run, &other.name)?, other.higher_is_better);
+                let step = best_step(
+                    reduce::curve(run, &other.name)?,
+                    other.is_higher_better_at(&run.cell.axes),
+                );
                 Ok(step.map_or(f64::NAN, |step| value_at(curve, step)))
             }
         }

@@ -32,7 +32,11 @@ pub(super) fn claim<'a>(
         );
     } else {
         table.demand(&["id", "says"]);
-        forbid(node, &["tune", "at"], "needs a one-line `test`");
+        forbid(
+            node,
+            &["tune", "at", "differences"],
+            "needs a one-line `test`",
+        );
     }
     let kinds = Kind::ALL.map(|kind| (kind.name(), kind));
     let kind = table.get("kind").and_then(|node| node.word(&kinds));

@@ -26,8 +26,8 @@ struct Sentence {
     verb: &'static str,
     object: String,
     margin: f64,
-    /// Whether the margin is a percentage.
-    is_percent: bool,
+    /// The scale of the margin, if there is one: relative for a percentage.
+    scale: Option<Scale>,
     metric: Option<String>,
 }
 
@@ -52,6 +52,13 @@ impl Sentence {
                 _ => return None,
             }
         }
+        let scale = margin.map(|_| {
+            if is_percent {
+                Scale::Relative
+            } else {
+                Scale::Absolute
+            }
+        });
         let margin = margin.unwrap_or(0.0);
         let is_valid = !object.is_empty() && margin >= 0.0 && (verb != "matches" || margin > 0.0);
         is_valid.then(|| Self {
@@ -59,7 +66,7 @@ impl Sentence {
             verb,
             object,
             margin,
-            is_percent,
+            scale,
             metric,
         })
     }
@@ -205,7 +212,10 @@ impl Names<'_> {
             sentence.metric = Some(std::mem::take(&mut sentence.subject));
         }
         let metric = self.metric(sentence.metric.as_deref())?;
-        let larger_is_better = self.experiment.larger_is_better.contains(&metric);
+        let (subject, mut select) = (self.side(&sentence.subject)?, self.selection(table)?);
+        let direction = self.direction(&metric, &subject, &select);
+        let larger_is_better =
+            direction.unwrap_or_else(|| self.experiment.larger_is_better.contains(&metric));
         let label = self
             .study
             .map_or(&metric, |_| &self.experiment.spec.descriptions[&metric])
@@ -219,7 +229,6 @@ impl Names<'_> {
                 Combine::Min
             },
         };
-        let (subject, mut select) = (self.side(&sentence.subject)?, self.selection(table)?);
         let (name, statistic, centre) = if let Some(number) = self.number(&sentence, &subject)? {
             let only = |(axis, value): (&str, &Value)| {
                 (axis.to_owned(), Choice::Values(vec![value.clone()]))
@@ -248,9 +257,13 @@ impl Names<'_> {
             measured: None,
         };
         let tuned = self.axes(table.get("tune"))?;
-        let (pooled, scale) = self.pool(&test, &sentence, &tuned)?;
+        let (pooled, is_across_tasks) = self.pool(&test, &tuned)?;
+        let scale = self.scale(table, &sentence, is_across_tasks)?;
+        if direction.is_none() && !is_across_tasks {
+            return self.problem("the metric's direction differs between these tasks; select those of one direction with `where`".to_owned());
+        }
         test.name.push_str(match scale {
-            Some(Scale::Relative) => " across tasks (%)",
+            Some(Scale::Relative | Scale::Both) => " across tasks (%)",
             Some(Scale::Absolute) => " across tasks",
             None => "",
         });
@@ -258,14 +271,54 @@ impl Names<'_> {
         Ok((test, scale))
     }
 
-    /// Returns the axes whose runs a test combines: the folds, and the tasks of a comparison that reads several.
-    /// Also returns the scale of such a comparison.
-    fn pool(
+    /// Returns whether higher values are better; `None` if that differs between the tasks that a claim reads.
+    fn direction(&self, metric: &str, subject: &Axes, select: &Selection) -> Option<bool> {
+        let fields = self.study.map_or(&[][..], |study| &study.metrics);
+        let Some(field) = fields.iter().find(|field| field.name == metric) else {
+            return Some(self.experiment.larger_is_better.contains(metric));
+        };
+        let points = self
+            .points
+            .iter()
+            .filter(|point| select.takes(point) && grid::has(point, subject));
+        let mut directions = points.map(|point| field.is_higher_better_at(point));
+        let first = directions.next().unwrap_or(field.higher_is_better);
+        directions.all(|other| other == first).then_some(first)
+    }
+
+    /// Returns the scale of a comparison across tasks: that of the claim or its margin, or else the study's.
+    fn scale(
         &self,
-        test: &Test,
+        table: &Table<'_>,
         sentence: &Sentence,
-        tuned: &[String],
-    ) -> Resolved<(Vec<String>, Option<Scale>)> {
+        is_across_tasks: bool,
+    ) -> Resolved<Option<Scale>> {
+        let declared = table
+            .get("differences")
+            .and_then(|node| node.word(&Scale::WORDS));
+        let problem = match (sentence.scale, declared) {
+            (Some(Scale::Relative), _) if !is_across_tasks => {
+                "a margin in % needs a comparison across `tasks`; give it in the metric's units"
+            }
+            (_, Some(_)) if !is_across_tasks => {
+                "`differences` needs a comparison across `tasks`; remove it"
+            }
+            (Some(margin), Some(declared)) if margin != declared => {
+                "a margin in % is relative, and any other is absolute; remove `differences`, or change the margin"
+            }
+            (margin, declared) => {
+                let scale = margin
+                    .or(declared)
+                    .or(self.study.and_then(|study| study.scale));
+                return Ok(is_across_tasks.then_some(scale.unwrap_or(Scale::Both)));
+            }
+        };
+        self.problem(problem.to_owned())
+    }
+
+    /// Returns the axes whose runs a test combines: the folds, and the tasks of a comparison that reads several.
+    /// Also returns whether the tasks are among them.
+    fn pool(&self, test: &Test, tuned: &[String]) -> Resolved<(Vec<String>, bool)> {
         let [task, fold] =
             [Study::task_axis, Study::fold_axis].map(|axis| Some(axis(self.study?)?.name.clone()));
         if let Some(axis) = task.iter().chain(&fold).find(|axis| tuned.contains(axis)) {
@@ -289,19 +342,8 @@ impl Names<'_> {
                 .any(|side| side.get(axis).is_some());
             differing(selected).contains(axis) && !is_named && !test.each.contains(axis)
         });
-        if task.is_none() && sentence.is_percent {
-            return self.problem(
-                "a margin in % needs a comparison across `tasks`; give it in the metric's units"
-                    .to_owned(),
-            );
-        }
-        let scale = if sentence.is_percent || sentence.margin <= 0.0 {
-            Scale::Relative
-        } else {
-            Scale::Absolute
-        };
-        let scale = task.is_some().then_some(scale);
-        Ok((task.into_iter().chain(fold).collect(), scale))
+        let is_across_tasks = task.is_some();
+        Ok((task.into_iter().chain(fold).collect(), is_across_tasks))
     }
 
     fn problem<T>(&self, message: String) -> Resolved<T> {

@@ -71,6 +71,17 @@ pub(crate) enum Scale {
     Relative,
     /// The metric's own.
     Absolute,
+    /// None is declared, so both must give the same result. Relative differences are shown.
+    Both,
+}
+
+impl Scale {
+    /// The values of `differences`.
+    pub(crate) const NAMES: [&'static str; 2] = ["absolute", "relative"];
+    pub(crate) const WORDS: [(&'static str, Self); 2] = [
+        (Self::NAMES[0], Self::Absolute),
+        (Self::NAMES[1], Self::Relative),
+    ];
 }
 
 /// The rules by which a claim is judged, beyond its tests.

@@ -1,6 +1,6 @@
 //! Studies: experiments whose results come from an unchanged script or from a table.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
@@ -38,6 +38,8 @@ pub struct Study {
     pub folds: Option<String>,
     /// Whether scores are already comparable between tasks.
     pub is_normalised: bool,
+    /// The default `differences` of claims across tasks.
+    pub(crate) scale: Option<super::Scale>,
     /// The column that identifies a table's replicates.
     pub seed: Option<String>,
     /// The pattern of a wide table's columns of results, such as `{method}`.
@@ -50,6 +52,8 @@ pub struct Study {
     pub step: Option<String>,
     /// What is missing, repeated or unfinished in the table, one sentence each.
     pub notes: Vec<String>,
+    /// See [`Imported::unused_columns`].
+    pub unused_columns: Vec<String>,
     /// See [`Imported::unused_folds`].
     pub(crate) unused_folds: Option<String>,
     /// See [`Imported::has_ranked_steps`].
@@ -70,6 +74,29 @@ pub struct Field {
     pub higher_is_better: bool,
     /// The values of an axis as the manifest writes them, by canonical form: a script may reject `1` for `1.0`.
     pub spellings: BTreeMap<String, String>,
+    /// The name of the axis of tasks, and the tasks on which a metric has the opposite direction.
+    pub(crate) reversed: Option<(String, BTreeSet<String>)>,
+}
+
+impl Field {
+    /// Returns whether higher values of a metric are better on the task of this grid point.
+    pub fn is_higher_better_at(&self, point: &Axes) -> bool {
+        let is_reversed = self.reversed.as_ref().is_some_and(|(axis, tasks)| {
+            point
+                .get(axis)
+                .is_some_and(|task| tasks.contains(&task.to_string()))
+        });
+        self.higher_is_better != is_reversed
+    }
+
+    /// Returns the factor that makes higher values better at a grid point.
+    pub(crate) fn sign_at(&self, point: &Axes) -> f64 {
+        if self.is_higher_better_at(point) {
+            1.0
+        } else {
+            -1.0
+        }
+    }
 }
 
 impl Study {
@@ -212,6 +239,8 @@ impl Study {
 pub struct Imported {
     /// The ascending replicates of each grid point. Runs have the same replicate only if they share a seed.
     pub runs: BTreeMap<Axes, Vec<u32>>,
+    /// The columns or tags that the manifest does not use.
+    pub unused_columns: Vec<String>,
     /// A column of cross-validation folds that the manifest does not use, so that the runs are not independent.
     pub unused_folds: Option<String>,
     /// Whether steps are replaced by their ranks among all steps, because some are fractional or negative.

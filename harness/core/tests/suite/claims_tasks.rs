@@ -188,18 +188,31 @@ fn an_undeclared_scale_must_not_decide() {
     // a makes a quarter fewer errors on 12 easy tasks, and 3 points more on 5 hard ones.
     let error = |[method, lr, task, seed]: Run| {
         let pair = if task < 12 { [3.0, 4.0] } else { [43.0, 40.0] };
-        (lr == 0 && seed == 0 && task < 17).then(|| pair[method as usize] + 0.01 * f64::from(task * (1 + method)))
+        (lr == 0 && seed == 0 && task < 17)
+            .then(|| pair[method as usize] + 0.01 * f64::from(task * (1 + method)))
     };
-    let on_error = |keys: &str| judged("tasks", &format!("test = \"a beats b on loss\"\n{keys}"), error);
+    let on_error = |keys: &str| {
+        judged(
+            "tasks",
+            &format!("test = \"a beats b on loss\"\n{keys}"),
+            error,
+        )
+    };
     let both = on_error("");
     assert_eq!(both.verdict, Verdict::Inconclusive);
     assert!(both.reason.contains("depends on the scale"), "{both:?}");
-    assert_eq!(on_error("differences = \"relative\"").verdict, Verdict::Reproduced);
+    assert_eq!(
+        on_error("differences = \"relative\"").verdict,
+        Verdict::Reproduced
+    );
     let absolute = &on_error("differences = \"absolute\"").parts[0];
     let accuracy = &finding("tasks", "a beats b by 0", |run| Some(100.0 - error(run)?)).parts[0];
     assert!((absolute.low + accuracy.high).abs() + (absolute.high + accuracy.low).abs() < 1e-9);
     assert!(absolute.low < 0.0 && absolute.high > 0.0);
-    let conflict = manifest("tasks", "test = \"a beats b by 5%\"\ndifferences = \"absolute\"");
+    let conflict = manifest(
+        "tasks",
+        "test = \"a beats b by 5%\"\ndifferences = \"absolute\"",
+    );
     assert!(conflict.is_err_and(|message| message.contains("remove `differences`")));
 }
 
@@ -226,18 +239,32 @@ fn tasks_that_a_side_lacks_count_as_its_worst() {
     let found = finding("tasks", "a beats b", value(0));
     assert_eq!(found.verdict, Verdict::Inconclusive);
     assert!(found.cause().contains("missing 5 of 17 tasks"), "{found:?}");
-    let accepted = judged("tasks", "test = \"a beats b\"\naccept = \"missing-runs\"", value(0));
+    let accepted = judged(
+        "tasks",
+        "test = \"a beats b\"\naccept = \"missing-runs\"",
+        value(0),
+    );
     assert_eq!(accepted.verdict, Verdict::Reproduced);
-    assert_eq!(finding("tasks", "a beats b", value(1)).verdict, Verdict::Reproduced);
-    assert_eq!(finding("tasks", "b beats a", value(0)).verdict, Verdict::Inconclusive);
+    assert_eq!(
+        finding("tasks", "a beats b", value(1)).verdict,
+        Verdict::Reproduced
+    );
+    assert_eq!(
+        finding("tasks", "b beats a", value(0)).verdict,
+        Verdict::Inconclusive
+    );
 }
 
 #[test]
 fn a_reversed_task_counts_and_tunes_in_its_own_direction() {
     const ROLE: &str = "reversed.score = 1\ntasks";
-    let upright = |[method, lr, task, seed]: Run| Some(score([method, 0, task, seed], 4)? - f64::from(lr));
+    let upright =
+        |[method, lr, task, seed]: Run| Some(score([method, 0, task, seed], 4)? - f64::from(lr));
     let reversed = |run: Run| Some(upright(run)? * if run[2] == 1 { -1.0 } else { 1.0 });
-    let [expected, found] = [finding("tasks", "a beats b by 0", upright), finding(ROLE, "a beats b by 0", reversed)];
+    let [expected, found] = [
+        finding("tasks", "a beats b by 0", upright),
+        finding(ROLE, "a beats b by 0", reversed),
+    ];
     assert_eq!(found.parts, expected.parts);
     let alone = manifest(ROLE, "test = \"a beats b\"\nwhere.part = 1").expect("a valid claim");
     assert!(alone.claims[0].tests[0].criterion.high <= 0.0);

@@ -211,7 +211,7 @@ impl Reader<'_> {
     /// Returns a run's value of the metric that chooses settings, negated if lower is better.
     fn tuning(&self, run: &Run) -> Option<f64> {
         let metric = self.scoring.tuning_metric(self.metric)?;
-        let (sign, peak) = if metric.higher_is_better {
+        let (sign, peak) = if metric.is_higher_better_at(&run.cell.axes) {
             (1.0, At::Max)
         } else {
             (-1.0, At::Min)

@@ -76,6 +76,13 @@ pub(in crate::claims) struct Observation {
     pub(super) diverged_later: bool,
 }
 
+impl Observation {
+    /// Returns the value that chooses settings, where higher is better. `sign` orients the judged metric.
+    pub(in crate::claims) fn tuning_score(&self, sign: f64) -> f64 {
+        self.tuning.unwrap_or(sign * self.value)
+    }
+}
+
 /// The runs of one grid point.
 #[derive(Clone, Debug)]
 pub(in crate::claims) struct Setting<'a> {
@@ -246,9 +253,19 @@ impl<'a> Question<'a> {
         (0..settings.len()).filter(is_own).collect()
     }
 
+    /// Returns the factor that makes higher values better on the task of a grid point.
+    pub(in crate::claims) fn sign_at(&self, point: &Axes) -> f64 {
+        let metrics = self.study.map_or(&[][..], |study| &study.metrics);
+        let metric = metrics
+            .iter()
+            .find(|metric| Some(metric.name.as_str()) == self.test.statistic.metric());
+        metric.map_or(self.sign, |metric| metric.sign_at(point))
+    }
+
     /// Returns the results of a setting, where higher is better.
     pub(in crate::claims) fn sample(&self, setting: &Setting<'_>) -> Sample {
-        let mut sample = sample(setting, |run| self.sign * run.value);
+        let sign = self.sign_at(setting.point);
+        let mut sample = sample(setting, |run| sign * run.value);
         sample.folds = setting.folds();
         sample.trusts_constant_difference = self.rules.accepts(Concern::ConstantDifference);
         sample
@@ -267,7 +284,7 @@ impl<'a> Question<'a> {
         indices: impl Iterator<Item = usize>,
     ) -> Option<usize> {
         let indices: Vec<usize> = indices.collect();
-        let score = |run: &Observation| run.tuning.unwrap_or(self.sign * run.value);
+        let score = |run: &Observation| run.tuning_score(self.sign);
         let samples = indices.iter().map(|index| sample(&settings[*index], score));
         Side::new(samples.collect()).map(|side| indices[side.chosen])
     }

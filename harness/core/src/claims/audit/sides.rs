@@ -3,6 +3,7 @@
 use super::lengths::{Ending, PRINTED_NOTE, Unit, extremes, is_by_design, is_shorter};
 use super::{Comparison, Observation, PEAK, Question, Setting, peak_remedy, range};
 use crate::claims::finding::PartState;
+use crate::claims::tasks;
 use crate::diagnostics::list_of;
 use crate::model::{Checkpoint, Concern, Study};
 use crate::statistics::standard_deviation;
@@ -155,7 +156,7 @@ impl<'a> Sides<'a> {
         }
     }
 
-    /// Returns whether a result holds if the runs that a side lacks were its worst.
+    /// Returns whether a result holds if the runs and tasks that a side lacks were its worst.
     fn survives_missing(&self, side: usize, state: PartState) -> bool {
         let criterion = &self.question.empty.criterion;
         let limits = [criterion.low, criterion.high]
@@ -182,6 +183,7 @@ impl<'a> Sides<'a> {
             .iter()
             .all(|(missing, all)| 3 * missing <= *all)
             && filled.state() == state
+            && tasks::survives_missing(self.question, &filled.settings, side, state)
     }
 
     /// Invents the missing runs of a setting: one standard deviation below its worst, and at most `lead` ahead.
@@ -208,7 +210,7 @@ impl<'a> Sides<'a> {
                 Some(b) => b.values[b.replicates.binary_search(&replicate).ok()?],
                 None => 0.0,
             };
-            let value = self.question.sign * (base + offset);
+            let value = self.question.sign_at(self.settings[own].point) * (base + offset);
             Some(Observation {
                 replicate,
                 value,

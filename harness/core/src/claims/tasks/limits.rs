@@ -3,18 +3,26 @@
 //! They compare that side's held-out runs with the other side's best, and count a task on which it diverged as lost.
 
 use super::scores::Score;
-use crate::model::Scale;
 use crate::statistics::signed_rank::Differences;
-use crate::statistics::{mean, student_t_quantile};
+use crate::statistics::{mean, standard_deviation, student_t_quantile};
 
 /// The relative difference, in percent, up to which two means tie: the rounding error of a sum.
 const TIE: f64 = 1e-10;
 
-impl Scale {
-    fn unit(self, a: f64, b: f64) -> f64 {
+/// The unit of a task's difference.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Unit {
+    /// Percent of the mean of both magnitudes, so between −200 and 200.
+    Relative,
+    /// The same on every task.
+    Fixed(f64),
+}
+
+impl Unit {
+    fn size(self, a: f64, b: f64) -> f64 {
         match self {
             Self::Relative => 0.01 * a.abs().midpoint(b.abs()),
-            Self::Absolute => 1.0,
+            Self::Fixed(unit) => unit,
         }
     }
 
@@ -22,8 +30,8 @@ impl Scale {
     pub(super) fn lead(self, a: f64, b: f64) -> f64 {
         match (self, a - b) {
             (Self::Relative, lead) if lead.is_infinite() => lead.signum() * 200.0,
-            (_, lead) if lead.is_infinite() || lead.abs() > TIE * Self::Relative.unit(a, b) => {
-                lead / self.unit(a, b)
+            (_, lead) if lead.is_infinite() || lead.abs() > TIE * Self::Relative.size(a, b) => {
+                lead / self.size(a, b)
             }
             _ => 0.0,
         }
@@ -35,6 +43,16 @@ impl Scale {
             runs => self.lead(runs.mean, b.best.mean),
         }
     }
+
+    /// Invents the first side's lead on a task that it lacks: one standard deviation below its worst, and below `limit`.
+    pub(super) fn pessimistic_lead(self, pairs: &[[&Score; 2]], limit: f64) -> f64 {
+        let leads: Vec<f64> = pairs.iter().map(|pair| self.cautious_lead(*pair)).collect();
+        let worst = leads.iter().copied().fold(f64::INFINITY, f64::min);
+        // `max` replaces the NaN of a single task.
+        limit
+            .next_down()
+            .min(worst - standard_deviation(&leads).max(0.0))
+    }
 }
 
 /// The lead of the first side.
@@ -45,15 +63,30 @@ pub(super) struct Estimate {
 }
 
 enum Uncertainty {
-    Tasks(Differences),
-    Seeds { lead: f64, error: f64, degrees: f64 },
+    Tasks {
+        differences: Differences,
+        drops_ties: bool,
+    },
+    Seeds {
+        lead: f64,
+        error: f64,
+        degrees: f64,
+    },
 }
 
 impl Estimate {
-    /// Treats the tasks as a random sample, by Wilcoxon's test.
-    pub(super) fn over_tasks(pairs: &[[&Score; 2]], scale: Scale, drops_ties: bool) -> Self {
+    /// Treats the tasks as a random sample, by Wilcoxon's test. `invented` holds further leads.
+    pub(super) fn over_tasks(
+        pairs: &[[&Score; 2]],
+        invented: &[f64],
+        unit: Unit,
+        drops_ties: bool,
+    ) -> Self {
         let differences = |lead: &dyn Fn([&Score; 2]) -> f64| {
-            let leads = pairs.iter().map(|pair| lead(*pair));
+            let leads = pairs
+                .iter()
+                .map(|pair| lead(*pair))
+                .chain(invented.iter().copied());
             Differences::new(
                 &leads
                     .filter(|lead| !drops_ties || *lead != 0.0)
@@ -61,18 +94,21 @@ impl Estimate {
             )
         };
         Self {
-            centre: differences(&|[a, b]| scale.lead(a.best.mean, b.best.mean)).estimate(),
-            uncertainty: Uncertainty::Tasks(differences(&|pair| scale.cautious_lead(pair))),
+            centre: differences(&|[a, b]| unit.lead(a.best.mean, b.best.mean)).estimate(),
+            uncertainty: Uncertainty::Tasks {
+                differences: differences(&|pair| unit.cautious_lead(pair)),
+                drops_ties,
+            },
         }
     }
 
     /// Treats the tasks as fixed and their runs as independent, by the Welch–Satterthwaite equation.
-    pub(super) fn over_seeds(pairs: &[[&Score; 2]], scale: Scale) -> Self {
+    pub(super) fn over_seeds(pairs: &[[&Score; 2]], invented: &[f64], unit: Unit) -> Self {
         let (mut variance, mut weights) = (0.0, 0.0);
         for [a, b] in pairs {
             let (a, b) = (a.cautious(), &b.best);
             let difference = a.difference(b);
-            let error = difference.error / scale.unit(a.mean, b.mean) / pairs.len() as f64;
+            let error = difference.error / unit.size(a.mean, b.mean) / pairs.len() as f64;
             if a.diverged > 0 || a.has_fewer(2) || b.has_fewer(2) {
                 variance = f64::INFINITY;
             } else if error > 0.0 {
@@ -81,12 +117,18 @@ impl Estimate {
             }
         }
         let average = |lead: &dyn Fn([&Score; 2]) -> f64| {
-            mean(&pairs.iter().map(|pair| lead(*pair)).collect::<Vec<_>>())
+            mean(
+                &pairs
+                    .iter()
+                    .map(|pair| lead(*pair))
+                    .chain(invented.iter().copied())
+                    .collect::<Vec<_>>(),
+            )
         };
         Self {
-            centre: average(&|[a, b]| scale.lead(a.best.mean, b.best.mean)),
+            centre: average(&|[a, b]| unit.lead(a.best.mean, b.best.mean)),
             uncertainty: Uncertainty::Seeds {
-                lead: average(&|pair| scale.cautious_lead(pair)),
+                lead: average(&|pair| unit.cautious_lead(pair)),
                 error: variance.sqrt(),
                 degrees: Some(variance * variance / weights)
                     .filter(|degrees| degrees.is_finite())
@@ -98,7 +140,13 @@ impl Estimate {
     /// Returns the lower end of the two-sided confidence interval.
     pub(super) fn lower_limit(&self, level: f64) -> f64 {
         match self.uncertainty {
-            Uncertainty::Tasks(ref differences) => differences.lower_limit(level),
+            Uncertainty::Tasks {
+                ref differences,
+                drops_ties: true,
+            } => differences.lower_limit_against_zero(level),
+            Uncertainty::Tasks {
+                ref differences, ..
+            } => differences.lower_limit(level),
             // `max` replaces the NaN of infinite terms.
             Uncertainty::Seeds {
                 lead,
@@ -109,10 +157,13 @@ impl Estimate {
         }
     }
 
-    /// Returns the one-sided p-value of Wilcoxon's test, if that is used.
+    /// Returns the one-sided p-value of Wilcoxon's test, if that is used without a margin.
     pub(super) fn p_value(&self) -> Option<f64> {
         match &self.uncertainty {
-            Uncertainty::Tasks(differences) => Some(differences.p_value()),
+            Uncertainty::Tasks {
+                differences,
+                drops_ties,
+            } => drops_ties.then(|| differences.p_value()),
             Uncertainty::Seeds { .. } => None,
         }
     }

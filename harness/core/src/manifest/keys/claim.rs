@@ -6,7 +6,7 @@ use super::form::Kind::{
     Either, Integer, Line, List, Map, Name, Number, OneOrMore, Table, Text, Value, Words,
 };
 use super::form::{Form, Kind, optional, required};
-use crate::model::Concern;
+use crate::model::{Concern, Scale};
 
 const SIZES: Kind = OneOrMore(&Words(&["smoke", "quick", "paper", "large"]));
 
@@ -29,6 +29,9 @@ pub(in crate::manifest) static CLAIM: Form = Form {
             .or("that of `[study]` or of `best`, or the judged metric"),
         optional("confirm", Integer(0), "The new seeds on which a script's tuned settings run if the grid does not \
              decide; 0 for none.", "10").or("under half the grid's runs, at most 10, but at least `replicates`"),
+        optional("differences", Words(&Scale::NAMES), "The [scale](study-tasks.md#absolute-or-relative-differences) \
+             on which a claim compares across tasks.", "\"relative\"")
+            .or("that of the margin or of `[study]`; otherwise both must agree"),
         optional("accept", OneOrMore(&Words(&Concern::NAMES)), "Findings of a study's [audit](studies.md#the-audit) \
              that become notes.", "\"unequal-steps\""),
         optional("source", Text, "Where the paper states it.", "\"Theorem 1\""),

@@ -4,6 +4,7 @@ use super::claim::CLAIM_AT;
 use super::common::AXIS;
 use super::form::Kind::{Either, Flag, Integer, Line, List, Map, OneOrMore, Sizes, Table, Text, Words};
 use super::form::{Form, optional, required};
+use crate::model::Scale;
 
 /// `[study]`
 pub(in crate::manifest) static STUDY: Form = Form {
@@ -23,6 +24,10 @@ pub(in crate::manifest) static STUDY: Form = Form {
         optional("axes", Either(&[OneOrMore(&Map(&AXIS)), OneOrMore(&Line)]), "For a command, one or \
              more grids of values; for a table, the columns that identify a setting.", "{ lr = [0.01, 0.1] }"),
         optional("tasks", Line, "The axis over which claims [aggregate](study-tasks.md).", "\"dataset\""),
+        optional("differences", Words(&Scale::NAMES), "The default for claims across tasks.", "\"absolute\""),
+        optional("reversed", Map(&AXIS), "For each metric, the tasks on which its \
+             [direction](study-tasks.md#tasks-with-different-directions) is the opposite of that in `metrics`.",
+            "{ score = [\"housing\"] }"),
         optional("normalised", Flag, "Whether scores are already comparable between tasks.", "true").or("false"),
         optional("folds", Line, "The axis of cross-validation folds; seeds are its repeats.", "\"fold\""),
         optional("at", Table(&CLAIM_AT), "Where the table of means and all claims read a curve, instead of at \

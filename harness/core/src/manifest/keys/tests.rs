@@ -58,6 +58,8 @@ seed = "seed"
 replicates = 3
 tasks = "lr"
 normalised = true
+differences = "absolute"
+reversed = { loss = 1 }
 folds = "fold"
 columns = "{method}"
 ignore = "rank"
@@ -76,6 +78,7 @@ at = { best = "loss", last = 5, share = 0.5, step = 1, ratio-from = 1 }
 tune-on = "loss"
 confirm = 5
 accept = "peak"
+differences = "relative"
 
 [race]
 problems = "Two."

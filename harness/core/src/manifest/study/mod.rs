@@ -65,7 +65,6 @@ pub(super) fn read<'a>(
         metrics: metrics(&table),
         ..Study::default()
     };
-    study.scoring = super::scoring::defaults(&table, &study.metrics);
     let mut spec = ExperimentSpec {
         name: Study::EXPERIMENT.to_owned(),
         runs: Study::EXPERIMENT.to_owned(),
@@ -79,8 +78,9 @@ pub(super) fn read<'a>(
         } else {
             columns(&table, imported, &mut study, &mut spec);
         }
-        tasks::read(&table, &mut study);
+        tasks::read(&table, &mut study, &spec);
     });
+    study.scoring = super::scoring::defaults(&table, &study.metrics);
     declare_metrics(&study, &mut spec);
     let has_grid = is_valid && (has_command || imported.is_some());
     let mut draft = ExperimentDraft::derived(spec, table.node, has_grid);
@@ -273,6 +273,7 @@ fn columns(
     if let Some(Imported {
         runs,
         notes,
+        unused_columns,
         unused_folds,
         has_ranked_steps,
     }) = imported
@@ -285,6 +286,7 @@ fn columns(
         let last = runs.values().filter_map(|all| all.last()).max();
         spec.replicates = PerSize::same(last.map_or(1, |last| last + 1));
         study.notes.clone_from(notes);
+        study.unused_columns.clone_from(unused_columns);
         study.unused_folds.clone_from(unused_folds);
         study.has_ranked_steps = *has_ranked_steps;
     }

@@ -1,17 +1,69 @@
-//! Reads the keys that give an axis a role: `tasks` and `folds`.
+//! Reads the keys that give an axis a role: `tasks` and `folds`, and those that say how tasks are compared.
+
+use std::collections::BTreeSet;
 
 use super::field;
+use super::grid::flattened;
 use crate::diagnostics::Problem;
+use crate::manifest::axes::free_values;
 use crate::manifest::reader::{Node, Table, forbid};
-use crate::model::Study;
+use crate::model::{ExperimentSpec, Scale, Study};
+use crate::size::Size;
 
 /// Reads the roles, after the axes. A table's column becomes an axis if `axes` omits it.
-pub(super) fn read(table: &Table<'_>, study: &mut Study) {
+pub(super) fn read(table: &Table<'_>, study: &mut Study, spec: &ExperimentSpec) {
     study.tasks = axis(table, "tasks", study);
     study.folds = axis(table, "folds", study);
     study.is_normalised = table.get("normalised").and_then(Node::flag) == Some(true);
     if !table.node.has("tasks") {
-        forbid(table.node, &["normalised"], "needs `tasks`");
+        forbid(
+            table.node,
+            &["normalised", "differences", "reversed"],
+            "needs `tasks`",
+        );
+    }
+    study.scale = table
+        .get("differences")
+        .and_then(|node| node.word(&Scale::WORDS));
+    if let Some(node) = table.get("reversed") {
+        if study.is_normalised {
+            node.problem("normalised scores have one direction; remove `normalised` or `reversed`");
+        }
+        reversed(node, study, spec);
+    }
+}
+
+/// Reads the tasks on which each metric has the opposite direction.
+fn reversed(node: Node<'_>, study: &mut Study, spec: &ExperimentSpec) {
+    let Some(axis) = study.task_axis().map(|axis| axis.name.clone()) else {
+        return;
+    };
+    // A table's tasks are unknown until it has been read.
+    let known = Size::ALL
+        .into_iter()
+        .flat_map(|size| spec.axis_values(&axis, size));
+    let known: BTreeSet<String> = known.map(|task| task.to_string()).collect();
+    for (column, entry) in flattened(node) {
+        let Some(metric) = study
+            .metrics
+            .iter_mut()
+            .find(|metric| metric.column == column)
+        else {
+            let known = study.metrics.iter().map(|metric| metric.column.as_str());
+            node.push(Problem::unknown(entry.key_span, "metric", &column, known));
+            continue;
+        };
+        let tasks = free_values(entry).unwrap_or_default();
+        let tasks: BTreeSet<String> = tasks.iter().map(ToString::to_string).collect();
+        for task in tasks.difference(&known).filter(|_| !known.is_empty()) {
+            node.push(Problem::unknown(
+                entry.span,
+                "task",
+                task,
+                known.iter().map(String::as_str),
+            ));
+        }
+        metric.reversed = Some((axis.clone(), tasks));
     }
 }
 

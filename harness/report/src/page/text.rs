@@ -124,8 +124,8 @@ pub(crate) fn measured(part: &Part) -> String {
 fn value(part: &Part) -> String {
     let limits = [part.criterion.low, part.criterion.high];
     let mut decimal_place = decimal_place_for(part.estimate, part.low, part.high, limits);
-    // An interval that seems to touch an open limit would not meet it.
-    if part.criterion.open && part.state == PartState::Met {
+    // An interval that seems to touch an open limit would not decide.
+    if part.criterion.open && part.state != PartState::Undecided {
         decimal_place = place_apart(decimal_place, [part.low, part.high], limits);
     }
     let estimate = rounded(part.estimate, decimal_place);

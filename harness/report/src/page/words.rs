@@ -6,7 +6,7 @@ use harness_core::axes::Axes;
 use harness_core::claims::{
     Claim, Criterion, ENDED, Estimand, Finding, Part, PartState, Statistic, Test, Verdict,
 };
-use harness_core::manifest::{Format, Manifest, Model, Piece, Quantity, Sentence, Shown};
+use harness_core::manifest::{Format, Model, Piece, Quantity, Sentence, Shown};
 
 use super::text;
 use crate::figure::axes_label;
@@ -71,7 +71,7 @@ pub(super) fn measured_and_criterion(
 }
 
 /// Formats a part's estimate and criterion.
-fn format_part(manifest: &Manifest, test: &Test, part: &Part) -> (String, String) {
+fn format_part(manifest: &Model<'_>, test: &Test, part: &Part) -> (String, String) {
     let wanted = criterion_text(test, &part.criterion);
     let runs =
         |fraction: f64| format!("in at least {} % of runs", significant(100.0 * fraction, 3));
@@ -97,7 +97,7 @@ fn format_part(manifest: &Manifest, test: &Test, part: &Part) -> (String, String
 }
 
 /// Returns the estimate, with its confidence interval if it has one.
-fn measured(manifest: &Manifest, test: &Test, part: &Part) -> String {
+fn measured(manifest: &Model<'_>, test: &Test, part: &Part) -> String {
     let numbers = [part.estimate, part.low, part.high];
     let is_study = manifest.study().is_some() && numbers.iter().all(|x| x.is_finite());
     let number = |format: &Format| {

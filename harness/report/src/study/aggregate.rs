@@ -13,7 +13,7 @@ use harness_formats::summaries::{FigureKind, FigureRow, Summary};
 use super::bootstrap::{Resampled, aggregates};
 use super::collect::{MAX_CURVES, MAX_PANELS, Settings, table_of};
 use super::grid::{Grid, TASK_MEANS};
-use super::mean::{Mean, cost, row};
+use super::mean::{Mean, row};
 use crate::results::Report;
 
 /// The names of the table of aggregates and of the figure of profiles.
@@ -24,8 +24,8 @@ pub(super) const MAX_METHODS: usize = 48;
 /// The number of intervals into which a profile's thresholds divide the scores.
 const STEPS: u32 = 100;
 
-/// The best setting of each method and task, with its runs.
-type Chosen<'a> = BTreeMap<(Axes, Value), (&'a Axes, &'a [&'a Run])>;
+/// The best setting of each method and task, with the runs that a claim holds out.
+type Chosen<'a> = BTreeMap<(Axes, Value), (&'a Axes, Vec<&'a Run>)>;
 
 /// Returns the name of the interquartile mean in its table.
 pub(super) const fn iqm_name(resampled: Resampled) -> &'static str {
@@ -45,27 +45,24 @@ pub(super) fn collect<'a>(
 ) -> Option<Vec<(&'a Axes, Axes)>> {
     let (axis, tuning) = (&study.task_axis()?.name, Tuning::new(manifest)?);
     let others = [tuning.axes.as_slice(), std::slice::from_ref(axis)].concat();
-    let mut settings: Vec<_> = settings
-        .iter()
-        .filter_map(|(point, runs)| {
-            let mean = Mean::of(study, runs, &tuning.metric)?;
-            Some((
-                cost(&tuning.on, Mean::of(study, runs, &tuning.on)),
-                point,
-                runs,
-                mean,
-            ))
-        })
-        .collect();
-    settings.sort_by(|a, b| a.0.total_cmp(&b.0));
+    let mut methods = BTreeMap::<Axes, Vec<(&Axes, Vec<&Run>)>>::new();
+    for (point, runs) in settings {
+        let mut runs = runs.clone();
+        runs.retain(|run| study.score(run, &tuning.metric).is_some());
+        if !runs.is_empty() {
+            methods
+                .entry(point.without(&others))
+                .or_default()
+                .push((point, runs));
+        }
+    }
     let (mut chosen, mut rows) = (Chosen::new(), Vec::new());
-    for (_, point, runs, mean) in settings {
-        chosen
-            .entry((point.without(&others), point.get(axis)?.clone()))
-            .or_insert_with(|| {
-                rows.extend(mean.rows(point, &tuning.metric.name));
-                (point, runs.as_slice())
-            });
+    for (method, settings) in methods {
+        for (best, runs) in tuning.held_out(study, &settings) {
+            let point = settings[best].0;
+            rows.extend(Mean::of(study, &runs, &tuning.metric)?.rows(point, &tuning.metric.name));
+            chosen.insert((method.clone(), point.get(axis)?.clone()), (point, runs));
+        }
     }
     rows.sort_by(|a, b| a.axes.cmp(&b.axes));
     report.tables.insert(TASK_MEANS.to_owned(), table_of(rows));
@@ -89,6 +86,11 @@ fn bootstrap(study: &Study, grid: &Grid, chosen: &Chosen<'_>, report: &mut Repor
     let metric = &grid.tuning.metric;
     let sign = if metric.higher_is_better { 1.0 } else { -1.0 };
     let scores = |method: &Axes, task: &Value| {
+        let sign = if grid.is_higher_better(task) {
+            1.0
+        } else {
+            -1.0
+        };
         let runs = chosen[&(method.clone(), task.clone())].1.iter();
         let scores: Vec<f64> = runs
             .filter_map(|run| Some(sign * study.score(run, metric)?))

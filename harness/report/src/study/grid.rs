@@ -6,7 +6,7 @@ use harness_core::claims::Tuning;
 use harness_core::manifest::{Field, Manifest, Study};
 use harness_core::{Axes, Value};
 
-use super::mean::{Mean, cost};
+use super::mean::Mean;
 use super::ranks::Ranks;
 use crate::number::natural_order;
 use crate::results::Report;
@@ -79,6 +79,11 @@ impl Grid {
 
     fn rank(&mut self) {
         // Ranks need every method on every task, so a method with few results would discard most tasks.
+        let directions: BTreeMap<&Value, bool> = self
+            .tasks
+            .iter()
+            .map(|task| (task, self.is_higher_better(task)))
+            .collect();
         let methods = self.methods.iter_mut();
         let mut ranked: Vec<&mut Method> = methods
             .filter(|method| 2 * method.means.len() > self.tasks.len())
@@ -92,7 +97,7 @@ impl Grid {
         let costs = |task: &Value| -> Vec<f64> {
             ranked
                 .iter()
-                .map(|method| cost(&self.tuning.metric, Some(method.means[task])))
+                .map(|method| method.means[task].cost(directions[task]))
                 .collect()
         };
         let ranks = Ranks::new(&self.shared.iter().map(costs).collect::<Vec<_>>());
@@ -104,12 +109,17 @@ impl Grid {
         self.ranks = Some(ranks);
     }
 
+    pub(super) fn is_higher_better(&self, task: &Value) -> bool {
+        let point = Axes::new().with(self.axis.name.as_str(), task.clone());
+        self.tuning.metric.is_higher_better_at(&point)
+    }
+
     /// Says how settings were chosen, after a space; empty if nothing is tuned.
     pub(super) fn tuning_note(&self) -> String {
         match self.tuning.axes.join(" and ") {
             axes if axes.is_empty() => axes,
             axes => format!(
-                " Each method has its best {axes} on each task, by {}.",
+                " Results are held out from the tuning of {axes} by {}: other seeds or tasks chose the setting of each run.",
                 self.tuning.on.column
             ),
         }

@@ -63,6 +63,15 @@ impl Mean {
         })
     }
 
+    /// Returns a number that is lower for a better mean, and infinite for a diverged one.
+    pub(super) fn cost(self, higher_is_better: bool) -> f64 {
+        match self.values[0] {
+            value if !value.is_finite() => f64::INFINITY,
+            value if higher_is_better => -value,
+            value => value,
+        }
+    }
+
     /// Returns half the width of the confidence interval; `None` for a single run or runs that are all the same.
     pub(super) fn half_width(self) -> Option<f64> {
         let [centre, low, high] = self.values;
@@ -90,8 +99,11 @@ impl Mean {
             return self.alone(place);
         };
         let centre = self.values[0];
-        let finest = magnitude(centre.abs().max(half)) - 8;
-        let place = (magnitude(half) - 1).max(finest);
+        // Two digits of the half-width, or one if the mean then still has three.
+        let size = magnitude(centre.abs().max(half));
+        let place = (size - 2)
+            .clamp(magnitude(half) - 1, magnitude(half))
+            .max(size - 8);
         alike([centre, half], place, |[centre, half]| {
             format!("{centre} ± {half}")
         })
@@ -173,14 +185,7 @@ pub(super) fn legend(study: &Study, means: &[Mean], notation: &str) -> String {
 
 /// Returns a number that is lower for a better mean, and infinite for a missing or diverged one.
 pub(super) fn cost(metric: &Field, mean: Option<Mean>) -> f64 {
-    match mean
-        .map(|mean| mean.values[0])
-        .filter(|value| value.is_finite())
-    {
-        Some(value) if metric.higher_is_better => -value,
-        Some(value) => value,
-        None => f64::INFINITY,
-    }
+    mean.map_or(f64::INFINITY, |mean| mean.cost(metric.higher_is_better))
 }
 
 /// Returns a row that holds one number.

@@ -34,6 +34,8 @@ use crate::templates::{code, escape_literal};
 /// The number of settings in the page's table, and in its chart.
 const MAX_ROWS: usize = 100;
 const MAX_DOTS: usize = 24;
+/// The number of unused columns that the terminal names.
+const MAX_UNUSED: usize = 8;
 /// The text of an empty cell.
 const MISSING: &str = "–";
 
@@ -147,6 +149,11 @@ impl StudySummary {
 
     /// Returns what a reader must know about the runs, one sentence each.
     pub fn notes(&self) -> Vec<String> {
+        self.notes_with(MAX_UNUSED)
+    }
+
+    /// Like [`Self::notes`], and names up to `columns` unused columns.
+    pub(crate) fn notes_with(&self, columns: usize) -> Vec<String> {
         let Study {
             command,
             results,
@@ -168,7 +175,18 @@ impl StudySummary {
             "The script does not repeat bit for bit: two runs with the same seed differed. The confidence intervals \
              include this variation, but it would hide a fixed seed, so check that the script uses the seed it is given.".to_owned()
         }));
-        [notes.as_slice(), &self.study.notes].concat()
+        notes.extend_from_slice(&self.study.notes);
+        let unused = &self.study.unused_columns;
+        notes.extend((!unused.is_empty()).then(|| {
+            let more = if unused.len() > columns {
+                "; the report names more"
+            } else {
+                ""
+            };
+            let names = unused[..unused.len().min(columns)].join(", ");
+            format!("Columns or tags that are not used: {names}{more}.")
+        }));
+        notes
     }
 
     /// Returns the tables and figures, apart from the curves.
@@ -276,7 +294,7 @@ impl StudySummary {
                 .map(|text| escape_literal(text))
                 .collect::<Value>()
         };
-        let (warning, mut notes) = (self.study.unconfirmed_note(), self.notes());
+        let (warning, mut notes) = (self.study.unconfirmed_note(), self.notes_with(usize::MAX));
         notes.retain(|note| Some(note) != warning.as_ref());
         let contrasts = results.judged().filter_map(|(claim, finding)| {
             let (part, text) = (finding.deciding(claim)?, describe(results, claim, finding)?);

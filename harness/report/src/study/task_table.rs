@@ -6,7 +6,7 @@ use harness_core::manifest::Study;
 
 use super::aggregate::MAX_METHODS;
 use super::grid::{Grid, Method};
-use super::mean::{Mean, common_place, cost, legend};
+use super::mean::{Mean, common_place, legend};
 use super::{Content, Exhibit, MISSING, axis_heading, best_of, heading, scored};
 
 /// The number of columns of numbers that fit on a page, and the number of tasks in a table.
@@ -36,9 +36,17 @@ fn caption(study: &Study, grid: &Grid, methods: &[(&String, &Method)]) -> String
     let Grid { tasks, tuning, .. } = grid;
     let means = methods.iter().flat_map(|(_, method)| method.means.values());
     let means: Vec<Mean> = means.copied().collect();
+    let metric = if has_one_direction(grid) {
+        heading(&tuning.metric)
+    } else {
+        format!(
+            "{} (↑: higher is better; ↓: lower is better)",
+            tuning.metric.column
+        )
+    };
     let mut text = format!(
         "{} on each task. {} The best result of each task is bold.",
-        scored(study, &heading(&tuning.metric)),
+        scored(study, &metric),
         legend(study, &means, "± half the width of its"),
     );
     if means.len() < methods.len() * tasks.len() {
@@ -54,6 +62,13 @@ fn caption(study: &Study, grid: &Grid, methods: &[(&String, &Method)]) -> String
     text
 }
 
+fn has_one_direction(grid: &Grid) -> bool {
+    let usual = grid.tuning.metric.higher_is_better;
+    grid.tasks
+        .iter()
+        .all(|task| grid.is_higher_better(task) == usual)
+}
+
 fn table(grid: &Grid, methods: &[(&String, &Method)], is_tall: bool) -> Content {
     let line = |first: String, cell: &dyn Fn(&String, &Method) -> Option<String>| -> Vec<String> {
         let cells = methods
@@ -67,10 +82,17 @@ fn table(grid: &Grid, methods: &[(&String, &Method)], is_tall: bool) -> Content 
         axis_heading(&grid.axis, "task")
     };
     let mut rows = vec![line(corner, &|name, _| Some(name.clone()))];
-    let mut bold = BTreeSet::new();
+    let (mut bold, has_one_direction) = (BTreeSet::new(), has_one_direction(grid));
     for task in grid.tasks.iter().take(MAX_TASKS) {
         let mean = |method: &Method| method.means.get(task).copied();
-        let cost = |method: &Method| cost(&grid.tuning.metric, mean(method));
+        let is_higher = grid.is_higher_better(task);
+        let name = match is_higher {
+            _ if has_one_direction => task.to_string(),
+            true => format!("{task} ↑"),
+            false => format!("{task} ↓"),
+        };
+        let cost =
+            |method: &Method| mean(method).map_or(f64::INFINITY, |mean| mean.cost(is_higher));
         let best = grid.methods.iter().map(cost).fold(f64::MAX, f64::min);
         // Equal means may differ by the rounding error of their sums.
         let is_best = |method: &Method| cost(method) - best <= 1e-12 * best.abs();
@@ -85,7 +107,7 @@ fn table(grid: &Grid, methods: &[(&String, &Method)], is_tall: bool) -> Content 
             });
         }
         let place = common_place(grid.methods.iter().filter_map(mean));
-        rows.push(line(task.to_string(), &|_, method| {
+        rows.push(line(name, &|_, method| {
             Some(mean(method)?.with_half_width(place))
         }));
     }

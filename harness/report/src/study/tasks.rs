@@ -134,7 +134,11 @@ impl Tasks {
                 bold: BTreeSet::new(),
                 has_footer: false,
             };
-            exhibits.push(Exhibit::new("aggregates", caption + scale, content));
+            exhibits.push(Exhibit::new(
+                "aggregates",
+                caption + scale + &self.grid.tuning_note(),
+                content,
+            ));
             exhibits.extend([self.diagram(ranks), self.iqm_chart(study)]);
             exhibits.extend(self.profiles(study, results));
         }
@@ -155,7 +159,7 @@ impl Tasks {
         );
         let caption = format!(
             "Mean ranks on {}; 1 is best. Friedman's test gives p = {}. Bars join methods that {} at the 5 % level. \
-             These tests cover new tasks.",
+             These tests cover new tasks.{}",
             self.shared_tasks(),
             significant(ranks.p_value.max(f64::MIN_POSITIVE), 2),
             if ranks.differ() {
@@ -163,6 +167,7 @@ impl Tasks {
             } else {
                 "it does not separate"
             },
+            self.grid.tuning_note(),
         );
         Exhibit::new("ranks", caption, Content::Sketch(sketch))
     }

@@ -1,7 +1,7 @@
 //! A study's tables, laid out for a paper with one or two columns.
 //!
 //! A table that is wider than a column spans both. One that is wider than the page is split, so that its text stays at
-//! about 8 pt.
+//! 7 to 8 pt.
 
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
@@ -9,9 +9,10 @@ use std::fmt::Write as _;
 use super::caption;
 use super::text::escape;
 
-/// The usual widths of a column and of the page in a two-column paper, in points. The second allows for 5 % of scaling.
+/// The usual widths of a column and of the page in a two-column paper, in points. The second allows for
+/// scaling the text down to about 7 pt.
 const COLUMN_WIDTH: f64 = 235.0;
-const PAGE_WIDTH: f64 = 510.0;
+const PAGE_WIDTH: f64 = 535.0;
 /// The space on each side of a cell, in points.
 const PADDING: f64 = 3.0;
 const ROWS_PER_FLOAT: usize = 55;
@@ -154,9 +155,15 @@ impl Fitted<'_> {
     }
 }
 
-/// Splits `0.91 ± 0.02`, unless a power of ten applies to both numbers.
+/// Splits `0.91 ± 0.02` into `0.91` and `.02`, unless a power of ten applies to both numbers.
 fn halves(cell: &str) -> Option<(&str, &str)> {
-    cell.split_once(" ± ").filter(|_| !cell.starts_with('('))
+    let (mean, half) = cell.split_once(" ± ").filter(|_| !cell.starts_with('('))?;
+    Some((
+        mean,
+        half.strip_prefix('0')
+            .filter(|rest| rest.starts_with('.'))
+            .unwrap_or(half),
+    ))
 }
 
 /// Estimates the width of a text in points, in Computer Modern at 8 pt.

@@ -44,7 +44,7 @@ impl Document {
                 Content::Plot(plot) => self.plot(&id, &LinePlot::of_figure(text, *plot)),
             }
         }
-        let notes = summary.notes();
+        let notes = summary.notes_with(usize::MAX);
         if !notes.is_empty() {
             let items = notes
                 .iter()

@@ -15,7 +15,7 @@ const MATHEMATICS: &str = "\
     Ω\\Omega −- ±\\pm ×\\times ÷\\div ·\\cdot ∘\\circ ≈\\approx ≠\\neq ≤\\leq ≥\\geq ≪\\ll ≫\\gg ∼\\sim \
     ∝\\propto ∞\\infty ∂\\partial ∇\\nabla √\\surd ∑\\sum ∏\\prod ∫\\int ∮\\oint ∈\\in ∉\\notin ⊂\\subset \
     ⊥\\perp ⊗\\otimes ⊙\\odot ∠\\angle ‖\\Vert ⟨\\langle ⟩\\rangle ⌈\\lceil ⌉\\rceil ⌊\\lfloor ⌋\\rfloor \
-    ←\\leftarrow →\\rightarrow ⇒\\Rightarrow ↦\\mapsto ℓ\\ell ℝ\\mathbb{R} ℕ\\mathbb{N} 𝔼\\mathbb{E} \
+    ↑\\uparrow ↓\\downarrow ←\\leftarrow →\\rightarrow ⇒\\Rightarrow ↦\\mapsto ℓ\\ell ℝ\\mathbb{R} ℕ\\mathbb{N} 𝔼\\mathbb{E} \
     ′{}' ″{}'' ‴{}''' °{}^\\circ ½\\frac12 ⅓\\frac13 ⅔\\frac23 ¼\\frac14 ¾\\frac34 ⅛\\frac18 ḡ\\bar{g}";
 
 /// Letters below U+017F that the T1 font encoding lacks.

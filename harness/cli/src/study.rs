@@ -40,7 +40,7 @@ pub(crate) fn lines(results: &Results<'_>) -> Vec<String> {
 }
 
 /// Cuts a note's list of runs, which would push the verdicts off the screen.
-fn shortened(note: String) -> String {
+pub(crate) fn shortened(note: String) -> String {
     let list = note.find(": ").unwrap_or(note.len());
     match note[list..].match_indices("; ").nth(MAX_NAMED - 1) {
         Some((end, _)) => format!("{}; the report names more.", &note[..list + end]),

@@ -6,6 +6,8 @@ Exits with 1 if a curve differs.
 from __future__ import annotations
 
 import csv
+import logging
+import os
 import random
 import subprocess
 import sys
@@ -86,7 +88,9 @@ def ours(program: str, folder: Path) -> Curves:
     (folder / "paper.toml").write_text(MANIFEST)
     export = [program, "--root", str(folder), "export", "study", str(folder / "export"), "--format", "csv", "--quiet"]
     subprocess.run(export, check=True, stdout=subprocess.DEVNULL)
-    cells, values = (csv.DictReader((folder / f"export/{name}.csv").read_text().splitlines()) for name in ["cells", "values"])
+    cells, values = (
+        csv.DictReader((folder / f"export/{name}.csv").read_text().splitlines()) for name in ["cells", "values"]
+    )
     names = {row["cell"]: row["axis.name"] for row in cells}
     curves: Curves = defaultdict(list)
     for row in values:
@@ -95,6 +99,9 @@ def ours(program: str, folder: Path) -> Curves:
 
 
 def main() -> None:
+    # Both readers warn about every restart or damaged file.
+    logging.disable(logging.WARNING)
+    os.environ["RUST_LOG"] = "error"
     rng, differences = random.Random(0), 0
     for reader in [with_accumulator, with_data_server]:
         with tempfile.TemporaryDirectory() as folder:

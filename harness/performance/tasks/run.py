@@ -49,6 +49,14 @@ def benchmark(
     return pd.DataFrame(rows, columns=["method", "lr", "task", "seed", "loss"])
 
 
+def without_worst(rng: np.random.Generator, blank: int) -> pd.DataFrame:
+    """Returns equal methods on 24 tasks, of which a lacks those where it is furthest behind."""
+    table = benchmark(rng, tasks=24, seeds=1, decades=0)
+    losses = table.pivot(index="task", columns="method", values="loss")
+    worst = (losses["a"] - losses["b"]).nlargest(blank).index
+    return table[(table.method == "b") | ~table.task.isin(worst)]
+
+
 def cross_validation(rng: np.random.Generator, signal: float = 1.0) -> pd.DataFrame:
     """Returns the errors of two nearest-mean classifiers, each on its own feature, under 10 × 5-fold validation."""
     labels = np.arange(100) % 2
@@ -67,6 +75,8 @@ NO_DIFFERENCE: dict[str, Simulation] = {
     "12 tasks": benchmark,
     "6 tasks, one seed": partial(benchmark, tasks=6, seeds=1),
     "a lacks the hardest 8 of 16 tasks": partial(benchmark, tasks=16, missing=8),
+    "a lacks its worst 3 of 24 tasks": partial(without_worst, blank=3),
+    "a lacks its worst 6 of 24 tasks": partial(without_worst, blank=6),
     "12 tasks, best of five settings against one": partial(benchmark, settings=(5, 1)),
     "The same with one seed": partial(benchmark, settings=(5, 1), seeds=1),
     "4 fixed tasks": partial(benchmark, tasks=4, interaction=0),
@@ -95,10 +105,10 @@ def report(program: str, table: pd.DataFrame, keys: str) -> Iterator[Path]:
         yield Path(folder, "reports/quick/study")
 
 
-def ours(program: str, trials: list[pd.DataFrame]) -> list[bool]:
+def ours(program: str, trials: list[pd.DataFrame], scale: str) -> list[bool]:
     """Judges each trial as one part of a claim, which is met as a claim would be."""
     table = pd.concat(trial.assign(trial=index) for index, trial in enumerate(trials))
-    role = 'folds = "fold"' if "fold" in table else 'tasks = "task"'
+    role = 'folds = "fold"' if "fold" in table else f'tasks = "task"\n{scale}'
     keys = f'axes = ["trial", "method", "lr"]\n{role}\n[[claim]]\ntest = "a beats b"\ntune = "lr"\n'
     with report(program, table, keys) as folder:
         parts = json.loads((folder / "claims.json").read_text())["claims"][0]["parts"]
@@ -148,7 +158,7 @@ def percent(outcomes: list[bool]) -> str:
 
 def verdicts(program: str, title: str, simulations: dict[str, Simulation]) -> float:
     """Prints how often each tool finds that a beats b, and returns our highest rate."""
-    print(f"| {title} | Ours | SciPy | autorank | rliable |\n|---|--:|--:|--:|--:|")
+    print(f"| {title} | Relative | Undeclared | SciPy | autorank | rliable |\n|---|--:|--:|--:|--:|--:|")
     highest = 0.0
     for name, simulate in simulations.items():
         rng = np.random.default_rng(0)
@@ -161,9 +171,9 @@ def verdicts(program: str, title: str, simulations: dict[str, Simulation]) -> fl
             losses = [tuned(trial) for trial in trials]
             tools = [(wilcoxon, TRIALS), (with_autorank, PEER_TRIALS), (with_rliable, PEER_TRIALS)]
             others = [percent([tool(one) for one in losses[:count]]) for tool, count in tools]
-        met = ours(program, trials)
-        highest = max(highest, float(np.mean(met)))
-        print("|", " | ".join([name, percent(met), *others]), "|", flush=True)
+        met = [ours(program, trials, scale) for scale in ['differences = "relative"', ""]]
+        highest = max(highest, float(np.mean(met, axis=1).max()))
+        print("|", " | ".join([name, *map(percent, met), *others]), "|", flush=True)
     print()
     return highest
 

@@ -15,7 +15,7 @@ const BOOKKEEPING: &str = "state status notes note remarks comment comments user
 // Words within names.
 const INCIDENTAL: &str = "timestamp utc date datetime uri dir mlflow std stdev sd stderr";
 const COSTS: &str = "time runtime walltime duration seconds elapsed latency memory";
-const LOWER: &str = "loss losses logloss brier error errors err mse rmse mae mape smape nll perplexity ppl bpc bpb wer \
+const LOWER: &str = "loss losses logloss brier error errors err mse rmse mae mape smape mase rmsle wql crps nll perplexity ppl bpc bpb wer \
     cer fid ece regret gap cost residual deviance suboptimality risk";
 const HIGHER: &str = "accuracy acc acc1 acc5 balacc top1 top5 f1 auc auroc precision recall score reward rewards rew \
     return returns bleu rouge iou miou dice psnr ssim map mrr ndcg r2 mcc ari nmi success correct fitness likelihood elbo";

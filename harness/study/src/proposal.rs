@@ -5,6 +5,7 @@ mod members;
 mod redundant;
 mod roles;
 mod steps;
+mod tasks;
 mod wide;
 
 use std::path::Path;
@@ -37,6 +38,10 @@ pub struct Proposal {
     pub unused: Vec<String>,
     /// The axis of datasets.
     pub tasks: Option<String>,
+    /// Whether differences across tasks are relative, rather than absolute.
+    pub is_relative: bool,
+    /// For each metric, the tasks on which it has the opposite direction.
+    pub reversed: Vec<(String, Vec<Value>)>,
     /// The column of cross-validation folds.
     pub folds: Option<String>,
     /// The pattern of a wide table's columns.
@@ -78,11 +83,17 @@ impl Proposal {
             rest.retain(|candidate| wide.allows_metric(&candidate.column.name));
         }
         proposal.choose_metrics(&columns, rest)?;
+        if let Some(wide) = &wide {
+            wide.choose_tasks(&mut proposal);
+        }
+        let directions = proposal.choose_directions(&columns);
+        proposal.is_relative = proposal.has_relative_scale(&columns);
         let names = columns.all.iter().map(|column| &column.name);
         proposal.unused = names.filter(|name| !proposal.uses(name)).cloned().collect();
         if let Some(wide) = wide {
-            wide.complete(&mut proposal);
+            wide.ignore_others(&mut proposal, directions);
         }
+        proposal.doubt_directions();
         proposal.notes = Table::new(&columns, proposal.study())?.imported.notes;
         Ok(proposal)
     }
@@ -115,6 +126,7 @@ impl Proposal {
             .collect();
         study.metrics = self.metrics.iter().map(|metric| field(&metric.0)).collect();
         (study.seed, study.step) = (self.seed.clone(), self.step.clone());
+        study.folds.clone_from(&self.folds);
         study
     }
 
@@ -187,6 +199,11 @@ impl Proposal {
             .iter()
             .map(|metric| (metric.column.name.clone(), metric.direction()))
             .collect();
+        Ok(())
+    }
+
+    /// Marks the metrics whose direction is only assumed.
+    fn doubt_directions(&mut self) {
         let unknown = self.metrics.iter().filter(|metric| metric.1.is_none());
         let unknown: Vec<&str> = unknown.map(|metric| metric.0.as_str()).collect();
         if !unknown.is_empty() {
@@ -195,7 +212,6 @@ impl Proposal {
                 "Higher values of {names} are assumed to be better (metrics)."
             ));
         }
-        Ok(())
     }
 }
 

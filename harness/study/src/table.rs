@@ -152,6 +152,18 @@ impl Table {
         }
         table.rank_steps();
         table.imported.unused_folds = table.unused_folds(columns);
+        let is_used = |name: &str| {
+            table.identifies_runs(name)
+                || table.study.step.as_deref() == Some(name)
+                || table
+                    .study
+                    .metrics
+                    .iter()
+                    .any(|metric| metric.column == name)
+                || states.is_some_and(|states| states.name == name)
+        };
+        let names = columns.all.iter().map(|column| &column.name);
+        table.imported.unused_columns = names.filter(|name| !is_used(name)).cloned().collect();
         let notes = Notes {
             table: &table,
             columns,
@@ -326,7 +338,7 @@ impl Table {
     }
 }
 
-fn runs(rows: &[Row]) -> impl Iterator<Item = &[Row]> {
+fn runs(rows: &[Row]) -> impl Iterator<Item = &[Row]> + Clone {
     rows.chunk_by(|a, b| (a.setting, a.replicate) == (b.setting, b.replicate))
 }
 

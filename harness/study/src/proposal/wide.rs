@@ -137,22 +137,28 @@ impl Wide {
         self.pattern == SEARCH || column == self.metric
     }
 
-    /// Completes a proposal whose roles have been chosen.
-    pub(super) fn complete(self, proposal: &mut Proposal) {
+    /// Takes the rows as tasks, unless another column names them.
+    pub(super) fn choose_tasks(&self, proposal: &mut Proposal) {
+        if proposal.tasks.is_none() && proposal.axes.len() > 1 {
+            let is_axis = |label: &String| proposal.axes.iter().any(|axis| axis.0 == *label);
+            proposal.tasks = self.label.clone().filter(is_axis);
+        }
+    }
+
+    /// Lists the columns that match the pattern but have no role. That of `directions` has been read already.
+    pub(super) fn ignore_others(self, proposal: &mut Proposal, directions: Option<&str>) {
         let pattern = Pattern::new(&self.pattern);
         let is_ignored =
             |name: &String| !proposal.uses(name) && !pattern.matches(name, &[]).is_empty();
         proposal.ignore = self.others.into_iter().filter(is_ignored).collect();
-        if !proposal.ignore.is_empty() {
-            proposal.unconfirmed.push(format!(
-                "These columns are not compared: {} (ignore).",
-                proposal.ignore.join(", ")
-            ));
-        }
-        if proposal.tasks.is_none() && proposal.axes.len() > 1 {
-            proposal.tasks = self
-                .label
-                .filter(|label| proposal.axes.iter().any(|axis| axis.0 == *label));
-        }
+        let doubtful = proposal
+            .ignore
+            .iter()
+            .filter(|name| Some(name.as_str()) != directions);
+        let names = listed(doubtful.cloned(), 20, ", ");
+        proposal.unconfirmed.extend(
+            (!names.is_empty())
+                .then(|| format!("These columns are not compared: {names} (ignore).")),
+        );
     }
 }

@@ -10,6 +10,8 @@ use crate::listed;
 
 /// The number of runs that one note names.
 const MAX_NAMED: usize = 50;
+/// Beyond this number, runs that lack a metric are counted by setting.
+const FEW: usize = 10;
 
 /// A table, with what its notes need to name a run.
 pub(super) struct Notes<'a> {
@@ -139,6 +141,24 @@ impl Notes<'_> {
     fn lacking(&self, metric: &str, values: &[Option<f64>]) -> [Option<String>; 2] {
         let Table { rows, study, .. } = self.table;
         let lacking = runs(rows).filter(|run| count(run, values) == 0);
+        let mut names: Vec<String> = lacking
+            .clone()
+            .take(FEW + 1)
+            .map(|run| self.name(&run[0]))
+            .collect();
+        if names.len() > FEW {
+            let folds = Vec::from_iter(study.fold_axis().map(|axis| axis.name.clone()));
+            let mut counts = BTreeMap::<Axes, usize>::new();
+            for run in lacking {
+                *counts
+                    .entry(self.points[run[0].setting as usize].without(&folds))
+                    .or_default() += 1;
+            }
+            names = counts
+                .iter()
+                .map(|(point, count)| format!("{count} of {point}"))
+                .collect();
+        }
         // With steps, a metric need not be logged in every row.
         let partial = runs(rows)
             .filter(|run| study.step.is_none() && (1..run.len()).contains(&count(run, values)));
@@ -153,7 +173,7 @@ impl Notes<'_> {
         [
             note(
                 &format!("Runs with missing {metric} are left out of that metric"),
-                lacking.map(|run| self.name(&run[0])),
+                names.into_iter(),
             ),
             note(&format!("Some rows of a run lack {metric}"), partial),
         ]

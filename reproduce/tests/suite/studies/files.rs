@@ -115,7 +115,10 @@ fn a_restart_discards_the_earlier_attempt() {
         ("rerun/events.out.tfevents.2", RERUN),
         ("versions/version_9/events.out.tfevents.1", EVENTS),
         ("versions/version_10/events.out.tfevents.2", RERUN),
-        ("zeros/events.out.tfevents.1", &format!("{EVENTS}{}", "00".repeat(50))),
+        (
+            "zeros/events.out.tfevents.1",
+            &format!("{EVENTS}{}", "00".repeat(50)),
+        ),
     ] {
         write(&folder, &format!("tb/{file}"), &decoded(events));
     }
@@ -136,14 +139,25 @@ fn a_restart_discards_the_earlier_attempt() {
 fn the_results_of_add_hparams_form_one_metric_and_leave_curves_alone() {
     let folder = empty_folder();
     for (seed, time) in [(0, "1700000050.25"), (1, "1700000150.5")] {
-        write(&folder, &format!("tb/a_{seed}/events.out.tfevents.1"), &decoded(EVENTS));
-        write(&folder, &format!("tb/a_{seed}/{time}/events.out.tfevents.2"), &decoded(HPARAMS));
+        write(
+            &folder,
+            &format!("tb/a_{seed}/events.out.tfevents.1"),
+            &decoded(EVENTS),
+        );
+        write(
+            &folder,
+            &format!("tb/a_{seed}/{time}/events.out.tfevents.2"),
+            &decoded(HPARAMS),
+        );
     }
     folder.succeed(&["new", "study", "--results", "tb/{method}_{seed}"]);
     edit(&folder, ", \"hparams/val/loss\" = \"lower\"", "");
     assert_contains(
         &page(&folder),
-        &["| 2 | 0.8750 | 0.2500 |", "not used: hparams/val/loss, samples."],
+        &[
+            "| 2 | 0.8750 | 0.2500 |",
+            "not used: hparams/val/loss, samples.",
+        ],
     );
 }
 
@@ -152,16 +166,26 @@ fn a_file_with_fewer_columns_of_seeds_lacks_no_runs() {
     let folder = empty_folder();
     for (method, level, seeds) in [("a", 90, 3), ("b", 80, 10), ("c", 70, 10)] {
         let row = |first: String, cell: &dyn Fn(usize) -> String| {
-            format!("{first},{}\n", Vec::from_iter((0..seeds).map(cell)).join(","))
+            format!(
+                "{first},{}\n",
+                Vec::from_iter((0..seeds).map(cell)).join(",")
+            )
         };
         let mut text = row("folds:".to_owned(), &|seed| seed.to_string());
-        text.extend((0..8).map(|task| row(format!("d{task}"), &|seed| format!("{level}.{}", (seed + task * level) % 9))));
+        text.extend((0..8).map(|task| {
+            row(format!("d{task}"), &|seed| {
+                format!("{level}.{}", (seed + task * level) % 9)
+            })
+        }));
         write(&folder, &format!("all/{method}.csv"), text.as_bytes());
     }
     folder.succeed(&["new", "study", "--results", "all/{method}.csv"]);
     edit(&folder, CLAIM.0, CLAIM.1);
     let page = page(&folder);
-    assert_contains(&page, &["hold? Yes", "| task | a | b | c |", "Mean of 3 to 10 runs"]);
+    assert_contains(
+        &page,
+        &["hold? Yes", "| task | a | b | c |", "Mean of 3 to 10 runs"],
+    );
     assert!(!page.to_lowercase().contains("missing"), "{page}");
 }
 

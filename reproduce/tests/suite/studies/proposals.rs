@@ -169,11 +169,33 @@ fn a_column_per_method_is_compared() {
 
 #[test]
 fn the_values_of_a_column_decide_whether_it_is_a_method() {
-    for method in ["N-BEATS", "TimeMixer", "MAE", "LR", "NB", "T5", "DATE", "Rank-SVM"] {
-        let rows = (1..9).map(|row| format!("d{row},{row}0,0.{row}7,0.{row}5,0.00{row},0.{row}1,{row}2.5\n"));
-        let text = format!("dataset,classes,a,b,b_std,{method},time\n{}", rows.collect::<String>());
-        let page = assert_proposes(&text, &["ignore = [\"classes\", \"b_std\", \"time\"]", "unconfirmed"]);
-        assert_contains(&page, &[&format!("| a | b | {method} |"), "not used: classes, b\\_std, time."]);
+    for method in [
+        "N-BEATS",
+        "TimeMixer",
+        "MAE",
+        "LR",
+        "NB",
+        "T5",
+        "DATE",
+        "Rank-SVM",
+    ] {
+        let rows = (1..9)
+            .map(|row| format!("d{row},{row}0,0.{row}7,0.{row}5,0.00{row},0.{row}1,{row}2.5\n"));
+        let text = format!(
+            "dataset,classes,a,b,b_std,{method},time\n{}",
+            rows.collect::<String>()
+        );
+        let page = assert_proposes(
+            &text,
+            &["ignore = [\"classes\", \"b_std\", \"time\"]", "unconfirmed"],
+        );
+        assert_contains(
+            &page,
+            &[
+                &format!("| a | b | {method} |"),
+                "not used: classes, b\\_std, time.",
+            ],
+        );
     }
 }
 
@@ -183,16 +205,28 @@ fn a_cell_that_ran_out_of_memory_is_a_missing_run() {
         "method,Cora,Actor,products\nGCN,81.5,30.3,75.6\nOurs,84.1,35.2,OOM\n",
         &["columns = \"{task}\"", "unconfirmed"],
     );
-    assert_contains(&page, &["| products | – | **75.6** |", "OOM for products (line 3)"]);
+    assert_contains(
+        &page,
+        &["| products | – | **75.6** |", "OOM for products (line 3)"],
+    );
 }
 
 #[test]
 fn a_column_that_describes_single_runs_is_no_setting() {
     let keys = ["axes = [\"method\"]", "unconfirmed"];
-    assert_proposes(&table("method,seed,acc,param_count", "M,S,Y,9YS", 5, 1), &keys);
-    for (header, row) in [("method,seed,acc,remark", "M,S,Y,"), ("method,acc,remark", "M,Y,")] {
+    assert_proposes(
+        &table("method,seed,acc,param_count", "M,S,Y,9YS", 5, 1),
+        &keys,
+    );
+    for (header, row) in [
+        ("method,seed,acc,remark", "M,S,Y,"),
+        ("method,acc,remark", "M,Y,"),
+    ] {
         let text = table(header, row, 5, 1).replacen(",\n", ",rerun after a crash\n", 1);
-        assert_contains(&assert_proposes(&text, &keys), &["| a | 5 |", "not used: remark."]);
+        assert_contains(
+            &assert_proposes(&text, &keys),
+            &["| a | 5 |", "not used: remark."],
+        );
     }
 }
 
@@ -203,8 +237,15 @@ fn each_task_takes_its_direction_from_a_column() {
         _ => format!("rmse,d{task},a,{task}.9\nrmse,d{task},b,{task}.1\n"),
     });
     let text = format!("metric,dataset,method,score\n{}", rows.collect::<String>());
-    let keys = ["axes = [\"dataset\", \"method\"]", "score = \"lower\"", "reversed.score = [\"d1\", \"d2\"]"];
-    assert_contains(&assert_proposes(&text, &keys), &["| b | 1.00 | 1", "| d1 ↑ | **0.85** | 0.80 |"]);
+    let keys = [
+        "axes = [\"dataset\", \"method\"]",
+        "score = \"lower\"",
+        "reversed.score = [\"d1\", \"d2\"]",
+    ];
+    assert_contains(
+        &assert_proposes(&text, &keys),
+        &["| b | 1.00 | 1", "| d1 ↑ | **0.85** | 0.80 |"],
+    );
     let folder = imported(&text);
     edit(&folder, CLAIM.0, CLAIM.1);
     assert_contains(&page(&folder), &["hold? No", "better on 0 and worse on 12"]);
@@ -218,7 +259,12 @@ fn differences_are_relative_only_between_scales_of_one_sign() {
         ("loss", "1.SeT", "relative"),
         ("reward", "SeT", "absolute"),
     ] {
-        let text = table(&format!("method,dataset,seed,{metric}"), &format!("M,dT,S,{value}"), 3, 4);
+        let text = table(
+            &format!("method,dataset,seed,{metric}"),
+            &format!("M,dT,S,{value}"),
+            3,
+            4,
+        );
         assert_proposes(&text, &[&format!("differences = \"{scale}\"")]);
     }
 }

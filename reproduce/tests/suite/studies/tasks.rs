@@ -158,23 +158,38 @@ fn numbers_follow_their_intervals_and_notes_follow_the_results() {
     let mut table = "method,task,seed,score,host\n".to_owned();
     for (task, seed) in (0..24).map(|index| (index / 3, index % 3)) {
         let (base, lead) = (137_500 + 2500 * seed, 10 << task);
-        writeln!(table, "a,t{task},{seed},{},x\nb,t{task},{seed},{base},x", base + lead).expect("a string");
+        writeln!(
+            table,
+            "a,t{task},{seed},{},x\nb,t{task},{seed},{base},x",
+            base + lead
+        )
+        .expect("a string");
     }
     let page = page(&imported(&table, &format!("seed = \"seed\"\n{TASKS}")));
-    assert_contains(&page, &["[0.014, ", "| 140000 ± 6200 |", "Mean of 3 runs ± half"]);
+    assert_contains(
+        &page,
+        &["[0.014, ", "| 140000 ± 6000 |", "Mean of 3 runs ± half"],
+    );
     assert!(page.find("## Results") < page.find("not used: host."));
 }
 
 #[test]
 fn a_table_of_single_runs_promises_no_interval() {
     let mut table = ",a,b,c,d,e,f,g,h\n".to_owned();
-    table.extend((1..10).map(|task| format!("dataset-{task}{}\n", format!(",0.{task}01").repeat(8))));
+    table.extend(
+        (1..10).map(|task| format!("dataset-{task}{}\n", format!(",0.{task}01").repeat(8))),
+    );
     let keys = TASKS.replace("\"task\"", "\"column 1\"");
     let folder = imported(&table, &format!("columns = \"{{method}}\"\n{keys}"));
     export_latex(&folder);
     assert_contains(
         &read(&folder, "tex/tables/tasks.tex"),
-        &["task & a & b", "0.101}", "has no confidence interval", "\\midrule\nmean rank"],
+        &[
+            "task & a & b",
+            "0.101}",
+            "has no confidence interval",
+            "\\midrule\nmean rank",
+        ],
     );
     assert!(!read(&folder, "tex/tables/claims.tex").contains("size quick"));
 }
@@ -185,11 +200,18 @@ fn luck_in_tuning_does_not_reach_the_ranks() {
     for task in 0..20 {
         writeln!(table, "b,0,t{task},{}", 1 + task % 2 * 2).expect("a string");
         // A different setting is lucky on each task.
-        table.extend((0..5).map(|lr| format!("a,{lr},t{task},{}\n", if lr == task % 5 { 9 } else { 2 })));
+        table.extend(
+            (0..5).map(|lr| format!("a,{lr},t{task},{}\n", if lr == task % 5 { 9 } else { 2 })),
+        );
     }
     let keys = TASKS.replace("\"method\"", "[\"method\", \"lr\"]") + "tune = \"lr\"";
     assert_contains(
         &page(&imported(&table, &keys)),
-        &["hold? Undecided", "| a | 1.50 |", "gives p = 1.", "held out from the tuning of lr"],
+        &[
+            "hold? Undecided",
+            "| a | 1.50 |",
+            "gives p = 1.",
+            "held out from the tuning of lr",
+        ],
     );
 }

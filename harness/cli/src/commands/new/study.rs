@@ -14,6 +14,7 @@ use crate::args::NewArguments;
 use crate::exit::Status;
 use crate::output;
 use crate::session::Session;
+use crate::study::shortened;
 
 /// The number of values or columns that one line of the message lists.
 const MAX_LISTED: usize = 8;
@@ -140,7 +141,12 @@ fn table(file: &str) -> Result<Draft> {
         None => format!("{} reaches NUMBER", quoted(&proposal.metrics[0].0)),
     };
     let mut lines = vec![output::columns(&choices(&proposal)).trim_end().to_owned()];
-    lines.extend(proposal.notes.iter().map(|note| output::wrapped(note)));
+    lines.extend(
+        proposal
+            .notes
+            .iter()
+            .map(|note| output::wrapped(&shortened(note.clone()))),
+    );
     let doubts = proposal.unconfirmed.iter();
     lines.extend(doubts.map(|doubt| output::wrapped(&format!("Unconfirmed: {doubt}"))));
     lines.push("Check these choices".to_owned());
@@ -185,6 +191,7 @@ fn table_keys(file: &str, proposal: &Proposal) -> Vec<String> {
         "metrics = {{ {} }}",
         directions.collect::<Vec<_>>().join(", ")
     ));
+    keys.extend(task_keys(proposal));
     keys.extend(
         proposal
             .validation
@@ -208,6 +215,34 @@ fn table_keys(file: &str, proposal: &Proposal) -> Vec<String> {
         keys.push("]".to_owned());
     }
     keys
+}
+
+/// Returns the lines that say how tasks are compared.
+fn task_keys(proposal: &Proposal) -> Vec<String> {
+    let reversed = proposal.reversed.iter().map(|(metric, tasks)| {
+        let tasks: Vec<String> = tasks
+            .iter()
+            .map(|task| json!(task.to_string()).to_string())
+            .collect();
+        format!(
+            "reversed.{} = [{}]  # the tasks with the opposite direction",
+            key(metric),
+            tasks.join(", ")
+        )
+    });
+    let scale = proposal.tasks.as_ref().map(|_| {
+        let (scale, meaning) = differences(proposal);
+        format!("differences = \"{scale}\"  # {meaning}")
+    });
+    reversed.chain(scale).collect()
+}
+
+const fn differences(proposal: &Proposal) -> (&'static str, &'static str) {
+    if proposal.is_relative {
+        ("relative", "in percent of each task's scores")
+    } else {
+        ("absolute", "in the metric's units, on every task")
+    }
 }
 
 /// Lists what was chosen.
@@ -238,6 +273,16 @@ fn choices(proposal: &Proposal) -> Vec<Vec<String>> {
             &format!("{name}: {} is better{doubt}", better(*higher)),
         ));
     }
+    for (metric, tasks) in &proposal.reversed {
+        rows.push(row("reversed", &format!("{metric} on {}", listed(tasks))));
+    }
+    let (scale, meaning) = differences(proposal);
+    rows.extend(
+        proposal
+            .tasks
+            .as_ref()
+            .map(|_| row("differences", &format!("{scale}: {meaning}"))),
+    );
     rows.extend(proposal.validation.iter().map(|(metric, has_curves)| {
         let what = if *has_curves {
             "steps and settings"

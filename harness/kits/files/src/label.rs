@@ -34,6 +34,12 @@ pub(crate) fn has_label_hint(column: &Column) -> bool {
         .any(|part| LABEL_HINTS.contains(&part.as_str()))
 }
 
+/// Returns whether a column's name suggests a feature that has two values, as labels do.
+pub(crate) fn is_attribute(column: &Column) -> bool {
+    let parts = name_parts(column.name.as_deref().unwrap_or_default());
+    parts.iter().any(|part| part == "sex" || part == "gender")
+}
+
 /// Returns the indices of the columns that could hold the labels, the likeliest first. A single
 /// index is certain enough to use without asking.
 pub(crate) fn candidates(columns: &[Column]) -> Vec<usize> {
@@ -121,7 +127,7 @@ pub(crate) fn are_labels_first(columns: &[Column], max_classes: usize) -> bool {
         let parts = name_parts(column.name.as_deref().unwrap_or_default());
         parts.iter().any(|part| names.contains(&part.as_str()))
     };
-    if !fits(first) || has_name(first, &["sex", "gender"]) {
+    if !fits(first) || is_attribute(first) {
         return false;
     }
     if last.distinct(1).is_some() && !fits(last) {

@@ -4,7 +4,9 @@ use harness_cell::user_file::excerpt;
 
 use super::{Levels, Prepared, Preparer, quoted};
 use crate::column::{Column, canonical_value, check_spelling};
-use crate::label::{FEW_CLASSES, ambiguity, are_labels_first, has_label_hint, is_label_name};
+use crate::label::{
+    FEW_CLASSES, ambiguity, are_labels_first, has_label_hint, is_attribute, is_label_name,
+};
 use crate::number::word_marker;
 use crate::obstacles::list;
 
@@ -28,6 +30,9 @@ impl Preparer<'_> {
             let other = outer_columns.find(|index| fits(index, FEW_CLASSES));
             candidates.splice(0..0, other);
         }
+        if is_guess {
+            self.suggest_inner(&mut candidates, max_classes);
+        }
         let last = self.columns.len() - 1;
         let is_last_or_open = candidates.len() > 1 || candidates[0] == last;
         if is_guess && is_last_or_open && are_labels_first(self.columns, max_classes) {
@@ -45,6 +50,25 @@ impl Preparer<'_> {
         let problem = ambiguity(self.columns, &candidates);
         self.obstacles.add(problem, [self.option("label", best)]);
         best
+    }
+
+    /// Puts the columns with a suitable number of classes first, if every candidate is continuous.
+    /// Splitting one of those would leave the real labels among the features.
+    fn suggest_inner(&self, candidates: &mut Vec<usize>, max_classes: usize) {
+        let is_unnamed_measurement = |index: &usize| {
+            let column = &self.columns[*index];
+            column.is_numeric()
+                && is_continuous(column, max_classes)
+                && !has_label_hint(column)
+                && !column.name.as_deref().is_some_and(is_label_name)
+        };
+        if !self.choices.classes.is_empty() || !candidates.iter().all(is_unnamed_measurement) {
+            return;
+        }
+        let fits = |index: &usize| self.columns[*index].distinct(max_classes) >= Some(2);
+        let mut suitable: Vec<usize> = (0..self.columns.len()).filter(fits).collect();
+        suitable.sort_by_key(|index| is_attribute(&self.columns[*index]));
+        candidates.splice(0..0, suitable);
     }
 
     /// Makes the first column the likeliest label. If the table can be read as it is, only adds a note.

@@ -145,6 +145,18 @@ fn a_continuous_target_is_named_and_can_be_split() {
 }
 
 #[test]
+fn a_column_of_two_values_is_suggested_before_a_measurement_is_split() {
+    let text = table("pitch,sex,status,entropy\n", 40, |row| {
+        format!("{}.5,{},{},0.{}", row % 7, row / 20, row % 2, 101 + 7 * row)
+    });
+    let (message, options, prepared) = second_try(&text);
+    assert!(message.contains("`status` (2 values)"), "{message}");
+    assert_eq!(options, "label=status");
+    assert_eq!(prepared.labels, [0, 1].repeat(20));
+    assert_eq!(prepared.features.len(), 3);
+}
+
+#[test]
 fn surplus_classes_and_leading_labels_are_resolved() {
     let text = table("", 30, |row| {
         format!("{},{row}.5,{}.25", [1, 3, 3, 2, 1][row % 5], 90 - row)

@@ -28,6 +28,7 @@ use crate::problems::data::{Data, colours, read};
 use crate::problems::field::Field;
 use crate::problems::logistic::{Label, Logistic, Mean, Sum};
 use crate::problems::points::{MARGIN, Points};
+use crate::problems::table;
 
 /// The choice of features and labels.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
@@ -65,6 +66,7 @@ pub(crate) fn dimension(loss: Loss, data: &Data, samples: Samples) -> Result<usi
     let synthetic = if loss == Loss::Coordinate { 2 } else { 1 };
     let dimension = data.dimension(*samples)?.unwrap_or(synthetic);
     let fits = match loss {
+        _ if *data == Data::Table => loss == Loss::Coordinate,
         Loss::IllConditioned => dimension == 1,
         Loss::Coordinate => dimension > 1 && *data != Data::Clusters,
         Loss::Fitted | Loss::Varied | Loss::Rough => true,
@@ -123,6 +125,7 @@ impl Shared for Setting {
     fn datasets(&self) -> Vec<&'static str> {
         match self.data {
             Data::Photograph(name) => vec![name],
+            Data::Table => vec![table::DATASET],
             _ => Vec::new(),
         }
     }
@@ -135,6 +138,10 @@ impl Shared for Setting {
                 colours.ok_or_else(|| bug("a photograph has pixels"))?
             }
             Data::File(path) => once(read(path, *self.samples).map_err(bug)?),
+            Data::Table => {
+                let points = table::points(setup.dataset(table::DATASET)?, *self.samples);
+                once(points.map_err(bug)?)
+            }
             _ => once(self.draw_points(&mut setup.stream("points")?)),
         };
         let total: f64 = copies.iter().copied().map(f64::from).sum();

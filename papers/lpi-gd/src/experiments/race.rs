@@ -19,6 +19,7 @@ use crate::fast::stochastic::{UNTUNED, checkpoints};
 use crate::problems::axes::{Condition, Degree, Samples};
 use crate::problems::data::Data;
 use crate::problems::points::Points;
+use crate::problems::table;
 
 /// The methods. The prefix `lpi-` means interpolated gradients, `subset-` a random subset of the
 /// same size as the grid, and `coreset-` the means of the data around the nodes.
@@ -116,6 +117,12 @@ impl Race {
         grid("grid-factor", per_axis, dimension, self.degree)
     }
 
+    /// Creates the grid over the features of a user's table, whose last coordinate is the label.
+    fn feature_grid(&self, per_axis: usize, instance: &Instance) -> Result<Grid, CellError> {
+        let features = instance.points.dimension() - 1;
+        Grid::new(per_axis, features, self.degree.size()).map_err(bug)
+    }
+
     /// Returns the weighted nodes of the grid with m nodes per axis, or at most as many other
     /// weighted points.
     fn terms(
@@ -126,12 +133,16 @@ impl Race {
     ) -> Result<(Points, Vec<f64>), CellError> {
         let grid = || Grid::new(per_axis, instance.points.dimension(), self.degree.size());
         Ok(match terms {
+            Terms::Nodes if self.data == Data::Table => {
+                let grid = self.feature_grid(per_axis, instance)?;
+                table::nodes(&grid, &instance.points).ok_or_else(|| bug("a class is empty"))?
+            }
             Terms::Nodes => {
                 let grid = grid().map_err(bug)?;
                 let fixed = cell.shared::<FixedData>()?;
                 let cache = match self.data {
                     Data::Uniform | Data::Clusters => &instance.interpolated,
-                    Data::Photograph(_) | Data::File(_) => &*fixed,
+                    Data::Photograph(_) | Data::File(_) | Data::Table => &*fixed,
                 };
                 (
                     grid.nodes(),
@@ -146,13 +157,13 @@ impl Race {
         })
     }
 
-    /// Returns the weighted points for the m that the axis `grid` selects.
+    /// Returns the m that the axis `grid` selects, and its weighted points.
     fn chosen(
         &self,
         terms: Terms,
         (instance, target): (&Instance, f64),
         cell: &CellContext<'_>,
-    ) -> Result<(Points, Vec<f64>), CellError> {
+    ) -> Result<(usize, (Points, Vec<f64>)), CellError> {
         let finest = self.grid().map_err(bug)?.per_axis;
         if self.grid == Choice::Tuned {
             let coarsest = match terms {
@@ -165,11 +176,11 @@ impl Race {
                 cell.check_stop()?;
                 let (points, weights) = self.terms((terms, size), instance, cell)?;
                 if instance.is_floor_within(0.5 * target, &points, &weights) {
-                    return Ok((points, weights));
+                    return Ok((size, (points, weights)));
                 }
             }
         }
-        self.terms((terms, finest), instance, cell)
+        Ok((finest, self.terms((terms, finest), instance, cell)?))
     }
 
     /// Runs a method on replacement points. Returns its oracle calls, the number of points and
@@ -180,7 +191,14 @@ impl Race {
         (instance, target): (&Instance, f64),
         cell: &CellContext<'_>,
     ) -> Result<(Option<u64>, u64, f64), CellError> {
-        let (points, weights) = self.chosen(terms, (instance, target), cell)?;
+        let (per_axis, (points, weights)) = self.chosen(terms, (instance, target), cell)?;
+        if self.data == Data::Table && matches!(terms, Terms::Nodes) {
+            let grid = self.feature_grid(per_axis, instance)?;
+            cell.scalar(
+                "weights",
+                table::weight_count(&grid, &instance.points) as f64,
+            )?;
+        }
         let (sum, floor) = instance.surrogate(&points, &weights);
         let terms = points.count() as u64;
         // A run can dip below ε before it settles at a higher floor, which must not count as
@@ -233,6 +251,10 @@ impl Experiment for Race {
             (_, Name::Stm) => (instance.exact(Rule::Stm, target, cell)?, all, 0.0),
             _ => (instance.exact(Rule::Gd, target, cell)?, all, 0.0),
         };
+        let interpolates = matches!(self.method.on_surrogate(), Some((_, Terms::Nodes)));
+        if self.data == Data::Table && !interpolates {
+            cell.scalar("weights", 0.0)?;
+        }
         // If SGD did not converge, its budget is a lower bound on the calls that it needs.
         let budget = checkpoints(instance.budget).last().unwrap_or(0);
         let spent = calls.or((self.method == Name::Sgd).then_some(budget));

@@ -6,6 +6,7 @@ use kit_files::axis::{Numbers, numbers};
 use serde::Deserialize;
 
 use crate::problems::points::{MARGIN, MOST_DIMENSION, Points};
+use crate::problems::table;
 
 /// The valid values, for error messages.
 const ALLOWED: &str = "uniform, clusters, china, flower, file:PATH";
@@ -27,6 +28,8 @@ pub(crate) enum Data {
     Photograph(Name),
     /// A table of 1 to 4 columns.
     File(String),
+    /// The table that is given with `--data`, with at most `samples` rows.
+    Table,
 }
 
 impl TryFrom<String> for Data {
@@ -37,6 +40,7 @@ impl TryFrom<String> for Data {
             (Some(path), _) => Self::File(path.to_owned()),
             (_, "uniform") => Self::Uniform,
             (_, "clusters") => Self::Clusters,
+            (_, "table") => Self::Table,
             (_, "china") => Self::Photograph("china"),
             (_, "flower") => Self::Photograph("flower"),
             _ => return Err(format!("`{word}` is unknown; allowed: {ALLOWED}")),
@@ -51,7 +55,7 @@ impl Data {
     /// If the file is not a valid table or `samples` does not match the data.
     pub(crate) fn dimension(&self, samples: u64) -> Result<Option<usize>, AxisError> {
         match self {
-            Self::Uniform | Self::Clusters => Ok(None),
+            Self::Uniform | Self::Clusters | Self::Table => Ok(None),
             Self::Photograph(_) if samples > PIXELS => {
                 let message = format!("{samples} is more than the photograph's {PIXELS} pixels");
                 Err(AxisError::invalid("samples", message))
@@ -71,7 +75,8 @@ impl Data {
     }
 }
 
-/// Refuses a user's photograph unless `samples` covers all of its pixels.
+/// Refuses a user's table with too many features, and a photograph unless `samples` covers all of its
+/// pixels.
 #[derive(Debug, Deserialize)]
 pub(crate) struct DataCheck {
     data: Data,
@@ -80,6 +85,10 @@ pub(crate) struct DataCheck {
 
 impl Experiment for DataCheck {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
+        if self.data == Data::Table {
+            let refusal = table::points(cell.dataset(table::DATASET)?, self.samples).err();
+            return Ok(refusal.map_or(Outcome::Done, |reason| Outcome::Skipped { reason }));
+        }
         let Data::Photograph(name) = self.data else {
             return Ok(Outcome::Done);
         };

@@ -6,6 +6,7 @@ pub(crate) mod field;
 pub(crate) mod logistic;
 pub(crate) mod points;
 pub(crate) mod quadratic;
+pub(crate) mod table;
 pub(crate) mod tasks;
 
 use self::points::Points;

@@ -29,9 +29,13 @@ enum Data {
     Digits,
     /// 2,048 embedded MNIST images, of width 25.
     Mnist,
+    /// 1,792 projected rows of a table with two classes, of width 25.
+    Table,
 }
 
 const MNIST: &str = "mnist-10k";
+/// The dataset that a user's table replaces.
+const TABLE: &str = "breast-cancer";
 
 /// The number of digits that fills complete batches.
 const DIGITS: usize = 1792;
@@ -108,6 +112,7 @@ impl Shared for Study {
             Data::Synthetic | Data::Wide => Vec::new(),
             Data::Digits => vec!["digits"],
             Data::Mnist => vec![MNIST],
+            Data::Table => vec![TABLE],
         }
     }
 
@@ -125,6 +130,10 @@ impl Shared for Study {
             Data::Digits => {
                 let images = setup.dataset("digits")?;
                 let samples = Samples::embedded(images, DIGITS, &[[4, 1]], &mut rng);
+                self.train_all_depths::<25, 32>(&samples, setup)
+            }
+            Data::Table => {
+                let samples = Samples::projected(setup.dataset(TABLE)?, DIGITS, &mut rng);
                 self.train_all_depths::<25, 32>(&samples, setup)
             }
             Data::Mnist => {

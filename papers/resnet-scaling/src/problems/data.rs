@@ -1,10 +1,11 @@
-//! Training data: the paper's synthetic generator, and embedded images of digits.
+//! Training data: the paper's synthetic generator, embedded images of digits, and a user's table.
 
 use harness_cell::Dataset;
 use harness_numerics::elementary;
-use harness_numerics::kernels::norm;
-use harness_numerics::random::{shuffle, uniform};
+use harness_numerics::kernels::{dot, norm};
+use harness_numerics::random::{shuffle, standard_normal, uniform};
 use harness_numerics::real::Real;
+use kit_tables::views::BREAST_CANCER;
 use rand::Rng;
 
 use crate::fast::passes::{BATCH, Panel};
@@ -84,6 +85,32 @@ impl<const D: usize> Samples<D> {
             [normalise_row(&features), target]
         };
         Self(order[..count].iter().map(sample).collect())
+    }
+
+    /// Projects standardised rows with an intercept by a Gaussian matrix. The target y is the one-hot
+    /// label.
+    ///
+    /// Each class gives half of the `count` samples, and repeats its rows if it has too few. The loss
+    /// of a constant prediction is then the same for every table, and so is the meaning of a tolerance.
+    pub(crate) fn projected(table: &Dataset, count: usize, rng: &mut impl Rng) -> Self {
+        let classes = BREAST_CANCER.of(table);
+        let width = classes.width;
+        let matrix: Vec<f64> = (0..D * width).map(|_| standard_normal(rng)).collect();
+        let mut samples = Vec::with_capacity(count);
+        for (class, is_positive) in [false, true].into_iter().enumerate() {
+            let is_member = |row: &usize| (classes.signs[*row] > 0.0) == is_positive;
+            let mut rows: Vec<usize> = (0..table.rows).filter(is_member).collect();
+            shuffle(rng, &mut rows);
+            let mut target = [0.0; D];
+            target[class] = 1.0;
+            samples.extend(rows.iter().cycle().take(count / 2).map(|row| {
+                let input = &classes.inputs[row * width..][..width];
+                let features: [f64; D] =
+                    std::array::from_fn(|index| dot(&matrix[index * width..][..width], input));
+                [normalise_row(&features), target]
+            }));
+        }
+        Self(samples)
     }
 
     /// Copies the given samples into a batch, with the sample index innermost.

@@ -22,12 +22,15 @@ enum Table {
     Digits,
     /// MNIST: 0 against 1, among its first 10,000 images.
     Mnist,
+    /// Like `Iris`, with an intercept, as a user's table needs.
+    WithIntercept,
 }
 
 impl Table {
     const fn name_and_view(self) -> (&'static str, View) {
         match self {
             Self::Iris => ("iris", IRIS_SETOSA),
+            Self::WithIntercept => ("iris", WITH_INTERCEPT),
             Self::Digits => ("digits", DIGITS_ZERO_ONE),
             Self::Mnist => ("mnist-10k", MNIST_ZERO_ONE),
         }
@@ -44,6 +47,11 @@ impl Table {
         Instance::new(rows, Change::None, &mut ChaCha8Rng::seed_from_u64(0))
     }
 }
+
+const WITH_INTERCEPT: View = View {
+    bias: true,
+    ..IRIS_SETOSA
+};
 
 /// MNIST's pixels already lie in [0, 1].
 const MNIST_ZERO_ONE: View = View {
@@ -88,18 +96,23 @@ impl Experiment for DataCheck {
             return Ok(Outcome::Done);
         };
         let name = table.name_and_view().0;
-        let other = if table == Table::Iris {
-            "the rest"
-        } else {
-            "class 1"
+        let Err(problem) = table.instance(cell.dataset(name)?) else {
+            return Ok(Outcome::Done);
         };
-        Ok(match table.instance(cell.dataset(name)?) {
-            Ok(_) => Outcome::Done,
-            Err(problem) => Outcome::Skipped {
-                reason: format!(
-                    "class 0 of `{name}` must be separable from {other}, but {problem}"
-                ),
-            },
-        })
+        let reason = match table {
+            // The intercept is a constant column, so the origin is no restriction.
+            Table::WithIntercept => {
+                "we found no hyperplane that separates the first class from the \
+                rest, and a maximum margin exists only for separable classes"
+                    .to_owned()
+            }
+            Table::Iris => {
+                format!("the first class must be separable from the rest, but {problem}")
+            }
+            Table::Digits | Table::Mnist => {
+                format!("class 0 must be separable from class 1, but {problem}")
+            }
+        };
+        Ok(Outcome::Skipped { reason })
     }
 }

@@ -39,7 +39,7 @@ pub struct RunRequest {
     pub set: Vec<String>,
     /// Additional cases, each `AXIS=V,AXIS=V`.
     pub case: Vec<String>,
-    /// Replacements for datasets, each `NAME=FILE[,OPTION=VALUE]…`.
+    /// Replacements for datasets, each `[NAME=]FILE[,OPTION=VALUE]…`.
     pub data: Vec<String>,
     /// A file that extends the manifest.
     pub with: Option<Extension>,

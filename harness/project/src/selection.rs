@@ -6,7 +6,7 @@ use std::mem::take;
 use anyhow::Result;
 use harness_core::manifest::{Manifest, leave_untested};
 use harness_core::seeds::ROOT_SEED;
-use harness_core::{Cell, Paper, RunTable, claims, grid};
+use harness_core::{Cell, Paper, RunTable, Size, claims, grid};
 use harness_engine::{Engine, EngineError, Plan, PlanError, Work, par_map};
 
 use crate::axes::{accepts_files, limits_beside_file};
@@ -114,7 +114,7 @@ pub fn select(project: &Project, request: &RunRequest) -> Result<Selection> {
             entries.enter(race, size, &request.data)?;
         }
     }
-    let changes = ManifestChange::from_request(request)?;
+    let changes = ManifestChange::from_request(project, request)?;
     let is_changed = request.with.is_some() || !changes.is_empty();
     let is_varied = is_changed
         || request.replicates.is_some()
@@ -133,6 +133,7 @@ pub fn select(project: &Project, request: &RunRequest) -> Result<Selection> {
             word = size.word()
         ));
     }
+    let larger_size = first_size(&papers, request).filter(|first| *first > size);
     let filtered = par_map(papers, |paper| filter(paper, request, is_changed));
     let mut selected: Vec<Selected> = filtered.into_iter().collect::<Result<_>>()?;
     selected.retain(|paper| !paper.cells.is_empty());
@@ -156,10 +157,15 @@ pub fn select(project: &Project, request: &RunRequest) -> Result<Selection> {
         let what = missing
             .or(request.claim.as_deref())
             .or(request.experiment.as_deref());
+        let problem = match what {
+            Some(what) => format!("`{what}` is in none of the selected papers"),
+            None => "the selected experiments have no cells".to_owned(),
+        };
+        let remedy = larger_size.map(|size| format!("; add --size {}", size.word()));
         return usage_error(format!(
-            "`{}` is in none of the selected papers at size {word}",
-            what.unwrap_or_default(),
-            word = size.word()
+            "{problem} at size {}{}",
+            size.word(),
+            remedy.unwrap_or_default()
         ));
     }
     Ok(Selection {
@@ -167,6 +173,15 @@ pub fn select(project: &Project, request: &RunRequest) -> Result<Selection> {
         root_seed,
         is_whole: !request.is_variant(),
     })
+}
+
+/// Returns the smallest size at which a requested experiment has cells.
+fn first_size(papers: &[LoadedPaper], request: &RunRequest) -> Option<Size> {
+    let only = request.experiment.as_ref();
+    let specs = papers.iter().flat_map(|paper| &paper.manifest.experiments);
+    let specs = specs.filter(|spec| only.is_none_or(|only| spec.name == *only));
+    let mut sizes = Size::ALL.into_iter();
+    sizes.find(|size| specs.clone().any(|spec| spec.waits_for(*size).is_none()))
 }
 
 /// Pairs each selected paper with its `cells`.

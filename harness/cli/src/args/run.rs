@@ -38,10 +38,10 @@ pub(crate) struct RunArguments {
     /// Add a parameter combination to an experiment with explicit combinations (`cases` in `paper.toml`)
     #[arg(long, value_name = "AXIS=V,AXIS=V")]
     pub(crate) case: Vec<String>,
-    /// Replace a dataset with your own CSV, Parquet or LIBSVM file, or a folder of texts. Append options with
-    /// commas, such as `,label=COLUMN`, `,text=COLUMN` (the column of documents), `,header=no` or
-    /// `,standardise=yes`
-    #[arg(long, value_name = "NAME=FILE")]
+    /// Run on your own CSV, Parquet or LIBSVM file, or a folder of texts. NAME is the dataset that it replaces,
+    /// if several could be meant. Append options with commas, such as `,label=COLUMN`, `,text=COLUMN` (the
+    /// column of documents), `,header=no` or `,standardise=yes`
+    #[arg(long, value_name = "[NAME=]FILE")]
     pub(crate) data: Vec<String>,
     /// Add or change experiments, figures, claims or their acceptance tolerances, in the format of `paper.toml`
     #[arg(long, value_name = "FILE.toml", value_parser = Extension::read)]

@@ -25,7 +25,7 @@ const OPTIONS: [&str; 14] = [
     "without",
 ];
 
-/// `NAME=FILE,OPTION=VALUE,…`
+/// `[NAME=]FILE,OPTION=VALUE,…`
 #[derive(Debug)]
 pub(crate) struct DataArgument {
     /// The dataset that is replaced.
@@ -33,7 +33,7 @@ pub(crate) struct DataArgument {
     pub(super) path: String,
     pub(super) options: Options,
     /// The whole argument.
-    argument: String,
+    pub(crate) argument: String,
 }
 
 /// The options for reading and converting the file.
@@ -50,14 +50,31 @@ pub(super) struct Options {
 }
 
 impl DataArgument {
-    pub(crate) fn parse(argument: &str) -> Result<Self> {
+    /// Returns whether an argument starts with `NAME=`. In `./a=b.csv`, the sign is part of the path.
+    pub(super) fn has_name(argument: &str) -> bool {
+        let first = argument.find(['=', ',', '/']);
+        first.is_some_and(|index| argument[index..].starts_with('='))
+    }
+
+    /// Parses an argument that names its dataset.
+    pub(super) fn parse(argument: &str) -> Result<Self> {
+        let (name, file) = argument.split_once('=').unwrap_or_default();
+        Self::parse_file(name, file, argument)
+    }
+
+    /// Parses an argument without a name, which replaces the dataset `name`.
+    pub(super) fn parse_for(name: &str, argument: &str) -> Result<Self> {
+        Self::parse_file(name, argument, argument)
+    }
+
+    /// Parses `FILE,OPTION=VALUE,…`, which is the end of `argument`.
+    fn parse_file(name: &str, file: &str, argument: &str) -> Result<Self> {
         let invalid = |problem: String| usage_error(format!("--data {argument}: {problem}"));
-        let mut parts = split(argument).into_iter();
-        let target = parts.next().unwrap_or_default();
-        let (name, path) = match target.split_once('=') {
-            Some((name, path)) if !name.is_empty() && !path.is_empty() => (name, path),
-            _ => return invalid("expected NAME=FILE".to_owned()),
-        };
+        let mut parts = split(file).into_iter();
+        let path = parts.next().unwrap_or_default();
+        if name.is_empty() || path.is_empty() {
+            return invalid("expected NAME=FILE or FILE".to_owned());
+        }
         let mut options = Options::default();
         options.file.can_be_given = true;
         for part in parts {
@@ -72,7 +89,7 @@ impl DataArgument {
         }
         Ok(Self {
             name: name.to_owned(),
-            path: expand_home(path),
+            path: expand_home(&path),
             options,
             argument: argument.to_owned(),
         })

@@ -1,4 +1,4 @@
-//! `--data NAME=FILE`: replaces a dataset with the user's table or texts.
+//! `--data [NAME=]FILE`: replaces a dataset with the user's table or texts.
 //!
 //! The file is read and validated before anything runs. It then becomes an ordinary dataset, in a cache
 //! folder that is named after its content and links to the project's other datasets. Cache keys therefore
@@ -8,6 +8,7 @@ mod copy;
 mod given;
 mod numpy;
 mod table;
+mod target;
 #[cfg(test)]
 mod tests;
 mod texts;
@@ -27,6 +28,7 @@ use kit_files::memory::check_memory;
 use self::copy::{Csv, StagedCsv};
 pub(crate) use self::given::DataArgument;
 use self::table::{ReplacedDataset, RowKind, Table};
+pub(crate) use self::target::{arguments, reads};
 use crate::error::usage_error;
 use crate::layout::VARIANTS;
 use crate::project::Project;
@@ -65,8 +67,7 @@ pub(crate) fn converted(
     let variants = store.join(VARIANTS);
     let mut replacements = BTreeMap::new();
     let mut hasher = blake3::Hasher::new();
-    for given in &arguments.data {
-        let given = DataArgument::parse(given)?;
+    for given in self::arguments(project, arguments)? {
         let (name, path) = (&given.name, &given.path);
         let (csv, summary) = convert(&available, &given)
             .or_else(|problem| usage_error(format!("--data {name}: {problem}")))?;
@@ -116,13 +117,34 @@ pub(crate) fn converted(
 /// user's files.
 pub fn copies(folder: &Path, arguments: &RunRequest) -> Result<Vec<String>> {
     let available = Datasets::new(folder);
-    let copy = |given: &String| {
-        let name = DataArgument::parse(given)?.name;
+    let mut names = Vec::new();
+    if arguments
+        .data
+        .iter()
+        .all(|text| DataArgument::has_name(text))
+    {
+        for text in &arguments.data {
+            names.push(DataArgument::parse(text)?.name);
+        }
+    } else {
+        // The other datasets of the folder are links.
+        names = available.names();
+        names.retain(|name| !folder.join(name).is_symlink());
+    }
+    let copy = |name: String| {
         let path = std::path::absolute(folder.join(&name).join(file_of(&available, &name)))?;
         let path = path.display().to_string().replace(',', "\\,");
         Ok(format!("{name}={path}"))
     };
-    arguments.data.iter().map(copy).collect()
+    names.into_iter().map(copy).collect()
+}
+
+/// Returns whether a dataset is a table of any number of features. Those without a header hold pixels, whose order
+/// matters.
+fn holds_features(available: &Datasets, name: &str) -> bool {
+    let file = available.meta(name).ok();
+    let format = file.and_then(|meta| Some(meta.files.first()?.format));
+    !available.is_idx(name) && matches!(format, Some(Format::Csv | Format::Table))
 }
 
 /// Returns a dataset's file name, by which programs in other languages open it.
@@ -148,8 +170,7 @@ fn convert(available: &Datasets, given: &DataArgument) -> Result<(Csv, String), 
         let (counts, summary) = texts::counts(path, options)?;
         return Ok((Csv::Text(counts), summary));
     }
-    // Datasets without a header hold pixels, whose order matters.
-    let is_image = available.is_idx(name) || !matches!(format, Some(Format::Csv | Format::Table));
+    let is_image = !holds_features(available, name);
     if options.text.is_some() {
         return Err(format!(
             "`{name}` holds numbers; `text` applies only to texts"

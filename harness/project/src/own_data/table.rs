@@ -67,6 +67,21 @@ impl ReplacedDataset<'_> {
     }
 }
 
+/// Drops the last features if they are 0 in every row. A LIBSVM file cannot hold them, and the width of a table
+/// changes some results.
+fn drop_zero_columns(table: &mut Prepared) {
+    let width = table.features.len();
+    let has_values = |column: &Vec<f64>| column.iter().any(|value| value.abs() > 0.0);
+    let last = table.features.iter().rposition(has_values);
+    table.features.truncate(last.map_or(width, |last| last + 1));
+    let remark = match width - table.features.len() {
+        0 => return,
+        1 => "ignored the last feature, which is always 0".to_owned(),
+        count => format!("ignored the last {count} features, which are always 0"),
+    };
+    table.remarks.push(remark);
+}
+
 impl Table {
     /// Reads a file in any supported format.
     pub(super) fn read(
@@ -111,8 +126,12 @@ impl Table {
                 "`label` and `header` do not apply to LIBSVM files, where labels come first";
             return Err(problem.to_owned().into());
         }
-        // The format omits trailing columns of zeros, so pad to the dataset's width.
-        let (rows, width) = (SparseRows::read(text)?, target.features());
+        // The format omits trailing zeros. Images have a known width, and other tables only their own.
+        let rows = SparseRows::read(text)?;
+        let width = match target.kind {
+            RowKind::Features => rows.width,
+            RowKind::Images | RowKind::Colours => target.features(),
+        };
         let mut table = table::Table::from_sparse(&rows, width, &options.file)?;
         table.remarks.push("LIBSVM format".to_owned());
         if rows.width < width {
@@ -136,6 +155,9 @@ impl Table {
         if let Some(names) = names.filter(|names| !names.is_empty()) {
             let remark = format!("its classes are {}", quote_labels(names.into_iter()));
             prepared.remarks.push(remark);
+        }
+        if target.kind == RowKind::Features {
+            drop_zero_columns(&mut prepared);
         }
         if options.standardise {
             for column in &mut prepared.features {

@@ -83,6 +83,32 @@ fn formats_and_labels_come_to_one_form() {
 }
 
 #[test]
+fn the_width_of_a_table_depends_neither_on_its_format_nor_on_the_replaced_dataset() {
+    let wide = Dataset {
+        name: "iris".into(),
+        rows: 2,
+        columns: 10,
+        values: [[0.0; 10], [1.0; 10]].concat(),
+    };
+    let target = ReplacedDataset {
+        shipped: &wide,
+        kind: RowKind::Features,
+    };
+    for text in [
+        rows("", "-1 1:1.5\n1 2:-2\n"),
+        rows("", "-1 1:1.5 3:0\n1 2:-2\n"),
+        rows("a,b,zero,label\n", "1.5,0,0,0\n0,-2,0,1\n"),
+    ] {
+        let options = options("");
+        let table = Table::parse(&text, &options, &target).expect("a table");
+        let mut bytes = Vec::new();
+        let (csv, _) = table.fit(&target, &options).expect("it fits");
+        csv.write(&mut bytes).expect("a vector");
+        assert_eq!(String::from_utf8_lossy(&bytes), same(), "{text}");
+    }
+}
+
+#[test]
 fn an_error_names_the_location_and_the_allowed_values() {
     let good = "1,2,0\n1,2,1\n".repeat(4);
     for (option, text, says) in [

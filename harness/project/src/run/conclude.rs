@@ -13,7 +13,7 @@ use super::writing::WrittenReport;
 use crate::committed::with_full_size;
 use crate::execution::{Executed, threads};
 use crate::maintenance::pages::update_other_pages;
-use crate::own_data::DataArgument;
+use crate::own_data;
 use crate::provenance::cpu;
 use crate::selection::{Selected, Selection};
 use crate::variant;
@@ -42,9 +42,8 @@ pub(super) fn conclude(
     let write = |paper| destination.write(paper, selection.root_seed, &execution);
     let ((revision, dirty), written) =
         join(|| project.revision(), || par_map(&selection.papers, write));
-    let data = request.data.iter();
-    let replaced = data.map(|text| Ok(DataArgument::parse(text)?.name));
-    let replaced: Vec<String> = replaced.collect::<Result<_>>()?;
+    let data = own_data::arguments(project, request)?.into_iter();
+    let replaced: Vec<String> = data.map(|given| given.name).collect();
     let (mut is_success, mut unwritten, mut papers) = (true, None, Vec::new());
     for ((selected, written), committed) in selection.papers.into_iter().zip(written).zip(committed)
     {

@@ -6,12 +6,12 @@ use anyhow::Result;
 use harness_core::manifest::{
     ExperimentSpec, Manifest, add_case, drop_controls, judge_apart, leave_untested, override_axis,
 };
-use harness_core::{Axes, Paper, Size, Value, grid};
+use harness_core::{Axes, Paper, Size, Value};
 use harness_report::code;
 
 use super::record::command;
 use crate::error::{unknown, usage_error};
-use crate::own_data::DataArgument;
+use crate::own_data::{self, reads};
 use crate::project::{LoadedPaper, Project, experiment};
 use crate::request::RunRequest;
 use crate::restriction::restrict;
@@ -34,7 +34,7 @@ enum ChangeKind {
 
 impl ManifestChange {
     /// Parses all changes of a request.
-    pub(crate) fn from_request(request: &RunRequest) -> Result<Vec<Self>> {
+    pub(crate) fn from_request(project: &Project, request: &RunRequest) -> Result<Vec<Self>> {
         let sets = request.set.iter().map(|text| {
             let flag = format!("--set {text}");
             let Some((name, values)) = text
@@ -78,11 +78,12 @@ impl ManifestChange {
                 kind: ChangeKind::Case(case),
             })
         });
-        let data = request.data.iter().map(|text| {
+        let data = own_data::arguments(project, request)?.into_iter();
+        let data = data.map(|given| {
             Ok(Self {
-                flag: format!("--data {text}"),
+                flag: format!("--data {}", given.argument),
                 experiment: None,
-                kind: ChangeKind::Data(DataArgument::parse(text)?.name),
+                kind: ChangeKind::Data(given.name),
             })
         });
         sets.chain(cases).chain(data).collect()
@@ -109,6 +110,7 @@ impl ManifestChange {
     /// Returns whether an experiment has the axes or reads the dataset that this change names.
     fn fits(&self, paper: &Paper, manifest: &Manifest, spec: &ExperimentSpec, size: Size) -> bool {
         match &self.kind {
+            _ if spec.waits_for(size).is_some() => false,
             ChangeKind::Values(axis, _) => {
                 let mut controls = manifest.claims.iter().flat_map(|claim| &claim.controls);
                 let added = (spec.name.clone(), axis.clone());
@@ -159,6 +161,11 @@ impl ManifestChange {
                 });
             }
         };
+        if self.experiment.is_none()
+            && let Some(problem) = only_at_larger_size(papers, axis, size)
+        {
+            return usage_error(format!("{flag}: {problem}"));
+        }
         let known: BTreeSet<&str> = specs.flat_map(ExperimentSpec::axis_names).collect();
         let known: Vec<&str> = known.into_iter().collect();
         match (&self.experiment, known.contains(&axis)) {
@@ -171,16 +178,25 @@ impl ManifestChange {
     }
 }
 
-/// Returns whether any cell reads a declared dataset. An external worker is assumed to.
-fn reads(paper: &Paper, spec: &ExperimentSpec, size: Size, name: &str) -> bool {
-    if spec.waits_for(size).is_some() {
-        return false;
-    }
-    let Some(runner) = paper.runner(&spec.runs) else {
-        return true;
+/// Explains that only experiments of a larger size have an axis, and names the similar axes of this size.
+fn only_at_larger_size(papers: &[LoadedPaper], axis: &str, size: Size) -> Option<String> {
+    let axes_at = |size: Size| -> BTreeSet<&str> {
+        let specs = papers.iter().flat_map(|paper| &paper.manifest.experiments);
+        let running = specs.filter(|spec| spec.waits_for(size).is_none());
+        running.flat_map(ExperimentSpec::axis_names).collect()
     };
-    let mut points = grid::points(spec, size).into_iter();
-    points.any(|point| (runner.datasets)(&point, spec.schedule_axis()).contains(&name))
+    let mut sizes = Size::ALL.into_iter();
+    let first = sizes.find(|size| axes_at(*size).contains(axis));
+    let larger = first.filter(|first| *first > size)?.word();
+    let similar = axes_at(size).into_iter();
+    let similar: Vec<&str> = similar.filter(|name| name.contains(axis)).collect();
+    let alternative = match similar.as_slice() {
+        [] => String::new(),
+        names => format!(", or set one of these axes: {}", names.join(", ")),
+    };
+    Some(format!(
+        "only experiments of size {larger} have the axis `{axis}`; add --size {larger}{alternative}"
+    ))
 }
 
 /// Splits `EXPERIMENT.AXIS` or `AXIS`.

@@ -1,0 +1,94 @@
+//! Chooses the dataset that `--data FILE` replaces when the argument names none.
+
+use std::collections::BTreeSet;
+
+use anyhow::Result;
+use harness_core::manifest::ExperimentSpec;
+use harness_core::{Paper, Size, grid};
+use harness_engine::Datasets;
+
+use super::{DataArgument, holds_features};
+use crate::error::usage_error;
+use crate::project::{LoadedPaper, Project};
+use crate::request::RunRequest;
+use crate::text::quoted;
+
+/// Parses the `--data` options of a request. One without a name appears once for each dataset that it replaces.
+pub(crate) fn arguments(project: &Project, request: &RunRequest) -> Result<Vec<DataArgument>> {
+    let mut arguments = Vec::new();
+    for text in &request.data {
+        if DataArgument::has_name(text) {
+            arguments.push(DataArgument::parse(text)?);
+            continue;
+        }
+        for name in targets(project, request, text)? {
+            arguments.push(DataArgument::parse_for(&name, text)?);
+        }
+    }
+    Ok(arguments)
+}
+
+/// Returns the datasets that a file without a name replaces: one for each selected paper that reads any.
+fn targets(project: &Project, request: &RunRequest, text: &str) -> Result<BTreeSet<String>> {
+    let available = Datasets::new(project.datasets());
+    let mut targets = BTreeSet::new();
+    for mut loaded in project.load(&request.papers)? {
+        if let Some(with) = &request.with {
+            loaded.manifest = with.apply_to(project, &loaded.paper)?;
+        }
+        let mut names = candidates(&loaded, request);
+        let tables = names.iter().filter(|name| holds_features(&available, name));
+        let tables: Vec<String> = tables.cloned().collect();
+        // Images and texts are meant only where they are all that a single paper reads.
+        if !tables.is_empty() || request.papers.len() != 1 {
+            names = tables;
+        }
+        match names.as_slice() {
+            [] => {}
+            [only] => drop(targets.insert(only.clone())),
+            several => {
+                let options = several.iter().map(|name| quoted(&format!("{name}={text}")));
+                return usage_error(format!(
+                    "--data {text}: {} reads several datasets; name the one to replace:\n  --data {}",
+                    loaded.paper.slug,
+                    options.collect::<Vec<_>>().join("\n  --data ")
+                ));
+            }
+        }
+    }
+    if targets.is_empty() {
+        return usage_error(format!(
+            "--data {text}: no selected experiment reads a dataset at size {}",
+            request.size.word()
+        ));
+    }
+    Ok(targets)
+}
+
+/// Returns the datasets that the selected experiments of a paper read.
+fn candidates(loaded: &LoadedPaper, request: &RunRequest) -> Vec<String> {
+    let mut names = BTreeSet::new();
+    for spec in &loaded.manifest.experiments {
+        if request
+            .experiment
+            .as_ref()
+            .is_none_or(|only| *only == spec.name)
+        {
+            let declared = spec.datasets.iter();
+            names.extend(declared.filter(|name| reads(&loaded.paper, spec, request.size, name)));
+        }
+    }
+    names.into_iter().cloned().collect()
+}
+
+/// Returns whether any cell reads a declared dataset. An external worker is assumed to.
+pub(crate) fn reads(paper: &Paper, spec: &ExperimentSpec, size: Size, name: &str) -> bool {
+    if spec.waits_for(size).is_some() {
+        return false;
+    }
+    let Some(runner) = paper.runner(&spec.runs) else {
+        return true;
+    };
+    let mut points = grid::points(spec, size).into_iter();
+    points.any(|point| (runner.datasets)(&point, spec.schedule_axis()).contains(&name))
+}

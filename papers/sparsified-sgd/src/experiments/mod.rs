@@ -6,6 +6,7 @@ pub(crate) mod exact;
 pub(crate) mod networks;
 pub(crate) mod nonconvex;
 pub(crate) mod preliminary;
+pub(crate) mod table;
 pub(crate) mod text;
 pub(crate) mod watch;
 
@@ -15,6 +16,7 @@ use harness_cell::Runner;
 pub(crate) const RUNNERS: &[Runner] = &[
     Runner::with_setup::<text::Text, text::TextMethods>("text-methods").sharing::<text::DenseRun>(),
     Runner::with_setup::<text::Text, text::TextResiduals>("text-withheld"),
+    Runner::with_setup::<table::Table, table::EqualBits>("equal-bits"),
     Runner::of::<networks::TrainingToTarget>("digits-methods").sharing::<networks::DenseLoss>(),
     Runner::of::<networks::BitsToTarget>("arrival").sharing::<networks::DenseLoss>(),
     Runner::of::<networks::Training>("training"),

@@ -1,5 +1,7 @@
 //! The summary that is printed after a run.
 
+use std::mem::take;
+
 use anyhow::Result;
 use harness_core::Size;
 use harness_core::claims::{Claim, Counts, Kind, Verdict, undecided};
@@ -17,6 +19,10 @@ use crate::verdicts::{comparison, rows, statement_rows};
 /// A run with at most this many claims prints all of them.
 const FEW_CLAIMS: usize = 5;
 
+/// Introduces the claims of a run with `--data`.
+const ON_YOUR_DATA: &str =
+    "These claims are worded for the built-in data, and were judged on yours:";
+
 /// A run with at most this many papers prints the path of each report.
 const FEW_PAPERS: usize = 5;
 
@@ -27,7 +33,12 @@ fn as_json(paper: &PaperRun) -> Value {
             "committed": paper.committed.get(&finding.claim).filter(|_| paper.has_commit),
         })
     });
-    json!({ "paper": paper.manifest.paper.slug, "claims": claims.collect::<Vec<_>>() })
+    let mut value =
+        json!({ "paper": paper.manifest.paper.slug, "claims": claims.collect::<Vec<_>>() });
+    if !paper.answer.is_empty() {
+        value["answer"] = json!(paper.answer);
+    }
+    value
 }
 
 /// Formats the outcome of a run as text or JSON; empty in quiet mode.
@@ -125,6 +136,7 @@ fn one_paper(
     verbose: bool,
 ) -> Vec<String> {
     let mut lines = vec![output::wrapped(&citation(&paper.manifest)) + "\n"];
+    lines.extend(paper.answer.iter().map(|text| output::wrapped(text) + "\n"));
     let results = paper.results();
     lines.extend(crate::study::lines(&results));
     let mut statements = Vec::new();
@@ -151,6 +163,9 @@ fn one_paper(
                 && verdict != Verdict::Reproduced
             || claim.kind == Kind::SelfTest && verdict == Verdict::NotReproduced
     });
+    if !rows.is_empty() && !paper.replaced.is_empty() {
+        lines.push(output::wrapped(ON_YOUR_DATA));
+    }
     lines.extend((!rows.is_empty()).then(|| output::columns(&rows)));
     lines.extend(totals(
         &conclusion.main,
@@ -202,12 +217,19 @@ fn many_papers(
     verbose: bool,
 ) -> Vec<String> {
     let mut lines = Vec::new();
+    for paper in by_rank(papers) {
+        let answers = paper.answer.iter();
+        let slug = paper.paper.slug;
+        lines.extend(answers.map(|text| output::wrapped(&format!("{slug}: {text}")) + "\n"));
+    }
     let has_statements = has_answer(request)
         && papers
             .iter()
             .any(|paper| !paper.conclusion().statements.is_empty());
     let counted = if has_statements {
         "Evidence"
+    } else if !request.data.is_empty() {
+        "Claims on your data"
     } else {
         "Main claims"
     };
@@ -218,7 +240,14 @@ fn many_papers(
     ];
     let (mut main, mut other) = (Counts::default(), Counts::default());
     for paper in by_rank(papers) {
-        let (slug, conclusion) = (paper.paper.slug, paper.conclusion());
+        let (slug, mut conclusion) = (paper.paper.slug, paper.conclusion());
+        if !request.data.is_empty() {
+            // Few main claims read a dataset, so all claims are counted together.
+            add(&mut conclusion.main, take(&mut conclusion.other));
+            if conclusion.main.total() == 0 {
+                continue;
+            }
+        }
         if verbose {
             lines.push(format!(
                 "{slug}\n{}",
@@ -241,8 +270,9 @@ fn many_papers(
     if !has_answer(request) {
         table.iter_mut().for_each(|row| drop(row.remove(1)));
     }
-    lines.push(output::columns(&table));
-    lines.extend(totals(&main, &other, other.to_string()).filter(|_| verbose || !has_statements));
+    lines.extend((table.len() > 1).then(|| output::columns(&table)));
+    let has_totals = request.data.is_empty() && (verbose || !has_statements);
+    lines.extend(totals(&main, &other, other.to_string()).filter(|_| has_totals));
     lines
 }
 

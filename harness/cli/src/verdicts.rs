@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use harness_core::claims::{Claim, Criterion, Estimand, Finding, Part, PartState, Verdict};
 use harness_project::{PaperRun, Project, RunRequest};
-use harness_report::StatementRow;
+use harness_report::{StatementRow, missing_number};
 
 use crate::output::{self, Colour};
 
@@ -161,9 +161,12 @@ fn describe(paper: &PaperRun, claim: &Claim, finding: &Finding) -> String {
     let Some(part) = on_user_data.deciding(claim) else {
         return format!("{statement} This claim does not use your data.");
     };
-    let mut text = format!("{statement} Measured: {}.", measured(part));
+    let mut text = format!("{statement} Measured: {}.", measured(paper, part));
     if part.state != PartState::Met {
         text = format!("{text} Criterion: {}.", criterion(part));
+    }
+    if let Some(reason) = missing_number(part).filter(|_| paper.manifest.worker.is_none()) {
+        text = format!("{text} {reason}");
     }
     if let Some(needed) = part.needed.filter(|_| paper.manifest.worker.is_some()) {
         text = format!("{text} About {needed} seeds would decide it.");
@@ -178,7 +181,17 @@ fn describe(paper: &PaperRun, claim: &Claim, finding: &Finding) -> String {
 }
 
 /// Formats a part as `TEST GROUP: ESTIMATE [LOW, HIGH]`.
-fn measured(part: &Part) -> String {
+fn measured(paper: &PaperRun, part: &Part) -> String {
+    let mut group = part.group.clone();
+    // The value that selects a replaced dataset has the name of the user's file.
+    for (axis, value) in part.group.iter().filter(|_| !paper.replaced.is_empty()) {
+        if let Some(name) = value
+            .as_text()
+            .and_then(|word| paper.manifest.names.get(word))
+        {
+            group.set(axis, name.as_str());
+        }
+    }
     let space = if part.group.is_empty() { "" } else { " " };
     let bounds = match part.estimand {
         Estimand::Share { at_least: p } | Estimand::ViolationsAtMost { p } => [p; 2],
@@ -186,12 +199,13 @@ fn measured(part: &Part) -> String {
     };
     let number = |value| output::number_distinct_from(value, bounds);
     let estimate = number(part.estimate);
-    let interval = if part.low.total_cmp(&part.high).is_eq() {
+    let is_unbounded = part.low.is_infinite() && part.high.is_infinite();
+    let interval = if part.low.total_cmp(&part.high).is_eq() || is_unbounded {
         String::new()
     } else {
         format!(" [{}, {}]", number(part.low), number(part.high))
     };
-    format!("{}{space}{}: {estimate}{interval}", part.test, part.group)
+    format!("{}{space}{group}: {estimate}{interval}", part.test)
 }
 
 /// Formats the criterion of a part.

@@ -11,6 +11,7 @@ use harness_engine::{Engine, EngineError, Plan, PlanError, Work, par_map};
 
 use crate::axes::{accepts_files, limits_beside_file};
 use crate::error::{UsageError, unknown, usage_error};
+use crate::own_data::{self, DataArgument};
 use crate::project::{LoadedPaper, Project};
 use crate::request::RunRequest;
 use crate::restriction::{prune_references, restrict};
@@ -114,14 +115,15 @@ pub fn select(project: &Project, request: &RunRequest) -> Result<Selection> {
             entries.enter(race, size, &request.data)?;
         }
     }
-    let changes = ManifestChange::from_request(project, request)?;
+    let data = own_data::arguments(project, request)?;
+    let changes = ManifestChange::from_request(request, &data)?;
     let is_changed = request.with.is_some() || !changes.is_empty();
     let is_varied = is_changed
         || request.replicates.is_some()
         || root_seed != ROOT_SEED
         || request.until_decided;
     if is_varied {
-        papers = changed_papers(project, &papers, request, &changes)?;
+        papers = changed_papers(project, &papers, request, (&changes, &data))?;
     }
     let total = papers
         .iter()
@@ -274,7 +276,7 @@ fn changed_papers(
     project: &Project,
     papers: &[LoadedPaper],
     request: &RunRequest,
-    changes: &[ManifestChange],
+    (changes, data): (&[ManifestChange], &[DataArgument]),
 ) -> Result<Vec<LoadedPaper>> {
     let mut used = vec![false; changes.len()];
     let mut changed_papers = Vec::new();
@@ -293,7 +295,7 @@ fn changed_papers(
             }
         }
         if request.own_command().is_none() {
-            mark_as_variant(project, &original.manifest, &mut manifest, request);
+            mark_as_variant(project, (&original.manifest, &mut manifest), request, data);
         }
         changed_papers.push(LoadedPaper {
             paper: original.paper,

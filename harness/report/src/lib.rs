@@ -8,6 +8,7 @@
 
 mod collect;
 mod command;
+mod comparison;
 mod compat;
 mod differences;
 mod export;
@@ -51,7 +52,8 @@ pub use index::{
 };
 pub use json::json_number;
 pub use page::{
-    Numbers, Origin, StatementRow, kind_word, numbers, seen, statement, symbol, verdict_word,
+    Numbers, Origin, StatementRow, Variant, kind_word, missing_number, numbers, seen, statement,
+    symbol, verdict_word,
 };
 pub use provenance::{PROVENANCE_FILE, Provenance, Verified};
 pub use results::{Context, JudgedClaim, Report, Results};

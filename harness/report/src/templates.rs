@@ -22,6 +22,7 @@ const TEMPLATES: &[(&str, &str)] = &[
     ),
     ("core.md", include_str!("../templates/core.md.j2")),
     ("study.md", include_str!("../templates/study.md.j2")),
+    ("variant.md", include_str!("../templates/variant.md.j2")),
     ("race.md", include_str!("../templates/race.md.j2")),
     ("figure.svg", include_str!("../templates/figure.svg.j2")),
     (

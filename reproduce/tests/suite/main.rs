@@ -22,6 +22,7 @@ mod kill;
 mod launching;
 mod manual;
 mod own_data;
+mod own_pages;
 mod own_programs;
 mod pages;
 mod places;

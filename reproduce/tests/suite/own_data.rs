@@ -56,7 +56,7 @@ fn a_table_replaces_a_dataset() {
         .join("scratch/smoke/variant-mine/sgd-max-margin/README.md");
     let page = fs::read_to_string(page).expect("a page");
     assert!(
-        page.contains("This is not the paper's own experiment")
+        page.contains("**Your data:** `mine.csv`, 60 rows of 2 numbers")
             && page.contains("--data iris=mine.csv"),
         "{page}"
     );
@@ -212,7 +212,7 @@ fn the_summary_shows_no_measurement_of_another_dataset() {
     let text = String::from_utf8_lossy(&output.stdout);
     let measured: Vec<&str> = text.split("Measured: ").skip(1).collect();
     assert!(
-        measured.len() == 1 && measured[0].contains("data=iris: "),
+        measured.len() == 1 && measured[0].contains("data=mine.csv: "),
         "{text}"
     );
     assert!(

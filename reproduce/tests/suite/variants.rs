@@ -39,10 +39,7 @@ fn a_swept_axis_is_judged_and_drawn_for_each_value() {
         "{figure}"
     );
     let page = text(&report, "README.md");
-    assert!(
-        page.contains("This is not the paper's own experiment"),
-        "{page}"
-    );
+    assert!(page.contains("**Changed:** `step-factor=0.5,1`"), "{page}");
     let own = fs::read_to_string(world.path().join("papers").join(SLUG).join("paper.toml"));
     let own = own.expect("a manifest");
     let says =

@@ -101,8 +101,8 @@ pub(super) fn published(file: &Table<'_>) -> Vec<Published> {
     tables.into_iter().map(row).collect()
 }
 
-/// Reads `within` of a published number.
-fn tolerance(node: Node<'_>) -> Option<[u64; 2]> {
+/// Reads `within` of a published number or of `[own-data]`.
+pub(super) fn tolerance(node: Node<'_>) -> Option<[u64; 2]> {
     let ends = node.array("numbers")?.into_iter().map(Node::number);
     match ends.collect::<Option<Vec<f64>>>()?[..] {
         [low, high] if low <= high => Some([low, high].map(f64::to_bits)),

@@ -15,8 +15,10 @@ mod extension;
 mod figure;
 mod keys;
 mod metrics;
+mod narrowing;
 mod one_line;
 mod overrides;
+mod own_data;
 mod paper;
 mod race;
 mod range;
@@ -36,6 +38,7 @@ mod worker;
 pub use binding::DATA_CHECK;
 pub use extension::{Extends, extends};
 pub use keys::schema;
+pub use narrowing::keep_readers;
 pub use overrides::{add_case, override_axis};
 pub use race::declares_race;
 pub use study::study;
@@ -112,6 +115,21 @@ pub fn check_imported(
     validate_with(&files, paper.slug, Some(imported), |draft, grids| {
         binding::run(draft, grids, paper, &[], false);
     })
+}
+
+/// Returns the experiment of `[own-data]` in a valid manifest, after merging the text of an extension file. The other
+/// functions leave it out, because it runs only on a user's table.
+pub fn own_experiment(paper: &Paper, extension: Option<&str>) -> Option<ExperimentSpec> {
+    let texts = std::iter::once(paper.manifest).chain(extension);
+    let files: Vec<_> = texts.map(|text| ("paper.toml", text)).collect();
+    let mut spec = None;
+    let find = |draft: &Draft<'_>, _: &Grids| {
+        let own = draft.annotations.own_data.as_ref();
+        let found = own.and_then(|own| draft.experiment(&own.experiment));
+        spec = found.map(|draft| draft.spec.clone());
+    };
+    validate(&files, paper.slug, find).ok()?;
+    spec
 }
 
 /// Checks that the claims can count as evidence: `surely` is used only for proven statements, and if the

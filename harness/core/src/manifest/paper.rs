@@ -51,7 +51,10 @@ impl<'a> Draft<'a> {
             claim.controls = controls.map(|draft| draft.control.clone()).collect();
             claim
         });
+        let own_data = self.annotations.own_data.as_ref();
         let experiments = self.experiments.iter();
+        let experiments =
+            experiments.filter(|it| own_data.is_none_or(|own| own.experiment != it.spec.name));
         let deviations = self.deviations.iter();
         let coverage = self.coverage.iter();
         let mut manifest = Manifest {
@@ -145,6 +148,14 @@ pub(super) fn draft<'a>(
         }
         annotations::claim(&table, &next.claim.id, &mut notes);
         draft.claims.push(next);
+    }
+    // Read after the claims, which cannot refer to an experiment that the paper's own run lacks.
+    let own_data = file.get("own-data");
+    let own_data =
+        own_data.and_then(|node| super::own_data::read(node, &shared, &draft.experiments));
+    if let Some((own_data, experiment)) = own_data {
+        notes.own_data = Some(own_data);
+        draft.experiments.push(experiment);
     }
     let race = file.get("race");
     notes.race = race.and_then(|node| super::race::read(node, &draft.experiments));

@@ -242,7 +242,7 @@ fn changes(
 }
 
 /// Describes what a test needs that the grid lacks.
-fn missing_cells(spec: &ExperimentSpec, test: &Test, size: Size) -> Option<String> {
+pub(super) fn missing_cells(spec: &ExperimentSpec, test: &Test, size: Size) -> Option<String> {
     let all = grid::points(spec, size);
     let (mut points, mut conditions) = (all.clone(), Vec::new());
     for (axis, choice) in &test.select.0 {

@@ -63,6 +63,9 @@ pub struct Annotations {
     pub(crate) log_scales: Vec<String>,
     /// The `[race]` table; read it with [`Model::race`](super::Model::race).
     pub race: Option<Race>,
+    /// The question that the paper answers on a user's table.
+    #[serde(default)]
+    pub own_data: Option<super::OwnData>,
     /// The script or table of a study.
     pub study: Option<super::Study>,
     /// The ids of the claims that are written as one line, `test = "…"`.

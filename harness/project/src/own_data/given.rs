@@ -1,11 +1,14 @@
 //! Parses the argument of `--data`.
 
+use std::path::Path;
+
 use anyhow::Result;
 use kit_files::obstacles::{Obstacles, shell_quoted};
 use kit_files::prepare::Preparation;
 use kit_files::{DecimalSign, Separator};
 
 use crate::error::{unknown, usage_error};
+use crate::layout::VARIANTS;
 use crate::text::split;
 
 const OPTIONS: [&str; 14] = [
@@ -93,6 +96,21 @@ impl DataArgument {
             options,
             argument: argument.to_owned(),
         })
+    }
+
+    /// Returns the name of the file or folder, without the folders above it.
+    pub(crate) fn file_name(&self) -> String {
+        let path = Path::new(&self.path);
+        // A cluster job and an export read the cached copy, which has the name of the replaced dataset.
+        if path
+            .ancestors()
+            .nth(3)
+            .is_some_and(|it| it.ends_with(VARIANTS))
+        {
+            return "your data".to_owned();
+        }
+        let name = path.file_name().map(|name| name.to_string_lossy());
+        name.map_or_else(|| self.path.clone(), Into::into)
     }
 
     /// Formats the file's problems, followed by the argument that resolves them.

@@ -28,7 +28,7 @@ use kit_files::memory::check_memory;
 use self::copy::{Csv, StagedCsv};
 pub(crate) use self::given::DataArgument;
 use self::table::{ReplacedDataset, RowKind, Table};
-pub(crate) use self::target::{arguments, reads};
+pub(crate) use self::target::{arguments, own_dataset, reads, reads_any};
 use crate::error::usage_error;
 use crate::layout::VARIANTS;
 use crate::project::Project;
@@ -48,7 +48,7 @@ const COPIES_IN_A_RUN: usize = 2;
 
 /// Returns the datasets folder for a run, after converting any `--data` files into it.
 pub fn datasets(project: &Project, store: &Path, arguments: &RunRequest) -> Result<PathBuf> {
-    converted(project, store, arguments, |summary| project.warn(summary))
+    Ok(described(project, store, arguments, |summary| project.warn(summary))?.0)
 }
 
 /// Like [`datasets`], but passes the summary of each file to `report`.
@@ -58,10 +58,24 @@ pub(crate) fn converted(
     arguments: &RunRequest,
     report: impl Fn(&str),
 ) -> Result<PathBuf> {
+    Ok(described(project, store, arguments, report)?.0)
+}
+
+/// The name and the summary of the file that replaces each dataset.
+pub(crate) type Descriptions = BTreeMap<String, (String, String)>;
+
+/// Like [`converted`], but also describes the files.
+pub(crate) fn described(
+    project: &Project,
+    store: &Path,
+    arguments: &RunRequest,
+    report: impl Fn(&str),
+) -> Result<(PathBuf, Descriptions)> {
     let _files = project.enter_file_scope();
+    let mut descriptions = Descriptions::new();
     let shipped = project.datasets();
     if arguments.data.is_empty() {
-        return Ok(shipped);
+        return Ok((shipped, descriptions));
     }
     let available = Datasets::new(&shipped);
     let variants = store.join(VARIANTS);
@@ -69,18 +83,26 @@ pub(crate) fn converted(
     let mut hasher = blake3::Hasher::new();
     for given in self::arguments(project, arguments)? {
         let (name, path) = (&given.name, &given.path);
+        let option = if DataArgument::has_name(&given.argument) {
+            format!("--data {name}")
+        } else {
+            "--data".to_owned()
+        };
         let (csv, summary) = convert(&available, &given)
-            .or_else(|problem| usage_error(format!("--data {name}: {problem}")))?;
-        // The summary of a cached copy was printed when it was made.
-        if !Path::new(path).starts_with(&variants) {
-            report(&format!("`{path}`: {summary}"));
+            .or_else(|problem| usage_error(format!("{option}: {problem}")))?;
+        let description = (given.file_name(), summary);
+        // The summary of a cached copy was printed when it was made, and one file may replace several datasets.
+        let is_known = descriptions.values().any(|known| *known == description);
+        if !is_known && !Path::new(path).starts_with(&variants) {
+            report(&format!("`{path}`: {}", description.1));
         }
+        descriptions.insert(name.clone(), description);
         let staged = csv.stage(&variants, hasher.update(name.as_bytes()));
         let staged = staged.with_context(|| variants.display().to_string())?;
         let (rows, columns) = (staged.rows, staged.columns);
         let task = format!("running on {rows} rows of {columns} columns");
         check_memory(&task, rows * columns * size_of::<f64>(), COPIES_IN_A_RUN)
-            .or_else(|problem| usage_error(format!("--data {name}: `{path}`: {problem}")))?;
+            .or_else(|problem| usage_error(format!("{option}: `{path}`: {problem}")))?;
         if replacements.insert(name.clone(), staged).is_some() {
             return usage_error(format!("--data {name}: two tables for one dataset"));
         }
@@ -110,7 +132,7 @@ pub(crate) fn converted(
             _ => {}
         }
     }
-    Ok(folder)
+    Ok((folder, descriptions))
 }
 
 /// Returns `--data` arguments for the copies that [`datasets`] made, which outlive changes to the

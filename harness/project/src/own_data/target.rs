@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use anyhow::Result;
-use harness_core::manifest::ExperimentSpec;
+use harness_core::manifest::{ExperimentSpec, Manifest, Model};
 use harness_core::{Paper, Size, grid};
 use harness_engine::Datasets;
 
@@ -65,8 +65,11 @@ fn targets(project: &Project, request: &RunRequest, text: &str) -> Result<BTreeS
     Ok(targets)
 }
 
-/// Returns the datasets that the selected experiments of a paper read.
+/// Returns the dataset of a paper's `[own-data]`, or else those that its selected experiments read.
 fn candidates(loaded: &LoadedPaper, request: &RunRequest) -> Vec<String> {
+    if let Some(name) = own_dataset(&loaded.manifest, request) {
+        return vec![name];
+    }
     let mut names = BTreeSet::new();
     for spec in &loaded.manifest.experiments {
         if request
@@ -91,4 +94,23 @@ pub(crate) fn reads(paper: &Paper, spec: &ExperimentSpec, size: Size, name: &str
     };
     let mut points = grid::points(spec, size).into_iter();
     points.any(|point| (runner.datasets)(&point, spec.schedule_axis()).contains(&name))
+}
+
+/// Returns whether any cell reads one of these datasets.
+pub(crate) fn reads_any(
+    paper: &Paper,
+    spec: &ExperimentSpec,
+    size: Size,
+    names: &[String],
+) -> bool {
+    let mut declared = names.iter().filter(|name| spec.datasets.contains(name));
+    declared.any(|name| reads(paper, spec, size, name))
+}
+
+/// Returns the dataset of `[own-data]`, unless the request selects a claim or another experiment.
+pub(crate) fn own_dataset(manifest: &Manifest, request: &RunRequest) -> Option<String> {
+    let own = Model::new(manifest).annotations().own_data.clone()?;
+    let only = request.experiment.as_ref();
+    let is_selected = request.claim.is_none() && only.is_none_or(|only| *only == own.experiment);
+    is_selected.then_some(own.dataset)
 }

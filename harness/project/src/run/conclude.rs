@@ -51,6 +51,7 @@ pub(super) fn conclude(
             folder,
             report,
             findings,
+            answer,
             tables,
         } = written?;
         let slug = selected.paper.slug;
@@ -99,6 +100,7 @@ pub(super) fn conclude(
             has_commit: committed.is_committed,
             is_own: destination.is_committed,
             replaced: replaced.clone(),
+            answer,
             folder,
         };
         // A paper's own run has just overwritten the committed verdicts.

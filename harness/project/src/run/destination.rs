@@ -1,10 +1,11 @@
 //! Chooses the folder of a run's reports, and checks it before anything is computed.
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Result, bail};
 use harness_engine::Plan;
-use harness_report::{Provenance, check_place, is_same_file};
+use harness_report::{Provenance, Variant, check_place, is_same_file};
 
 use crate::error::usage_error;
 use crate::layout::COMMITTED;
@@ -25,6 +26,8 @@ pub(super) struct Destination<'a> {
     pub(super) folder: PathBuf,
     /// The papers with results of other builds or processors.
     pub(super) mixed: Vec<&'static str>,
+    /// The papers that get the page of a variant, by slug.
+    pub(super) variants: BTreeMap<&'static str, Variant>,
 }
 
 impl<'a> Destination<'a> {
@@ -32,6 +35,7 @@ impl<'a> Destination<'a> {
         project: &'a Project,
         request: &'a RunRequest,
         selection: &Selection,
+        variants: BTreeMap<&'static str, Variant>,
     ) -> Self {
         let size = request.size;
         let is_committed = selection.is_whole && COMMITTED.contains(&size) && request.out.is_none();
@@ -52,6 +56,7 @@ impl<'a> Destination<'a> {
             is_committed,
             folder,
             mixed: Vec::new(),
+            variants,
         }
     }
 

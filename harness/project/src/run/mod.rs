@@ -6,11 +6,14 @@ mod last;
 pub(crate) mod outcome;
 mod writing;
 
+use std::collections::BTreeMap;
+use std::mem::take;
 use std::path::PathBuf;
 
 use anyhow::Result;
 use harness_core::{Cell, Size};
 use harness_engine::{Engine, Execution, Plan, join};
+use harness_report::Variant;
 
 use self::conclude::conclude;
 use self::destination::Destination;
@@ -35,7 +38,8 @@ impl Project {
             return usage_error("single cells have no report; use `Project::run_cells`");
         }
         let (mut runner, mut selection) = RequestRunner::open(self, request)?;
-        let mut destination = Destination::new(self, request, &selection);
+        let variants = take(&mut runner.variants);
+        let mut destination = Destination::new(self, request, &selection, variants);
         destination.check_folders()?;
         let is_intact = runner.report_store();
         recheck_workers(self, &mut runner.engine, &selection, request)?;
@@ -99,6 +103,18 @@ impl Project {
         let (runner, mut selection) = RequestRunner::open(self, request)?;
         runner.report_store();
         let cells = selection.take_cells();
+        let refusals = runner.variants.iter().flat_map(|(slug, variant)| {
+            variant.refused.iter().map(move |(name, reason)| {
+                format!("{slug}/{name} cannot use the table given with --data: {reason}")
+            })
+        });
+        let refusals: Vec<String> = refusals.collect();
+        if !refusals.is_empty() && cells.iter().all(Vec::is_empty) {
+            return usage_error(refusals.join("\n"));
+        }
+        for refusal in &refusals {
+            self.warn(refusal);
+        }
         let plan = runner.plan(&selection, cells)?;
         Ok(RunPlan::new(&plan, threads(request.jobs)))
     }
@@ -111,6 +127,8 @@ struct RequestRunner<'a> {
     engine: Engine,
     /// The datasets, including the user's replacements.
     datasets: PathBuf,
+    /// The description of each paper that runs with other data or values, by slug.
+    variants: BTreeMap<&'static str, Variant>,
 }
 
 impl<'a> RequestRunner<'a> {
@@ -118,17 +136,30 @@ impl<'a> RequestRunner<'a> {
     fn open(project: &'a Project, request: &'a RunRequest) -> Result<(Self, Selection)> {
         let open = || {
             let store = project.store();
-            let datasets = own_data::datasets(project, &store, request)?;
-            anyhow::Ok(Self {
-                project,
-                request,
-                engine: project.engine(&store, &datasets)?,
-                datasets,
-            })
+            let warn = |summary: &str| project.warn(summary);
+            let (datasets, files) = own_data::described(project, &store, request, warn)?;
+            anyhow::Ok((project.engine(&store, &datasets)?, datasets, files))
         };
-        let (runner, selection) = join(open, || select(project, request));
-        let selection = selection?;
-        Ok((runner?, selection))
+        let (opened, selection) = join(open, || select(project, request));
+        let mut selection = selection?;
+        let (engine, datasets, files) = opened?;
+        let mut variants = BTreeMap::new();
+        for selected in selection.papers.iter_mut().filter(|_| request.is_variant()) {
+            if let Some(mut variant) = variant::page::describe(project, selected, request, &files)?
+            {
+                variant.refused =
+                    variant::refusal::leave_out_refused(selected, request, &datasets)?;
+                variants.insert(selected.paper.slug, variant);
+            }
+        }
+        let runner = Self {
+            project,
+            request,
+            engine,
+            datasets,
+            variants,
+        };
+        Ok((runner, selection))
     }
 
     /// Tells the observer where results go and what is damaged. Returns whether the store is intact.

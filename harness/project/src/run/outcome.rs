@@ -80,6 +80,8 @@ pub struct PaperRun {
     pub is_own: bool,
     /// The datasets that the user replaced.
     pub replaced: Vec<String>,
+    /// The answer to the paper's question about the user's table, as paragraphs of plain text; empty if there is none.
+    pub answer: Vec<String>,
     /// The folder of the report.
     pub folder: PathBuf,
 }

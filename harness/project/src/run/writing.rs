@@ -1,11 +1,13 @@
 //! Writes a paper's report and Parquet tables.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use anyhow::Result;
 use harness_core::{Outcome, RunTable};
 use harness_engine::{Execution, join};
-use harness_report::{Context, JudgedClaim, Origin, Report, ReportError, Results, write_parquet};
+use harness_report::{
+    Context, JudgedClaim, Origin, Report, ReportError, Results, Variant, write_parquet,
+};
 
 use super::destination::Destination;
 use crate::committed::{committed_origin, context, methodology_link};
@@ -18,6 +20,8 @@ pub(super) struct WrittenReport {
     pub(super) folder: PathBuf,
     pub(super) report: Report,
     pub(super) findings: Vec<JudgedClaim>,
+    /// The answer about the user's table; see [`Variant::write`].
+    pub(super) answer: Vec<String>,
     /// The outcome of writing the Parquet tables.
     pub(super) tables: Result<(), ReportError>,
 }
@@ -62,11 +66,16 @@ impl Destination<'_> {
                     method: methodology_link(self.project, &folder),
                 }
             };
-            results.write_with_seeds(&folder, &origin, context.other_seeds.as_deref())?;
+            let answer = if let Some(variant) = self.variants.get(slug) {
+                self.write_variant(variant, (&results, table), &origin, &folder)?
+            } else {
+                results.write_with_seeds(&folder, &origin, context.other_seeds.as_deref())?;
+                Vec::new()
+            };
             if is_new {
                 native::write_samples(&results, table, &folder, self.mixed.contains(&slug))?;
             }
-            anyhow::Ok((results.report, results.claims))
+            anyhow::Ok((results.report, results.claims, answer))
         };
         let tables = || match manifest.study() {
             // The user has these numbers as a table already.
@@ -74,13 +83,30 @@ impl Destination<'_> {
             _ => write_parquet(&self.tables_folder(slug), table),
         };
         let (tables, results) = join(tables, report);
-        let (report, findings) = results?;
+        let (report, findings, answer) = results?;
         Ok(WrittenReport {
             folder,
             report,
             findings,
+            answer,
             tables,
         })
+    }
+
+    /// Writes the report of a variant, with the published one of the same size as its reference.
+    fn write_variant(
+        &self,
+        variant: &Variant,
+        run: (&Results<'_>, &RunTable),
+        origin: &Origin,
+        folder: &Path,
+    ) -> Result<Vec<String>> {
+        let (slug, size) = (&run.0.manifest.paper.slug, self.request.size);
+        let original = self.project.load_one(slug)?.manifest;
+        let published = self.project.reports(size).join(slug);
+        // A missing or damaged reference must not cost the user their own report.
+        let reference = Results::read(&original, size, &published, &Context::default()).ok();
+        Ok(variant.write(run, reference.as_ref(), origin, folder)?)
     }
 
     /// Returns the folder of a paper's report. A run in which every cell failed does not replace a committed report.

@@ -4,14 +4,13 @@ use std::collections::BTreeSet;
 
 use anyhow::Result;
 use harness_core::manifest::{
-    ExperimentSpec, Manifest, add_case, drop_controls, judge_apart, leave_untested, override_axis,
+    ExperimentSpec, Manifest, ManifestKind, Model, add_case, drop_controls, judge_apart,
+    keep_readers, leave_untested, override_axis, own_experiment,
 };
 use harness_core::{Axes, Paper, Size, Value};
-use harness_report::code;
 
-use super::record::command;
 use crate::error::{unknown, usage_error};
-use crate::own_data::{self, reads};
+use crate::own_data::{DataArgument, own_dataset, reads, reads_any};
 use crate::project::{LoadedPaper, Project, experiment};
 use crate::request::RunRequest;
 use crate::restriction::restrict;
@@ -34,7 +33,7 @@ enum ChangeKind {
 
 impl ManifestChange {
     /// Parses all changes of a request.
-    pub(crate) fn from_request(project: &Project, request: &RunRequest) -> Result<Vec<Self>> {
+    pub(crate) fn from_request(request: &RunRequest, data: &[DataArgument]) -> Result<Vec<Self>> {
         let sets = request.set.iter().map(|text| {
             let flag = format!("--set {text}");
             let Some((name, values)) = text
@@ -78,15 +77,22 @@ impl ManifestChange {
                 kind: ChangeKind::Case(case),
             })
         });
-        let data = own_data::arguments(project, request)?.into_iter();
-        let data = data.map(|given| {
+        let data = data.iter().map(|given| {
             Ok(Self {
                 flag: format!("--data {}", given.argument),
                 experiment: None,
-                kind: ChangeKind::Data(given.name),
+                kind: ChangeKind::Data(given.name.clone()),
             })
         });
         sets.chain(cases).chain(data).collect()
+    }
+
+    /// Returns the dataset that is replaced, if any.
+    fn dataset(&self) -> Option<String> {
+        match &self.kind {
+            ChangeKind::Data(name) => Some(name.clone()),
+            ChangeKind::Values(..) | ChangeKind::Case(_) => None,
+        }
     }
 
     /// Returns the experiments to change: the named one, or else all that the change fits.
@@ -220,11 +226,20 @@ pub(crate) fn apply_changes(
         return Ok(Some(original.manifest.clone()));
     }
     let (size, paper) = (request.size, &original.paper);
-    let base = match &request.with {
+    let mut base = match &request.with {
         Some(with) => with.apply_to(project, paper)?,
         None => original.manifest.clone(),
     };
+    // A race keeps its other problems, and a study has no datasets.
+    let is_paper = *Model::new(&base).kind() == ManifestKind::Paper;
+    let datasets = changes.iter().filter_map(ManifestChange::dataset);
+    let datasets: Vec<String> = datasets.filter(|_| is_paper).collect();
+    add_own_experiment(&mut base, paper, request, &datasets);
     check_experiment(&base, request)?;
+    let is_reader = |name: &String| {
+        let spec = base.experiment(name);
+        spec.is_some_and(|spec| reads_any(paper, spec, size, &datasets))
+    };
     let mut touched: BTreeSet<String> = BTreeSet::new();
     if let Some(with) = &request.with {
         touched.extend(with.affected_experiments(&base));
@@ -232,7 +247,12 @@ pub(crate) fn apply_changes(
     let mut manifest = base.clone();
     let mut is_touched = changes.is_empty();
     for (change, used) in changes.iter().zip(used) {
-        for name in change.experiments(paper, &base, request) {
+        let mut names = change.experiments(paper, &base, request);
+        // Beside `--data`, other values are meant for the experiments on those data.
+        if change.experiment.is_none() && names.iter().any(is_reader) {
+            names.retain(is_reader);
+        }
+        for name in names {
             change.apply(&mut manifest, size, &name)?;
             touched.insert(name);
             (*used, is_touched) = (true, true);
@@ -241,8 +261,20 @@ pub(crate) fn apply_changes(
     if !is_touched {
         return Ok(None);
     }
-    judge_apart(&base, &mut manifest, size);
     let only = request.experiment.as_deref();
+    if touched.iter().any(is_reader) {
+        let mut kept = touched.clone();
+        kept.retain(|name| only.is_none_or(|only| only == name));
+        let with = request.with.iter();
+        let users_claims = with.flat_map(|with| with.extends.claims.clone()).collect();
+        keep_readers(
+            &mut manifest,
+            (paper, size),
+            &datasets,
+            (&kept, &users_claims),
+        );
+    }
+    judge_apart(&base, &mut manifest, size);
     restrict(&mut manifest, |name| {
         let is_touched = touched.is_empty() || touched.contains(name);
         is_touched && only.is_none_or(|only| only == name)
@@ -252,67 +284,18 @@ pub(crate) fn apply_changes(
     Ok(Some(manifest))
 }
 
-/// Removes the text written about the paper's own results, and labels the manifest as a variant.
-pub(crate) fn mark_as_variant(
-    project: &Project,
-    original: &Manifest,
+/// Adds the experiment of `[own-data]`, if the request replaces its dataset and selects it.
+fn add_own_experiment(
     manifest: &mut Manifest,
+    paper: &Paper,
     request: &RunRequest,
+    datasets: &[String],
 ) {
-    let command = code(&command(project, &original.paper.slug, request));
-    let with = request.with.as_ref().map(|with| &with.extends.claims);
-    let other: Vec<&str> = with.into_iter().flatten().map(String::as_str).collect();
-    let exceptions = match other.as_slice() {
-        [] => String::new(),
-        ids => format!(", but for {}", ids.join(", ")),
-    };
-    let title = &original.paper.title;
-    manifest.paper.title = match &request.name {
-        Some(name) => format!("Variant {name} of “{title}”"),
-        None => format!("A variant of “{title}”"),
-    };
-    manifest.paper.summary = format!(
-        "> [!IMPORTANT]\n\
-         > **This is not the paper's own experiment**, but a variant of it: {command}. The criteria \
-         are the paper's own{exceptions}; nothing here was written after looking at these results."
-    );
-    manifest.paper.answers = None;
-    manifest.paper.formula = None;
-    for spec in &mut manifest.experiments {
-        let Some(original) = original.experiment(&spec.name) else {
-            continue;
-        };
-        if spec.analysis == original.analysis {
-            spec.analysis.clear();
-        }
-        for figure in &mut spec.figures {
-            let same = original
-                .figures
-                .iter()
-                .find(|original| original.id == figure.id);
-            if same.is_some_and(|original| original.title == figure.title) {
-                figure.title = format!("{} against {}", figure.y_label, figure.x_label);
-            }
-            if same.is_some_and(|original| original.caption == figure.caption) {
-                figure.caption.clear();
-            }
-        }
-        for table in &mut spec.tables {
-            let same = original
-                .tables
-                .iter()
-                .find(|original| original.id == table.id);
-            if same.is_some_and(|original| original.title == table.title) {
-                table.title = table.metrics.join(", ");
-            }
-        }
-    }
-    for control in manifest
-        .claims
-        .iter_mut()
-        .flat_map(|claim| &mut claim.controls)
-    {
-        control.finding = None;
+    if own_dataset(manifest, request).is_some_and(|name| datasets.contains(&name)) {
+        let extension = request.with.as_ref().map(|with| with.text.as_str());
+        manifest
+            .experiments
+            .extend(own_experiment(paper, extension));
     }
 }
 

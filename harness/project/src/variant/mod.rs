@@ -1,13 +1,18 @@
 //! Variants: runs whose cells differ from a paper's own.
 //!
-//! `change` applies `--set`, `--case`, `--data` and `--with` to a manifest. `record` names a variant and
-//! records it in the store, and `named` finds it again.
+//! `change` applies `--set`, `--case`, `--data` and `--with` to a manifest, and `refusal` leaves out the experiments that
+//! cannot use the user's table. `description` removes the paper's own findings, and `page` lists the changes. `record`
+//! names a variant and records it in the store, and `named` finds it again.
 //! The rules for claims on a changed grid are in `harness_core::manifest`.
 
 mod change;
+mod description;
 pub(crate) mod named;
+pub(crate) mod page;
 mod record;
+pub(crate) mod refusal;
 
-pub(crate) use change::{ManifestChange, apply_changes, check_experiment, mark_as_variant};
+pub(crate) use change::{ManifestChange, apply_changes, check_experiment};
+pub(crate) use description::mark_as_variant;
 pub use record::record;
 pub(crate) use record::{PREFIX, VariantRecord, command, folder_name, folders, recorded};

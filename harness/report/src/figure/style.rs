@@ -34,7 +34,16 @@ pub(crate) struct Styles(BTreeMap<String, usize>);
 impl Styles {
     /// Assigns styles so that names in the same figure always differ. All names differ if there are enough colours.
     pub(crate) fn new(figures: &[BTreeSet<String>]) -> Self {
-        let mut styles: BTreeMap<String, usize> = BTreeMap::new();
+        Self::default().extended(figures)
+    }
+
+    /// Adds the names of more figures. A known name keeps its style, unless it meets another name with that style.
+    pub(crate) fn extended(self, figures: &[BTreeSet<String>]) -> Self {
+        let Self(mut styles) = self;
+        for names in figures {
+            let mut used = BTreeSet::new();
+            styles.retain(|name, style| !names.contains(name) || used.insert(*style));
+        }
         for name in figures.iter().flatten() {
             if styles.contains_key(name) {
                 continue;

@@ -6,9 +6,11 @@ mod experiment;
 mod exponents;
 mod numbers;
 mod paper;
+mod plots;
 mod statements;
 mod suspect;
 pub(crate) mod text;
+mod variant;
 mod words;
 
 use std::collections::BTreeMap;
@@ -23,20 +25,22 @@ pub use self::claim::seen;
 pub(crate) use self::exponents::typeset;
 pub use self::numbers::{Numbers, numbers};
 pub(crate) use self::paper::{answer, describe_consulted_sources};
+pub(crate) use self::plots::plots;
 pub use self::statements::StatementRow;
 pub(crate) use self::statements::is_matched;
 pub(crate) use self::text::statement_of;
 pub use self::text::{kind_word, statement, symbol, verdict_word};
+pub use self::variant::{Variant, missing_number};
 pub(crate) use self::words::fill_in_numbers;
 
-use self::experiment::{experiment_view, figure_view, plot};
+use self::experiment::{experiment_view, figure_view};
 use self::paper::paper_view;
 use crate::command::Command;
-use crate::figure::{self, Plot, Styles, WIDE, WIDTH, forest, series_names, values};
+use crate::figure::{self, Plot, WIDE, WIDTH, forest, values};
 use crate::files::{EVIDENCE_PAGE, Files};
 use crate::json;
 use crate::race::{self, Leaderboard};
-use crate::results::{JudgedClaim, Report, TypedResults, file_stem};
+use crate::results::{JudgedClaim, TypedResults, file_stem};
 use crate::stability::JudgedSeeds;
 use crate::study::{Content, StudySummary};
 use crate::templates;
@@ -82,12 +86,22 @@ pub(crate) fn render(
     origin: &Origin,
     seeds: Option<&JudgedSeeds>,
 ) -> Result<Files, ReportError> {
+    let plots = plots(results.manifest, &results.report);
+    render_plots(results, origin, seeds, &plots)
+}
+
+/// Like [`render`], with the given plots.
+fn render_plots(
+    results: &TypedResults<'_>,
+    origin: &Origin,
+    seeds: Option<&JudgedSeeds>,
+    plots: &BTreeMap<String, Plot>,
+) -> Result<Files, ReportError> {
     let (manifest, size) = (results.manifest, results.size);
     let environment = templates::environment()?;
     let mut files = Files::new();
     let mut add_file = |name: String, text: String| drop(files.insert(name, text.into_bytes()));
-    let plots = plots(manifest, &results.report);
-    for (stem, plot) in &plots {
+    for (stem, plot) in plots {
         let svg = figure::svg(environment, plot, plot.width())?;
         add_file(format!("figures/{stem}.svg"), svg);
     }
@@ -169,7 +183,7 @@ pub(crate) fn render(
     add_file("verdicts.svg".to_owned(), scene);
     for ((claim, finding), view) in results.judged().zip(&claims) {
         let id = &claim.id;
-        let pictures = draw_claim(results, (claim, finding), &plots, &mut add_file)?;
+        let pictures = draw_claim(results, (claim, finding), plots, &mut add_file)?;
         let page_data = context! { claim => view, ..pictures };
         add_file(format!("claims/{id}.md"), page("claim.md", page_data)?);
     }
@@ -248,31 +262,6 @@ fn draw_claim(
         shown = Some(view);
     }
     Ok(context! { figure => shown, is_drawn => scene.is_some() })
-}
-
-/// Returns the figures that have data, by file name.
-pub(crate) fn plots(manifest: &Model<'_>, report: &Report) -> BTreeMap<String, Plot> {
-    let mut figures = Vec::new();
-    for experiment in &manifest.experiments {
-        for figure in &experiment.figures {
-            let stem = file_stem(&experiment.name, &figure.id);
-            if let Some(rows) = report.figures.get(&stem) {
-                figures.push((stem, experiment, figure, rows));
-            }
-        }
-    }
-    let names: Vec<_> = figures
-        .iter()
-        .map(|(.., rows)| series_names(manifest, rows))
-        .collect();
-    let styles = Styles::new(&names);
-    figures
-        .into_iter()
-        .map(|(stem, experiment, figure, rows)| {
-            (stem, plot(manifest, experiment, figure, rows, &styles))
-        })
-        .filter(|(_, plot)| plot.shows_something())
-        .collect()
 }
 
 /// Returns the figure of the front page. A paper with a worker shows its first by default.

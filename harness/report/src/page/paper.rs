@@ -98,6 +98,7 @@ pub(super) fn paper_view(results: &TypedResults<'_>, seeds: Option<&JudgedSeeds>
         example => example(&annotations.example),
         unlinked_example => unlink_manual(&example(&annotations.example)),
         is_core => annotations.featured.is_some(),
+        own_question => annotations.own_data.as_ref().map(|own| escape_markdown(&own.question)),
         races => &annotations.races,
         coverage => coverage.collect::<Value>(),
         deviations => deviations.collect::<Value>(),

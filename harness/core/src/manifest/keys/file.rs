@@ -7,6 +7,7 @@ use super::common::{AXIS, BASIS, METRIC_TEXT};
 use super::experiment::{DEFAULTS, EXPERIMENT};
 use super::form::Kind::{Line, List, Map, Name, OneOrMore, Table, Text, Integer};
 use super::form::{Form, optional, required};
+use super::own_data::OWN_DATA;
 use super::race::RACE;
 use super::study::STUDY;
 use super::worker::WORKER;
@@ -23,6 +24,8 @@ pub(in crate::manifest) static FILE: Form = Form {
         optional("study", Table(&STUDY), "A script or table of results.",
             "{ results = \"runs.csv\" }"),
         optional("race", Table(&RACE), "Race settings.", "{ problems = \"…\" }"),
+        optional("own-data", Table(&OWN_DATA), "The question that the paper answers on a user's table.",
+            "{ metric = \"error\" }"),
         optional("metrics", Map(&METRIC_TEXT), "Metrics that experiments refer to by name.",
             "{ loss = \"f(x) − f*\" }"),
         optional("axes", Map(&AXIS), "Axes that experiments refer to by name.",

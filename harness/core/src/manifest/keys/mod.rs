@@ -21,6 +21,8 @@ mod experiment;
 #[rustfmt::skip]
 mod file;
 #[rustfmt::skip]
+mod own_data;
+#[rustfmt::skip]
 mod race;
 #[rustfmt::skip]
 mod study;
@@ -36,6 +38,7 @@ pub(super) use self::file::{FILE, PAPER};
 pub(super) use self::form::{Form, Key, Requirement};
 #[cfg(test)]
 pub(super) use self::guide::NOTATION;
+pub(super) use self::own_data::{CONTENDER, OWN_DATA};
 pub(super) use self::race::{ECONOMY, RACE};
 pub use self::schema::schema;
 pub(super) use self::study::STUDY;

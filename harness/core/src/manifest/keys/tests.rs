@@ -91,6 +91,19 @@ resolution-percent = 11
 handicapped = "nesterov"
 own-problem = { trials = 6, replicates = 3 }
 
+[own-data]
+experiment = { name = "your-table" }
+setting = "It is logistic regression."
+metric = "loss"
+tune = "step"
+methods = [{ name = "ours", where = { method = "a" } }]
+baselines = [{ name = "theirs", where = { method = "b" } }]
+within = [0, 1]
+at = "After {} steps"
+result = "has a loss of {}"
+never = "diverges"
+remarks = { rounds = "It takes {} rounds." }
+
 [defaults]
 replicates = 3
 looks = 2

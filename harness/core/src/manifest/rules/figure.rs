@@ -23,7 +23,11 @@ pub(super) fn figure(
     if draft.node.has("study") {
         return;
     }
-    check_against_experiment(subject, figure, node);
+    // The figure of `[own-data]` shows only the best value of each tuned axis.
+    let own_data = draft.annotations.own_data.iter();
+    let mut own_data = own_data.filter(|own| own.experiment == subject.draft.spec.name);
+    let tuned = own_data.next().map_or(&[][..], |own| &own.tune);
+    check_against_experiment(subject, figure, node, tuned);
     let location = node.child("with");
     let shown = figure.series.iter().chain(&figure.panels);
     if !figure.with.is_empty() && !shown.into_iter().any(|name| name == EXPERIMENT) {
@@ -33,7 +37,7 @@ pub(super) fn figure(
     for (index, name) in figure.with.iter().enumerate() {
         match draft.experiment(name) {
             Some(other) if *name != subject.draft.spec.name => {
-                check_against_experiment(grids.subject(other), figure, node);
+                check_against_experiment(grids.subject(other), figure, node, &[]);
             }
             Some(_) => location
                 .nth(index)
@@ -44,7 +48,12 @@ pub(super) fn figure(
 }
 
 /// Checks a figure against one experiment.
-fn check_against_experiment(subject: Subject<'_>, figure: &Figure, node: Node<'_>) {
+fn check_against_experiment(
+    subject: Subject<'_>,
+    figure: &Figure,
+    node: Node<'_>,
+    tuned: &[String],
+) {
     let x = node.child("x");
     let ((), x_valid) = node.problems.track(|| match &figure.x {
         FigureX::Step => {}
@@ -89,6 +98,7 @@ fn check_against_experiment(subject: Subject<'_>, figure: &Figure, node: Node<'_
         }
         report_duplicate_axes(&by, node);
     });
+    by.extend(tuned.iter().map(String::as_str));
     let selected = selection::selection(subject, &figure.select, &[node.child("where")], node);
     if selected
         && x_known

@@ -1,0 +1,126 @@
+//! Removes from a variant's manifest the text that was written about the paper's own results.
+
+use std::collections::BTreeSet;
+
+use harness_core::Size;
+use harness_core::manifest::{Claim, ExperimentSpec, Manifest, ManifestKind, Model};
+use harness_report::code;
+
+use super::record::command;
+use crate::own_data::DataArgument;
+use crate::project::Project;
+use crate::request::RunRequest;
+
+/// Removes the text written about the paper's own results, and labels the manifest as a variant.
+pub(crate) fn mark_as_variant(
+    project: &Project,
+    (original, manifest): (&Manifest, &mut Manifest),
+    request: &RunRequest,
+    data: &[DataArgument],
+) {
+    let is_paper = *Model::new(original).kind() == ManifestKind::Paper;
+    let title = &original.paper.title;
+    let is_read = |it: &&DataArgument| {
+        manifest
+            .experiments
+            .iter()
+            .any(|spec| spec.datasets.contains(&it.name))
+    };
+    let files: BTreeSet<String> = data
+        .iter()
+        .filter(is_read)
+        .map(DataArgument::file_name)
+        .collect();
+    manifest.paper.title = match &request.name {
+        _ if is_paper && !files.is_empty() => {
+            format!("“{title}” on {}", Vec::from_iter(files).join(" and "))
+        }
+        Some(name) => format!("Variant {name} of “{title}”"),
+        None => format!("A variant of “{title}”"),
+    };
+    let command = code(&command(project, &original.paper.slug, request));
+    manifest.paper.summary = format!("**This is a variant** with other data or values: {command}.");
+    manifest.paper.answers = None;
+    manifest.paper.formula = None;
+    for spec in &mut manifest.experiments {
+        if let Some(original) = original.experiment(&spec.name) {
+            clear_experiment(spec, original, !data.is_empty());
+        }
+    }
+    for claim in &mut manifest.claims {
+        let original = original.claims.iter().find(|other| other.id == claim.id);
+        clear_claim(claim, original.filter(|_| is_paper));
+    }
+    if is_paper {
+        manifest
+            .deviations
+            .retain(|it| original.deviations.iter().all(|other| other.id != it.id));
+        name_files(manifest, request.size, data);
+        manifest.edit(|_, annotations| {
+            annotations.revised.clear();
+            annotations.reclassified.clear();
+            // Only the paper's own grid has statements, whose verdicts need these.
+            if annotations.statements.is_empty() {
+                annotations.superseded.clear();
+                annotations.withdrawn.clear();
+                annotations.detached.clear();
+            }
+        });
+    }
+}
+
+fn clear_experiment(spec: &mut ExperimentSpec, original: &ExperimentSpec, has_data: bool) {
+    if spec.analysis == original.analysis {
+        spec.analysis.clear();
+    }
+    // A question names the data.
+    if has_data && spec.question == original.question {
+        spec.question.clear();
+    }
+    for figure in &mut spec.figures {
+        let same = original.figures.iter().find(|it| it.id == figure.id);
+        if same.is_some_and(|original| original.title == figure.title) {
+            figure.title = format!("{} against {}", figure.y_label, figure.x_label);
+        }
+        if same.is_some_and(|original| original.caption == figure.caption) {
+            figure.caption.clear();
+        }
+    }
+    for table in &mut spec.tables {
+        let same = original.tables.iter().find(|it| it.id == table.id);
+        if same.is_some_and(|original| original.title == table.title) {
+            table.title = table.metrics.join(", ");
+        }
+    }
+}
+
+/// Removes the findings of controls, and the reasons for a tolerance, which often quote results.
+fn clear_claim(claim: &mut Claim, original: Option<&Claim>) {
+    for control in &mut claim.controls {
+        control.finding = None;
+    }
+    if original.is_some_and(|original| original.tolerance == claim.tolerance) {
+        claim.tolerance.clear();
+    }
+    if original.is_some_and(|original| original.sheet == claim.sheet) {
+        claim.sheet.clear();
+    }
+}
+
+/// Displays the axis value that selects a replaced dataset, such as `cancer` for `breast-cancer`, as the file's name.
+fn name_files(manifest: &mut Manifest, size: Size, data: &[DataArgument]) {
+    for given in data {
+        let specs = manifest.experiments.iter();
+        for spec in specs.filter(|spec| spec.datasets.contains(&given.name)) {
+            let axes = spec.axis_names().into_iter();
+            for value in axes.flat_map(|axis| spec.axis_values(axis, size)) {
+                let is_name = |word: &&str| {
+                    *word == given.name || given.name.split('-').any(|part| part == *word)
+                };
+                if let Some(word) = value.as_text().filter(is_name) {
+                    manifest.names.insert(word.to_owned(), given.file_name());
+                }
+            }
+        }
+    }
+}

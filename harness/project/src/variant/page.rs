@@ -1,0 +1,108 @@
+//! Lists what a variant has changed, for the top of its page.
+
+use std::collections::BTreeSet;
+use std::slice::from_ref;
+
+use anyhow::Result;
+use harness_core::Value;
+use harness_core::manifest::{Manifest, ManifestKind, Model};
+use harness_core::seeds::ROOT_SEED;
+use harness_report::{Variant, code};
+
+use crate::own_data::{Descriptions, reads_any};
+use crate::project::Project;
+use crate::request::RunRequest;
+use crate::selection::Selected;
+use crate::text::count;
+
+/// Returns the request's changes for the page of a paper; `None` if it has none, or keeps the page of a race or study.
+pub(crate) fn describe(
+    project: &Project,
+    selected: &Selected,
+    request: &RunRequest,
+    files: &Descriptions,
+) -> Result<Option<Variant>> {
+    let Selected {
+        paper, manifest, ..
+    } = selected;
+    if request.own_command().is_some() || *Model::new(manifest).kind() != ManifestKind::Paper {
+        return Ok(None);
+    }
+    let mut variant = Variant::default();
+    variant.changes = changes(&project.load_one(paper.slug)?.manifest, request);
+    if variant.changes.is_empty() && files.is_empty() {
+        return Ok(None);
+    }
+    for (name, file) in files {
+        let mut specs = manifest.experiments.iter();
+        let is_read = specs.any(|spec| reads_any(paper, spec, request.size, from_ref(name)));
+        if is_read && !variant.files.contains(file) {
+            variant.files.push(file.clone());
+        }
+    }
+    let names: Vec<String> = files.keys().cloned().collect();
+    for spec in manifest
+        .experiments
+        .iter()
+        .filter(|_| !variant.files.is_empty())
+    {
+        if !reads_any(paper, spec, request.size, &names) {
+            variant.on_other_data.insert(spec.name.clone());
+        }
+    }
+    Ok(Some(variant))
+}
+
+/// Lists a request's changes, apart from its data.
+fn changes(original: &Manifest, request: &RunRequest) -> Vec<String> {
+    let mut changes: Vec<String> = Vec::new();
+    for text in &request.set {
+        let before = reference_values(original, request, text);
+        let before = before.map(|values| format!(" instead of {}", code(&values)));
+        changes.push(code(text) + &before.unwrap_or_default());
+    }
+    changes.extend(
+        request
+            .case
+            .iter()
+            .map(|case| format!("the added case {}", code(case))),
+    );
+    let with = request
+        .with
+        .iter()
+        .map(|with| with.path.display().to_string());
+    changes.extend(with.map(|path| format!("the experiments and claims of {}", code(&path))));
+    changes.extend(request.replicates.map(|n| count(n as usize, "replicate")));
+    let seed = request.seed.filter(|seed| *seed != ROOT_SEED);
+    changes.extend(seed.map(|seed| format!("root seed {seed}")));
+    if request.until_decided {
+        changes.push("more replicates for inconclusive claims".to_owned());
+    }
+    changes
+}
+
+/// Returns the paper's own values of the axis that `--set` names, if all selected experiments have the same.
+fn reference_values(original: &Manifest, request: &RunRequest, set: &str) -> Option<String> {
+    let name = set.split_once('=')?.0;
+    let (only, axis) = match name.split_once('.') {
+        Some((experiment, axis)) => (Some(experiment), axis),
+        None => (request.experiment.as_deref(), name),
+    };
+    // The experiment for a user's table has values of its own.
+    if only.is_none() && !request.data.is_empty() {
+        return None;
+    }
+    let specs = original.experiments.iter();
+    let specs = specs.filter(|spec| only.is_none_or(|only| spec.name == only));
+    let mut all: BTreeSet<Vec<Value>> =
+        specs.map(|it| it.axis_values(axis, request.size)).collect();
+    all.remove(&Vec::new());
+    let values = all.pop_first().filter(|_| all.is_empty())?;
+    Some(
+        values
+            .iter()
+            .map(Value::to_string)
+            .collect::<Vec<_>>()
+            .join(","),
+    )
+}

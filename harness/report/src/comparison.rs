@@ -1,0 +1,282 @@
+//! Tunes the methods and baselines of `[own-data]` on a user's table, and compares them.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use harness_core::axes::Axes;
+use harness_core::grid;
+use harness_core::manifest::{Contender, ExperimentSpec, FigureX, Model, OwnData};
+use harness_core::run::{Outcome, Run, RunTable};
+use harness_core::size::Size;
+use harness_core::statistics::{Interval, median_interval};
+use harness_formats::reduce::ExperimentRuns;
+use harness_formats::summaries::{Band, Summary};
+
+use crate::figure::Plot;
+use crate::results::{Report, file_stem};
+
+/// The confidence level of all intervals.
+pub(crate) const LEVEL: f64 = 0.95;
+
+/// The results of the experiment of `[own-data]`.
+pub(crate) struct Comparison<'a> {
+    pub(crate) own: &'a OwnData,
+    pub(crate) spec: &'a ExperimentSpec,
+    /// The axis that holds the budget or the target.
+    pub(crate) along: &'a str,
+    /// One for each combination of the axes that are neither tuned nor name a method.
+    pub(crate) groups: Vec<Group<'a>>,
+}
+
+/// The methods and baselines under the same conditions.
+pub(crate) struct Group<'a> {
+    pub(crate) conditions: Axes,
+    /// The method that the answer is about comes first.
+    pub(crate) methods: Vec<Entry<'a>>,
+    pub(crate) baselines: Vec<Entry<'a>>,
+}
+
+/// A method or baseline at its best setting.
+pub(crate) struct Entry<'a> {
+    pub(crate) name: &'a str,
+    pub(crate) point: Axes,
+    /// The settings that were tried.
+    pub(crate) candidates: Vec<Axes>,
+    runs: Vec<&'a Run>,
+    /// The metric by replicate, negated if larger is better. A run without a finite value has +∞.
+    costs: BTreeMap<u32, f64>,
+    sign: f64,
+}
+
+/// The answer to the question.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Answer {
+    Yes,
+    No,
+    Undecided,
+}
+
+fn median(values: impl IntoIterator<Item = f64>) -> f64 {
+    let summary = Summary::of(values.into_iter().collect(), Band::Range);
+    summary.map_or(f64::NAN, |summary| summary.median)
+}
+
+/// Returns a scalar, or the last value of a curve; NaN if the run diverged or has none.
+fn last_value(run: &Run, metric: &str) -> f64 {
+    let curve = || run.records.curves.get(metric)?.values.last();
+    let value = run.records.scalars.get(metric).or_else(curve);
+    let has_diverged = matches!(run.outcome, Outcome::Diverged { .. });
+    value.filter(|_| !has_diverged).copied().unwrap_or(f64::NAN)
+}
+
+impl Entry<'_> {
+    fn cost(&self) -> f64 {
+        median(self.costs.values().copied())
+    }
+
+    /// Returns the median of the deciding metric.
+    pub(crate) fn value(&self) -> f64 {
+        self.sign * self.cost()
+    }
+
+    /// Returns the confidence interval of [`Self::value`].
+    pub(crate) fn interval(&self) -> Interval {
+        let values: Vec<f64> = self.costs.values().map(|cost| self.sign * cost).collect();
+        median_interval(&values, LEVEL)
+    }
+
+    /// Returns the median of another metric.
+    pub(crate) fn median_of(&self, metric: &str) -> f64 {
+        median(self.runs.iter().map(|run| last_value(run, metric)))
+    }
+
+    /// Returns the number of runs, and of those without a finite value.
+    pub(crate) fn counts(&self) -> (usize, usize) {
+        let failed = self.costs.values().filter(|cost| cost.is_infinite());
+        (self.costs.len(), failed.count())
+    }
+
+    /// Returns the costs of both entries in each replicate that they share.
+    fn pairs(&self, other: &Self) -> Vec<(f64, f64)> {
+        let costs = self.costs.iter();
+        let pairs = costs.filter_map(|(index, cost)| Some((*cost, *other.costs.get(index)?)));
+        pairs.collect()
+    }
+
+    /// Returns the median ratio of the metric to the other entry's, with its interval. Both must be positive and
+    /// finite in every replicate.
+    pub(crate) fn ratio_to(&self, other: &Self) -> Option<(f64, Interval)> {
+        let is_usable = |cost: f64| cost.is_finite() && self.sign * cost > 0.0;
+        let ratio = |(a, b): (f64, f64)| (is_usable(a) && is_usable(b)).then_some(a / b);
+        let ratios: Vec<f64> = self
+            .pairs(other)
+            .into_iter()
+            .map(ratio)
+            .collect::<Option<_>>()?;
+        let interval = median_interval(&ratios, LEVEL);
+        (!ratios.is_empty()).then(|| (median(ratios), interval))
+    }
+}
+
+impl<'a> Group<'a> {
+    /// Returns the baseline with the best median; the first among equals.
+    pub(crate) fn best_baseline(&self) -> Option<&Entry<'a>> {
+        self.baselines
+            .iter()
+            .min_by(|a, b| a.cost().total_cmp(&b.cost()))
+    }
+
+    pub(crate) fn entries(&self) -> impl Iterator<Item = &Entry<'a>> {
+        self.methods.iter().chain(&self.baselines)
+    }
+
+    /// Decides whether the first method is better than the best baseline, or else meets the criterion.
+    pub(crate) fn answer(&self, own: &OwnData) -> Answer {
+        let method = &self.methods[0];
+        let (is_yes, is_no) = match (own.criterion(), self.best_baseline()) {
+            (Some(range), _) if method.counts().1 == 0 => {
+                let Interval { low, high, .. } = method.interval();
+                let is_inside = range.contains(&low) && range.contains(&high);
+                (is_inside, high < *range.start() || low > *range.end())
+            }
+            (None, Some(baseline)) => {
+                // Two runs without a finite value are a tie.
+                let difference = |(a, b): (f64, f64)| Some(a - b).filter(|gap| !gap.is_nan());
+                let pairs = method.pairs(baseline).into_iter();
+                let gaps: Vec<f64> = pairs.map(|pair| difference(pair).unwrap_or(0.0)).collect();
+                let Interval { low, high, .. } = median_interval(&gaps, LEVEL);
+                (high < 0.0, low >= 0.0)
+            }
+            _ => (false, false),
+        };
+        match (is_yes, is_no) {
+            (true, _) => Answer::Yes,
+            (_, true) => Answer::No,
+            _ => Answer::Undecided,
+        }
+    }
+}
+
+impl<'a> Comparison<'a> {
+    /// Returns `None` unless the manifest has the experiment and its first method has results.
+    pub(crate) fn new(manifest: &'a Model<'_>, size: Size, table: &'a RunTable) -> Option<Self> {
+        let own = manifest.annotations().own_data.as_ref()?;
+        let spec = manifest.experiment(&own.experiment)?;
+        let along = match &spec.figures.first()?.x {
+            FigureX::Axis(axis) => axis.as_str(),
+            FigureX::Step | FigureX::Metric(_) => spec.schedule_axis()?,
+        };
+        let mut runs: BTreeMap<&Axes, Vec<&Run>> = BTreeMap::new();
+        for run in table.runs() {
+            let is_absent = matches!(
+                run.outcome,
+                Outcome::Skipped { .. } | Outcome::Failed { .. }
+            );
+            if run.cell.experiment == spec.name && !is_absent {
+                runs.entry(&run.cell.axes).or_default().push(run);
+            }
+        }
+        let mut free = own.tune.clone();
+        for contender in own.contenders() {
+            free.extend(contender.axes().names().map(str::to_owned));
+        }
+        let points = grid::points(spec, size);
+        let conditions: BTreeSet<Axes> = points.iter().map(|point| point.without(&free)).collect();
+        let group = |conditions: Axes| {
+            let entry = |contender: &'a Contender| {
+                let is_candidate =
+                    |point: &&Axes| contender.has(point) && point.without(&free) == conditions;
+                let candidates: Vec<Axes> = points.iter().filter(is_candidate).cloned().collect();
+                tuned(own, contender, &candidates, &runs)
+            };
+            let (first, others) = own.methods.split_first()?;
+            let others = others.iter().filter_map(entry);
+            Some(Group {
+                methods: std::iter::once(entry(first)?).chain(others).collect(),
+                baselines: own.baselines.iter().filter_map(entry).collect(),
+                conditions,
+            })
+        };
+        let mut groups: Vec<Group<'a>> = conditions.into_iter().filter_map(group).collect();
+        // The manifest lists budgets and targets from the easiest to the hardest.
+        let order = spec.axes.get(along).map(|values| values.at(size));
+        groups.sort_by_key(|group| {
+            let value = group.conditions.get(along);
+            order.and_then(|values| values.iter().position(|other| Some(other) == value))
+        });
+        (!groups.is_empty()).then_some(Self {
+            own,
+            spec,
+            along,
+            groups,
+        })
+    }
+
+    /// Returns the groups that the answer is about: those at the last value of [`Self::along`] at which any method or
+    /// baseline has a finite value.
+    pub(crate) fn leading(&self) -> impl Iterator<Item = &Group<'a>> {
+        let has_value = |group: &&Group<'a>| group.entries().any(|it| it.value().is_finite());
+        let last = self.groups.iter().rfind(has_value).or(self.groups.first());
+        let value = last.and_then(|group| group.conditions.get(self.along));
+        let groups = self.groups.iter();
+        groups.filter(move |group| group.conditions.get(self.along) == value)
+    }
+}
+
+/// Returns a contender at the candidate with the best median.
+fn tuned<'a>(
+    own: &OwnData,
+    contender: &'a Contender,
+    candidates: &[Axes],
+    runs: &BTreeMap<&Axes, Vec<&'a Run>>,
+) -> Option<Entry<'a>> {
+    let sign = if own.is_larger_better { -1.0 } else { 1.0 };
+    let cost = |run: &&Run| {
+        let value = Some(last_value(run, &own.metric)).filter(|value| value.is_finite());
+        (
+            run.cell.replicate,
+            value.map_or(f64::INFINITY, |value| sign * value),
+        )
+    };
+    let entries = candidates.iter().filter_map(|point| {
+        let runs = runs.get(point)?.clone();
+        Some(Entry {
+            name: &contender.name,
+            point: point.clone(),
+            candidates: candidates.to_vec(),
+            costs: runs.iter().map(cost).collect(),
+            runs,
+            sign,
+        })
+    });
+    entries.min_by(|a, b| a.cost().total_cmp(&b.cost()))
+}
+
+/// Draws the figures of the experiment from the tuned settings only.
+pub(crate) fn collect(manifest: &Model<'_>, size: Size, table: &RunTable, report: &mut Report) {
+    let Some(comparison) = Comparison::new(manifest, size, table) else {
+        return;
+    };
+    let entries = comparison.groups.iter().flat_map(Group::entries);
+    let spec = ExperimentSpec {
+        axes: BTreeMap::new(),
+        cases: entries.map(|entry| entry.point.clone()).collect(),
+        ..comparison.spec.clone()
+    };
+    let source = ExperimentRuns::new(manifest, &spec, size, table);
+    for figure in &spec.figures {
+        let stem = file_stem(&spec.name, &figure.id);
+        report.figures.insert(stem, source.figure(figure));
+    }
+}
+
+/// Gives the series of the experiment's plots the names that the answer uses.
+pub(crate) fn name_series(manifest: &Model<'_>, experiment: &str, plot: &mut Plot) {
+    let own = manifest.annotations().own_data.iter();
+    let own = own.filter(|own| own.experiment == experiment);
+    for contender in own.flat_map(OwnData::contenders) {
+        let axes = contender.axes();
+        for series in plot.series.iter_mut().filter(|series| series.axes == axes) {
+            series.name.clone_from(&contender.name);
+        }
+    }
+}

@@ -1,0 +1,52 @@
+//! The plots of a report's figures, in which each series has the same style throughout.
+
+use std::collections::BTreeMap;
+
+use harness_core::manifest::{ExperimentSpec, Figure, Manifest, Model};
+use harness_formats::summaries::FigureRow;
+
+use super::experiment::plot;
+use crate::comparison::name_series;
+use crate::figure::{Plot, Styles, series_names};
+use crate::results::{Report, file_stem};
+
+/// Returns each figure that has rows, with its experiment.
+fn figures<'a>(
+    manifest: &'a Manifest,
+    report: &'a Report,
+) -> impl Iterator<Item = (&'a ExperimentSpec, &'a Figure, &'a [FigureRow])> {
+    manifest.experiments.iter().flat_map(move |experiment| {
+        experiment.figures.iter().filter_map(move |figure| {
+            let rows = report
+                .figures
+                .get(&file_stem(&experiment.name, &figure.id))?;
+            Some((experiment, figure, rows.as_slice()))
+        })
+    })
+}
+
+/// Adds the series of a report to the known styles.
+pub(super) fn styles(manifest: &Manifest, report: &Report, known: Styles) -> Styles {
+    let names = figures(manifest, report).map(|(.., rows)| series_names(manifest, rows));
+    known.extended(&names.collect::<Vec<_>>())
+}
+
+/// Returns the figures that have data, by file name.
+pub(crate) fn plots(manifest: &Model<'_>, report: &Report) -> BTreeMap<String, Plot> {
+    styled_plots(manifest, report, Styles::default())
+}
+
+/// Like [`plots`], but series with a known style keep it.
+pub(super) fn styled_plots(
+    manifest: &Model<'_>,
+    report: &Report,
+    known: Styles,
+) -> BTreeMap<String, Plot> {
+    let styles = styles(manifest, report, known);
+    let plots = figures(manifest, report).map(|(experiment, figure, rows)| {
+        let mut plot = plot(manifest, experiment, figure, rows, &styles);
+        name_series(manifest, &experiment.name, &mut plot);
+        (file_stem(&experiment.name, &figure.id), plot)
+    });
+    plots.filter(|(_, plot)| plot.shows_something()).collect()
+}

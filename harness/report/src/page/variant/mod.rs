@@ -1,0 +1,280 @@
+//! The first page of a run with other data or values. Every number on it comes from that run, apart from the columns
+//! that are headed "Reference run".
+
+mod answer;
+mod reference;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+
+use harness_core::claims::{Claim, Finding, Verdict};
+use harness_core::manifest::{ExperimentSpec, Figure, Model};
+use harness_core::run::{Outcome, RunTable};
+use harness_formats::error::ReportError;
+use minijinja::{Value, context};
+
+use self::answer::{Paragraph, Wording};
+pub use self::reference::missing_number;
+use self::reference::{claim_result, figure_table, metric_table};
+use super::experiment::figure_view;
+use super::plots::{styled_plots, styles};
+use super::text::{statement_of, symbol, verdict_word};
+use super::words::measured_and_criterion;
+use super::{Origin, render_plots};
+use crate::comparison::Comparison;
+use crate::figure::{self, Plot, Styles, WIDE};
+use crate::results::{Results, TypedResults, file_stem};
+use crate::templates::{self, code, escape_markdown, escape_outside_code};
+
+/// The number of experiments whose results the page shows; it links to the others.
+const MAX_EXPERIMENTS: usize = 2;
+/// Tables with more rows than this are folded.
+const LONG_TABLE: usize = 12;
+
+/// The differences between a run and the paper's own.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct Variant {
+    /// The name of each of the user's files, and a description of its shape.
+    pub files: Vec<(String, String)>,
+    /// The other changes, as phrases with code spans.
+    pub changes: Vec<String>,
+    /// The experiments that cannot use the user's data, with the reason.
+    pub refused: BTreeMap<String, String>,
+    /// The experiments that ran without reading the user's data.
+    pub on_other_data: BTreeSet<String>,
+}
+
+/// A table of plain text.
+#[derive(Debug)]
+struct Table {
+    header: Vec<String>,
+    rows: Vec<Vec<String>>,
+}
+
+impl Table {
+    /// Creates a table without the columns that are empty in every row.
+    fn new(mut header: Vec<String>, mut rows: Vec<Vec<String>>) -> Self {
+        for column in (0..header.len()).rev() {
+            if rows.iter().all(|row| row[column].is_empty()) {
+                header.remove(column);
+                rows.iter_mut().for_each(|row| drop(row.remove(column)));
+            }
+        }
+        Self { header, rows }
+    }
+
+    fn view(&self) -> Value {
+        let cells = |row: &Vec<String>| -> Value {
+            row.iter().map(|cell| escape_outside_code(cell)).collect()
+        };
+        context! {
+            header => cells(&self.header),
+            rows => self.rows.iter().map(cells).collect::<Value>(),
+            is_long => self.rows.len() > LONG_TABLE,
+        }
+    }
+}
+
+/// The inputs of the page.
+struct Page<'a> {
+    results: &'a TypedResults<'a>,
+    variant: &'a Variant,
+    reference: Option<&'a Results<'a>>,
+    comparison: Option<Comparison<'a>>,
+    plots: BTreeMap<String, Plot>,
+}
+
+impl Variant {
+    /// Writes the report of the run into its folder. `reference` is the paper's own report at the same size. Returns
+    /// the answer to the paper's question about the user's table as paragraphs of plain text; none if it has none.
+    ///
+    /// # Errors
+    /// The file or folder that cannot be written.
+    pub fn write(
+        &self,
+        (results, runs): (&Results<'_>, &RunTable),
+        reference: Option<&Results<'_>>,
+        origin: &Origin,
+        folder: &Path,
+    ) -> Result<Vec<String>, ReportError> {
+        let model = Model::new(results.manifest);
+        // A method keeps the colour that it has on the paper's page.
+        let known = reference.map(|it| styles(it.manifest, &it.report, Styles::default()));
+        let page = Page {
+            results: &results.typed(&model),
+            variant: self,
+            reference,
+            comparison: Comparison::new(&model, results.size, runs),
+            plots: styled_plots(&model, &results.report, known.unwrap_or_default()),
+        };
+        let mut files = render_plots(page.results, origin, None, &page.plots)?;
+        let environment = templates::environment()?;
+        for (spec, figure) in page.shown().filter_map(|(spec, it)| Some((spec, it?))) {
+            let stem = file_stem(&spec.name, &figure.id);
+            let svg = figure::svg(environment, &page.plots[&stem], WIDE)?;
+            files.insert(format!("figures/{stem}-wide.svg"), svg.into_bytes());
+        }
+        let text = templates::render(environment, "variant.md", page.view(origin))?;
+        files.insert("README.md".to_owned(), text.into_bytes());
+        results.report.write_with(folder, &files)?;
+        let answers = page.answers().into_iter();
+        let answers =
+            answers.map(|(question, it)| format!("{question} {}. {}", it.verdict, it.text));
+        Ok(answers.collect())
+    }
+}
+
+impl<'a> Page<'a> {
+    fn wording(&self) -> Option<Wording<'_>> {
+        Some(Wording {
+            manifest: self.results.manifest,
+            comparison: self.comparison.as_ref()?,
+        })
+    }
+
+    /// Returns the paper's question with each answer to it.
+    fn answers(&self) -> Vec<(&str, Paragraph)> {
+        let Some(own) = &self.results.manifest.annotations().own_data else {
+            return Vec::new();
+        };
+        let refusal = self.variant.refused.get(&own.experiment);
+        let paragraphs = match (self.wording(), refusal) {
+            (Some(wording), _) => wording.paragraphs(),
+            (None, Some(reason)) => vec![Paragraph {
+                verdict: "The method does not apply",
+                text: capitalised(reason.trim_end_matches('.')) + ".",
+            }],
+            (None, None) => Vec::new(),
+        };
+        let paragraphs = paragraphs.into_iter();
+        paragraphs.map(|it| (own.question.as_str(), it)).collect()
+    }
+
+    /// Returns the experiments whose results are shown, each with its first figure that has something to draw.
+    fn shown(&self) -> impl Iterator<Item = (&'a ExperimentSpec, Option<&'a Figure>)> {
+        let manifest = self.results.manifest;
+        let lead = manifest.paper.lead.as_ref();
+        let question = self.comparison.as_ref().map(|it| &it.spec.name);
+        let with_figure = |spec: &'a ExperimentSpec| {
+            let is_drawn = |it: &&Figure| self.plots.contains_key(&file_stem(&spec.name, &it.id));
+            let is_lead = |it: &Figure| lead.is_some_and(|(a, b)| (a, b) == (&spec.name, &it.id));
+            let figure = spec
+                .figures
+                .iter()
+                .filter(is_drawn)
+                .min_by_key(|it| !is_lead(it));
+            (spec, figure, figure.is_some_and(is_lead))
+        };
+        let specs = manifest.experiments.iter().filter(|spec| {
+            question.is_none_or(|name| *name == spec.name)
+                && !self.variant.on_other_data.contains(&spec.name)
+        });
+        let mut shown: Vec<_> = specs.map(with_figure).collect();
+        shown.retain(|(spec, figure, _)| {
+            figure.is_some() || !spec.tables.is_empty() || question.is_some()
+        });
+        shown.sort_by_key(|(_, figure, is_lead)| (!is_lead, figure.is_none()));
+        let shown = shown.into_iter().take(MAX_EXPERIMENTS);
+        shown.map(|(spec, figure, _)| (spec, figure))
+    }
+
+    fn section(&self, (spec, figure): (&ExperimentSpec, Option<&Figure>)) -> Value {
+        let (results, reference) = (self.results, self.reference);
+        let (table, rest) = match (self.wording(), figure, spec.tables.first()) {
+            (Some(wording), ..) => {
+                let leading: Vec<_> = wording.comparison.leading().collect();
+                let mut rest: Vec<_> = wording.comparison.groups.iter().collect();
+                rest.retain(|group| leading.iter().all(|it| it.conditions != group.conditions));
+                let rest = (!rest.is_empty()).then(|| wording.table(rest.into_iter()));
+                (Some(wording.table(leading.into_iter())), rest)
+            }
+            (_, Some(it), _) => (Some(figure_table(results, reference, (spec, it))), None),
+            (_, _, Some(it)) => (Some(metric_table(results, reference, (spec, it))), None),
+            _ => (None, None),
+        };
+        context! {
+            name => &spec.name,
+            figure => figure.map(|figure| figure_view(results, spec, figure)),
+            table => table.filter(|table| !table.rows.is_empty()).map(|table| table.view()),
+            rest => rest.map(|table| table.view()),
+        }
+    }
+
+    fn claim(&self, claim: &Claim, finding: &Finding, reference: Option<&Model<'_>>) -> Value {
+        let (manifest, part) = (self.results.manifest, finding.deciding(claim));
+        let (measured, criterion) = measured_and_criterion(manifest, claim, finding);
+        let mut notes: Vec<String> = part.and_then(missing_number).into_iter().collect();
+        let mut tests = claim.tests.iter();
+        let test = tests.find(|test| part.is_some_and(|part| part.test == test.name));
+        if test.is_some_and(|test| self.variant.on_other_data.contains(&test.experiment)) {
+            notes.push("Measured on built-in data, not on yours.".to_owned());
+        }
+        let reference = self.reference.zip(reference);
+        context! {
+            id => &claim.id,
+            sign => symbol(claim.kind, finding.verdict),
+            verdict => verdict_word(claim.kind, finding.verdict),
+            says => statement_of(manifest, claim),
+            measured,
+            criterion,
+            notes,
+            reference => reference.and_then(|(it, model)| claim_result(it, model, (claim, part))),
+        }
+    }
+
+    fn view(&self, origin: &Origin) -> Value {
+        let (results, variant) = (self.results, self.variant);
+        let manifest = results.manifest;
+        let reference = self.reference.map(|it| Model::new(it.manifest));
+        let (judged, untested): (Vec<_>, Vec<_>) = results
+            .judged()
+            .partition(|(_, it)| it.verdict != Verdict::Untested);
+        let judged = judged
+            .iter()
+            .map(|(claim, it)| self.claim(claim, it, reference.as_ref()));
+        let untested = untested.iter().map(|(claim, it)| {
+            (
+                &claim.id,
+                escape_outside_code(it.cause().trim_end_matches('.')),
+            )
+        });
+        let answers = self.answers().into_iter().map(|(question, it)| {
+            let (question, text) = (escape_markdown(question), escape_outside_code(&it.text));
+            context! { question, verdict => it.verdict, text }
+        });
+        let own = manifest.annotations().own_data.as_ref();
+        let refused = variant.refused.iter();
+        let refused = refused.filter(|(name, _)| own.is_none_or(|own| own.experiment != **name));
+        let files = variant.files.iter();
+        let changes = variant.changes.iter();
+        let cells = results.report.cells.iter();
+        let failed = cells.filter(|cell| matches!(cell.outcome, Outcome::Failed { .. }));
+        let comparison = self.comparison.as_ref();
+        context! {
+            title => escape_outside_code(&manifest.paper.title),
+            command => &origin.command,
+            root_seed => origin.root_seed,
+            size => results.size.word(),
+            failed => failed.count(),
+            files => files.map(|(name, it)| (code(name), escape_outside_code(it))).collect::<Value>(),
+            changes => changes.map(|change| escape_outside_code(change)).collect::<Value>(),
+            answers => answers.collect::<Value>(),
+            setting => comparison.map(|it| escape_markdown(&it.own.setting)),
+            runs => comparison.map(|it| it.groups[0].methods[0].counts().0),
+            has_baselines => comparison.is_some_and(|it| !it.own.baselines.is_empty()),
+            sections => self.shown().map(|shown| self.section(shown)).collect::<Value>(),
+            claims => judged.collect::<Value>(),
+            untested => untested.collect::<Value>(),
+            refused => refused.map(|(name, it)| (name, escape_outside_code(it))).collect::<Value>(),
+            experiments => manifest.experiments.iter().map(|spec| &spec.name).collect::<Value>(),
+        }
+    }
+}
+
+/// Capitalises the first letter, unless it is a symbol such as α.
+fn capitalised(text: &str) -> String {
+    let mut letters = text.chars();
+    let first = letters.next().map(|letter| letter.to_ascii_uppercase());
+    first.into_iter().chain(letters).collect()
+}

@@ -1,0 +1,180 @@
+//! Puts the numbers of a variant beside those of the paper's own report.
+
+use std::collections::BTreeMap;
+
+use harness_core::axes::Axes;
+use harness_core::claims::{Claim, Estimand, Finding, Part, Verdict};
+use harness_core::manifest::{ExperimentSpec, Figure, FigureX, Model, TableSpec};
+use harness_formats::axes_text::{decode, decode_value};
+use harness_formats::summaries::{FigureKind, FigureRow, Summary};
+
+use super::Table;
+use crate::figure::value_label;
+use crate::number::significant;
+use crate::page::text::{symbol, verdict_word};
+use crate::page::words::measured_and_criterion;
+use crate::results::{Report, Results, TypedResults, file_stem};
+
+/// Returns whether `own` has all values of `reference`. A variant can have more axes.
+fn extends(own: &Axes, reference: &Axes) -> bool {
+    reference
+        .iter()
+        .all(|(axis, value)| own.get(axis) == Some(value))
+}
+
+fn label(manifest: &Model<'_>, axes: &Axes) -> String {
+    let values = axes.iter();
+    let labels = values.map(|(axis, value)| value_label(manifest, axis, value));
+    labels.collect::<Vec<_>>().join(", ")
+}
+
+fn median(summary: &Summary) -> String {
+    if summary.median.is_finite() {
+        significant(summary.median, 3)
+    } else {
+        "no finite value".to_owned()
+    }
+}
+
+/// Returns the points of a figure over an axis, or else the last point of each line, by their axis values.
+fn points(figure: &Figure, rows: &[FigureRow]) -> BTreeMap<Axes, (f64, Summary)> {
+    let mut points = BTreeMap::new();
+    for row in rows.iter().filter(|row| row.kind == FigureKind::Measured) {
+        let mut axes = decode(&row.series).unwrap_or_default();
+        if let (Some(axis), Ok(value)) = (&figure.panels, decode_value(&row.panel)) {
+            axes.set(axis, value);
+        }
+        if let FigureX::Axis(axis) = &figure.x {
+            axes.set(axis, row.x);
+        }
+        points.insert(axes, (row.x, row.y));
+    }
+    points
+}
+
+/// Returns the numbers of a figure, beside the reference's.
+pub(super) fn figure_table(
+    results: &TypedResults<'_>,
+    reference: Option<&Results<'_>>,
+    (spec, figure): (&ExperimentSpec, &Figure),
+) -> Table {
+    let stem = file_stem(&spec.name, &figure.id);
+    let of = |report: &Report, figure| Some(points(figure, report.figures.get(&stem)?));
+    let theirs = reference.and_then(|reference| {
+        let figures = &reference.manifest.experiment(&spec.name)?.figures;
+        let same = |other: &&Figure| (&other.id, &other.y) == (&figure.id, &figure.y);
+        of(&reference.report, figures.iter().find(same)?)
+    });
+    let is_curve = !matches!(figure.x, FigureX::Axis(_));
+    let cell = |(x, y): &(f64, Summary)| {
+        if is_curve {
+            format!(
+                "{} at {} = {}",
+                median(y),
+                figure.x_label,
+                significant(*x, 3)
+            )
+        } else {
+            median(y)
+        }
+    };
+    let own = of(&results.report, figure).unwrap_or_default();
+    let rows = own.iter().map(|(axes, point)| {
+        let same = theirs
+            .iter()
+            .flatten()
+            .find(|(other, _)| extends(axes, other));
+        let theirs = same.map(|(_, point)| cell(point)).unwrap_or_default();
+        vec![label(results.manifest, axes), cell(point), theirs]
+    });
+    let header = ["Setting", &figure.y_label, "Reference run"];
+    Table::new(header.map(str::to_owned).to_vec(), rows.collect())
+}
+
+/// Returns the medians of one of the manifest's tables, beside the reference's.
+pub(super) fn metric_table(
+    results: &TypedResults<'_>,
+    reference: Option<&Results<'_>>,
+    (spec, table): (&ExperimentSpec, &TableSpec),
+) -> Table {
+    let stem = file_stem(&spec.name, &table.id);
+    let own = results
+        .report
+        .tables
+        .get(&stem)
+        .map_or(&[][..], |it| &it.rows);
+    let theirs = reference.and_then(|reference| reference.report.tables.get(&stem));
+    let theirs = theirs.map_or(&[][..], |it| &it.rows);
+    let varying = |rows: &[harness_formats::summaries::TableRow], axes: &Axes| {
+        let varies = |axis: &&str| rows.iter().any(|row| row.axes.get(axis) != axes.get(axis));
+        axes.only(axes.names().filter(varies))
+    };
+    let rows = own.iter().map(|row| {
+        let mut others = theirs.iter().filter(|other| other.metric == row.metric);
+        let same = others.find(|other| extends(&row.axes, &varying(theirs, &other.axes)));
+        let metric = spec.descriptions.get(&row.metric).unwrap_or(&row.metric);
+        vec![
+            label(results.manifest, &varying(own, &row.axes)),
+            metric.clone(),
+            median(&row.y),
+            same.map(|other| median(&other.y)).unwrap_or_default(),
+        ]
+    });
+    let header = ["Setting", "Metric", "This run", "Reference run"];
+    Table::new(header.map(str::to_owned).to_vec(), rows.collect())
+}
+
+/// Returns the reference's verdict and its measurement of the same part, in Markdown; `None` if it has no such claim
+/// or judged it by other criteria.
+pub(super) fn claim_result(
+    reference: &Results<'_>,
+    model: &Model<'_>,
+    (claim, part): (&Claim, Option<&Part>),
+) -> Option<String> {
+    let (original, finding) = reference.judged().find(|(other, _)| other.id == claim.id)?;
+    let is_same = claim.tests.iter().all(|test| {
+        let key = (&test.name, &test.statistic, test.criterion);
+        let mut others = original.tests.iter();
+        others.any(|other| (&other.name, &other.statistic, other.criterion) == key)
+    });
+    if !is_same || finding.verdict == Verdict::Untested {
+        return None;
+    }
+    let (kind, verdict) = (original.kind, finding.verdict);
+    let verdict = format!(
+        "{}&nbsp;{}",
+        symbol(kind, verdict),
+        verdict_word(kind, verdict)
+    );
+    let same = part.and_then(|part| {
+        let mut parts = finding.parts.iter();
+        parts.find(|other| other.test == part.test && extends(&part.group, &other.group))
+    });
+    let Some(same) = same else {
+        return Some(verdict);
+    };
+    let only = Finding {
+        parts: vec![same.clone()],
+        ..finding.finding.clone()
+    };
+    let (measured, _) = measured_and_criterion(model, original, &only);
+    Some(format!("{verdict}; {measured}"))
+}
+
+/// Explains why a measurement has no finite estimate or no confidence interval.
+pub fn missing_number(part: &Part) -> Option<String> {
+    let has_interval = matches!(part.estimand, Estimand::Mean | Estimand::Median);
+    if part.n == 0 || part.estimate.is_nan() {
+        None
+    } else if part.smallest.is_infinite() || part.largest.is_infinite() {
+        Some("Some runs gave no finite value: a method diverged or missed its target.".to_owned())
+    } else if has_interval && part.low.is_infinite() && part.high.is_infinite() {
+        let runs = if part.n == 1 { "run is" } else { "runs are" };
+        Some(format!(
+            "{} {runs} too few for a confidence interval; raise `--replicates`.",
+            part.n
+        ))
+    } else {
+        None
+    }
+}

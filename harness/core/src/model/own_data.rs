@@ -5,13 +5,13 @@ use std::ops::RangeInclusive;
 use serde::{Deserialize, Serialize};
 
 use super::Sentence;
+use super::sentence::parse_valid;
 use crate::axes::Axes;
-use crate::manifest::parse_sentence;
 use crate::value::Value;
 
 /// The comparison that leads the page of a run with `--data`.
 ///
-/// Its experiment is not one of the paper's own; [`crate::manifest::own_experiment`] returns it.
+/// Its experiment is not one of the paper's own; `manifest::own_experiment` returns it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct OwnData {
@@ -77,7 +77,7 @@ impl Contender {
 
     /// Returns whether a grid point belongs to it.
     pub fn has(&self, point: &Axes) -> bool {
-        crate::grid::has(point, &self.axes())
+        point.overlaid(&self.axes()) == *point
     }
 }
 
@@ -88,7 +88,6 @@ pub struct Phrase(pub(crate) String);
 impl Phrase {
     /// Returns the words and the format of the number.
     pub fn sentence(&self) -> Sentence {
-        // The text was validated when the manifest was read.
-        parse_sentence(&self.0).unwrap_or_default()
+        parse_valid(&self.0)
     }
 }

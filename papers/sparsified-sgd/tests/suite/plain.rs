@@ -4,6 +4,8 @@ use harness_testkit::near;
 use sparsified_sgd::PAPER;
 use sparsified_sgd::cluster::{Cluster, Gradients, cut};
 use sparsified_sgd::compressors::Method;
+use sparsified_sgd::documents::text_like;
+use sparsified_sgd::logistic::SparseLogistic;
 use sparsified_sgd::method::plain::{top_k, top_k_sgd};
 use sparsified_sgd::method::{ErrorFeedback, TopK};
 use sparsified_sgd::regression::Regression;
@@ -82,6 +84,40 @@ fn the_cluster_agrees() {
             cluster.step(&mut &problem, step_size(step));
         }
         near(&cluster.parameters, &plain(&problem, kept), 1e-12);
+    }
+}
+
+/// On text, one node per step adds the regulariser's gradient for all of them.
+#[test]
+fn the_cluster_agrees_on_text() {
+    let (features, labels) = text_like(DIMENSION, NODES, 5.0, &mut stream(1));
+    let (text, partitions) = (
+        SparseLogistic { features, labels },
+        cut(&[0, 1, 2, 3], NODES),
+    );
+    for kept in [2, DIMENSION] {
+        let mut calls = 0;
+        let gradient = |node: usize, point: &[f64]| {
+            let mut gradient = vec![0.0; DIMENSION];
+            (&text).add_gradient(point, &[node as u32], 1.0, &mut gradient);
+            // Sending every entry must give SGD with the regulariser on every node.
+            if kept == DIMENSION {
+                (&text).add_regulariser(point, 1.0, &mut gradient);
+            } else if node == calls / NODES % NODES {
+                (&text).add_regulariser(point, NODES as f64, &mut gradient);
+            }
+            calls += 1;
+            gradient
+        };
+        let start = vec![0.0; DIMENSION];
+        let expected = top_k_sgd(start.clone(), NODES, kept, STEPS, step_size, gradient);
+        let streams = |_: &str, _: &str| Ok(stream(0));
+        let mut cluster =
+            Cluster::new(start, &partitions, Method::TopkEf, kept, &streams).expect("streams");
+        for step in 0..STEPS {
+            cluster.step(&mut &text, step_size(step));
+        }
+        near(&cluster.parameters, &expected, 1e-12);
     }
 }
 

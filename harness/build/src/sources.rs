@@ -83,6 +83,18 @@ pub(crate) fn folder_digest(base: &Path, folder: &Path) -> Result<String, BuildE
     Ok(files.digest(base))
 }
 
+/// Returns whether the `paper.toml` in a folder lists a file under `include`.
+fn is_in_manifest(folder: &Path, name: &str) -> bool {
+    let text = fs::read_to_string(folder.join("paper.toml")).unwrap_or_default();
+    let head = text
+        .lines()
+        .take_while(|line| !line.trim_start().starts_with('['));
+    let code: String = head.filter_map(|line| line.split('#').next()).collect();
+    let names = code.split_once("include").map_or("", |(_, rest)| rest);
+    let names = names.split(']').next().unwrap_or_default();
+    names.split(['"', '\'']).any(|word| word == name)
+}
+
 #[derive(Debug)]
 enum File {
     Rust(TokenisedFile),
@@ -185,7 +197,8 @@ impl Files {
                 let is_own = file.parent().and_then(|parent| parent.canonicalize().ok())
                     == folder.canonicalize().ok();
                 let name = file.file_name().unwrap_or_default().to_string_lossy();
-                let is_excluded = is_own && NOT_SOURCES.contains(&&*name);
+                let is_excluded =
+                    is_own && (NOT_SOURCES.contains(&&*name) || is_in_manifest(folder, &name));
                 if !is_excluded && !self.0.contains_key(&file) {
                     self.0.insert(file.clone(), File::read(&file)?);
                     added.push(file);

@@ -476,6 +476,10 @@ pub(crate) struct StabilityArguments {
     #[arg(long, default_value = "quick")]
     pub(crate) size: Size,
 
+    /// Repeat only the claims that decide the statements, once and at full size, with the paper's `confirmation-seed`
+    #[arg(long, conflicts_with_all = ["seeds", "size"])]
+    pub(crate) confirm: bool,
+
     /// Number of parallel jobs [default: one per core]
     #[arg(long, value_parser = clap::value_parser!(u32).range(1..))]
     pub(crate) jobs: Option<u32>,

@@ -7,6 +7,7 @@ use harness_report::{Context, Provenance, Results};
 
 use crate::committed::{committed_folder, expected_cells};
 use crate::layout::COMMITTED;
+use crate::maintenance::confirm;
 use crate::maintenance::smoke::{SmokeDigests, listed};
 use crate::maintenance::stability::{self, TableState};
 use crate::native::{self, NATIVE_FILE, Samples};
@@ -99,6 +100,7 @@ fn check(project: &Project, slugs: &[String], rule: Staleness) -> Result<Checked
             }
         }
         problems.extend(contradictions(project, loaded));
+        problems.extend(confirm::problem(project, loaded)?);
         let folder = committed_folder(project, Size::Paper, slug);
         if folder.is_dir() && !Provenance::read(&folder)?.stands_for(&project.source_digest(slug)) {
             match stale_reason(project, loaded, rule)? {

@@ -6,6 +6,7 @@ use std::time::SystemTime;
 
 use anyhow::Result;
 use chrono::{DateTime, Utc};
+use harness_core::manifest::split_files;
 use harness_core::{RunTable, Size};
 use harness_report::{
     Context, ExportFormat, Files, Format, Origin, Results, RoCrate, export_as, write_export,
@@ -201,7 +202,8 @@ fn write(folder: &Path, files: &Files, table: &RunTable) -> Result<Exported> {
 
 /// Returns the manifest and the project's licence files.
 fn documents(project: &Project, manifest: &str) -> Result<Files> {
-    let mut files = Files::from([("paper.toml".to_owned(), manifest.into())]);
+    let parts = split_files(manifest).into_iter();
+    let mut files: Files = parts.map(|(name, text)| (name, text.into())).collect();
     for entry in fs::read_dir(&project.root)?.flatten() {
         let name = entry.file_name().to_string_lossy().into_owned();
         if name.starts_with("LICENSE") && entry.path().is_file() {

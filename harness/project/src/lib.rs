@@ -43,6 +43,7 @@ mod clean;
 mod committed;
 mod compare;
 mod config;
+mod confirmation;
 mod datasets;
 mod entries;
 mod error;

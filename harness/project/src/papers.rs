@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 
 use anyhow::Result;
-use harness_core::manifest::{Worker, declares_race, extends, study, worker};
+use harness_core::manifest::{Worker, declares_race, extends, join_files, study, worker};
 use harness_core::{Paper, user_file};
 use harness_engine::{Program, Store};
 
@@ -166,6 +166,9 @@ fn may_name_worker(text: &str) -> bool {
 /// Returns the paper in a folder if it has an external worker.
 fn external(folder: &Path) -> Option<(Paper, Worker)> {
     let (text, worker) = external_manifest(folder)?;
+    // Loading the paper reports an included file that cannot be read.
+    let read = |name: &str| fs::read_to_string(folder.join(name));
+    let text = join_files(text.clone(), read).unwrap_or(text);
     let mut slug = extends(&text).paper;
     if slug.is_empty() {
         let folder = folder.canonicalize().ok()?;

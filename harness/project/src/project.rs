@@ -13,6 +13,7 @@ use harness_engine::{BuildFacts, Datasets, Engine, Recorded, StoreError, par_map
 use harness_report::JudgedSeeds;
 
 use crate::config::Config;
+use crate::confirmation;
 use crate::error::{UsageError, unknown, usage_error};
 use crate::layout::{COMMITTED, recorded_file};
 use crate::observer::Observer;
@@ -319,7 +320,7 @@ impl Project {
         let (mut outlines, mut unreadable) = (Vec::new(), Vec::new());
         for paper in self.named_papers(slugs)? {
             let file = self.manifest_file(paper.slug);
-            let text = manifest_text(&file).unwrap_or_default();
+            let text = whole_manifest(&file).unwrap_or_default();
             match toml::from_str::<Outline>(&text) {
                 Ok(outline) => outlines.push((paper.slug, outline.completed())),
                 Err(_) => unreadable.push(paper.slug.to_owned()),
@@ -358,7 +359,7 @@ impl Project {
             return Ok(loaded);
         }
         let file = self.manifest_name(paper.slug);
-        let text = manifest_text(&self.root.join(&file))
+        let text = whole_manifest(&self.root.join(&file))
             .map_err(|problem| format!("{file}: {problem}"))?;
         let mut loaded = self.parse(paper, text, datasets)?;
         if let Ok(example) = fs::read_to_string(self.root.join(&file).with_file_name("EXAMPLE.md"))
@@ -367,9 +368,16 @@ impl Project {
                 .manifest
                 .edit(|_, annotations| annotations.example = example);
         }
+        confirmation::attach(&self.root, &mut loaded.manifest);
         let mut known = self.loaded.lock().unwrap_or_else(PoisonError::into_inner);
         known.insert(paper.slug, loaded.clone());
         Ok(loaded)
+    }
+
+    /// Discards a loaded paper, so that its next use sees a new confirmation.
+    pub(crate) fn forget(&self, slug: &str) {
+        let mut known = self.loaded.lock().unwrap_or_else(PoisonError::into_inner);
+        known.remove(slug);
     }
 
     /// Loads and validates one paper.
@@ -463,7 +471,15 @@ impl Project {
     }
 }
 
-/// Reads a manifest as UTF-8.
+/// Reads a manifest together with the files that it includes.
+fn whole_manifest(path: &Path) -> Result<String, String> {
+    manifest::join_files(manifest_text(path)?, |name| {
+        let text = manifest_text(&path.with_file_name(name));
+        text.map_err(|problem| format!("its included file {name}: {problem}"))
+    })
+}
+
+/// Reads one file of a manifest as UTF-8.
 fn manifest_text(path: &Path) -> Result<String, String> {
     let bytes =
         user_file::read(&path.to_string_lossy()).map_err(|problem| match fs::read_link(path) {

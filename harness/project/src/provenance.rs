@@ -133,7 +133,16 @@ pub(crate) fn report_with_manifest(
     }
     let data = format!(":(glob){report}/**/*.csv");
     let commit = git(root, "log -1 --format=%H --", &[&data])?;
-    let text = git(root, "cat-file blob", &[&format!("{commit}:{manifest}")])?;
+    let read = |path: &Path| {
+        git(
+            root,
+            "cat-file blob",
+            &[&format!("{commit}:{}", path.display())],
+        )
+    };
+    let manifest = Path::new(manifest);
+    let included = |name: &str| read(&manifest.with_file_name(name)).ok_or(());
+    let text = harness_core::manifest::join_files(read(manifest)?, included).ok()?;
     let archive = output(root, "archive --format=tar HEAD --", &[report])?;
     Some((archive, text))
 }

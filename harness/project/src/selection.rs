@@ -10,6 +10,7 @@ use harness_core::{Cell, Paper, RunTable, Size, claims, grid};
 use harness_engine::{Engine, EngineError, Plan, PlanError, Work, par_map};
 
 use crate::axes::{accepts_files, limits_beside_file};
+use crate::confirmation;
 use crate::error::{UsageError, unknown, usage_error};
 use crate::own_data::{self, DataArgument};
 use crate::project::{LoadedPaper, Project};
@@ -316,6 +317,9 @@ fn filter(loaded: LoadedPaper, request: &RunRequest, is_changed: bool) -> Result
         mut manifest,
     } = loaded;
     let size = request.size;
+    if request.is_variant() {
+        confirmation::detach(&mut manifest);
+    }
     let only_one = request.papers.len() == 1;
     if let Some(name) = request.experiment.as_ref().filter(|_| !is_changed) {
         check_experiment(&manifest, request)?;

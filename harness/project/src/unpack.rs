@@ -10,6 +10,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Result;
 use flate2::read::GzDecoder;
+use harness_core::manifest::split_files;
 use harness_report::write_atomically;
 
 use crate::config::{Config, Release};
@@ -62,7 +63,9 @@ pub(crate) fn unpack(release: &Release, config: &Config, parent: &Path, name: &s
             new.join("papers").join(paper.slug)
         };
         fs::create_dir_all(&folder)?;
-        fs::write(folder.join("paper.toml"), paper.manifest)?;
+        for (name, text) in split_files(paper.manifest) {
+            fs::write(folder.join(name), text)?;
+        }
     }
     let mut folders = Vec::new();
     list_folders(&new, PathBuf::from("."), &mut folders)?;

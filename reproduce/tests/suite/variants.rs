@@ -40,8 +40,7 @@ fn a_swept_axis_is_judged_and_drawn_for_each_value() {
     );
     let page = text(&report, "README.md");
     assert!(page.contains("**Changed:** `step-factor=0.5,1`"), "{page}");
-    let own = fs::read_to_string(world.path().join("papers").join(SLUG).join("paper.toml"));
-    let own = own.expect("a manifest");
+    let own = crate::world::whole_manifest(world.path(), SLUG);
     let says =
         |what: &str| own.contains(what) && !text(&report, "experiments/rates.md").contains(what);
     assert!(says("The loss falls like 1/t, with the predicted constant"));

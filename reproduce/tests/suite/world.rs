@@ -6,6 +6,7 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 
+use harness_core::manifest::{join_files, split_files};
 use harness_testkit::tempfile::{TempDir, tempdir};
 
 /// Returns the repository under test.
@@ -29,6 +30,13 @@ pub(crate) fn slugs() -> Vec<String> {
     slugs
 }
 
+/// Returns the text of a paper's manifest, with the files that it includes.
+pub(crate) fn whole_manifest(root: &Path, slug: &str) -> String {
+    let read = |name: &str| fs::read_to_string(root.join("papers").join(slug).join(name));
+    let text = read("paper.toml").and_then(|text| join_files(text, read));
+    text.expect("a manifest")
+}
+
 /// A scratch repository that is deleted on drop.
 pub(crate) struct World {
     folder: TempDir,
@@ -41,8 +49,9 @@ impl World {
         for slug in slugs() {
             let paper = here.join("papers").join(&slug);
             fs::create_dir_all(&paper).expect("a new folder");
-            let manifest = format!("papers/{slug}/paper.toml");
-            fs::copy(there.join(&manifest), here.join(&manifest)).expect("a manifest to copy");
+            for (name, text) in split_files(&whole_manifest(&there, &slug)) {
+                fs::write(paper.join(name), text).expect("a manifest to copy");
+            }
         }
         copy_folder(&there.join("datasets"), &here.join("datasets"));
         fs::create_dir(here.join("docs")).expect("a new folder");
@@ -96,16 +105,15 @@ impl World {
         self.path().join(out).join(slug)
     }
 
-    /// Replaces text in the manifest of a paper.
+    /// Replaces text in the first file of a paper's manifest that contains it.
     pub(crate) fn edit_manifest(&self, slug: &str, from: &str, to: &str) {
-        let path = self.path().join("papers").join(slug).join("paper.toml");
-        let text = fs::read_to_string(&path).expect("a manifest");
-        assert!(
-            text.contains(from),
-            "{} does not contain {from}",
-            path.display()
-        );
-        fs::write(&path, text.replacen(from, to, 1)).expect("a writable manifest");
+        let whole = whole_manifest(self.path(), slug);
+        let mut files = split_files(&whole).into_iter();
+        let Some((name, text)) = files.find(|(_, text)| text.contains(from)) else {
+            panic!("the manifest of {slug} does not contain {from}");
+        };
+        let path = self.path().join("papers").join(slug).join(name);
+        fs::write(path, text.replacen(from, to, 1)).expect("a writable manifest");
     }
 }
 

@@ -111,6 +111,22 @@ fn files_of_modules_for_tests_do_not_count() {
 }
 
 #[test]
+fn the_files_of_a_manifest_do_not_count() {
+    let text = "const A: &str = include_str!(\"../findings.toml\");";
+    for (manifest, counts) in [
+        ("include = [\n  \"a.toml\",\n  'findings.toml',\n]\n", false),
+        ("# include = [\"findings.toml\"]\n", true),
+        ("[worker]\ninclude = [\"findings.toml\"]\n", true),
+    ] {
+        let files = [
+            ("p/paper.toml", manifest, manifest),
+            ("p/findings.toml", "one", "two"),
+        ];
+        assert_eq!(differs(text, text, &files), counts, "{manifest}");
+    }
+}
+
+#[test]
 fn included_files_count() {
     let file = |name: &'static str| [(name, "one", "two")];
     for text in [

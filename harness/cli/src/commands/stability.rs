@@ -1,7 +1,7 @@
 //! `reproduce stability`: evaluates every claim under other root seeds.
 
 use anyhow::Result;
-use harness_project::StabilityRequest;
+use harness_project::{Size, StabilityRequest};
 use serde_json::json;
 
 use crate::args::StabilityArguments;
@@ -11,12 +11,21 @@ use crate::session::Session;
 
 /// Runs the other seeds and prints the claims whose verdicts they change.
 pub(crate) fn stability(session: &Session, arguments: StabilityArguments) -> Result<Status> {
-    let size = arguments.size;
+    let (size, folder) = match arguments.size {
+        _ if arguments.confirm => (Size::Paper, "confirmation"),
+        size => (size, size.name()),
+    };
     let mut request = StabilityRequest::new(arguments.seeds, size);
     request.papers = arguments.papers;
     request.jobs = arguments.jobs;
     let (mut fragile, mut lines) = (Vec::new(), Vec::new());
-    for entry in session.project()?.stability(&request)? {
+    let project = session.project()?;
+    let entries = if arguments.confirm {
+        project.confirm(&request)?
+    } else {
+        project.stability(&request)?
+    };
+    for entry in entries {
         let (slug, claim, seeds) = (entry.paper, entry.claim, entry.flipped);
         let verdict = entry.verdict.name();
         lines.push(format!(
@@ -30,7 +39,7 @@ pub(crate) fn stability(session: &Session, arguments: StabilityArguments) -> Res
         output::line(&json!({ "schema": 1, "size": size.name(), "fragile": fragile }).to_string())?;
     } else if !session.quiet {
         lines.iter().try_for_each(|line| output::line(line))?;
-        output::line(&format!("written: reports/stability/{size}"))?;
+        output::line(&format!("written: reports/stability/{folder}"))?;
     }
     Ok(Status::Success)
 }

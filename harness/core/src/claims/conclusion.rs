@@ -203,7 +203,7 @@ impl Conclusion {
         };
         let main = count(&[Kind::Headline]);
         let borrowed: Vec<&Finding> = findings.iter().map(Borrow::borrow).collect();
-        let statements = statement::judge(&model, &borrowed);
+        let statements = statement::judge(&model, &borrowed, size);
         let is_from_full_size = statements.iter().any(|one| one.at_full_size.is_some());
         let scope = model.scope(if is_from_full_size { Size::Paper } else { size });
         let answer = match main.total() {
@@ -279,6 +279,39 @@ impl Conclusion {
             count => format!(" ({count} decided at full size)"),
         };
         (total > 0).then(|| parts.join(", ") + &source)
+    }
+
+    /// Returns a sentence that says what the second full-size run confirmed; `None` if it repeated no statement.
+    pub fn confirmation(&self) -> Option<String> {
+        let statements = self.statements.iter();
+        let tested = statements.filter(|one| one.verdict != Verdict::Untested);
+        let runs: Vec<_> = tested.map(|one| one.runs).collect();
+        let (total, repeated) = (runs.len(), runs.iter().flatten().count());
+        let same = runs
+            .iter()
+            .flatten()
+            .filter(|[first, second]| first == second);
+        let same = same.count();
+        let mut parts = vec![match total {
+            _ if repeated == 0 => return None,
+            1 if same == 1 => "the same result".to_owned(),
+            _ if same == total => format!("the same result for all {total} tested statements"),
+            _ => format!("the same result for {same} of {total} tested statements"),
+        }];
+        parts.extend((repeated > same).then(|| {
+            format!(
+                "another for {}, which we call inconclusive",
+                repeated - same
+            )
+        }));
+        let rest = match total - repeated {
+            0 => String::new(),
+            count => format!("; it has not yet covered the other {count}"),
+        };
+        Some(format!(
+            "With the criteria frozen, a second full-size run on new random seeds gave {}{rest}.",
+            parts.join(" and ")
+        ))
     }
 
     /// Returns a sentence that counts the claims that were changed after their results were seen, if there are any.

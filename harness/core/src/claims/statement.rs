@@ -4,6 +4,7 @@ use std::borrow::Borrow;
 
 use super::finding::{Finding, Verdict};
 use crate::model::{FullSize, Manifest, Model, Statement};
+use crate::size::Size;
 
 /// A statement with its result.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -17,12 +18,20 @@ pub struct JudgedStatement {
     pub is_partial: bool,
     /// The numbers of the committed full-size report, if the verdict is that report's.
     pub at_full_size: Option<String>,
+    /// Its verdicts in the full-size report and in the confirmation, if both tested it.
+    pub runs: Option<[Verdict; 2]>,
 }
 
 impl JudgedStatement {
     /// Returns `held`, `failed`, `inconclusive` or `not tested`.
     pub const fn result(&self) -> &'static str {
         result_name(self.verdict)
+    }
+
+    /// Returns both results if the confirmation disagrees, as in `first run: held; second run: failed`.
+    pub fn disagreement(&self) -> Option<String> {
+        let [first, second] = self.runs?.map(result_name);
+        (first != second).then(|| format!("first run: {first}; second run: {second}"))
     }
 }
 
@@ -72,12 +81,23 @@ fn lineages(
     statement: &Statement,
     findings: &[&Finding],
 ) -> Option<Vec<Lineage>> {
+    lineages_by(model, statement, |id| {
+        let finding = findings.iter().find(|finding| finding.claim == id)?;
+        Some((finding.verdict, finding.has_failed))
+    })
+}
+
+/// Like [`lineages`], given each claim's verdict and whether one of its cells failed.
+fn lineages_by(
+    model: &Model<'_>,
+    statement: &Statement,
+    outcome: impl Fn(&str) -> Option<(Verdict, bool)>,
+) -> Option<Vec<Lineage>> {
     let annotations = model.annotations();
     let single = |id: &str| {
         let claim = model.claims.iter().find(|claim| claim.id == id)?;
-        let finding = findings.iter().find(|finding| finding.claim == id);
-        let has_failed_cell = finding.is_some_and(|finding| finding.has_failed);
-        let evidence = match finding.map_or(Verdict::Untested, |finding| finding.verdict) {
+        let (verdict, has_failed_cell) = outcome(id).unwrap_or_default();
+        let evidence = match verdict {
             _ if annotations.withdrawn.contains_key(id) => Evidence::Void,
             Verdict::Reproduced => Evidence::Passed,
             Verdict::NotReproduced => Evidence::Failed,
@@ -108,14 +128,8 @@ fn lineages(
             })
         })
     };
-    // A superseded failure counts even if the statement lists only its successor.
-    let is_listed = |id: &&str| statement.claims.iter().any(|listed| listed == id);
-    let predecessors = annotations.superseded.keys();
-    let predecessors = predecessors.filter(|id| annotations.lineage(id).iter().any(is_listed));
-    let ids = statement.claims.iter().chain(predecessors);
-    let deciding = ids.filter_map(|id| {
-        let mut lineage = annotations.lineage(id);
-        lineage.retain(|id| !annotations.detached.contains_key(*id));
+    let deciding = annotations.lineages(statement).into_iter();
+    let deciding = deciding.filter_map(|lineage| {
         let (first, successors) = lineage.split_first()?;
         Some(with_successors(first, successors))
     });
@@ -131,9 +145,32 @@ fn verdict_of(lineages: &[Lineage]) -> Verdict {
     }
 }
 
-/// Judges one statement. It takes the full size's result if this run lacks the evidence to give that result.
-fn judge_one(statement: &Statement, lineages: &[Lineage]) -> JudgedStatement {
-    let verdict = verdict_of(lineages);
+/// Returns a statement's verdict in the confirmation; `None` if claims that could change it have not run.
+fn second_verdict(model: &Model<'_>, statement: &Statement) -> Option<Verdict> {
+    let second_run = &model.annotations().second_run;
+    if second_run.is_empty() {
+        return None;
+    }
+    let mut lineages = lineages_by(model, statement, |id| Some((*second_run.get(id)?, false)))?;
+    let count = lineages.len();
+    lineages.retain(|one| one.newest != Evidence::NotRun);
+    let verdict = verdict_of(&lineages);
+    (lineages.len() == count || verdict == Verdict::NotReproduced).then_some(verdict)
+}
+
+/// Judges one statement. It is inconclusive if the confirmation gave another verdict. It takes the full size's result
+/// if this run lacks the evidence to give that result.
+fn judge_one(
+    statement: &Statement,
+    lineages: &[Lineage],
+    second: Option<Verdict>,
+) -> JudgedStatement {
+    let first = verdict_of(lineages);
+    let second = second.filter(|_| first != Verdict::Untested);
+    let verdict = match second {
+        Some(second) if second != first => Verdict::Inconclusive,
+        _ => first,
+    };
     let is_partial = verdict == Verdict::Reproduced
         && lineages.iter().any(|one| one.combined == Evidence::NotRun);
     // A committed result must not hide that this run is broken, or that it refutes the statement.
@@ -141,6 +178,8 @@ fn judge_one(statement: &Statement, lineages: &[Lineage]) -> JudgedStatement {
         one.has_failed_cell || one.newest == Evidence::Failed && statement.size_note.is_empty()
     });
     let full = statement.full_size.as_ref();
+    let runs = second.map(|second| [first, second]);
+    let runs = runs.or(full.and_then(|full| full.runs).filter(|_| !is_binding));
     let full = full.filter(|full| {
         !is_binding
             && full.verdict != Verdict::Untested
@@ -151,14 +190,16 @@ fn judge_one(statement: &Statement, lineages: &[Lineage]) -> JudgedStatement {
         verdict: full.map_or(verdict, |full| full.verdict),
         is_partial: full.map_or(is_partial, |full| full.is_partial),
         at_full_size: full.map(|full| full.measured.clone()),
+        runs,
     }
 }
 
 /// Judges every statement. Returns none if the manifest was restricted to some of their claims.
-pub(super) fn judge(model: &Model<'_>, findings: &[&Finding]) -> Vec<JudgedStatement> {
+pub(super) fn judge(model: &Model<'_>, findings: &[&Finding], size: Size) -> Vec<JudgedStatement> {
     let judged = model.annotations().statements.iter().map(|statement| {
         let lineages = lineages(model, statement, findings)?;
-        Some(judge_one(statement, &lineages))
+        let second = second_verdict(model, statement).filter(|_| size == Size::Paper);
+        Some(judge_one(statement, &lineages, second))
     });
     judged.collect::<Option<_>>().unwrap_or_default()
 }
@@ -173,6 +214,7 @@ impl Manifest {
                     verdict: judged.verdict,
                     is_partial: judged.is_partial,
                     measured,
+                    runs: judged.runs,
                 });
             }
         });

@@ -24,6 +24,9 @@ pub(super) fn paper(table: &Table<'_>, into: &mut Annotations) {
     let first_seed = first_seed.and_then(|node| node.integer(0, 1_000_000));
     into.first_stability_seed = first_seed.unwrap_or(0) as u32;
     into.native_arithmetic = table.get("native-arithmetic").and_then(native_arithmetic);
+    let seed = table.get("confirmation-seed");
+    let seed = seed.and_then(|node| node.integer(0, i64::MAX));
+    into.confirmation_seed = seed.map(i64::unsigned_abs);
     into.topic = table.line("topic");
     into.keywords = list("keywords").unwrap_or_default();
     into.featured = featured.map(|rank| rank as u32);
@@ -113,16 +116,23 @@ pub(super) fn tolerance(node: Node<'_>) -> Option<[u64; 2]> {
     }
 }
 
-/// Reads `revised`, `reclassified`, `superseded-by`, `withdrawn` and `detached` of the claim `id`.
-pub(super) fn claim(table: &Table<'_>, id: &str, into: &mut Annotations) {
-    let items = table.get("revised").map(Node::items).unwrap_or_default();
-    for item in items.into_iter().filter_map(|item| item.table(&REVISION)) {
+/// Appends one or several revisions of the claim `id`.
+pub(super) fn revisions(node: Node<'_>, id: &str, into: &mut Annotations) {
+    let items = node.items().into_iter();
+    for item in items.filter_map(|item| item.table(&REVISION)) {
         let revisions = into.revised.entry(id.to_owned()).or_default();
         revisions.push(Revision {
             change: item.text("change"),
             earlier_criterion: item.text("earlier-criterion"),
             earlier_result: item.text("earlier-result"),
         });
+    }
+}
+
+/// Reads `revised`, `reclassified`, `superseded-by`, `withdrawn` and `detached` of the claim `id`.
+pub(super) fn claim(table: &Table<'_>, id: &str, into: &mut Annotations) {
+    if let Some(node) = table.get("revised") {
+        revisions(node, id, into);
     }
     if let Some(successor) = table.get("superseded-by").and_then(Node::line) {
         into.superseded.insert(id.to_owned(), successor.to_owned());

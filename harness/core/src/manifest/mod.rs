@@ -13,6 +13,7 @@ mod criterion;
 mod experiment;
 mod extension;
 mod figure;
+mod files;
 mod keys;
 mod metrics;
 mod narrowing;
@@ -37,6 +38,7 @@ mod worker;
 
 pub use binding::DATA_CHECK;
 pub use extension::{Extends, extends};
+pub use files::{join_files, split_files};
 pub use keys::schema;
 pub use narrowing::keep_readers;
 pub use overrides::{add_case, override_axis};
@@ -170,6 +172,10 @@ fn validate_with(
     imported: Option<&Imported>,
     extra_checks: impl FnOnce(&Draft<'_>, &Grids),
 ) -> Result<Manifest, Diagnostics> {
+    let (path, own) = files[0];
+    let pieces = files::pieces(path, own);
+    let sources = pieces.iter().map(|(path, text)| (path.as_str(), *text));
+    let sources: Vec<_> = sources.chain(files[1..].iter().copied()).collect();
     let mut begin = 0;
     let texts = files.iter().map(|(_, text)| {
         // Offsets continue from one file to the next.
@@ -182,13 +188,14 @@ fn validate_with(
     for text in &texts {
         let (next, errors) = DeTable::parse_recoverable(text);
         if !errors.is_empty() {
-            return Err(Diagnostics::new(files, syntax(text, &errors)));
+            return Err(Diagnostics::new(&sources, syntax(text, &errors)));
         }
         extension::merge(&mut document, next.into_inner());
     }
     let root = DeValue::Table(document);
     let problems = Problems::default();
     let node = Node::file(&root, &problems);
+    files::check(node, own);
     let mut draft = paper::draft(node, slug, imported);
     if files.len() > 1 {
         // These statements apply only to the paper's own grid and claims.
@@ -207,7 +214,7 @@ fn validate_with(
     if found.is_empty() {
         Ok(manifest)
     } else {
-        Err(Diagnostics::new(files, found))
+        Err(Diagnostics::new(&sources, found))
     }
 }
 

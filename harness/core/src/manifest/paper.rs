@@ -157,6 +157,7 @@ pub(super) fn draft<'a>(
         notes.own_data = Some(own_data);
         draft.experiments.push(experiment);
     }
+    revisions(&file, &draft.claims, &mut notes);
     let race = file.get("race");
     notes.race = race.and_then(|node| super::race::read(node, &draft.experiments));
     notes.statements = super::statement::statements(&file);
@@ -174,6 +175,17 @@ pub(super) fn draft<'a>(
         }
     }
     draft
+}
+
+/// Reads the revisions that stand apart from their claims, as `[[revised.ID]]`.
+fn revisions(file: &Table<'_>, claims: &[ClaimDraft<'_>], into: &mut Annotations) {
+    let ids = || claims.iter().map(|draft| draft.claim.id.as_str());
+    for entry in file.entries("revised", "revisions") {
+        if !ids().any(|id| id == entry.key) {
+            entry.push(Problem::unknown(entry.key_span, "claim", entry.key, ids()));
+        }
+        annotations::revisions(entry, entry.key, into);
+    }
 }
 
 /// Reads a table of single-line strings.

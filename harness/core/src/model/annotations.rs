@@ -1,6 +1,6 @@
 //! Optional manifest data: topic, scope, revisions, published numbers and looks.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 
 use serde::{Deserialize, Serialize};
@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::sentence::parse_valid;
 use super::{Explanation, Manifest, Race, Sentence, Statement};
 use crate::size::Size;
+use crate::verdict::Verdict;
 
 /// Optional data of a manifest, returned by [`Model::annotations`](super::Model::annotations).
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -43,6 +44,12 @@ pub struct Annotations {
     /// The statements that decide the paper's answer. If there are none, its main claims do.
     #[serde(default)]
     pub statements: Vec<Statement>,
+    /// The root seed of the run that confirms the statements.
+    #[serde(default)]
+    pub confirmation_seed: Option<u64>,
+    /// The verdicts of that run by claim id, which the project adds; empty until it has run.
+    #[serde(default)]
+    pub second_run: BTreeMap<String, Verdict>,
     /// The id of each superseded claim's successor, by claim id.
     #[serde(default)]
     pub superseded: BTreeMap<String, String>,
@@ -107,6 +114,26 @@ impl Annotations {
             claim = self.superseded.get(claim).map_or(claim, String::as_str);
         }
         ids
+    }
+
+    /// Returns the lineage of each claim that decides a statement, without detached claims. A superseded claim counts
+    /// even if the statement lists only its successor.
+    pub(crate) fn lineages<'a>(&'a self, statement: &'a Statement) -> Vec<Vec<&'a str>> {
+        let is_listed = |id: &&str| statement.claims.iter().any(|listed| listed == id);
+        let predecessors = self.superseded.keys();
+        let predecessors = predecessors.filter(|id| self.lineage(id).iter().any(is_listed));
+        let lineages = statement.claims.iter().chain(predecessors).map(|id| {
+            let mut lineage = self.lineage(id);
+            lineage.retain(|id| !self.detached.contains_key(*id));
+            lineage
+        });
+        lineages.collect()
+    }
+
+    /// Returns the ids of the claims that decide any statement.
+    pub fn deciding_claims(&self) -> BTreeSet<&str> {
+        let lineages = self.statements.iter().flat_map(|one| self.lineages(one));
+        lineages.flatten().collect()
     }
 
     /// Returns whether a claim was changed after its results were seen.

@@ -36,6 +36,7 @@ pub(crate) struct FullSize {
     pub(crate) verdict: Verdict,
     pub(crate) is_partial: bool,
     pub(crate) measured: String,
+    pub(crate) runs: Option<[Verdict; 2]>,
 }
 
 impl Statement {

@@ -1,5 +1,6 @@
 //! Keeps a project's committed files current: full-size reports, stability tables, recorded results and overview pages.
 
+pub(crate) mod confirm;
 pub(crate) mod overview;
 pub(crate) mod pages;
 pub mod performance;

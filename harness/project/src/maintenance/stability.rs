@@ -1,7 +1,7 @@
 //! Evaluates every claim again under other root seeds.
 
-mod digest;
-mod operation;
+pub(super) mod digest;
+pub(super) mod operation;
 
 use std::path::PathBuf;
 use std::sync::PoisonError;
@@ -22,6 +22,9 @@ use crate::execution::{execute, threads};
 use crate::observer::Purpose;
 use crate::project::{LoadedPaper, Project};
 use crate::writable::unwritable;
+
+/// The store of the cells under other root seeds, which nothing else uses.
+pub(super) const STORE: &str = "scratch/stability/store";
 
 /// A request to evaluate claims under other root seeds.
 #[derive(Clone, Debug)]
@@ -73,9 +76,7 @@ fn stability(project: &Project, request: &StabilityRequest) -> Result<Vec<Fragil
         .map(|loaded| without_controls(&loaded.manifest))
         .collect();
     let jobs = threads(request.jobs);
-    // These cells get a separate store, since nothing else uses them.
-    let store = project.root.join("scratch/stability/store");
-    let mut engine = project.engine(store, project.datasets())?;
+    let mut engine = project.engine(project.root.join(STORE), project.datasets())?;
     let mut measured = Vec::new();
     for (loaded, stripped) in papers.iter().zip(&stripped) {
         let slug = loaded.paper.slug;

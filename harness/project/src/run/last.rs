@@ -1,5 +1,6 @@
 //! Detects a run that would change nothing.
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::path::PathBuf;
 
@@ -39,8 +40,8 @@ impl Project {
             root.join("reports"),
             store.join("segments"),
         ];
-        let manifests = papers.iter();
-        reads.extend(manifests.map(|paper| self.manifest_file(paper.slug)));
+        let manifests = papers.iter().map(|paper| self.manifest_file(paper.slug));
+        reads.extend(manifests.flat_map(with_siblings));
         let mut writes: Vec<PathBuf> = ["README.md", "ARTIFACT.md", "docs", "reports/README.md"]
             .map(|page| root.join(page))
             .into();
@@ -50,4 +51,16 @@ impl Project {
         let name = &blake3::hash(command.as_bytes()).to_hex()[..12];
         LastRun::look(store.join("last-run").join(name), facts, reads, writes)
     }
+}
+
+/// Returns a manifest's path, and those of the files beside it that it could include.
+fn with_siblings(manifest: PathBuf) -> BTreeSet<PathBuf> {
+    let entries = manifest.parent().and_then(|path| fs::read_dir(path).ok());
+    let paths = entries
+        .into_iter()
+        .flatten()
+        .flatten()
+        .map(|entry| entry.path());
+    let siblings = paths.filter(|path| path.extension().is_some_and(|end| end == "toml"));
+    siblings.chain([manifest]).collect()
 }

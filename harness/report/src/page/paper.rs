@@ -176,7 +176,9 @@ fn statements_view(
         pseudocode => &explanation.pseudocode,
         symbols => escape_markdown(explanation.symbols.trim()),
         limits => limits.map(|limit| escape_markdown(&limit)).collect::<Value>(),
-        caveats => results.caveats().join(" "),
+        caveats => results.limitations().join(" "),
+        confirmation => results.conclusion().confirmation(),
+        confirmation_details => results.confirmation_details(annotations).as_deref().map(escape_markdown),
     }
 }
 

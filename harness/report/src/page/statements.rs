@@ -2,7 +2,7 @@
 
 use harness_core::Size;
 use harness_core::claims::{JudgedStatement, Verdict};
-use harness_core::manifest::{Model, Published};
+use harness_core::manifest::{Annotations, Model, Published};
 
 use super::text;
 use super::words::{fill_in_numbers, first_number};
@@ -32,6 +32,9 @@ impl Results<'_> {
                 Some(setting) => format!("{} {}", judged.result(), setting.phrase()),
                 None => judged.result().to_owned(),
             };
+            if let Some(runs) = judged.disagreement() {
+                result = format!("{result} ({runs})");
+            }
             if judged.at_full_size.is_some() {
                 result.push_str(", decided at full size");
             }
@@ -46,8 +49,15 @@ impl Results<'_> {
     }
 
     /// Returns the sentences that qualify the answer: differences between the sizes, missed published numbers, and
-    /// claims that were changed after their results were seen.
+    /// what a second run confirmed or, without one, the claims that were changed after their results were seen.
     pub fn caveats(&self) -> Vec<String> {
+        let mut sentences = self.limitations();
+        sentences.extend(self.conclusion().confirmation());
+        sentences
+    }
+
+    /// Returns the caveats without the confirmation, which a page shows beside the statements.
+    pub(super) fn limitations(&self) -> Vec<String> {
         let model = Model::new(self.manifest);
         let annotations = model.annotations();
         let size_notes = annotations
@@ -64,11 +74,47 @@ impl Results<'_> {
         let missed = matches.len() - matched;
         let numbers = (!matches.is_empty())
             .then(|| format!("Published numbers: {matched} matched, {missed} missed."));
-        size_notes
-            .chain(numbers)
-            .chain(self.conclusion().changes())
-            .collect()
+        let conclusion = self.conclusion();
+        let changes = conclusion.changes();
+        let changes = changes.filter(|_| conclusion.confirmation().is_none());
+        size_notes.chain(numbers).chain(changes).collect()
     }
+
+    /// Returns the evidence page's account of the confirmation and of the changes that preceded it.
+    pub(super) fn confirmation_details(&self, annotations: &Annotations) -> Option<String> {
+        let conclusion = self.conclusion();
+        let mut sentences = vec![conclusion.confirmation()?];
+        let seed = annotations.confirmation_seed?;
+        sentences.push(format!("Its root seed is {seed}."));
+        if self.size == Size::Paper {
+            sentences.push(compare_claims(self, annotations));
+        }
+        sentences.extend(conclusion.changes());
+        Some(sentences.join(" "))
+    }
+}
+
+/// Compares the deciding claims' verdicts in the full-size report and in the confirmation.
+fn compare_claims(results: &Results<'_>, annotations: &Annotations) -> String {
+    let deciding = annotations.deciding_claims();
+    let tested = results.claims.iter().filter(|finding| {
+        deciding.contains(&*finding.claim) && finding.verdict != Verdict::Untested
+    });
+    let (mut total, mut differing) = (0, Vec::new());
+    for finding in tested {
+        total += 1;
+        let (id, first) = (&finding.claim, finding.verdict);
+        match annotations.second_run.get(id).copied().unwrap_or_default() {
+            second if second == first => {}
+            Verdict::Untested => differing.push(format!("; {id} was not repeated")),
+            second => differing.push(format!("; {id} was {} the second time", second.name())),
+        }
+    }
+    let same = total - differing.len();
+    format!(
+        "Of the {total} deciding claims, {same} kept their verdict{}.",
+        differing.concat()
+    )
 }
 
 fn measured(results: &Results<'_>, judged: &JudgedStatement) -> String {

@@ -13,7 +13,7 @@ use harness_core::manifest::{Manifest, parse};
 use harness_testkit::tempfile::{TempDir, tempdir, tempfile};
 
 use crate::faults;
-use crate::world::{World, copy_folder, files, repository, slugs};
+use crate::world::{World, copy_folder, files, repository, slugs, whole_manifest};
 
 pub(super) const SLUG: &str = "sgd-max-margin";
 
@@ -85,7 +85,7 @@ impl Ground {
 
 fn manifest(slug: &str) -> (String, Manifest) {
     let file = format!("papers/{slug}/paper.toml");
-    let text = std::fs::read_to_string(repository().join(&file)).expect("a manifest");
+    let text = whole_manifest(&repository(), slug);
     let manifest = parse(&file, &text).expect("a valid one");
     (text, manifest)
 }

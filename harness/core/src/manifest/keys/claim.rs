@@ -62,7 +62,7 @@ pub(in crate::manifest) static CLAIM: Form = Form {
              until that claim passes.", "\"C9\""),
         optional("withdrawn", Text, "Why the run is invalid. Without a successor, its statement is not tested.",
             "\"The network did not train.\""),
-        optional("detached", Text, "Why it decides no statement that lists it: it tests our own variant of the method, \
+        optional("detached", Text, "Why it decides no statement: it tests our own question or our variant of the method, \
              or a precondition of its test failed, such as that the network trains.", "\"The authors clip gradients.\""),
         optional("expects-failed-runs", Text, "Why it reads diverged or chance-level runs. This replaces the warning.",
             "\"It tests stability.\""),

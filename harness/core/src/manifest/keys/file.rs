@@ -1,6 +1,6 @@
 //! The top-level keys.
 
-use super::annotations::{NATIVE_ARITHMETIC, PUBLISHED, SCOPE, STATEMENT};
+use super::annotations::{NATIVE_ARITHMETIC, PUBLISHED, REVISION, SCOPE, STATEMENT};
 use super::answers::{ANSWERS, FORMULA};
 use super::claim::{CLAIM, COVERAGE, DEVIATION};
 use super::common::{AXIS, BASIS, METRIC_TEXT};
@@ -18,6 +18,8 @@ pub(in crate::manifest) static FILE: Form = Form {
     description: "The top-level keys apply to the whole paper.",
     keys: &[
         required("schema", Integer(2), "The format's version.", "2"),
+        optional("include", OneOrMore(&Line), "Files beside `paper.toml` that continue it; see [Several files](#several-files).",
+            "[\"findings.toml\"]"),
         required("paper", Table(&PAPER), "The paper itself.", "{ title = \"…\" }"),
         optional("worker", Table(&WORKER), "The program of a paper not written in Rust.",
             "{ command = [\"python3\", \"experiment.py\"] }"),
@@ -44,6 +46,8 @@ pub(in crate::manifest) static FILE: Form = Form {
             "[{ name = \"rates\" }]").unless("there is a `[study]`"),
         required("claim", List(&Table(&CLAIM)), "What is claimed; at least one.",
             "[{ id = \"C1\" }]").unless("there is a `[study]`"),
+        optional("revised", Map(&OneOrMore(&Table(&REVISION))), "Revisions by claim id, as `[[revised.C1]]`. They follow \
+             those in the claim itself.", "{ C1 = { change = \"…\" } }"),
         optional("published", List(&Table(&PUBLISHED)), "Numbers from the paper, beside ours.",
             "[{ what = \"Accuracy\", value = \"97.8 %\" }]"),
         optional("deviation", List(&Table(&DEVIATION)), "Differences from the paper.",
@@ -91,6 +95,8 @@ pub(in crate::manifest) static PAPER: Form = Form {
             .or("the same bits on every processor"),
         optional("first-stability-seed", Integer(0), "The index of the first root seed of `stability`. \
              Raise it to test a revised claim on unused seeds.", "20").or("0"),
+        optional("confirmation-seed", Integer(0), "The root seed with which `stability --confirm` repeats the claims of the \
+             statements at full size. Commit it with them, before it runs.", "1001"),
         optional("answers", Table(&ANSWERS), "The first lines of the paper's page.", "{ holds = { claims = \"C1\", says = \"…\" } }"),
         optional("lead", Line, "The figure that shows the answer, as `EXPERIMENT/FIGURE`. Its \
              legend has at most six entries, and its title states the finding.", "\"rates/loss\""),

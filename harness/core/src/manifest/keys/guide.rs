@@ -36,6 +36,16 @@ This repository's papers also require:
 or `uncontrolled`.
 
 An `EXAMPLE.md` beside the manifest appears on the paper's page under \"Use the method\".
+
+## Several files
+
+A long manifest can continue in files beside it, such as `include = [\"experiments.toml\", \"findings.toml\"]`. They are \
+read in that order, as if appended to `paper.toml`, so each must start with a table header. `[paper]`, `[worker]` and \
+`[study]` stay in `paper.toml`. A paper in Rust embeds the same files in its `manifest`:
+
+```text
+concat!(include_str!(\"../paper.toml\"), \"\\n#:file experiments.toml\\n\", include_str!(\"../experiments.toml\"), …)
+```
 ";
 
 const NUMBERS: &str = "

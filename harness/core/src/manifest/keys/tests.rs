@@ -14,7 +14,9 @@ use crate::size::Size;
 
 /// A manifest that uses every key.
 const OTHER_KEYS: &str = r#"
+include = "findings.toml"
 axis-help = { steps = "number of iterations" }
+revised = { C1 = { change = "Longer." } }
 
 [paper]
 says = "Either order will do."
@@ -23,6 +25,7 @@ keywords = ["order"]
 featured = 1
 first-stability-seed = 20
 native-arithmetic = { relative = 1e-9, absolute = 1e-12 }
+confirmation-seed = 1001
 races = "optimisers"
 intro = "Gradient descent."
 pseudocode = "w ← w − g"

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use super::coverage::claims;
 use crate::diagnostics::Problem;
 use crate::manifest::paper::Draft;
+use crate::seeds::ROOT_SEED;
 
 /// Checks the ids, and that no failed claim has left the answer without a reason.
 pub(super) fn check(draft: &Draft<'_>) {
@@ -21,6 +22,7 @@ pub(super) fn check(draft: &Draft<'_>) {
         );
         nodes.push(problem.note("give `central = true` to exactly one"));
     }
+    confirmation_seed(draft);
     let listed = statements.iter().flat_map(|statement| &statement.claims);
     let deciding: BTreeSet<&str> = listed.flat_map(|id| annotations.lineage(id)).collect();
     for claim in &draft.claims {
@@ -42,6 +44,7 @@ pub(super) fn check(draft: &Draft<'_>) {
         if !statements.is_empty()
             && annotations.reclassified.contains_key(id)
             && !annotations.withdrawn.contains_key(id)
+            && !annotations.detached.contains_key(id)
             && !lineage.iter().any(|id| deciding.contains(id))
         {
             let location = claim.node.child("reclassified");
@@ -53,5 +56,17 @@ pub(super) fn check(draft: &Draft<'_>) {
                 "add it to the `claims` of a [[statement]], or give `withdrawn` if its run was invalid",
             ));
         }
+    }
+}
+
+/// Checks that a confirmation has statements to confirm, and new random numbers.
+fn confirmation_seed(draft: &Draft<'_>) {
+    let location = draft.node.child("paper").child("confirmation-seed");
+    match draft.annotations.confirmation_seed {
+        Some(ROOT_SEED) => location.problem("the reports use this seed; choose another one"),
+        Some(_) if draft.annotations.statements.is_empty() => {
+            location.problem("`confirmation-seed` needs a [[statement]] to confirm");
+        }
+        _ => {}
     }
 }

@@ -237,6 +237,55 @@ fn opposite_results_need_an_explanation() {
     );
 }
 
+/// Concludes a full-size run, given the verdicts of the confirmation.
+fn conclude_twice(manifest: &Manifest, first: [Verdict; 4], second: [Verdict; 4]) -> Conclusion {
+    let mut manifest = manifest.clone();
+    let verdicts = findings(second).map(|finding| (finding.claim, finding.verdict));
+    manifest.edit(|_, annotations| annotations.second_run = verdicts.into());
+    conclude(&manifest, first)
+}
+
+#[test]
+fn a_statement_on_which_two_runs_disagree_is_inconclusive() {
+    for first in [PASS, FAIL, OPEN] {
+        for second in [PASS, FAIL, OPEN] {
+            let runs = [first, second].map(|verdict| [verdict, PASS, PASS, PASS]);
+            let conclusion = conclude_twice(&manifest(&[]), runs[0], runs[1]);
+            let expected = if first == second { first } else { OPEN };
+            assert_eq!(conclusion.statements[0].verdict, expected);
+        }
+    }
+}
+
+#[test]
+fn an_incomplete_confirmation_can_confirm_only_a_failure() {
+    let two_claims = manifest(&[("claims = \"C0\"", "claims = [\"C0\", \"C3\"]")]);
+    let partial = conclude_twice(&two_claims, [PASS; 4], [PASS, PASS, PASS, ABSENT]);
+    assert_eq!(partial.statements[0].runs, None);
+    let sentence = partial
+        .confirmation()
+        .expect("two statements were repeated");
+    assert!(sentence.ends_with("2 of 3 tested statements; it has not yet covered the other 1."));
+
+    let (first, second) = ([FAIL, PASS, PASS, PASS], [FAIL, PASS, PASS, ABSENT]);
+    let failed = conclude_twice(&two_claims, first, second);
+    assert_eq!(failed.statements[0].runs, Some([FAIL, FAIL]));
+    // A successor that has not run could still lift the failure.
+    let superseded = central_claim_with("superseded-by = \"C3\"");
+    let open = conclude_twice(&superseded, first, second);
+    assert_eq!((open.answer, open.statements[0].runs), (Holds::Yes, None));
+}
+
+#[test]
+fn a_failed_claim_outside_the_statements_needs_a_reason() {
+    let keys = "id = \"C3\"\nreclassified = \"Hard.\"\ndetached = \"It is our question.\"";
+    let conclusion = conclude(
+        &manifest(&[("id = \"C3\"", keys)]),
+        [PASS, PASS, PASS, FAIL],
+    );
+    assert_eq!(conclusion.detached, ["C3"]);
+}
+
 #[test]
 fn a_changed_or_restricted_manifest_has_no_statements() {
     let (mut changed, mut restricted) = (manifest(&[]), manifest(&[]));

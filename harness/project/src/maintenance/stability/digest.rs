@@ -7,7 +7,7 @@ use harness_core::manifest::Manifest;
 use harness_core::{Cell, Size, grid};
 
 /// Returns the manifest without controls, which do not affect verdicts.
-pub(super) fn without_controls(manifest: &Manifest) -> Manifest {
+pub(in crate::maintenance) fn without_controls(manifest: &Manifest) -> Manifest {
     let mut stripped = manifest.clone();
     for claim in &mut stripped.claims {
         claim.controls.clear();
@@ -16,7 +16,7 @@ pub(super) fn without_controls(manifest: &Manifest) -> Manifest {
 }
 
 /// Returns the cells that any claim reads.
-pub(super) fn cells(stripped: &Manifest, size: Size) -> Vec<Cell> {
+pub(in crate::maintenance) fn cells(stripped: &Manifest, size: Size) -> Vec<Cell> {
     let claims = stripped.claims.iter();
     let cells: BTreeSet<Cell> = claims
         .flat_map(|claim| grid::claim_cells(stripped, claim, size))
@@ -26,7 +26,11 @@ pub(super) fn cells(stripped: &Manifest, size: Size) -> Vec<Cell> {
 
 /// Returns a digest of the cells and their committed measurements. A source change that alters none of
 /// these is assumed to alter nothing under other seeds.
-pub(super) fn digest(stripped: &Manifest, size: Size, committed: &[Measurement]) -> String {
+pub(in crate::maintenance) fn digest(
+    stripped: &Manifest,
+    size: Size,
+    committed: &[Measurement],
+) -> String {
     let mut hasher = blake3::Hasher::new_derive_key("optimisation-claims stability v3");
     hasher.update(&first_seed(stripped).to_le_bytes());
     for cells in cells(stripped, size).chunk_by(|a, b| a.experiment == b.experiment) {

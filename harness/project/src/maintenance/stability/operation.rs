@@ -16,21 +16,26 @@ impl Project {
         let _files = self.enter_file_scope();
         self.require_own("stability")?;
         let fragile = stability(self, request)?;
-        if !COMMITTED.contains(&request.size) {
-            return Ok(fragile);
-        }
-        let check_only = false;
-        for loaded in self.load(&request.papers)? {
-            for size in COMMITTED {
-                if committed_folder(self, size, loaded.paper.slug).is_dir() {
-                    render_report(self, &loaded, size, check_only)?;
-                }
-            }
-        }
-        // The overview would lose the papers that this program was built without.
-        if !self.has_uncompiled_report() {
-            overview(self, check_only)?;
+        if COMMITTED.contains(&request.size) {
+            render_again(self, &request.papers)?;
         }
         Ok(fragile)
     }
+}
+
+/// Renders the reports of some papers, or of all, and the overview.
+pub(in crate::maintenance) fn render_again(project: &Project, slugs: &[String]) -> Result<()> {
+    let check_only = false;
+    for loaded in project.load(slugs)? {
+        for size in COMMITTED {
+            if committed_folder(project, size, loaded.paper.slug).is_dir() {
+                render_report(project, &loaded, size, check_only)?;
+            }
+        }
+    }
+    // The overview would lose the papers that this program was built without.
+    if !project.has_uncompiled_report() {
+        overview(project, check_only)?;
+    }
+    Ok(())
 }

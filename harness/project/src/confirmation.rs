@@ -1,0 +1,68 @@
+//! Reads the confirmation of a paper's frozen statements: a second full-size run on a new root seed.
+
+use std::path::{Path, PathBuf};
+
+use harness_core::Size;
+use harness_core::claims::judge_at;
+use harness_core::manifest::{Manifest, Model};
+use harness_report::Stability;
+
+/// The folder of the confirmations' tables, relative to the project's root.
+pub(crate) const FOLDER: &str = "reports/stability/confirmation";
+
+/// Returns the path of a paper's table.
+pub(crate) fn table_path(root: &Path, slug: &str) -> PathBuf {
+    root.join(FOLDER).join(format!("{slug}.csv"))
+}
+
+/// Returns a digest of what is frozen: the seed, the claims of each statement and their criteria. Wording and order
+/// are not part of it. `None` if the manifest has no `confirmation-seed`.
+pub(crate) fn frozen_digest(model: &Model<'_>) -> Option<String> {
+    let annotations = model.annotations();
+    let seed = annotations.confirmation_seed?;
+    let mut lines = Vec::new();
+    for statement in &annotations.statements {
+        let mut ids = statement.claims.clone();
+        ids.sort();
+        lines.push(format!("{} {}", statement.is_central, ids.join(" ")));
+    }
+    let deciding = annotations.deciding_claims();
+    for claim in &model.claims {
+        let id = claim.id.as_str();
+        if !deciding.contains(id) {
+            continue;
+        }
+        let is_withdrawn = annotations.withdrawn.contains_key(id);
+        let lineage = annotations.lineage(id).join(" ");
+        lines.push(format!("{lineage} {is_withdrawn}"));
+        lines.extend(claim.tests.iter().map(|test| {
+            let (name, limits, estimand) = (&test.name, test.criterion, test.estimand);
+            let (low, high, is_open) = (limits.low, limits.high, limits.open);
+            format!("{id} {name} {low} {high} {is_open} {estimand:?}")
+        }));
+    }
+    lines.sort();
+    let digest = blake3::hash(format!("{seed}\n{}", lines.join("\n")).as_bytes());
+    Some(digest.to_hex()[..16].to_owned())
+}
+
+/// Gives a manifest the verdicts of its confirmation. A table that is damaged, or that belongs to other criteria, is
+/// ignored here and named by `check`.
+pub(crate) fn attach(root: &Path, manifest: &mut Manifest) {
+    let Ok(Some(table)) = Stability::read(&table_path(root, &manifest.paper.slug)) else {
+        return;
+    };
+    let frozen = frozen_digest(&Model::new(manifest));
+    let is_current = frozen.is_some_and(|frozen| table.cells.starts_with(&frozen));
+    let Some(measurements) = table.seeds.first().filter(|_| is_current) else {
+        return;
+    };
+    let findings = judge_at(manifest, Size::Paper, measurements).into_iter();
+    let verdicts = findings.map(|finding| (finding.claim, finding.verdict));
+    manifest.edit(|_, annotations| annotations.second_run = verdicts.collect());
+}
+
+/// Removes the confirmation from a variant's manifest, because it repeated only the paper's own run.
+pub(crate) fn detach(manifest: &mut Manifest) {
+    manifest.edit(|_, annotations| annotations.second_run.clear());
+}

@@ -1,0 +1,152 @@
+//! Runs the claims that decide a paper's statements again, at full size and under its `confirmation-seed`.
+
+use anyhow::{Result, bail};
+use harness_core::claims::{self, Measurement};
+use harness_core::manifest::{Manifest, Model};
+use harness_core::{Outcome, Size};
+use harness_engine::Work;
+use harness_report::{Stability, write_atomically};
+
+use super::stability::digest::{cells, digest, without_controls};
+use super::stability::operation::render_again;
+use super::stability::{FragileClaim, STORE, StabilityRequest};
+use crate::committed::measurements;
+use crate::confirmation::{FOLDER, frozen_digest, table_path};
+use crate::error::usage_error;
+use crate::execution::{execute, threads};
+use crate::observer::Purpose;
+use crate::project::{LoadedPaper, Project};
+use crate::writable::unwritable;
+
+const SIZE: Size = Size::Paper;
+
+impl Project {
+    /// Confirms the frozen statements of some papers, or of all that have a `confirmation-seed`, and renders their
+    /// pages again. Returns the claims whose verdicts differ from the full-size report's.
+    ///
+    /// The request's size and number of seeds are not used.
+    pub fn confirm(&self, request: &StabilityRequest) -> Result<Vec<FragileClaim>> {
+        let _files = self.enter_file_scope();
+        self.require_own("stability")?;
+        let (mut has_confirmed, mut differing) = (false, Vec::new());
+        for loaded in self.load(&request.papers)? {
+            let slug = loaded.paper.slug;
+            match Model::new(&loaded.manifest).annotations().confirmation_seed {
+                Some(seed) => differing.extend(confirm(self, &loaded, seed, request.jobs)?),
+                None if request.papers.is_empty() => continue,
+                None => return without_seed(&self.manifest_name(slug)),
+            }
+            self.forget(slug);
+            render_again(self, &[slug.to_owned()])?;
+            has_confirmed = true;
+        }
+        if !has_confirmed {
+            return without_seed("this project");
+        }
+        Ok(differing)
+    }
+}
+
+fn without_seed<T>(place: &str) -> Result<T> {
+    usage_error(format!(
+        "{place} has no `confirmation-seed`; add an unused root seed to [paper], such as \
+         `confirmation-seed = 1001`, and commit it with the statements before you run it"
+    ))
+}
+
+fn confirm(
+    project: &Project,
+    loaded: &LoadedPaper,
+    root_seed: u64,
+    jobs: Option<u32>,
+) -> Result<Vec<FragileClaim>> {
+    let slug = loaded.paper.slug;
+    let (manifest, committed) = deciding(project, loaded)?;
+    if committed.is_empty() {
+        let program = project.call();
+        return usage_error(format!(
+            "{slug} has no full-size results to confirm; run `{program} run {slug} --size full` first"
+        ));
+    }
+    if let Some(reason) = unwritable(&project.root.join(FOLDER)) {
+        bail!("cannot write into {FOLDER}: {reason}");
+    }
+    let mut engine = project.engine(project.root.join(STORE), project.datasets())?;
+    let work = Work {
+        paper: &loaded.paper,
+        manifest: &manifest,
+        cells: cells(&manifest, SIZE),
+        root_seed,
+    };
+    for warning in engine.recheck_workers([work.clone()])? {
+        project.warn(&warning);
+    }
+    let plan = engine.plan([work])?;
+    let (to_run, all) = (plan.misses().count(), plan.jobs().len());
+    let notes = [format!("{slug}: {to_run} of {all} cells to run")];
+    let jobs = threads(jobs);
+    let mut executed = execute(project, &engine, &plan, jobs, Purpose::Stability, &notes)?;
+    let runs = executed.execution.tables.remove(slug).unwrap_or_default();
+    for run in runs.runs() {
+        let problem = match &run.outcome {
+            Outcome::Failed { message } => format!("failed: {message}"),
+            Outcome::Skipped { reason } => format!("was skipped: {reason}"),
+            _ => continue,
+        };
+        bail!("{slug} is not confirmed, because {} {problem}", run.cell);
+    }
+    let measured = claims::measure(&manifest, loaded.paper.checks, SIZE, &runs);
+    let [first, second] =
+        [&committed, &measured].map(|rows| claims::judge_at(&manifest, SIZE, rows));
+    let table = Stability {
+        cells: table_digest(&loaded.manifest, &manifest, &committed),
+        seeds: vec![measured],
+    };
+    write_atomically(&table_path(&project.root, slug), &table.to_csv())?;
+    let pairs = first.into_iter().zip(second);
+    let differing = pairs.filter(|(first, second)| first.verdict != second.verdict);
+    let fragile = differing.map(|(first, second)| FragileClaim {
+        paper: slug,
+        claim: first.claim,
+        verdict: first.verdict,
+        flipped: "1 of 1".to_owned(),
+        verdicts: second.verdict.name().to_owned(),
+    });
+    Ok(fragile.collect())
+}
+
+/// Returns the manifest of the deciding claims, without controls, and their committed full-size measurements.
+fn deciding(project: &Project, loaded: &LoadedPaper) -> Result<(Manifest, Vec<Measurement>)> {
+    let model = Model::new(&loaded.manifest);
+    let ids = model.annotations().deciding_claims();
+    let mut manifest = without_controls(&loaded.manifest);
+    manifest.claims.retain(|claim| ids.contains(&*claim.id));
+    // It is part of a table's digest, but has no effect on a confirmation.
+    manifest.edit(|_, annotations| annotations.first_stability_seed = 0);
+    let mut committed = measurements(project, SIZE, loaded.paper.slug)?;
+    committed.retain(|row| row.control.is_none() && ids.contains(&*row.claim));
+    Ok((manifest, committed))
+}
+
+/// Identifies the criteria, cells and first results that a table confirms.
+fn table_digest(whole: &Manifest, deciding: &Manifest, committed: &[Measurement]) -> String {
+    let frozen = frozen_digest(&Model::new(whole)).unwrap_or_default();
+    format!("{frozen}-{}", digest(deciding, SIZE, committed))
+}
+
+/// Returns why a paper's confirmation no longer applies, if it has one that does not.
+pub(crate) fn problem(project: &Project, loaded: &LoadedPaper) -> Result<Option<String>> {
+    let slug = loaded.paper.slug;
+    let Some(table) = Stability::read(&table_path(&project.root, slug))? else {
+        return Ok(None);
+    };
+    let (manifest, committed) = deciding(project, loaded)?;
+    let is_current = table.cells == table_digest(&loaded.manifest, &manifest, &committed);
+    Ok((!is_current).then(|| {
+        format!(
+            "{FOLDER}/{slug}.csv is out of date: a frozen statement, criterion or result has changed; undo that, \
+             or commit a new `confirmation-seed` and run `{} stability {slug} --confirm`",
+            project.call()
+        )
+    }))
+}

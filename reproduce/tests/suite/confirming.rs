@@ -1,0 +1,161 @@
+//! The confirmation of frozen statements on a new root seed.
+
+use std::fs;
+
+use crate::own_programs::Folder;
+
+const MANIFEST: &str = r#"schema = 2
+
+[paper]
+title = "Uniform"
+confirmation-seed = 1001
+
+[worker]
+command = ["python3", "experiment.py"]
+sources = "*.py"
+
+[[statement]]
+says = "It is not negative."
+central = true
+claims = "C1"
+
+[[statement]]
+says = "It has one value."
+claims = "C2"
+
+[[experiment]]
+name = "values"
+axes = { steps = 1 }
+replicates = { smoke = 1 }
+streams = { noise = "paper" }
+scalars = { noise = "a uniform number" }
+
+[[claim]]
+id = "C1"
+says = "The number is not negative."
+experiment = "values"
+estimand = "surely"
+all = [{ metric = "noise", at-least = 0 }]
+
+[[claim]]
+id = "C2"
+says = "The number lies in a range."
+experiment = "values"
+estimand = "surely"
+all = [{ metric = "noise", within = [0, 1] }]
+revised = { change = "The range follows the first result." }
+"#;
+
+const EXPERIMENT: &str = "import random
+
+import worker
+
+
+def values(cell, steps):
+    cell.once(noise=random.Random(cell.seeds['noise']).random())
+
+
+worker.serve(values)
+";
+
+fn uniform() -> Folder {
+    let folder = Folder::new();
+    folder.write("paper.toml", MANIFEST);
+    folder.write("experiment.py", EXPERIMENT);
+    folder
+}
+
+fn report(folder: &Folder, size: &str, name: &str) -> String {
+    let path = folder.path().join(format!("reports/{size}/halving/{name}"));
+    fs::read_to_string(path).expect("a file of the report")
+}
+
+#[test]
+fn a_confirmation_replaces_the_counts_of_revisions_until_a_criterion_changes() {
+    let folder = uniform();
+    let (code, _, errors) = folder.run(&["stability", "--confirm"]);
+    assert!(
+        code == Some(2) && errors.contains("--size full"),
+        "{errors}"
+    );
+    folder.succeed(&["run", "--size", "full"]);
+    folder.succeed(&["run"]);
+    let (changes, confirmed) = ("1 revised", "same result for all 2 tested statements");
+    assert!(report(&folder, "paper", "README.md").contains(changes));
+
+    folder.succeed(&["stability", "--confirm"]);
+    for size in ["quick", "paper"] {
+        let page = report(&folder, size, "README.md");
+        assert!(
+            page.contains(confirmed) && !page.contains(changes),
+            "{page}"
+        );
+    }
+    let evidence = report(&folder, "paper", "evidence.md");
+    for words in [changes, "root seed is 1001", "2 kept their verdict"] {
+        assert!(evidence.contains(words), "{evidence}");
+    }
+    folder.succeed(&["report", "--check"]);
+
+    let problems = |manifest: String| {
+        folder.write("paper.toml", &manifest);
+        let (_, out, errors) = folder.run(&["check"]);
+        out + &errors
+    };
+    let outdated = "confirmation/halving.csv is out of date";
+    assert!(!problems(MANIFEST.replace("one value", "a range")).contains(outdated));
+    for (from, to) in [
+        ("[0, 1]", "[0, 2]"),
+        ("claims = \"C2\"", "claims = \"C1\""),
+        ("1001", "1002"),
+    ] {
+        assert!(
+            problems(MANIFEST.replace(from, to)).contains(outdated),
+            "{to}"
+        );
+        folder.succeed(&["report"]);
+        assert!(!report(&folder, "paper", "README.md").contains(confirmed));
+    }
+}
+
+#[test]
+fn a_criterion_that_was_fitted_to_the_first_seed_becomes_inconclusive() {
+    let folder = uniform();
+    folder.succeed(&["run", "--size", "full"]);
+    let rows = report(&folder, "paper", "claims.csv");
+    let value = rows.lines().nth(1).and_then(|row| row.split(',').nth(6));
+    let value: f64 = value.expect("a measurement").parse().expect("a number");
+    let range = format!("[{}, {}]", value - 1e-9, value + 1e-9);
+    folder.write("paper.toml", &MANIFEST.replace("[0, 1]", &range));
+    folder.succeed(&["run"]);
+
+    let printed = folder.succeed(&["stability", "--confirm"]);
+    assert!(printed.contains("C2 is reproduced; other seeds give not reproduced"));
+    for size in ["quick", "paper"] {
+        let page = report(&folder, size, "README.md");
+        for words in [
+            "Does it hold? Undecided",
+            "(first run: held; second run: failed)",
+            "same result for 1 of 2 tested statements and another for 1",
+        ] {
+            assert!(page.contains(words), "{page}");
+        }
+    }
+    // The confirmation says nothing about a variant.
+    let variant = folder.succeed(&["run", "--size", "full", "--name", "mine"]);
+    assert!(!variant.contains("second"), "{variant}");
+}
+
+#[test]
+fn a_confirmation_needs_a_new_seed() {
+    let folder = uniform();
+    for (line, message) in [
+        ("", "has no `confirmation-seed`"),
+        ("confirmation-seed = 20261124", "choose another one"),
+    ] {
+        let manifest = MANIFEST.replace("confirmation-seed = 1001", line);
+        folder.write("paper.toml", &manifest);
+        let (code, _, errors) = folder.run(&["stability", "--confirm"]);
+        assert!(code == Some(2) && errors.contains(message), "{errors}");
+    }
+}

@@ -37,17 +37,19 @@ static LABELLED: LazyLock<Option<Regex>> = LazyLock::new(|| {
 /// The highest value of each counter, by the script's name for it.
 pub(super) type Lengths = BTreeMap<String, f64>;
 
+/// Returns whether a column has the usual name of a counter.
+pub(super) fn is_counter(column: &str) -> bool {
+    let name = Study::name_of(column);
+    STEPS.iter().chain(&AMOUNTS).any(|usual| *usual == name)
+}
+
 /// Returns the lengths in a run's columns. `step` is the study's own counter, if it names one.
 pub(super) fn in_columns(output: &Output, step: Option<&str>) -> Lengths {
     let of_column = |path: &str| {
         let last = path.rsplit('.').next().unwrap_or(path);
-        let is_usual = STEPS
-            .iter()
-            .chain(&AMOUNTS)
-            .any(|name| *name == Study::name_of(last));
         let name = step
             .filter(|step| is_called(path, step))
-            .or(is_usual.then_some(last))?;
+            .or(is_counter(last).then_some(last))?;
         Some((name.to_owned(), length(&output.values(path))?))
     };
     output.names().filter_map(of_column).collect()
@@ -72,7 +74,7 @@ pub(super) fn in_log(log: &[u8]) -> Lengths {
 
 /// Returns a counter's highest value. `None` if it never advances, like an echoed setting, or if it starts again, like
 /// the batches of each epoch.
-fn length(values: &[f64]) -> Option<f64> {
+pub(super) fn length(values: &[f64]) -> Option<f64> {
     let first = *values.first()?;
     let later = &values[values.iter().position(|value| *value > first)?..];
     let highest = later.iter().copied().fold(first, f64::max);

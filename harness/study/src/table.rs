@@ -18,6 +18,7 @@ use harness_core::{Axes, Cell, CellResult, Outcome, Value};
 use self::files::Files;
 use self::notes::Notes;
 use crate::columns::{Column, Columns, NONE, refined};
+use crate::counters::{is_counter, length};
 use crate::names::Name;
 use crate::pattern::Pattern;
 use crate::{curve, is_natural};
@@ -58,6 +59,8 @@ pub(crate) struct Table {
     ranked_steps: Vec<f64>,
     /// The values of each metric, in the order of the file.
     metrics: Vec<Vec<Option<f64>>>,
+    /// The columns that count training, each with the name of a run's length in it; empty if there is only `step`.
+    counters: Vec<(String, Vec<Option<f64>>)>,
 }
 
 impl Table {
@@ -77,6 +80,7 @@ impl Table {
             is_state(name)
                 || named.iter().any(|column| *column == name)
                 || Name::new(name).is_fold()
+                || study.step.is_some() && study.columns.is_none() && is_counter(name)
         };
         let wide = study.columns.as_deref().map(Pattern::new);
         let is_wide = |name: &str| {
@@ -113,6 +117,7 @@ impl Table {
         let mut table = Self {
             digest: String::new(),
             metrics: metrics.collect::<Result<_, _>>()?,
+            counters: Vec::new(),
             imported: Imported::default(),
             rows: Vec::new(),
             settings: BTreeMap::new(),
@@ -151,6 +156,7 @@ impl Table {
             blanks::mark_divergence(&table.rows, &columns.origins, &mut table.metrics);
         }
         table.rank_steps();
+        table.counters = table.read_counters(columns);
         table.imported.unused_folds = table.unused_folds(columns);
         let is_used = |name: &str| {
             table.identifies_runs(name)
@@ -308,6 +314,28 @@ impl Table {
         found.map(|column| column.name.clone())
     }
 
+    /// Reads the columns in which the audit may compare the lengths of runs, such as `epoch` beside `step`.
+    fn read_counters(&self, columns: &Columns) -> Vec<(String, Vec<Option<f64>>)> {
+        let Some(step) = &self.study.step else {
+            return Vec::new();
+        };
+        let names = columns.loaded().map(|column| &column.name);
+        let names: Vec<&String> = names
+            .filter(|name| *name == step || is_counter(name))
+            .collect();
+        let read = |name: &&String| {
+            Some((
+                format!("{}{name}", Study::LENGTH),
+                columns.numbers(name).ok()?,
+            ))
+        };
+        names
+            .iter()
+            .filter(|_| names.len() > 1)
+            .filter_map(read)
+            .collect()
+    }
+
     /// Records the metrics of one run.
     pub(crate) fn record(&self, cell: &Cell, context: &CellContext<'_>) -> CellResult {
         let rows = &self.rows[self.settings.get(&cell.axes).cloned().unwrap_or_default()];
@@ -332,6 +360,12 @@ impl Table {
                     Some(_) => context.at(step, &[(&metric.name, value)])?,
                     None => context.scalar(&metric.name, value)?,
                 }
+            }
+        }
+        for (name, values) in &self.counters {
+            let values: Vec<f64> = run.iter().filter_map(|row| values[row.index]).collect();
+            if let Some(length) = length(&values) {
+                context.scalar(name, length)?;
             }
         }
         Ok(Outcome::Done)

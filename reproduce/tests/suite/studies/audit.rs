@@ -233,3 +233,23 @@ fn fractional_steps_of_different_runs_stay_aligned() {
         ],
     );
 }
+
+#[test]
+fn a_tables_runs_are_equally_long_if_their_epochs_are() {
+    let keys = "results = \"runs.csv\"\naxes = \"method\"\nseed = \"seed\"\nstep = \"step\"";
+    let folder = folder(keys, BEATS);
+    let mut text = "method,seed,epoch,step,acc\n".to_owned();
+    for index in 0..100 {
+        // a leads at every epoch, but takes four times as many steps for it.
+        let (side, seed, epoch) = (index / 50, index / 10 % 5, index % 10 + 1);
+        let (method, step) = (["a", "b"][side], epoch * [400, 100][side]);
+        let value = accuracy(side, seed + 3 * (10 - epoch), 1.0);
+        writeln!(text, "{method},{seed},{epoch},{step},{value}").expect("a string");
+    }
+    folder.write("runs.csv", &text);
+    let printed = output(&folder);
+    assert!(
+        printed.contains("C1 reproduced") && !printed.contains("different steps"),
+        "{printed}"
+    );
+}

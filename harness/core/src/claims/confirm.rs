@@ -5,7 +5,7 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-use super::audit::{Comparison, Question, Setting};
+use super::audit::{Comparison, Question, SettingRuns};
 use super::finding::PartState;
 use crate::axes::Axes;
 use crate::cell::Cell;
@@ -19,7 +19,7 @@ const MAX_DEFAULT: u32 = 10;
 
 /// The runs that confirm one part of a claim.
 pub(super) struct Confirmation<'a> {
-    pub(super) settings: Vec<Setting<'a>>,
+    pub(super) settings: Vec<SettingRuns<'a>>,
     pub(super) replicates: Range<u32>,
 }
 
@@ -27,13 +27,13 @@ impl<'a> Confirmation<'a> {
     /// Plans the confirmation of a part; `None` if it is decided or not tuned, or if new seeds cannot help.
     pub(super) fn plan(
         question: &Question<'_>,
-        settings: &[Setting<'a>],
+        settings: &[SettingRuns<'a>],
         grid: &Comparison,
     ) -> Option<Self> {
         let [pair] = grid.chosen.as_slice() else {
             return None;
         };
-        let chosen: Vec<&Setting<'a>> = pair
+        let chosen: Vec<&SettingRuns<'a>> = pair
             .iter()
             .flatten()
             .map(|index| &settings[*index])
@@ -53,11 +53,11 @@ impl<'a> Confirmation<'a> {
     }
 
     /// Returns the chosen settings with only their new runs; `None` unless all of these have run.
-    pub(super) fn finished(&self) -> Option<Vec<Setting<'a>>> {
-        let renewed = |setting: &Setting<'a>| {
+    pub(super) fn finished(&self) -> Option<Vec<SettingRuns<'a>>> {
+        let renewed = |setting: &SettingRuns<'a>| {
             let mut runs = setting.confirmation.clone();
             runs.retain(|run| self.replicates.contains(&run.replicate));
-            (runs.len() == self.replicates.len()).then(|| Setting {
+            (runs.len() == self.replicates.len()).then(|| SettingRuns {
                 runs,
                 missing: Vec::new(),
                 dropped: Vec::new(),

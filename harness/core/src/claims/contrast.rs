@@ -1,6 +1,6 @@
 //! Compares the best settings of two sides on one problem.
 
-use super::audit::{Comparison, Question, REMEDY, Setting, remedy};
+use super::audit::{Comparison, Question, REMEDY, SettingRuns, remedy};
 use super::finding::{IDENTICAL_CAUSE, Part, PartState};
 use super::part::{self, Levels};
 use crate::model::{Concern, Criterion};
@@ -9,7 +9,7 @@ use crate::statistics::best::{MIN_RUNS, Method, Side};
 /// The two sides of one part. A comparison with a number has the constant 0 as its second side.
 pub(super) struct Contrast<'a> {
     question: &'a Question<'a>,
-    settings: &'a [Setting<'a>],
+    settings: &'a [SettingRuns<'a>],
     sides: [Side; 2],
     /// The index of each side's samples among the settings.
     indices: [Vec<usize>; 2],
@@ -17,7 +17,7 @@ pub(super) struct Contrast<'a> {
 
 impl<'a> Contrast<'a> {
     /// Returns `None` if a side has no runs.
-    pub(super) fn new(question: &'a Question<'a>, settings: &'a [Setting<'a>]) -> Option<Self> {
+    pub(super) fn new(question: &'a Question<'a>, settings: &'a [SettingRuns<'a>]) -> Option<Self> {
         let indices = [0, 1].map(|side| question.side(settings, side));
         let side = |indices: &[usize]| {
             let mut side = Side::new(

@@ -2,13 +2,16 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::audit::{Comparison, Question, Setting};
+use super::audit::{Comparison, Question, SettingRuns};
 use super::finding::PartState;
 use crate::axes::Axes;
 use crate::value::Value;
 
 /// Merges the settings that differ only in their fold. Runs have the same replicate if they share repeat and fold.
-pub(super) fn pool<'a>(question: &Question<'_>, settings: Vec<Setting<'a>>) -> Vec<Setting<'a>> {
+pub(super) fn pool<'a>(
+    question: &Question<'_>,
+    settings: Vec<SettingRuns<'a>>,
+) -> Vec<SettingRuns<'a>> {
     let Some((study, axis)) = question
         .study
         .and_then(|study| Some((study, study.fold_axis()?)))
@@ -16,7 +19,7 @@ pub(super) fn pool<'a>(question: &Question<'_>, settings: Vec<Setting<'a>>) -> V
         return settings;
     };
     let mut replicates: BTreeMap<(u32, Option<&Value>), u32> = BTreeMap::new();
-    let mut pooled: BTreeMap<Axes, Setting<'a>> = BTreeMap::new();
+    let mut pooled: BTreeMap<Axes, SettingRuns<'a>> = BTreeMap::new();
     for mut setting in settings {
         let point = setting.point;
         let listed = setting.runs.iter().map(|run| run.replicate);
@@ -41,7 +44,7 @@ pub(super) fn pool<'a>(question: &Question<'_>, settings: Vec<Setting<'a>>) -> V
                 .or_insert(next);
         }
         let key = point.without(std::slice::from_ref(&axis.name));
-        let all = pooled.entry(key.clone()).or_insert_with(|| Setting {
+        let all = pooled.entry(key.clone()).or_insert_with(|| SettingRuns {
             runs: Vec::new(),
             missing: Vec::new(),
             pooled: Some((key, 0)),
@@ -58,7 +61,7 @@ pub(super) fn pool<'a>(question: &Question<'_>, settings: Vec<Setting<'a>>) -> V
 }
 
 /// Completes a comparison on one dataset, if its runs are folds.
-pub(super) fn annotate(mut result: Comparison, settings: &[Setting<'_>]) -> Comparison {
+pub(super) fn annotate(mut result: Comparison, settings: &[SettingRuns<'_>]) -> Comparison {
     let chosen = result.chosen.iter().flatten().flatten();
     let Some(folds) = chosen.filter_map(|index| settings[*index].folds()).min() else {
         return result;

@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::audit::{Comparison, Facts, Question, Setting, sides};
+use super::audit::{Comparison, Facts, Question, SettingRuns, sides};
 use super::confirm::{self, Confirmation};
 use super::contrast::Contrast;
 use super::finding::{Measurement, Part};
@@ -34,20 +34,20 @@ fn parts<'a>(
     (claim, test): (TypedClaim<'a>, &'a Test),
     settings: &[&[&'a Measurement]],
     facts: &Facts<'a>,
-) -> Vec<(Question<'a>, Vec<Setting<'a>>)> {
+) -> Vec<(Question<'a>, Vec<SettingRuns<'a>>)> {
     let mut points: BTreeMap<&Axes, &[&Measurement]> =
         facts.incomplete().map(|point| (point, &[][..])).collect();
     points.extend(settings.iter().map(|rows| (&rows[0].group, *rows)));
-    let mut groups: BTreeMap<Axes, Vec<Option<Setting<'a>>>> = BTreeMap::new();
+    let mut groups: BTreeMap<Axes, Vec<Option<SettingRuns<'a>>>> = BTreeMap::new();
     for (point, rows) in points {
         let group = point.only(test.each.iter().map(String::as_str));
         groups
             .entry(group)
             .or_default()
-            .push(Setting::new(point, rows, facts));
+            .push(SettingRuns::new(point, rows, facts));
     }
     let levels = Levels::new(groups.len(), design.looks(test));
-    let part = |(group, settings): (Axes, Vec<Option<Setting<'a>>>)| {
+    let part = |(group, settings): (Axes, Vec<Option<SettingRuns<'a>>>)| {
         let question = Question::new(test, (design.model.study(), claim.rules), group, levels);
         let usable = settings.into_iter().collect::<Option<_>>();
         let settings = folds::pool(&question, usable.unwrap_or_default());
@@ -59,7 +59,7 @@ fn parts<'a>(
 fn judge_part(
     design: &Design<'_>,
     question: &Question<'_>,
-    mut settings: Vec<Setting<'_>>,
+    mut settings: Vec<SettingRuns<'_>>,
 ) -> Comparison {
     let Some(confirmed) = plan(design, question, &settings).and_then(|plan| plan.finished()) else {
         return sides::audit(question, settings, Vec::new(), compare);
@@ -77,7 +77,7 @@ fn judge_part(
 fn plan<'a>(
     design: &Design<'_>,
     question: &Question<'_>,
-    settings: &[Setting<'a>],
+    settings: &[SettingRuns<'a>],
 ) -> Option<Confirmation<'a>> {
     if !design.confirms(question.test) {
         return None;
@@ -91,7 +91,7 @@ fn plan<'a>(
 }
 
 /// Estimates one part. The audit calls this again with other values.
-fn compare(question: &Question<'_>, settings: &[Setting<'_>]) -> Comparison {
+fn compare(question: &Question<'_>, settings: &[SettingRuns<'_>]) -> Comparison {
     if let Some(result) = tasks::compare(question, settings) {
         return result;
     }
@@ -112,7 +112,7 @@ fn parts_of<'a>(
     design: &'a Design<'_>,
     claim: TypedClaim<'a>,
     measurements: &'a [Measurement],
-) -> Vec<(Question<'a>, Vec<Setting<'a>>)> {
+) -> Vec<(Question<'a>, Vec<SettingRuns<'a>>)> {
     let Some(test) = claim.claim.tests.first() else {
         return Vec::new();
     };

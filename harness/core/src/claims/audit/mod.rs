@@ -10,7 +10,7 @@ mod runs;
 pub(super) mod sides;
 pub(super) mod statistic;
 
-pub(super) use self::runs::{Facts, Observation, Question, Setting};
+pub(super) use self::runs::{Facts, Observation, Question, SettingRuns};
 use super::finding::{Part, PartState};
 use crate::model::{At, Concern, Field, Rules, Study, Test};
 

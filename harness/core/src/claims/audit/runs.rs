@@ -85,7 +85,7 @@ impl Observation {
 
 /// The runs of one grid point.
 #[derive(Clone, Debug)]
-pub(in crate::claims) struct Setting<'a> {
+pub(in crate::claims) struct SettingRuns<'a> {
     pub(in crate::claims) point: &'a Axes,
     /// Ordered by replicate.
     pub(in crate::claims) runs: Vec<Observation>,
@@ -101,7 +101,7 @@ pub(in crate::claims) struct Setting<'a> {
     pub(in crate::claims) unit: Unit<'a>,
 }
 
-impl<'a> Setting<'a> {
+impl<'a> SettingRuns<'a> {
     /// Returns `None` if a run failed or is absent.
     pub(in crate::claims) fn new(
         point: &'a Axes,
@@ -246,7 +246,7 @@ impl<'a> Question<'a> {
     }
 
     /// Returns the indices of the settings on one side.
-    pub(in crate::claims) fn side(&self, settings: &[Setting<'_>], side: usize) -> Vec<usize> {
+    pub(in crate::claims) fn side(&self, settings: &[SettingRuns<'_>], side: usize) -> Vec<usize> {
         let values = self.sides[side].as_ref();
         let is_own =
             |index: &usize| values.is_some_and(|values| grid::has(settings[*index].point, values));
@@ -263,7 +263,7 @@ impl<'a> Question<'a> {
     }
 
     /// Returns the results of a setting, where higher is better.
-    pub(in crate::claims) fn sample(&self, setting: &Setting<'_>) -> Sample {
+    pub(in crate::claims) fn sample(&self, setting: &SettingRuns<'_>) -> Sample {
         let sign = self.sign_at(setting.point);
         let mut sample = sample(setting, |run| sign * run.value);
         sample.folds = setting.folds();
@@ -280,7 +280,7 @@ impl<'a> Question<'a> {
     /// Returns the best of some settings, by the metric that tunes.
     pub(in crate::claims) fn choose(
         &self,
-        settings: &[Setting<'_>],
+        settings: &[SettingRuns<'_>],
         indices: impl Iterator<Item = usize>,
     ) -> Option<usize> {
         let indices: Vec<usize> = indices.collect();
@@ -315,7 +315,7 @@ impl<'a> Question<'a> {
     }
 }
 
-fn sample(setting: &Setting<'_>, score: impl Fn(&Observation) -> f64) -> Sample {
+fn sample(setting: &SettingRuns<'_>, score: impl Fn(&Observation) -> f64) -> Sample {
     let replicates = setting.runs.iter().map(|run| run.replicate).collect();
     Sample::new(replicates, setting.runs.iter().map(score).collect())
 }

@@ -1,7 +1,7 @@
 //! Audits the two sides of a one-line claim.
 
 use super::lengths::{Ending, PRINTED_NOTE, Unit, extremes, is_by_design, is_shorter};
-use super::{Comparison, Observation, PEAK, Question, Setting, peak_remedy, range};
+use super::{Comparison, Observation, PEAK, Question, SettingRuns, peak_remedy, range};
 use crate::claims::finding::PartState;
 use crate::claims::tasks;
 use crate::diagnostics::list_of;
@@ -12,13 +12,13 @@ use crate::statistics::standard_deviation;
 const MAX_NAMED: usize = 2;
 
 /// Judges one part from settings that all have runs. It must be pure.
-pub(in crate::claims) type Estimator = fn(&Question<'_>, &[Setting<'_>]) -> Comparison;
+pub(in crate::claims) type Estimator = fn(&Question<'_>, &[SettingRuns<'_>]) -> Comparison;
 
 /// Judges one part, and checks that it compares like with like. `rejected` are settings that tuning has ruled out.
 pub(in crate::claims) fn audit<'a>(
     question: &Question<'_>,
-    settings: Vec<Setting<'a>>,
-    mut rejected: Vec<Setting<'a>>,
+    settings: Vec<SettingRuns<'a>>,
+    mut rejected: Vec<SettingRuns<'a>>,
     estimator: Estimator,
 ) -> Comparison {
     let settings = settings
@@ -54,7 +54,7 @@ pub(in crate::claims) fn audit<'a>(
 #[derive(Clone)]
 struct Sides<'a> {
     question: &'a Question<'a>,
-    settings: Vec<Setting<'a>>,
+    settings: Vec<SettingRuns<'a>>,
     chosen: Vec<[Option<usize>; 2]>,
     estimator: Estimator,
 }
@@ -314,7 +314,7 @@ impl<'a> Sides<'a> {
         for pair in &self.chosen {
             let longest = self.span(pair).unwrap_or_default().1;
             for index in pair.iter().flatten() {
-                let Setting { runs, missing, .. } = &mut long.settings[*index];
+                let SettingRuns { runs, missing, .. } = &mut long.settings[*index];
                 let short = runs.extract_if(.., |run| {
                     run.ending
                         .is_some_and(|ending| is_shorter(ending.length, longest))
@@ -368,7 +368,7 @@ impl<'a> Sides<'a> {
     }
 
     /// Names the settings that were not chosen, but might have been if all their runs had finished.
-    fn note_others(&self, lost: &[Setting<'_>], result: &mut Comparison) {
+    fn note_others(&self, lost: &[SettingRuns<'_>], result: &mut Comparison) {
         let mut is_chosen = vec![false; self.settings.len()];
         self.chosen
             .iter()
@@ -380,7 +380,8 @@ impl<'a> Sides<'a> {
             .iter()
             .zip(is_chosen)
             .filter(|(_, is_chosen)| !is_chosen);
-        let others: Vec<&Setting<'_>> = others.map(|(setting, _)| setting).chain(lost).collect();
+        let others: Vec<&SettingRuns<'_>> =
+            others.map(|(setting, _)| setting).chain(lost).collect();
         let chosen = (0..2).flat_map(|side| self.runs(side));
         let shortest = chosen
             .filter_map(|run| Some(run.ending?.length))
@@ -394,7 +395,7 @@ impl<'a> Sides<'a> {
                 .zip(shortest)
                 .is_some_and(|(ending, chosen)| is_shorter(ending.length, chosen))
         };
-        let mut note = |what: &str, applies: &dyn Fn(&Setting<'_>) -> bool| {
+        let mut note = |what: &str, applies: &dyn Fn(&SettingRuns<'_>) -> bool| {
             let labels = others.iter().filter(|setting| applies(setting));
             let labels: Vec<String> = labels.map(|setting| setting.label()).collect();
             if !labels.is_empty() {

@@ -10,7 +10,7 @@ use self::limits::Unit;
 use self::on_scale::Lacking;
 use self::scores::Score;
 pub use self::tuning::Tuning;
-use super::audit::{Comparison, Question, REMEDY, Setting};
+use super::audit::{Comparison, Question, REMEDY, SettingRuns};
 use super::finding::PartState;
 use crate::model::Scale;
 use crate::statistics::mean;
@@ -18,14 +18,14 @@ use crate::statistics::mean;
 const NO_RATIOS: &str = "relative differences need scores of one sign, away from zero";
 
 /// Judges one part; `None` unless its test is across tasks.
-pub(super) fn compare(question: &Question<'_>, settings: &[Setting<'_>]) -> Option<Comparison> {
+pub(super) fn compare(question: &Question<'_>, settings: &[SettingRuns<'_>]) -> Option<Comparison> {
     compare_with_worst(question, settings, None)
 }
 
 /// Returns whether a result holds if the tasks that a side lacks were its worst.
 pub(super) fn survives_missing(
     question: &Question<'_>,
-    settings: &[Setting<'_>],
+    settings: &[SettingRuns<'_>],
     side: usize,
     state: PartState,
 ) -> bool {
@@ -36,7 +36,7 @@ pub(super) fn survives_missing(
 /// Like [`compare`], but the tasks that one side lacks may count as its worst.
 fn compare_with_worst(
     question: &Question<'_>,
-    settings: &[Setting<'_>],
+    settings: &[SettingRuns<'_>],
     side: Option<usize>,
 ) -> Option<Comparison> {
     let (axis, scale) = (question.study?.task_axis()?, question.rules.scale?);

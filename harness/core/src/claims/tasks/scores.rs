@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::choice::{Candidate, choose};
-use crate::claims::audit::{Question, Setting};
+use crate::claims::audit::{Question, SettingRuns};
 use crate::statistics::best::Sample;
 
 /// The result of one side on one task. Higher is better.
@@ -33,13 +33,13 @@ impl Score {
 /// Returns both sides' results on each task that either has.
 pub(super) fn by_task(
     question: &Question<'_>,
-    settings: &[Setting<'_>],
+    settings: &[SettingRuns<'_>],
     axis: &str,
 ) -> Vec<[Option<Score>; 2]> {
     let mut tasks = BTreeMap::<_, [Option<Score>; 2]>::new();
     for side in 0..2 {
         let indices = question.side(settings, side);
-        let own: Vec<&Setting<'_>> = indices.iter().map(|index| &settings[*index]).collect();
+        let own: Vec<&SettingRuns<'_>> = indices.iter().map(|index| &settings[*index]).collect();
         let candidates = own.iter().map(|setting| {
             let sign = question.sign_at(setting.point);
             let runs = setting
@@ -51,7 +51,7 @@ pub(super) fn by_task(
         let has_folds = own.iter().any(|setting| setting.folds().is_some());
         for choice in choose(&candidates.collect::<Vec<_>>(), has_folds) {
             let best = own[choice.best];
-            let held_out = choice.held_out.map(|runs| Setting {
+            let held_out = choice.held_out.map(|runs| SettingRuns {
                 runs: runs
                     .iter()
                     .map(|(setting, run)| own[*setting].runs[*run])

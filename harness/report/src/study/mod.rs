@@ -304,6 +304,8 @@ impl StudySummary {
         context! {
             command => (!self.study.is_imported()).then(|| code(&self.study.command.join(" "))),
             repeats => self.repeats,
+            seeds => &self.study.seeds,
+            default_root_seed => harness_core::seeds::ROOT_SEED,
             warning => warning.as_deref().map(escape_literal),
             notes => escaped(&notes),
             contrasts => contrasts.collect::<Value>(),

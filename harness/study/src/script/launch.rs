@@ -178,7 +178,7 @@ impl Script {
             return Ok(None);
         }
         if let Some(file) = &observed.refused {
-            return Err(refused(file).with(&self.details(run, call, false)));
+            return Err(refused(file, root).with(&self.details(run, call, false)));
         }
         inputs.retain(|name, old| is_current(&root.join(name), old));
         let mut notes = shared.after(&observed, &mut inputs)?;
@@ -304,11 +304,15 @@ pub(super) fn edited(name: &Path) -> Failure {
     ))
 }
 
-fn refused(file: &Path) -> Failure {
+fn refused(file: &Path, root: &Path) -> Failure {
+    // Messages are stored without absolute paths, so the remedy needs a relative one.
+    let mut folders = root.ancestors().enumerate();
+    let name = folders.find_map(|(levels, folder)| {
+        Some("../".repeat(levels) + &file.strip_prefix(folder).ok()?.to_string_lossy())
+    });
+    let name = name.unwrap_or_default();
     Failure::Fatal(format!(
-        "the script tried to overwrite or delete your file `{}`, and was stopped; let it write under `{{out}}` or to a \
-         relative path, or add `shared = [{:?}]` to [study] to allow it",
-        file.display(),
-        file.to_string_lossy()
+        "the script tried to overwrite or delete your file `{name}`, and was stopped; let it write under `{{out}}` \
+         instead of an absolute path, or allow it with `shared = [{name:?}]` in [study], which also takes a folder"
     ))
 }

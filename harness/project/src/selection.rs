@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::mem::take;
 
 use anyhow::Result;
-use harness_core::manifest::{Manifest, leave_untested};
+use harness_core::manifest::{Manifest, Model, leave_untested};
 use harness_core::seeds::ROOT_SEED;
 use harness_core::{Cell, Paper, RunTable, Size, claims, grid};
 use harness_engine::{Engine, EngineError, Plan, PlanError, Work, par_map};
@@ -143,7 +143,10 @@ pub fn select(project: &Project, request: &RunRequest) -> Result<Selection> {
     if request.until_decided {
         let mut is_redesigned = false;
         for paper in &mut selected {
-            is_redesigned |= paper.manifest.declare_looks(DEFAULT_LOOKS);
+            // A script's runs are too costly to discard. Its further looks have an error rate of their own, as its
+            // confirmations do.
+            let is_study = Model::new(&paper.manifest).study().is_some();
+            is_redesigned |= paper.manifest.declare_looks(DEFAULT_LOOKS) && !is_study;
         }
         // The ordinary run has already used the whole error rate on these streams.
         if is_redesigned {

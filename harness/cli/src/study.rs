@@ -1,5 +1,7 @@
-//! Formats a study's table for the terminal.
+//! Formats a study's table, verdict lines and notes for the terminal.
 
+use harness_core::claims::Verdict;
+use harness_project::PaperRun;
 use harness_report::{Results, StudySummary};
 
 use crate::output;
@@ -7,8 +9,10 @@ use crate::output;
 const MAX_SETTINGS: usize = 12;
 /// The number of runs that a note names in the terminal.
 const MAX_NAMED: usize = 5;
+/// The number of words in a verdict line, after the claim's id and a verdict of up to two words.
+const MAX_WORDS: usize = 22;
 
-/// Returns the best settings and the notes on the runs; nothing for a paper that is no study.
+/// Returns the best settings; nothing for a paper that is no study.
 pub(crate) fn lines(results: &Results<'_>) -> Vec<String> {
     let Some(summary) = StudySummary::new(results) else {
         return Vec::new();
@@ -26,16 +30,53 @@ pub(crate) fn lines(results: &Results<'_>) -> Vec<String> {
         });
         lines.push(output::columns(&summary.table(MAX_SETTINGS, 1)));
     }
-    lines.extend(
-        (summary.comparisons(results).into_iter())
-            .chain(summary.notes().into_iter().map(shortened))
-            .map(|note| output::wrapped(&note) + "\n"),
-    );
     if results.manifest.claims.is_empty() {
         lines.push(
             "No claim is stated yet. Add a [[claim]] to paper.toml to get a verdict.".to_owned(),
         );
     }
+    lines
+}
+
+/// Packs the sentences of a verdict into short lines.
+pub(crate) fn verdict_lines(sentences: &[String]) -> Vec<String> {
+    let mut lines: Vec<Vec<&str>> = Vec::new();
+    for sentence in sentences {
+        let words: Vec<&str> = sentence.split_whitespace().collect();
+        match lines.last_mut() {
+            Some(line) if line.len() + words.len() <= MAX_WORDS => line.extend(words),
+            _ => lines.extend(words.chunks(MAX_WORDS).map(<[&str]>::to_vec)),
+        }
+    }
+    lines.iter().map(|words| words.join(" ")).collect()
+}
+
+/// Returns what follows the verdicts: their causes, and the notes on the claims and on the runs.
+pub(crate) fn notes(paper: &PaperRun, results: &Results<'_>) -> Vec<String> {
+    let Some(summary) = StudySummary::new(results) else {
+        return Vec::new();
+    };
+    let mut notes = Vec::new();
+    for finding in &paper.claims {
+        let (id, cause, note) = (&finding.claim, finding.cause(), finding.note());
+        let state = if finding.verdict == Verdict::Untested {
+            "untested"
+        } else {
+            "not decided"
+        };
+        notes.extend(
+            (!cause.is_empty())
+                .then(|| format!("Why {id} is {state}: {}.", cause.trim_end_matches('.'))),
+        );
+        notes.extend((!note.is_empty()).then(|| format!("Note on {id}: {note}.")));
+    }
+    notes.extend(summary.comparisons(results));
+    notes.extend(summary.notes().into_iter().map(shortened));
+    let mut lines: Vec<String> = notes
+        .iter()
+        .map(|note| format!("\n{}", output::wrapped(note)))
+        .collect();
+    lines.extend((!lines.is_empty()).then(String::new));
     lines
 }
 

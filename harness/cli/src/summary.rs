@@ -91,6 +91,8 @@ pub(crate) fn summary(session: &Session, outcome: &RunOutcome) -> Result<String>
             lines.extend(pages.map(|page| format!("  {}", page.display())));
         }
         [paper] => {
+            let runs = project.runs_table(request, paper.paper.slug);
+            lines.extend(runs.map(|file| format!("Every run: {}", file.display())));
             lines.push(format!(
                 "Report: {}",
                 paper.folder.join("README.md").display()
@@ -178,6 +180,7 @@ fn one_paper(
             .iter()
             .map(|caveat| output::wrapped(caveat)),
     );
+    lines.extend(crate::study::notes(paper, &results));
     let mut inconclusive = undecided(&paper.manifest, &paper.claims);
     inconclusive.sort_by_key(|claim| claim.kind != Kind::Headline);
     lines.extend(advice(project, request, paper, &inconclusive));

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use harness_core::claims::{Claim, Criterion, Estimand, Finding, Part, PartState, Verdict};
+use harness_core::manifest::Model;
 use harness_project::{PaperRun, Project, RunRequest};
 use harness_report::{StatementRow, missing_number};
 
@@ -28,14 +29,24 @@ pub(crate) fn rows(
         Verdict::Untested => 2,
         Verdict::Reproduced => 3,
     });
-    let rows = claims.into_iter().map(|(claim, finding)| {
-        vec![
+    let (is_study, mut rows) = (Model::new(&paper.manifest).study().is_some(), Vec::new());
+    for (claim, finding) in claims {
+        let mut start = vec![
             format!("  {}", claim.id),
             output::paint(colour(finding.verdict), finding.verdict.name()),
-            describe(paper, claim, finding),
-        ]
-    });
-    rows.collect()
+        ];
+        let sentences = describe(paper, claim, finding, !is_study);
+        let lines = if is_study {
+            crate::study::verdict_lines(&sentences)
+        } else {
+            vec![sentences.join(" ")]
+        };
+        for line in lines {
+            start.push(line);
+            rows.push(std::mem::replace(&mut start, vec![String::new(); 2]));
+        }
+    }
+    rows
 }
 
 /// Returns the rows of the page's table of statements, with the numbers below each statement.
@@ -139,19 +150,23 @@ const fn colour(verdict: Verdict) -> Colour {
     }
 }
 
-/// Returns a claim's sentence with the measurement that decided it, or the reason why nothing did.
-fn describe(paper: &PaperRun, claim: &Claim, finding: &Finding) -> String {
+/// Returns a claim's sentence with the measurement that decided it, or the reason why nothing did. A study lists its
+/// reasons and notes after all verdicts instead.
+fn describe(paper: &PaperRun, claim: &Claim, finding: &Finding, has_reasons: bool) -> Vec<String> {
     let statement = output::one_line(&claim.says);
     let Some(overall) = finding
         .deciding(claim)
         .filter(|_| finding.cause().is_empty())
     else {
+        if !has_reasons {
+            return vec![statement, "The reason is below.".to_owned()];
+        }
         let state = if finding.verdict == Verdict::Inconclusive {
             "Not decided"
         } else {
             "Untested"
         };
-        return format!("{statement} {state}: {}", finding.reason);
+        return vec![statement, format!("{state}: {}", finding.reason)];
     };
     // With `--data`, only measurements of the user's data are shown.
     let mut on_user_data = finding.clone();
@@ -159,25 +174,25 @@ fn describe(paper: &PaperRun, claim: &Claim, finding: &Finding) -> String {
         .parts
         .retain(|part| paper.replaced.is_empty() || paper.reads_replaced(claim, part));
     let Some(part) = on_user_data.deciding(claim) else {
-        return format!("{statement} This claim does not use your data.");
+        return vec![statement, "This claim does not use your data.".to_owned()];
     };
-    let mut text = format!("{statement} Measured: {}.", measured(paper, part));
+    let mut sentences = vec![statement, format!("Measured: {}.", measured(paper, part))];
     if part.state != PartState::Met {
-        text = format!("{text} Criterion: {}.", criterion(part));
+        sentences.push(format!("Criterion: {}.", criterion(part)));
     }
     if let Some(reason) = missing_number(part).filter(|_| paper.manifest.worker.is_none()) {
-        text = format!("{text} {reason}");
+        sentences.push(reason);
     }
     if let Some(needed) = part.needed.filter(|_| paper.manifest.worker.is_some()) {
-        text = format!("{text} About {needed} seeds would decide it.");
+        sentences.push(format!("About {needed} seeds would decide it."));
     }
     if part.state != overall.state {
-        text.push_str(" The verdict comes from another dataset.");
+        sentences.push("The verdict comes from another dataset.".to_owned());
     }
-    if !finding.note().is_empty() {
-        text = format!("{text} Note: {}.", finding.note());
+    if has_reasons && !finding.note().is_empty() {
+        sentences.push(format!("Note: {}.", finding.note()));
     }
-    text
+    sentences
 }
 
 /// Formats a part as `TEST GROUP: ESTIMATE [LOW, HIGH]`.

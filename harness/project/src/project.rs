@@ -36,7 +36,7 @@ pub struct Project {
     pub(crate) config: Config,
     /// The output folders of an installed program without a project. Otherwise output goes to `root`.
     pub(crate) installed: Option<Installation>,
-    papers: Papers,
+    pub(crate) papers: Papers,
     datasets: PathBuf,
     /// Papers with validated manifests, by slug.
     loaded: Mutex<BTreeMap<&'static str, LoadedPaper>>,

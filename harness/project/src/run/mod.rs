@@ -4,6 +4,7 @@ mod conclude;
 mod destination;
 mod last;
 pub(crate) mod outcome;
+mod script;
 mod writing;
 
 use std::collections::BTreeMap;

@@ -10,6 +10,7 @@ use harness_report::{
 };
 
 use super::destination::Destination;
+use super::script::write_runs;
 use crate::committed::{committed_origin, context, methodology_link};
 use crate::selection::Selected;
 use crate::{native, variant};
@@ -80,7 +81,11 @@ impl Destination<'_> {
         let tables = || match manifest.study() {
             // The user has these numbers as a table already.
             Some(study) if study.is_imported() => Ok(()),
-            _ => write_parquet(&self.tables_folder(slug), table),
+            _ => {
+                let folder = self.tables_folder(slug);
+                write_parquet(&folder, table)?;
+                write_runs(self.project, (selected, root_seed), table, &folder)
+            }
         };
         let (tables, results) = join(tables, report);
         let (report, findings, answer) = results?;

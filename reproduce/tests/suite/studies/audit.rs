@@ -82,7 +82,7 @@ fn sides_are_compared_on_the_datasets_that_they_share() {
 }
 
 #[test]
-fn a_lesser_difference_is_on_the_claims_line_everywhere() {
+fn a_lesser_difference_is_noted_everywhere() {
     let one_blank = |side: usize, index: usize| {
         Some(if (side, index) == (0, 4) {
             String::new()
@@ -92,7 +92,8 @@ fn a_lesser_difference_is_on_the_claims_line_everywhere() {
     };
     let folder = table("dataset", 20, BEATS, one_blank);
     let note = "Note: method=a is missing 1 of 20 runs";
-    assert_contains(&output(&folder), &["C1 reproduced", note]);
+    let below = note.replace("Note", "1 of 1 reproduced Note on C1");
+    assert_contains(&output(&folder), &["C1 reproduced", &below]);
     assert_contains(&folder.succeed(&["run", "--json"]), &[note]);
     let files = || {
         ["README.md", "claims.json", "claims/C1.md"]
@@ -119,7 +120,7 @@ fn replicates_that_share_their_examples_are_not_trusted() {
         &output(&table("resample", 30, BEATS, complete)),
         &["C1 reproduced", "not independent"],
     );
-    assert!(!output(&table("fold", 10, BEATS, complete)).contains("Note:"));
+    assert!(!output(&table("fold", 10, BEATS, complete)).contains("Note"));
     let folder = folder(
         "results = \"runs.csv\"\naxes = \"method\"\nseed = \"repeat\"",
         BEATS,

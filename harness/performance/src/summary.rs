@@ -4,6 +4,7 @@ use std::path::Path;
 
 use serde::{Deserialize, Serialize};
 
+use crate::origin::{self, Origin};
 use crate::page::Input;
 use crate::peers::PeerTime;
 use crate::revisions::{self, Progress, Releases};
@@ -15,6 +16,8 @@ const SLOWDOWNS_FILE: &str = "slowdowns.csv";
 #[derive(Default, Serialize)]
 pub(crate) struct Summary {
     papers: Vec<PaperRow>,
+    /// When their running times were measured.
+    measured: String,
     /// The versions of the last two timed revisions.
     versions: Option<[String; 2]>,
     slowdowns: Vec<Slowdown>,
@@ -77,7 +80,13 @@ impl Summary {
                     link: "times.md#against-optimised-python".to_owned(),
                 }),
         );
+        let timed = input
+            .seconds
+            .iter()
+            .filter(|row| core.contains(&row.paper.as_str()));
+        let origins = timed.map(|row| Origin::new(&row.date, &row.revision));
         Ok(Self {
+            measured: origin::list(&origins.collect()),
             papers: core.iter().map(row).collect(),
             versions: releases.last_versions(),
             slowdowns,

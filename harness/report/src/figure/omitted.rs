@@ -8,6 +8,8 @@ impl Plot {
     pub(crate) fn omitted(&self) -> String {
         let curves = self.panels.iter().flat_map(Panel::measured);
         let points = curves.flat_map(|curve| &curve.points);
+        // A point without either coordinate is no measurement, but a break in its line.
+        let points = points.filter(|(x, y)| !(x.is_nan() && y.median.is_nan()));
         let total = points.clone().count() + self.unpredicted;
         let mut reasons: Vec<(String, usize)> = Vec::new();
         for reason in points.filter_map(|(x, y)| self.reason_to_omit(*x, y.median)) {
@@ -32,12 +34,12 @@ impl Plot {
     fn reason_to_omit(&self, x: f64, y: f64) -> Option<String> {
         if coordinate(x, self.x_log).is_none() {
             return Some(match (x == 0.0, self.is_over_steps) {
-                (true, true) => "at step 0, which a logarithmic axis lacks".to_owned(),
-                _ => format!("whose horizontal position is {}", describe(x)),
+                (true, true) => "at step 0".to_owned(),
+                _ => format!("where x is {}", describe(x)),
             });
         }
         coordinate(y, self.y_log).is_none().then(|| match y {
-            f64::INFINITY => "that diverged or lie far beyond the axis".to_owned(),
+            f64::INFINITY => "that diverged or are off scale".to_owned(),
             _ => format!("whose value is {}", describe(y)),
         })
     }
@@ -95,7 +97,7 @@ mod tests {
         assert_eq!(omitted(false, &points), "");
         assert_eq!(
             omitted(true, &points),
-            " Not shown: 1 of 4 points at step 0, which a logarithmic axis lacks; 2 of 4 points whose value is 0."
+            " Not shown: 1 of 4 points at step 0; 2 of 4 points whose value is 0."
         );
     }
 
@@ -103,7 +105,7 @@ mod tests {
     fn a_linear_axis_omits_points_too() {
         assert_eq!(
             omitted(false, &[(1.0, f64::NAN), (2.0, f64::INFINITY), (3.0, -1.0)]),
-            " Not shown: 1 of 3 points whose value is undefined; 1 of 3 points that diverged or lie far beyond the axis."
+            " Not shown: 1 of 3 points whose value is undefined; 1 of 3 points that diverged or are off scale."
         );
     }
 }

@@ -190,7 +190,8 @@ pub(super) fn figure_view(
         plain_title => &figure.title,
         file => format!("figures/{stem}.svg"),
         // Whether there is nothing to draw at this size.
-        is_empty => largest == 0,
+        is_empty => !plot.shows_something(),
+        omitted => escape_markdown(&missing),
         caption => escape_markdown(format!("{} {explanation}{missing}", figure.caption.trim()).trim()),
     }
 }

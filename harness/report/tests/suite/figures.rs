@@ -182,15 +182,19 @@ fn unplottable_values_are_gaps() {
         row("a", 0, 6.0, [0.1, 0.2, 0.3]),
         row("a", 0, 7.0, [0.1, f64::INFINITY, f64::INFINITY]),
     ];
-    let svg = drawn(&paper(), rows);
-    assert_well_formed(&svg);
-    let lines = svg
-        .lines()
-        .rfind(|line| line.starts_with("<path class=\"line"))
-        .expect("a line");
-    // Two pieces: x = 1 to 2 and x = 5 to 6. A logarithmic axis cannot show step 0.
-    assert_eq!(lines.matches('M').count(), 2, "{lines}");
-    assert_eq!(lines.matches('L').count(), 2, "{lines}");
+    // Two pieces: up to x = 2, and x = 5 to 6. Step 0 is drawn in a short run, whose axis is linear.
+    for (stretch, segments) in [(1.0, 3), (100.0, 2)] {
+        let mut rows = rows.clone();
+        rows.iter_mut().for_each(|row| row.x *= stretch);
+        let svg = drawn(&paper(), rows);
+        assert_well_formed(&svg);
+        let lines = svg
+            .lines()
+            .rfind(|line| line.starts_with("<path class=\"line"))
+            .expect("a line");
+        assert_eq!(lines.matches('M').count(), 2, "{lines}");
+        assert_eq!(lines.matches('L').count(), segments, "{lines}");
+    }
 }
 
 #[test]
@@ -394,7 +398,7 @@ fn curves_are_thinned_only_if_they_must_be_and_say_so() {
     };
     let heights = |svg: &str| -> Vec<String> {
         let (_, path) = svg
-            .split_once("<path class=\"line c0\" d=\"M")
+            .rsplit_once("<path class=\"line c0\" d=\"M")
             .expect("a line");
         let points = path.split('"').next().expect("its end").split('L');
         points
@@ -413,4 +417,18 @@ fn curves_are_thinned_only_if_they_must_be_and_say_so() {
         "the spike is drawn"
     );
     assert_inside(&long);
+}
+
+#[test]
+fn a_figure_without_a_drawable_point_says_why() {
+    let (manifest, mut report) = (paper(), Report::default());
+    let rows = vec![row("", 0, 1.0, [f64::NAN; 3])];
+    report.figures.insert("rates-loss".into(), rows);
+    let files = rendered(&manifest, SIZE, &report, &not_measured(&manifest));
+    let page = String::from_utf8_lossy(&files["experiments/rates.md"]);
+    assert!(
+        page.contains("Not shown: 1 of 1 points whose value is undefined."),
+        "{page}"
+    );
+    assert!(!page.contains("rates-loss.svg"), "{page}");
 }

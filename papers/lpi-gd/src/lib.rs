@@ -25,7 +25,21 @@ use crate::problems::tasks::Family;
 /// The paper's manifest and experiments.
 pub static PAPER: Paper = Paper {
     slug: "lpi-gd",
-    manifest: include_str!("../paper.toml"),
+    manifest: concat!(
+        include_str!("../paper.toml"),
+        "\n#:file experiments.toml\n",
+        include_str!("../experiments.toml"),
+        "\n#:file own-data.toml\n",
+        include_str!("../own-data.toml"),
+        "\n#:file findings.toml\n",
+        include_str!("../findings.toml"),
+        "\n#:file self-tests.toml\n",
+        include_str!("../self-tests.toml"),
+        "\n#:file sources.toml\n",
+        include_str!("../sources.toml"),
+        "\n#:file revisions.toml\n",
+        include_str!("../revisions.toml"),
+    ),
     experiments: &[
         Runner::with_setup::<Setting, race::Race>("race").sharing::<weights::FixedData>(),
         Runner::with_setup::<Setting, race::Stochastic>("stochastic"),

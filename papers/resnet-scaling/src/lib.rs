@@ -14,7 +14,19 @@ use harness_cell::Paper;
 /// The paper's manifest and experiments.
 pub static PAPER: Paper = Paper {
     slug: "resnet-scaling",
-    manifest: include_str!("../paper.toml"),
+    manifest: concat!(
+        include_str!("../paper.toml"),
+        "\n#:file experiments.toml\n",
+        include_str!("../experiments.toml"),
+        "\n#:file own-data.toml\n",
+        include_str!("../own-data.toml"),
+        "\n#:file findings.toml\n",
+        include_str!("../findings.toml"),
+        "\n#:file sources.toml\n",
+        include_str!("../sources.toml"),
+        "\n#:file revisions.toml\n",
+        include_str!("../revisions.toml"),
+    ),
     experiments: experiments::RUNNERS,
     checks: &[],
 };

@@ -81,10 +81,10 @@ fn an_oversized_grid_is_refused_before_it_is_built() {
 #[test]
 fn a_typo_in_a_manifest_names_file_line_and_key() {
     let world = World::new();
-    world.edit_manifest(SLUG, "question =", "qestion =");
+    world.edit_manifest(SLUG, "\nquestion =", "\nqestion =");
     let errors = world.fail(2, &["check"]);
     assert!(
-        errors.contains("papers/sgd-max-margin/paper.toml:"),
+        errors.contains("papers/sgd-max-margin/experiments.toml:"),
         "{errors}"
     );
     assert!(

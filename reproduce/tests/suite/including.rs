@@ -2,7 +2,10 @@
 
 use std::fs;
 
+use harness_core::manifest::split_files;
+
 use crate::own_programs::{Folder, MANIFEST};
+use crate::world::{repository, whole_manifest};
 
 const REVISION: &str = "[[revised.C1]]\nchange = \"The limit was raised.\"\n";
 
@@ -71,4 +74,13 @@ fn errors_name_the_included_file_and_its_line() {
     refuses("paper.toml", &outside, "cannot be included");
     let missing = format!("include = \"gone.toml\"\n{MANIFEST}");
     refuses("paper.toml", &missing, "its included file gone.toml");
+}
+
+#[test]
+fn the_program_embeds_every_file_of_a_manifest() {
+    let paper = &sgd_max_margin::PAPER;
+    let names = |text: &str| Vec::from_iter(split_files(text).into_iter().map(|file| file.0));
+    let on_disk = whole_manifest(&repository(), paper.slug);
+    assert!(names(&on_disk).len() > 1);
+    assert_eq!(names(paper.manifest), names(&on_disk));
 }

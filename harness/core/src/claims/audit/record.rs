@@ -71,19 +71,20 @@ impl Reader<'_> {
     }
 
     /// Returns whether higher is better, if the judged metric itself chooses the step that is read.
-    fn peak(&self) -> Option<bool> {
+    fn peak(&self, point: &Axes) -> Option<bool> {
         let field = self
             .study?
             .metrics
             .iter()
             .find(|field| field.name == self.metric)?;
+        let is_higher = field.is_higher_better_at(point);
         let is_peak = match (&self.scoring.checkpoint, &self.at) {
             (Some(Checkpoint::Best(other)), _) => other.name == field.name,
-            (None, At::Max) => field.higher_is_better,
-            (None, At::Min) => !field.higher_is_better,
+            (None, At::Max) => is_higher,
+            (None, At::Min) => !is_higher,
             _ => false,
         };
-        is_peak.then_some(field.higher_is_better)
+        is_peak.then_some(is_higher)
     }
 
     /// Reads each run of one setting at the peak of the next. That step is good, but independent of the run's noise.
@@ -92,13 +93,13 @@ impl Reader<'_> {
             let curve = self.curve(run).filter(|curve| curve.values.len() > 1)?;
             let step = self
                 .curve(next)
-                .and_then(|next| best_step(next, self.peak()?));
+                .and_then(|next| best_step(next, self.peak(&run.cell.axes)?));
             let step = step.filter(|_| runs.len() > 1).unwrap_or(u64::MAX);
             Some((*run, value_at(curve, step)))
         };
         let pairs = runs.iter().zip(runs.iter().cycle().skip(1));
         pairs
-            .filter(|_| self.peak().is_some())
+            .filter(|(run, _)| self.peak(&run.cell.axes).is_some())
             .filter_map(read)
             .collect()
     }
@@ -145,7 +146,7 @@ impl Reader<'_> {
         }
         for setting in entries
             .chunk_by(|a, b| a.point == b.point)
-            .filter(|_| self.peak().is_some())
+            .filter(|setting| self.peak(setting[0].point).is_some())
         {
             let runs: Vec<&Run> = setting
                 .iter()
@@ -241,7 +242,7 @@ impl Reader<'_> {
             let curve = watched.and_then(|metric| {
                 Some((
                     run.records.curves.get(&metric.name)?,
-                    metric.higher_is_better,
+                    metric.is_higher_better_at(&run.cell.axes),
                 ))
             });
             let mut ending = Ending::new(*length, curve);

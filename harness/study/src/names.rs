@@ -112,6 +112,7 @@ impl Name {
     /// Returns whether an export marks the column as a parameter.
     pub(crate) fn is_parameter(&self) -> bool {
         is_in("params param config hparams", &self.prefix)
+            && !self.is("param-count params-count params-m")
     }
 
     pub(crate) fn is_setting(&self) -> bool {

@@ -240,7 +240,7 @@ impl Events {
         if !is_wanted(&name) && is_wanted(&whole) {
             name = whole;
         } else if subfolder.is_summary && self.tags.get(&name).is_some_and(is_curve) {
-            name = format!("hparams/{name}");
+            name = format!("final/{name}");
         }
         let entry = self.tags.entry(name);
         let index = entry.index();

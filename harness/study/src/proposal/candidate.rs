@@ -64,9 +64,11 @@ pub(super) fn filled(columns: &Columns) -> impl Iterator<Item = Candidate<'_>> {
             });
             let numbers = numbers.count();
             let others = sample.filter(|cell| !is_failure(cell)).count();
+            // A corner such as `folds:` describes the other headers, and not the cells below it.
+            let is_corner = column.name.ends_with(':') && numbers == 0;
             Candidate {
                 column,
-                name: Name::new(&column.name),
+                name: Name::new(if is_corner { "" } else { &column.name }),
                 is_numeric: numbers > 0 && 5 * numbers >= 4 * others,
                 is_placeholder: columns.placeholders.contains(&column.name),
             }

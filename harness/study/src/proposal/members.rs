@@ -73,13 +73,15 @@ pub(super) fn members<'a, 'c>(
         .iter()
         .filter(|candidate| !candidate.is_numeric || candidate.is_placeholder);
     // `MAE` is a method if nothing else names the methods, or if it stands among many of them.
-    let needed = if has_tasks && labels.count() <= 1 {
+    let mut names = all.iter().filter(|candidate| is_quality(candidate));
+    let are_acronyms = names.all(|other| other.column.name.matches(char::is_uppercase).count() > 1);
+    let needed = if has_tasks && labels.count() <= 1 && are_acronyms {
         1
     } else {
         3
     };
     let results = all.iter().filter(|candidate| is_quality(candidate)).count();
-    let has_metrics = needed * results > plain.len()
+    let has_metrics = needed * results > members.len().saturating_sub(results)
         || results > members.iter().filter(|member| is_quality(member)).count();
     // These are the reward and the length of an episode in the monitor files of Stable-Baselines.
     let is_monitor = plain.iter().all(|member| member.name.is("r l"));

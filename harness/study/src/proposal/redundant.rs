@@ -1,4 +1,4 @@
-//! Removes the axes that only describe single runs, such as a count of parameters, a host or a remark.
+//! Removes the axes that only describe single runs or tasks, such as a host, a remark or the kind of a dataset.
 
 use super::Proposal;
 use super::roles::Groups;
@@ -7,6 +7,20 @@ use crate::columns::{Column, Columns, number, refined};
 use crate::names::Name;
 
 impl Proposal {
+    /// Removes the axes that have one value on each task. They would split a claim into one for each value.
+    pub(super) fn drop_axes_of_tasks(&mut self, columns: &Columns) {
+        let Some(tasks) = self.tasks.as_ref().and_then(|name| columns.get(name).ok()) else {
+            return;
+        };
+        let (names, codes) = tasks.levels();
+        self.axes.retain(|(axis, _)| {
+            let varies = |column: &Column| refined(&codes, &column.levels().1).0 > names.len();
+            *axis == tasks.name
+                || columns.placeholders.contains(axis)
+                || columns.get(axis).is_ok_and(varies)
+        });
+    }
+
     /// Removes each axis that the rows do not need, if it leaves runs alone in their setting.
     pub(super) fn drop_redundant_axes(&mut self, columns: &Columns, groups: &mut Groups) {
         let mut axes: Vec<(&Column, Vec<u32>)> = self

@@ -112,6 +112,7 @@ impl Proposal {
             .find(is_task)
             .filter(|_| varying.len() > 1)
             .cloned();
+        self.drop_axes_of_tasks(columns);
         rest
     }
 
@@ -182,7 +183,8 @@ impl Proposal {
             // Optuna and scikit-learn mark every tuned parameter.
             let is_tuned = ["param_", "params_", "params "]
                 .iter()
-                .any(|start| candidate.column.name.starts_with(start));
+                .any(|start| candidate.column.name.starts_with(start))
+                && name.is_parameter();
             let is_certain = candidate.is_placeholder || is_tuned;
             let is_axis = if is_certain || name.is_task() {
                 true
@@ -210,7 +212,9 @@ impl Proposal {
                     .as_ref()
                     .is_some_and(|codes| refined(codes, codes).0 == runs);
                 let is_needed = separates_rows() || has_ids && !name.is_counter();
-                values.len() <= MAX_LEVELS.min(rows / 2) && has_replicates && is_needed
+                // The rows of a wide table are rarely repeated runs.
+                let is_plausible = has_replicates || self.columns.is_some() && separates_rows();
+                values.len() <= MAX_LEVELS.min(rows / 2) && is_plausible && is_needed
             };
             if is_axis && (finer.0 > groups.settings.0 || is_certain && values.len() > 1) {
                 let is_known =

@@ -151,12 +151,12 @@ fn the_results_of_add_hparams_form_one_metric_and_leave_curves_alone() {
         );
     }
     folder.succeed(&["new", "study", "--results", "tb/{method}_{seed}"]);
-    edit(&folder, ", \"hparams/val/loss\" = \"lower\"", "");
+    edit(&folder, ", \"final/val/loss\" = \"lower\"", "");
     assert_contains(
         &page(&folder),
         &[
             "| 2 | 0.8750 | 0.2500 |",
-            "not used: hparams/val/loss, samples.",
+            "not used: final/val/loss, samples.",
         ],
     );
 }

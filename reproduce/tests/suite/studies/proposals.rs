@@ -193,7 +193,7 @@ fn the_values_of_a_column_decide_whether_it_is_a_method() {
             &page,
             &[
                 &format!("| a | b | {method} |"),
-                "not used: classes, b\\_std, time.",
+                "not used: classes, b_std, time.",
             ],
         );
     }
@@ -215,7 +215,7 @@ fn a_cell_that_ran_out_of_memory_is_a_missing_run() {
 fn a_column_that_describes_single_runs_is_no_setting() {
     let keys = ["axes = [\"method\"]", "unconfirmed"];
     assert_proposes(
-        &table("method,seed,acc,param_count", "M,S,Y,9YS", 5, 1),
+        &table("method,seed,acc,param_norm", "M,S,Y,9YS", 5, 1),
         &keys,
     );
     for (header, row) in [
@@ -228,6 +228,28 @@ fn a_column_that_describes_single_runs_is_no_setting() {
             &["| a | 5 |", "not used: remark."],
         );
     }
+}
+
+#[test]
+fn columns_beside_tasks_are_axes_only_if_they_tell_rows_apart() {
+    assert_proposes(
+        &table("method,acc,param_count", "M,Y,9YS", 5, 1),
+        &["axes = [\"method\"]"],
+    );
+    let text = table("kind,dataset,method,acc", "kS,dST,M,Y", 2, 3);
+    assert_proposes(&text, &["axes = [\"dataset\", \"method\"]"]);
+    let text = table("dataset,horizon,Ours,TimesNet", "M,9S,Y,8S.5", 3, 1);
+    assert_proposes(
+        &text,
+        &[
+            "axes = [\"method\", \"dataset\", \"horizon\"]",
+            "unconfirmed",
+        ],
+    );
+    assert_proposes(
+        &table("dataset,acc,kappa", "MS,Y,Y", 4, 1),
+        &["metrics = { acc = \"higher\" }"],
+    );
 }
 
 #[test]

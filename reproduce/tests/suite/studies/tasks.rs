@@ -40,13 +40,13 @@ fn the_example_gives_a_verdict_tables_and_figures() {
         &["reproduced", "mean rank", "covers new tasks"],
     );
     let page = read(&folder, &format!("{REPORT}/README.md"));
-    // The references are autorank's ranks and p-value, and rliable's interquartile mean.
+    // The references are SciPy's `friedmanchisquare` and `trim_mean`, on each seed at the other seeds' best setting.
     assert_contains(
         &page,
         &[
-            "| adam | 1.40 | 0.83",
-            "| momentum | 3.90 | 0.22",
-            "p = 7.5×10⁻⁵",
+            "| adam | 1.50 | 0.872",
+            "| momentum | 3.80 | 0.302",
+            "p = 0.00017",
             "cover new seeds on these tasks",
         ],
     );
@@ -168,7 +168,11 @@ fn numbers_follow_their_intervals_and_notes_follow_the_results() {
     let page = page(&imported(&table, &format!("seed = \"seed\"\n{TASKS}")));
     assert_contains(
         &page,
-        &["[0.014, ", "| 140000 ± 6000 |", "Mean of 3 runs ± half"],
+        &[
+            "0.136 [0.018, 0.512]",
+            "| 140000 ± 6000 |",
+            "Mean of 3 runs ± half",
+        ],
     );
     assert!(page.find("## Results") < page.find("not used: host."));
 }

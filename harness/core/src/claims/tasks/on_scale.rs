@@ -127,7 +127,7 @@ pub(super) fn judge(
     };
     let is_tuned = pairs.iter().flatten().any(|score| score.held_out.is_some());
     let widened = if is_tuned {
-        " It is widened for the choice of settings."
+        " The counts use each side's best settings, and the interval is widened for that choice."
     } else {
         ""
     };

@@ -8,7 +8,7 @@ use harness_testkit::tempfile::{TempDir, tempdir};
 
 use crate::world::{repository, script};
 
-const INPUTS: [&str; 7] = [
+const INPUTS: [&str; 8] = [
     "papers/one/paper.toml",
     "papers/one/claims.toml",
     "papers/one/Cargo.toml",
@@ -16,16 +16,17 @@ const INPUTS: [&str; 7] = [
     "reports/README.md",
     ".cargo/config.toml",
     "rust-toolchain.toml",
+    "Cargo.lock",
 ];
 
 /// Writes a program that prints its name and arguments, and its list of inputs. Fails if there is a file `broken`.
 const CARGO: &str = r#"[ ! -e broken ] || exit 101
 while [ "$1" != --bin ]; do shift; done
-program=$PWD/target/$2 root=$(echo "$PWD" | sed 's/ /\\ /g')
+program=$PWD/target/$2 root=$(pwd -P | sed 's/ /\\ /g')
 printf '#!/bin/sh\nprintf "%%s|" %s "$@"\n' "$2" >"$program"
 chmod +x "$program"
 one=$root/papers/one
-printf '%s\n' "$root/target/$2: $one/paper.toml $one/claims.toml $one/Cargo.toml $one/src $root/reports/README.md" >"$program.d"
+printf '%s\n' "$root/target/$2: $one/paper.toml $one/claims.toml $one/Cargo.toml $one/src $root/reports/README.md $root/Cargo.lock" >"$program.d"
 echo '{"executable":null}'
 echo "{\"executable\":\"$program\",\"fresh\":false}"
 echo Compiling >&2"#;
@@ -77,12 +78,13 @@ fn only_an_edit_of_manifests_skips_the_build() {
     assert_eq!(clone.launch("launch one 'a b'"), (false, printed()));
     for (name, builds) in INPUTS[1..]
         .iter()
-        .zip([false, true, true, false, true, true])
+        .zip([false, true, true, false, true, true, false])
     {
         clone.date(name, true);
         assert_eq!(clone.launch("launch one").0, builds, "{name}");
         clone.date(name, false);
     }
+    assert!(clone.launch("echo other >Cargo.lock; launch one").0);
     assert!(clone.launch("RUSTFLAGS=-g launch one").0);
     // A failed build neither runs the old program nor counts as done.
     assert_eq!(clone.launch("touch broken; launch one").1, "");

@@ -10,6 +10,11 @@ const MANIFEST: &str = r#"schema = 2
 title = "Uniform"
 confirmation-seed = 1001
 
+[paper.answers]
+holds = { claims = "C1", says = "It does." }
+gain = { claims = "C1", says = "Little." }
+use = { claims = "C1", says = "Always." }
+
 [worker]
 command = ["python3", "experiment.py"]
 sources = "*.py"

@@ -166,7 +166,7 @@ pub(in crate::claims) struct Ending {
     pub(super) length: f64,
     /// The number of values after its best one.
     pub(super) patience: usize,
-    /// Whether its last two values brought next to no improvement.
+    /// Whether its last tenth, or else its last two values, brought next to no improvement.
     pub(super) is_flat: bool,
     /// Whether an axis sets its length, or its last quarter brought no improvement at all.
     pub(super) is_complete: bool,
@@ -179,14 +179,18 @@ impl Ending {
             let (best, count) = (best_step(curve, higher_is_better)?, curve.values.len());
             let index = curve.steps.partition_point(|step| *step < best);
             let distance = |value: &f64| (value - curve.values[index]).abs();
-            let earlier = curve.values[..count.saturating_sub(2)].iter();
+            // A script may print each evaluation several times.
+            let equal = curve.values.chunk_by(|a, b| a.total_cmp(b).is_eq());
+            let repeats = equal.rev().skip(1).map(<[f64]>::len).min().unwrap_or(1);
+            let recent = (2 * repeats).max(count / 10);
+            let earlier = curve.values[..count.saturating_sub(recent)].iter();
             let gain = earlier.map(distance).reduce(f64::min)?;
-            let patience = count - 1 - index;
+            let patience = (count - 1 - index) / repeats;
             Some(Self {
                 length,
                 patience,
                 is_flat: gain <= PLATEAU * distance(&curve.values[0]),
-                is_complete: patience >= 2 && 4 * patience >= count,
+                is_complete: patience >= 2 && 4 * patience * repeats >= count,
             })
         };
         watched.and_then(describe).unwrap_or(Self {

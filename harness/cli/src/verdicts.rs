@@ -197,6 +197,10 @@ fn describe(paper: &PaperRun, claim: &Claim, finding: &Finding, has_reasons: boo
 
 /// Formats a part as `TEST GROUP: ESTIMATE [LOW, HIGH]`.
 fn measured(paper: &PaperRun, part: &Part) -> String {
+    // A test may start with the name of its dataset.
+    let mut names = paper.replaced.iter();
+    let test = names.find_map(|name| part.test.strip_prefix(&format!("{name}: ")));
+    let test = test.unwrap_or(&part.test);
     let mut group = part.group.clone();
     // The value that selects a replaced dataset has the name of the user's file.
     for (axis, value) in part.group.iter().filter(|_| !paper.replaced.is_empty()) {
@@ -220,7 +224,7 @@ fn measured(paper: &PaperRun, part: &Part) -> String {
     } else {
         format!(" [{}, {}]", number(part.low), number(part.high))
     };
-    format!("{}{space}{group}: {estimate}{interval}", part.test)
+    format!("{test}{space}{group}: {estimate}{interval}")
 }
 
 /// Formats the criterion of a part.

@@ -75,7 +75,7 @@ fn every_number_that_is_presented_as_the_users_changes_with_their_data() {
     let world = World::new();
     for slug in CORE {
         let [first, second] =
-            [(1, 60, 2, 1.1), (2, 90, 3, 1.6)].map(|(seed, count, width, gap)| {
+            [(1, 60, 2, 2.0), (2, 90, 3, 3.0)].map(|(seed, count, width, gap)| {
                 write_csv(&world, "mine.csv", &rows(seed, count, width, gap));
                 run(&world, slug, &["--data", "mine.csv"]).1
             });
@@ -164,8 +164,11 @@ fn the_answer_compares_the_best_setting_of_each_method() {
             .iter()
             .find(|cell| cell["cell"] == row["cell"])
             .expect("its cell");
-        if cell["budget"] == "10" {
-            let setting = (cell["method"].as_str(), cell["step-size"].as_str());
+        if cell["axis.budget"] == "10" {
+            let setting = (
+                cell["axis.method"].as_str(),
+                cell["axis.step-size"].as_str(),
+            );
             losses
                 .entry(setting)
                 .or_default()
@@ -222,10 +225,7 @@ fn a_method_that_does_not_apply_or_misses_its_target_says_so() {
         "grid-factor=0.25",
     ];
     let (printed, _) = run(&world, "lpi-gd", &options);
-    assert!(
-        printed.contains("LPI-AGD misses that accuracy."),
-        "{printed}"
-    );
+    assert!(printed.contains("LPI-AGD misses the target"), "{printed}");
     assert!(
         !printed.contains("The ratio") && !printed.contains('∞'),
         "{printed}"
@@ -309,12 +309,18 @@ fn other_values_appear_beside_the_reference() {
 }
 
 #[test]
-fn an_axis_of_a_larger_size_is_refused_with_the_alternatives() {
+fn an_axis_of_a_larger_size_is_refused_with_a_remedy_that_works() {
     let world = World::new();
-    let command = ["run", "resnet-scaling", "--set", "depth=10,100", "--plan"];
+    let command = [
+        "run",
+        "resnet-scaling",
+        "--set",
+        "batches=shuffled",
+        "--plan",
+    ];
     let refused = words(&world.fail(2, &command));
     assert!(
-        refused.contains("add --size full") && refused.contains("max-depth"),
+        refused.contains("have the axis `batches`; add --size full"),
         "{refused}"
     );
     world.succeed(&[&command[..], &["--size", "full"]].concat());

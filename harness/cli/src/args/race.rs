@@ -19,7 +19,7 @@ pub(crate) struct RaceArguments {
     #[arg(long, default_value = "quick")]
     size: Size,
     /// Replace a dataset with your own table; takes the same options as in `run`
-    #[arg(long, value_name = "NAME=FILE")]
+    #[arg(long, value_name = "[NAME=]FILE")]
     data: Vec<String>,
     /// Override an axis: problem, budget, trials or steps
     ///

@@ -152,8 +152,12 @@ pub(super) fn figure_view(
         .map(|row| &row.y)
         .collect();
     let largest = measured.iter().map(|y| y.n).max().unwrap_or(0);
+    // The figure of `[own-data]` shows only the best value of a tuned axis.
+    let own_data = results.manifest.annotations().own_data.as_ref();
+    let own_data = own_data.filter(|own| own.experiment == experiment.name);
     let mut pooled: Vec<String> = pooled(&grid::points(experiment, results.size), figure)
         .iter()
+        .filter(|name| own_data.is_none_or(|own| !own.tune.contains(name)))
         .map(|name| format!("`{name}`"))
         .collect();
     pooled.sort();

@@ -93,16 +93,20 @@ impl Wording<'_> {
             None => {}
         }
         for (metric, phrase) in &own.remarks {
-            let value = method.median_of(metric);
-            // Without a result, a cost means nothing, but a metric of a criterion can explain the failure.
-            if value.is_finite() && (method.value().is_finite() || own.criterion().is_some()) {
-                sentences.push(fill(phrase, value));
-            }
+            let value = self.remark(method, metric);
+            sentences.extend(value.map(|value| fill(phrase, value)));
         }
         let others = group.methods[1..].iter();
         sentences.extend(others.map(|other| format!("For comparison, {}.", self.clause(other))));
         sentences.extend(self.doubts(group));
         sentences
+    }
+
+    /// Returns the median of a further metric. The cost of a failed method means nothing, but without baselines
+    /// such a metric can explain the failure.
+    fn remark(&self, entry: &Entry<'_>, metric: &str) -> Option<f64> {
+        let is_shown = entry.value().is_finite() || self.comparison.own.criterion().is_some();
+        Some(entry.median_of(metric)).filter(|value| is_shown && value.is_finite())
     }
 
     fn clause(&self, entry: &Entry<'_>) -> String {
@@ -192,7 +196,7 @@ impl Wording<'_> {
                 });
                 row.push(best.and_then(|best| ratio(entry, best)).unwrap_or_default());
                 row.extend(own.remarks.iter().map(|(metric, phrase)| {
-                    let value = Some(entry.median_of(metric)).filter(|value| value.is_finite());
+                    let value = self.remark(entry, metric);
                     let sentence = phrase.sentence();
                     value.map_or_else(String::new, |value| number(format_of(&sentence), value))
                 }));

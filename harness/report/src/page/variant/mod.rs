@@ -201,6 +201,21 @@ impl<'a> Page<'a> {
         }
     }
 
+    /// Removes the replaced dataset from the name of a test, as in `iris: slope of the loss`.
+    fn without_dataset<'t>(&self, measured: &'t str) -> &'t str {
+        let is_replaced = |word: &str| {
+            let name = self.results.manifest.names.get(word);
+            self.variant
+                .files
+                .iter()
+                .any(|(file, _)| name == Some(file))
+        };
+        let parts = measured.split_once(": ");
+        parts
+            .filter(|(word, _)| is_replaced(word))
+            .map_or(measured, |(_, rest)| rest)
+    }
+
     fn claim(&self, claim: &Claim, finding: &Finding, reference: Option<&Model<'_>>) -> Value {
         let (manifest, part) = (self.results.manifest, finding.deciding(claim));
         let (measured, criterion) = measured_and_criterion(manifest, claim, finding);
@@ -216,7 +231,7 @@ impl<'a> Page<'a> {
             sign => symbol(claim.kind, finding.verdict),
             verdict => verdict_word(claim.kind, finding.verdict),
             says => statement_of(manifest, claim),
-            measured,
+            measured => self.without_dataset(&measured),
             criterion,
             notes,
             reference => reference.and_then(|(it, model)| claim_result(it, model, (claim, part))),

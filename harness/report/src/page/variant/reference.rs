@@ -167,7 +167,10 @@ pub fn missing_number(part: &Part) -> Option<String> {
     if part.n == 0 || part.estimate.is_nan() {
         None
     } else if part.smallest.is_infinite() || part.largest.is_infinite() {
-        Some("Some runs gave no finite value: a method diverged or missed its target.".to_owned())
+        Some(
+            "Some runs gave no finite value, as when a method diverges or misses its target."
+                .to_owned(),
+        )
     } else if has_interval && part.low.is_infinite() && part.high.is_infinite() {
         let runs = if part.n == 1 { "run is" } else { "runs are" };
         Some(format!(

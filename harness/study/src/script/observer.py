@@ -39,6 +39,7 @@ class Observer:
         prefixes = [sys.prefix, sys.base_prefix]
         installed = [os.path.join(prefix, name) for prefix in prefixes for name in ["lib", "lib64", "share"]]
         caches = [os.environ[name] for name in CACHES if os.environ.get(name)]
+        caches += [sys.pycache_prefix] if sys.pycache_prefix else []
         # Tools keep their caches and settings in the hidden folders of the home folder.
         tools = [*folders([*SYSTEM, *installed, *caches]), folders([os.path.expanduser("~")])[0] + "."]
         self.ignored = (*folders([store]), *(tool for tool in tools if not self.root[0].startswith(tool)))
@@ -70,6 +71,9 @@ class Observer:
         if isinstance(name, str) and os.path.basename(os.path.dirname(name)) == "__pycache__":
             folder, cached = os.path.split(name)
             name = os.path.join(os.path.dirname(folder), cached.split(".")[0] + ".py")
+        elif isinstance(name, str) and sys.pycache_prefix and name.startswith(sys.pycache_prefix):
+            folder, cached = os.path.split(name[len(sys.pycache_prefix) :])
+            name = os.path.join("/", folder, cached.split(".")[0] + ".py")
         if is_module or str(name).endswith(".py"):
             path = self.locate(name)
             if os.path.isfile(path):

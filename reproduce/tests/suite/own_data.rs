@@ -38,16 +38,18 @@ fn a_table_replaces_a_dataset() {
         (json(&String::from_utf8_lossy(&output.stdout)), errors)
     };
     let original = json(&world.succeed(&[&RUN[..4], &["--json"]].concat()));
-    assert!(original["cells"]["ran"].as_u64() > Some(0));
+    let cells = original["cells"]["ran"].as_u64();
     fs::write(&path, table(3.0)).expect("written");
     let (first, printed) = run(&[]);
     assert!(
         printed.contains("60 rows of 2 numbers, classes `no` (0), `yes` (1) in column `label`"),
         "{printed}"
     );
-    assert_eq!(first["cells"]["cached"], 0, "none is a cell of iris");
-    let cells = first["cells"]["ran"].as_u64();
-    assert!(cells >= original["cells"]["ran"].as_u64());
+    assert_eq!(
+        first["cells"]["ran"].as_u64(),
+        cells,
+        "none is a cell of iris"
+    );
     assert_eq!(run(&[]).0["cells"]["cached"].as_u64(), cells);
     let page = world
         .path()

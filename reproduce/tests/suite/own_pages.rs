@@ -81,6 +81,9 @@ fn every_number_that_is_presented_as_the_users_changes_with_their_data() {
             });
         let [before, after] = [&first, &second].map(|report| measurements(&page(report)));
         assert!(!before.is_empty() && before.len() == after.len(), "{slug}");
+        for text in before.iter().chain(&after) {
+            assert!(!text.contains("iris") && !text.contains("cancer"), "{text}");
+        }
         // A count of runs, as in "in 2 of 2 runs", or a phrase without a number may well stay the same.
         let has_estimate =
             |text: &&String| text.contains(char::is_numeric) && !text.contains(" of 2 runs");

@@ -42,6 +42,10 @@ pub fn keep_readers(
         if users_claims.contains(&claim.id) {
             return true;
         }
+        // A control may be meant to break only the tests of another experiment.
+        if claim.tests.iter().any(|test| specs(test).is_none()) {
+            claim.controls.clear();
+        }
         claim.tests.retain(|test| {
             specs(test).is_some_and(|(before, after)| {
                 missing_cells(after, test, size).is_none()

@@ -105,10 +105,10 @@ def report(program: str, table: pd.DataFrame, keys: str) -> Iterator[Path]:
         yield Path(folder, "reports/quick/study")
 
 
-def ours(program: str, trials: list[pd.DataFrame], scale: str) -> list[bool]:
+def ours(program: str, trials: list[pd.DataFrame]) -> list[bool]:
     """Judges each trial as one part of a claim, which is met as a claim would be."""
     table = pd.concat(trial.assign(trial=index) for index, trial in enumerate(trials))
-    role = 'folds = "fold"' if "fold" in table else f'tasks = "task"\n{scale}'
+    role = 'folds = "fold"' if "fold" in table else 'tasks = "task"\ndifferences = "relative"'
     keys = f'axes = ["trial", "method", "lr"]\n{role}\n[[claim]]\ntest = "a beats b"\ntune = "lr"\n'
     with report(program, table, keys) as folder:
         parts = json.loads((folder / "claims.json").read_text())["claims"][0]["parts"]
@@ -158,7 +158,7 @@ def percent(outcomes: list[bool]) -> str:
 
 def verdicts(program: str, title: str, simulations: dict[str, Simulation]) -> float:
     """Prints how often each tool finds that a beats b, and returns our highest rate."""
-    print(f"| {title} | Relative | Undeclared | SciPy | autorank | rliable |\n|---|--:|--:|--:|--:|--:|")
+    print(f"| {title} | Ours | SciPy | autorank | rliable |\n|---|--:|--:|--:|--:|")
     highest = 0.0
     for name, simulate in simulations.items():
         rng = np.random.default_rng(0)
@@ -171,9 +171,9 @@ def verdicts(program: str, title: str, simulations: dict[str, Simulation]) -> fl
             losses = [tuned(trial) for trial in trials]
             tools = [(wilcoxon, TRIALS), (with_autorank, PEER_TRIALS), (with_rliable, PEER_TRIALS)]
             others = [percent([tool(one) for one in losses[:count]]) for tool, count in tools]
-        met = [ours(program, trials, scale) for scale in ['differences = "relative"', ""]]
-        highest = max(highest, float(np.mean(met, axis=1).max()))
-        print("|", " | ".join([name, *map(percent, met), *others]), "|", flush=True)
+        met = ours(program, trials)
+        highest = max(highest, float(np.mean(met)))
+        print("|", " | ".join([name, percent(met), *others]), "|", flush=True)
     print()
     return highest
 

@@ -156,7 +156,7 @@ fn the_results_of_add_hparams_form_one_metric_and_leave_curves_alone() {
         &page(&folder),
         &[
             "| 2 | 0.8750 | 0.2500 |",
-            "not used: final/val/loss, samples.",
+            "not used: final/val/loss, samples,",
         ],
     );
 }

@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::Path;
 
-use harness_core::manifest::parse_documented;
+use harness_core::manifest::{join_files, parse_documented};
 
 #[test]
 fn every_paper_answers_its_readers() {
@@ -14,6 +14,8 @@ fn every_paper_answers_its_readers() {
         let Ok(text) = fs::read_to_string(&path) else {
             continue;
         };
+        let read = |name: &str| fs::read_to_string(path.with_file_name(name));
+        let text = join_files(text, read).expect("its included files");
         count += 1;
         let name = path.display().to_string();
         let manifest =

@@ -9,6 +9,8 @@ use serde::Deserialize;
 use crate::experiments::watch::{Watch, Watched};
 use crate::fast::cluster::{Cluster, Draws, Streams};
 use crate::fast::compressors::{Method, Percent, VALUE_BITS, index_bits, kept};
+use crate::fast::loss_curve::LossCurve;
+use crate::fast::text_cluster::TextCluster;
 use crate::problems::documents::{corpus, read, text_like};
 use crate::problems::logistic::SparseLogistic;
 use crate::problems::partition::{partition_by_label, partition_randomly};
@@ -188,14 +190,16 @@ impl Shared for DenseRun {
         let start = vec![0.0; model.features.columns];
         let mut cluster = cluster(&model, start, self.split, Method::Dense, 1, streams)?;
         cluster.draws = self.draws;
+        let mut run = TextCluster::new(cluster, &model, 1);
         let schedule = step_sizes(self.step_size, *self.steps);
-        let value = |point| {
-            while cluster.steps < point * *self.steps / LOSS_INTERVALS {
-                cluster.step(&mut &model, schedule.at(cluster.steps));
+        let mut curve = LossCurve::new(&model);
+        for point in 0..=LOSS_INTERVALS {
+            while run.steps() < point * *self.steps / LOSS_INTERVALS {
+                run.step(schedule.at(run.steps()));
             }
-            model.value(&cluster.parameters)
-        };
-        Ok((0..=LOSS_INTERVALS).map(value).collect())
+            curve.push(run.parameters());
+        }
+        Ok(curve.finish())
     }
 
     fn bytes(values: &Vec<f64>) -> usize {
@@ -224,28 +228,36 @@ impl Experiment for TextMethods {
         let streams: Streams<'_> = &|label, name| cell.substream(label, name);
         let kept = kept(*self.percent, model.features.columns);
         let start = vec![0.0; minimiser.len()];
-        let mut run = cluster(model, start, self.split, self.method, kept, streams)?;
-        run.draws = self.draws;
+        let mut cluster = cluster(model, start, self.split, self.method, kept, streams)?;
+        cluster.draws = self.draws;
+        let mut run = TextCluster::new(cluster, model, kept);
         let schedule = step_sizes(self.step_size, steps);
+        let (mut curve, mut megabits) = (LossCurve::new(model), Vec::new());
+        for &checkpoint in cell.checkpoints() {
+            while run.steps() < checkpoint {
+                cell.check_stop()?;
+                run.step(schedule.at(run.steps()));
+            }
+            curve.push(run.parameters());
+            megabits.push(1e-6 * run.bits_up());
+        }
         let (mut late_sum, mut dense_late_sum, mut records) = (0.0, 0.0, 0.0);
-        cell.run_steps(
-            &mut run,
-            |run| run.step(&mut &*model, schedule.at(run.steps)),
-            |run, step| {
-                let gap = model.value(&run.parameters) - minimum;
-                let dense_gap = dense[(step * LOSS_INTERVALS / steps) as usize] - minimum;
-                if step > steps / 5 * 4 {
-                    late_sum += gap;
-                    dense_late_sum += dense_gap;
-                    records += 1.0;
-                }
-                [
-                    ("suboptimality", gap),
-                    ("dense", dense_gap),
-                    ("megabits", 1e-6 * run.bits_up()),
-                ]
-            },
-        )?;
+        for ((&step, loss), megabits) in cell.checkpoints().iter().zip(curve.finish()).zip(megabits)
+        {
+            let gap = loss - minimum;
+            let dense_gap = dense[(step * LOSS_INTERVALS / steps) as usize] - minimum;
+            if step > steps / 5 * 4 {
+                late_sum += gap;
+                dense_late_sum += dense_gap;
+                records += 1.0;
+            }
+            let values = [
+                ("suboptimality", gap),
+                ("dense", dense_gap),
+                ("megabits", megabits),
+            ];
+            cell.at(step, &values)?;
+        }
         let entries_per_row = model.features.entries() as f64 / model.labels.len() as f64;
         let entry_bits = VALUE_BITS + index_bits(model.features.columns);
         cell.scalars(&[

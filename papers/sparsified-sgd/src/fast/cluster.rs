@@ -49,7 +49,7 @@ pub struct Node {
 
 impl Node {
     /// Appends `count` sampled rows to `rows`.
-    fn sample_rows(&mut self, count: usize, draws: Draws, rows: &mut Vec<u32>) {
+    pub(super) fn sample_rows(&mut self, count: usize, draws: Draws, rows: &mut Vec<u32>) {
         for _ in 0..count {
             let index = match draws {
                 Draws::Independent => {
@@ -87,13 +87,13 @@ pub struct Cluster {
     /// The bits received per node. A server broadcasts the mean, whose support is the union of the
     /// messages' supports.
     pub bits_down: u64,
-    method: Method,
+    pub(super) method: Method,
     rows: Vec<u32>,
     /// The buffer for the joint gradient of dense SGD, which is zero between steps.
     gradient: Vec<f64>,
     /// Without error feedback, the mean over nodes of everything that was dropped.
     dropped: Vec<f64>,
-    bits_sent: u64,
+    pub(super) bits_sent: u64,
     longest_wait: u64,
     /// For each coordinate, the latest step at which any node sent it.
     last_sent_step: Vec<u64>,
@@ -210,7 +210,7 @@ impl Cluster {
     }
 
     /// Computes and compresses each node's gradient.
-    fn send(
+    pub(super) fn send(
         &mut self,
         model: &mut impl Gradients,
         step_size: f64,
@@ -256,20 +256,29 @@ impl Cluster {
     }
 
     /// Applies the mean of the messages and updates the residuals.
-    fn apply(&mut self) {
+    pub(super) fn apply_messages(&mut self) {
         self.steps += 1;
         let weight = 1.0 / self.nodes.len() as f64;
-        let (now, mut longest) = (self.steps, self.longest_wait);
-        let (mut support, mut is_sparse) = (0, true);
-        for node in &mut self.nodes {
-            let Node {
-                message, residual, ..
-            } = node;
+        for Node {
+            message, residual, ..
+        } in &mut self.nodes
+        {
             message.add_to(-weight, residual, &mut self.parameters);
             message.subtract_from(residual);
             if !self.method.corrects_errors() {
                 drop_residual(weight, residual, &mut self.dropped);
             }
+            self.bits_sent += message.bits;
+        }
+    }
+
+    /// Applies the messages, and counts the delays and the received bits.
+    fn apply(&mut self) {
+        self.apply_messages();
+        let (now, mut longest) = (self.steps, self.longest_wait);
+        let (mut support, mut is_sparse) = (0, true);
+        for node in &mut self.nodes {
+            let message = &node.message;
             let (last_zero_step, last_sent_step) =
                 (&mut node.last_zero_step[..], &mut self.last_sent_step[..]);
             for index in &message.indices {
@@ -277,7 +286,6 @@ impl Cluster {
                 longest = longest.max(now - replace(&mut last_zero_step[index], now));
                 support += u64::from(replace(&mut last_sent_step[index], now) != now);
             }
-            self.bits_sent += message.bits;
             is_sparse &= message.is_sparse();
         }
         self.longest_wait = longest;

@@ -1,6 +1,6 @@
 //! Exact selection of the K entries of largest magnitude.
 
-use harness_numerics::kernels::vectorised_call;
+use harness_numerics::kernels::{axpy, vectorised_call};
 
 /// The mask that clears the sign bit. The remaining bits order by magnitude, with infinity and NaN
 /// last.
@@ -70,6 +70,30 @@ impl Selector {
         } else {
             self.mark_candidates(values, k);
         }
+        self.select_marked(values, k, selected);
+    }
+
+    /// Adds `factor` · `x` to `values`, and then selects as [`Selector::select`] does, usually in the
+    /// same pass. `k` must lie between 1 and the length.
+    pub(crate) fn add_and_select(
+        &mut self,
+        factor: f64,
+        x: &[f64],
+        values: &mut [f64],
+        k: usize,
+        selected: &mut Vec<u32>,
+    ) {
+        let threshold = magnitude(self.cutoff * self.gap_factor()).max(1);
+        if add_and_mark(factor, x, values, threshold, &mut self.mask) < k {
+            self.widen_gap();
+            self.mark_candidates(values, k);
+        }
+        self.select_marked(values, k, selected);
+    }
+
+    /// Selects the `k` largest of the marked entries.
+    #[inline]
+    fn select_marked(&mut self, values: &[f64], k: usize, selected: &mut Vec<u32>) {
         self.collect_candidates(values);
         self.ranked.clear();
         self.ranked.extend_from_slice(&self.keys);
@@ -252,7 +276,8 @@ impl Selector {
     }
 }
 
-fn magnitude(value: f64) -> u64 {
+/// Returns an integer that orders values by magnitude.
+pub(super) fn magnitude(value: f64) -> u64 {
     value.to_bits() & MAGNITUDE_MASK
 }
 
@@ -333,6 +358,41 @@ fn mark(values: &[f64], threshold: u64, mask: &mut Vec<u64>) -> usize {
             }
             mask[blocks.len()] = mask_word(rest, threshold as i64);
             count + mask[blocks.len()].count_ones() as usize
+        },
+    )
+}
+
+/// Adds `factor` · `x` to `values`, and then marks them as [`mark`] does.
+fn add_and_mark(
+    factor: f64,
+    x: &[f64],
+    values: &mut [f64],
+    threshold: u64,
+    mask: &mut Vec<u64>,
+) -> usize {
+    const LANES: usize = 8;
+    let (x_blocks, x_rest) = x.as_chunks::<WORD_BITS>();
+    let (blocks, rest) = values.as_chunks_mut::<WORD_BITS>();
+    mask.resize(blocks.len() + 1, 0);
+    axpy(factor, x_rest, rest);
+    mask[blocks.len()] = mask_word(rest, threshold as i64);
+    vectorised_call(
+        #[inline(always)]
+        || {
+            let (factor, threshold) = (factor, threshold as i64);
+            for ((word, block), x) in mask.iter_mut().zip(&mut *blocks).zip(x_blocks) {
+                let parts = block.as_chunks_mut::<LANES>().0.iter_mut();
+                for (part, &x) in parts.zip(x.as_chunks::<LANES>().0) {
+                    // Copies cannot overlap, which lets this vectorise.
+                    let mut sums = *part;
+                    for lane in 0..LANES {
+                        sums[lane] += factor * x[lane];
+                    }
+                    *part = sums;
+                }
+                *word = mask_word(block, threshold);
+            }
+            mask.iter().map(|word| word.count_ones() as usize).sum()
         },
     )
 }

@@ -170,21 +170,11 @@ pub fn text_like(
     length: f64,
     rng: &mut ChaCha8Rng,
 ) -> (Csr, Vec<f64>) {
-    let mut total = 0.0;
-    let weights = (0..terms).map(|term| libm::pow(term as f64 + 10.0, -1.1));
-    let cumulative = weights.map(|weight| {
-        total += weight;
-        total
-    });
-    let cumulative: Vec<f64> = cumulative.collect();
+    let vocabulary = Vocabulary::new(terms);
     let mut document_frequency = vec![0_u32; terms];
     let mut rows: Vec<Vec<(u32, f64)>> = Vec::with_capacity(documents);
     for _ in 0..documents {
-        let words = (0..=poisson(length - 1.0, rng)).map(|_| {
-            let target = random::unit(rng) * total;
-            let term = cumulative.partition_point(|weight| *weight <= target);
-            term.min(terms - 1) as u32
-        });
+        let words = (0..=poisson(length - 1.0, rng)).map(|_| vocabulary.term(random::unit(rng)));
         let mut words: Vec<u32> = words.collect();
         words.sort_unstable();
         let runs = words.chunk_by(|a, b| a == b);
@@ -194,11 +184,11 @@ pub fn text_like(
         }
     }
     let mut features = Csr::new(terms);
+    let idf = |frequency: &u32| libm::log((1.0 + documents as f64) / (1.0 + f64::from(*frequency)));
+    let idf: Vec<f64> = document_frequency.iter().map(idf).collect();
     for row in &mut rows {
         for (term, weight) in &mut *row {
-            let frequency = f64::from(document_frequency[*term as usize]);
-            let idf = libm::log((1.0 + documents as f64) / (1.0 + frequency));
-            *weight = (1.0 + libm::log(*weight)) * idf;
+            *weight = (1.0 + libm::log(*weight)) * idf[*term as usize];
         }
         // This cannot fail, because the words are sorted.
         let pushed = features.push(row);
@@ -207,6 +197,46 @@ pub fn text_like(
     features.normalise_rows();
     let labels = labels(&features, rng);
     (features, labels)
+}
+
+/// The distribution of the generated terms.
+struct Vocabulary {
+    cumulative: Vec<f64>,
+    total: f64,
+    /// The results of the search at evenly spaced quantiles, between which later searches stay.
+    bounds: Vec<usize>,
+}
+
+impl Vocabulary {
+    fn new(terms: usize) -> Self {
+        let mut total = 0.0;
+        let cumulative = (0..terms).map(|term| {
+            total += libm::pow(term as f64 + 10.0, -1.1);
+            total
+        });
+        let cumulative: Vec<f64> = cumulative.collect();
+        // With a power of two, quantiles and interval numbers are exact.
+        let intervals = terms.next_power_of_two();
+        let bound = |index: usize| {
+            let target = index as f64 / intervals as f64 * total;
+            cumulative.partition_point(|weight| *weight <= target)
+        };
+        let bounds = (0..=intervals).map(bound).collect();
+        Self {
+            cumulative,
+            total,
+            bounds,
+        }
+    }
+
+    /// Returns the term at a quantile in [0, 1).
+    fn term(&self, quantile: f64) -> u32 {
+        let interval = (quantile * (self.bounds.len() - 1) as f64) as usize;
+        let (first, target) = (self.bounds[interval], quantile * self.total);
+        let weights = &self.cumulative[first..self.bounds[interval + 1]];
+        let term = first + weights.partition_point(|weight| *weight <= target);
+        term.min(self.cumulative.len() - 1) as u32
+    }
 }
 
 fn labels(features: &Csr, rng: &mut ChaCha8Rng) -> Vec<f64> {
@@ -290,4 +320,25 @@ fn tf_idf(dataset: &Dataset, holds_out: bool) -> (Csr, Vec<f64>) {
     }
     features.normalise_rows();
     (features, labels)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Vocabulary;
+
+    #[test]
+    fn the_bounded_search_finds_the_term_of_a_full_search() {
+        for terms in [1, 2, 100, 1024] {
+            let vocabulary = Vocabulary::new(terms);
+            let edges = (1..=4096).map(|index| f64::from(index) / 4096.0);
+            for quantile in edges.flat_map(|edge| [edge - 1.0 / 4096.0, edge.next_down()]) {
+                let target = quantile * vocabulary.total;
+                let below = vocabulary.cumulative.iter().filter(|sum| **sum <= target);
+                assert_eq!(
+                    vocabulary.term(quantile) as usize,
+                    below.count().min(terms - 1)
+                );
+            }
+        }
+    }
 }

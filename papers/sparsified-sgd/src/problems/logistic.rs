@@ -18,7 +18,7 @@ pub struct SparseLogistic {
 
 impl SparseLogistic {
     /// Returns 1/m, which is also the regularisation weight.
-    fn row_weight(&self) -> f64 {
+    pub(crate) fn row_weight(&self) -> f64 {
         1.0 / self.labels.len() as f64
     }
 
@@ -27,6 +27,12 @@ impl SparseLogistic {
         let rows = self.labels.iter().enumerate();
         rows.map(|(row, label)| label * self.features.dot(row, point))
             .collect()
+    }
+
+    /// Returns the derivative of a row's loss with respect to aᵀx.
+    pub(crate) fn derivative(&self, row: usize, point: &[f64]) -> f64 {
+        let label = self.labels[row];
+        -label * elementary::sigmoid(-label * self.features.dot(row, point))
     }
 
     /// Returns f(point).
@@ -105,8 +111,7 @@ impl Gradients for &SparseLogistic {
         let row_weight = factor / rows.len() as f64;
         for row in rows {
             let row = *row as usize;
-            let label = self.labels[row];
-            let derivative = -label * elementary::sigmoid(-label * self.features.dot(row, point));
+            let derivative = self.derivative(row, point);
             self.features.add_row(row, row_weight * derivative, out);
         }
     }

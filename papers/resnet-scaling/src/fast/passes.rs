@@ -18,6 +18,7 @@
     reason = "several arrays are read at one index, as in the formulas"
 )]
 
+use std::hint::black_box;
 use std::slice;
 
 use harness_numerics::kernels::vectorised_call;
@@ -84,31 +85,42 @@ fn add_product<T: Real, const D: usize, const W: usize, const TRANSPOSED: bool>(
     );
 }
 
-/// Applies σ elementwise.
+/// Sets s ← σ(z) elementwise. In place, `ReLU` would compile to a masked store, which is slow.
 #[inline(never)]
-fn activate<A: Activation, T: Real>(values: &mut [T]) {
+fn activate<A: Activation, T: Real>(z: &[T], s: &mut [T]) {
     vectorised_call(
         #[inline(always)]
         || {
-            for value in &mut *values {
-                *value = A::value(*value);
+            for (s, z) in s.iter_mut().zip(z) {
+                *s = A::value(*z);
             }
         },
     );
 }
 
-/// Sets s ← σ(h A + b) for one layer's block.
+/// Sets z ← h A + b and s ← σ(z) for one layer's block.
 #[inline(always)]
 fn branch<A: Activation, T: Real, const D: usize, const W: usize>(
     block: &[T],
     h: &Panel<T, D>,
+    z: &mut Panel<T, D>,
     s: &mut Panel<T, D>,
 ) {
-    for (s, bias) in s.iter_mut().zip(&block[D * D..]) {
-        *s = [*bias; BATCH];
+    for (z, bias) in z.iter_mut().zip(&block[D * D..]) {
+        *z = [*bias; BATCH];
     }
-    add_product::<T, D, W, true>(block, h, s);
-    activate::<A, T>(s.as_flattened_mut());
+    add_product::<T, D, W, true>(block, h, z);
+    activate::<A, T>(z.as_flattened(), s.as_flattened_mut());
+}
+
+/// Writes the pairs of two rows' values.
+#[inline(always)]
+fn interleave<T: Real>(first: &[T; BATCH], second: &[T; BATCH], pairs: &mut [[T; 2]; BATCH]) {
+    // With a known length, the loop would be unrolled instead of vectorised.
+    let length = black_box(BATCH);
+    for (pair, (a, b)) in pairs[..length].iter_mut().zip(first.iter().zip(second)) {
+        *pair = [*a, *b];
+    }
 }
 
 /// Sums the lanes pairwise.
@@ -155,9 +167,9 @@ pub fn forward<A: Activation, const D: usize>(
     vectorised_call(
         #[inline(always)]
         || {
-            let (mut h, mut step) = (*x, *x);
+            let (mut h, mut z, mut step) = (*x, *x, *x);
             for layer in 0..network.depth() {
-                branch::<A, f64, D, 8>(network.block(layer), &h, &mut step);
+                branch::<A, f64, D, 8>(network.block(layer), &h, &mut z, &mut step);
                 let scale = network.scale(layer);
                 for (h, step) in h.as_flattened_mut().iter_mut().zip(step.as_flattened_mut()) {
                     *step *= scale;
@@ -200,8 +212,10 @@ pub struct Passes<T, const D: usize, const P: usize> {
     h: Panel<T, D>,
     /// The gradient with respect to h.
     g: Panel<T, D>,
-    /// The gradient with respect to z.
+    /// The gradient with respect to z, and z itself in the forward pass.
     u: Panel<T, D>,
+    /// The rows of `u`, interleaved in pairs. Only the first D/2 are used.
+    pairs: [[[T; 2]; BATCH]; D],
     /// The transpose of `u`, with the neuron index innermost.
     rows: [[T; P]; BATCH],
     /// The gradient with respect to A, in rows of length P.
@@ -221,6 +235,7 @@ impl<T: Real, const D: usize, const P: usize> Passes<T, D, P> {
             h: panel,
             g: panel,
             u: panel,
+            pairs: [[[T::ZERO; 2]; BATCH]; D],
             rows: [[T::ZERO; P]; BATCH],
             matrix_gradient: [[T::ZERO; P]; D],
             gradient: vec![T::ZERO; GROUP * Network::<T, D>::BLOCK],
@@ -265,7 +280,7 @@ impl<T: Real, const D: usize, const P: usize> Passes<T, D, P> {
         let (depth, block) = (network.depth(), Network::<T, D>::BLOCK);
         self.h = *x;
         for (layer, s) in self.branches[..depth].iter_mut().enumerate() {
-            branch::<A, T, D, 16>(network.block(layer), &self.h, s);
+            branch::<A, T, D, 16>(network.block(layer), &self.h, &mut self.u, s);
             let scale = network.scale(layer);
             for (h, s) in self.h.as_flattened_mut().iter_mut().zip(s.as_flattened()) {
                 *h += scale * *s;
@@ -345,9 +360,16 @@ impl<T: Real, const D: usize, const P: usize> Passes<T, D, P> {
 
     #[inline(always)]
     fn sum_over_samples(&mut self, offset: usize) {
+        // Moving two neurons at a time halves the number of scalar copies.
+        for (pairs, [first, second]) in self.pairs.iter_mut().zip(self.u.as_chunks::<2>().0) {
+            interleave(first, second, pairs);
+        }
         for (sample, row) in self.rows.iter_mut().enumerate() {
-            for j in 0..D {
-                row[j] = self.u[j][sample];
+            for j in 0..D / 2 {
+                row.as_chunks_mut::<2>().0[j] = self.pairs[j][sample];
+            }
+            if D % 2 == 1 {
+                row[D - 1] = self.u[D - 1][sample];
             }
         }
         for chunk in 0..P / LANES {

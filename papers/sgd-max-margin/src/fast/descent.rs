@@ -27,6 +27,15 @@ pub(crate) fn each<const N: usize>(value: impl Fn(usize) -> f64) -> [f64; N] {
     values
 }
 
+/// Adds `increment` times each product to its margin.
+#[inline(always)]
+fn add_products(increment: Eight, products: &[Eight], margins: &mut [Eight]) {
+    for (margin, product) in margins.iter_mut().zip(products) {
+        let (old, product) = (*margin, *product);
+        *margin = each(|set| mul_add(increment[set], product[set], old[set]));
+    }
+}
+
 /// SGD on eight datasets that share one sequence of row indices.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Descent {
@@ -82,9 +91,7 @@ impl Descent {
             }
             let epoch = sampler.next_epoch();
             if increments.len() == 1 {
-                for position in epoch {
-                    self.step(*position as usize, steps, pull);
-                }
+                self.single_steps(epoch, steps, pull);
             } else {
                 for batch in epoch.chunks_exact(increments.len()) {
                     self.batch_step(batch, &mut increments, steps, pull);
@@ -102,16 +109,31 @@ impl Descent {
         increment
     }
 
-    /// Takes a step on one row. The next step depends on this one's exponential, so the increment
-    /// stays in registers.
+    /// Takes one step per row. Each step waits for the previous one's exponential, so the next row's
+    /// margin is updated first and stays in registers.
     #[inline(always)]
-    fn step(&mut self, position: usize, steps: &Eight, pull: impl Fn(f64) -> f64 + Copy) {
-        let increment = self.pull(position, steps, pull);
-        let count = self.margins.len();
-        let products = &self.products[position * count..][..count];
-        for (margin, product) in self.margins.iter_mut().zip(products) {
-            let (old, product) = (*margin, *product);
-            *margin = each(|set| mul_add(increment[set], product[set], old[set]));
+    fn single_steps(&mut self, epoch: &[u32], steps: &Eight, pull: impl Fn(f64) -> f64 + Copy) {
+        let Some((&first, rest)) = epoch.split_first() else {
+            return;
+        };
+        let (count, steps, all_products) = (self.margins.len(), *steps, &self.products[..]);
+        let (margins, coefficients) = (&mut self.margins[..], &mut self.coefficients[..count]);
+        let (mut position, mut current) = (first as usize, margins[first as usize]);
+        for index in 0..epoch.len() {
+            let next = rest.get(index).map_or(position, |next| *next as usize);
+            let increment: Eight = each(|set| steps[set] * pull(current[set]));
+            let products = &all_products[position * count..][..count];
+            let (old, product) = (margins[next], products[next]);
+            current = each(|set| mul_add(increment[set], product[set], old[set]));
+            let sum = coefficients[position];
+            coefficients[position] = each(|set| sum[set] + increment[set]);
+            let (blocks, last_margins) = margins.as_chunks_mut::<4>();
+            let (product_blocks, last_products) = products.as_chunks::<4>();
+            for (margins, products) in blocks.iter_mut().zip(product_blocks) {
+                add_products(increment, products, margins);
+            }
+            add_products(increment, last_products, last_margins);
+            position = next;
         }
     }
 

@@ -135,3 +135,33 @@ impl LocalFunctions for Hinge {
         0.090_931_125_1
     }
 }
+
+/// The plain method on slices.
+pub(crate) mod plain {
+    use faer::Mat;
+
+    use crate::method::plain::{Schedule, minimise};
+
+    /// Runs MSPD with the rows of the gossip matrix. `subgradient(i, x)` returns a subgradient of node
+    /// i's function at x.
+    #[deprecated(note = "use `minimise`, which takes matrices")]
+    pub fn mspd(
+        w: &[Vec<f64>],
+        subgradient: impl Fn(usize, &[f64]) -> Vec<f64>,
+        d: usize,
+        radius: f64,
+        schedule: Schedule,
+    ) -> Vec<f64> {
+        let n = w.len();
+        let g = |x: &Mat<f64>| {
+            let row = |i| subgradient(i, &x.row(i).iter().copied().collect::<Vec<f64>>());
+            let rows: Vec<Vec<f64>> = (0..n).map(row).collect();
+            Mat::from_fn(n, d, |i, j| rows[i][j])
+        };
+        let w = Mat::from_fn(n, n, |i, j| w[i][j]);
+        minimise(&w, g, d, radius, schedule)
+            .iter()
+            .copied()
+            .collect()
+    }
+}

@@ -1,4 +1,4 @@
-//! The released module paths.
+//! The released module paths, and deprecated names.
 
 /// Random datasets with their maximum-margin separators, in groups of eight.
 pub mod data {
@@ -50,4 +50,63 @@ pub mod single {
 /// The theory's predictions for a dataset.
 pub mod theory {
     pub use crate::problems::theory::{Place, StepUnit, apart, distance, limit};
+}
+
+/// The plain method on slices.
+pub(crate) mod plain {
+    #![expect(deprecated, reason = "implements the deprecated items")]
+
+    use faer::{Col, Mat};
+
+    use crate::method::plain::{train, train_epoch};
+
+    /// A labelled sample.
+    #[deprecated(note = "pass a matrix of samples and a vector of labels to `train`")]
+    #[derive(Clone, Debug, PartialEq)]
+    pub struct Sample {
+        /// The features.
+        pub x: Vec<f64>,
+        /// The label, 1 or −1.
+        pub y: f64,
+    }
+
+    /// Runs SGD on the logistic loss, and returns w.
+    ///
+    /// # Panics
+    /// If there are no samples, the batch size is 0 or an index is out of range.
+    #[deprecated(note = "use `train`, which takes a matrix")]
+    pub fn sgd(
+        samples: &[Sample],
+        eta: f64,
+        batch_size: usize,
+        epochs: u64,
+        draw_epoch: impl FnMut() -> Vec<usize>,
+    ) -> Vec<f64> {
+        let (x, y) = matrices(samples, samples[0].x.len());
+        let w = train(&x, &y, eta, batch_size, epochs, draw_epoch);
+        w.iter().copied().collect()
+    }
+
+    /// Runs one epoch over the samples in `order`.
+    ///
+    /// # Panics
+    /// If the batch size is 0 or an index is out of range.
+    #[deprecated(note = "use `train_epoch`, which takes a matrix")]
+    pub fn epoch(
+        samples: &[Sample],
+        derivative: impl Fn(f64) -> f64,
+        eta: f64,
+        batch_size: usize,
+        order: &[usize],
+        w: &mut [f64],
+    ) {
+        let ((x, y), start) = (matrices(samples, w.len()), w.iter().copied().collect());
+        let end = train_epoch(&x, &y, derivative, eta, batch_size, order, start);
+        w.iter_mut().zip(end.iter()).for_each(|(w, end)| *w = *end);
+    }
+
+    fn matrices(samples: &[Sample], d: usize) -> (Mat<f64>, Col<f64>) {
+        let x = Mat::from_fn(samples.len(), d, |i, j| samples[i].x[j]);
+        (x, samples.iter().map(|sample| sample.y).collect())
+    }
 }

@@ -128,6 +128,41 @@ impl Cluster {
     }
 }
 
+/// The plain method on slices.
+pub(crate) mod plain {
+    use faer::Col;
+
+    use crate::method::plain::{keep_top_k, train};
+
+    /// Runs top-k SGD with error feedback from the parameters `v`.
+    #[deprecated(note = "use `train`, which takes column vectors")]
+    pub fn top_k_sgd(
+        v: Vec<f64>,
+        nodes: usize,
+        k: usize,
+        steps: usize,
+        alpha: impl Fn(usize) -> f64,
+        mut gradient: impl FnMut(usize, &[f64]) -> Vec<f64>,
+    ) -> Vec<f64> {
+        let g = |p, v: &Col<f64>| to_col(&gradient(p, &to_vec(v)));
+        to_vec(&train(v.into_iter().collect(), nodes, k, steps, alpha, g))
+    }
+
+    /// Keeps the `k` entries of largest absolute value and zeroes the others.
+    #[deprecated(note = "use `keep_top_k`, which takes a column vector")]
+    pub fn top_k(a: &[f64], k: usize) -> Vec<f64> {
+        to_vec(&keep_top_k(&to_col(a), k))
+    }
+
+    fn to_col(x: &[f64]) -> Col<f64> {
+        Col::from_fn(x.len(), |i| x[i])
+    }
+
+    fn to_vec(x: &Col<f64>) -> Vec<f64> {
+        x.iter().copied().collect()
+    }
+}
+
 #[cfg(test)]
 #[expect(deprecated, reason = "tests the deprecated items")]
 mod tests {

@@ -1,7 +1,7 @@
 //! Two alternatives to Nesterov momentum as plain Rust. Both start at 0 with p parameters, and evaluate
 //! the interpolated gradient `g` of an L-smooth, μ-strongly convex loss F `steps` times.
 
-use super::plain::{combine, dot};
+use faer::Col;
 
 /// Runs the method of similar triangles.
 pub fn similar_triangles(
@@ -10,18 +10,19 @@ pub fn similar_triangles(
     [l, mu]: [f64; 2],
     steps: u64,
 ) -> Vec<f64> {
-    let (mut theta, mut u) = (vec![0.0; p], vec![0.0; p]);
+    let (g, zero) = (on_columns(g), Col::<f64>::zeros(p));
+    let (mut theta, mut u) = (zero.clone(), zero);
     // The step's weight a and the sum A of earlier weights are divided by 1 + μA, to stay bounded.
     let mut sum = 0.0_f64;
     for _ in 0..steps {
         let a = (1.0 + (1.0 + 4.0 * l * sum).sqrt()) / (2.0 * l);
         let (tau, scale) = (a / (sum + a), 1.0 + mu * a);
-        let y = combine(tau, &u, 1.0 - tau, &theta);
-        u = combine(1.0 / scale, &u, a / scale, &combine(mu, &y, -1.0, &g(&y)));
-        theta = combine(tau, &u, 1.0 - tau, &theta);
+        let y = tau * &u + (1.0 - tau) * &theta;
+        u = (&u + a * (mu * &y - g(&y))) / scale;
+        theta = tau * &u + (1.0 - tau) * &theta;
         sum = (sum + a) / scale;
     }
-    theta
+    to_vec(&theta)
 }
 
 /// Runs Catalyst (Lin, Mairal and Harchaoui, JMLR 18, 2018). Without `inner_steps`, each inner loop
@@ -35,21 +36,32 @@ pub fn catalyst(
 ) -> Vec<f64> {
     let root_q = (mu / (mu + kappa)).sqrt();
     let (beta, delta) = ((1.0 - root_q) / (1.0 + root_q), root_q / (2.0 - root_q));
-    let (mut theta, mut y, mut z) = (vec![0.0; p], vec![0.0; p], vec![0.0; p]);
+    let (g, zero) = (on_columns(g), Col::<f64>::zeros(p));
+    let (mut theta, mut y, mut z) = (zero.clone(), zero.clone(), zero);
     for step in 1..=steps {
         // The inner loop is gradient descent on h(z) = F(z) + (κ/2)‖z − y‖².
-        let offset = combine(1.0, &z, -1.0, &y);
-        let gradient = combine(1.0, &g(&z), kappa, &offset);
+        let offset = &z - &y;
+        let gradient = g(&z) + kappa * &offset;
         let is_accurate = inner_steps.is_none()
-            && dot(&gradient, &gradient) / (mu + kappa) <= delta * kappa * dot(&offset, &offset);
+            && gradient.squared_norm_l2() / (mu + kappa)
+                <= delta * kappa * offset.squared_norm_l2();
         if !is_accurate {
-            z = combine(1.0, &z, -1.0 / (l + kappa), &gradient);
+            z -= gradient / (l + kappa);
         }
         // The outer loop accepts z and extrapolates the centre y.
         if is_accurate || inner_steps.is_some_and(|count| step.is_multiple_of(count)) {
-            y = combine(1.0 + beta, &z, -beta, &theta);
+            y = &z + beta * (&z - &theta);
             (theta, z) = (z, y.clone());
         }
     }
-    theta
+    to_vec(&theta)
+}
+
+/// Adapts a function of slices to column vectors.
+pub(crate) fn on_columns(g: impl Fn(&[f64]) -> Vec<f64>) -> impl Fn(&Col<f64>) -> Col<f64> {
+    move |z| g(&to_vec(z)).into_iter().collect()
+}
+
+pub(crate) fn to_vec(x: &Col<f64>) -> Vec<f64> {
+    x.iter().copied().collect()
 }

@@ -1,5 +1,10 @@
 //! The optimised weights and optimisers against the plain method.
 
+#![expect(
+    deprecated,
+    reason = "the slice forms call the matrix forms, so this tests both"
+)]
+
 use std::num::NonZeroU64;
 
 use lpi_gd::PAPER;

@@ -1,6 +1,8 @@
 //! The paper's second method, distributed randomised smoothing (Algorithm 1), as plain Rust.
 
-use super::plain::{mean, project};
+use faer::{Row, RowRef};
+
+use super::plain::project;
 
 /// Minimises the mean of n functions over the unit ball in d dimensions, if that mean is 1-Lipschitz.
 ///
@@ -14,31 +16,28 @@ pub fn randomised_smoothing(
     mut draw: impl FnMut() -> Vec<Vec<f64>>,
 ) -> Vec<f64> {
     let fourth_root = (d as f64).sqrt().sqrt();
-    let (mut x, mut z, mut sum) = (vec![0.0; d], vec![0.0; d], vec![0.0; d]);
+    let zero = Row::<f64>::zeros(d);
+    let (mut x, mut z, mut sum) = (zero.clone(), zero.clone(), zero.clone());
     let mut alpha = 1.0_f64;
     for t in 0..rounds {
-        // Average all nodes' subgradients at K points around y = (1 − α)x + αz.
-        let (draws, mut subgradients) = (draw(), Vec::new());
+        // Average all nodes' subgradients at K points around y.
+        let y = (1.0 - alpha) * &x + alpha * &z;
+        let (draws, mut g) = (draw(), zero.clone());
         for noise in &draws {
-            let y = |j: usize| (1.0 - alpha) * x[j] + alpha * z[j];
-            let point: Vec<f64> = (0..d)
-                .map(|j| y(j) + alpha / fourth_root * noise[j])
-                .collect();
-            subgradients.extend((0..n).map(|i| subgradient(i, &point)));
+            let point = &y + alpha / fourth_root * RowRef::from_slice(noise);
+            let point: Vec<f64> = point.iter().copied().collect();
+            for i in 0..n {
+                g += RowRef::from_slice(&subgradient(i, &point)) / (n * draws.len()) as f64;
+            }
         }
-        let g = mean(&subgradients, d);
         // Take a step of accelerated dual averaging.
         let next_alpha = 2.0 / (1.0 + (1.0 + 4.0 / (alpha * alpha)).sqrt());
         let noise_term = ((t + 2) as f64 / draws.len() as f64).sqrt();
-        for j in 0..d {
-            sum[j] += g[j] / alpha;
-            z[j] = -next_alpha / (2.0 * (fourth_root + noise_term)) * sum[j];
-        }
-        project(&mut z, 1.0);
-        for j in 0..d {
-            x[j] = (1.0 - alpha) * x[j] + alpha * z[j];
-        }
+        sum += g / alpha;
+        z = -next_alpha / (2.0 * (fourth_root + noise_term)) * &sum;
+        project(z.as_mut(), 1.0);
+        x = (1.0 - alpha) * &x + alpha * &z;
         alpha = next_alpha;
     }
-    x
+    x.iter().copied().collect()
 }

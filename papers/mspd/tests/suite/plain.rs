@@ -1,5 +1,10 @@
 //! Every optimised form against the plain methods.
 
+#![expect(
+    deprecated,
+    reason = "the slice forms call the matrix forms, so this tests both"
+)]
+
 use harness_numerics::normal::fill_inverted;
 use harness_testkit::conformance::dataset;
 use harness_testkit::near;

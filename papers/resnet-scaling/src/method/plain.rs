@@ -1,37 +1,47 @@
 //! The paper's experiment, as on its page. Numbered comments quote the pseudo-code.
 //!
 //! This form is for reading, and the optimised forms are tested against it.
+//! Its matrices and vectors are faer's, so the last bits of a result depend on the processor.
 
-use libm::{log, pow, tanh};
+// With `#[inline]`, only programs that call these functions compile faer's kernels.
 
-/// An input x and its target y.
-pub type Sample = [Vec<f64>; 2];
+use std::f64::consts::PI;
+
+use faer::{Col, Mat, Row, RowMut};
+use libm::{cos, log, pow, sin, tanh};
+
+#[expect(deprecated, reason = "released names")]
+pub use crate::compat::plain::{Network, Sample, exponents};
+
+/// Inputs x and their targets y, with one sample per row.
+pub type Batch = [Mat<f64>; 2];
 
 /// A residual network with the activation tanh and one residual step for all layers.
 #[derive(Clone, Debug)]
-pub struct Network {
+#[non_exhaustive]
+pub struct ResNet {
     /// The residual step δ.
     pub delta: f64,
-    /// The weight matrix of each layer, in row-major order.
-    pub a: Vec<Vec<f64>>,
+    /// The weight matrix of each layer.
+    pub a: Vec<Mat<f64>>,
     /// The bias of each layer.
-    pub b: Vec<Vec<f64>>,
+    pub b: Vec<Row<f64>>,
 }
 
-/// Trains one network per depth, as [`Network::train`] does, and returns α, β(sum) and β(max).
-pub fn exponents(networks: Vec<Network>, batches: &[Vec<Sample>], epochs: usize) -> [f64; 3] {
+/// Trains one network per depth, as [`ResNet::train`] does, and returns α, β(sum) and β(max).
+#[inline]
+pub fn scaling_exponents(networks: Vec<ResNet>, batches: &[Batch], epochs: usize) -> [f64; 3] {
     let (mut deltas, mut sums, mut maxima) = (Vec::new(), Vec::new(), Vec::new());
     // 1: for each depth L of a geometric sequence:
     for mut network in networks {
-        let depth = network.a.len() as f64;
         // 5: train δ, A and b to minimise the mean of (network(x) − y)²
         network.train(batches, epochs);
         // 6: record |δ|, s = ‖Σ A[k]‖ and a = max ‖A[k]‖
-        let sum = (0..network.a[0].len()).map(|i| network.a.iter().map(|a| a[i]).sum());
-        let norms = network.a.iter().map(|a| norm(a));
+        let (a, depth) = (&network.a, network.a.len() as f64);
+        let sum = a[1..].iter().fold(a[0].clone(), |sum, a| sum + a);
         deltas.push((depth, network.delta.abs()));
-        sums.push((depth, norm(&sum.collect::<Vec<f64>>())));
-        maxima.push((depth, norms.fold(0.0, f64::max)));
+        sums.push((depth, sum.norm_l2()));
+        maxima.push((depth, a.iter().map(Mat::norm_l2).fold(0.0, f64::max)));
     }
     // 7: α ← −slope of log |δ| against log L
     let alpha = -log_log_slope(&deltas);
@@ -42,29 +52,56 @@ pub fn exponents(networks: Vec<Network>, batches: &[Vec<Sample>], epochs: usize)
     [alpha, beta_of_sum, beta_of_max]
 }
 
-impl Network {
-    /// Returns the hidden states, from the input to the output.
-    pub fn forward(&self, x: &[f64]) -> Vec<Vec<f64>> {
+/// Returns a batch of the paper's synthetic task, for rows x that are uniform in [−1, 1]ᵈ.
+///
+/// The target function takes 100 steps y ← y + 0.1·tanh(sin(s)·y + cos(s)) from y = x, while s goes
+/// from 0 to 5π. Inputs and targets are then scaled to unit length.
+#[inline]
+pub fn synthetic_batch(x: &Mat<f64>) -> Batch {
+    let mut y = x.clone();
+    for s in (0..100).map(|step| 5.0 * PI * f64::from(step) / 100.0) {
+        y = y.map(|y| y + 0.1 * tanh(sin(s) * y + cos(s)));
+    }
+    [x, &y].map(|m| Mat::from_fn(m.nrows(), m.ncols(), |i, j| m[(i, j)] / m.row(i).norm_l2()))
+}
+
+impl ResNet {
+    /// Initialises L layers of width d as the authors' code does: δ = 1/L, and normal entries with
+    /// the standard deviation 0.01/(L·d) in A and 0.01/(L·√d) in b. `normal` draws from N(0, 1).
+    pub fn new(depth: usize, d: usize, mut normal: impl FnMut() -> f64) -> Self {
+        let (l, width) = (depth as f64, d as f64);
+        let (delta, mut a, mut b) = (1.0 / l, Vec::new(), Vec::new());
+        for _ in 0..depth {
+            a.push(0.01 / (l * width) * Mat::from_fn(d, d, |_, _| normal()).transpose());
+            b.push(0.01 / (l * width.sqrt()) * Row::from_fn(d, |_| normal()));
+        }
+        Self { delta, a, b }
+    }
+
+    /// Returns the hidden states of the rows x, from the input to the output.
+    #[inline]
+    pub fn forward(&self, x: &Mat<f64>) -> Vec<Mat<f64>> {
         // 2: network(x): h ← x
-        let mut h = vec![x.to_vec()];
+        let mut h = vec![x.clone()];
         // 3: for k = 1, …, L: h ← h + |δ|·tanh(h A[k] + b[k])
         for k in 0..self.a.len() {
-            let next = |j: usize| h[k][j] + self.delta.abs() * self.branch(k, &h[k], j);
-            h.push((0..x.len()).map(next).collect());
+            h.push(&h[k] + self.delta.abs() * self.branch(k, &h[k]));
         }
         // 4: return h
         h
     }
 
-    /// Returns entry j of tanh(h A + b) in layer k.
-    fn branch(&self, k: usize, h: &[f64], j: usize) -> f64 {
-        let d = h.len();
-        tanh((0..d).map(|i| h[i] * self.a[k][i * d + j]).sum::<f64>() + self.b[k][j])
+    /// Returns tanh(h A + b) in layer k.
+    #[inline]
+    fn branch(&self, k: usize, h: &Mat<f64>) -> Mat<f64> {
+        let ones = Col::<f64>::ones(h.nrows());
+        (h * &self.a[k] + ones * &self.b[k]).map(|&z| tanh(z))
     }
 
     /// Trains with Adam at a learning rate of 0.01, until an epoch's mean loss is below 0.01. The
     /// experiments also reshuffle the samples in every epoch.
-    pub fn train(&mut self, batches: &[Vec<Sample>], epochs: usize) {
+    #[inline]
+    pub fn train(&mut self, batches: &[Batch], epochs: usize) {
         let mut moments = vec![(0.0, 0.0); self.parameters().count()];
         let mut t = 0.0;
         for _ in 0..epochs {
@@ -87,41 +124,36 @@ impl Network {
     }
 
     /// Returns the mean squared error and its gradient, by backpropagation.
-    fn loss_and_gradient(&self, batch: &[Sample]) -> (f64, Self) {
-        let (mut loss, mut gradient) = (0.0, self.clone());
-        gradient.parameters().for_each(|entry| *entry = 0.0);
-        for [x, y] in batch {
-            let (h, d, depth) = (self.forward(x), x.len(), self.a.len());
-            let count = (batch.len() * d) as f64;
-            let error: Vec<f64> = (0..d).map(|j| h[depth][j] - y[j]).collect();
-            loss += error.iter().map(|e| e * e).sum::<f64>() / count;
-            // g is the gradient with respect to the hidden state.
-            let mut g: Vec<f64> = error.iter().map(|e| 2.0 * e / count).collect();
-            for k in (0..depth).rev() {
-                for (j, above) in g.clone().into_iter().enumerate() {
-                    let s = self.branch(k, &h[k], j);
-                    let u = above * self.delta.abs() * (1.0 - s * s);
-                    gradient.delta += above * self.delta.signum() * s;
-                    gradient.b[k][j] += u;
-                    for (i, g) in g.iter_mut().enumerate() {
-                        gradient.a[k][i * d + j] += h[k][i] * u;
-                        *g += self.a[k][i * d + j] * u;
-                    }
-                }
-            }
+    #[inline]
+    fn loss_and_gradient(&self, [x, y]: &Batch) -> (f64, Self) {
+        let (h, depth) = (self.forward(x), self.a.len());
+        let (error, count) = (&h[depth] - y, (y.nrows() * y.ncols()) as f64);
+        let mut gradient = Self {
+            delta: 0.0,
+            ..self.clone()
+        };
+        // g is the gradient with respect to h, and u with respect to h A + b.
+        let mut g = 2.0 / count * &error;
+        for k in (0..depth).rev() {
+            let s = self.branch(k, &h[k]);
+            let u = self.delta.abs() * elementwise_product(&g, &s.map(|s| 1.0 - s * s));
+            gradient.delta += self.delta.signum() * elementwise_product(&g, &s).sum();
+            gradient.a[k] = h[k].transpose() * &u;
+            gradient.b[k] = Row::<f64>::ones(u.nrows()) * &u;
+            g += &u * self.a[k].transpose();
         }
-        (loss, gradient)
+        (error.squared_norm_l2() / count, gradient)
     }
 
     fn parameters(&mut self) -> impl Iterator<Item = &mut f64> {
-        let weights = self.a.iter_mut().chain(&mut self.b).flatten();
-        weights.chain([&mut self.delta])
+        let a = self.a.iter_mut().flat_map(Mat::row_iter_mut);
+        let rows = a.chain(self.b.iter_mut().map(Row::as_mut));
+        rows.flat_map(RowMut::iter_mut).chain([&mut self.delta])
     }
 }
 
-/// Returns the Frobenius norm.
-fn norm(matrix: &[f64]) -> f64 {
-    matrix.iter().map(|entry| entry * entry).sum::<f64>().sqrt()
+fn elementwise_product(a: &Mat<f64>, b: &Mat<f64>) -> Mat<f64> {
+    Mat::from_fn(a.nrows(), a.ncols(), |i, j| a[(i, j)] * b[(i, j)])
 }
 
 /// Returns the least-squares slope of log y against log x.

@@ -1,5 +1,13 @@
 //! The optimised forms against `method::plain`.
 
+#![expect(
+    deprecated,
+    reason = "the slice forms call the matrix forms, so this tests both"
+)]
+
+use faer::Mat;
+use harness_numerics::normal::Paired;
+use harness_numerics::random::uniform;
 use harness_testkit::near;
 use harness_testkit::one::run;
 use kit_optimisers::{Adam, Betas};
@@ -44,6 +52,33 @@ fn every_line_of_the_pseudocode_is_quoted() {
         let words: Vec<&str> = code.split_whitespace().collect();
         let comment = format!("// {number}: {}\n", words.join(" "));
         assert!(source.contains(&comment), "missing: {comment}");
+    }
+}
+
+#[test]
+fn the_synthetic_task_agrees() {
+    let rng = &mut seeded_rng(1);
+    let x: Vec<f64> = (0..BATCH * D).map(|_| uniform(rng, -1.0, 1.0)).collect();
+    let expected = plain::synthetic_batch(&Mat::from_fn(BATCH, D, |i, j| x[i * D + j]));
+    for (row, sample) in samples().1.iter().enumerate() {
+        for (found, expected) in sample.iter().zip(&expected) {
+            let expected: Vec<f64> = expected.row(row).iter().copied().collect();
+            near(found, &expected, 1e-7);
+        }
+    }
+}
+
+#[test]
+fn the_initialisation_agrees() {
+    let found = to_plain(&Network::draw(Delta::Shared, 7, &mut seeded_rng(2)));
+    let (mut normal, rng) = (Paired::default(), &mut seeded_rng(2));
+    let expected = plain::ResNet::new(7, D, || normal.draw(rng));
+    near(&[found.delta], &[expected.delta], 0.0);
+    for layer in 0..7 {
+        let a = (0..D * D).map(|index| expected.a[layer][(index / D, index % D)]);
+        near(&found.a[layer], &a.collect::<Vec<f64>>(), 1e-18);
+        let b = expected.b[layer].iter().copied();
+        near(&found.b[layer], &b.collect::<Vec<f64>>(), 1e-18);
     }
 }
 

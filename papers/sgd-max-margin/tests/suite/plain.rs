@@ -1,5 +1,10 @@
 //! Every optimised form of SGD against the plain method.
 
+#![expect(
+    deprecated,
+    reason = "the slice forms call the matrix forms, so this tests both"
+)]
+
 use harness_numerics::random::{uniform, uniform_below};
 use sgd_max_margin::PAPER;
 use sgd_max_margin::data::{Change, Instance, SETS, asymmetric, planted};

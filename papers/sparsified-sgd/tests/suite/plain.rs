@@ -1,12 +1,18 @@
 //! The optimised forms against `method::plain`.
 
+#![expect(
+    deprecated,
+    reason = "the slice forms call the matrix forms, so this tests both"
+)]
+
+use faer::{Col, Mat};
 use harness_testkit::near;
 use sparsified_sgd::PAPER;
 use sparsified_sgd::cluster::{Cluster, Gradients, cut};
 use sparsified_sgd::compressors::Method;
 use sparsified_sgd::documents::text_like;
 use sparsified_sgd::logistic::SparseLogistic;
-use sparsified_sgd::method::plain::{top_k, top_k_sgd};
+use sparsified_sgd::method::plain::{top_k, top_k_sgd, train};
 use sparsified_sgd::method::{ErrorFeedback, TopK};
 use sparsified_sgd::regression::Regression;
 
@@ -87,38 +93,53 @@ fn the_cluster_agrees() {
     }
 }
 
-/// On text, one node per step adds the regulariser's gradient for all of them.
+/// On documents, node t mod P adds P times the regulariser's gradient in step t. Without compression,
+/// that equals adding it on every node.
 #[test]
-fn the_cluster_agrees_on_text() {
-    let (features, labels) = text_like(DIMENSION, NODES, 5.0, &mut stream(1));
-    let (text, partitions) = (
+fn the_regulariser_on_one_node_per_step_agrees() {
+    let (features, labels) = text_like(DIMENSION, NODES, 6.0, &mut stream(3));
+    let mut rows = vec![vec![0.0; DIMENSION]; NODES];
+    for (node, row) in rows.iter_mut().enumerate() {
+        features.add_row(node, labels[node], row);
+    }
+    let yx = Mat::from_fn(DIMENSION, NODES, |term, node| rows[node][term]);
+    let plain = |kept: usize, takes_turns: bool| -> Vec<f64> {
+        let mut calls = 0;
+        let g = |node: usize, v: &Col<f64>| {
+            let step = calls / NODES;
+            calls += 1;
+            // The regulariser is ‖v‖²/(2m), and m = P here.
+            let weight = match (takes_turns, node == step % NODES) {
+                (false, _) => 1.0 / NODES as f64,
+                (true, true) => 1.0,
+                (true, false) => 0.0,
+            };
+            let margin: f64 = yx.col(node).transpose() * v;
+            weight * v - yx.col(node) / (1.0 + libm::exp(margin))
+        };
+        let end = train(Col::zeros(DIMENSION), NODES, kept, STEPS, step_size, g);
+        end.iter().copied().collect()
+    };
+    let (model, partitions) = (
         SparseLogistic { features, labels },
         cut(&[0, 1, 2, 3], NODES),
     );
-    for kept in [2, DIMENSION] {
-        let mut calls = 0;
-        let gradient = |node: usize, point: &[f64]| {
-            let mut gradient = vec![0.0; DIMENSION];
-            (&text).add_gradient(point, &[node as u32], 1.0, &mut gradient);
-            // Sending every entry must give SGD with the regulariser on every node.
-            if kept == DIMENSION {
-                (&text).add_regulariser(point, 1.0, &mut gradient);
-            } else if node == calls / NODES % NODES {
-                (&text).add_regulariser(point, NODES as f64, &mut gradient);
-            }
-            calls += 1;
-            gradient
-        };
-        let start = vec![0.0; DIMENSION];
-        let expected = top_k_sgd(start.clone(), NODES, kept, STEPS, step_size, gradient);
-        let streams = |_: &str, _: &str| Ok(stream(0));
+    let fast = |method, kept| {
+        let (start, streams) = (vec![0.0; DIMENSION], |_: &str, _: &str| Ok(stream(0)));
         let mut cluster =
-            Cluster::new(start, &partitions, Method::TopkEf, kept, &streams).expect("streams");
-        for step in 0..STEPS {
-            cluster.step(&mut &text, step_size(step));
-        }
-        near(&cluster.parameters, &expected, 1e-12);
+            Cluster::new(start, &partitions, method, kept, &streams).expect("streams");
+        (0..STEPS).for_each(|step| cluster.step(&mut &model, step_size(step)));
+        cluster.parameters
+    };
+    for kept in [1, 3] {
+        near(&fast(Method::TopkEf, kept), &plain(kept, true), 1e-12);
     }
+    for method in [Method::Dense, Method::TopkEf] {
+        near(&fast(method, DIMENSION), &plain(DIMENSION, false), 1e-12);
+    }
+    // With compression, the turns change what is sent, so the first comparison can tell them apart.
+    let pairs = plain(1, true).into_iter().zip(plain(1, false));
+    assert!(pairs.map(|(a, b)| (a - b).abs()).sum::<f64>() > 1e-3);
 }
 
 #[test]

@@ -1,7 +1,7 @@
 //! What this repository's tests require of a Rust paper, so that `check` names it before they do.
 
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use harness_core::manifest::{self, Model};
 use toml::{Table, Value};
@@ -111,12 +111,41 @@ pub(crate) fn arithmetic(project: &Project, loaded: &LoadedPaper) -> Option<Stri
             Path::new(&file).with_file_name("Cargo.toml").display()
         ));
     }
+    let sources = project.manifest_file(slug).with_file_name("src");
+    let references = [sources.join("method"), sources.join("compat.rs")];
+    if limits_faer_to_references(&package) && !calls_faer(&sources, &references) {
+        return None;
+    }
     native::tolerance(&loaded.manifest).is_none().then(|| {
         format!(
             "{file}: the paper calls faer, whose last bits depend on the processor; add \
              `native-arithmetic = {{ relative = 1e-9, absolute = 1e-12 }}` to [paper]"
         )
     })
+}
+
+/// Returns whether a `Cargo.toml` declares that faer serves only forms that no experiment runs.
+fn limits_faer_to_references(package: &Table) -> bool {
+    let declared = || {
+        package
+            .get("package")?
+            .get("metadata")?
+            .get("faer-in-references-only")
+    };
+    declared().and_then(Value::as_bool) == Some(true)
+}
+
+/// Returns whether a file at or below `path` names an item of faer, apart from the `skipped` paths.
+fn calls_faer(path: &Path, skipped: &[PathBuf]) -> bool {
+    if skipped.iter().any(|skipped| skipped == path) {
+        return false;
+    }
+    match fs::read_dir(path) {
+        Ok(entries) => entries
+            .flatten()
+            .any(|entry| calls_faer(&entry.path(), skipped)),
+        Err(_) => fs::read_to_string(path).is_ok_and(|text| text.contains("faer::")),
+    }
 }
 
 /// Reads a paper's `Cargo.toml`, if it has one.

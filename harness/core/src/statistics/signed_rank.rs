@@ -217,14 +217,15 @@ mod tests {
 
     #[test]
     fn bisection_finds_every_walsh_average() {
-        let values = differences(9, 0.5, 0.0);
+        // Two of these tie in size, which makes them exactly opposite.
+        let differences = Differences::new(&differences(9, 0.5, 0.0));
+        let values = &differences.values;
         let pairs = (0..9).flat_map(|i| (i..9).map(move |j| (i, j)));
         let averages = sorted(
             &pairs
                 .map(|(i, j)| values[i].midpoint(values[j]))
                 .collect::<Vec<_>>(),
         );
-        let differences = Differences::new(&values);
         assert_eq!(
             (1..=45)
                 .map(|rank| differences.nth(rank))

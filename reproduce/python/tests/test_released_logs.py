@@ -36,7 +36,7 @@ def test_a_study_keeps_its_verdict_estimate_keys_and_columns(command, root, slug
         assert header(file) <= header(new / file.relative_to(old)), file
     [before], [after] = (load(folder / "claims.json")["claims"] for folder in (old, new))
     assert after["verdict"] == "reproduced"
-    assert after["parts"][0]["estimate"] == before["parts"][0]["estimate"]
+    assert after["parts"][0]["value"] == before["parts"][0]["value"]
 
 
 def test_the_cache_and_the_saved_logs_open_and_survive_a_run():

@@ -9,6 +9,7 @@ use crate::axes::Axes;
 /// The source of a study's results: `[study]`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
+#[expect(clippy::struct_excessive_bools, reason = "independent keys")]
 pub struct Study {
     /// The program and its arguments, with placeholders; empty for a table.
     pub command: Vec<String>,

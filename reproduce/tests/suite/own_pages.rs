@@ -74,9 +74,11 @@ fn measurements(page: &str) -> Vec<String> {
 fn every_number_that_is_presented_as_the_users_changes_with_their_data() {
     let world = World::new();
     for slug in CORE {
+        // A margin needs separable classes, on which the error of mspd would be 0 for any table.
+        let scale = if slug == "sgd-max-margin" { 1.0 } else { 0.125 };
         let [first, second] =
             [(1, 60, 2, 2.0), (2, 90, 3, 3.0)].map(|(seed, count, width, gap)| {
-                write_csv(&world, "mine.csv", &rows(seed, count, width, gap));
+                write_csv(&world, "mine.csv", &rows(seed, count, width, gap * scale));
                 run(&world, slug, &["--data", "mine.csv"]).1
             });
         let [before, after] = [&first, &second].map(|report| measurements(&page(report)));

@@ -168,7 +168,7 @@ pub fn missing_number(part: &Part) -> Option<String> {
         None
     } else if part.smallest.is_infinite() || part.largest.is_infinite() {
         Some(
-            "Some runs gave no finite value, as when a method diverges or misses its target."
+            "In some runs, a method diverged or missed its target, or a divisor was exactly 0."
                 .to_owned(),
         )
     } else if has_interval && part.low.is_infinite() && part.high.is_infinite() {

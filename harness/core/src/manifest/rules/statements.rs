@@ -64,7 +64,8 @@ fn confirmation_seed(draft: &Draft<'_>) {
     let location = draft.node.child("paper").child("confirmation-seed");
     match draft.annotations.confirmation_seed {
         Some(ROOT_SEED) => location.problem("the reports use this seed; choose another one"),
-        Some(_) if draft.annotations.statements.is_empty() => {
+        // An extension file removes the statements from the annotations, so ask the file.
+        Some(_) if !draft.node.has("statement") => {
             location.problem("`confirmation-seed` needs a [[statement]] to confirm");
         }
         _ => {}

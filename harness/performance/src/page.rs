@@ -7,11 +7,12 @@ use minijinja::value::Serde;
 use serde::Serialize;
 
 use crate::PerformanceError;
-use crate::history::{History, Row};
+use crate::history::Row;
+pub use crate::input::Input;
 use crate::instructions::{ALLOWED_GROWTH, Counts};
 use crate::kernels::{self, BenchmarkGroup, group_and_name};
 use crate::limits::{Limits, MACHINE};
-use crate::notes::{self, Note};
+use crate::notes;
 use crate::origin::{self, Origin};
 use crate::peers::PeerTime;
 use crate::seconds::ExperimentSeconds;
@@ -33,23 +34,6 @@ const PAGES: [(&str, &str); 5] = [
     ("times.md", include_str!("../templates/times.md.j2")),
     ("notes.md", include_str!("../templates/notes.md.j2")),
 ];
-
-/// The inputs of the page.
-#[derive(Clone, Debug)]
-pub struct Input<'a> {
-    /// The benchmark history.
-    pub history: &'a History,
-    /// The committed instruction counts.
-    pub instructions: &'a Counts,
-    /// The papers' notes.
-    pub notes: &'a [Note],
-    /// The running time of each experiment.
-    pub seconds: &'a [ExperimentSeconds],
-    /// Timings of the same work in other programs.
-    pub peers: &'a [PeerTime],
-    /// Unused: the history's runs are unpaired, so no difference is flagged.
-    pub bar: f64,
-}
 
 /// The rendered page with the origins of its measurements.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -4,8 +4,8 @@ use std::path::Path;
 
 use serde::{Deserialize, Serialize};
 
+use crate::input::Input;
 use crate::origin::{self, Origin};
-use crate::page::Input;
 use crate::peers::PeerTime;
 use crate::revisions::{self, Progress, Releases};
 use crate::{PerformanceError, table};

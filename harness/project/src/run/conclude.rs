@@ -1,9 +1,11 @@
 //! Turns finished cells into reports, provenance and an outcome.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use anyhow::Result;
-use harness_core::{Size, claims};
+use harness_core::manifest::Model;
+use harness_core::{RunTable, Size, claims};
 use harness_engine::{join, par_map};
 use harness_report::Provenance;
 
@@ -40,8 +42,7 @@ pub(super) fn conclude(
     let committed = par_map(&selection.papers, committed);
     let selection = quoting_full_size(destination, selection);
     let write = |paper| destination.write(paper, selection.root_seed, &execution);
-    let ((revision, dirty), written) =
-        join(|| project.revision(), || par_map(&selection.papers, write));
+    let (revision, written) = join(|| project.revision(), || par_map(&selection.papers, write));
     let data = own_data::arguments(project, request)?.into_iter();
     let replaced: Vec<String> = data.map(|given| given.name).collect();
     let (mut is_success, mut unwritten, mut papers) = (true, None, Vec::new());
@@ -56,38 +57,11 @@ pub(super) fn conclude(
         } = written?;
         let slug = selected.paper.slug;
         let runs = execution.tables.remove(slug).unwrap_or_default();
-        let times = durations.get(slug).into_iter().flatten();
-        let seconds = times.map(|(experiment, time)| (experiment.clone(), time.as_secs_f64()));
-        let provenance = Provenance {
-            schema: 2,
-            paper: slug.to_owned(),
-            size: size.name().to_owned(),
-            command: variant::command(project, slug, request),
-            revision: revision.clone(),
-            dirty,
-            source_digest: project.source_digest(slug),
-            toolchain: project.toolchain(slug),
-            target: project.config.facts.target.to_owned(),
-            cpu: cpu(),
-            jobs: threads(request.jobs),
-            cells: runs.runs().len(),
-            experiment_seconds: seconds.collect::<BTreeMap<_, _>>(),
-            verified: None,
-        };
+        let provenance = provenance(destination, slug, &revision, &runs, durations.get(slug));
         let tables = tables.and_then(|()| provenance.write(&destination.tables_folder(slug)));
         unwritten = unwritten.or(tables.err());
         if destination.is_committed && size == Size::Paper {
             provenance.write(&folder)?;
-        }
-        // A changed grid only has to meet the requirements of the smallest size.
-        let strictness = if selected.is_changed || request.until_decided {
-            Size::Smoke
-        } else {
-            size
-        };
-        for problem in claims::problems(&selected.manifest, &findings, strictness) {
-            project.warn(&format!("{slug}: {problem}"));
-            is_success = false;
         }
         let paper = PaperRun {
             paper: selected.paper,
@@ -103,11 +77,7 @@ pub(super) fn conclude(
             answer,
             folder,
         };
-        // A paper's own run has just overwritten the committed verdicts.
-        // Those of a study are expected to change as it is edited.
-        if destination.is_committed && paper.manifest.study().is_none() || request.fail_on_change {
-            is_success &= paper.changed_verdicts().is_empty();
-        }
+        is_success &= has_passed(destination, &paper, selected.is_changed);
         papers.push(paper);
     }
     let mut is_complete = unwritten.is_none();
@@ -132,6 +102,54 @@ pub(super) fn conclude(
         is_settled: is_complete && is_success,
         segment: None,
     })
+}
+
+/// Describes how a paper's runs were produced. `durations` has the CPU time of each experiment.
+fn provenance(
+    destination: &Destination<'_>,
+    slug: &str,
+    (revision, dirty): &(String, bool),
+    runs: &RunTable,
+    durations: Option<&BTreeMap<String, Duration>>,
+) -> Provenance {
+    let (project, request) = (destination.project, destination.request);
+    let times = durations.into_iter().flatten();
+    let seconds = times.map(|(experiment, time)| (experiment.clone(), time.as_secs_f64()));
+    Provenance {
+        schema: 2,
+        paper: slug.to_owned(),
+        size: request.size.name().to_owned(),
+        command: variant::command(project, slug, request),
+        revision: revision.clone(),
+        dirty: *dirty,
+        source_digest: project.source_digest(slug),
+        toolchain: project.toolchain(slug),
+        target: project.config.facts.target.to_owned(),
+        cpu: cpu(),
+        jobs: threads(request.jobs),
+        cells: runs.runs().len(),
+        experiment_seconds: seconds.collect(),
+        verified: None,
+    }
+}
+
+/// Warns about the errors in a paper's results. Returns whether they allow the exit status 0.
+fn has_passed(destination: &Destination<'_>, paper: &PaperRun, is_changed_grid: bool) -> bool {
+    let (project, request) = (destination.project, destination.request);
+    // A changed grid only has to meet the requirements of the smallest size.
+    let strictness = if is_changed_grid || request.until_decided {
+        Size::Smoke
+    } else {
+        request.size
+    };
+    let problems = claims::problems(&paper.manifest, &paper.claims, strictness);
+    for problem in &problems {
+        project.warn(&format!("{}: {problem}", paper.paper.slug));
+    }
+    // The verdicts of a study are expected to change as it is edited.
+    let must_keep_verdicts = request.fail_on_change
+        || destination.is_committed && Model::new(&paper.manifest).study().is_none();
+    problems.is_empty() && (!must_keep_verdicts || paper.changed_verdicts().is_empty())
 }
 
 /// Gives the statements of the papers' own run their committed full-size results.

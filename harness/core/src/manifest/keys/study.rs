@@ -19,7 +19,7 @@ pub(in crate::manifest) static STUDY: Form = Form {
             .or("the printed lines"),
         optional("pattern", OneOrMore(&Text), "A printed line, with a placeholder for each number.",
             "\"Average loss: {loss}\"").or("a metric's name, followed by a number"),
-        required("metrics", Map(&Words(&["lower", "higher"])), "The metrics, and which values are \
+        required("metrics", Map(&Words(&["lower", "higher", "smaller", "larger"])), "The metrics, and which values are \
              better. The first is the default for claims.", "{ val_loss = \"lower\" }"),
         optional("axes", Either(&[OneOrMore(&Map(&AXIS)), OneOrMore(&Line)]), "For a command, one or \
              more grids of values; for a table, the columns that identify a setting.", "{ lr = [0.01, 0.1] }"),

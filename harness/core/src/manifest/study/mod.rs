@@ -11,6 +11,7 @@ use toml::de::{DeTable, DeValue};
 use super::axes::{RESERVED, per_size};
 use super::experiment::{ExperimentDraft, MAX_REPLICATES};
 use super::keys::STUDY;
+use super::metrics::DIRECTIONS;
 use super::reader::{Node, Problems, Table, forbid};
 use crate::diagnostics::Problem;
 use crate::model::{ExperimentSpec, Field, Figure, Imported, Study, Worker};
@@ -125,7 +126,7 @@ fn metrics(table: &Table<'_>) -> Vec<Field> {
     }
     let mut fields = Vec::new();
     for (column, entry) in grid::flattened(node) {
-        let higher_is_better = entry.word(&[("lower", false), ("higher", true)]) == Some(true);
+        let higher_is_better = entry.word(&DIRECTIONS) == Some(true);
         fields.push(Field {
             higher_is_better,
             ..field(&column, &fields)

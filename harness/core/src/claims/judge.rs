@@ -203,7 +203,7 @@ fn judge_look(
                     }
                     Measured::Absent(reason) => {
                         if absent.is_empty() {
-                            deferred = Deferral::of(design.model, test, design.size);
+                            deferred = Deferral::behind(design.model, test, design.size, reason);
                         }
                         absent.push(reason.clone());
                     }

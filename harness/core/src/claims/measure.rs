@@ -45,7 +45,7 @@ pub fn measure(
                 checks,
                 table,
                 test,
-                skip_reason: Deferral::of(model, test, Some(size)).map(|it| it.stored()),
+                skip_reason: Deferral::of(model, test, size).map(|it| it.stored()),
             };
             let row = |group: &Axes, control: Option<&str>, replicate, value| Measurement {
                 claim: claim.id.clone(),

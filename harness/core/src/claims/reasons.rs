@@ -43,15 +43,32 @@ pub(super) struct Deferral<'a> {
 }
 
 impl<'a> Deferral<'a> {
-    /// Returns `None` if the test's experiment runs at this size, or if the size is unknown.
-    pub(super) fn of(manifest: &'a Manifest, test: &Test, size: Option<Size>) -> Option<Self> {
+    /// Returns `None` if the test's experiment runs at this size.
+    pub(super) fn of(manifest: &'a Manifest, test: &Test, size: Size) -> Option<Self> {
         let spec = manifest.experiment(&test.experiment)?;
-        let dataset = spec.waits_for(size?)?;
+        let dataset = spec.waits_for(size)?;
         Some(Self {
             experiment: &spec.name,
             dataset,
             from: *spec.later.get(dataset)?,
         })
+    }
+
+    /// Returns the deferral behind an absent measurement. If the size is unknown, only the stored reason tells.
+    pub(super) fn behind(
+        manifest: &'a Manifest,
+        test: &Test,
+        size: Option<Size>,
+        reason: &str,
+    ) -> Option<Self> {
+        let at = |size| Self::of(manifest, test, size);
+        let stored = || {
+            Size::ALL
+                .into_iter()
+                .filter_map(at)
+                .find(|it| it.stored() == reason)
+        };
+        size.map_or_else(stored, at)
     }
 
     /// Returns the reason in `claims.csv`. Its wording cannot change, because stability tables hold its digest.

@@ -61,7 +61,7 @@ fn output_folder() -> PathBuf {
     }
     let from_cargo = || {
         let text = output(
-            &env::var("CARGO").ok()?,
+            env::var_os("CARGO")?.to_str()?,
             "metadata --no-deps --format-version=1",
         )?;
         let metadata: Value = serde_json::from_str(&text).ok()?;

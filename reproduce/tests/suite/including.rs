@@ -79,7 +79,12 @@ fn errors_name_the_included_file_and_its_line() {
 #[test]
 fn the_program_embeds_every_file_of_a_manifest() {
     let paper = &sgd_max_margin::PAPER;
-    let names = |text: &str| Vec::from_iter(split_files(text).into_iter().map(|file| file.0));
+    let names = |text: &str| {
+        split_files(text)
+            .into_iter()
+            .map(|file| file.0)
+            .collect::<Vec<_>>()
+    };
     let on_disk = whole_manifest(&repository(), paper.slug);
     assert!(names(&on_disk).len() > 1);
     assert_eq!(names(paper.manifest), names(&on_disk));

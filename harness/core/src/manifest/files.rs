@@ -27,8 +27,8 @@ fn is_sibling(name: &str) -> bool {
 fn included(text: &str) -> Vec<String> {
     let head = text.split("\n[").next().unwrap_or_default();
     let document = DeTable::parse_recoverable(head).0.into_inner();
-    let items = match document.get("include").map(|value| value.get_ref()) {
-        Some(DeValue::Array(items)) => items.iter().map(|item| item.get_ref()).collect(),
+    let items = match document.get("include").map(toml::Spanned::get_ref) {
+        Some(DeValue::Array(items)) => items.iter().map(toml::Spanned::get_ref).collect(),
         single => Vec::from_iter(single),
     };
     let names = items.into_iter().filter_map(|item| item.as_str());

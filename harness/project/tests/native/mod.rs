@@ -48,7 +48,7 @@ fn the_number_of_threads_changes_no_byte() {
     let [one, three] = [1, 3].map(|jobs| {
         let folder = folder();
         run(&edited(&folder, &manifest()), Size::Quick, |request| {
-            request.jobs = Some(jobs)
+            request.jobs = Some(jobs);
         });
         let report = folder.path().join("reports/quick/my-paper");
         assert!(report.join("native.json").is_file());

@@ -97,7 +97,7 @@ pub(crate) fn claim_view(
         looks,
         level => confidence_level(looks, 1),
         is_inconclusive => !undecided(manifest, std::slice::from_ref(finding)).is_empty(),
-        is_out_of_looks => is_out_of_looks(manifest, &annotations, claim, finding, size),
+        is_out_of_looks => is_out_of_looks(manifest, annotations, claim, finding, size),
         id => &claim.id,
         kind => claim.kind.name(),
         kind_word => text::kind_word(claim.kind),

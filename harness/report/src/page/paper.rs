@@ -105,7 +105,7 @@ pub(super) fn paper_view(results: &TypedResults<'_>, seeds: Option<&JudgedSeeds>
         cells => outcomes(report.cells.iter()),
         failed => failed.count(),
         program => program.map(|worker| worker.command.join(" ")),
-        ..statements_view(results, &annotations, &|ids| links(ids, true))
+        ..statements_view(results, annotations, &|ids| links(ids, true))
     }
 }
 

@@ -40,7 +40,7 @@ pub(crate) fn collect(manifest: &Model<'_>, table: &RunTable, report: &mut Repor
         let means: Vec<_> = study
             .metrics
             .iter()
-            .map(|metric| Mean::of(&study, runs, metric))
+            .map(|metric| Mean::of(study, runs, metric))
             .collect();
         for (metric, mean) in study.metrics.iter().zip(&means) {
             rows.extend(mean.iter().flat_map(|mean| mean.rows(axes, &metric.name)));
@@ -60,7 +60,7 @@ pub(crate) fn collect(manifest: &Model<'_>, table: &RunTable, report: &mut Repor
     }
     report.tables.insert(MEANS.to_owned(), table_of(rows));
 
-    let drawn = aggregate::collect(manifest, &study, &settings, report).unwrap_or_else(|| {
+    let drawn = aggregate::collect(manifest, study, &settings, report).unwrap_or_else(|| {
         costs.sort_by(|a, b| a.1.total_cmp(&b.1));
         costs
             .iter()

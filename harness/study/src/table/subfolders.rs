@@ -82,8 +82,13 @@ mod tests {
             .map(|run| run.split(' ').map(file).collect())
             .collect();
         name(runs.iter_mut().collect());
-        let joined = |run: Run| Vec::from_iter(run.into_iter().map(|file| file.1.prefix)).join(" ");
-        Vec::from_iter(runs.into_iter().map(joined)).join(",")
+        let joined = |run: Run| {
+            run.into_iter()
+                .map(|file| file.1.prefix)
+                .collect::<Vec<_>>()
+                .join(" ")
+        };
+        runs.into_iter().map(joined).collect::<Vec<_>>().join(",")
     }
 
     #[test]

@@ -99,7 +99,7 @@ mod tests {
         let points = points(&table(3), 60).expect("two features");
         let grid = Grid::new(6, 2, 2).expect("a grid");
         let (nodes, weights) = nodes(&grid, &points).expect("two classes");
-        let f = |x: &[f64]| (1.0 + x[0] * x[1] - x[1] * x[1]) * (5.0 * x[2]).powi(7);
+        let f = |x: &[f64]| (1.0 + x[0] * x[1] - x[1] * x[1]) * libm::pow(5.0 * x[2], 7.0);
         let exact = points.iter().map(f).sum::<f64>() / 60.0;
         let interpolated: f64 = nodes.iter().zip(weights).map(|(x, w)| w * f(x)).sum();
         assert!((interpolated / exact - 1.0).abs() < 1e-10);

@@ -168,7 +168,7 @@ fn a_file_with_fewer_columns_of_seeds_lacks_no_runs() {
         let row = |first: String, cell: &dyn Fn(usize) -> String| {
             format!(
                 "{first},{}\n",
-                Vec::from_iter((0..seeds).map(cell)).join(",")
+                (0..seeds).map(cell).collect::<Vec<_>>().join(",")
             )
         };
         let mut text = row("folds:".to_owned(), &|seed| seed.to_string());

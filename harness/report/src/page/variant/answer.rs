@@ -141,7 +141,7 @@ impl Wording<'_> {
         let Comparison { own, along, .. } = self.comparison;
         let runs = group.methods[0].counts().0;
         if !median_is_bounded(runs, LEVEL) {
-            let needed = (runs..).find(|count| median_is_bounded(*count, LEVEL));
+            let needed = (runs..usize::MAX).find(|count| median_is_bounded(*count, LEVEL));
             return vec![format!(
                 "A confidence interval needs at least {} runs, and there are {runs}; raise `--replicates`.",
                 needed.unwrap_or_default()

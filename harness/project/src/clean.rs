@@ -245,5 +245,13 @@ fn keep_variant(
     needed.keys.extend(plan.jobs().iter().map(|job| job.key));
     let unfinished = plan.misses().map(|job| Identity::from(&job.cell));
     needed.unfinished.extend(unfinished);
+    if !request.data.is_empty() && plan.hits().next().is_none() {
+        // Earlier releases also ran the cells that do not read the user's data, and their reports list them.
+        let mut without_data = request.clone();
+        without_data.data.clear();
+        let papers = select(project, &without_data).map(|selection| selection.papers);
+        let cells = papers.iter().flatten().flat_map(|paper| &paper.cells);
+        needed.unfinished.extend(cells.map(Identity::from));
+    }
     Ok(())
 }

@@ -30,6 +30,14 @@ const SKIPPED: &[(&str, &str)] = &[
     ("--plan FILE", "needs the plan of `submit`"),
     ("data fetch ", "downloads a dataset; `.ci/run` does that"),
     ("data import ", "needs a downloaded dataset"),
+    (
+        "qemu-x86_64 ",
+        "needs a native paper; the tests of harness-project run one",
+    ),
+    (
+        "tensorboard-study",
+        "needs event files; `studies/files.rs` imports some",
+    ),
 ];
 
 /// The pages and commands that need NumPy, which a clone's tests must not require.
@@ -148,6 +156,13 @@ fn write_inputs(folder: &Path, page: &str) {
         write(
             &format!("logs/{method}/{task}/seed-{seed}/metrics.csv"),
             &format!("epoch,loss\n1,9\n2,{}\n", index + 1),
+        );
+    }
+    for name in ["paper.toml", "runs.csv", "train.py"] {
+        let name = format!("examples/study/{name}");
+        write(
+            &name,
+            &fs::read_to_string(repository().join(&name)).expect("an example"),
         );
     }
     for variant in ["full.py", "no-momentum.py", "no-decay.py"] {

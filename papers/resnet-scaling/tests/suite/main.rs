@@ -52,6 +52,7 @@ fn no_axis_takes_nonsense() {
             ("excess", &[-1.5, f64::INFINITY]),
             ("hurst", &[0.4, 1.0, 2.0]),
             ("draws", COUNT),
+            ("entry", &[-1.0, 2.5, 100.0]),
         ],
     );
 }

@@ -53,6 +53,13 @@ def early_stopping(patience: int, min_delta: float = 0, overfitting: float = 0.5
     return train
 
 
+def centred(train: Training) -> Training:
+    """Shifts b so that both methods have the same mean last loss. Otherwise b, which overfits faster, is truly worse."""
+    rng, runs = Random(1), 5000
+    a, b = (sum(train(rng, method, 0)[-1][3] for _ in range(runs)) / runs for method in "ab")
+    return lambda rng, method, level: train(rng, method, level - (b - a) * (method == "b"))
+
+
 def killed(rng: Random, method: str, level: float) -> Curve:
     """Trains a for 30 epochs, and ends the runs of b at random between epochs 3 and 9, while they still improve."""
     losses = evaluations(rng, level, 3, 0, 1)
@@ -81,7 +88,7 @@ BEST = 'at = { best = "val" }'
 COUNTED, BARE = "epoch {0} step {1} val {2:.3f} loss {3:.3f}", "val {2:.3f} loss {3:.3f}"
 ORDINARY = [
     Situation("Table: 20 epochs each", fixed((20, 20))),
-    Situation("Table: early stopping, last value", early_stopping(3)),
+    Situation("Table: early stopping, last value", centred(early_stopping(3))),
     Situation("Table: early stopping, best validation epoch", early_stopping(3), keys=BEST),
     Situation("Table: early stopping with a limit of 22 epochs", early_stopping(3, limit=22), keys=BEST),
     Situation("Table: early stopping with `min_delta`, no overfitting", early_stopping(3, 0.3, 0), keys=BEST),
@@ -89,7 +96,7 @@ ORDINARY = [
         "Table: early stopping with a patience of 18 epochs", early_stopping(18, overfitting=1, limit=40), keys=BEST
     ),
     Situation("Table: equal epochs, b's batches 4 times as large", fixed((10, 10), (400, 100)), keys='step = "step"'),
-    Situation("Script: early stopping, last value", early_stopping(3), COUNTED),
+    Situation("Script: early stopping, last value", centred(early_stopping(3)), COUNTED),
     Situation("Script: early stopping, best validation epoch", early_stopping(3), COUNTED, BEST),
     Situation(
         "Script: equal epochs, b's batches 4 times as large", fixed((10, 10), (400, 100)), COUNTED, 'step = "step"'

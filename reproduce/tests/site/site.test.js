@@ -163,7 +163,7 @@ test("the start page has the order of the README, then every paper and race", as
   assert.deepEqual(figures, Array(5).fill(true), "each core paper has a figure");
   assert.ok(await page.evaluate(() => document.documentElement.scrollHeight) < 10_000);
   assert.ok(await page.locator("main > p:has(img) + p > em").first().isVisible(), "the first figure has a caption");
-  const order = await tops(page, ["pre.commands", "main img", "main table", "#your-own-paper", "#your-own-optimiser", "#use-a-method", "#filters", "#cards"]);
+  const order = await tops(page, ["pre.commands", "main img", "main table", "#test-your-own-results", "#compare-your-own-optimiser", "#use-a-method", "#filters", "#cards"]);
   assert.deepEqual(order, [...order].sort((a, b) => a - b));
   assert.equal(await page.locator("main table").first().locator("tbody tr").count(), 5);
   assert.match(await page.locator("#shortcuts").textContent(), /compression, decentralised, networks, optimisers/);

@@ -56,7 +56,7 @@ pub struct Timing {
     pub estimate: Estimate,
     /// The time at which the result was written.
     pub written: SystemTime,
-    /// What the benchmark recorded; `None` if it did not use the `criterion_main!` of `harness-tools`.
+    /// The record that the benchmark wrote; `None` if it did not use the `criterion_main!` of `harness-tools`.
     pub recorded: Option<Recorded>,
 }
 

@@ -1,4 +1,4 @@
-//! What this repository's tests require of a Rust paper, so that `check` names it before they do.
+//! The requirements that this repository's tests place on a Rust paper, so that `check` reports them first.
 
 use std::fs;
 use std::path::{Path, PathBuf};

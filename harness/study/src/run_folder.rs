@@ -30,7 +30,7 @@ pub(super) struct Call {
     pub(super) selection: Vec<(String, String)>,
 }
 
-/// What is known about a run that has ended.
+/// The record of a finished run.
 #[derive(Debug, Deserialize, Serialize)]
 pub(super) struct RunRecord {
     pub(super) call: Call,

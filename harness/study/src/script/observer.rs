@@ -21,7 +21,7 @@ pub(super) struct Observer {
     written: PathBuf,
 }
 
-/// What Python has reported, as real paths.
+/// The files that Python has reported, as real paths.
 #[derive(Debug, Default)]
 pub(super) struct Observed {
     /// Whether any process loaded the hook.

@@ -31,9 +31,9 @@ pub(crate) struct Listing {
     pub(crate) root: PathBuf,
     pub(super) folders: Vec<PathBuf>,
     pub(crate) copied: Vec<PathBuf>,
-    /// What is copied only once a run uses it: large files and folders, hidden folders, links and neighbours.
+    /// The paths that are copied only once a run uses them: large files and folders, hidden folders, links and neighbours.
     pub(crate) deferred: Vec<PathBuf>,
-    /// What runs use in place: environments, caches and the paths in `shared`.
+    /// The paths that runs use in place: environments, caches and the paths in `shared`.
     pub(crate) in_place: Vec<PathBuf>,
     /// The folders of earlier runs and of other studies.
     pub(crate) omitted: Vec<PathBuf>,

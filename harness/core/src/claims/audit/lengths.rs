@@ -23,7 +23,7 @@ pub(super) fn extremes(values: impl Iterator<Item = f64> + Clone) -> Option<(f64
     values.clone().reduce(f64::min).zip(values.reduce(f64::max))
 }
 
-/// What the length of a run counts.
+/// The unit of a run's length.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(in crate::claims) enum Unit<'a> {
     /// The steps of its curves.

@@ -97,7 +97,7 @@ pub(in crate::claims) struct SettingRuns<'a> {
     pub(in crate::claims) dropped: Vec<u32>,
     /// The point without its fold and the number of folds, if these are the runs of all folds.
     pub(in crate::claims) pooled: Option<(Axes, usize)>,
-    /// What the lengths of its runs count.
+    /// The unit of its runs' lengths.
     pub(in crate::claims) unit: Unit<'a>,
 }
 

@@ -15,6 +15,8 @@
 
 use pulp::Arch;
 
+use crate::kernels::vectorised_call;
+
 /// 1.5 · 2⁵². Adding it rounds to an integer, which ends up in the low bits of the mantissa.
 const ROUNDER: f64 = 6_755_399_441_055_744.0;
 const LOG2_E: f64 = std::f64::consts::LOG2_E;
@@ -187,12 +189,68 @@ pub fn softplus(x: f64) -> f64 {
 /// Returns the hyperbolic tangent.
 #[inline(always)]
 pub fn tanh(x: f64) -> f64 {
+    let (power, r) = tanh_argument(x);
+    assemble_tanh(x, power, small_exp_m1(r))
+}
+
+/// Splits 2|x| = k ln 2 + r, and returns 2ᵏ and r.
+#[inline(always)]
+fn tanh_argument(x: f64) -> (f64, f64) {
     // Above 22 the result rounds to exactly 1.
     let size = if x.abs() > 22.0 { 22.0 } else { x.abs() };
-    let (_, bits, fraction) = reduce(2.0 * size);
-    let power = power_of_two(bits);
+    let (_, bits, r) = split(2.0 * size);
+    (power_of_two(bits), r)
+}
+
+/// Returns tanh x from 2ᵏ and eʳ − 1.
+#[inline(always)]
+fn assemble_tanh(x: f64, power: f64, fraction: f64) -> f64 {
     let growth = power * fraction + (power - 1.0);
     (growth / (growth + 2.0)).copysign(x)
+}
+
+/// Applies [`tanh`] elementwise, with the same bits as the scalar function.
+pub fn tanh_in_place(values: &mut [f64]) {
+    in_stages(values, tanh_argument, small_exp_m1, assemble_tanh);
+}
+
+/// Replaces each x by `assemble(x, p, series(r))`, where (p, r) = `reduce(x)`. Each stage has its own
+/// loop, for the reason given at [`sigmoids`].
+#[inline]
+pub(crate) fn in_stages<T: Copy + Default>(
+    values: &mut [T],
+    reduce: impl Fn(T) -> (T, T),
+    series: impl Fn(T) -> T,
+    assemble: impl Fn(T, T, T) -> T,
+) {
+    const BLOCK: usize = 160;
+    const MIN_LENGTH: usize = 64;
+    vectorised_call(
+        #[inline(always)]
+        || {
+            if values.len() < MIN_LENGTH {
+                for x in &mut *values {
+                    let (power, r) = reduce(*x);
+                    *x = assemble(*x, power, series(r));
+                }
+                return;
+            }
+            let (mut powers, mut terms) = ([T::default(); BLOCK], [T::default(); BLOCK]);
+            // With blocks of a constant length, the compiler would unroll the loops and merge them again.
+            for block in values.chunks_mut(BLOCK) {
+                let (powers, terms) = (&mut powers[..block.len()], &mut terms[..block.len()]);
+                for index in 0..block.len() {
+                    (powers[index], terms[index]) = reduce(block[index]);
+                }
+                for term in &mut *terms {
+                    *term = series(*term);
+                }
+                for index in 0..block.len() {
+                    block[index] = assemble(block[index], powers[index], terms[index]);
+                }
+            }
+        },
+    );
 }
 
 macro_rules! slice_form {
@@ -233,8 +291,4 @@ slice_form! {
 slice_form! {
     /// Applies [`softplus`] elementwise, with the same bits as the scalar function.
     softplus_in_place = softplus
-}
-slice_form! {
-    /// Applies [`tanh`] elementwise, with the same bits as the scalar function.
-    tanh_in_place = tanh
 }

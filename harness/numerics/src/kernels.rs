@@ -48,6 +48,24 @@ pub fn vectorised_call<R>(code: impl FnMut() -> R) -> R {
     vectorised(ByReference(code))
 }
 
+/// Starts loading `values` into the cache, for code that will soon need them. It changes no result, and
+/// does nothing on processors other than x86-64.
+#[inline]
+pub fn prefetch<T>(values: &[T]) {
+    #[cfg(target_arch = "x86_64")]
+    if let Some(simd) = pulp::x86::V1::try_new() {
+        const LINE_BYTES: usize = 64;
+        let start = values.as_ptr().cast::<i8>();
+        for line in 0..size_of_val(values).div_ceil(LINE_BYTES) {
+            let address = start.wrapping_add(line * LINE_BYTES);
+            simd.sse
+                ._mm_prefetch::<{ std::arch::x86_64::_MM_HINT_T0 }>(address);
+        }
+    }
+    #[cfg(not(target_arch = "x86_64"))]
+    let _ = values;
+}
+
 /// Kernels to be inlined into a vectorised loop.
 pub mod inlined {
     #![expect(

@@ -130,6 +130,10 @@ impl Real for f64 {
         elementary::tanh(self)
     }
 
+    fn tanh_in_place(values: &mut [Self]) {
+        elementary::tanh_in_place(values);
+    }
+
     #[inline(always)]
     fn exp(self) -> Self {
         elementary::exp(self)
@@ -176,6 +180,10 @@ impl Real for f32 {
         tanh_single(self)
     }
 
+    fn tanh_in_place(values: &mut [Self]) {
+        elementary::in_stages(values, tanh_argument, small_exp_m1, assemble_tanh);
+    }
+
     #[inline(always)]
     fn exp(self) -> Self {
         elementary::exp(f64::from(self)) as Self
@@ -191,16 +199,13 @@ impl Real for f32 {
 /// exponents is 3 ulp (1.6 · 10⁻⁷ absolute). NaN propagates.
 #[inline(always)]
 pub fn tanh_single(x: f32) -> f32 {
-    // (eʳ − 1 − r)/r² interpolated at six Chebyshev nodes on |r| ≤ ln 2 / 2, then rounded to single
-    // precision. Before rounding, the relative error of eʳ − 1 is 5.4e-10.
-    const C: [f32; 6] = [
-        0.5,
-        0.166_666_67,
-        0.041_666_467,
-        0.008_333_310_5,
-        0.001_393_364_2,
-        0.000_198_909_81,
-    ];
+    let (power, r) = tanh_argument(x);
+    assemble_tanh(x, power, small_exp_m1(r))
+}
+
+/// Splits 2|x| = k ln 2 + r, and returns 2ᵏ and r.
+#[inline(always)]
+fn tanh_argument(x: f32) -> (f32, f32) {
     /// 1.5 · 2²³. Adding it rounds to an integer, which ends up in the low bits of the mantissa.
     const ROUNDER: f32 = 12_582_912.0;
     /// The leading bits of ln 2, whose product with a small integer is exact. `LN2_LOW` is the
@@ -213,13 +218,33 @@ pub fn tanh_single(x: f32) -> f32 {
     let shifted = y * std::f32::consts::LOG2_E + ROUNDER;
     let k = shifted - ROUNDER;
     let r = (y - k * LN2_HIGH) - k * LN2_LOW;
+    let bits = shifted.to_bits().wrapping_sub(ROUNDER.to_bits());
+    (f32::from_bits(bits.wrapping_add(127) << 23), r)
+}
+
+/// Returns eʳ − 1 for |r| ≤ ln 2 / 2.
+#[inline(always)]
+fn small_exp_m1(r: f32) -> f32 {
+    // (eʳ − 1 − r)/r² interpolated at six Chebyshev nodes on |r| ≤ ln 2 / 2, then rounded to single
+    // precision. Before rounding, the relative error of eʳ − 1 is 5.4e-10.
+    const C: [f32; 6] = [
+        0.5,
+        0.166_666_67,
+        0.041_666_467,
+        0.008_333_310_5,
+        0.001_393_364_2,
+        0.000_198_909_81,
+    ];
     let r2 = r * r;
     let low = C[0] + C[1] * r;
     let middle = C[2] + C[3] * r;
     let high = C[4] + C[5] * r;
-    let fraction = r + r2 * (low + r2 * (middle + r2 * high));
-    let bits = shifted.to_bits().wrapping_sub(ROUNDER.to_bits());
-    let power = f32::from_bits(bits.wrapping_add(127) << 23);
+    r + r2 * (low + r2 * (middle + r2 * high))
+}
+
+/// Returns tanh x from 2ᵏ and eʳ − 1.
+#[inline(always)]
+fn assemble_tanh(x: f32, power: f32, fraction: f32) -> f32 {
     let growth = power * fraction + (power - 1.0);
     (growth / (growth + 2.0)).copysign(x)
 }
@@ -248,6 +273,17 @@ mod tests {
         }
         assert!(worst.0 <= 3.0, "{worst:?}");
         assert!(worst.0 > 0.5, "the sample saw no rounding at all");
+    }
+
+    #[test]
+    fn slices_of_any_length_have_the_bits_of_the_scalar_tanh() {
+        for length in [0, 1, 63, 64, 160, 161, 333] {
+            let values: Vec<f32> = (0..length).map(|i| 0.07 * i as f32 - 11.0).collect();
+            let mut images = values.clone();
+            f32::tanh_in_place(&mut images);
+            let expected = values.iter().map(|x| tanh_single(*x).to_bits());
+            assert!(expected.eq(images.iter().map(|y| y.to_bits())), "{length}");
+        }
     }
 
     #[test]

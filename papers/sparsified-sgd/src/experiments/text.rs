@@ -1,6 +1,8 @@
 //! Experiments on text classification: the methods' suboptimality and their error-feedback
 //! residuals (what the nodes have not yet sent).
 
+use std::sync::OnceLock;
+
 use harness_cell::ranges::{AtLeastOne, BoundedInt, Positive, Within};
 use harness_cell::{AxisError, CellContext, CellError, CellResult, Experiment, Setup, Shared};
 use kit_optimisers::StepSizes;
@@ -158,9 +160,11 @@ fn cluster(
     Cluster::new(start, &partitions, method, kept, streams)
 }
 
-/// The loss of dense SGD at the steps 0, T/100, 2T/100, …, T.
+/// The loss of dense SGD at the steps 0, T/100, 2T/100, …, T. The first cell that needs it computes it,
+/// because a set-up cannot use the shared corpus.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
+#[expect(dead_code, reason = "the fields tell one run from another")]
 pub(crate) struct DenseRun {
     corpus: String,
     terms: BoundedInt<1, 10_000_000>,
@@ -176,34 +180,15 @@ pub(crate) struct DenseRun {
 impl Shared for DenseRun {
     const STREAMS: &'static [&'static str] = &["instance", "split", "batch", "compressor"];
 
-    type Made = Vec<f64>;
+    /// The number of steps T, and the losses.
+    type Made = (u64, OnceLock<Vec<f64>>);
 
-    fn make(&self, setup: &Setup<'_, '_>) -> Result<Self::Made, CellError> {
-        let text = Text {
-            corpus: self.corpus.clone(),
-            terms: self.terms,
-            documents: self.documents,
-            length: self.length,
-        };
-        let model = text.draw(setup)?;
-        let streams: Streams<'_> = &|label, name| setup.substream(label, name);
-        let start = vec![0.0; model.features.columns];
-        let mut cluster = cluster(&model, start, self.split, Method::Dense, 1, streams)?;
-        cluster.draws = self.draws;
-        let mut run = TextCluster::new(cluster, &model, 1);
-        let schedule = step_sizes(self.step_size, *self.steps);
-        let mut curve = LossCurve::new(&model);
-        for point in 0..=LOSS_INTERVALS {
-            while run.steps() < point * *self.steps / LOSS_INTERVALS {
-                run.step(schedule.at(run.steps()));
-            }
-            curve.push(run.parameters());
-        }
-        Ok(curve.finish())
+    fn make(&self, _: &Setup<'_, '_>) -> Result<Self::Made, CellError> {
+        Ok((*self.steps, OnceLock::new()))
     }
 
-    fn bytes(values: &Vec<f64>) -> usize {
-        8 * values.len()
+    fn bytes(_: &Self::Made) -> usize {
+        8 * (LOSS_INTERVALS as usize + 1)
     }
 }
 
@@ -220,17 +205,54 @@ pub(crate) struct TextMethods {
     step_size: Option<Positive>,
 }
 
+impl TextMethods {
+    /// Creates the nodes of one method at the origin.
+    fn start<'m>(
+        &self,
+        model: &'m SparseLogistic,
+        (method, kept): (Method, usize),
+        cell: &CellContext<'_>,
+    ) -> Result<TextCluster<'m>, CellError> {
+        let streams: Streams<'_> = &|label, name| cell.substream(label, name);
+        let start = vec![0.0; model.features.columns];
+        let mut cluster = cluster(model, start, self.split, method, kept, streams)?;
+        cluster.draws = self.draws;
+        Ok(TextCluster::new(cluster, model, kept))
+    }
+
+    /// Returns the losses of the [`DenseRun`].
+    fn dense_losses(
+        &self,
+        model: &SparseLogistic,
+        cell: &CellContext<'_>,
+    ) -> Result<Vec<f64>, CellError> {
+        let (steps, slot) = &*cell.shared::<DenseRun>()?;
+        if let Some(losses) = slot.get() {
+            return Ok(losses.clone());
+        }
+        let mut run = self.start(model, (Method::Dense, 1), cell)?;
+        let schedule = step_sizes(self.step_size, *steps);
+        let losses = slot.get_or_init(|| {
+            let mut curve = LossCurve::new(model);
+            for point in 0..=LOSS_INTERVALS {
+                while run.steps() < point * steps / LOSS_INTERVALS {
+                    run.step(schedule.at(run.steps()));
+                }
+                curve.push(run.parameters());
+            }
+            curve.finish()
+        });
+        Ok(losses.clone())
+    }
+}
+
 impl Experiment for TextMethods {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let Documents { model, minimiser } = &*cell.shared::<Text>()?;
-        let (minimum, dense) = (model.value(minimiser), &*cell.shared::<DenseRun>()?);
+        let (minimum, dense) = (model.value(minimiser), self.dense_losses(model, cell)?);
         let steps = cell.last_step();
-        let streams: Streams<'_> = &|label, name| cell.substream(label, name);
         let kept = kept(*self.percent, model.features.columns);
-        let start = vec![0.0; minimiser.len()];
-        let mut cluster = cluster(model, start, self.split, self.method, kept, streams)?;
-        cluster.draws = self.draws;
-        let mut run = TextCluster::new(cluster, model, kept);
+        let mut run = self.start(model, (self.method, kept), cell)?;
         let schedule = step_sizes(self.step_size, steps);
         let (mut curve, mut megabits) = (LossCurve::new(model), Vec::new());
         for &checkpoint in cell.checkpoints() {

@@ -3,7 +3,7 @@
 //! Error feedback is separate: see [`crate::method`] and [`crate::cluster`].
 
 use harness_cell::ranges::Within;
-use harness_numerics::kernels::{self, vectorised_call};
+use harness_numerics::kernels::{self, prefetch, vectorised_call};
 use harness_numerics::random;
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
@@ -280,9 +280,22 @@ impl Compressor for RandomK {
             self.coordinates = (0..input.len() as u32).collect();
         }
         let kept = self.kept.min(input.len());
-        random::select_front(rng, &mut self.coordinates, kept);
         message.start_sparse(VALUE_BITS * kept as u64 + 64);
-        message.indices.extend_from_slice(&self.coordinates[..kept]);
+        // This is `random::select_front` with all draws first, so that the cache misses of the swaps overlap.
+        let length = input.len() as u32;
+        message
+            .indices
+            .extend((0..kept as u32).map(|index| match length - index {
+                1 => index,
+                remaining => index + random::uniform_below(rng, remaining),
+            }));
+        for other in &message.indices {
+            prefetch(&self.coordinates[*other as usize..][..1]);
+        }
+        for (index, other) in message.indices.iter_mut().enumerate() {
+            self.coordinates.swap(index, *other as usize);
+            *other = self.coordinates[index];
+        }
         let inverse_density = input.len() as f64 / kept as f64;
         let scale = if self.is_unbiased {
             inverse_density

@@ -1,13 +1,16 @@
 //! The loss of a corpus at many points, eight in each pass over the documents.
 
+use std::array::from_fn;
 use std::mem::take;
 
 use harness_numerics::elementary::softplus_in_place;
-use harness_numerics::kernels::{squared_norm, vectorised_call};
+use harness_numerics::kernels::{prefetch, squared_norm, vectorised_call};
 
 use crate::problems::logistic::SparseLogistic;
 
 const LANES: usize = 8;
+/// The number of rows by which the loading of weights precedes their use.
+const AHEAD: usize = 1;
 
 /// One value per point. It fills a cache line, so a term's weights take one memory access.
 #[derive(Clone, Copy, Default)]
@@ -17,7 +20,9 @@ struct Lanes([f64; LANES]);
 /// A sequence of losses, with the bits of [`SparseLogistic::value`].
 pub(crate) struct LossCurve<'a> {
     model: &'a SparseLogistic,
-    /// The points that are not yet evaluated, by coordinate.
+    /// The points that are not yet evaluated.
+    pending: [Vec<f64>; LANES],
+    /// The same points by coordinate, while they are evaluated.
     points: Vec<Lanes>,
     /// Their squared norms.
     squared_norms: Vec<f64>,
@@ -28,6 +33,7 @@ impl<'a> LossCurve<'a> {
     pub(crate) fn new(model: &'a SparseLogistic) -> Self {
         Self {
             model,
+            pending: from_fn(|_| vec![0.0; model.features.columns]),
             points: vec![Lanes::default(); model.features.columns],
             squared_norms: Vec::new(),
             losses: Vec::new(),
@@ -36,10 +42,7 @@ impl<'a> LossCurve<'a> {
 
     /// Appends the loss at `point`.
     pub(crate) fn push(&mut self, point: &[f64]) {
-        let lane = self.squared_norms.len();
-        for (lanes, value) in self.points.iter_mut().zip(point) {
-            lanes.0[lane] = *value;
-        }
+        self.pending[self.squared_norms.len()].copy_from_slice(point);
         self.squared_norms.push(squared_norm(point));
         if self.squared_norms.len() == LANES {
             self.evaluate();
@@ -55,12 +58,20 @@ impl<'a> LossCurve<'a> {
     }
 
     fn evaluate(&mut self) {
+        for (index, lanes) in self.points.iter_mut().enumerate() {
+            lanes.0 = from_fn(|lane| self.pending[lane][index]);
+        }
         let (model, points) = (self.model, &self.points[..]);
         let mut losses = vec![[0.0; LANES]; model.labels.len()];
         vectorised_call(
             #[inline(always)]
             || {
                 for (row, (losses, label)) in losses.iter_mut().zip(&model.labels).enumerate() {
+                    if row + AHEAD < model.labels.len() {
+                        for column in model.features.row(row + AHEAD).0 {
+                            prefetch(&points[*column as usize..][..1]);
+                        }
+                    }
                     let (products, label) = (dots(model.features.row(row), points), *label);
                     for lane in 0..LANES {
                         losses[lane] = -(label * products[lane]);
@@ -84,22 +95,26 @@ impl<'a> LossCurve<'a> {
 )]
 #[inline(always)]
 fn dots((columns, values): (&[u32], &[f64]), points: &[Lanes]) -> [f64; LANES] {
-    let mut sums = [[0.0; LANES]; 4];
-    for (column, value) in columns.iter().zip(values) {
-        let (mut sum, point) = (sums[0], points[*column as usize].0);
+    let add = |sum: &mut [f64; LANES], column: u32, value: f64| {
+        let point = points[column as usize].0;
         for lane in 0..LANES {
             sum[lane] += value * point[lane];
         }
-        // Rotating the four sums keeps them in registers, which indexing them would not.
-        sums = [sums[1], sums[2], sums[3], sum];
-    }
-    // An odd number of rotations has split the pairs.
-    let [a, b, c, d] = sums;
-    let [mut a, b, c, d] = if columns.len().is_multiple_of(2) {
-        [a, b, c, d]
-    } else {
-        [d, a, b, c]
     };
+    let (column_blocks, columns) = columns.as_chunks::<4>();
+    let (value_blocks, values) = values.as_chunks::<4>();
+    let mut sums = [[0.0; LANES]; 4];
+    for (columns, values) in column_blocks.iter().zip(value_blocks) {
+        for index in 0..4 {
+            add(&mut sums[index], columns[index], values[index]);
+        }
+    }
+    let [mut a, mut b, mut c, d] = sums;
+    for (index, sum) in [&mut a, &mut b, &mut c].into_iter().enumerate() {
+        if let (Some(column), Some(value)) = (columns.get(index), values.get(index)) {
+            add(sum, *column, *value);
+        }
+    }
     for lane in 0..LANES {
         a[lane] = (a[lane] + b[lane]) + (c[lane] + d[lane]);
     }

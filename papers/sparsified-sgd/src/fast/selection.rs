@@ -1,5 +1,7 @@
 //! Exact selection of the K entries of largest magnitude.
 
+use std::array::from_fn;
+
 use harness_numerics::kernels::{axpy, vectorised_call};
 
 /// The mask that clears the sign bit. The remaining bits order by magnitude, with infinity and NaN
@@ -41,8 +43,8 @@ pub struct Selector {
     maxima: Vec<u32>,
     /// The blocks whose maximum reaches the current threshold.
     reached: Vec<u32>,
-    /// The magnitudes of a short vector, with −1 for entries that are already selected.
-    remaining: Vec<i64>,
+    /// The keys of a short vector, padded with zeros.
+    short_keys: Vec<f64>,
 }
 
 impl Selector {
@@ -62,8 +64,8 @@ impl Selector {
         if k == 0 {
             return;
         }
-        if k * values.len() <= LINEAR_SCAN_LIMIT {
-            return self.select_one_by_one(values, k, selected);
+        if k * values.len() <= LINEAR_SCAN_LIMIT && self.select_one_by_one(values, k, selected) {
+            return;
         }
         if k <= BLOCK_MAXIMA_LIMIT && 4 * k * WORD_BITS <= values.len() {
             self.mark_by_block_maxima(values, k);
@@ -128,31 +130,48 @@ impl Selector {
         selected.truncate(count);
     }
 
-    /// Selects by removing the first maximum `k` times.
-    fn select_one_by_one(&mut self, values: &[f64], k: usize, selected: &mut Vec<u32>) {
-        self.remaining.resize(values.len(), 0);
-        vectorised_call(
+    /// Selects in one pass per entry, or returns false if the cutoff is nearly a tie. A key holds the
+    /// leading bits of a magnitude and then the index, so one maximum finds both.
+    fn select_one_by_one(&mut self, values: &[f64], k: usize, selected: &mut Vec<u32>) -> bool {
+        const LANES: usize = 8;
+        const INDEX_BITS: u32 = LINEAR_SCAN_LIMIT.ilog2() + 1;
+        let larger = |a: f64, b: f64| if a > b { a } else { b };
+        let keys = &mut self.short_keys;
+        keys.resize(values.len().next_multiple_of(LANES), 0.0);
+        keys[values.len()..].fill(0.0);
+        let is_decided = vectorised_call(
             #[inline(always)]
             || {
-                for (key, value) in self.remaining.iter_mut().zip(values) {
-                    *key = magnitude(*value) as i64;
+                for (index, (key, value)) in (0..).zip(keys.iter_mut().zip(values)) {
+                    // The extra shift makes every key a finite number.
+                    *key =
+                        f64::from_bits(magnitude(*value) >> (INDEX_BITS + 1) << INDEX_BITS | index);
                 }
-                for _ in 0..k {
-                    let largest = self.remaining.iter().fold(0, |max, key| max.max(*key));
-                    let mut first = u32::MAX;
-                    for (index, key) in self.remaining.iter().enumerate() {
-                        first = first.min(if *key == largest {
-                            index as u32
-                        } else {
-                            u32::MAX
-                        });
+                let mut previous = f64::INFINITY;
+                loop {
+                    let mut lanes = [0.0; LANES];
+                    for keys in keys.as_chunks::<LANES>().0 {
+                        for lane in 0..LANES {
+                            let key = if keys[lane] < previous {
+                                keys[lane]
+                            } else {
+                                0.0
+                            };
+                            lanes[lane] = larger(lanes[lane], key);
+                        }
                     }
-                    self.remaining[first as usize] = -1;
-                    selected.push(first);
+                    let [a, b, c, d] = from_fn(|lane| larger(lanes[lane], lanes[lane + 4]));
+                    let largest = larger(larger(a, c), larger(b, d));
+                    if selected.len() == k {
+                        return (largest.to_bits() ^ previous.to_bits()) >> INDEX_BITS != 0;
+                    }
+                    selected.push(largest.to_bits() as u32 % (1 << INDEX_BITS));
+                    previous = largest;
                 }
             },
         );
         selected.sort_unstable();
+        is_decided
     }
 
     /// Marks at least `k` entries, including the `k` largest, in one pass over the values. The pass finds

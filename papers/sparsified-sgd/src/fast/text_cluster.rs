@@ -3,8 +3,10 @@
 //! A document has few terms, so a node's residual changes everywhere only when it is the node's turn to
 //! add the regulariser. The parameters have the same bits as with [`Cluster::step`].
 
+use std::mem::swap;
+
 use harness_cell::Outcome;
-use harness_numerics::kernels::vectorised_call;
+use harness_numerics::kernels::{prefetch, vectorised_call};
 
 use crate::fast::cluster::Cluster;
 use crate::fast::compressors::{Method, VALUE_BITS, index_bits};
@@ -23,6 +25,8 @@ pub(crate) struct TextCluster<'a> {
     /// Dense SGD's gradient, or the compressor input without error feedback. It is zero between steps.
     buffer: Vec<f64>,
     rows: Vec<u32>,
+    /// The rows of the next step, which are sampled early so that they reach the cache in time.
+    next_rows: Vec<u32>,
     selected: Vec<u32>,
     /// The indices at which `buffer` may be non-zero.
     changed: Vec<u32>,
@@ -50,6 +54,7 @@ impl<'a> TextCluster<'a> {
             shortlists: (0..lists).map(|_| Shortlist::new(kept)).collect(),
             buffer: vec![0.0; dimension],
             rows: Vec::new(),
+            next_rows: Vec::new(),
             selected: Vec::new(),
             changed: Vec::new(),
             entries: Vec::new(),
@@ -78,10 +83,10 @@ impl<'a> TextCluster<'a> {
             self.cluster.send(&mut self.model, step_size, None);
             return self.cluster.apply_messages();
         }
-        self.rows.clear();
-        for node in &mut self.cluster.nodes {
-            node.sample_rows(1, self.cluster.draws, &mut self.rows);
+        if self.next_rows.is_empty() {
+            self.sample_ahead();
         }
+        self.sample_ahead();
         self.entries.clear();
         let dimension = self.buffer.len();
         let bits = if is_dense {
@@ -93,6 +98,17 @@ impl<'a> TextCluster<'a> {
         };
         self.cluster.bits_sent += bits * self.rows.len() as u64;
         self.cluster.steps += 1;
+    }
+
+    fn sample_ahead(&mut self) {
+        swap(&mut self.rows, &mut self.next_rows);
+        self.next_rows.clear();
+        for node in &mut self.cluster.nodes {
+            node.sample_rows(1, self.cluster.draws, &mut self.next_rows);
+        }
+        for row in &self.next_rows {
+            self.model.features.prefetch(*row as usize);
+        }
     }
 
     /// Shrinks all parameters in place, and then overwrites those of the documents' terms.
@@ -135,6 +151,9 @@ impl<'a> TextCluster<'a> {
                 &mut self.buffer[..]
             };
             let (columns, values) = self.model.features.row(*row as usize);
+            for column in columns {
+                prefetch(&input[*column as usize..][..1]);
+            }
             let factor = step_size * self.model.derivative(*row as usize, parameters);
             for (column, value) in columns.iter().zip(values) {
                 let entry = &mut input[*column as usize];

@@ -75,6 +75,13 @@ impl Csr {
         (&self.indices[range.clone()], &self.values[range])
     }
 
+    /// Starts loading one row into the cache.
+    pub(crate) fn prefetch(&self, row: usize) {
+        let (columns, values) = self.row(row);
+        kernels::prefetch(columns);
+        kernels::prefetch(values);
+    }
+
     /// Returns aᵀx for one row a. It uses four interleaved sums, which are added pairwise.
     pub fn dot(&self, row: usize, x: &[f64]) -> f64 {
         let (columns, values) = self.row(row);

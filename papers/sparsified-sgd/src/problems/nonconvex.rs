@@ -1,5 +1,7 @@
 //! Logistic regression with a non-convex regulariser.
 
+use std::array::from_fn;
+
 use harness_cell::Dataset;
 use harness_numerics::kernels::inlined::{axpy, dot};
 use harness_numerics::kernels::{self, squared_norm, vectorised_call};
@@ -12,12 +14,17 @@ use crate::problems::gradients::{Gradients, scale};
 /// The regularisation weight μ.
 pub(crate) const PENALTY_WEIGHT: f64 = 0.01;
 
+/// The number of rows whose products share a SIMD vector.
+const GROUP: usize = 4;
+
 /// f(x) = (1/m) Σ ln(1 + e^(−y aᵀx)) + μ Σⱼ xⱼ²/(1 + xⱼ²) with rows of unit length.
 #[derive(Clone, Debug)]
 pub struct Nonconvex {
     pub(crate) dimension: usize,
     /// The rows y a, row-major.
     pub(crate) matrix: Vec<f64>,
+    /// The same rows in groups of four, by column.
+    groups: Vec<[f64; GROUP]>,
     products: Vec<f64>,
     /// The gradient of Σⱼ xⱼ²/(1 + xⱼ²) at the most recent point.
     penalty_gradient: Vec<f64>,
@@ -26,7 +33,13 @@ pub struct Nonconvex {
 impl Nonconvex {
     /// Creates the objective from rows that are already multiplied by their labels.
     pub fn new(matrix: Vec<f64>, dimension: usize) -> Self {
+        let group = |rows: &[f64]| -> Vec<[f64; GROUP]> {
+            let entry = |row: usize, column| rows.get(row * dimension + column).copied();
+            let column = |column| from_fn(|row| entry(row, column).unwrap_or(0.0));
+            (0..dimension).map(column).collect()
+        };
         Self {
+            groups: matrix.chunks(GROUP * dimension).flat_map(group).collect(),
             products: vec![0.0; matrix.len() / dimension],
             penalty_gradient: vec![0.0; dimension],
             matrix,
@@ -73,8 +86,7 @@ impl Nonconvex {
     /// Writes ∇f(point) to `gradient` and returns its squared norm.
     pub fn squared_gradient(&mut self, point: &[f64], gradient: &mut Vec<f64>) -> f64 {
         gradient.resize(self.dimension, 0.0);
-        kernels::matrix_vector(&self.matrix, point, &mut self.products);
-        scale(-1.0, &mut self.products);
+        negated_products(&self.groups, point, &mut self.products);
         elementary::sigmoid_in_place(&mut self.products);
         kernels::transposed_vector(&self.matrix, &self.products, gradient);
         let weight = -1.0 / self.rows() as f64;
@@ -90,6 +102,44 @@ impl Nonconvex {
             *derivative = 2.0 * x / (denominator * denominator);
         }
     }
+}
+
+/// Writes −aᵀx for each row a, with the bits of [`dot`]. The rows are short, so separate dot products
+/// would spend most of their time adding up lanes.
+fn negated_products(groups: &[[f64; GROUP]], point: &[f64], out: &mut [f64]) {
+    const SUMS: usize = 8;
+    let (blocks, rest) = point.as_chunks::<SUMS>();
+    vectorised_call(
+        #[inline(always)]
+        || {
+            for (out, columns) in out.chunks_mut(GROUP).zip(groups.chunks_exact(point.len())) {
+                let (column_blocks, last_columns) = columns.as_chunks::<SUMS>();
+                let add = |sum: [f64; GROUP], column: [f64; GROUP], x: f64| {
+                    from_fn(|row| sum[row] + column[row] * x)
+                };
+                let mut sums = [[0.0; GROUP]; SUMS];
+                for (columns, x) in column_blocks.iter().zip(blocks) {
+                    for index in 0..SUMS {
+                        sums[index] = add(sums[index], columns[index], x[index]);
+                    }
+                }
+                for (index, sum) in sums.iter_mut().enumerate() {
+                    if let (Some(column), Some(x)) = (last_columns.get(index), rest.get(index)) {
+                        *sum = add(*sum, *column, *x);
+                    }
+                }
+                let products: [f64; GROUP] = from_fn(|row| {
+                    let sum = |index: usize| sums[index][row];
+                    -(((sum(0) + sum(1)) + (sum(2) + sum(3)))
+                        + ((sum(4) + sum(5)) + (sum(6) + sum(7))))
+                });
+                match out.as_mut_array() {
+                    Some(out) => *out = products,
+                    None => out.copy_from_slice(&products[..out.len()]),
+                }
+            }
+        },
+    );
 }
 
 impl Gradients for Nonconvex {
@@ -112,5 +162,27 @@ impl Gradients for Nonconvex {
                 }
             },
         );
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use harness_numerics::normal::normal_vector;
+    use harness_testkit::near;
+    use rand::SeedableRng;
+
+    use super::*;
+
+    #[test]
+    fn grouped_products_have_the_bits_of_dot_products() {
+        let rng = &mut ChaCha8Rng::seed_from_u64(1);
+        for (rows, dimension) in [(1, 1), (4, 8), (7, 5), (10, 23), (569, 30)] {
+            let mut model = Nonconvex::new(normal_vector(rng, 1.0, rows * dimension), dimension);
+            let point = normal_vector(rng, 1.0, dimension);
+            negated_products(&model.groups, &point, &mut model.products);
+            let rows = model.matrix.chunks_exact(dimension);
+            let expected: Vec<f64> = rows.map(|row| -dot(row, &point)).collect();
+            near(&model.products, &expected, 0.0);
+        }
     }
 }

@@ -1,6 +1,7 @@
 //! Selection against sorting, compressors, gradients against differences of plain values.
 
 use harness_numerics::kernels::{axpy, norm};
+use harness_numerics::random::select_front;
 use harness_testkit::proptest::prelude::*;
 use kit_tables::Labelled;
 use rand::Rng;
@@ -36,6 +37,36 @@ proptest! {
         for values in &vectors {
             selector.select(values, kept, &mut chosen);
             prop_assert_eq!(&chosen, &by_sorting(values, kept));
+        }
+    }
+}
+
+#[test]
+fn short_vectors_are_ordered_by_their_last_bits() {
+    let (mut selector, mut chosen) = (Selector::new(), Vec::new());
+    for (length, kept) in [(2, 1), (9, 1), (30, 3), (100, 4), (400, 1)] {
+        for spread in [1.0, 1e-12, 1e-13, 1e-15] {
+            let values: Vec<f64> = normals(length, 5)
+                .iter()
+                .map(|x| 1.5 + spread * x)
+                .collect();
+            selector.select(&values, kept, &mut chosen);
+            assert_eq!(chosen, by_sorting(&values, kept), "{length}, {spread}");
+        }
+    }
+}
+
+#[test]
+fn random_k_is_a_partial_shuffle() {
+    for (length, kept) in [(1, 1), (7, 6), (7, 7), (500, 20)] {
+        let (input, mut message) = (normals(length, 1), Message::default());
+        let mut compressor = Method::RandkEf.compressor(kept);
+        let mut order: Vec<u32> = (0..length as u32).collect();
+        let (mut rng, mut plain_rng) = (stream(3), stream(3));
+        for _ in 0..5 {
+            compressor.compress(&input, &mut rng, &mut message);
+            select_front(&mut plain_rng, &mut order, kept);
+            assert_eq!(message.indices, order[..kept]);
         }
     }
 }

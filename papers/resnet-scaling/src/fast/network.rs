@@ -7,8 +7,8 @@
 )]
 
 use harness_numerics::elementary;
-use harness_numerics::kernels::axpy;
-use harness_numerics::normal::Paired;
+use harness_numerics::kernels::{axpy, vectorised_call};
+use harness_numerics::normal::{Paired, fill_normal};
 use harness_numerics::real::Real;
 use rand::Rng;
 use serde::Deserialize;
@@ -23,6 +23,19 @@ pub trait Activation: Copy + 'static {
     fn value<T: Real>(z: T) -> T;
     /// Returns the derivative σ′(z), given s = σ(z).
     fn slope<T: Real>(s: T) -> T;
+    /// Sets s ← σ(z) elementwise. In place, `ReLU` would compile to a masked store, which is slow.
+    #[doc(hidden)]
+    #[inline(never)]
+    fn activate<T: Real>(z: &[T], s: &mut [T]) {
+        vectorised_call(
+            #[inline(always)]
+            || {
+                for (s, z) in s.iter_mut().zip(z) {
+                    *s = Self::value(*z);
+                }
+            },
+        );
+    }
 }
 
 /// The hyperbolic tangent.
@@ -38,6 +51,12 @@ impl Activation for Tanh {
     #[inline(always)]
     fn slope<T: Real>(s: T) -> T {
         T::ONE - s * s
+    }
+
+    #[inline(always)]
+    fn activate<T: Real>(z: &[T], s: &mut [T]) {
+        s.copy_from_slice(z);
+        T::tanh_in_place(s);
     }
 }
 
@@ -129,10 +148,14 @@ impl<T: Real, const D: usize> Network<T, D> {
         let (width, length) = (D as f64, depth as f64);
         let mut normal = Paired::default();
         let mut weights = vec![T::ZERO; depth * Self::BLOCK];
+        let mut draws = vec![0.0; D * D + D];
         for block in weights.chunks_exact_mut(Self::BLOCK) {
-            for (index, entry) in block[..D * D + D].iter_mut().enumerate() {
-                let divisor = if index < D * D { width } else { width.sqrt() };
-                *entry = T::from_f64(DEVIATION / (length * divisor) * normal.draw(rng));
+            fill_normal(rng, 1.0, &mut draws);
+            for (range, divisor) in [(0..D * D, width), (D * D..D * D + D, width.sqrt())] {
+                let deviation = DEVIATION / (length * divisor);
+                for (entry, draw) in block[range.clone()].iter_mut().zip(&draws[range]) {
+                    *entry = T::from_f64(deviation * draw);
+                }
             }
         }
         let scales = match delta {

@@ -21,7 +21,7 @@
 use std::hint::black_box;
 use std::slice;
 
-use harness_numerics::kernels::vectorised_call;
+use harness_numerics::kernels::{prefetch, vectorised_call};
 use harness_numerics::real::Real;
 use kit_optimisers::{Adam, descend};
 
@@ -42,6 +42,9 @@ const LANES: usize = 16;
 /// The number of layers that are updated together. One layer is too short a loop to hide the
 /// latency of Adam's square roots and divisions.
 const GROUP: usize = 32;
+
+/// The depth from which the activations no longer fit in the L2 cache.
+const MIN_UNCACHED_DEPTH: usize = 128;
 
 /// Adds the product of `matrix`, or its transpose, with x to `out`, for W samples at a time.
 #[inline(never)]
@@ -85,19 +88,6 @@ fn add_product<T: Real, const D: usize, const W: usize, const TRANSPOSED: bool>(
     );
 }
 
-/// Sets s ← σ(z) elementwise. In place, `ReLU` would compile to a masked store, which is slow.
-#[inline(never)]
-fn activate<A: Activation, T: Real>(z: &[T], s: &mut [T]) {
-    vectorised_call(
-        #[inline(always)]
-        || {
-            for (s, z) in s.iter_mut().zip(z) {
-                *s = A::value(*z);
-            }
-        },
-    );
-}
-
 /// Sets z ← h A + b and s ← σ(z) for one layer's block.
 #[inline(always)]
 fn branch<A: Activation, T: Real, const D: usize, const W: usize>(
@@ -110,7 +100,7 @@ fn branch<A: Activation, T: Real, const D: usize, const W: usize>(
         *z = [*bias; BATCH];
     }
     add_product::<T, D, W, true>(block, h, z);
-    activate::<A, T>(z.as_flattened(), s.as_flattened_mut());
+    A::activate(z.as_flattened(), s.as_flattened_mut());
 }
 
 /// Writes the pairs of two rows' values.
@@ -303,6 +293,11 @@ impl<T: Real, const D: usize, const P: usize> Passes<T, D, P> {
         let scales_offset = network.weights.len();
         let mut shared_gradient = T::ZERO;
         for layer in (0..depth).rev() {
+            // The processor does not foresee that the layers are read backwards.
+            if depth >= MIN_UNCACHED_DEPTH && layer > 0 {
+                prefetch(&self.branches[layer - 1]);
+                prefetch(network.block(layer - 1));
+            }
             let scale_gradient = self.backward_branch::<A>(layer, network.scale(layer));
             self.outer_product(layer % GROUP * block);
             add_product::<T, D, 16, false>(network.block(layer), &self.u, &mut self.g);

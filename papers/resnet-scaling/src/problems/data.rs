@@ -2,7 +2,7 @@
 
 use harness_cell::Dataset;
 use harness_numerics::elementary;
-use harness_numerics::kernels::{dot, norm};
+use harness_numerics::kernels::{axpy, dot, norm};
 use harness_numerics::random::{shuffle, standard_normal, uniform};
 use harness_numerics::real::Real;
 use kit_tables::views::BREAST_CANCER;
@@ -19,16 +19,17 @@ pub struct Samples<const D: usize>(pub Vec<[[f32; D]; 2]>);
 pub fn target(z: &mut [f64]) {
     const STEPS: u32 = 100;
     let step_size = 1.0 / f64::from(STEPS).sqrt();
-    let mut increment = z.to_vec();
-    for step in 0..STEPS {
-        let s = 5.0 * std::f64::consts::PI * f64::from(step) / f64::from(STEPS);
-        let (sine, cosine) = libm::sincos(s);
-        for (increment, z) in increment.iter_mut().zip(&*z) {
-            *increment = sine * z + cosine;
-        }
-        elementary::tanh_in_place(&mut increment);
-        for (increment, z) in increment.iter().zip(&mut *z) {
-            *z += step_size * increment;
+    let wave = |step| libm::sincos(5.0 * std::f64::consts::PI * f64::from(step) / f64::from(STEPS));
+    let waves: Vec<(f64, f64)> = (0..STEPS).map(wave).collect();
+    // A block takes all steps while it is in the cache.
+    let mut buffer = [0.0; 960];
+    for z in z.chunks_mut(buffer.len()) {
+        let increment = &mut buffer[..z.len()];
+        for (sine, cosine) in &waves {
+            increment.fill(*cosine);
+            axpy(*sine, z, increment);
+            elementary::tanh_in_place(increment);
+            axpy(step_size, increment, z);
         }
     }
 }

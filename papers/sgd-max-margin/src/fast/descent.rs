@@ -7,6 +7,8 @@
     reason = "must be inlined into loops that are compiled for wider vectors"
 )]
 
+use std::array::from_mut;
+
 use harness_numerics::fused::mul_add;
 use harness_numerics::kernels::{axpy, dot, vectorised_call};
 use serde::{Deserialize, Serialize};
@@ -34,6 +36,26 @@ fn add_products(increment: Eight, products: &[Eight], margins: &mut [Eight]) {
         let (old, product) = (*margin, *product);
         *margin = each(|set| mul_add(increment[set], product[set], old[set]));
     }
+}
+
+/// Adds a batch's increments times their products to `N` margins, which stay in registers. The rows of
+/// `products` have `count` entries, and start at the first margin.
+#[inline(always)]
+fn add_batch<const N: usize>(
+    batch: &[u32],
+    increments: &[Eight],
+    (products, count): (&[Eight], usize),
+    margins: &mut [Eight; N],
+) {
+    let mut sums = *margins;
+    for (&increment, position) in increments.iter().zip(batch) {
+        let products = &products[*position as usize * count..][..N];
+        for (sum, &product) in sums.iter_mut().zip(products) {
+            let old = *sum;
+            *sum = each(|set| old[set] + increment[set] * product[set]);
+        }
+    }
+    *margins = sums;
 }
 
 /// SGD on eight datasets that share one sequence of row indices.
@@ -149,14 +171,23 @@ impl Descent {
         for (increment, position) in increments.iter_mut().zip(batch) {
             *increment = self.pull(*position as usize, steps, pull);
         }
-        let products = self.products.chunks_exact(self.margins.len());
-        for (margin, products) in self.margins.iter_mut().zip(products) {
-            let mut sum = *margin;
-            for (increment, position) in increments.iter().zip(batch) {
-                let (old, increment, product) = (sum, *increment, products[*position as usize]);
-                sum = each(|set| old[set] + increment[set] * product[set]);
-            }
-            *margin = sum;
+        let count = self.margins.len();
+        let (blocks, rest) = self.margins.as_chunks_mut::<4>();
+        for (index, margins) in blocks.iter_mut().enumerate() {
+            add_batch(
+                batch,
+                increments,
+                (&self.products[4 * index..], count),
+                margins,
+            );
+        }
+        for (index, margin) in (4 * blocks.len()..).zip(rest) {
+            add_batch(
+                batch,
+                increments,
+                (&self.products[index..], count),
+                from_mut(margin),
+            );
         }
     }
 

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import contextlib
 import faulthandler
+import gc
 import json
 import os
 import signal
@@ -32,6 +33,8 @@ from .workers import support_spawning
 
 # Libraries keep caches and threads for every execution of a file, so a process does not live for ever.
 MAX_RELOADS = 200
+# Imports create many lasting objects, so garbage is collected less often during them.
+IMPORT_GC_THRESHOLD = 100_000
 
 
 def run(module: Any, protocol: Any, header: dict[str, Any]) -> None:
@@ -93,6 +96,8 @@ def supervise(action: Callable[[], object], dump: IO[str]) -> float:
 def run_forked(perform: Callable[[], None], dump: IO[str]) -> float:
     def in_child() -> None:
         State.is_forked = True
+        # A garbage collection would otherwise scan the parent's objects, and so copy their pages.
+        gc.freeze()
         perform()
 
     faulthandler.unregister(signal.SIGUSR1)
@@ -105,7 +110,10 @@ def run_forked(perform: Callable[[], None], dump: IO[str]) -> float:
 
 def serve(dump: IO[str]) -> NoReturn:
     opened = OpenedFiles()
+    thresholds = gc.get_threshold()
+    gc.set_threshold(IMPORT_GC_THRESHOLD)
     module = load()
+    gc.set_threshold(*thresholds)
     declaration = {**declare(module), **describe_sources(opened.finish())}
     declaration["has_created_files"] = any(map(os.path.isfile, opened.created))
     if ROLE == "problem":

@@ -92,6 +92,11 @@ impl<'a> ParquetTable<'a> {
         self.fields.iter().map(name).collect()
     }
 
+    /// Returns whether [`Self::read_column`] supports a column's type.
+    pub fn is_readable(&self, index: usize) -> bool {
+        is_supported(&self.fields[index].dtype)
+    }
+
     /// Visits the values of one column.
     ///
     /// # Errors

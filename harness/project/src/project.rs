@@ -489,8 +489,9 @@ fn manifest_text(path: &Path) -> Result<String, String> {
             _ => problem,
         })?;
     let text = user_file::decoded(&bytes).map(str::to_owned);
+    let is_utf16 = matches!(bytes[..], [0xff, 0xfe, ..] | [0xfe, 0xff, ..]);
     text.map_err(|problem| match invalid_excerpt(&bytes) {
-        Some(words) if problem.starts_with("line ") => {
+        Some(words) if !is_utf16 => {
             format!("{problem}: `{words}`; save the file as UTF-8")
         }
         _ => problem,

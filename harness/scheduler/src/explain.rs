@@ -61,9 +61,12 @@ impl fmt::Display for AxisDifference {
     }
 }
 
+/// The alternate form, `{:#}`, leaves out the cell.
 impl fmt::Display for Explanation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}: ", self.cell)?;
+        if !f.alternate() {
+            write!(f, "{}: ", self.cell)?;
+        }
         match &self.reason {
             Reason::NothingStored => f.write_str("no cell of this experiment is cached"),
             Reason::Changed { components } if components.is_empty() => {

@@ -305,11 +305,11 @@ impl Columns {
         let rows = table.rows();
         check_size(rows, 1)?;
         let mut all: Vec<Column> = table.names().iter().map(|name| Column::new(name)).collect();
-        for (index, column) in all
-            .iter_mut()
-            .enumerate()
-            .filter(|(_, column)| is_wanted(&column.name))
-        {
+        for (index, column) in all.iter_mut().enumerate() {
+            // Timestamps and lists are an error only if they are used.
+            if !is_wanted(&column.name) || !table.is_readable(index) {
+                continue;
+            }
             let read = table.read_column(index, &mut |value| match value {
                 ParquetValue::Text(text) => column.push(text),
                 ParquetValue::Number(number) => {
@@ -318,13 +318,7 @@ impl Columns {
                     column.push("");
                 }
             });
-            // Timestamps and lists are an error only if they are used.
-            if let Some(problem) = read
-                .err()
-                .filter(|problem| !problem.starts_with("is of type"))
-            {
-                return Err(format!("column `{}` {problem}", column.name));
-            }
+            read.map_err(|problem| format!("column `{}` {problem}", column.name))?;
         }
         Ok(Self::new(all, "row", 1..=rows as u32))
     }

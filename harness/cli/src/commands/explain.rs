@@ -75,9 +75,7 @@ fn summary(explanations: &[Explanation]) -> String {
         let reason = if let Reason::New { .. } = explanation.reason {
             "axis values differ from the cached ones (see `--cells`)".to_owned()
         } else {
-            let text = explanation.to_string();
-            let reason = text.strip_prefix(&format!("{cell}: ")).unwrap_or(&text);
-            reason.to_owned()
+            format!("{explanation:#}")
         };
         let target = format!("{}/{}", cell.paper, cell.experiment);
         *counts.entry((target, reason)).or_default() += 1;

@@ -37,8 +37,7 @@ pub(crate) fn race(session: &Session, arguments: RaceArguments) -> Result<Status
     let mut lines = vec![leaderboard_text(&results, &board, &step_times)];
     // These qualify the answer, and have scrolled away since the start.
     let warnings = race.run.entries.iter().flat_map(|it| &it.warnings);
-    let about_recipe = warnings.filter(|warning| warning.contains("the recipe's"));
-    lines.extend(about_recipe.map(|warning| output::wrapped(warning)));
+    lines.extend(warnings.map(|warning| output::wrapped(warning)));
     if paper.size == Size::Smoke {
         lines.push(
             "Size smoke only checks that the code runs; its results are not meaningful.".to_owned(),

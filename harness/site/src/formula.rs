@@ -15,9 +15,18 @@ const OPERATORS: [&str; 13] = [
     "=", "≈", "∝", "<", ">", "≤", "≥", "←", "+", "−", "×", "·", "÷",
 ];
 
-/// Replaces the spaces around operators and before `%` with non-breaking ones.
+/// The symbols that follow a slash in formulas.
+const DENOMINATORS: &str = "√‖αβγδεημσ";
+
+/// Replaces the spaces around operators and before `%` with non-breaking ones, and keeps fractions together.
 pub(crate) fn unbreakable(text: &str) -> String {
     let mut text = text.replace(" %", "\u{a0}%");
+    // Browsers break after a slash that is followed by a symbol, unless a word joiner is between them.
+    if text.contains('/') {
+        for symbol in DENOMINATORS.chars() {
+            text = text.replace(&format!("/{symbol}"), &format!("/\u{2060}{symbol}"));
+        }
+    }
     for operator in OPERATORS {
         if text.contains(operator) {
             text = text.replace(&format!(" {operator} "), &format!("\u{a0}{operator}\u{a0}"));
@@ -82,6 +91,7 @@ mod tests {
     fn formulas_break_only_between_equations() {
         let text = unbreakable("set a = b + 1 to 5 % or so");
         assert_eq!(text.replace('\u{a0}', "~"), "set a~=~b~+~1 to 5~% or so");
+        assert_eq!(unbreakable("1/√t a/b"), "1/\u{2060}√t a/b");
         assert_eq!(typeset(r"a = 1, \qquad b = 2").matches("<math").count(), 2);
         assert_eq!(typeset(r"\frac{a \qquad b}{c}").matches("<math").count(), 1);
     }

@@ -84,7 +84,7 @@ impl Layout {
     pub(crate) fn new(plot: &Plot, width: f64) -> Self {
         let inside = width - 2.0 * MARGIN;
         let y_name = wrapped(&plot.y_label, inside);
-        let (x, y) = (horizontal(plot), vertical(plot));
+        let (mut x, y) = (horizontal(plot), vertical(plot));
         let grid = PanelGrid::new(plot, width);
         let named = entries(plot);
         let label_width = end_labels::required_width(plot, &named, grid, &x, width);
@@ -123,6 +123,11 @@ impl Layout {
             let gaps = gap * (grid.columns - 1) as f64;
             (width - left - right - gaps) / grid.columns as f64
         };
+        if plot.has_equal_scales() {
+            let ((low, high), (bottom, top)) = (x.per_panel[0], y.per_panel[0]);
+            let excess = ((top - bottom) * panel(gap) / grid.height - (high - low)).max(0.0);
+            x.per_panel[0] = (low - excess / 2.0, high + excess / 2.0);
+        }
         let x_ticks = |index: usize, pixels: (f64, f64)| {
             let scale = scale(&x, index, plot.x_log, pixels);
             scale.ticks_or(&plot.x_values, ((pixels.1 - pixels.0) / 62.0) as usize)
@@ -180,6 +185,15 @@ impl Layout {
 }
 
 impl Plot {
+    /// Returns whether the figure shows a plane, whose angles must be kept.
+    fn has_equal_scales(&self) -> bool {
+        let is_linear = !self.x_log && !self.y_log;
+        is_linear
+            && self.panels.len() == 1
+            && self.x_limits.is_some()
+            && self.x_limits == self.y_limits
+    }
+
     /// Returns the width of the figure's file: wider than usual if a legend above would take more than three lines.
     pub(crate) fn width(&self) -> f64 {
         let fits = |width: &f64| {

@@ -138,6 +138,32 @@ fn limits_are_the_ends_of_the_axes() {
 }
 
 #[test]
+fn equal_limits_give_both_axes_one_scale() {
+    let mut manifest = paper();
+    let figure = &mut manifest.experiments[0].figures[0];
+    (figure.x_log, figure.y_log) = (false, false);
+    (figure.x_limits, figure.y_limits) = (Some((-4.0, 4.0)), Some((-4.0, 4.0)));
+    figure.lines.clear();
+    let svg = drawn(
+        &manifest,
+        [-3.0, 1.0, 3.0].map(|x| row("", 0, x, [x; 3])).into(),
+    );
+    let distance = |anchor: &str, attribute: usize| {
+        let pixel = |label: &str| -> f64 {
+            let end = svg.find(&format!("text-anchor=\"{anchor}\">{label}<"));
+            let tag = svg[..end.expect("a tick")].rsplit("<text").next();
+            let value = tag.and_then(|tag| tag.split('"').nth(attribute));
+            value.expect("a position").parse().expect("a number")
+        };
+        (pixel("4") - pixel("0")).abs()
+    };
+    assert!(
+        (distance("middle", 1) - distance("end", 3)).abs() < 0.3,
+        "{svg}"
+    );
+}
+
+#[test]
 fn a_figure_over_several_experiments_tells_them_apart() {
     let mut manifest = paper();
     let table = harness_core::RunTable::new(crate::synthetic::runs(&manifest));

@@ -27,6 +27,8 @@ pub static PAPER: Paper = Paper {
     slug: "lpi-gd",
     manifest: concat!(
         include_str!("../paper.toml"),
+        "\n#:file details.toml\n",
+        include_str!("../details.toml"),
         "\n#:file experiments.toml\n",
         include_str!("../experiments.toml"),
         "\n#:file own-data.toml\n",

@@ -38,6 +38,8 @@ pub static PAPER: Paper = Paper {
     slug: "mspd",
     manifest: concat!(
         include_str!("../paper.toml"),
+        "\n#:file details.toml\n",
+        include_str!("../details.toml"),
         "\n#:file experiments.toml\n",
         include_str!("../experiments.toml"),
         "\n#:file own-data.toml\n",
@@ -52,7 +54,7 @@ pub static PAPER: Paper = Paper {
         include_str!("../revisions.toml"),
     ),
     experiments: &[
-        Runner::with_setup::<Hard, reaching::Reach>("reach"),
+        Runner::with_setup::<Hard, reaching::Reach>("reach").sharing::<reaching::Run>(),
         Runner::with_setup::<frontier::IterationCounts, frontier::Frontier>("frontier"),
         Runner::with_setup::<Hard, schedules::Scheduled>("schedule"),
         Runner::with_setup::<Hard, JournalSchedule<Hard>>("journal-schedule"),

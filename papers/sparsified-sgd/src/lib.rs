@@ -20,6 +20,8 @@ pub static PAPER: Paper = Paper {
     slug: "sparsified-sgd",
     manifest: concat!(
         include_str!("../paper.toml"),
+        "\n#:file details.toml\n",
+        include_str!("../details.toml"),
         "\n#:file experiments.toml\n",
         include_str!("../experiments.toml"),
         "\n#:file own-data.toml\n",

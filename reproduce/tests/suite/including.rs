@@ -41,6 +41,45 @@ fn several_files_give_the_report_of_one() {
 }
 
 #[test]
+fn details_give_the_report_of_a_whole_claim() {
+    let (apart, whole) = (Folder::new(), Folder::new());
+    let (claim, controls) = MANIFEST.split_once("controls = ").expect("controls");
+    let details = format!("[details.C1]\ncontrols = {controls}");
+    let include = "include = \"details.toml\"";
+    apart.write("paper.toml", &format!("{include}\n{claim}"));
+    apart.write("details.toml", &details);
+    let pages = [&apart, &whole].map(|folder| {
+        folder.succeed(&["run"]);
+        fs::read_to_string(folder.path().join("reports/quick/halving/claims/C1.md"))
+            .expect("a page")
+    });
+    assert_eq!(pages[0], pages[1]);
+    assert!(pages[0].contains("a large start"));
+
+    let refuses = |details: &str, expected: [&str; 2]| {
+        apart.write("details.toml", details);
+        let (code, _, errors) = apart.run(&["check"]);
+        let is_explained = expected.iter().all(|text| errors.contains(text));
+        assert!(code == Some(2) && is_explained, "{errors}");
+    };
+    refuses(&details.replace("C1", "C2"), ["details.toml:1:10", "`C2`"]);
+    refuses(
+        &details.replace("start =", "stort ="),
+        ["details.toml:2:", "`stort`"],
+    );
+    refuses(
+        "[details.C1]\nsays = \"No.\"",
+        ["details.toml:2:1", "`says`"],
+    );
+    refuses("[details]\nC1 = 1", ["details.toml:2:6", "must be a table"]);
+    apart.write("paper.toml", &format!("{include}\n{MANIFEST}"));
+    refuses(
+        &details,
+        ["details.toml:2:1", "claim C1 already has `controls`"],
+    );
+}
+
+#[test]
 fn errors_name_the_included_file_and_its_line() {
     let (folder, claims) = split();
     let refuses = |name: &str, text: &str, expected: &str| {

@@ -10,6 +10,7 @@ mod binding;
 mod claim;
 mod control;
 mod criterion;
+mod details;
 mod experiment;
 mod extension;
 mod figure;
@@ -191,6 +192,7 @@ fn validate_with(
             return Err(Diagnostics::new(&sources, syntax(text, &errors)));
         }
         extension::merge(&mut document, next.into_inner());
+        details::attach(&mut document);
     }
     let root = DeValue::Table(document);
     let problems = Problems::default();

@@ -7,7 +7,7 @@ use super::experiment::{self, ExperimentDraft, Shared};
 use super::keys::{COVERAGE, DEVIATION, FILE, PAPER};
 use super::reader::{Node, Table};
 use super::worker;
-use super::{annotations, answers};
+use super::{annotations, answers, details};
 use crate::diagnostics::Problem;
 use crate::model::{
     Annotations, Covered, Deviation, Imported, Manifest, PaperInfo, RESERVED, Rules,
@@ -158,6 +158,7 @@ pub(super) fn draft<'a>(
         draft.experiments.push(experiment);
     }
     revisions(&file, &draft.claims, &mut notes);
+    details::check(&file, &draft.claims);
     let race = file.get("race");
     notes.race = race.and_then(|node| super::race::read(node, &draft.experiments));
     notes.statements = super::statement::statements(&file);

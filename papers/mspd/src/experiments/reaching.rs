@@ -1,5 +1,7 @@
 //! The cost of reaching the accuracy ε on the hard instances.
 
+use std::sync::OnceLock;
+
 use harness_cell::ranges::BoundedInt;
 use harness_cell::{
     AxisError, CellContext, CellError, CellResult, Experiment, Outcome, Setup, Shared,
@@ -159,15 +161,45 @@ enum InnerSteps {
     Quadratic,
 }
 
+/// For each number of local steps, the iterations needed to reach ε and the rounds and subgradients
+/// per iteration.
+type Costs = Vec<[f64; 3]>;
+
+/// The axes that determine a run of [`Reach`]. Several experiments contain the same runs, and the first
+/// cell to finish one keeps its costs for the others.
+#[derive(Debug, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+#[expect(dead_code, reason = "the fields only name the axes of the cache key")]
+pub(crate) struct Run {
+    graph: Network,
+    nodes: Nodes,
+    pairs: Pairs,
+    communication_alone: Option<bool>,
+    method: Method,
+    inner_steps: Option<InnerSteps>,
+}
+
+impl Shared for Run {
+    const STREAMS: &'static [&'static str] = Hard::STREAMS;
+
+    type Made = OnceLock<Costs>;
+
+    fn make(&self, _: &Setup<'_, '_>) -> Result<Self::Made, CellError> {
+        Ok(OnceLock::new())
+    }
+
+    fn bytes(slot: &Self::Made) -> usize {
+        size_of_val(slot)
+    }
+}
+
 impl Reach {
-    /// Returns, for each number of local steps, the iterations needed to reach ε and the rounds and
-    /// subgradients per iteration.
     fn costs(
         &self,
         graph: &Graph,
         problem: &HardPath,
         cell: &CellContext<'_>,
-    ) -> Result<Vec<[f64; 3]>, CellError> {
+    ) -> Result<Costs, CellError> {
         let gossip = self.method.gossip(graph);
         let (rounds, accuracy) = (gossip.rounds as f64, problem.accuracy());
         if self.method.is_primal_dual() {
@@ -223,7 +255,12 @@ impl Experiment for Reach {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let hard = cell.shared::<Hard>()?;
         let (graph, problem) = &*hard;
-        let costs = self.costs(graph, problem, cell)?;
+        let slot = cell.shared::<Run>()?;
+        let costs = match slot.get() {
+            Some(costs) => costs.clone(),
+            None => self.costs(graph, problem, cell)?,
+        };
+        slot.get_or_init(|| costs.clone());
         let minimum =
             |of: &dyn Fn(&[f64; 3]) -> f64| costs.iter().map(of).fold(f64::INFINITY, f64::min);
         let time = |delay: f64| {

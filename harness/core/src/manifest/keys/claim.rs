@@ -5,10 +5,26 @@ use super::common::{AT, BASIS, ESTIMAND, RATIO_FROM, SCALE, SHARE, STEP, WHERE};
 use super::form::Kind::{
     Either, Integer, Line, List, Map, Name, Number, OneOrMore, Table, Text, Value, Words,
 };
-use super::form::{Form, Kind, optional, required};
+use super::form::{Form, Key, Kind, optional, required};
 use crate::model::{Concern, Scale};
 
 const SIZES: Kind = OneOrMore(&Words(&["smoke", "quick", "paper", "large"]));
+
+const SHEET: Key = optional("sheet", Text, "The criterion of the fact sheet, verbatim.", "\"slope −1 ± 0.1\"");
+const TOLERANCE: Key = optional("tolerance", Text, "The reason for the tolerances.",
+    "\"The fit is over four decades.\"");
+const CONTROL_LIST: Kind = List(&Table(&CONTROL));
+const CONTROLS: Key = optional("controls", CONTROL_LIST, "The nearest settings without the property: \
+     each must make a test fail.", "[{ name = \"frozen\", set = { order = \"frozen\" }, \
+     because = \"It has a bias.\" }]");
+
+/// `[details.ID]`.
+pub(in crate::manifest) static DETAILS: Form = Form {
+    title: "[details.ID]",
+    description: "Keys of the claim `ID` that stand apart from it, to keep `paper.toml` short. \
+             A key cannot be both here and in the claim.",
+    keys: &[SHEET, TOLERANCE, CONTROLS],
+};
 
 /// `[[claim]]`. The fact sheet is the paper's `SHEET.md`.
 pub(in crate::manifest) static CLAIM: Form = Form {
@@ -35,13 +51,12 @@ pub(in crate::manifest) static CLAIM: Form = Form {
         optional("accept", OneOrMore(&Words(&Concern::NAMES)), "Findings of a study's [audit](studies.md#the-audit) \
              that become notes.", "\"unequal-steps\""),
         optional("source", Text, "Where the paper states it.", "\"Theorem 1\""),
-        optional("sheet", Text, "The criterion of the fact sheet, verbatim.", "\"slope −1 ± 0.1\""),
+        SHEET,
         optional("kind", Words(&["headline", "secondary", "finding", "self-test"]), "Its \
              [kind](methodology.md#8-a-papers-answer); `headline` is a main claim.", "\"headline\"").or("secondary"),
         optional("basis", BASIS, "The source of the statement.", "\"abstract\"")
             .or("that of the paper"),
-        optional("tolerance", Text, "The reason for the tolerances.",
-            "\"The fit is over four decades.\""),
+        TOLERANCE,
         optional("experiment", Name, "The experiment of its tests.", "\"rates\""),
         optional("where", WHERE, "The cells read. A test can extend or override this per axis.", "{ samples = 10 }"),
         optional("each", OneOrMore(&Name), "Axes over which its tests range.", "\"sampler\""),
@@ -49,9 +64,7 @@ pub(in crate::manifest) static CLAIM: Form = Form {
         required("all", List(&Table(&TEST)), "The tests, which must all be met.",
             "[{ slope = \"loss\", within = [-1.1, -0.9] }]").unless("it is untested or has a `test`"),
         optional("lead", Line, "The test to show if all are met.", "\"slope of loss\""),
-        optional("controls", List(&Table(&CONTROL)), "The nearest settings without the property: \
-             each must make a test fail.", "[{ name = \"frozen\", set = { order = \"frozen\" }, \
-             because = \"It has a bias.\" }]"),
+        CONTROLS,
         optional("uncontrolled", Text, "Why there is no control.", "\"A definition.\""),
         optional("untested", Text, "Why it is not tested.", "\"The data are not public.\""),
         optional("revised", OneOrMore(&Table(&REVISION)), "Changes made after results were seen, \

@@ -125,7 +125,8 @@ pub(in crate::manifest) static FIGURE: Form = Form {
         optional("y-scale", SCALE, "The scale.", "\"linear\"").or("log, or linear if that would hide data"),
         optional("x-limits", LIMITS, "The minimum x range.", "[1, 1e4]")
             .or("the data's range"),
-        optional("y-limits", LIMITS, "The minimum y range.",
+        optional("y-limits", LIMITS, "The minimum y range. If it equals `x-limits` on one linear panel, the x range is \
+             extended to give both axes the same scale.",
             "[1e-8, 1]").or("the data's range"),
         optional("series", OneOrMore(&Name), "Axes distinguished by colour; \
              `experiment` where there are several.", "\"method\""),

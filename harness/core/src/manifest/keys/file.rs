@@ -2,7 +2,7 @@
 
 use super::annotations::{NATIVE_ARITHMETIC, PUBLISHED, REVISION, SCOPE, STATEMENT};
 use super::answers::{ANSWERS, FORMULA};
-use super::claim::{CLAIM, COVERAGE, DEVIATION};
+use super::claim::{CLAIM, COVERAGE, DETAILS, DEVIATION};
 use super::common::{AXIS, BASIS, METRIC_TEXT};
 use super::experiment::{DEFAULTS, EXPERIMENT};
 use super::form::Kind::{Line, List, Map, Name, OneOrMore, Table, Text, Integer};
@@ -46,6 +46,7 @@ pub(in crate::manifest) static FILE: Form = Form {
             "[{ name = \"rates\" }]").unless("there is a `[study]`"),
         required("claim", List(&Table(&CLAIM)), "What is claimed; at least one.",
             "[{ id = \"C1\" }]").unless("there is a `[study]`"),
+        optional("details", Map(&Table(&DETAILS)), "Further keys of claims, by claim id.", "{ C1 = { tolerance = \"…\" } }"),
         optional("revised", Map(&OneOrMore(&Table(&REVISION))), "Revisions by claim id, as `[[revised.C1]]`. They follow \
              those in the claim itself.", "{ C1 = { change = \"…\" } }"),
         optional("published", List(&Table(&PUBLISHED)), "Numbers from the paper, beside ours.",

@@ -31,7 +31,9 @@ mod worker;
 
 pub(super) use self::annotations::{NATIVE_ARITHMETIC, PUBLISHED, REVISION, SCOPE, STATEMENT};
 pub(super) use self::answers::{ANSWER, ANSWERS, FORMULA};
-pub(super) use self::claim::{CLAIM, CLAIM_AT, CONTROL, COVERAGE, DEVIATION, STATISTICS, TEST};
+pub(super) use self::claim::{
+    CLAIM, CLAIM_AT, CONTROL, COVERAGE, DETAILS, DEVIATION, STATISTICS, TEST,
+};
 pub(super) use self::common::{AT, CONDITION, METRIC, PROBABILITY, RANGE};
 pub(super) use self::experiment::{DATASET, DEFAULTS, EXPERIMENT, FIGURE, LINE, RECORD, TABLE};
 pub(super) use self::file::{FILE, PAPER};

@@ -17,6 +17,7 @@ const OTHER_KEYS: &str = r#"
 include = "findings.toml"
 axis-help = { steps = "number of iterations" }
 revised = { C1 = { change = "Longer." } }
+details = { C1 = { sheet = "slope −1", tolerance = "Exact.", controls = [] } }
 
 [paper]
 says = "Either order will do."

@@ -32,22 +32,21 @@ pub struct ResNet {
 #[inline]
 pub fn scaling_exponents(networks: Vec<ResNet>, batches: &[Batch], epochs: usize) -> [f64; 3] {
     let (mut deltas, mut sums, mut maxima) = (Vec::new(), Vec::new(), Vec::new());
-    // 1: for each depth L of a geometric sequence:
+    // 6: for each depth L of a geometric sequence:
     for mut network in networks {
-        // 5: train δ, A and b to minimise the mean of (network(x) − y)²
+        // 7: train δ, A, b on (network(x) − y)²
         network.train(batches, epochs);
-        // 6: record |δ|, s = ‖Σ A[k]‖ and a = max ‖A[k]‖
         let (a, depth) = (&network.a, network.a.len() as f64);
         let sum = a[1..].iter().fold(a[0].clone(), |sum, a| sum + a);
         deltas.push((depth, network.delta.abs()));
         sums.push((depth, sum.norm_l2()));
         maxima.push((depth, a.iter().map(Mat::norm_l2).fold(0.0, f64::max)));
     }
-    // 7: α ← −slope of log |δ| against log L
+    // 8: fit |δ| ∝ L^−α
     let alpha = -log_log_slope(&deltas);
-    // 8: β(sum) ← 1 − slope of log s against log L
+    // 9: fit ‖Σ A[k]‖ ∝ L^(1 − β(sum))
     let beta_of_sum = 1.0 - log_log_slope(&sums);
-    // 9: β(max) ← −slope of log a against log L
+    // 10: fit max ‖A[k]‖ ∝ L^−β(max)
     let beta_of_max = -log_log_slope(&maxima);
     [alpha, beta_of_sum, beta_of_max]
 }
@@ -81,13 +80,14 @@ impl ResNet {
     /// Returns the hidden states of the rows x, from the input to the output.
     #[inline]
     pub fn forward(&self, x: &Mat<f64>) -> Vec<Mat<f64>> {
-        // 2: network(x): h ← x
+        // 2: h ← x
         let mut h = vec![x.clone()];
-        // 3: for k = 1, …, L: h ← h + |δ|·tanh(h A[k] + b[k])
+        // 3: for k = 1, …, L:
         for k in 0..self.a.len() {
+            // 4: h ← h + |δ|·tanh(h A[k] + b[k])
             h.push(&h[k] + self.delta.abs() * self.branch(k, &h[k]));
         }
-        // 4: return h
+        // 5: return h
         h
     }
 

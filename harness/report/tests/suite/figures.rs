@@ -148,17 +148,17 @@ fn equal_limits_give_both_axes_one_scale() {
         &manifest,
         [-3.0, 1.0, 3.0].map(|x| row("", 0, x, [x; 3])).into(),
     );
-    let distance = |anchor: &str, attribute: usize| {
+    let unit = |anchor: &str, attribute: usize, tick: u8| {
         let pixel = |label: &str| -> f64 {
             let end = svg.find(&format!("text-anchor=\"{anchor}\">{label}<"));
             let tag = svg[..end.expect("a tick")].rsplit("<text").next();
             let value = tag.and_then(|tag| tag.split('"').nth(attribute));
             value.expect("a position").parse().expect("a number")
         };
-        (pixel("4") - pixel("0")).abs()
+        (pixel(&tick.to_string()) - pixel("0")).abs() / f64::from(tick)
     };
     assert!(
-        (distance("middle", 1) - distance("end", 3)).abs() < 0.3,
+        (unit("middle", 1, 5) - unit("end", 3, 4)).abs() < 0.1,
         "{svg}"
     );
 }

@@ -80,6 +80,7 @@ impl ResNet {
     /// Returns the hidden states of the rows x, from the input to the output.
     #[inline]
     pub fn forward(&self, x: &Mat<f64>) -> Vec<Mat<f64>> {
+        // 1: network(x):
         // 2: h ← x
         let mut h = vec![x.clone()];
         // 3: for k = 1, …, L:

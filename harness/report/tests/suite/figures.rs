@@ -146,19 +146,19 @@ fn equal_limits_give_both_axes_one_scale() {
     figure.lines.clear();
     let svg = drawn(
         &manifest,
-        [-3.0, 1.0, 3.0].map(|x| row("", 0, x, [x; 3])).into(),
+        [-4.0, 0.0, 4.0].map(|x| row("", 0, x, [x; 3])).into(),
     );
-    let unit = |anchor: &str, attribute: usize, tick: u8| {
+    let distance = |anchor: &str, attribute: usize| {
         let pixel = |label: &str| -> f64 {
             let end = svg.find(&format!("text-anchor=\"{anchor}\">{label}<"));
             let tag = svg[..end.expect("a tick")].rsplit("<text").next();
             let value = tag.and_then(|tag| tag.split('"').nth(attribute));
             value.expect("a position").parse().expect("a number")
         };
-        (pixel(&tick.to_string()) - pixel("0")).abs() / f64::from(tick)
+        (pixel("4") - pixel("0")).abs()
     };
     assert!(
-        (unit("middle", 1, 5) - unit("end", 3, 4)).abs() < 0.1,
+        (distance("middle", 1) - distance("end", 3)).abs() < 0.3,
         "{svg}"
     );
 }

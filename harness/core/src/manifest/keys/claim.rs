@@ -20,8 +20,8 @@ const CONTROLS: Key = optional("controls", CONTROL_LIST, "The nearest settings w
 
 /// `[details.ID]`.
 pub(in crate::manifest) static DETAILS: Form = Form {
-    title: "[details.ID]",
-    description: "Keys of the claim `ID` that stand apart from it, to keep `paper.toml` short. \
+    title: "the details of a claim",
+    description: "A table `[details.ID]` holds keys of the claim `ID` apart from it, to keep `paper.toml` short. \
              A key cannot be both here and in the claim.",
     keys: &[SHEET, TOLERANCE, CONTROLS],
 };

@@ -29,7 +29,7 @@ use harness_scheduler::source::{Sources, Task, short_digest};
 use self::devices::Occupancy;
 use self::environment::Environment;
 use self::first::FirstRun;
-use super::failure::Failure;
+use super::failure::{Cause, Failure};
 use super::log::Patterns;
 use super::reading::Reading;
 use super::run_folder::{Call, OUTPUTS, RunFolder, Stop};
@@ -267,7 +267,7 @@ impl Script {
         if is_first && let Ok(reading) = &result {
             match self.obtain(&folder, &format!("{name}-again"), &call, callbacks) {
                 Ok(again) => context.scalar(Study::REPEATS, f64::from(reading.is_same(&again)))?,
-                Err(Failure::Crash(_)) if self.study.failures_diverge => {
+                Err(Failure::Crash(..)) if self.study.failures_diverge => {
                     context.scalar(Study::REPEATS, 0.0)?;
                 }
                 Err(failure) => result = Err(failure),
@@ -280,10 +280,10 @@ impl Script {
                 let reason = format!("not started, because {cause}");
                 return Ok(Outcome::Skipped { reason });
             }
-            Err(Failure::Crash(message)) if self.study.failures_diverge => {
-                self.as_diverged(&RunFolder(folder.join(name)), &call, &message)
+            Err(Failure::Crash(_, cause)) if self.study.failures_diverge => {
+                self.as_diverged(&RunFolder(folder.join(name)), &call, &cause)
             }
-            Err(Failure::Crash(message)) => {
+            Err(Failure::Crash(message, _)) => {
                 let remedy = "; to count that as a divergence, set `failures = \"diverged\"`\n";
                 return Err(CellError::Bug(message.replacen('\n', remedy, 1)));
             }
@@ -307,7 +307,7 @@ impl Script {
     }
 
     /// Returns what a crashed run had reported, followed by NaN.
-    fn as_diverged(&self, run: &RunFolder, call: &Call, message: &str) -> (Reading, Outcome) {
+    fn as_diverged(&self, run: &RunFolder, call: &Call, cause: &Cause) -> (Reading, Outcome) {
         let partial = run
             .record()
             .and_then(|record| self.read(run, &record, call).ok());
@@ -319,7 +319,7 @@ impl Script {
             .curves
             .iter_mut()
             .for_each(|curve| curve.push((step, f64::NAN)));
-        reading.notes.push(diagnosis::crash_note(message));
+        reading.notes.push(cause.note());
         (reading, Outcome::Diverged { step })
     }
 

@@ -5,7 +5,7 @@ use std::fs;
 use harness_core::manifest::Study;
 
 use super::{Script, launch};
-use crate::failure::Failure;
+use crate::failure::{Cause, Failure};
 use crate::log::tail;
 use crate::run_folder::{Call, RunFolder};
 
@@ -43,12 +43,13 @@ impl Script {
             let omitted = self.omitted_in(&error).filter(|_| lacks_file);
             omitted.map(|name| format!("`{name}` is left out of each run's copy, so list the files that the script needs in `sources`"))
         };
-        let failure = match hint {
-            Some(hint) => Failure::Broken(format!("{crash}; {hint}")),
-            None if MISTAKES.iter().any(|mistake| has(mistake)) => {
-                Failure::Broken(crash.to_owned())
-            }
-            None => Failure::Crash(crash.to_owned()),
+        let is_mistake = hint.is_some() || MISTAKES.iter().any(|mistake| has(mistake));
+        let ending = hint.map_or_else(|| crash.to_owned(), |hint| format!("{crash}; {hint}"));
+        let cause = Cause::new(&ending, &last_lines);
+        let failure = if is_mistake {
+            Failure::Broken(ending, cause)
+        } else {
+            Failure::Crash(ending, cause)
         };
         failure.with(&self.details(run, call, true))
     }
@@ -100,20 +101,4 @@ impl Script {
             run.log().display(),
         )
     }
-}
-
-/// Describes a crash that counts as a divergence. Its numbers are left out, so that runs share the note.
-pub(super) fn crash_note(message: &str) -> String {
-    let short = Study::short_failure(message).unwrap_or_default();
-    let cause = match short.split_once("; it printed: ") {
-        Some((_, error)) if error.contains("Error") => {
-            error.split(char::is_numeric).next().unwrap_or(error)
-        }
-        Some((problem, _)) => problem,
-        None => &short,
-    };
-    format!(
-        "Runs that failed count as diverged: `{}`.",
-        cause.trim().replace('`', "")
-    )
 }

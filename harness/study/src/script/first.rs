@@ -92,7 +92,9 @@ impl Script {
         }
         // A crash that every setting shares is no divergence.
         Err(match failure {
-            Failure::Crash(message) if self.state().halt.is_some() => Failure::Broken(message),
+            Failure::Crash(message, cause) if self.state().halt.is_some() => {
+                Failure::Broken(message, cause)
+            }
             failure => failure,
         })
     }
@@ -144,7 +146,7 @@ impl Script {
         }
         let mut others = other_runs(task);
         others.truncate(match failure {
-            Failure::Crash(_) if self.study.failures_diverge => usize::MAX,
+            Failure::Crash(..) if self.study.failures_diverge => usize::MAX,
             Failure::Unreadable(_) => 1,
             _ => 2,
         });

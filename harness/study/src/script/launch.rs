@@ -15,7 +15,7 @@ use super::leftovers::Attempt;
 use super::observer::{self, Observer};
 use super::shared::{SharedFiles, file_time};
 use super::{Callbacks, Script};
-use crate::failure::Failure;
+use crate::failure::{Cause, Failure};
 use crate::run_folder::{
     Call, POLL_INTERVAL, RunFolder, RunRecord, Stop, glob, is_outside, lock, unwritable,
 };
@@ -251,7 +251,12 @@ impl Script {
         stop: Stop<'_>,
     ) -> Result<Option<String>, Failure> {
         let given = command(run, call);
-        let fail = |error| Failure::Broken(cannot_start(&given, &self.listing.root, &error));
+        let fail = |error| {
+            Failure::Broken(
+                cannot_start(&given, &self.listing.root, &error),
+                Cause::default(),
+            )
+        };
         let log = File::create(run.log()).map_err(|error| unwritable(&error))?;
         let mut command = given.clone();
         observer.keep_in(&mut command);

@@ -6,7 +6,7 @@ use std::time::Duration;
 use harness_scheduler::source::budget;
 
 use super::{Callbacks, Script};
-use crate::failure::Failure;
+use crate::failure::{Cause, Failure};
 use crate::reading::{Reader, Reading};
 use crate::run_folder::{Call, RunFolder, RunRecord, lock};
 use crate::workspace::is_current;
@@ -95,8 +95,9 @@ impl Script {
     ) -> Result<Reading, Failure> {
         let launch = |alone| {
             self.launch(run, call, alone, callbacks)?;
-            run.record()
-                .ok_or_else(|| Failure::Broken("the run's record is gone".to_owned()))
+            run.record().ok_or_else(|| {
+                Failure::Broken("the run's record is gone".to_owned(), Cause::default())
+            })
         };
         let record = launch(false)?;
         let had_company = record.had_company;

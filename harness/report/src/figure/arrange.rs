@@ -53,9 +53,13 @@ impl Plot {
         };
         let mut panels: Vec<Panel> = points
             .into_iter()
-            .map(|(text, curves)| Panel {
-                title: panel_title(manifest, figure, text),
-                curves: curves.into_iter().map(curve).collect(),
+            .map(|(text, curves)| {
+                panel(
+                    manifest,
+                    figure,
+                    text,
+                    curves.into_iter().map(curve).collect(),
+                )
             })
             .collect();
         panels.sort_by_cached_key(|panel| natural_order(&panel.title));
@@ -130,11 +134,19 @@ fn label_or(label: &str, experiment: &ExperimentSpec, name: &str) -> String {
     if label.is_empty() { described } else { label }.to_owned()
 }
 
-/// Returns a title such as `data = iris`; empty without panels.
-fn panel_title(manifest: &Manifest, figure: &Figure, text: &str) -> String {
-    match (&figure.panels, decode_value(text)) {
-        (Some(axis), Ok(value)) => value_label(manifest, axis, &value),
-        _ => text.to_owned(),
+/// Returns a panel with a title such as `data = iris`, which is empty in a figure without panels.
+fn panel(manifest: &Manifest, figure: &Figure, text: &str, curves: Vec<Curve>) -> Panel {
+    let (title, value) = match (&figure.panels, decode_value(text)) {
+        (Some(axis), Ok(value)) => (
+            value_label(manifest, axis, &value),
+            value_text(manifest, axis, &value),
+        ),
+        _ => (text.to_owned(), text.to_owned()),
+    };
+    Panel {
+        title,
+        value,
+        curves,
     }
 }
 
@@ -157,12 +169,14 @@ pub(crate) fn axes_label(manifest: &Manifest, axes: &Axes) -> String {
 
 pub(crate) fn value_label(manifest: &Manifest, axis: &str, value: &Value) -> String {
     let name = display_name(manifest, axis);
-    match value {
-        Value::Text(word) => format!("{name} = {}", display_name(manifest, word)),
-        number => match manifest.units.get(axis) {
-            Some(unit) => format!("{name} = {number} {unit}"),
-            None => format!("{name} = {number}"),
-        },
+    format!("{name} = {}", value_text(manifest, axis, value))
+}
+
+fn value_text(manifest: &Manifest, axis: &str, value: &Value) -> String {
+    match (value, manifest.units.get(axis)) {
+        (Value::Text(word), _) => display_name(manifest, word),
+        (number, Some(unit)) => format!("{number} {unit}"),
+        (number, None) => number.to_string(),
     }
 }
 

@@ -79,6 +79,7 @@ mod tests {
         };
         let panel = Panel {
             title: String::new(),
+            value: String::new(),
             curves: vec![curve],
         };
         let plot = Plot {

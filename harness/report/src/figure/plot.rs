@@ -71,6 +71,9 @@ pub(crate) struct Series {
 pub(crate) struct Panel {
     /// Empty if there is one panel.
     pub(crate) title: String,
+    /// The title without the name of its axis; empty if the panel stands for no axis value.
+    #[serde(skip)]
+    pub(crate) value: String,
     pub(crate) curves: Vec<Curve>,
 }
 

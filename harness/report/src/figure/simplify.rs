@@ -94,9 +94,8 @@ pub(super) fn merge_equal_panels(panels: &mut Vec<Panel>) {
         };
         match kept.iter_mut().find(same) {
             Some(duplicate) => {
-                let title = &panel.title;
-                let value = title.split_once(" = ").map_or(&**title, |(_, value)| value);
-                duplicate.title.extend([", ", value]);
+                duplicate.title.extend([", ", &panel.value]);
+                duplicate.value.extend([", ", &panel.value]);
             }
             None => kept.push(panel),
         }

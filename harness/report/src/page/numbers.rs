@@ -125,6 +125,7 @@ fn replicates(
         }
         Panel {
             title: text::part_name(manifest, part, str::to_owned),
+            value: String::new(),
             curves,
         }
     };

@@ -121,8 +121,7 @@ impl Draft {
         let experiment = manifest.experiment(EXPERIMENT)?;
         let mut plot = Plot::new(manifest, experiment, &self.figure, &self.rows, &styles);
         for panel in &mut plot.panels {
-            let name = panel.title.split_once(" = ").map_or("", |(_, name)| name);
-            panel.title = name.to_owned();
+            panel.title.clone_from(&panel.value);
         }
         let styles = self::styles(shown);
         for (index, series) in plot.series.iter_mut().enumerate() {

@@ -60,6 +60,7 @@ impl LinePlot {
     pub fn panel(&mut self, title: &str) {
         self.plot.panels.push(Panel {
             title: title.to_owned(),
+            value: String::new(),
             curves: Vec::new(),
         });
     }

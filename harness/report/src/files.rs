@@ -212,11 +212,12 @@ pub fn write_atomically(path: &Path, bytes: &[u8]) -> Result<bool, ReportError> 
     let lock = lock(folder)?;
     if lock.is_some() {
         let file_name = path.file_name().and_then(OsStr::to_str).unwrap_or_default();
-        for name in file_names(folder)? {
-            if is_leftover(&name) && name.starts_with(&format!(".{file_name}.")) {
-                let path = folder.join(name);
-                fs::remove_file(&path).map_err(ReportError::io("remove", &path))?;
-            }
+        let prefix = format!(".{file_name}.");
+        for name in file_names_where(folder, |name| {
+            name.starts_with(&prefix) && is_leftover(name)
+        })? {
+            let path = folder.join(name);
+            fs::remove_file(&path).map_err(ReportError::io("remove", &path))?;
         }
     }
     replace_file(path, bytes)
@@ -296,6 +297,13 @@ fn is_leftover(name: &str) -> bool {
 
 /// Returns the sorted names of the files in a folder; none if it does not exist.
 pub(crate) fn file_names(folder: &Path) -> Result<Vec<String>, ReportError> {
+    file_names_where(folder, |_| true)
+}
+
+fn file_names_where(
+    folder: &Path,
+    is_wanted: impl Fn(&str) -> bool,
+) -> Result<Vec<String>, ReportError> {
     let entries = match fs::read_dir(folder) {
         Ok(entries) => entries,
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Vec::new()),
@@ -307,6 +315,7 @@ pub(crate) fn file_names(folder: &Path) -> Result<Vec<String>, ReportError> {
         // Links are not followed.
         if entry.file_type().is_ok_and(|kind| kind.is_file())
             && let Ok(name) = entry.file_name().into_string()
+            && is_wanted(&name)
         {
             names.push(name);
         }

@@ -20,6 +20,10 @@ const DENOMINATORS: &str = "√‖αβγδεημσ";
 
 /// Replaces the spaces around operators and before `%` with non-breaking ones, and keeps fractions together.
 pub(crate) fn unbreakable(text: &str) -> String {
+    // Most texts are single numbers in tables.
+    if !text.contains([' ', '/']) {
+        return text.to_owned();
+    }
     let mut text = text.replace(" %", "\u{a0}%");
     // Browsers break after a slash that is followed by a symbol, unless a word joiner is between them.
     if text.contains('/') {

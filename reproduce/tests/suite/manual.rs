@@ -1,4 +1,4 @@
-//! Runs every command that the README and the manual print, each page in an empty folder with an empty home.
+//! Runs every command that the README and the manual print, each page in an empty folder and without results.
 //!
 //! A command is a line of an `sh` block, a `$ ` line of another block, or a code span that calls the program.
 //! Runs are reduced to size smoke. A span that only names a command, or that has a placeholder, is checked with
@@ -186,11 +186,25 @@ fn write_inputs(folder: &Path, page: &str) {
     }
 }
 
+/// Removes what a page has left in a home, except for the unpacked release and its website, which take seconds to make.
+fn reset(home: &Path) {
+    let cache = home.join(".cache/reproduce");
+    let entries = [home, &cache].into_iter().flat_map(fs::read_dir).flatten();
+    for entry in entries.map(|entry| entry.expect("a readable entry")) {
+        let (path, name) = (entry.path(), entry.file_name());
+        if name == ".cache" || name == "site" || name.to_string_lossy().starts_with("release-") {
+            continue;
+        }
+        let removed = fs::remove_dir_all(&path).or_else(|_| fs::remove_file(&path));
+        removed.expect("own files");
+    }
+}
+
 /// Runs the commands of a page. Returns how many ran, and appends those that failed.
-fn run_page(path: &Path, failures: &mut String) -> usize {
+fn run_page(path: &Path, home: &Path, failures: &mut String) -> usize {
     let page = fs::read_to_string(path).expect("a page");
-    let home = tempdir().expect("a temporary folder");
-    let (tools, mut folder) = (home.path().join("tools"), home.path().join("work"));
+    reset(home);
+    let (tools, mut folder) = (home.join("tools"), home.join("work"));
     write_inputs(&folder, &page);
     fs::create_dir(&tools).expect("a new folder");
     script(&tools, "reproduce", SMALL);
@@ -221,7 +235,7 @@ fn run_page(path: &Path, failures: &mut String) -> usize {
                 ("REPRODUCE", env!("CARGO_BIN_EXE_reproduce")),
                 ("BROWSER", "true"),
             ])
-            .env("HOME", home.path())
+            .env("HOME", home)
             .env_remove("XDG_CACHE_HOME")
             .env_remove("CARGO")
             .output()
@@ -246,8 +260,11 @@ fn every_printed_command_runs() {
     // Its commands need a clone and a build; `repository.rs` checks those that call the program.
     let pages = pages.filter(|path| !path.ends_with("benchmarking.md"));
     let mut failures = String::new();
-    let in_readme = run_page(&repository().join("README.md"), &mut failures);
-    let in_docs: usize = pages.map(|page| run_page(&page, &mut failures)).sum();
+    let home = tempdir().expect("a temporary folder");
+    let mut run = |page: &Path| run_page(page, home.path(), &mut failures);
+    // The README comes first, so it meets an empty home.
+    let in_readme = run(&repository().join("README.md"));
+    let in_docs: usize = pages.map(|page| run(&page)).sum();
     assert!(failures.is_empty(), "{failures}");
     assert!(
         in_readme > 2 && in_docs > 30,

@@ -67,7 +67,7 @@ pub(crate) struct Folder(TempDir);
 impl Folder {
     pub(crate) fn new() -> Self {
         let folder = Self(tempdir().expect("a folder"));
-        fs::create_dir(folder.path()).expect("made");
+        fs::create_dir_all(folder.path()).expect("made");
         let client = repository().join("examples/python-paper/worker.py");
         fs::copy(client, folder.path().join("worker.py")).expect("a client");
         folder.write("paper.toml", MANIFEST);
@@ -76,7 +76,8 @@ impl Folder {
     }
 
     pub(crate) fn path(&self) -> PathBuf {
-        self.0.path().join("halving")
+        // A study's runs get links to the neighbours two levels up, which must not be other programs' temporary files.
+        self.0.path().join("work/halving")
     }
 
     pub(crate) fn write(&self, name: &str, text: &str) {
@@ -87,6 +88,8 @@ impl Folder {
     pub(crate) fn command(&self, arguments: &[&str]) -> Command {
         let mut command = Command::new(env!("CARGO_BIN_EXE_reproduce"));
         command.current_dir(self.path()).args(arguments);
+        // All tests share one unpacked release, outside the user's own cache.
+        command.env("XDG_CACHE_HOME", env!("CARGO_TARGET_TMPDIR"));
         command
     }
 

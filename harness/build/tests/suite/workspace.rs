@@ -19,7 +19,8 @@ impl Workspace {
         let number = NUMBER.fetch_add(1, Ordering::Relaxed);
         let name = format!("harness-build-{}-{number}", std::process::id());
         let path = std::env::temp_dir().join(name);
-        fs::create_dir_all(&path).expect("a temporary folder");
+        // Cargo caches its queries of the compiler if this folder exists.
+        fs::create_dir_all(path.join("target")).expect("a temporary folder");
         Self(path)
     }
 

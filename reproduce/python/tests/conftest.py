@@ -1,15 +1,22 @@
-"""Every test runs the installed package in an empty folder. The tests of one pytest-xdist worker share a cache."""
+"""Every test runs the installed package in an empty folder. All tests share one cache."""
 
 from __future__ import annotations
 
 import importlib
 import os
+import shlex
 import shutil
+import socket
+import subprocess
 import sys
+import tempfile
+from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
 import pytest
+
+CAN_FORK = sys.platform == "linux" and hasattr(socket, "send_fds")
 
 
 def pytest_sessionfinish(session: pytest.Session) -> None:
@@ -21,11 +28,37 @@ def pytest_sessionfinish(session: pytest.Session) -> None:
         session.exitstatus = pytest.ExitCode.TESTS_FAILED
 
 
+def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
+    """Starts with the slow tests, which need PyTorch, so that all workers end at the same time."""
+    items.sort(key=lambda item: "torch" not in item.fixturenames)
+
+
+@pytest.fixture(scope="session")
+def shared_cache(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Path:
+    """Returns a cache for all pytest-xdist workers, whose temporary folders have a common parent."""
+    own = tmp_path_factory.getbasetemp()
+    return (own.parent if hasattr(request.config, "workerinput") else own) / "cache"
+
+
 @pytest.fixture(autouse=True)
-def empty_folder(tmp_path: Path, tmp_path_factory: pytest.TempPathFactory, monkeypatch: pytest.MonkeyPatch) -> None:
+def empty_folder(tmp_path: Path, shared_cache: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
-    monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path_factory.getbasetemp() / "cache"))
+    monkeypatch.setenv("XDG_CACHE_HOME", str(shared_cache))
     monkeypatch.delenv("CARGO", raising=False)
+
+
+@pytest.fixture
+def gloo(torch: Any, monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
+    """Prepares the processes that a test starts for communication over the loopback interface."""
+    if sys.platform != "linux":
+        pytest.skip("the ranks are forked, and the loopback interface is named `lo`")
+    monkeypatch.setenv("GLOO_SOCKET_IFNAME", "lo")
+    monkeypatch.setenv("OMP_NUM_THREADS", "1")
+    # Gloo's network thread spins while the thread that it has preempted holds a lock. Batch threads do not preempt.
+    policy, parameters = os.sched_getscheduler(0), os.sched_getparam(0)
+    os.sched_setscheduler(0, os.SCHED_BATCH if policy == os.SCHED_OTHER else policy, parameters)
+    yield
+    os.sched_setscheduler(0, policy, parameters)
 
 
 @pytest.fixture
@@ -41,6 +74,35 @@ def project(tmp_path: Path) -> Path:
 def torch() -> Any:
     """Returns PyTorch. Without it a test is skipped, or fails if `REQUIRE_TORCH` is set."""
     return importlib.import_module("torch") if os.environ.get("REQUIRE_TORCH") else pytest.importorskip("torch")
+
+
+@pytest.fixture(scope="session")
+def forked_python(torch: Any) -> Iterator[str]:
+    """Returns an interpreter for `-c` that starts with PyTorch imported."""
+    if not CAN_FORK:
+        pytest.skip("the fork server needs Linux and Python 3.9")
+    script = str(Path(__file__).with_name("fork_server.py"))
+    # The program sets these for its interpreters, and a fork cannot change them.
+    environment = {**os.environ, "PYTHONHASHSEED": "0", "PYTHONUTF8": "1"}
+    environment.update({f"{library}_NUM_THREADS": "1" for library in ("OMP", "OPENBLAS", "MKL")})
+    # The path of a socket must be short.
+    with tempfile.TemporaryDirectory() as folder, socket.socket(socket.AF_UNIX) as listener:
+        address, interpreter = os.path.join(folder, "socket"), Path(folder, "python")
+        listener.bind(address)
+        listener.listen()
+        interpreter.write_text(f'#!/bin/sh\nexec {shlex.join([sys.executable, "-I", "-S", script, address])} "$@"\n')
+        interpreter.chmod(0o700)
+        with subprocess.Popen([sys.executable, script], stdin=listener, env=environment, cwd=folder) as server:
+            listener.close()  # If the server dies, clients must fail and not wait.
+            yield str(interpreter)
+            server.kill()
+
+
+@pytest.fixture
+def fast_start(torch: Any, request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Makes races use `forked_python`, unless `FRESH_PYTHON` is set. Not for tests of imports or of processes."""
+    if CAN_FORK and not os.environ.get("FRESH_PYTHON"):
+        monkeypatch.setattr(sys, "executable", request.getfixturevalue("forked_python"))
 
 
 @pytest.fixture(scope="session")

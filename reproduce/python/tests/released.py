@@ -1,5 +1,6 @@
 """Checks on the working folders and caches of earlier releases, which are in `reproduce/tests/released`."""
 
+import functools
 import json
 import os
 import re
@@ -12,8 +13,20 @@ RELEASED = Path(__file__).parents[2] / "tests/released"
 PROGRAM = os.environ.get("REPRODUCE_PROGRAM", "reproduce")
 
 
+@functools.lru_cache(maxsize=None)
+def unpacked_release():
+    """Returns the folder in the tests' shared cache into which the program unpacks its reports and datasets."""
+    succeed("list")
+    (release,) = Path(os.environ["XDG_CACHE_HOME"], "reproduce").glob("release-*")
+    return release
+
+
 def enter_copy(revision, tmp_path, monkeypatch):
     folder = shutil.copytree(RELEASED / revision, tmp_path / "disk")
+    # Unpacking takes longer than most of these tests. `released.rs` tests it in an old cache.
+    cache = folder / "cache/reproduce"
+    cache.mkdir(parents=True, exist_ok=True)
+    (cache / unpacked_release().name).symlink_to(unpacked_release())
     monkeypatch.chdir(folder / "work")
     monkeypatch.setenv("XDG_CACHE_HOME", str(folder / "cache"))
     monkeypatch.setenv("BROWSER", "true")

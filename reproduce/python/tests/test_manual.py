@@ -35,7 +35,7 @@ def test_the_guide_to_the_package() -> None:
     assert Path("curves.png").is_file() and Path("latex/main.tex").is_file()
 
 
-def test_the_guide_to_pytorch(torch: Any) -> None:
+def test_the_guide_to_pytorch(torch: Any, fast_start: None) -> None:
     pytest.importorskip("pytorch_optimizer")
     variables = run_examples("pytorch.md")
     assert "NAdam" in variables["result"].leaderboard["method"]

@@ -47,7 +47,7 @@ def losses(result: reproduce.Race) -> dict[str, float]:
     return dict(result.leaderboard.select("method", "loss").rows())
 
 
-def test_classes_race_and_adamw_ties_with_its_baseline(torch: Any) -> None:
+def test_classes_race_and_adamw_ties_with_its_baseline(torch: Any, fast_start: None) -> None:
     class Mine(torch.optim.AdamW):  # type: ignore[misc]
         def __init__(self, params: Any, **keywords: Any) -> None:
             super().__init__(params, **{**keywords, "betas": (keywords.get("betas", [0.9])[0], 0.99)})
@@ -58,7 +58,7 @@ def test_classes_race_and_adamw_ties_with_its_baseline(torch: Any) -> None:
     assert found["Plain"] < 4.4
 
 
-def test_all_kinds_of_entry_train_a_model_on_the_same_batches(torch: Any) -> None:
+def test_all_kinds_of_entry_train_a_model_on_the_same_batches(torch: Any, fast_start: None) -> None:
     adam = functools.partial(torch.optim.AdamW, betas=(0.9, 0.99))
     entries = [write("factory.py", FACTORY), write("descent.py", DESCENT), torch.optim.Adagrad, {"fixed": adam}]
     result = reproduce.race("networks", *entries, problem=write("model.py", MODEL), **SMALL)
@@ -100,12 +100,14 @@ def test_a_workload_in_memory_gives_the_same_losses_in_any_order(torch: Any) -> 
     ],
     ids=["entry", "loss", "steps", "edit", "race"],
 )
-def test_a_mistake_is_blamed_on_its_file(torch: Any, race: str, model: str, entry: str, message: str) -> None:
+def test_a_mistake_is_blamed_on_its_file(
+    torch: Any, fast_start: None, race: str, model: str, entry: str, message: str
+) -> None:
     with pytest.raises(reproduce.InputError, match=re.escape(message)):
         reproduce.race(race, write("entry.py", entry), problem=write("model.py", model), **SMALL)
 
 
-def test_the_examples_run(torch: Any) -> None:
+def test_the_examples_run(torch: Any, fast_start: None) -> None:
     quickly: dict[str, Any] = {"set": {"trials": 1, "budget": 4}, **SMALL}
     assert reproduce.race("optimisers", EXAMPLES / "adamw.py", **quickly).leaderboard["is_entry"].any()
     assert reproduce.race("networks", problem=EXAMPLES / "model.py", **quickly).leaderboard.height == 7

@@ -9,7 +9,7 @@ import sys
 from pathlib import Path
 
 import pytest
-from test_race_command import RACE, new, race, refusal, scores, write
+from test_race_command import PROGRAM, new, race, race_command, refusal, scores, write
 
 ONE_CELL = ["--set=problem=logistic", "--set=budget=40", "--set=trials=1"]
 
@@ -39,7 +39,7 @@ def least_squares(setup: str = "TARGET = np.ones(3)", in_gradient: str = "1", in
 
 
 def errors_of(*arguments: str) -> str:
-    return subprocess.run([*RACE, *arguments], capture_output=True, text=True, check=True).stderr
+    return subprocess.run([*race_command(), *arguments], capture_output=True, text=True, check=True).stderr
 
 
 @pytest.mark.parametrize(
@@ -266,6 +266,6 @@ def test_numpy_adamw_ties_with_the_baseline_and_an_entry_of_optimisers_runs_unch
 
 
 def test_a_first_race_on_networks_runs_only_the_entry() -> None:
-    plan = [RACE[0], "race", new("mine", "networks"), "--plan", "--json", "--store=empty", f"--python={sys.executable}"]
+    plan = [PROGRAM, "race", new("mine", "networks"), "--plan", "--json", "--store=empty", f"--python={sys.executable}"]
     cells = json.loads(subprocess.run(plan, capture_output=True, check=True).stdout)["cells"]
     assert ["method=mine+" in cell["cell"] for cell in cells if not cell["stored"]] == [True] * 6

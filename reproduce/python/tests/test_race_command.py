@@ -19,7 +19,6 @@ import pytest
 ROOT = Path(__file__).parents[3]
 PROGRAM = os.environ.get("REPRODUCE_PROGRAM", "reproduce")
 RUST_ENTRIES = Path(os.environ.get("RUST_ENTRIES", ROOT / "target/release"))
-RACE = [PROGRAM, "race", "--size=smoke", f"--python={sys.executable}"]
 HEADER = 'import numpy as np\nRACE = "optimisers"\n'
 
 
@@ -33,8 +32,12 @@ def new(name: str, race: str) -> str:
     return f"{name}.py"
 
 
+def race_command() -> list[str]:
+    return [PROGRAM, "race", "--size=smoke", f"--python={sys.executable}"]
+
+
 def race(*arguments: str) -> Any:
-    done = subprocess.run([*RACE, "--json", *arguments], capture_output=True, text=True, check=False)
+    done = subprocess.run([*race_command(), "--json", *arguments], capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stderr
     return json.loads(done.stdout)
 
@@ -44,7 +47,7 @@ def scores(*arguments: str) -> dict[str, float]:
 
 
 def refusal(*arguments: str) -> str:
-    done = subprocess.run([*RACE, "--quiet", *arguments], capture_output=True, text=True, check=False)
+    done = subprocess.run([*race_command(), "--quiet", *arguments], capture_output=True, text=True, check=False)
     assert done.returncode == 2, done.stderr
     return done.stderr
 
@@ -211,7 +214,8 @@ def test_editing_an_imported_module_or_a_data_file_reruns_only_the_entry() -> No
     for name, text in [("settings.py", "FACTOR = 2"), ("step.txt", "0.002")]:
         write(name, text, "")
         assert (
-            " 8 to run" in subprocess.run([*RACE, "--plan", "mine.py"], capture_output=True, check=True).stdout.decode()
+            " 8 to run"
+            in subprocess.run([*race_command(), "--plan", "mine.py"], capture_output=True, check=True).stdout.decode()
         )
         seen.append(scores("mine.py")["mine"])
     assert 0 < seen[0] < seen[1] < seen[2]
@@ -254,7 +258,9 @@ def test_a_signal_leaves_no_process_and_the_race_resumes(number: int) -> None:
                 time.sleep(1000)
             return problem.start
     """
-    process = subprocess.Popen([*RACE, "--jobs=1", write("slow.py", source)], stderr=subprocess.PIPE, text=True)
+    process = subprocess.Popen(
+        [*race_command(), "--jobs=1", write("slow.py", source)], stderr=subprocess.PIPE, text=True
+    )
     log = Path("runs")
     while not log.exists() or len(log.read_text().splitlines()) < 5:
         assert process.poll() is None

@@ -9,12 +9,15 @@ import pytest
 from released import assert_has_keys, assert_latex_keeps_its_names, assert_stored_runs_work, enter_copy, succeed
 
 RUNS = ["layerwise", "torch", "workload", "py-problem", "py-data", "py-workload"]
-SMOKE = f"--size smoke --python {sys.executable}"
 
 
 @pytest.fixture(autouse=True)
 def disk(empty_folder, tmp_path, monkeypatch):
     return enter_copy("8a7bd516", tmp_path, monkeypatch)
+
+
+def smoke():
+    return f"--size smoke --python {sys.executable}"
 
 
 def assert_keeps_json(stored, line, code=0):
@@ -33,15 +36,15 @@ def test_the_latex_export_keeps_its_files_labels_and_styles():
 
 
 def test_a_numpy_entry_that_reads_layers_still_runs():
-    assert_keeps_json("race-networks", f"race layerwise.py {SMOKE}")
+    assert_keeps_json("race-networks", f"race layerwise.py {smoke()}")
 
 
-def test_an_optimiser_class_and_a_function_with_a_scheduler_still_run(torch):
-    assert_keeps_json("race-torch", f"race networks signum.py:Signum cosine.py --name torch {SMOKE}")
+def test_an_optimiser_class_and_a_function_with_a_scheduler_still_run(torch, fast_start):
+    assert_keeps_json("race-torch", f"race networks signum.py:Signum cosine.py --name torch {smoke()}")
 
 
-def test_a_workload_still_runs(torch):
-    assert_keeps_json("race-workload", f"race layerwise.py --problem model.py --name workload --set trials=1 {SMOKE}")
+def test_a_workload_still_runs(torch, fast_start):
+    assert_keeps_json("race-workload", f"race layerwise.py --problem model.py --name workload --set trials=1 {smoke()}")
 
 
 def test_a_script_that_uses_every_new_name_still_runs():
@@ -53,7 +56,7 @@ def test_a_script_that_uses_every_new_name_still_runs():
 def test_the_pickled_entry_and_problem_still_run():
     (entry,) = Path(".reproduce-entries").glob("*/plain.py")
     (problem,) = Path(".reproduce-entries").glob("*/squares.py")
-    result = json.loads(succeed(f"race {entry} --problem {problem} {SMOKE} --json"))
+    result = json.loads(succeed(f"race {entry} --problem {problem} {smoke()} --json"))
     assert "plain" in [row["method"] for row in result["leaderboard"]]
 
 

@@ -1,11 +1,11 @@
-"""Users' PyTorch models in the real program. Each command imports PyTorch twice, so a test checks several things."""
+"""Users' PyTorch models in the real program. Each command takes seconds, so a test checks several things."""
 
 import json
 import subprocess
 from pathlib import Path
 
 import pytest
-from test_race_command import PROGRAM, RACE, race, write
+from test_race_command import PROGRAM, race, race_command, write
 
 import reproduce
 
@@ -24,7 +24,7 @@ def problem(after="", before=""):
     return ["networks", "--jobs=1", "--problem", write("model.py", after, before + MODEL)]
 
 
-def test_fine_tuning_answers_with_the_metric_the_recipe_seconds_and_code(torch, capsys):
+def test_fine_tuning_answers_with_the_metric_the_recipe_seconds_and_code(torch, fast_start, capsys):
     def accuracy(model, batch):
         return (model(batch).argmax(1) == batch.argmax(1)).float().mean()
 
@@ -53,7 +53,7 @@ def test_fine_tuning_answers_with_the_metric_the_recipe_seconds_and_code(torch, 
     assert "on workload" in page and "Validation accuracy" in page and "transformer" not in page
 
 
-def test_identical_replicates_decide_nothing_and_a_fixed_cycle_only_loses_the_speedups(torch):
+def test_identical_replicates_decide_nothing_and_a_fixed_cycle_only_loses_the_speedups(torch, fast_start):
     source = """
         def model(build=model):
             torch.manual_seed(0)
@@ -69,7 +69,7 @@ def test_identical_replicates_decide_nothing_and_a_fixed_cycle_only_loses_the_sp
     assert {claim["verdict"] for claim in claims} == {"inconclusive"}
 
 
-def test_a_negative_loss_ranks_the_methods_and_a_failing_baseline_is_left_out(torch):
+def test_a_negative_loss_ranks_the_methods_and_a_failing_baseline_is_left_out(torch, fast_start):
     source = """
         def loss(model, batch, squares=loss):
             return squares(model, batch) - 0.3
@@ -82,7 +82,9 @@ def test_a_negative_loss_ranks_the_methods_and_a_failing_baseline_is_left_out(to
     assert result["warnings"][0].startswith("The baseline soap cannot train this model")
 
 
-def test_finished_trials_survive_a_crash_until_the_cache_is_cleaned(torch):
+def test_finished_trials_survive_a_crash_until_the_cache_is_cleaned(torch, fast_start, monkeypatch):
+    # `clean` also removes the unpacked release, which other tests are using.
+    monkeypatch.setenv("XDG_CACHE_HOME", str(Path("cache").absolute()))
     source = """
         import os
         def model(build=model):
@@ -91,7 +93,7 @@ def test_finished_trials_survive_a_crash_until_the_cache_is_cleaned(torch):
                     os._exit(1)
             return build()
     """
-    command = [*RACE, *problem(source), "--set=method=adamw", "--store=store"]
+    command = [*race_command(), *problem(source), "--set=method=adamw", "--store=store"]
     first, second = (subprocess.run(command, capture_output=True, text=True, check=False) for _ in range(2))
     # Two inspections and one probe precede the trials.
     assert (first.returncode, second.returncode) == (2, 0)
@@ -100,7 +102,7 @@ def test_finished_trials_survive_a_crash_until_the_cache_is_cleaned(torch):
     assert not Path("store/trials").exists()
 
 
-def test_a_time_budget_leaves_out_the_speedups_and_the_slowest_baseline(torch):
+def test_a_time_budget_leaves_out_the_speedups_and_the_slowest_baseline(torch, fast_start):
     source = """
         import time
         steps = 1000

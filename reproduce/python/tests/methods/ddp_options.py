@@ -1,6 +1,7 @@
 """Checks of the hook under combinations of DDP's options, against the recursion in one process."""
 
 import contextlib
+import functools
 import itertools
 
 import torch
@@ -28,6 +29,7 @@ USAGE = {
 }
 
 
+@functools.lru_cache(maxsize=None)
 def gradient(index, step, rank):
     """Returns small integers, whose sums and means over 1, 2 or 4 ranks are exact in every dtype."""
     generator = torch.Generator().manual_seed(100 * step + 10 * rank + index)

@@ -1,6 +1,5 @@
 """The Python examples of the core pages and of the manual run as printed. The Rust ones are documentation tests."""
 
-import os
 import re
 import socket
 import subprocess
@@ -65,8 +64,7 @@ def test_scaling_with_depth():
     assert run(manual("depth_scaling"))["fit"].regime == "linear ODE"
 
 
-@pytest.mark.skipif(sys.platform != "linux", reason="the loopback interface has another name")
-def test_sparsified_sgd_under_torchrun(torch):
+def test_sparsified_sgd_under_torchrun(torch, gloo):
     *training, shutdown = example("sparsified-sgd").splitlines()
     checks = "assert loss < 0.05 and state.bytes_sent == 500 * 10 * 8"
     checkpoints = manual("parts.items()", "docs/top-k-hook.md")
@@ -75,7 +73,7 @@ def test_sparsified_sgd_under_torchrun(torch):
         port = server.getsockname()[1]
     options = ["--nproc-per-node=2", "--master-addr=127.0.0.1", f"--master-port={port}"]
     command = [sys.executable, "-m", "torch.distributed.run", *options, "train.py"]
-    subprocess.run(command, env={**os.environ, "GLOO_SOCKET_IFNAME": "lo"}, check=True, timeout=600)
+    subprocess.run(command, check=True, timeout=600)
     first, second = (torch.load(f"rank-{rank}.pt", weights_only=True) for rank in range(2))
     assert torch.equal(first["model"]["module.weight"], second["model"]["module.weight"])
     assert not torch.equal(first["hook"]["residual"], second["hook"]["residual"])

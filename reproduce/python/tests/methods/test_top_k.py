@@ -47,19 +47,16 @@ def test_the_density_is_a_fraction(torch, density):
         methods.TopKState(density)
 
 
-@pytest.mark.skipif(sys.platform != "linux", reason="the ranks are forked")
-def test_the_hook_on_two_and_four_processes(torch):
-    environment = {**os.environ, "GLOO_SOCKET_IFNAME": "lo", "OMP_NUM_THREADS": "1"}
-    subprocess.run([sys.executable, CASES], env=environment, check=True, timeout=900)
+def test_the_hook_on_two_and_four_processes(gloo):
+    subprocess.run([sys.executable, CASES], check=True, timeout=900)
     passed = [json.loads(path.read_text()) for path in Path().glob("passed-*.json")]
     count = sum(path.read_text().count("\ndef check_") for path in [CASES, CASES.with_name("ddp_options.py")])
     assert [len(names) for names in passed] == [count] * (2 + 4)
 
 
-@pytest.mark.skipif(sys.platform != "linux", reason="the ranks are forked")
-def test_the_recipes_for_lightning_accelerate_and_the_trainer(torch):
+def test_the_recipes_for_lightning_accelerate_and_the_trainer(gloo):
     if not all(map(importlib.util.find_spec, ["accelerate", "lightning", "transformers"])):
         pytest.skip("the packages of requirements-pytorch.txt are missing")
-    environment = {**os.environ, "GLOO_SOCKET_IFNAME": "lo", "OMP_NUM_THREADS": "1", "HF_HUB_OFFLINE": "1"}
+    environment = {**os.environ, "HF_HUB_OFFLINE": "1"}
     subprocess.run([sys.executable, CASES.with_name("ddp_recipes.py")], env=environment, check=True, timeout=900)
     assert len(list(Path().glob("passed-*"))) == 2

@@ -117,6 +117,20 @@ def test_generators_without_a_seed_are_seeded() -> None:
     assert scores(*arguments, "--store=first") == scores(*arguments, "--store=second")
 
 
+def test_temporary_names_are_not_seeded() -> None:
+    source = """
+        import tempfile
+        def method(problem):
+            with tempfile.TemporaryDirectory() as folder, open("names", "a") as names:
+                print(folder, file=names)
+            return problem.start
+    """
+    for store in ("first", "second"):
+        race(write("names.py", source), *ONE_CELL, f"--store={store}")
+    names = Path("names").read_text().splitlines()
+    assert len(set(names)) == len(names) >= 2
+
+
 def test_a_problem_that_differs_between_imports_is_refused() -> None:
     assert "fit.py: the problem differs between two imports" in refusal(
         *least_squares("import os; TARGET = os.getpid()")

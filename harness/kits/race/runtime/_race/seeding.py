@@ -7,6 +7,7 @@ import functools
 import importlib.machinery
 import random
 import sys
+import tempfile
 from collections.abc import Iterator
 from typing import Any
 
@@ -54,6 +55,8 @@ def replace_entropy() -> None:
 
     random.Random.seed = seed_from_entropy  # type: ignore[method-assign]
     vars(np.random.bit_generator)["randbits"] = entropy
+    # Names of temporary files and semaphores must not repeat, because those of a killed run are never removed.
+    vars(tempfile)["_Random"] = random.SystemRandom
 
 
 def seed_globals(seed: int) -> None:

@@ -18,6 +18,7 @@ mod session;
 
 use std::collections::BTreeMap;
 use std::path::Path;
+use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError, Weak};
 use std::time::Duration;
 
@@ -93,6 +94,8 @@ pub struct Entry {
     idle: Mutex<Vec<Process>>,
     /// The first failure. Later cells fail with it at once, so a hang costs only one timeout.
     failure: OnceLock<String>,
+    /// Whether a later import has declared something else than the first.
+    has_changed: AtomicBool,
     numerical_error: OnceLock<String>,
     cpu_time: Mutex<Duration>,
     probe: Mutex<Weak<Probe>>,
@@ -163,6 +166,7 @@ impl Entry {
             traits,
             idle: Mutex::new(idle),
             failure: OnceLock::new(),
+            has_changed: AtomicBool::new(false),
             numerical_error: OnceLock::new(),
             cpu_time: Mutex::default(),
             probe: Mutex::default(),

@@ -1,6 +1,7 @@
 //! The race's side of one run of an entry.
 
 use std::io;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use harness_cell::CellError;
@@ -152,7 +153,7 @@ impl Entry {
 
     /// Returns whether the entry failed because a second import read other files than the first.
     pub fn has_changed(&self) -> bool {
-        self.failure().is_some_and(|text| text.ends_with(CHANGED))
+        self.has_changed.load(Ordering::Relaxed)
     }
 
     fn record_failure(&self, error: CellError) -> CellError {
@@ -167,6 +168,7 @@ impl Entry {
         if declaration == self.declaration {
             Ok(process)
         } else {
+            self.has_changed.store(true, Ordering::Relaxed);
             Err(self.refuse(CHANGED))
         }
     }

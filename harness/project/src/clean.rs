@@ -1,5 +1,6 @@
 //! Deletes cached results.
 
+use std::cell::OnceCell;
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -46,13 +47,7 @@ impl Project {
         let installed = self.installed.as_ref();
         let before = installed.map(|installed| (installed, installed.size()));
         let store = if stale {
-            let needed = needed_cells(self, &directory)?;
-            Store::clean_stale_except(
-                &directory,
-                |key| needed.keys.contains(key),
-                &needed.unfinished,
-                Some(&|cell: &Identity| needed.is_unknown(cell) || needed.predates_axes(cell)),
-            )?
+            clean_stale(self, &directory)?
         } else {
             Store::clean(&directory)?
         };
@@ -86,6 +81,37 @@ impl Project {
             }),
         })
     }
+}
+
+/// Removes the results and snapshots that no paper or recorded variant needs.
+fn clean_stale(project: &Project, store: &Path) -> Result<Cleaned> {
+    // Cleaning must not copy shipped results into the store.
+    let engine = project
+        .engine(store, project.datasets())?
+        .with_recorded(Vec::new());
+    let stored = engine.store().papers_by_key();
+    let with_results: BTreeSet<&str> = stored.values().map(String::as_str).collect();
+    // Planning every paper takes seconds, so those without results wait until a key may be theirs: that of a snapshot,
+    // or of a result that another process has just written.
+    let (first, later): (Vec<&str>, Vec<&str>) = project
+        .papers()
+        .iter()
+        .map(|paper| paper.slug)
+        .partition(|slug| with_results.contains(slug));
+    let needed = needed_cells(project, &engine, store, &first)?;
+    let later_keys = OnceCell::new();
+    let is_needed_later = |key: &Key| {
+        let keys = later_keys.get_or_init(|| own_keys(project, &engine, &later));
+        keys.as_ref().map_or(true, |keys| keys.contains(key))
+    };
+    let cleaned = Store::clean_stale_except(
+        store,
+        |key| needed.keys.contains(key) || !stored.contains_key(key) && is_needed_later(key),
+        &needed.unfinished,
+        Some(&|cell: &Identity| needed.is_unknown(cell) || needed.predates_axes(cell)),
+    )?;
+    later_keys.into_inner().transpose()?;
+    Ok(cleaned)
 }
 
 /// Removes the copies of user data that no recorded variant reads.
@@ -155,13 +181,13 @@ impl NeededCells {
     }
 }
 
-/// Plans every paper at every size, and every recorded variant.
-fn needed_cells(project: &Project, store: &Path) -> Result<NeededCells> {
-    let papers = project.load(&[])?;
-    // Cleaning must not copy shipped results into the store.
-    let engine = project
-        .engine(store, project.datasets())?
-        .with_recorded(Vec::new());
+/// Returns the keys of some papers' own cells at every size.
+fn own_keys(project: &Project, engine: &Engine, slugs: &[&str]) -> Result<BTreeSet<Key>> {
+    if slugs.is_empty() {
+        return Ok(BTreeSet::new());
+    }
+    let slugs: Vec<String> = slugs.iter().map(|slug| (*slug).to_owned()).collect();
+    let papers = project.load(&slugs)?;
     let work = papers.iter().flat_map(|loaded| {
         Size::ALL.map(|size| {
             let mut work = Work::whole(&loaded.paper, &loaded.manifest, size, ROOT_SEED);
@@ -170,18 +196,22 @@ fn needed_cells(project: &Project, store: &Path) -> Result<NeededCells> {
             work
         })
     });
+    let plan = engine.plan(work)?;
+    Ok(plan.jobs().iter().map(|job| job.key).collect())
+}
+
+/// Plans some papers at every size, and every recorded variant.
+fn needed_cells(
+    project: &Project,
+    engine: &Engine,
+    store: &Path,
+    slugs: &[&str],
+) -> Result<NeededCells> {
+    let papers = project.papers().iter();
     let mut needed = NeededCells {
-        keys: engine
-            .plan(work)?
-            .jobs()
-            .iter()
-            .map(|job| job.key)
-            .collect(),
+        keys: own_keys(project, engine, slugs)?,
         unfinished: BTreeSet::new(),
-        papers: papers
-            .iter()
-            .map(|loaded| loaded.paper.slug.to_owned())
-            .collect(),
+        papers: papers.map(|paper| paper.slug.to_owned()).collect(),
         unplanned: Vec::new(),
     };
     for record in variant::recorded(store)? {
@@ -191,7 +221,7 @@ fn needed_cells(project: &Project, store: &Path) -> Result<NeededCells> {
         // Both its cells and their keys depend on its files, which may be in another folder.
         if !record.has_same_files() {
             needed.unplanned.push(record);
-        } else if let Err(error) = keep_variant(&mut needed, project, &engine, &record.request) {
+        } else if let Err(error) = keep_variant(&mut needed, project, engine, &record.request) {
             project.warn(&format!(
                 "{}: cannot plan this variant, so all results that it may need are kept; delete the \
                  file to discard them\n{}",

@@ -1,5 +1,6 @@
 //! The library used without the command line.
 
+mod cleaning;
 mod native;
 mod scaffold;
 mod staleness;

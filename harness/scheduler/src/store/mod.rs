@@ -11,6 +11,7 @@ mod record;
 mod scan;
 mod writer;
 
+use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{self, Read, Seek, SeekFrom};
 use std::path::{Path, PathBuf};
@@ -210,6 +211,13 @@ impl Store {
 
     pub(crate) fn index(&self) -> RwLockReadGuard<'_, Index> {
         self.index.read().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Returns the paper of every readable result, by its key.
+    pub fn papers_by_key(&self) -> BTreeMap<Key, String> {
+        let mut papers = BTreeMap::new();
+        self.visit(|key, _, stored| drop(papers.insert(key, stored.identity.paper)));
+        papers
     }
 
     /// Visits every result in on-disk order. Skips records corrupted since the store was opened,

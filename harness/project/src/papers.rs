@@ -148,15 +148,15 @@ fn external_manifest(folder: &Path) -> Option<(String, Worker)> {
 
 /// Rules out most manifests without parsing: in prose, the word follows another word.
 fn may_name_worker(text: &str) -> bool {
-    let may_be_key = |(start, _)| {
-        let before: &str = &text[..start];
-        !before
+    let may_be_key = |start: usize| {
+        !text[..start]
             .trim_end_matches([' ', '\t'])
             .ends_with(char::is_alphanumeric)
     };
-    // `contains` is vectorised, and `match_indices` is not.
-    text.contains("worker") && text.match_indices("worker").any(may_be_key)
-        || text.contains("study")
+    // Every command searches every manifest, and the searches of `str` would be compiled here without optimisation.
+    let starts = |word| memchr::memmem::find_iter(text.as_bytes(), word);
+    starts("worker").any(may_be_key)
+        || starts("study").next().is_some()
             && text.lines().any(|line| {
                 line.trim_start_matches([' ', '\t', '['])
                     .starts_with("study")

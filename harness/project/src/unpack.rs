@@ -25,7 +25,9 @@ const INDEX_FILE: &str = "folders";
 /// Returns the name of a release's folder.
 pub(crate) fn folder_name(release: &Release, config: &Config) -> String {
     let mut hasher = blake3::Hasher::new();
-    hasher.update(release.files);
+    // A gzip file ends with the checksum and the size of its content, so no command has to read the whole archive.
+    hasher.update(release.files.last_chunk::<8>().unwrap_or(&[0; 8]));
+    hasher.update(&release.files.len().to_le_bytes());
     for paper in &config.papers {
         hasher.update(paper.manifest.as_bytes());
     }

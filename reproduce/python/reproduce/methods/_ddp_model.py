@@ -13,6 +13,8 @@ DDP gives a hook only buckets, and these do not say when a step is complete. PyT
 from __future__ import annotations
 
 import gc
+from functools import partial
+from itertools import compress
 from typing import Any
 
 import torch
@@ -41,8 +43,10 @@ def find_model(state: object, parameter: torch.Tensor) -> Any:
 
 
 def _models_with(parameter: torch.Tensor) -> list[Any]:
-    # Unlike `isinstance`, this runs no code of the objects. A model whose constructor failed has no reducer.
-    models = [it for it in gc.get_objects() if issubclass(type(it), DistributedDataParallel) and "reducer" in vars(it)]
+    # Unlike `isinstance`, and `issubclass` with DDP's abstract base, this runs no Python code for each object.
+    objects, is_model = gc.get_objects(), partial(type.__subclasscheck__, DistributedDataParallel)
+    # A model whose constructor failed has no reducer.
+    models = [it for it in compress(objects, map(is_model, map(type, objects))) if "reducer" in vars(it)]
     return [model for model in models if any(it is parameter for it in model.parameters())]
 
 

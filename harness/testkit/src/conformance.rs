@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::io::Write as _;
 use std::num::NonZeroUsize;
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
@@ -11,7 +12,7 @@ use harness_core::claims::{self, Measured};
 use harness_core::manifest::{self, Manifest};
 use harness_core::seeds::{ROOT_SEED, Streams};
 use harness_core::{Cell, CellId, Dataset, Outcome, Paper, RunTable, Size, Value, grid};
-use harness_scheduler::{BuildFacts, Datasets, Engine, Options, Order, Work};
+use harness_scheduler::{BuildFacts, Datasets, Engine, Options, Order, Work, par_map};
 
 use crate::one;
 
@@ -75,17 +76,12 @@ pub fn smoke_table(paper: &Paper, manifest: &Manifest, threads: usize, order: Or
 /// With the problems of every paper that fails.
 pub fn conform_all(papers: &[&Paper]) {
     assert!(!papers.is_empty(), "there are papers to check");
-    std::thread::scope(|scope| {
-        let checks: Vec<_> = papers
-            .iter()
-            .map(|paper| (paper.slug, scope.spawn(|| conform(paper))))
-            .collect();
-        let failed: Vec<&str> = checks
-            .into_iter()
-            .filter_map(|(slug, check)| check.join().is_err().then_some(slug))
-            .collect();
-        assert!(failed.is_empty(), "do not conform: {}", failed.join(", "));
+    let failed = par_map(papers, |paper| {
+        let outcome = catch_unwind(AssertUnwindSafe(|| conform(paper)));
+        outcome.is_err().then_some(paper.slug)
     });
+    let failed: Vec<&str> = failed.into_iter().flatten().collect();
+    assert!(failed.is_empty(), "do not conform: {}", failed.join(", "));
 }
 
 /// Checks the harness's guarantees for a paper at size `smoke`, and prints the metrics that its code records but no

@@ -6,7 +6,7 @@ use harness_core::{Paper, Size};
 use harness_scheduler::{Datasets, par_map};
 
 use crate::conformance::{datasets_folder, valid_manifest};
-use crate::probe::{Group, Point, SetupCache, Tables, digest, points};
+use crate::probe::{Group, Point, SetupCache, digest, points, tables_for};
 
 /// The most smoke points at which two values are compared, before one of size quick.
 const SMOKE_POINTS: usize = 8;
@@ -42,8 +42,7 @@ struct Findings {
 /// With every panic or failure, every two values that give identical results and are not `declared`,
 /// and every declaration that is not needed; also if nothing was compared.
 pub fn named_values_run(papers: &[&Paper], declared: &[Identical]) {
-    let tables = Tables::default();
-    let all = par_map(papers, |paper| check_paper(paper, declared, &tables));
+    let all = par_map(papers, |paper| check_paper(paper, declared));
     let mut faults: Vec<String> = all.iter().flat_map(|found| found.faults.clone()).collect();
     for (index, identical) in declared.iter().enumerate() {
         if identical.reason.is_empty() || !all.iter().any(|found| found.used.contains(&index)) {
@@ -55,7 +54,7 @@ pub fn named_values_run(papers: &[&Paper], declared: &[Identical]) {
     assert!(compared > 0, "no axis has two named values");
 }
 
-fn check_paper(paper: &Paper, declared: &[Identical], tables: &Tables) -> Findings {
+fn check_paper(paper: &Paper, declared: &[Identical]) -> Findings {
     let manifest = valid_manifest(paper);
     let [smoke, quick] = [Size::Smoke, Size::Quick].map(|size| points(paper, &manifest, size));
     let mut axes = BTreeSet::new();
@@ -67,7 +66,6 @@ fn check_paper(paper: &Paper, declared: &[Identical], tables: &Tables) -> Findin
         );
     }
     let mut runs = Runs {
-        tables,
         library: Datasets::new(datasets_folder()),
         setups: SetupCache::default(),
         digests: BTreeMap::new(),
@@ -116,30 +114,40 @@ fn check_paper(paper: &Paper, declared: &[Identical], tables: &Tables) -> Findin
 }
 
 /// Runs each point once.
-struct Runs<'a> {
-    tables: &'a Tables,
+struct Runs {
     library: Datasets,
     setups: SetupCache,
     digests: BTreeMap<String, Result<String, String>>,
 }
 
-impl Runs<'_> {
+impl Runs {
     /// Returns the digest of one replicate of a point, or `None` if it fails.
     fn digest(&mut self, point: &Point<'_>, replicate: u32) -> Option<String> {
         let label = format!("{} #{replicate}", point.label());
         if !self.digests.contains_key(&label) {
-            let run = point.run(replicate, &self.datasets(point), &self.setups);
+            let run = match point.datasets()[..] {
+                [name] if self.is_optional(name) => {
+                    point.run_on(replicate, &tables_for(name)[0], &self.setups)
+                }
+                _ => point.run(replicate, &self.datasets(point), &self.setups),
+            };
             self.digests
                 .insert(label.clone(), run.map(|run| digest(&run)));
         }
         self.digests[&label].clone().ok()
     }
 
+    fn is_optional(&self, name: &str) -> bool {
+        self.library.meta(name).is_ok_and(|meta| meta.optional)
+    }
+
     /// Loads a point's datasets. Optional ones are generated, so that every machine tests the same.
     fn datasets(&self, point: &Point<'_>) -> Group {
-        let load = |name: &str| match self.library.meta(name) {
-            Ok(meta) if meta.optional => self.tables.of(name)[0].table.clone(),
-            _ => (*self.library.load(name).expect("a shipped dataset")).clone(),
+        let load = |name: &str| {
+            if self.is_optional(name) {
+                return tables_for(name)[0].table.clone();
+            }
+            (*self.library.load(name).expect("a shipped dataset")).clone()
         };
         let names = point.datasets().into_iter();
         names.map(|name| (name.to_owned(), load(name))).collect()

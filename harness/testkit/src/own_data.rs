@@ -6,7 +6,7 @@ use harness_core::{Dataset, Paper, Run, Size};
 use harness_scheduler::{Datasets, check_data, par_map};
 
 use crate::conformance::{dataset, datasets_folder, valid_manifest};
-use crate::probe::{Group, Point, SetupCache, Tables, digest, points};
+use crate::probe::{Group, Point, SetupCache, digest, points, tables_for};
 use crate::tables::Generated;
 
 /// An experiment that samples rows may miss the changed ones in a replicate.
@@ -24,8 +24,7 @@ type Readers<'a> = BTreeMap<(&'a str, &'static str), Vec<Point<'a>>>;
 /// # Panics
 /// With every panic, failure, NaN and ignored change, and if an experiment accepts no table at all.
 pub fn all_rows_are_used(papers: &[&Paper]) {
-    let tables = Tables::default();
-    let results = par_map(papers, |paper| check_paper(paper, &tables));
+    let results = par_map(papers, |paper| check_paper(paper));
     let faults: Vec<&str> = results
         .iter()
         .flat_map(|(_, faults)| faults.iter().map(String::as_str))
@@ -36,7 +35,7 @@ pub fn all_rows_are_used(papers: &[&Paper]) {
 }
 
 /// Returns the number of accepted tables, and the faults.
-fn check_paper(paper: &Paper, tables: &Tables) -> (usize, Vec<String>) {
+fn check_paper(paper: &Paper) -> (usize, Vec<String>) {
     let manifest = valid_manifest(paper);
     // Experiments that run the same code on the same dataset are checked once.
     let mut readers: Readers<'_> = BTreeMap::new();
@@ -58,7 +57,7 @@ fn check_paper(paper: &Paper, tables: &Tables) -> (usize, Vec<String>) {
     }
     for ((_, name), points) in &readers {
         let mut accepted = 0;
-        for generated in tables.of(name).iter() {
+        for generated in tables_for(name).iter() {
             match check_table(points, generated) {
                 Ok(is_accepted) => accepted += usize::from(is_accepted),
                 Err(fault) => faults.push(format!(
@@ -119,7 +118,11 @@ fn check_table(points: &[Point<'_>], generated: &Generated) -> Result<bool, Stri
         is_accepted = true;
         for replicate in 0..REPLICATES {
             let run = |group| point.run(replicate, group, &SetupCache::default());
-            let (first, second) = (run(&groups[0])?, run(&groups[1])?);
+            let first = match groups[0].len() {
+                1 => point.run_on(replicate, generated, &SetupCache::default())?,
+                _ => run(&groups[0])?,
+            };
+            let second = run(&groups[1])?;
             if let Some(metric) = new_nan(point, &first) {
                 return Err(format!("`{metric}` is NaN"));
             }

@@ -5,7 +5,7 @@ use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::atomic::AtomicBool;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
 use harness_core::axes::AxisProblem;
 use harness_core::manifest::{ExperimentSpec, Manifest};
@@ -22,16 +22,20 @@ use crate::tables::{Generated, replacements};
 /// The datasets of one cell, by name.
 pub(crate) type Group = BTreeMap<String, Dataset>;
 
-/// Generated tables, made once for all papers.
-#[derive(Debug, Default)]
-pub(crate) struct Tables(Mutex<BTreeMap<String, Arc<[Generated]>>>);
+/// Values that are computed once. A thread waits only for the value that it needs.
+type Memo<K, V> = Mutex<BTreeMap<K, Arc<OnceLock<V>>>>;
 
-impl Tables {
-    pub(crate) fn of(&self, name: &str) -> Arc<[Generated]> {
-        let mut cache = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        let entry = cache.entry(name.to_owned());
-        Arc::clone(entry.or_insert_with(|| replacements(name).into()))
-    }
+fn remembered<K: Ord, V: Clone>(memo: &Memo<K, V>, key: K, make: impl FnOnce() -> V) -> V {
+    let mut slots = memo.lock().unwrap_or_else(PoisonError::into_inner);
+    let slot = Arc::clone(slots.entry(key).or_default());
+    drop(slots);
+    slot.get_or_init(make).clone()
+}
+
+/// Returns the generated tables for a dataset, which all papers and checks share.
+pub(crate) fn tables_for(name: &str) -> Arc<[Generated]> {
+    static TABLES: Memo<String, Arc<[Generated]>> = Mutex::new(BTreeMap::new());
+    remembered(&TABLES, name.to_owned(), || replacements(name).into())
 }
 
 /// Keeps shared set-ups. Their keys do not cover the data, so one cache serves one choice of tables.
@@ -127,6 +131,25 @@ impl<'a> Point<'a> {
             }
             None => BTreeSet::new(),
         }
+    }
+
+    /// Like [`Self::run`] for a point that reads only a generated table. Both checks need such runs, which are their
+    /// longest, so each is made once.
+    pub(crate) fn run_on(
+        &self,
+        replicate: u32,
+        generated: &Generated,
+        setups: &SetupCache,
+    ) -> Result<Run, String> {
+        static RUNS: Memo<(String, &str), Result<Run, String>> = Mutex::new(BTreeMap::new());
+        let (table, code) = (&generated.table, self.runner().run as usize);
+        // Two papers may have one slug, but then their code or their manifests differ.
+        let (label, description) = (self.label(), &generated.description);
+        let name = format!("{label} #{replicate} {code} {} {description}", table.name);
+        remembered(&RUNS, (name, self.paper.manifest), || {
+            let datasets = Group::from([(table.name.clone(), table.clone())]);
+            self.run(replicate, &datasets, setups)
+        })
     }
 
     /// Runs one replicate. Panics and failures become errors.

@@ -5,7 +5,7 @@ use std::fs;
 use std::process::Command;
 
 use crate::cluster::file_in;
-use crate::world::{World, assert_same_files, files, json};
+use crate::world::{World, assert_same_files, copy_folder, files, json};
 
 const EMULATOR: &str = "qemu-x86_64";
 const SIZE: [&str; 4] = ["--size", "smoke", "--replicates", "1"];
@@ -25,8 +25,7 @@ fn can_emulate() -> bool {
     false
 }
 
-/// Runs a plan's cells on an emulated old processor and the rest natively, then compares the reports with those of
-/// a native run.
+/// Runs a plan's cells on an emulated old processor in one store and natively in another, then compares the reports.
 fn compare(world: &World, plan: &str) {
     let work = ["--store", "old", "work", "--plan", plan, "--shard", "1/1"];
     let status = Command::new(EMULATOR)
@@ -61,17 +60,23 @@ fn a_processor_without_avx_gives_the_same_bytes() {
     let plan = planned(&world);
     let listed = json(&world.succeed(&[&["run", "--plan", "--json"], &SIZE[..]].concat()));
     let mut seen = BTreeSet::new();
-    let mut sample = Vec::new();
+    let (mut sample, mut rest) = (Vec::new(), Vec::new());
     for cell in listed["cells"].as_array().expect("a list of cells") {
         let word = |key: &str| cell[key].as_str().expect("a word");
-        if seen.insert(word("cell").split(' ').next()) {
-            sample.push(&word("identity")[..16]);
-        }
+        let is_first = seen.insert(word("cell").split(' ').next());
+        if is_first { &mut sample } else { &mut rest }.push(&word("identity")[..16]);
     }
     assert!(sample.len() > 100, "{} experiments", sample.len());
     let text = fs::read_to_string(&plan).expect("a plan");
     let head = text.lines().next().expect("what is to be run");
-    fs::write(&plan, format!("{head}\n{}", sample.join(" "))).expect("own file");
+    let select = |cells: &[&str]| {
+        fs::write(&plan, format!("{head}\n{}", cells.join(" "))).expect("own file");
+    };
+    // The other cells are native in both stores, so they run once.
+    select(&rest);
+    world.succeed(&["--store", "new", "work", "--plan", &plan, "--shard", "1/1"]);
+    copy_folder(&world.path().join("new"), &world.path().join("old"));
+    select(&sample);
     compare(&world, &plan);
 }
 

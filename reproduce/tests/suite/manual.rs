@@ -201,7 +201,7 @@ fn reset(home: &Path) {
 }
 
 /// Runs the commands of a page. Returns how many ran, and appends those that failed.
-fn run_page(path: &Path, home: &Path, failures: &mut String) -> usize {
+fn run_page(path: &Path, home: &Path, has_numpy: bool, failures: &mut String) -> usize {
     let page = fs::read_to_string(path).expect("a page");
     reset(home);
     let (tools, mut folder) = (home.join("tools"), home.join("work"));
@@ -211,7 +211,6 @@ fn run_page(path: &Path, home: &Path, failures: &mut String) -> usize {
     script(&tools, "just", "[ \"$1\" = reproduce ] && exec \"$@\"");
     script(&tools, "cargo", "[ \"$1\" = reproduce ] && exec \"$@\"");
     let mut count = 0;
-    let has_numpy = has_numpy();
     for command in commands(&page) {
         let line = format!(
             "{} {command}",
@@ -261,7 +260,8 @@ fn every_printed_command_runs() {
     let pages = pages.filter(|path| !path.ends_with("benchmarking.md"));
     let mut failures = String::new();
     let home = tempdir().expect("a temporary folder");
-    let mut run = |page: &Path| run_page(page, home.path(), &mut failures);
+    let has_numpy = has_numpy();
+    let mut run = |page: &Path| run_page(page, home.path(), has_numpy, &mut failures);
     // The README comes first, so it meets an empty home.
     let in_readme = run(&repository().join("README.md"));
     let in_docs: usize = pages.map(|page| run(&page)).sum();

@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+import contextlib
+import functools
+import gc
 import importlib
 import os
 import shlex
@@ -10,13 +13,20 @@ import socket
 import subprocess
 import sys
 import tempfile
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
 
 import pytest
 
 CAN_FORK = sys.platform == "linux" and hasattr(socket, "send_fds")
+INTERPRETER = sys.executable
+
+
+def pytest_configure(config: pytest.Config) -> None:
+    config.addinivalue_line("markers", "fresh_python: tests imports, signals or processes, so `fast_start` is off")
+    # PyTorch adds a million lasting objects, which frequent collections would scan again and again.
+    gc.set_threshold(100_000)
 
 
 def pytest_sessionfinish(session: pytest.Session) -> None:
@@ -76,33 +86,45 @@ def torch() -> Any:
     return importlib.import_module("torch") if os.environ.get("REQUIRE_TORCH") else pytest.importorskip("torch")
 
 
-@pytest.fixture(scope="session")
-def forked_python(torch: Any) -> Iterator[str]:
-    """Returns an interpreter for `-c` that starts with PyTorch imported."""
-    if not CAN_FORK:
-        pytest.skip("the fork server needs Linux and Python 3.9")
-    script = str(Path(__file__).with_name("fork_server.py"))
+@contextlib.contextmanager
+def fork_server(library: str) -> Iterator[str]:
+    """Starts a fork server that has imported `library`, and yields the path of an interpreter that uses it."""
+    tests = Path(__file__).parent
     # The program sets these for its interpreters, and a fork cannot change them.
     environment = {**os.environ, "PYTHONHASHSEED": "0", "PYTHONUTF8": "1"}
-    environment.update({f"{library}_NUM_THREADS": "1" for library in ("OMP", "OPENBLAS", "MKL")})
+    environment.update({f"{name}_NUM_THREADS": "1" for name in ("OMP", "OPENBLAS", "MKL")})
     # The path of a socket must be short.
     with tempfile.TemporaryDirectory() as folder, socket.socket(socket.AF_UNIX) as listener:
         address, interpreter = os.path.join(folder, "socket"), Path(folder, "python")
         listener.bind(address)
         listener.listen()
-        interpreter.write_text(f'#!/bin/sh\nexec {shlex.join([sys.executable, "-I", "-S", script, address])} "$@"\n')
+        client = [INTERPRETER, "-I", "-S", str(tests / "fork_client.py"), address, str(interpreter)]
+        interpreter.write_text(f'#!/bin/sh\nexec {shlex.join(client)} "$@"\n')
         interpreter.chmod(0o700)
-        with subprocess.Popen([sys.executable, script], stdin=listener, env=environment, cwd=folder) as server:
+        command = [INTERPRETER, "-B", tests / "fork_server.py", library]
+        with subprocess.Popen(command, stdin=listener, env=environment, cwd=folder) as server:
             listener.close()  # If the server dies, clients must fail and not wait.
             yield str(interpreter)
             server.kill()
 
 
+@pytest.fixture(scope="session")
+def forked_python() -> Iterator[Callable[[str], str]]:
+    """Returns a function that gives an interpreter which starts with `numpy` or `torch` imported."""
+    if not CAN_FORK:
+        pytest.skip("the fork server needs Linux and Python 3.9")
+    with contextlib.ExitStack() as servers:
+        yield functools.lru_cache(lambda library: servers.enter_context(fork_server(library)))
+
+
 @pytest.fixture
-def fast_start(torch: Any, request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> None:
-    """Makes races use `forked_python`, unless `FRESH_PYTHON` is set. Not for tests of imports or of processes."""
-    if CAN_FORK and not os.environ.get("FRESH_PYTHON"):
-        monkeypatch.setattr(sys, "executable", request.getfixturevalue("forked_python"))
+def fast_start(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Makes `sys.executable` a forked interpreter, with PyTorch if the test uses it, unless `FRESH_PYTHON` is set."""
+    if CAN_FORK and not os.environ.get("FRESH_PYTHON") and not request.node.get_closest_marker("fresh_python"):
+        library = "torch" if "torch" in request.fixturenames else "numpy"
+        if library == "torch":
+            request.getfixturevalue("torch")  # Skips the test before a server fails to import it.
+        monkeypatch.setattr(sys, "executable", request.getfixturevalue("forked_python")(library))
 
 
 @pytest.fixture(scope="session")

@@ -22,11 +22,14 @@ def unpacked_release():
 
 
 def enter_copy(revision, tmp_path, monkeypatch):
-    folder = shutil.copytree(RELEASED / revision, tmp_path / "disk")
-    # Unpacking takes longer than most of these tests. `released.rs` tests it in an old cache.
-    cache = folder / "cache/reproduce"
-    cache.mkdir(parents=True, exist_ok=True)
-    (cache / unpacked_release().name).symlink_to(unpacked_release())
+    """Enters a copy of a release's disk in `tmp_path`, which is made unless it is there."""
+    folder = tmp_path / "disk"
+    if not folder.exists():
+        shutil.copytree(RELEASED / revision, folder)
+        # Unpacking takes longer than most of these tests. `released.rs` tests it in an old cache.
+        cache = folder / "cache/reproduce"
+        cache.mkdir(parents=True, exist_ok=True)
+        (cache / unpacked_release().name).symlink_to(unpacked_release())
     monkeypatch.chdir(folder / "work")
     monkeypatch.setenv("XDG_CACHE_HOME", str(folder / "cache"))
     monkeypatch.setenv("BROWSER", "true")

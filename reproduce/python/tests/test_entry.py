@@ -76,6 +76,7 @@ def write_files(files: dict[str, str]) -> None:
 
 def python(script: str, seed: int = 0) -> str:
     environment = {**os.environ, "PYTHONHASHSEED": str(seed)}
+    script = f"import gc; gc.disable()\n{script}"  # Garbage collections take a quarter of PyTorch's import.
     return subprocess.check_output([sys.executable, "-B", "-c", script], text=True, env=environment).strip()
 
 

@@ -10,6 +10,8 @@ import pytest
 
 import reproduce
 
+pytestmark = pytest.mark.usefixtures("fast_start")
+
 DOCS = Path(__file__).parents[3] / "docs"
 
 
@@ -35,7 +37,7 @@ def test_the_guide_to_the_package() -> None:
     assert Path("curves.png").is_file() and Path("latex/main.tex").is_file()
 
 
-def test_the_guide_to_pytorch(torch: Any, fast_start: None) -> None:
+def test_the_guide_to_pytorch(torch: Any) -> None:
     pytest.importorskip("pytorch_optimizer")
     variables = run_examples("pytorch.md")
     assert "NAdam" in variables["result"].leaderboard["method"]

@@ -8,6 +8,8 @@ from pathlib import Path
 import pytest
 from test_race_command import PROGRAM, ROOT, new, race, refusal, write
 
+pytestmark = pytest.mark.usefixtures("fast_start")
+
 IDLE = "def method(problem): return problem.start"
 
 
@@ -41,7 +43,7 @@ def test_a_confirmation_takes_eight_times_the_steps_and_has_its_own_report():
     assert "needs the race `networks`" in refusal("optimisers", "--confirm")
 
 
-def test_a_workload_is_confirmed_at_eight_times_its_own_steps(torch, fast_start):
+def test_a_workload_is_confirmed_at_eight_times_its_own_steps(torch):
     source = """
         import torch
         train = validation = [torch.ones(2, 2), -torch.ones(2, 2)]

@@ -68,7 +68,7 @@ def test_all_kinds_of_entry_train_a_model_on_the_same_batches(torch: Any, fast_s
     assert result.settings.filter(method="Adagrad")["lr"].n_unique() == 1
 
 
-def test_a_workload_in_memory_gives_the_same_losses_in_any_order(torch: Any) -> None:
+def test_a_workload_in_memory_gives_the_same_losses_in_any_order(torch: Any, request: pytest.FixtureRequest) -> None:
     rows = torch.linspace(-1, 1, 120).view(40, 3)
     workload = reproduce.Workload(
         model=lambda: torch.nn.Sequential(torch.nn.Linear(3, 8), torch.nn.Dropout(), torch.nn.Linear(8, 1)),
@@ -78,6 +78,7 @@ def test_a_workload_in_memory_gives_the_same_losses_in_any_order(torch: Any) -> 
         steps=4,
     )
     first = reproduce.race("networks", problem=workload, set={"trials": 1}, **SMALL)
+    request.getfixturevalue("fast_start")  # The first race had new interpreters, so nothing is shared.
     with pytest.MonkeyPatch.context() as patch:
         patch.setenv("XDG_CACHE_HOME", str(Path("other").absolute()))
         second = reproduce.race("networks", problem=workload, set={"trials": 1}, **{**SMALL, "jobs": 2})

@@ -10,6 +10,8 @@ import pytest
 
 import reproduce
 
+pytestmark = pytest.mark.usefixtures("fast_start")
+
 TUNE = {"rate": ("log", 1e-3, 1)}
 
 

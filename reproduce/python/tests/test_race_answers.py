@@ -11,6 +11,8 @@ from pathlib import Path
 import pytest
 from test_race_command import PROGRAM, new, race, race_command, refusal, scores, write
 
+pytestmark = pytest.mark.usefixtures("fast_start")
+
 ONE_CELL = ["--set=problem=logistic", "--set=budget=40", "--set=trials=1"]
 
 # SCALE matters only in the last step, which a fingerprint of the first few would miss.
@@ -51,6 +53,7 @@ def errors_of(*arguments: str) -> str:
         "from rules import SCALE",
     ],
 )
+@pytest.mark.fresh_python
 def test_a_change_that_no_list_of_inputs_shows_reruns_the_entry(reading: str, monkeypatch: pytest.MonkeyPatch) -> None:
     packages = Path("user/lib/site-packages").absolute()
     packages.mkdir(parents=True)
@@ -110,6 +113,7 @@ def test_the_end_of_a_list_and_a_setting_that_never_varied_are_named() -> None:
     assert "few's best `a` is mostly at the lower edge" in warnings
 
 
+@pytest.mark.fresh_python
 def test_generators_without_a_seed_are_seeded() -> None:
     arguments = least_squares(
         "import random; TARGET = np.random.default_rng().normal(size=3) * random.Random().random()"
@@ -117,6 +121,7 @@ def test_generators_without_a_seed_are_seeded() -> None:
     assert scores(*arguments, "--store=first") == scores(*arguments, "--store=second")
 
 
+@pytest.mark.fresh_python
 def test_temporary_names_are_not_seeded() -> None:
     source = """
         import tempfile
@@ -131,6 +136,7 @@ def test_temporary_names_are_not_seeded() -> None:
     assert len(set(names)) == len(names) >= 2
 
 
+@pytest.mark.fresh_python
 def test_a_problem_that_differs_between_imports_is_refused() -> None:
     assert "fit.py: the problem differs between two imports" in refusal(
         *least_squares("import os; TARGET = os.getpid()")
@@ -190,6 +196,7 @@ def test_an_entry_with_threads_keeps_no_globals_and_scores_as_with_forks(on_impo
 
 
 @pytest.mark.parametrize(("body", "message"), [("while True: pass", "no response"), ("ctypes.string_at(0)", "crashed")])
+@pytest.mark.fresh_python
 def test_a_hang_or_a_crash_without_a_fork_names_its_line(body: str, message: str) -> None:
     source = f"""
         import ctypes, threading, time
@@ -206,6 +213,7 @@ def test_a_problem_that_computes_with_polars_runs() -> None:
     assert scores(*least_squares(setup, "frame.lazy().select(pl.col('a').min()).collect().item()"))["adam"] > 0
 
 
+@pytest.mark.fresh_python
 def test_a_slow_import_is_no_hang() -> None:
     source = "import time; time.sleep(2)\ndef method(problem):\n    return problem.start"
     assert scores(write("slow.py", source), *ONE_CELL, "--timeout=1", "--jobs=1")["slow"] == 0
@@ -279,6 +287,7 @@ def test_numpy_adamw_ties_with_the_baseline_and_an_entry_of_optimisers_runs_unch
     assert "cannot enter `networks` in the `optimisers` race" in refusal("optimisers", "mine.py")
 
 
+@pytest.mark.fresh_python
 def test_a_first_race_on_networks_runs_only_the_entry() -> None:
     plan = [PROGRAM, "race", new("mine", "networks"), "--plan", "--json", "--store=empty", f"--python={sys.executable}"]
     cells = json.loads(subprocess.run(plan, capture_output=True, check=True).stdout)["cells"]

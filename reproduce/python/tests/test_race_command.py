@@ -16,9 +16,12 @@ from typing import Any
 
 import pytest
 
+pytestmark = pytest.mark.usefixtures("fast_start")
+
 ROOT = Path(__file__).parents[3]
 PROGRAM = os.environ.get("REPRODUCE_PROGRAM", "reproduce")
 RUST_ENTRIES = Path(os.environ.get("RUST_ENTRIES", ROOT / "target/release"))
+FRESH = pytest.mark.fresh_python
 HEADER = 'import numpy as np\nRACE = "optimisers"\n'
 
 
@@ -164,15 +167,17 @@ def test_a_batch_can_be_repeated() -> None:
     ("body", "message"),
     [
         ("return (", r"bad.py:4: SyntaxError"),
-        ("import no_such_package", r"bad.py:4: no module named `no_such_package`; if it is yours"),
+        pytest.param(
+            "import no_such_package", r"bad.py:4: no module named `no_such_package`; if it is yours", marks=FRESH
+        ),
         ("problem.gradient(np.zeros(3))", r"bad.py:4: the argument of `problem.gradient` has shape \(3,\); expected"),
         ("problem.gradient(problem.start + 1j)", r"bad.py:4: .* has dtype complex128"),
         ("problem.start", r"bad.py:3: the value returned by `method` is None"),
         ("return 1 / 0", r"bad.py:4: ZeroDivisionError"),
-        ("raise SystemExit", r"bad.py:4: SystemExit"),
-        ("import os; os._exit(0)", r"bad.py: the process exited in the middle of a run"),
-        ("import ctypes; ctypes.string_at(0)", r"bad.py:4: the process crashed"),
-        ("while True: pass", r"bad.py:4: no response for 5 s"),
+        pytest.param("raise SystemExit", r"bad.py:4: SystemExit", marks=FRESH),
+        pytest.param("import os; os._exit(0)", r"bad.py: the process exited in the middle of a run", marks=FRESH),
+        pytest.param("import ctypes; ctypes.string_at(0)", r"bad.py:4: the process crashed", marks=FRESH),
+        pytest.param("while True: pass", r"bad.py:4: no response for 5 s", marks=FRESH),
     ],
 )
 def test_a_bad_method_gets_one_message_with_its_line(body: str, message: str) -> None:
@@ -248,6 +253,7 @@ def is_alive(pid: str) -> bool:
 
 
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGKILL])
+@FRESH
 def test_a_signal_leaves_no_process_and_the_race_resumes(number: int) -> None:
     source = f"""
         import os, time

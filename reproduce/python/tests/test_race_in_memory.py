@@ -14,6 +14,8 @@ import pytest
 import reproduce
 from reproduce._tables import READERS
 
+pytestmark = pytest.mark.usefixtures("fast_start")
+
 SMALL: dict[str, Any] = {"size": "smoke", "jobs": 1, "progress": False}
 X = np.random.default_rng(0).normal(size=(60, 3))
 Y = np.where(X.sum(axis=1) + np.random.default_rng(1).normal(size=60) > 0, "yes", "no")

@@ -15,8 +15,15 @@ import pytest
 
 import reproduce
 
+pytestmark = pytest.mark.usefixtures("fast_start")
+
 PROGRAM = os.environ.get("REPRODUCE_PROGRAM", "reproduce")
-SMALL = ["--size=smoke", f"--python={sys.executable}", "--set=problem=logistic"]
+
+
+def small() -> list[str]:
+    return ["--size=smoke", f"--python={sys.executable}", "--set=problem=logistic"]
+
+
 ENTRY = """
 RACE = "optimisers"
 def method(problem):
@@ -38,7 +45,7 @@ def entry(name: str, rate: float) -> str:
     return name
 
 
-@pytest.mark.parametrize("target", [["race", "sgd.py", *SMALL], ["run", "optimisers", "--size=smoke", "--claim=R1"]])
+@pytest.mark.parametrize("target", [["race", "sgd.py", *small()], ["run", "optimisers", "--size=smoke", "--claim=R1"]])
 def test_every_command_on_the_pages_is_accepted(target: list[str]) -> None:
     entry("sgd.py", 0.5)
     program(*target, "--out=pages")
@@ -53,7 +60,7 @@ def test_every_command_on_the_pages_is_accepted(target: list[str]) -> None:
 
 
 def test_the_page_and_every_export_name_the_version_and_the_overrides() -> None:
-    report = json.loads(program("race", entry("sgd.py", 0.5), *SMALL, "--seed=7", "--json"))["report"]
+    report = json.loads(program("race", entry("sgd.py", 0.5), *small(), "--seed=7", "--json"))["report"]
     sentence = f"reproduce {program('--version').split()[1]} and `--seed 7 --set problem=logistic`."
     assert sentence in Path(report, "README.md").read_text()
     for kind in ("latex", "csv", "parquet", "json", "ro-crate"):
@@ -99,7 +106,7 @@ def test_the_order_of_the_entries_changes_no_number_and_no_figure() -> None:
     files = [entry("slow.py", 0.001), entry("fast.py", 0.5)]
     found = []
     for folder in ("one", "other"):
-        program("race", *files, *SMALL, "--out", folder)
+        program("race", *files, *small(), "--out", folder)
         paths = [path for path in Path(folder).rglob("*.*") if path.suffix != ".md"]
         found.append({path.relative_to(folder): path.read_bytes() for path in paths})
         files.reverse()

@@ -10,6 +10,8 @@ from pathlib import Path
 import pytest
 from released import assert_has_keys, assert_latex_keeps_its_names, assert_stored_runs_work, enter_copy, succeed
 
+pytestmark = pytest.mark.usefixtures("fast_start")
+
 RUNS = ["lion", "signs", "diffusion", "lion-ridge", "heavy-ball", "steps"]
 RACES = {
     "race": "lion.py",
@@ -43,14 +45,14 @@ def test_exports_keep_their_scores_columns_files_labels_and_styles() -> None:
 @pytest.mark.parametrize(
     ("stored", "line"),
     [
-        *((stored, f"race {files} --size smoke --python {sys.executable}") for stored, files in RACES.items()),
+        *((stored, f"race {files} --size smoke --python PYTHON") for stored, files in RACES.items()),
         ("races", "race"),
         ("search", "search error feedback"),
     ],
 )
 def test_each_command_runs_again_and_its_json_keeps_its_keys(stored: str, line: str) -> None:
     old = json.loads(Path(f"json/{stored}.json").read_text(encoding="utf-8"))
-    assert_has_keys(old, json.loads(succeed(f"{line} --json")), stored)
+    assert_has_keys(old, json.loads(succeed(f"{line.replace('PYTHON', sys.executable)} --json")), stored)
 
 
 def test_a_script_that_uses_every_public_name_still_runs() -> None:

@@ -1,5 +1,6 @@
 """The working folder and cache of someone who raced networks with revision 8a7bd516, moved to another folder."""
 
+import importlib.util
 import json
 import subprocess
 import sys
@@ -8,12 +9,20 @@ from pathlib import Path
 import pytest
 from released import assert_has_keys, assert_latex_keeps_its_names, assert_stored_runs_work, enter_copy, succeed
 
+pytestmark = pytest.mark.usefixtures("fast_start")
+
 RUNS = ["layerwise", "torch", "workload", "py-problem", "py-data", "py-workload"]
 
 
 @pytest.fixture(autouse=True)
 def disk(empty_folder, tmp_path, monkeypatch):
     return enter_copy("8a7bd516", tmp_path, monkeypatch)
+
+
+@pytest.fixture
+def shared_disk(disk, tmp_path_factory, monkeypatch):
+    """Moves to a copy that the races on the transformer share, so that its baselines are trained once."""
+    return enter_copy("8a7bd516", tmp_path_factory.getbasetemp() / "transformer", monkeypatch)
 
 
 def smoke():
@@ -35,18 +44,19 @@ def test_the_latex_export_keeps_its_files_labels_and_styles():
     assert_latex_keeps_its_names("layerwise")
 
 
-def test_a_numpy_entry_that_reads_layers_still_runs():
+def test_a_numpy_entry_that_reads_layers_still_runs(shared_disk):
     assert_keeps_json("race-networks", f"race layerwise.py {smoke()}")
 
 
-def test_an_optimiser_class_and_a_function_with_a_scheduler_still_run(torch, fast_start):
+def test_an_optimiser_class_and_a_function_with_a_scheduler_still_run(torch, shared_disk):
     assert_keeps_json("race-torch", f"race networks signum.py:Signum cosine.py --name torch {smoke()}")
 
 
-def test_a_workload_still_runs(torch, fast_start):
+def test_a_workload_still_runs(torch):
     assert_keeps_json("race-workload", f"race layerwise.py --problem model.py --name workload --set trials=1 {smoke()}")
 
 
+@pytest.mark.usefixtures("torch" if importlib.util.find_spec("torch") else "disk")
 def test_a_script_that_uses_every_new_name_still_runs():
     done = subprocess.run([sys.executable, "analysis.py"], capture_output=True, text=True, check=False)
     assert done.stdout.strip() == "ok", done.stderr

@@ -78,6 +78,6 @@ def test_a_script_that_uses_the_core_methods_still_runs():
     assert python("methods.py") == "ok"
 
 
-def test_a_top_k_checkpoint_restores_its_density_and_residual(torch):
+def test_a_top_k_checkpoint_restores_its_density_and_residual(torch, fast_start):
     # The residual (1, 2, 3, 0) plus the gradient is largest in its third entry.
     assert python("-c", TOP_K, "load") == "[0.0, 0.0, 6.0, 0.0]"

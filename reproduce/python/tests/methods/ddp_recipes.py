@@ -2,6 +2,7 @@
 
 import datetime
 import faulthandler
+import gc
 import os
 import re
 from pathlib import Path
@@ -150,5 +151,6 @@ def run_on_one_device():
 
 if __name__ == "__main__":
     assert transformers.Trainer  # It is imported lazily; before the fork, that happens only once.
+    gc.freeze()  # Shortens the hook's search for each new model.
     torch.multiprocessing.start_processes(run_rank, nprocs=2, start_method="fork")
     run_on_one_device()

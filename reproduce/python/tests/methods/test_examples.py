@@ -64,7 +64,7 @@ def test_scaling_with_depth():
     assert run(manual("depth_scaling"))["fit"].regime == "linear ODE"
 
 
-def test_sparsified_sgd_under_torchrun(torch, gloo):
+def test_sparsified_sgd_under_torchrun(torch, gloo, fast_start):
     *training, shutdown = example("sparsified-sgd").splitlines()
     checks = "assert loss < 0.05 and state.bytes_sent == 500 * 10 * 8"
     checkpoints = manual("parts.items()", "docs/top-k-hook.md")

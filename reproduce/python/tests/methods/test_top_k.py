@@ -47,14 +47,14 @@ def test_the_density_is_a_fraction(torch, density):
         methods.TopKState(density)
 
 
-def test_the_hook_on_two_and_four_processes(gloo):
+def test_the_hook_on_two_and_four_processes(gloo, fast_start):
     subprocess.run([sys.executable, CASES], check=True, timeout=900)
     passed = [json.loads(path.read_text()) for path in Path().glob("passed-*.json")]
     count = sum(path.read_text().count("\ndef check_") for path in [CASES, CASES.with_name("ddp_options.py")])
     assert [len(names) for names in passed] == [count] * (2 + 4)
 
 
-def test_the_recipes_for_lightning_accelerate_and_the_trainer(gloo):
+def test_the_recipes_for_lightning_accelerate_and_the_trainer(gloo, fast_start):
     if not all(map(importlib.util.find_spec, ["accelerate", "lightning", "transformers"])):
         pytest.skip("the packages of requirements-pytorch.txt are missing")
     environment = {**os.environ, "HF_HUB_OFFLINE": "1"}

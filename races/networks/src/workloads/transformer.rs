@@ -1,6 +1,8 @@
 //! A character-level language model of Shakespeare's plays.
 
+use std::collections::BTreeMap;
 use std::io::Read as _;
+use std::sync::{Mutex, OnceLock, PoisonError};
 
 use flate2::read::GzDecoder;
 use harness_numerics::random::uniform_below;
@@ -36,6 +38,9 @@ struct Text {
     /// Runs of nine consecutive blocks. No training row crosses from one run to the next.
     training: Vec<u8>,
     held_out: [Vec<u8>; 2],
+    /// Validation losses by split and digest of the parameters. All methods of a replicate start at the same point.
+    losses: Mutex<BTreeMap<(usize, [u8; 32]), f64>>,
+    trivial_loss: OnceLock<f64>,
 }
 
 const RUN: usize = (BLOCKS_PER_GROUP - 1) * BLOCK;
@@ -67,7 +72,28 @@ impl Text {
             vocabulary: rank(256),
             training: groups().flat_map(|group| &group[..RUN]).copied().collect(),
             held_out: [half(0, TUNING_ROWS), half(1, SCORING_ROWS)],
+            losses: Mutex::default(),
+            trivial_loss: OnceLock::new(),
         }
+    }
+
+    /// Predicts each character from the one before it, with add-one smoothing of the counts.
+    fn bigram_loss(&self) -> f64 {
+        let mut counts = vec![vec![1_u32; self.vocabulary]; self.vocabulary];
+        for pair in self
+            .training
+            .chunks_exact(RUN)
+            .flat_map(|run| run.windows(2))
+        {
+            counts[usize::from(pair[0])][usize::from(pair[1])] += 1;
+        }
+        let surprise = |pair: &[u8]| {
+            let row = &counts[usize::from(pair[0])];
+            libm::log(f64::from(row.iter().sum::<u32>()) / f64::from(row[usize::from(pair[1])]))
+        };
+        let rows = self.held_out[Split::Scoring as usize].chunks_exact(ROW);
+        let total: f64 = rows.flat_map(|row| row.windows(2)).map(surprise).sum();
+        total / (SCORING_ROWS * CONTEXT) as f64
     }
 }
 
@@ -99,23 +125,8 @@ impl Workload for Text {
         ]
     }
 
-    /// Predicts each character from the one before it, with add-one smoothing of the counts.
     fn trivial_loss(&self) -> f64 {
-        let mut counts = vec![vec![1_u32; self.vocabulary]; self.vocabulary];
-        for pair in self
-            .training
-            .chunks_exact(RUN)
-            .flat_map(|run| run.windows(2))
-        {
-            counts[usize::from(pair[0])][usize::from(pair[1])] += 1;
-        }
-        let surprise = |pair: &[u8]| {
-            let row = &counts[usize::from(pair[0])];
-            libm::log(f64::from(row.iter().sum::<u32>()) / f64::from(row[usize::from(pair[1])]))
-        };
-        let rows = self.held_out[Split::Scoring as usize].chunks_exact(ROW);
-        let total: f64 = rows.flat_map(|row| row.windows(2)).map(surprise).sum();
-        total / (SCORING_ROWS * CONTEXT) as f64
+        *self.trivial_loss.get_or_init(|| self.bigram_loss())
     }
 
     fn bytes(&self) -> usize {
@@ -149,12 +160,24 @@ impl Network for LanguageModel<'_> {
     }
 
     fn validation_loss(&mut self, parameters: &[f32], split: Split) -> f64 {
+        let bytes: Vec<u8> = parameters.iter().flat_map(|x| x.to_le_bytes()).collect();
+        let key = (split as usize, blake3::hash(&bytes).into());
+        let losses = || {
+            self.text
+                .losses
+                .lock()
+                .unwrap_or_else(PoisonError::into_inner)
+        };
+        if let Some(loss) = losses().get(&key) {
+            return *loss;
+        }
         let batches = self.text.held_out[split as usize].chunks_exact(self.batch.len());
         let count = batches.len() as f64;
-        batches
+        let total: f64 = batches
             .map(|batch| self.model.loss(parameters, batch))
-            .sum::<f64>()
-            / count
+            .sum();
+        losses().insert(key, total / count);
+        total / count
     }
 }
 

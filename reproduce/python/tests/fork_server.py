@@ -64,7 +64,7 @@ def become_client(connection):
 
 def execute(client, *arguments):
     """Does what the interpreter does with `-c CODE`, `-m MODULE` or a script."""
-    first, *rest = arguments[1:] if arguments[0] == "-u" else arguments
+    first, *rest = arguments[1:] if arguments[0] in ("-B", "-u") else arguments
     main = sys.modules["__main__"] = types.ModuleType("__main__")
     if first == "-c":
         sys.argv, sys.path[0], main.compile = [first, *rest[1:]], "", compile_once

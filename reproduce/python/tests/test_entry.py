@@ -8,6 +8,7 @@ import subprocess
 import sys
 import threading
 from pathlib import Path
+from typing import Any
 
 import numpy as np
 import pytest
@@ -204,8 +205,7 @@ def test_a_package_that_is_installed_in_any_folder_is_not_embedded() -> None:
     assert python(f"import runpy; print(runpy.run_path({str(entry)!r})['method'](3))") == "15"
 
 
-def test_tensors_and_optimiser_classes() -> None:
-    pytest.importorskip("torch")
+def test_tensors_and_optimiser_classes(torch: Any, request: pytest.FixtureRequest) -> None:
     cell = """
 import torch
 WEIGHTS = [torch.arange(6.0).reshape(2, 3).T, torch.tensor(2, dtype=torch.bfloat16), torch.empty(0, 2)]
@@ -219,8 +219,9 @@ def method(x):
     return x * START.item(), tuple(WEIGHTS[2].shape)
 """
     entry = written(cell, seed=1)
-    assert written(cell + "Shift([START])", seed=2) == entry
     assert result(entry) == "(15.0, (0, 2))"
+    request.getfixturevalue("fast_start")  # A fork's hash seed is 0, which also differs from the first.
+    assert written(cell + "Shift([START])", seed=2) == entry
 
 
 def test_a_damaged_or_failed_file_is_written_again() -> None:

@@ -91,6 +91,7 @@ def test_a_file_that_only_later_steps_read_is_in_the_key() -> None:
 
 
 @pytest.mark.parametrize("saving", ["np.savetxt('t', [1])", "os.system('echo 1 > t')"])
+@pytest.mark.fresh_python
 def test_a_problem_may_cache_its_data_on_its_first_import(saving: str) -> None:
     assert scores(*least_squares(f"import os; TARGET = np.loadtxt('t') if os.path.exists('t') else {saving} or 1"))
 

@@ -206,6 +206,7 @@ def test_divergence_scores_zero_and_printing_is_harmless() -> None:
     assert "diverges diverged in 8 of 8 runs, which score 0." in result["warnings"]
 
 
+@FRESH
 def test_editing_an_imported_module_or_a_data_file_reruns_only_the_entry() -> None:
     write("step.txt", "0.001", "")
     write("settings.py", "FACTOR = 1", "")

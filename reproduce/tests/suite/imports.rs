@@ -125,11 +125,12 @@ fn the_files_of_five_crates_have_no_cycles() {
 
 #[test]
 fn the_executor_knows_nothing_about_races_or_studies() {
-    let (sources, executor) = (sources("project"), vec!["executor".to_owned()]);
+    let sources = sources("project");
+    let executor = ["execution", "executor"].map(str::to_owned).to_vec();
     for module in reachable(&imports(&sources), &executor) {
         let folder = module[0].as_str();
         assert!(
-            !["entries", "maintenance", "race"].contains(&folder),
+            !["maintenance", "race", "study"].contains(&folder),
             "{module:?}"
         );
     }

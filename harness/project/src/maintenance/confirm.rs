@@ -10,13 +10,13 @@ use harness_report::{Stability, write_atomically};
 use super::stability::digest::{cells, digest, without_controls};
 use super::stability::operation::render_again;
 use super::stability::{FragileClaim, STORE, StabilityRequest};
-use crate::committed::measurements;
-use crate::confirmation::{FOLDER, frozen_digest, table_path};
 use crate::error::usage_error;
 use crate::execution::{execute, threads};
-use crate::observer::Purpose;
+use crate::project::confirmation::{FOLDER, frozen_digest, table_path};
+use crate::project::observer::Purpose;
+use crate::project::writable::unwritable;
 use crate::project::{LoadedPaper, Project};
-use crate::writable::unwritable;
+use crate::reports::committed::measurements;
 
 const SIZE: Size = Size::Paper;
 

@@ -14,9 +14,9 @@ use harness_report::{
     write_atomically,
 };
 
-use crate::committed::{committed_folder, context, other_seeds, write_or_check};
-use crate::layout::COMMITTED;
+use crate::project::layout::COMMITTED;
 use crate::project::{LoadedPaper, Project};
+use crate::reports::committed::{committed_folder, context, other_seeds, write_or_check};
 
 /// Writes those pages or, with `check`, only compares them. Returns the files that differ.
 pub(crate) fn overview(project: &Project, check: bool) -> Result<Vec<PathBuf>> {

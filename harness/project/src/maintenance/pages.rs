@@ -4,10 +4,10 @@ use anyhow::Result;
 use harness_core::Size;
 
 use super::overview::overview;
-use crate::committed::committed_origin;
 use crate::error::error_text;
 use crate::project::Project;
-use crate::render::render_report;
+use crate::reports::committed::committed_origin;
+use crate::reports::render::render_report;
 use crate::run::outcome::PaperRun;
 
 /// Regenerates the pages that refer to the new reports. Returns whether that succeeded.

@@ -7,7 +7,7 @@ use harness_core::{Size, grid};
 use harness_engine::{Engine, Identity, Recorded, Work};
 use harness_report::write_atomically;
 
-use crate::layout::{COMMITTED, recorded_file};
+use crate::project::layout::{COMMITTED, recorded_file};
 use crate::project::{LoadedPaper, Project};
 
 fn is_recorded(loaded: &LoadedPaper, size: Size) -> bool {

@@ -5,12 +5,12 @@ use harness_core::Size;
 use harness_report::race::is_race;
 use harness_report::{Provenance, Report};
 
-use crate::committed::{committed_folder, expected_cells};
-use crate::layout::COMMITTED;
 use crate::maintenance::smoke::{Drift, SmokeDigests};
 use crate::maintenance::update::UpdateRequest;
 use crate::maintenance::{recorded, stability};
+use crate::project::layout::COMMITTED;
 use crate::project::{LoadedPaper, Project};
+use crate::reports::committed::{committed_folder, expected_cells};
 use crate::request::RunRequest;
 use crate::verify::{Verification, VerifyRequest, verify_experiment};
 

@@ -16,12 +16,12 @@ use harness_report::{
 };
 
 use self::digest::{cells, digest, first_seed, is_current, without_controls};
-use crate::committed::{judged_seeds, measurements, stability_table, write_or_check};
 use crate::error::usage_error;
 use crate::execution::{execute, threads};
-use crate::observer::Purpose;
+use crate::project::observer::Purpose;
+use crate::project::writable::unwritable;
 use crate::project::{LoadedPaper, Project};
-use crate::writable::unwritable;
+use crate::reports::committed::{judged_seeds, measurements, stability_table, write_or_check};
 
 /// The store of the cells under other root seeds, which nothing else uses.
 pub(super) const STORE: &str = "scratch/stability/store";

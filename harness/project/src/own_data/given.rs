@@ -8,7 +8,7 @@ use kit_files::prepare::Preparation;
 use kit_files::{DecimalSign, Separator};
 
 use crate::error::{unknown, usage_error};
-use crate::layout::VARIANTS;
+use crate::project::layout::VARIANTS;
 use crate::text::split;
 
 const OPTIONS: [&str; 14] = [

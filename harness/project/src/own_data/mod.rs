@@ -30,8 +30,8 @@ pub(crate) use self::given::DataArgument;
 use self::table::{ReplacedDataset, RowKind, Table};
 pub(crate) use self::target::{arguments, own_dataset, reads, reads_any};
 use crate::error::usage_error;
-use crate::layout::VARIANTS;
 use crate::project::Project;
+use crate::project::layout::VARIANTS;
 use crate::request::RunRequest;
 
 /// The prefix of these folders, which lie beside the variant records.

@@ -5,13 +5,13 @@ use std::collections::BTreeMap;
 use anyhow::Result;
 use kit_race::names::RECIPE;
 
-use crate::entries::Entrants;
-use crate::entries::cost::{seconds, text};
 use crate::error::usage_error;
 use crate::execution::threads;
 use crate::project::Project;
+use crate::race::entries::Entrants;
+use crate::race::entries::cost::{seconds, text};
 use crate::request::RunRequest;
-use crate::selection::select;
+use crate::request::selection::select;
 
 /// Leaves out the speed-ups, and then the slowest baselines, until a race on a workload fits into `minutes`. The
 /// recipe and the first other baseline stay. Cached cells count too, so that a resumed race has the same methods.

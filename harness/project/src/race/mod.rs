@@ -4,6 +4,7 @@
 //! cached results, and `open`, `export` and `submit` work on it.
 
 mod confirmation;
+pub(crate) mod entries;
 mod fit;
 mod probe;
 mod step_times;
@@ -20,8 +21,8 @@ pub use kit_race::Entry;
 use kit_race::entry::Launch;
 use kit_race::names::{RECIPE, short_name};
 
-use crate::entries::entrants;
-pub use crate::entries::{Entrant, Entrants};
+use self::entries::entrants;
+pub use self::entries::{Entrant, Entrants};
 use crate::error::{unknown, usage_error};
 use crate::project::{LoadedPaper, Project};
 use crate::request::{RunRequest, variant_name};

@@ -12,14 +12,14 @@ use kit_race::Entry;
 use kit_race::entry::Probe;
 use kit_race::problem::inspect;
 
-use crate::entries::cost::{steps, text};
-use crate::entries::entrants::{Cost, Entrant, Entrants};
-use crate::entries::journal::{RunCache, has_stale_data};
 use crate::error::usage_error;
 use crate::own_data;
 use crate::project::Project;
+use crate::race::entries::cost::{steps, text};
+use crate::race::entries::entrants::{Cost, Entrant, Entrants};
+use crate::race::entries::journal::{RunCache, has_stale_data};
 use crate::request::RunRequest;
-use crate::selection::{Selected, select};
+use crate::request::selection::{Selected, select};
 
 /// The frames of a probe. On a built-in problem they cover a whole run at size quick; a step of a
 /// user's problem may be slow.
@@ -206,7 +206,7 @@ impl<'a> Prober<'a> {
         entrants: &mut Entrants,
     ) -> Result<()> {
         entrants.reference = self.race.manifest.race().and_then(|race| race.reference);
-        let all = crate::entries::entrants::baselines(&self.race.manifest, self.request.size);
+        let all = crate::race::entries::entrants::baselines(&self.race.manifest, self.request.size);
         let (mut kept, mut failures) = (Vec::new(), Vec::new());
         for id in all.into_iter().filter(|id| !kit_race::names::is_entry(id)) {
             let unmeasured = self

@@ -11,11 +11,11 @@ use harness_report::race::{StepTime, StepTimes};
 use kit_race::names::{DIVERGED, FURTHER_RUNS, INITIAL_LOSS, Scalar, TUNED_ONCE};
 use kit_race::workload::{RunResult, result_key};
 
-use crate::entries::cost::{number, text};
-use crate::entries::journal::RunCache;
 use crate::maintenance::recorded;
 use crate::own_data;
 use crate::project::Project;
+use crate::race::entries::cost::{number, text};
+use crate::race::entries::journal::RunCache;
 use crate::request::RunRequest;
 use crate::run::PaperRun;
 

@@ -12,14 +12,14 @@ use harness_report::Provenance;
 use super::destination::Destination;
 use super::outcome::{PaperRun, RunOutcome};
 use super::writing::WrittenReport;
-use crate::committed::with_full_size;
 use crate::execution::{Executed, threads};
 use crate::maintenance::pages::update_other_pages;
 use crate::own_data;
-use crate::provenance::cpu;
-use crate::selection::{Selected, Selection};
+use crate::project::provenance::cpu;
+use crate::reports::committed::with_full_size;
+use crate::reports::verdicts::Baseline;
+use crate::request::selection::{Selected, Selection};
 use crate::variant;
-use crate::verdicts::Baseline;
 
 /// Evaluates the claims and writes the reports.
 pub(super) fn conclude(

@@ -8,12 +8,12 @@ use harness_engine::Plan;
 use harness_report::{Provenance, Variant, check_place, is_same_file};
 
 use crate::error::usage_error;
-use crate::layout::COMMITTED;
 use crate::project::Project;
+use crate::project::layout::COMMITTED;
+use crate::project::writable::unwritable;
 use crate::request::RunRequest;
-use crate::selection::Selection;
+use crate::request::selection::Selection;
 use crate::variant;
-use crate::writable::unwritable;
 
 /// The destination of a run's reports.
 pub(super) struct Destination<'a> {

@@ -6,10 +6,10 @@ use std::path::PathBuf;
 
 use harness_engine::LastRun;
 
-use crate::layout::COMMITTED;
-use crate::processor::processor;
 use crate::project::Project;
-use crate::provenance::committed_hash;
+use crate::project::layout::COMMITTED;
+use crate::project::processor::processor;
+use crate::project::provenance::committed_hash;
 use crate::request::RunRequest;
 
 impl Project {

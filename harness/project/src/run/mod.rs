@@ -4,7 +4,6 @@ mod conclude;
 mod destination;
 mod last;
 pub(crate) mod outcome;
-mod script;
 mod writing;
 
 use std::collections::BTreeMap;
@@ -20,15 +19,16 @@ use self::conclude::conclude;
 use self::destination::Destination;
 pub use self::outcome::{PaperRun, RunOutcome, RunPlan};
 use crate::error::usage_error;
-use crate::estimates::estimate;
+use crate::execution::estimates::estimate;
 use crate::execution::{Executed, execute, threads};
 use crate::maintenance::recorded;
 use crate::maintenance::smoke::SmokeDigests;
-use crate::observer::Purpose;
 use crate::project::Project;
+use crate::project::observer::Purpose;
+use crate::race::entries;
 use crate::request::RunRequest;
-use crate::selection::{Selection, planned, recheck_workers, select};
-use crate::{entries, own_data, variant};
+use crate::request::selection::{Selection, planned, recheck_workers, select};
+use crate::{own_data, variant};
 
 impl Project {
     /// Runs the cells that are not cached, evaluates the claims and writes the reports.

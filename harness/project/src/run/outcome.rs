@@ -9,8 +9,8 @@ use harness_engine::{Estimate, LastRun, Summary};
 use harness_report::{JudgedClaim, Report, Results, cells_frame, values_frame};
 use polars::prelude::DataFrame;
 
+use crate::reports::verdicts::Verdicts;
 use crate::request::RunRequest;
-use crate::verdicts::Verdicts;
 
 /// The cells and estimated time of a run that has not started.
 #[derive(Clone, Debug)]

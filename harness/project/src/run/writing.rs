@@ -10,10 +10,11 @@ use harness_report::{
 };
 
 use super::destination::Destination;
-use super::script::write_runs;
-use crate::committed::{committed_origin, context, methodology_link};
-use crate::selection::Selected;
-use crate::{native, variant};
+use crate::reports::committed::{committed_origin, context, methodology_link};
+use crate::request::selection::Selected;
+use crate::study::script::write_runs;
+use crate::variant;
+use crate::verify::native;
 
 /// A paper's written report.
 pub(super) struct WrittenReport {

@@ -13,7 +13,7 @@ use crate::error::{unknown, usage_error};
 use crate::own_data::{DataArgument, own_dataset, reads, reads_any};
 use crate::project::{LoadedPaper, Project, experiment};
 use crate::request::RunRequest;
-use crate::restriction::restrict;
+use crate::request::restriction::restrict;
 use crate::text::split;
 
 /// One requested change.

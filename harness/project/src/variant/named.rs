@@ -19,7 +19,7 @@ use crate::execution::stored_in;
 use crate::own_data;
 use crate::project::Project;
 use crate::request::RunRequest;
-use crate::selection::{Selected, select};
+use crate::request::selection::{Selected, select};
 
 /// Separates a variant's name from the digest of its owner. No name contains it.
 const SEPARATOR: char = '@';

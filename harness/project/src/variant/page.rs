@@ -12,7 +12,7 @@ use harness_report::{Variant, code};
 use crate::own_data::{Descriptions, reads_any};
 use crate::project::Project;
 use crate::request::RunRequest;
-use crate::selection::Selected;
+use crate::request::selection::Selected;
 use crate::text::count;
 
 /// Returns the request's changes for the page of a paper; `None` if it has none, or keeps the page of a race or study.

@@ -15,9 +15,9 @@ use harness_report::write_atomically;
 use kit_files::axis::path_of;
 use serde_json::{Value, json};
 
-use crate::layout::VARIANTS;
 use crate::own_data;
 use crate::project::Project;
+use crate::project::layout::VARIANTS;
 use crate::request::RunRequest;
 use crate::text::{quoted, split};
 

@@ -10,8 +10,8 @@ use harness_core::{Cell, Dataset, Paper, grid};
 use harness_engine::{Datasets, check_data};
 
 use crate::request::RunRequest;
-use crate::restriction::restrict;
-use crate::selection::Selected;
+use crate::request::restriction::restrict;
+use crate::request::selection::Selected;
 
 /// Removes the experiments that refuse the user's table from a paper that answers a question about it, and returns
 /// their reasons. For other papers, and for an experiment that was asked for by name, a refusal is an error of the plan.

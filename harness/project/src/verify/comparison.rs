@@ -11,10 +11,10 @@ use harness_core::{Cell, Outcome, RunTable, Size};
 use harness_engine::Execution;
 use harness_report::{Context, PROVENANCE_FILE, Report, Results};
 
-use crate::committed::{committed_folder, context, with_full_size, write_committed};
 use crate::maintenance::smoke::SMOKE_FILE;
-use crate::native::{self, Gap, NATIVE_FILE, Samples, report_gap};
 use crate::project::{LoadedPaper, Project};
+use crate::reports::committed::{committed_folder, context, with_full_size, write_committed};
+use crate::verify::native::{self, Gap, NATIVE_FILE, Samples, report_gap};
 
 /// The counts and differences of a comparison.
 #[derive(Default)]

@@ -1,6 +1,7 @@
 //! Reruns cells without the cache and compares them with the committed reports.
 
 mod comparison;
+pub(crate) mod native;
 mod stamp;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -12,13 +13,13 @@ use harness_core::{Cell, RunTable, Size, grid};
 use harness_engine::{Identity, Recorded, Work};
 use harness_report::{PROVENANCE_FILE, Provenance};
 
-use crate::committed::{committed_folder, reported_work};
 use crate::error::usage_error;
 use crate::execution::{execute, threads};
 use crate::maintenance::recorded;
-use crate::observer::Purpose;
+use crate::project::observer::Purpose;
+use crate::project::scratch::Scratch;
 use crate::project::{LoadedPaper, Project};
-use crate::scratch::Scratch;
+use crate::reports::committed::{committed_folder, reported_work};
 use comparison::DifferenceLog;
 use stamp::stamp;
 
@@ -100,7 +101,7 @@ fn verify(
     let mut missing = Vec::new();
     papers.retain(|loaded| {
         let slug = loaded.paper.slug;
-        crate::verdicts::warn_if_rewritten(project, size, slug);
+        crate::reports::verdicts::warn_if_rewritten(project, size, slug);
         let has_report = committed_folder(project, size, slug).is_dir();
         missing.extend((!has_report).then_some(slug));
         has_report

@@ -6,10 +6,10 @@ use anyhow::Result;
 use harness_core::{Run, Size};
 use harness_report::{PROVENANCE_FILE, Provenance, Report, Verified};
 
-use crate::committed::committed_folder;
 use crate::maintenance::recorded;
 use crate::maintenance::smoke::{SmokeDigests, has_result, listed};
 use crate::project::{LoadedPaper, Project};
+use crate::reports::committed::committed_folder;
 
 /// Stamps a report from which none of these runs differs. Returns the reason if too little was compared.
 pub(super) fn stamp(

@@ -8,7 +8,7 @@ use harness_performance::origin::Origin;
 
 use super::page::page;
 use crate::project::Project;
-use crate::provenance::changed_since;
+use crate::project::provenance::changed_since;
 
 /// Returns a message for each group of timings whose code has changed since. Covers the given papers, or
 /// everything if there are none.

@@ -9,10 +9,10 @@ use harness_performance::notes::Note;
 use harness_performance::page::{Input, Report, render_folder};
 use harness_performance::{instructions, peers, revisions, seconds as recorded};
 
-use crate::committed::write_or_check;
 use crate::error::usage_error;
 use crate::project::Project;
-use crate::provenance::{commit_date, cpu, revision};
+use crate::project::provenance::{commit_date, cpu, revision};
+use crate::reports::committed::write_or_check;
 
 /// The default regression threshold. Benchmarks vary by about this fraction from day to day.
 pub const BAR: f64 = 0.1;

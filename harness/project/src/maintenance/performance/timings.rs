@@ -9,7 +9,7 @@ use harness_performance::history::Point;
 use super::page::short_revision;
 use crate::error::usage_error;
 use crate::project::Project;
-use crate::provenance::{cpu_in, is_dirty, last_change};
+use crate::project::provenance::{cpu_in, is_dirty, last_change};
 
 /// The timings in criterion's folder.
 #[derive(Debug, Default)]

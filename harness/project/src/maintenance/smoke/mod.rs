@@ -16,10 +16,10 @@ use harness_report::write_atomically;
 use serde::{Deserialize, Serialize};
 
 use crate::execution::{execute, threads};
-use crate::native::{self, Samples};
-use crate::observer::Purpose;
+use crate::project::observer::Purpose;
+use crate::project::scratch::Scratch;
 use crate::project::{LoadedPaper, Project};
-use crate::scratch::Scratch;
+use crate::verify::native::{self, Samples};
 
 /// The name of the file, beside a full-size report's provenance.
 pub(crate) const SMOKE_FILE: &str = "smoke.json";

@@ -3,11 +3,11 @@
 use anyhow::Result;
 
 use super::{FragileClaim, StabilityRequest, stability};
-use crate::committed::committed_folder;
-use crate::layout::COMMITTED;
 use crate::maintenance::overview::overview;
 use crate::project::Project;
-use crate::render::render_report;
+use crate::project::layout::COMMITTED;
+use crate::reports::committed::committed_folder;
+use crate::reports::render::render_report;
 
 impl Project {
     /// Evaluates every claim under other root seeds, writes `reports/stability` and returns the fragile

@@ -12,19 +12,19 @@ use harness_engine::{Engine, Plan, Work};
 use harness_report::{Provenance, Report, Results};
 
 use self::reuse::ReusePlan;
-use crate::committed::{context, write_committed};
 use crate::error::usage_error;
-use crate::estimates::estimate;
+use crate::execution::estimates::estimate;
 use crate::execution::{execute, threads};
 use crate::maintenance::overview::overview;
 use crate::maintenance::smoke::{Drift, SmokeDigests};
-use crate::native::{self, Samples};
-use crate::observer::Purpose;
+use crate::project::observer::Purpose;
+use crate::project::provenance::report_with_manifest;
+use crate::project::scratch::Scratch;
 use crate::project::{LoadedPaper, Project, experiment};
-use crate::provenance::report_with_manifest;
-use crate::render::render_report;
+use crate::reports::committed::{context, write_committed};
+use crate::reports::render::render_report;
 use crate::run::RunPlan;
-use crate::scratch::Scratch;
+use crate::verify::native::{self, Samples};
 
 /// Smaller sizes are cheap enough to run whole.
 const SIZE: Size = Size::Paper;

@@ -1,0 +1,221 @@
+//! Validates a project and finds stale reports.
+
+use anyhow::Result;
+use harness_core::{Size, grid, manifest};
+use harness_report::race::is_race;
+use harness_report::{Context, Provenance, Results};
+
+use crate::maintenance::confirm;
+use crate::maintenance::requirements;
+use crate::maintenance::smoke::{SmokeDigests, listed};
+use crate::maintenance::stability::{self, TableState};
+use crate::project::layout::COMMITTED;
+use crate::project::{LoadedPaper, Project};
+use crate::reports::committed::{committed_folder, expected_cells};
+use crate::text::count;
+use crate::verify::native::{self, NATIVE_FILE, Samples};
+
+/// The result of validating a project.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Checked {
+    /// The number of papers.
+    pub papers: usize,
+    /// The number of claims.
+    pub claims: usize,
+    /// The number of cells at size quick.
+    pub cells: usize,
+    /// One message per problem.
+    pub problems: Vec<String>,
+    /// Weaknesses of claims as evidence, and reports from older sources, which do not prevent a run.
+    pub warnings: Vec<String>,
+    /// Papers whose verdicts have not been tested under other root seeds.
+    pub without_stability: Vec<&'static str>,
+}
+
+impl Project {
+    /// Validates the manifests, datasets and committed reports of some papers, or of all.
+    ///
+    /// If the sources of a full-size report have changed, its smoke cells run, and must give the committed results.
+    pub fn check(&self, slugs: &[String]) -> Result<Checked> {
+        let _files = self.enter_file_scope();
+        check(self, slugs, Staleness::Results)
+    }
+
+    /// Like [`Self::check`], but every full-size report must have been run or stamped with the current sources.
+    pub fn check_strictly(&self, slugs: &[String]) -> Result<Checked> {
+        let _files = self.enter_file_scope();
+        check(self, slugs, Staleness::Sources)
+    }
+}
+
+/// The kind of change that makes a full-size report stale.
+#[derive(Clone, Copy, PartialEq)]
+enum Staleness {
+    Results,
+    Sources,
+}
+
+fn check(project: &Project, slugs: &[String], rule: Staleness) -> Result<Checked> {
+    let papers = project.load(slugs)?;
+    let mut problems = Vec::new();
+    let datasets = harness_engine::Datasets::new(project.datasets());
+    for name in datasets.names() {
+        match datasets
+            .check_size(&name)
+            .and_then(|()| datasets.load(&name))
+        {
+            Ok(_) | Err(harness_core::dataset::DatasetError::Absent { .. }) => {}
+            Err(error) => problems.push(error.to_string()),
+        }
+    }
+    let (mut without_stability, mut warnings) = (Vec::new(), Vec::new());
+    let mut unstamped = 0;
+    let has_requirements = requirements::apply_to(project);
+    if has_requirements {
+        problems.extend(requirements::unregistered(project));
+    }
+    for loaded in &papers {
+        let slug = loaded.paper.slug;
+        let file = project.manifest_name(slug);
+        if has_requirements && !is_race(&loaded.manifest) {
+            problems.extend(requirements::unmet(project, loaded));
+        } else if let Err(found) = manifest::evidence(&loaded.paper, &file) {
+            let found = found.0.iter().map(ToString::to_string);
+            warnings.extend(found.map(|text| text.replacen("error: ", "warning: ", 1)));
+        }
+        match requirements::arithmetic(project, loaded) {
+            Some(problem) if has_requirements => problems.push(problem),
+            problem => warnings.extend(problem.map(|problem| format!("warning: {problem}"))),
+        }
+        for size in COMMITTED {
+            problems.extend(report_problems(project, loaded, size)?);
+            problems.extend(crate::maintenance::recorded::problem(project, loaded, size));
+            match stability::table_state(project, loaded, size)? {
+                TableState::OutOfDate(problem) => problems.push(problem),
+                TableState::Missing if size == Size::Quick && !is_race(&loaded.manifest) => {
+                    without_stability.push(slug);
+                }
+                TableState::Missing | TableState::Current => {}
+            }
+        }
+        problems.extend(contradictions(project, loaded));
+        problems.extend(confirm::problem(project, loaded)?);
+        let folder = committed_folder(project, Size::Paper, slug);
+        if folder.is_dir() && !Provenance::read(&folder)?.stands_for(&project.source_digest(slug)) {
+            match stale_reason(project, loaded, rule)? {
+                Some(reason) => problems.push(format!("reports/paper/{slug} is stale: {reason}")),
+                None => unstamped += 1,
+            }
+        }
+    }
+    if unstamped > 0 {
+        warnings.push(format!(
+            "warning: the sources of {} have changed, but the smoke results have not; \
+             `{} check --strict` lists what to stamp for a release",
+            count(unstamped, "full-size report"),
+            project.call()
+        ));
+    }
+    let cells: usize = papers
+        .iter()
+        .map(|p| grid::cells(&p.manifest, Size::Quick).len())
+        .sum();
+    let claims: usize = papers.iter().map(|p| p.manifest.claims.len()).sum();
+    Ok(Checked {
+        papers: papers.len(),
+        claims,
+        cells,
+        problems,
+        warnings,
+        without_stability,
+    })
+}
+
+/// Checks that a committed report matches the manifest's cells, and that its
+/// claims are not vacuous (unable to fail).
+fn report_problems(project: &Project, loaded: &LoadedPaper, size: Size) -> Result<Vec<String>> {
+    let slug = loaded.paper.slug;
+    let folder = committed_folder(project, size, slug);
+    let command = format!(
+        "`{} run {slug} --size {word}` regenerates it",
+        project.call(),
+        word = size.word()
+    );
+    if !folder.is_dir() && size == Size::Paper {
+        // A new paper's full report may take hours, so it is optional; the index shows the gap.
+        return Ok(Vec::new());
+    }
+    if !folder.is_dir() {
+        return Ok(vec![format!("reports/{size}/{slug} is missing; {command}")]);
+    }
+    let results = Results::read(&loaded.manifest, size, &folder, &Context::default())?;
+    let report = &results.report;
+    let cells: Vec<_> = report.cells.iter().map(|row| row.cell(slug)).collect();
+    let mut problems = Vec::new();
+    if cells != expected_cells(&loaded.manifest, size, &report.measurements) {
+        problems.push(format!(
+            "reports/{size}/{slug} has different cells than the manifest; {command}"
+        ));
+    }
+    if native::tolerance(&loaded.manifest).is_some() && Samples::read(&folder)?.is_none() {
+        problems.push(format!(
+            "reports/{size}/{slug} has no {NATIVE_FILE}, which other processors compare with; {command}"
+        ));
+    }
+    let found = results.problems(size).into_iter();
+    problems.extend(
+        found.map(|problem| format!("{slug} at size {word}: {problem}", word = size.word())),
+    );
+    Ok(problems)
+}
+
+/// Returns the statements to which the two committed reports give opposite results, without an explanation.
+fn contradictions(project: &Project, loaded: &LoadedPaper) -> Vec<String> {
+    let (slug, manifest) = (loaded.paper.slug, &loaded.manifest);
+    let [Ok(quick), Ok(full)] = [Size::Quick, Size::Paper].map(|size| {
+        let folder = committed_folder(project, size, slug);
+        Results::read_claims(manifest, size, &folder, &Context::default())
+    }) else {
+        return Vec::new();
+    };
+    let found = manifest.contradictions(&quick.claims, &full.claims);
+    let file = project.manifest_name(slug);
+    found
+        .iter()
+        .map(|problem| format!("{file}: {problem}"))
+        .collect()
+}
+
+/// Returns why a full-size report from other sources is stale, with the remedy.
+fn stale_reason(
+    project: &Project,
+    loaded: &LoadedPaper,
+    rule: Staleness,
+) -> Result<Option<String>> {
+    let (slug, program) = (loaded.paper.slug, project.call());
+    let committed = SmokeDigests::read(&committed_folder(project, Size::Paper, slug))?;
+    let stamp = format!("`{program} verify {slug} --size full --minutes 1 --stamp`");
+    if rule == Staleness::Sources || committed.is_empty() || loaded.manifest.worker.is_some() {
+        return Ok(Some(format!(
+            "sources have changed; `{program} run {slug} --size full` regenerates it, or {stamp} \
+             checks on a sample of cells that the results are unchanged"
+        )));
+    }
+    let drift = SmokeDigests::compute(project, loaded, None)?.drift_from(&committed);
+    let fix = format!("`{program} check {slug} --fix`");
+    Ok(if drift.is_empty() {
+        None
+    } else if drift.changed.is_empty() {
+        Some(format!(
+            "sources have changed, and no smoke result of `{}` can be compared; {fix} compares a \
+             full-size cell of each, and {stamp} one of every experiment",
+            listed(&drift.unknown)
+        ))
+    } else {
+        Some(format!(
+            "the smoke results of `{}` have changed; if that is intended, {fix} reruns them at full size",
+            listed(&drift.changed)
+        ))
+    })
+}

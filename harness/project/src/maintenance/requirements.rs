@@ -1,0 +1,226 @@
+//! The requirements that this repository's tests place on a Rust paper, so that `check` reports them first.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use harness_core::manifest::{self, Model};
+use toml::{Table, Value};
+
+use crate::project::layout::COMMITTED;
+use crate::project::{LoadedPaper, Project};
+use crate::verify::native;
+
+/// The minimum length of a README or a fact sheet, in bytes.
+const MIN_DOCUMENT_BYTES: usize = 201;
+/// The limits of a paper's page.
+const MAX_PAGE_WORDS: usize = 900;
+const MAX_PAGE_BYTES: usize = 25_000;
+
+/// Returns whether a project has the tests that enforce these requirements. A user's own workspace has not.
+pub(crate) fn apply_to(project: &Project) -> bool {
+    project.root.join("reproduce/tests/suite").is_dir()
+}
+
+/// Returns one message for each requirement that a paper under `papers/` misses.
+pub(crate) fn unmet(project: &Project, loaded: &LoadedPaper) -> Vec<String> {
+    let slug = loaded.paper.slug;
+    let folder = format!("papers/{slug}");
+    if !project.root.join(&folder).join("paper.toml").is_file() {
+        return Vec::new();
+    }
+    let file = project.manifest_name(slug);
+    let documented = manifest::parse_documented(&file, loaded.paper.manifest);
+    let mut problems: Vec<String> = documented.err().iter().map(ToString::to_string).collect();
+    let missing = missing_keys(&Model::new(&loaded.manifest)).into_iter();
+    problems.extend(missing.map(|key| format!("{file} needs {key}; see docs/manifest.md")));
+    let read = |name: &str| fs::read_to_string(project.root.join(name));
+    if let Some(package) = package(project, slug) {
+        for (name, content) in [
+            ("README.md", "the idea, the notation and your choices"),
+            ("SHEET.md", "the paper's results and your criteria"),
+        ] {
+            let path = format!("{folder}/{name}");
+            if read(&path).unwrap_or_default().len() < MIN_DOCUMENT_BYTES {
+                problems.push(format!(
+                    "{path} is missing or nearly empty; describe {content} there"
+                ));
+            }
+        }
+        let benchmarks = undeclared_benchmarks(&project.root.join(&folder), &package);
+        problems.extend(benchmarks.iter().map(|name| {
+            format!(
+                "{folder}/Cargo.toml does not let criterion run benches/{name}.rs; add\n\
+                 [[bench]]\nname = \"{name}\"\nharness = false"
+            )
+        }));
+    }
+    for size in COMMITTED {
+        let path = format!("reports/{size}/{slug}/README.md");
+        let page = read(&path).unwrap_or_default();
+        let (words, bytes) = (visible_words(&page), page.len());
+        if words > MAX_PAGE_WORDS || bytes > MAX_PAGE_BYTES {
+            problems.push(format!(
+                "{path} has {words} words and {bytes} bytes, but at most {MAX_PAGE_WORDS} and \
+                 {MAX_PAGE_BYTES} are allowed; shorten the texts in {file}"
+            ));
+        }
+    }
+    problems
+}
+
+/// Returns a message for each Rust paper that the program does not list.
+pub(crate) fn unregistered(project: &Project) -> Vec<String> {
+    let Ok(list) = fs::read_to_string(project.root.join("reproduce/src/main.rs")) else {
+        return Vec::new();
+    };
+    let entries = fs::read_dir(project.root.join("papers")).into_iter();
+    let entries = entries.flatten().flatten();
+    let crates = entries.filter(|entry| entry.path().join("Cargo.toml").is_file());
+    let mut problems: Vec<String> = crates
+        .filter_map(|entry| {
+            let slug = entry.file_name().into_string().ok()?;
+            let line = format!("&{}::PAPER,", slug.replace('-', "_"));
+            (!list.contains(&line)).then(|| {
+                format!(
+                    "papers/{slug} is not registered; add `{line}` to reproduce/src/main.rs and \
+                     `{slug}.path = \"../papers/{slug}\"` to reproduce/Cargo.toml"
+                )
+            })
+        })
+        .collect();
+    problems.sort();
+    problems
+}
+
+/// Returns why a paper's use of faer would give other results on another machine, if it would.
+pub(crate) fn arithmetic(project: &Project, loaded: &LoadedPaper) -> Option<String> {
+    let slug = loaded.paper.slug;
+    let package = package(project, slug)?;
+    let faer = package.get("dependencies")?.get("faer")?;
+    let file = project.manifest_name(slug);
+    let flag = |key: &str| faer.get(key).and_then(Value::as_bool);
+    let has_defaults = flag("workspace") != Some(true) && flag("default-features") != Some(false);
+    let mut features = faer
+        .get("features")
+        .and_then(Value::as_array)
+        .into_iter()
+        .flatten();
+    if has_defaults || features.any(|feature| feature.as_str() == Some("rayon")) {
+        return Some(format!(
+            "{}: faer's feature `rayon` makes results depend on the number of threads; write `faer.workspace = true`",
+            Path::new(&file).with_file_name("Cargo.toml").display()
+        ));
+    }
+    let sources = project.manifest_file(slug).with_file_name("src");
+    let references = [sources.join("method"), sources.join("compat.rs")];
+    if limits_faer_to_references(&package) && !calls_faer(&sources, &references) {
+        return None;
+    }
+    native::tolerance(&loaded.manifest).is_none().then(|| {
+        format!(
+            "{file}: the paper calls faer, whose last bits depend on the processor; add \
+             `native-arithmetic = {{ relative = 1e-9, absolute = 1e-12 }}` to [paper]"
+        )
+    })
+}
+
+/// Returns whether a `Cargo.toml` declares that faer serves only forms that no experiment runs.
+fn limits_faer_to_references(package: &Table) -> bool {
+    let declared = || {
+        package
+            .get("package")?
+            .get("metadata")?
+            .get("faer-in-references-only")
+    };
+    declared().and_then(Value::as_bool) == Some(true)
+}
+
+/// Returns whether a file at or below `path` names an item of faer, apart from the `skipped` paths.
+fn calls_faer(path: &Path, skipped: &[PathBuf]) -> bool {
+    if skipped.iter().any(|skipped| skipped == path) {
+        return false;
+    }
+    match fs::read_dir(path) {
+        Ok(entries) => entries
+            .flatten()
+            .any(|entry| calls_faer(&entry.path(), skipped)),
+        Err(_) => fs::read_to_string(path).is_ok_and(|text| text.contains("faer::")),
+    }
+}
+
+/// Reads a paper's `Cargo.toml`, if it has one.
+fn package(project: &Project, slug: &str) -> Option<Table> {
+    let path = project.manifest_file(slug).with_file_name("Cargo.toml");
+    toml::from_str(&fs::read_to_string(path).ok()?).ok()
+}
+
+/// Lists what the manifest lacks for a complete page.
+fn missing_keys(manifest: &Model<'_>) -> Vec<&'static str> {
+    let (paper, annotations) = (&manifest.paper, manifest.annotations());
+    let explanation = &annotations.explanation;
+    let statements = annotations.statements.len();
+    let has_figures = (1..=2).contains(&explanation.figures.len());
+    let keys = [
+        (paper.answers.is_some(), "`answers` in [paper]"),
+        (paper.lead.is_some(), "`lead` in [paper]"),
+        (paper.formula.is_some(), "`formula` in [paper]"),
+        (
+            !explanation.pseudocode.is_empty(),
+            "`pseudocode` in [paper]",
+        ),
+        (!explanation.limits().is_empty(), "`limits` in [paper]"),
+        (
+            (3..=5).contains(&statements),
+            "three to five [[statement]] tables",
+        ),
+        (
+            annotations.featured.is_none() || has_figures,
+            "one or two `figures` in [paper], because it is `featured`",
+        ),
+    ];
+    let missing = keys.into_iter().filter(|(is_present, _)| !is_present);
+    missing.map(|(_, key)| key).collect()
+}
+
+/// Returns the benchmarks with their own `main` that cargo would run with Rust's test harness instead.
+fn undeclared_benchmarks(folder: &Path, package: &Table) -> Vec<String> {
+    let declared = package.get("bench").and_then(Value::as_array);
+    let is_declared = |name: &str| {
+        declared.into_iter().flatten().any(|bench| {
+            bench.get("name").and_then(Value::as_str) == Some(name)
+                && bench.get("harness").and_then(Value::as_bool) == Some(false)
+        })
+    };
+    let entries = fs::read_dir(folder.join("benches")).into_iter();
+    let mut names: Vec<String> = (entries.flatten().flatten())
+        .filter_map(|entry| {
+            let file = entry.file_name().into_string().ok()?;
+            let name = file.strip_suffix(".rs")?;
+            let uses_criterion = fs::read_to_string(entry.path())
+                .ok()?
+                .contains("criterion_main!");
+            (uses_criterion && !is_declared(name)).then(|| name.to_owned())
+        })
+        .collect();
+    names.sort();
+    names
+}
+
+/// Counts the words of a page outside comments, collapsed sections and pictures.
+fn visible_words(page: &str) -> usize {
+    let mut text = page.to_owned();
+    for (open, close) in [
+        ("<!--", "-->"),
+        ("<details>", "</details>"),
+        ("<picture>", "</picture>"),
+    ] {
+        let mut parts = text.split(open);
+        let first = parts.next();
+        let rest = parts.map(|part| part.split_once(close).map_or(part, |(_, after)| after));
+        text = first.into_iter().chain(rest).collect();
+    }
+    let words = text.split_whitespace();
+    words
+        .filter(|word| word.contains(char::is_alphanumeric))
+        .count()
+}

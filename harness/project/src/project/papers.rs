@@ -1,0 +1,205 @@
+//! Finds the papers of a project: those compiled into the program, and those with an external worker.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, OnceLock};
+
+use anyhow::Result;
+use harness_core::manifest::{Worker, declares_race, extends, join_files, study, worker};
+use harness_core::{Paper, user_file};
+use harness_engine::{Program, Store};
+
+use crate::error::usage_error;
+use crate::project::layout::COLLECTIONS;
+
+/// The papers of a project.
+#[derive(Debug)]
+pub(crate) struct Papers {
+    root: PathBuf,
+    /// All papers, sorted by slug.
+    pub(crate) all: Vec<Paper>,
+    /// Whether the project contains one of the compiled papers.
+    pub(crate) has_builtin_paper: bool,
+    /// The folders of papers that this program was built without.
+    pub(crate) uncompiled: Vec<PathBuf>,
+    folders: BTreeMap<&'static str, PathBuf>,
+    workers: Vec<(&'static str, Worker)>,
+    /// Created on first use, because that reads their sources and starts processes.
+    programs: OnceLock<Vec<Arc<Program>>>,
+}
+
+impl Papers {
+    /// Scans a project. Fails if two folders hold papers with the same slug.
+    pub(crate) fn scan(root: &Path, compiled: &[&Paper]) -> Result<Self> {
+        let (mut all, mut workers, mut uncompiled) = (Vec::new(), Vec::new(), Vec::new());
+        let mut found: BTreeMap<&str, PathBuf> = BTreeMap::new();
+        let mut has_builtin_paper = false;
+        for folder in folders(root) {
+            let slug = if let Some((paper, worker)) = external(&folder) {
+                all.push(paper);
+                workers.push((paper.slug, worker));
+                paper.slug
+            } else {
+                let is_here = |paper: &&&Paper| folder != root && folder.ends_with(paper.slug);
+                let Some(paper) = compiled.iter().find(is_here) else {
+                    uncompiled.push(folder);
+                    continue;
+                };
+                has_builtin_paper = true;
+                paper.slug
+            };
+            if let Some(first) = found.insert(slug, folder.clone()) {
+                return usage_error(format!(
+                    "{} and {} both hold the paper `{slug}`; rename one with `slug` in [paper]",
+                    first.display(),
+                    folder.display()
+                ));
+            }
+        }
+        // In an unrelated project, the program only runs that project's workers.
+        if has_builtin_paper {
+            let is_external = |paper: &Paper| workers.iter().any(|(slug, _)| *slug == paper.slug);
+            let compiled = compiled.iter().map(|paper| **paper);
+            // Projects from before there were races have no folders for them.
+            let is_absent =
+                |paper: &Paper| !found.contains_key(paper.slug) && declares_race(paper.manifest);
+            all.extend(compiled.filter(|paper| !is_external(paper) && !is_absent(paper)));
+        }
+        all.sort_by_key(|paper| paper.slug);
+        Ok(Self {
+            root: root.to_owned(),
+            all,
+            has_builtin_paper,
+            uncompiled,
+            folders: found,
+            workers,
+            programs: OnceLock::new(),
+        })
+    }
+
+    /// Returns the folder of a paper.
+    pub(crate) fn folder(&self, slug: &str) -> PathBuf {
+        let found = self.folders.get(slug).cloned();
+        found.unwrap_or_else(|| self.root.join("papers").join(slug))
+    }
+
+    /// Returns the external workers.
+    pub(crate) fn programs(&self) -> &[Arc<Program>] {
+        self.programs.get_or_init(|| {
+            let program = |(slug, worker): &(&'static str, Worker)| {
+                let root = self.root.clone();
+                let filter = move |path: &Path| is_output(&root, path);
+                let folder = self.folder(slug);
+                let paper = self.all.iter().find(|paper| paper.slug == *slug);
+                Arc::new(Program::with_study(
+                    slug,
+                    folder,
+                    worker.clone(),
+                    paper.and_then(|paper| study(paper.manifest)),
+                    filter,
+                ))
+            };
+            self.workers.iter().map(program).collect()
+        })
+    }
+
+    /// Returns a paper's external worker, if it has one.
+    pub(crate) fn program(&self, slug: &str) -> Option<&Arc<Program>> {
+        self.programs()
+            .iter()
+            .find(|program| program.slug() == slug)
+    }
+}
+
+/// Returns whether a folder has papers below it, or is itself a paper with an external worker.
+pub(crate) fn is_project(folder: &Path) -> bool {
+    let mut below = folders(folder).into_iter();
+    below.any(|below| below != folder || external_manifest(&below).is_some())
+}
+
+/// Returns the folders with a manifest: the root and those in its collections.
+fn folders(root: &Path) -> Vec<PathBuf> {
+    let collections = COLLECTIONS.map(|name| fs::read_dir(root.join(name)));
+    let entries = collections.into_iter().flatten().flatten().flatten();
+    let all = std::iter::once(root.to_owned()).chain(entries.map(|entry| entry.path()));
+    let mut folders: Vec<PathBuf> = all
+        .filter(|folder| folder.join("paper.toml").symlink_metadata().is_ok())
+        .collect();
+    folders.sort();
+    folders
+}
+
+/// Returns the manifest in a folder if it names a worker. A manifest that is not text counts too,
+/// so that loading the paper reports what is wrong with the file.
+fn external_manifest(folder: &Path) -> Option<(String, Worker)> {
+    let bytes = user_file::read(&folder.join("paper.toml").to_string_lossy());
+    let decoded = bytes.as_deref().ok().map(user_file::decoded);
+    let is_text = matches!(decoded, Some(Ok(_)));
+    if matches!(decoded, Some(Ok(text)) if !may_name_worker(text)) {
+        return None;
+    }
+    let text = String::from_utf8_lossy(&bytes.unwrap_or_default())
+        .trim_start_matches('\u{feff}')
+        .to_owned();
+    let worker = worker(&text);
+    (worker.is_some() || !is_text).then(|| (text, worker.unwrap_or_default()))
+}
+
+/// Rules out most manifests without parsing: in prose, the word follows another word.
+fn may_name_worker(text: &str) -> bool {
+    let may_be_key = |start: usize| {
+        !text[..start]
+            .trim_end_matches([' ', '\t'])
+            .ends_with(char::is_alphanumeric)
+    };
+    // Every command searches every manifest, and the searches of `str` would be compiled here without optimisation.
+    let starts = |word| memchr::memmem::find_iter(text.as_bytes(), word);
+    starts("worker").any(may_be_key)
+        || starts("study").next().is_some()
+            && text.lines().any(|line| {
+                line.trim_start_matches([' ', '\t', '['])
+                    .starts_with("study")
+            })
+}
+
+/// Returns the paper in a folder if it has an external worker.
+fn external(folder: &Path) -> Option<(Paper, Worker)> {
+    let (text, worker) = external_manifest(folder)?;
+    // Loading the paper reports an included file that cannot be read.
+    let read = |name: &str| fs::read_to_string(folder.join(name));
+    let text = join_files(text.clone(), read).unwrap_or(text);
+    let mut slug = extends(&text).paper;
+    if slug.is_empty() {
+        let folder = folder.canonicalize().ok()?;
+        slug = folder.file_name()?.to_string_lossy().into_owned();
+    }
+    // `Paper` holds `&'static str`, so these are leaked once per opened project.
+    let paper = Paper {
+        slug: slug.leak(),
+        manifest: text.leak(),
+        experiments: &[],
+        checks: &[],
+    };
+    Some((paper, worker))
+}
+
+/// Returns whether a path is written by the harness: a generated page, a store or a report.
+fn is_output(root: &Path, path: &Path) -> bool {
+    let names = [
+        "runs",
+        "reports",
+        "scratch",
+        "README.md",
+        "docs/artifact.md",
+        "docs/methodology.md",
+        "docs/glossary.md",
+        // Locations used by earlier versions.
+        "ARTIFACT.md",
+        "METHODOLOGY.md",
+        "GLOSSARY.md",
+    ];
+    names.iter().any(|name| path == root.join(name))
+        || Store::has_segments(path)
+        || path.join("claims.csv").is_file() && path.join("claims.json").is_file()
+}

@@ -1,0 +1,217 @@
+//! Locates and reads committed reports.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, PoisonError};
+
+use anyhow::Result;
+use harness_core::claims::{self, Holds, Measurement};
+use harness_core::manifest::Manifest;
+use harness_core::seeds::ROOT_SEED;
+use harness_core::{Cell, Size, grid};
+use harness_engine::Work;
+use harness_report::{
+    Context, JudgedSeeds, Origin, Report, Results, Stability, Synced, write_atomically,
+};
+
+use crate::project::layout::COMMITTED;
+use crate::project::{LoadedPaper, Project};
+
+/// Returns the folder of a paper's committed report. In an installed program, the user's own run takes precedence.
+pub(crate) fn committed_folder(project: &Project, size: Size, slug: &str) -> PathBuf {
+    let own = project.own_reports(size).join(slug);
+    if own.is_dir() {
+        return own;
+    }
+    project.reports(size).join(slug)
+}
+
+/// Returns the quick measurements and stability results that a report of this size refers to.
+pub(crate) fn context(project: &Project, manifest: &Manifest, size: Size) -> Result<Context> {
+    let at_quick = match size {
+        Size::Paper => measurements(project, Size::Quick, &manifest.paper.slug)?,
+        _ => Vec::new(),
+    };
+    Ok(Context {
+        is_changed_grid: false,
+        at_quick,
+        other_seeds: other_seeds(project, manifest, size)?,
+    })
+}
+
+/// Returns the claims under other root seeds that a report of this size shows. The full size falls back on quick.
+pub(crate) fn other_seeds(
+    project: &Project,
+    manifest: &Manifest,
+    size: Size,
+) -> Result<Option<Arc<JudgedSeeds>>> {
+    match judged_seeds(project, manifest, size)? {
+        None if size == Size::Paper
+            && committed_folder(project, Size::Quick, &manifest.paper.slug).is_dir() =>
+        {
+            judged_seeds(project, manifest, Size::Quick)
+        }
+        seeds => Ok(seeds),
+    }
+}
+
+/// Returns the claims evaluated under other root seeds, if that was measured. The result is cached.
+pub(crate) fn judged_seeds(
+    project: &Project,
+    manifest: &Manifest,
+    size: Size,
+) -> Result<Option<Arc<JudgedSeeds>>> {
+    let key = (manifest.paper.slug.clone(), size);
+    let cache = || {
+        let judged = project.judged_seeds.lock();
+        judged.unwrap_or_else(PoisonError::into_inner)
+    };
+    if let Some(judged) = cache().get(&key) {
+        return Ok(judged.clone());
+    }
+    let table = Stability::read(&stability_table(project, size, &key.0))?;
+    let judged = table.map(|table| Arc::new(table.judge(manifest, size)));
+    cache().insert(key, judged.clone());
+    Ok(judged)
+}
+
+/// Returns the path of a paper's measurements under other root seeds.
+pub(crate) fn stability_table(project: &Project, size: Size, slug: &str) -> PathBuf {
+    let folder = project.root.join("reports/stability").join(size.name());
+    folder.join(format!("{slug}.csv"))
+}
+
+/// Returns a committed report's measurements; empty if there is no report.
+pub(crate) fn measurements(project: &Project, size: Size, slug: &str) -> Result<Vec<Measurement>> {
+    let folder = committed_folder(project, size, slug);
+    Ok(if folder.is_dir() {
+        Report::read_measurements(&folder)?
+    } else {
+        Vec::new()
+    })
+}
+
+/// Returns the cells that a report should have: the grid, and the confirmations that its measurements call for.
+pub(crate) fn expected_cells(
+    manifest: &Manifest,
+    size: Size,
+    measurements: &[Measurement],
+) -> Vec<Cell> {
+    let mut cells = grid::cells(manifest, size);
+    cells.extend(claims::confirmations(manifest, size, measurements));
+    cells.sort();
+    cells
+}
+
+/// Selects the cells of a paper's own report.
+pub(crate) fn reported_work<'a>(
+    project: &Project,
+    loaded: &'a LoadedPaper,
+    size: Size,
+) -> Result<Work<'a>> {
+    let mut work = Work::whole(&loaded.paper, &loaded.manifest, size, ROOT_SEED);
+    if loaded
+        .manifest
+        .study()
+        .is_some_and(|study| !study.is_imported())
+    {
+        work.cells = expected_cells(
+            &loaded.manifest,
+            size,
+            &measurements(project, size, loaded.paper.slug)?,
+        );
+    }
+    Ok(work)
+}
+
+/// Reads a committed report, with its tables and figures.
+pub(crate) fn committed_results<'a>(
+    project: &Project,
+    manifest: &'a Manifest,
+    size: Size,
+) -> Result<Results<'a>> {
+    let folder = committed_folder(project, size, &manifest.paper.slug);
+    let context = context(project, manifest, size)?;
+    Ok(Results::read(manifest, size, &folder, &context)?)
+}
+
+/// Returns the manifest with which a paper's own run is judged: at size quick, its statements know their results in
+/// the committed full-size report. A damaged report is ignored here, and named by `check`.
+pub(crate) fn with_full_size(project: &Project, manifest: &Manifest, size: Size) -> Manifest {
+    let mut completed = manifest.clone();
+    if size != Size::Quick || manifest.annotations().statements.is_empty() {
+        return completed;
+    }
+    let folder = committed_folder(project, Size::Paper, &manifest.paper.slug);
+    if let Ok(full) = Results::read(manifest, Size::Paper, &folder, &Context::default()) {
+        let rows = full.statements().into_iter();
+        completed.set_full_size(rows.map(|row| (row.judged, row.measured)));
+    }
+    completed
+}
+
+/// Writes the report of a paper's own cells into `folder`, with the links that it has at its committed place.
+pub(crate) fn write_committed(
+    project: &Project,
+    results: &Results<'_>,
+    committed: &Path,
+    folder: &Path,
+) -> Result<Synced> {
+    let (manifest, size) = (results.manifest, results.size);
+    let origin = committed_origin(project, committed, &manifest.paper.slug, size);
+    let seeds = other_seeds(project, manifest, size)?;
+    Ok(results.write_with_seeds(folder, &origin, seeds.as_deref())?)
+}
+
+impl Project {
+    /// Returns the answer of a paper's committed full-size report; `None` if there is no readable one.
+    pub fn full_size_answer(&self, manifest: &Manifest) -> Option<Holds> {
+        let folder = committed_folder(self, Size::Paper, &manifest.paper.slug);
+        let results = Results::read_claims(manifest, Size::Paper, &folder, &Context::default());
+        Some(results.ok()?.conclusion().answer)
+    }
+}
+
+/// Returns the command, seed and links that the report of a paper's own cells shows.
+pub(crate) fn committed_origin(project: &Project, folder: &Path, slug: &str, size: Size) -> Origin {
+    let sizes = folder.ancestors().nth(2).unwrap_or(folder);
+    let mut others = COMMITTED.into_iter().filter(|other| *other != size);
+    Origin {
+        also: others.find(|other| sizes.join(other.name()).join(slug).is_dir()),
+        command: format!("{} run {slug} --size {}", project.call(), size.word()),
+        root_seed: ROOT_SEED,
+        method: methodology_link(project, folder),
+    }
+}
+
+/// Returns the link from a report's folder to the methodology. Outside the project, this is the
+/// repository's URL, if known.
+pub(crate) fn methodology_link(project: &Project, folder: &Path) -> String {
+    match folder.strip_prefix(&project.root) {
+        Ok(relative) => "../".repeat(relative.components().count()) + "docs/methodology.md",
+        Err(_) => project
+            .config
+            .release
+            .map_or_else(String::new, |release| release.repository.to_owned()),
+    }
+}
+
+/// Writes files or, with `check`, only compares them. Returns those that differ.
+pub(crate) fn write_or_check<T: AsRef<[u8]>>(
+    files: impl IntoIterator<Item = (PathBuf, T)>,
+    check: bool,
+) -> Result<Vec<PathBuf>> {
+    let mut changed = Vec::new();
+    for (path, bytes) in files {
+        let bytes = bytes.as_ref();
+        let differs = if check {
+            fs::read(&path).ok().as_deref() != Some(bytes)
+        } else {
+            write_atomically(&path, bytes)?
+        };
+        if differs {
+            changed.push(path);
+        }
+    }
+    Ok(changed)
+}

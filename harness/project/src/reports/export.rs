@@ -1,0 +1,225 @@
+//! Exports cached results for other tools.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::time::SystemTime;
+
+use anyhow::Result;
+use chrono::{DateTime, Utc};
+use harness_core::manifest::split_files;
+use harness_core::{RunTable, Size};
+use harness_report::{
+    Context, ExportFormat, Files, Format, Origin, Results, RoCrate, export_as, write_export,
+};
+
+use crate::error::usage_error;
+use crate::execution::stored;
+use crate::project::Project;
+use crate::project::provenance::commit_date;
+use crate::reports::committed::{
+    committed_origin, context, methodology_link, reported_work, with_full_size,
+};
+use crate::request::RunRequest;
+use crate::request::selection::{Selected, select};
+use crate::variant::{self, VariantRecord, named};
+
+/// The options of an export.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct ExportRequest {
+    /// A slug, `PAPER/EXPERIMENT`, the name of a variant, or `NAME/PAPER` for a variant with several papers.
+    pub paper: String,
+    /// A new or empty folder.
+    pub folder: PathBuf,
+    /// The file format.
+    pub format: ExportFormat,
+    /// The problem size.
+    pub size: Size,
+}
+
+impl ExportRequest {
+    /// Creates a request at size quick.
+    pub fn new(paper: &str, format: impl Into<ExportFormat>, folder: impl Into<PathBuf>) -> Self {
+        Self {
+            paper: paper.to_owned(),
+            folder: folder.into(),
+            format: format.into(),
+            size: Size::Quick,
+        }
+    }
+}
+
+/// The result of an export.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Exported {
+    /// The file names, relative to the folder.
+    pub files: Vec<String>,
+    /// The number of cells.
+    pub cells: usize,
+}
+
+impl Project {
+    /// Writes the cached results of a paper or a named variant to a folder.
+    pub fn export(&self, request: &ExportRequest) -> Result<Exported> {
+        let _files = self.enter_file_scope();
+        export(self, request)
+    }
+}
+
+fn export(project: &Project, request: &ExportRequest) -> Result<Exported> {
+    let ExportRequest {
+        paper,
+        format,
+        size,
+        ..
+    } = request;
+    if let Some(record) = named::find(project, paper, *size)? {
+        return export_variant(project, request, Some(&record), &record.request);
+    }
+    if paper.contains('/') {
+        return export_variant(
+            project,
+            request,
+            None,
+            &RunRequest::new(paper, *size).resolved()?,
+        );
+    }
+    let loaded = project.load_one(paper)?;
+    let work = reported_work(project, &loaded, *size)?;
+    // An export is read outside the project, so it has no relative links.
+    let no_folder = Path::new("");
+    let origin = committed_origin(project, no_folder, loaded.paper.slug, *size);
+    let table = stored(project, &work, &origin.command)?;
+    let manifest = &with_full_size(project, &loaded.manifest, *size);
+    let context = context(project, manifest, *size)?;
+    let results = Results::of_runs(manifest, loaded.paper.checks, *size, &table, &context);
+    let metadata = metadata(
+        project,
+        request,
+        &results,
+        origin,
+        &context,
+        loaded.paper.manifest,
+    )?;
+    let files = export_as(&results, &table, *format, &metadata)?;
+    write(&request.folder, &files, &table)
+}
+
+/// Exports the cached results of a variant.
+fn export_variant(
+    project: &Project,
+    request: &ExportRequest,
+    record: Option<&VariantRecord>,
+    run: &RunRequest,
+) -> Result<Exported> {
+    let target = &request.paper;
+    let selection = select(project, run)?;
+    let (name, slug) = target.split_once('/').unwrap_or((target, ""));
+    let is_requested =
+        |selected: &&Selected| slug.is_empty() || [name, slug].contains(&selected.paper.slug);
+    let chosen: Vec<&Selected> = selection.papers.iter().filter(is_requested).collect();
+    let [selected] = chosen[..] else {
+        let all = selection
+            .papers
+            .iter()
+            .map(|candidate| format!("{name}/{}", candidate.paper.slug));
+        let all = all.collect::<Vec<_>>().join(", ");
+        return usage_error(format!(
+            "`{target}` does not select exactly one paper of that run; allowed: {all}"
+        ));
+    };
+    if request.format == Format::RoCrate.into() && selected.manifest.race().is_none() {
+        return usage_error(format!(
+            "`{target}` is a variant, and ro-crate is only for a paper's own run or a race; allowed: parquet, csv, json, junit, latex"
+        ));
+    }
+    let mut selected = selected.clone();
+    let table = named::results(project, record, run, &mut selected, selection.root_seed)?;
+    let Selected {
+        paper,
+        manifest,
+        is_changed,
+        ..
+    } = &selected;
+    let context = Context {
+        is_changed_grid: *is_changed,
+        ..Context::default()
+    };
+    let results = Results::of_runs(manifest, paper.checks, run.size, &table, &context);
+    let origin = Origin {
+        command: variant::command(project, paper.slug, run),
+        root_seed: selection.root_seed,
+        also: None,
+        method: methodology_link(project, Path::new("")),
+    };
+    // The comments of a generated manifest name folders of this machine.
+    let generated = run.generated.as_ref().map(|generated| {
+        let lines = generated.text.split_inclusive('\n');
+        lines.filter(|line| !line.starts_with('#')).collect()
+    });
+    let text: String = generated.unwrap_or_else(|| paper.manifest.to_owned());
+    let metadata = metadata(project, request, &results, origin, &context, &text)?;
+    let files = export_as(&results, &table, request.format, &metadata)?;
+    write(&request.folder, &files, &table)
+}
+
+/// Returns the command of a run and, for an RO-Crate, its report and its documents.
+fn metadata(
+    project: &Project,
+    request: &ExportRequest,
+    results: &Results<'_>,
+    origin: Origin,
+    context: &Context,
+    manifest: &str,
+) -> Result<RoCrate> {
+    let mut metadata = RoCrate::default();
+    if request.format == Format::RoCrate.into() {
+        metadata.date = match commit_date(&project.root) {
+            date if date.is_empty() => today(),
+            date => date,
+        };
+        metadata.revision = project.revision().0;
+        metadata.toolchain = project.toolchain(&results.manifest.paper.slug);
+        metadata.files = documents(project, manifest)?;
+        let report = results.report.files().into_iter();
+        let report =
+            report.chain(results.render_with_seeds(&origin, context.other_seeds.as_deref())?);
+        let report = report.map(|(name, bytes)| (format!("report/{name}"), bytes));
+        metadata.files.extend(report);
+    }
+    metadata.command = origin.command;
+    Ok(metadata)
+}
+
+fn write(folder: &Path, files: &Files, table: &RunTable) -> Result<Exported> {
+    write_export(folder, files).or_else(|error| usage_error(error.to_string()))?;
+    Ok(Exported {
+        files: files.keys().cloned().collect(),
+        cells: table.runs().len(),
+    })
+}
+
+/// Returns the manifest and the project's licence files.
+fn documents(project: &Project, manifest: &str) -> Result<Files> {
+    let parts = split_files(manifest).into_iter();
+    let mut files: Files = parts.map(|(name, text)| (name, text.into())).collect();
+    for entry in fs::read_dir(&project.root)?.flatten() {
+        let name = entry.file_name().to_string_lossy().into_owned();
+        if name.starts_with("LICENSE") && entry.path().is_file() {
+            files.insert(name, fs::read(entry.path())?);
+        }
+    }
+    Ok(files)
+}
+
+/// Returns today's date in UTC, as `2026-01-31`.
+#[expect(
+    clippy::disallowed_methods,
+    reason = "an archive needs a publication date, which affects no result"
+)]
+fn today() -> String {
+    DateTime::<Utc>::from(SystemTime::now())
+        .date_naive()
+        .to_string()
+}

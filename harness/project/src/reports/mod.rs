@@ -1,0 +1,9 @@
+//! Reads finished reports and cached results, and renders, compares, exports and publishes them.
+
+pub(crate) mod committed;
+pub(crate) mod compare;
+pub(crate) mod export;
+pub(crate) mod frame;
+pub(crate) mod render;
+mod site;
+pub(crate) mod verdicts;

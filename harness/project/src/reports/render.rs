@@ -1,0 +1,80 @@
+//! Renders pages and figures from the committed CSV files.
+
+use std::path::PathBuf;
+
+use anyhow::Result;
+use harness_core::Size;
+use harness_engine::par_map;
+
+use crate::error::usage_error;
+use crate::maintenance::overview::overview;
+use crate::maintenance::performance::performance_page;
+use crate::maintenance::stability;
+use crate::project::layout::COMMITTED;
+use crate::project::{LoadedPaper, Project};
+use crate::reports::committed::{
+    committed_folder, committed_origin, committed_results, other_seeds, with_full_size,
+    write_committed, write_or_check,
+};
+
+impl Project {
+    /// Renders the committed reports of some papers, or of all, from their CSV files. Returns the files that
+    /// changed, relative to the root. With `check`, nothing is written.
+    pub fn render(
+        &self,
+        slugs: &[String],
+        size: Option<Size>,
+        check: bool,
+    ) -> Result<Vec<PathBuf>> {
+        let _files = self.enter_file_scope();
+        let sizes = match size {
+            None => COMMITTED.to_vec(),
+            Some(size) if COMMITTED.contains(&size) => vec![size],
+            Some(size) => {
+                return usage_error(format!(
+                    "--size {size}: only quick and full reports are committed"
+                ));
+            }
+        };
+        self.require_own("report")?;
+        let render_paper = |loaded: LoadedPaper| {
+            let exists = |size: &&Size| committed_folder(self, **size, loaded.paper.slug).is_dir();
+            let reports = sizes.iter().filter(exists);
+            let changed = reports.map(|size| render_report(self, &loaded, *size, check));
+            changed.collect::<Result<Vec<_>>>()
+        };
+        let mut changed = Vec::new();
+        for paper in par_map(self.load(slugs)?, render_paper) {
+            changed.extend(paper?.concat());
+        }
+        changed.extend(overview(self, check)?);
+        changed.extend(performance_page(self, check)?);
+        changed.extend(stability::pages(self, check)?);
+        let relative = |path: &PathBuf| path.strip_prefix(&self.root).unwrap_or(path).to_owned();
+        Ok(changed.iter().map(relative).collect())
+    }
+}
+
+/// Renders one committed report and returns the files that differ.
+pub(crate) fn render_report(
+    project: &Project,
+    loaded: &LoadedPaper,
+    size: Size,
+    check: bool,
+) -> Result<Vec<PathBuf>> {
+    let slug = loaded.paper.slug;
+    let folder = &committed_folder(project, size, slug);
+    let manifest = with_full_size(project, &loaded.manifest, size);
+    let results = committed_results(project, &manifest, size)?;
+    if !check {
+        let synced = write_committed(project, &results, folder, folder)?;
+        let names = synced.written.into_iter().chain(synced.removed);
+        return Ok(names.map(|name| folder.join(name)).collect());
+    }
+    let mut files = results.report.files();
+    let origin = committed_origin(project, folder, slug, size);
+    let seeds = other_seeds(project, &loaded.manifest, size)?;
+    files.extend(results.render_with_seeds(&origin, seeds.as_deref())?);
+    let files = files.iter().map(|(name, bytes)| (folder.join(name), bytes));
+    write_or_check(files, check)
+}

@@ -1,0 +1,378 @@
+//! Selects the cells of a request.
+
+use std::collections::BTreeSet;
+use std::mem::take;
+
+use anyhow::Result;
+use harness_core::manifest::{Manifest, Model, leave_untested};
+use harness_core::seeds::ROOT_SEED;
+use harness_core::{Cell, Paper, RunTable, Size, claims, grid};
+use harness_engine::{Engine, EngineError, Plan, PlanError, Work, par_map};
+
+use crate::error::{UsageError, unknown, usage_error};
+use crate::own_data::{self, DataArgument};
+use crate::project::confirmation;
+use crate::project::{LoadedPaper, Project};
+use crate::request::RunRequest;
+use crate::request::axes::{accepts_files, limits_beside_file};
+use crate::request::restriction::{prune_references, restrict};
+use crate::variant::{ManifestChange, apply_changes, check_experiment, mark_as_variant};
+
+/// The maximum number of cells in one request.
+const MAX_CELLS: u64 = 5_000_000;
+
+/// The looks (interim analyses) that `until_decided` gives an experiment that declares none.
+const DEFAULT_LOOKS: u32 = 4;
+
+/// A paper with the cells to be run.
+#[derive(Clone, Debug)]
+pub struct Selected {
+    /// The paper's code.
+    pub paper: Paper,
+    /// The manifest, restricted to what is selected.
+    pub manifest: Manifest,
+    /// The selected cells.
+    pub cells: Vec<Cell>,
+    /// Whether the axes, cases, experiments or claims differ from the paper's own.
+    pub is_changed: bool,
+}
+
+/// The cells that a request selects.
+#[derive(Clone, Debug)]
+pub struct Selection {
+    /// The papers that have selected cells.
+    pub papers: Vec<Selected>,
+    /// The root seed.
+    pub root_seed: u64,
+    /// Whether these are exactly the papers' own cells.
+    pub is_whole: bool,
+}
+
+impl Selected {
+    /// Evaluates the claims and, if one is inconclusive and has a look left, doubles the replicates that it
+    /// reads. Returns whether it did. In either case, [`Self::cells`] is filled again.
+    pub(crate) fn next_look(&mut self, request: &RunRequest, runs: &RunTable) -> bool {
+        let rows = claims::measure(&self.manifest, self.paper.checks, request.size, runs);
+        let findings = claims::judge_at(&self.manifest, request.size, &rows);
+        let has_next = claims::next_look(&mut self.manifest, &findings);
+        self.cells = cells(&self.manifest, request);
+        has_next
+    }
+
+    /// Fills [`Self::cells`] with the grid and the runs that confirm a script's tuned settings. Returns the number of
+    /// the latter.
+    pub(crate) fn add_confirmations(&mut self, request: &RunRequest, runs: &RunTable) -> usize {
+        if self
+            .manifest
+            .study()
+            .is_none_or(|study| study.is_imported())
+        {
+            return 0;
+        }
+        let rows = claims::measure(&self.manifest, self.paper.checks, request.size, runs);
+        let further = claims::confirmations(&self.manifest, request.size, &rows);
+        self.cells = cells(&self.manifest, request);
+        self.cells.extend(further.iter().cloned());
+        further.len()
+    }
+
+    /// Selects the cells of every look that could be run.
+    pub(crate) fn all_looks(&mut self, request: &RunRequest) {
+        self.manifest.set_looks(u32::MAX);
+        self.cells = cells(&self.manifest, request);
+    }
+}
+
+impl Selection {
+    /// Selects again the cells of the papers that have none.
+    pub(crate) fn refill_cells(&mut self, request: &RunRequest) {
+        for paper in self
+            .papers
+            .iter_mut()
+            .filter(|paper| paper.cells.is_empty())
+        {
+            paper.cells = cells(&paper.manifest, request);
+        }
+    }
+
+    /// Moves out each paper's cells, for a plan.
+    pub fn take_cells(&mut self) -> Vec<Vec<Cell>> {
+        let papers = self.papers.iter_mut();
+        papers.map(|paper| take(&mut paper.cells)).collect()
+    }
+}
+
+/// Loads the papers, applies the request's changes and filters the cells.
+pub fn select(project: &Project, request: &RunRequest) -> Result<Selection> {
+    let size = request.size;
+    let mut root_seed = request.seed.unwrap_or(ROOT_SEED);
+    let mut papers = match (&request.generated, request.papers.as_slice()) {
+        (None, slugs) => project.load(slugs)?,
+        (Some(generated), [slug]) => vec![project.load_generated(slug, &generated.text)?],
+        (Some(_), _) => return usage_error("a generated manifest needs exactly one paper"),
+    };
+    if let Some(entries) = &request.entries {
+        for race in &mut papers {
+            entries.enter(race, size, &request.data)?;
+        }
+    }
+    let data = own_data::arguments(project, request)?;
+    let changes = ManifestChange::from_request(request, &data)?;
+    let is_changed = request.with.is_some() || !changes.is_empty();
+    let is_varied = is_changed
+        || request.replicates.is_some()
+        || root_seed != ROOT_SEED
+        || request.until_decided;
+    if is_varied {
+        papers = changed_papers(project, &papers, request, (&changes, &data))?;
+    }
+    let total = papers
+        .iter()
+        .map(|paper| grid::count(&paper.manifest, size))
+        .fold(0, u64::saturating_add);
+    if total > MAX_CELLS {
+        return usage_error(format!(
+            "{total} cells at size {word} are too many; at most {MAX_CELLS} are planned at once",
+            word = size.word()
+        ));
+    }
+    let larger_size = first_size(&papers, request).filter(|first| *first > size);
+    let filtered = par_map(papers, |paper| filter(paper, request, is_changed));
+    let mut selected: Vec<Selected> = filtered.into_iter().collect::<Result<_>>()?;
+    selected.retain(|paper| !paper.cells.is_empty());
+    if request.until_decided {
+        let mut is_redesigned = false;
+        for paper in &mut selected {
+            // A script's runs are too costly to discard. Its further looks have an error rate of their own, as its
+            // confirmations do.
+            let is_study = Model::new(&paper.manifest).study().is_some();
+            is_redesigned |= paper.manifest.declare_looks(DEFAULT_LOOKS) && !is_study;
+        }
+        // The ordinary run has already used the whole error rate on these streams.
+        if is_redesigned {
+            root_seed = fresh_seed(root_seed);
+        }
+    }
+    let is_found = |digits: &&str| {
+        let mut cells = selected.iter().flat_map(|paper| &paper.cells);
+        cells.any(|cell| starts_with(cell, digits))
+    };
+    let mut prefixes = request.cell.iter().flat_map(|cells| cells.split(','));
+    let missing = prefixes.find(|digits| !is_found(digits));
+    if selected.is_empty() || missing.is_some() {
+        let what = missing
+            .or(request.claim.as_deref())
+            .or(request.experiment.as_deref());
+        let problem = match what {
+            Some(what) => format!("`{what}` is in none of the selected papers"),
+            None => "the selected experiments have no cells".to_owned(),
+        };
+        let remedy = larger_size.map(|size| format!("; add --size {}", size.word()));
+        return usage_error(format!(
+            "{problem} at size {}{}",
+            size.word(),
+            remedy.unwrap_or_default()
+        ));
+    }
+    Ok(Selection {
+        papers: selected,
+        root_seed,
+        is_whole: !request.is_variant(),
+    })
+}
+
+/// Returns the smallest size at which a requested experiment has cells.
+fn first_size(papers: &[LoadedPaper], request: &RunRequest) -> Option<Size> {
+    let only = request.experiment.as_ref();
+    let specs = papers.iter().flat_map(|paper| &paper.manifest.experiments);
+    let specs = specs.filter(|spec| only.is_none_or(|only| spec.name == *only));
+    let mut sizes = Size::ALL.into_iter();
+    sizes.find(|size| specs.clone().any(|spec| spec.waits_for(*size).is_none()))
+}
+
+/// Pairs each selected paper with its `cells`.
+pub fn work(selection: &Selection, cells: Vec<Vec<Cell>>) -> impl Iterator<Item = Work<'_>> {
+    let papers = selection.papers.iter().zip(cells);
+    papers.map(|(selected, cells)| Work {
+        paper: &selected.paper,
+        manifest: &selected.manifest,
+        cells,
+        root_seed: selection.root_seed,
+    })
+}
+
+/// Checks that the selected workers still give their cached results, and warns the observer if not. Call it before
+/// [`planned`]. See [`Engine::recheck_workers`].
+pub fn recheck_workers(
+    project: &Project,
+    engine: &mut Engine,
+    selection: &Selection,
+    request: &RunRequest,
+) -> Result<()> {
+    if request.allow_mixed || request.trust_cache {
+        return Ok(());
+    }
+    let _files = project.enter_file_scope();
+    let papers = selection.papers.iter();
+    // Only workers' cells are copied, since a selection may have millions.
+    let cells = papers.map(|paper| match paper.manifest.worker {
+        Some(_) => paper.cells.clone(),
+        None => Vec::new(),
+    });
+    for warning in engine.recheck_workers(work(selection, cells.collect()))? {
+        project.warn(&warning);
+    }
+    Ok(())
+}
+
+/// Plans a selection. With `allow_mixed`, results of other builds count as cached, with a warning.
+pub fn planned<'a>(
+    project: &Project,
+    engine: &Engine,
+    selection: &'a Selection,
+    cells: Vec<Vec<Cell>>,
+    request: &RunRequest,
+) -> Result<Plan<'a>> {
+    let _files = project.enter_file_scope();
+    let mut plan = engine
+        .plan(work(selection, cells))
+        .map_err(|error| with_files(selection, error))?;
+    if request.allow_mixed {
+        for (origin, count) in engine.adopt(&mut plan) {
+            project.warn(&format!("{count} results of {origin}"));
+        }
+    }
+    for (origin, count) in engine.on_other_processors(&mut plan, request.trust_cache) {
+        let results = format!("{count} results with native arithmetic come from {origin}");
+        project.warn(&if request.trust_cache {
+            format!("{results}, so their last digits may differ from this processor's")
+        } else {
+            format!("{results}, so their cells run again; pass --allow-mixed to use them")
+        });
+    }
+    Ok(plan)
+}
+
+/// Adds `file:PATH` to the allowed values in an error, if the axis accepts files. Adds the limits of
+/// related axes to an error about a file.
+fn with_files(selection: &Selection, error: EngineError) -> anyhow::Error {
+    let text = error.to_string();
+    if let EngineError::Plan(PlanError::Axes { cell, problem }) = &error
+        && let Some(axis) = &problem.axis
+        && let mut papers = selection.papers.iter()
+        && let Some(selected) = papers.find(|selected| cell.paper == selected.paper.slug)
+        && let Some(spec) = selected.manifest.experiment(&cell.experiment)
+        && let Some(runner) = selected.paper.runner(&spec.runs)
+    {
+        if accepts_files(runner, spec, &cell.axes, axis) && !text.contains("file:") {
+            return UsageError(format!("{text}, or `file:PATH`")).into();
+        }
+        let limits = limits_beside_file(runner, spec, &cell.axes, &problem.to_string());
+        if !limits.is_empty() {
+            return UsageError(text + &limits).into();
+        }
+    }
+    error.into()
+}
+
+/// Returns the manifests with all changes applied, without the papers that no change touches.
+fn changed_papers(
+    project: &Project,
+    papers: &[LoadedPaper],
+    request: &RunRequest,
+    (changes, data): (&[ManifestChange], &[DataArgument]),
+) -> Result<Vec<LoadedPaper>> {
+    let mut used = vec![false; changes.len()];
+    let mut changed_papers = Vec::new();
+    for original in papers {
+        let Some(mut manifest) = apply_changes(project, original, request, changes, &mut used)?
+        else {
+            continue;
+        };
+        if let Some(replicates) = request.replicates {
+            // The requested count is that of the first look.
+            manifest.set_looks(1);
+            let only = request.experiment.as_ref();
+            let specs = manifest.experiments.iter_mut();
+            for spec in specs.filter(|spec| only.is_none_or(|only| spec.name == *only)) {
+                spec.replicates.set(request.size, replicates);
+            }
+        }
+        if request.own_command().is_none() {
+            mark_as_variant(project, (&original.manifest, &mut manifest), request, data);
+        }
+        changed_papers.push(LoadedPaper {
+            paper: original.paper,
+            manifest,
+        });
+    }
+    let mut unused = changes.iter().zip(used).filter(|(_, used)| !used);
+    match unused.next() {
+        Some((change, _)) => change.unused(papers, request.size).map(|()| changed_papers),
+        None => Ok(changed_papers),
+    }
+}
+
+/// Restricts a paper to the requested experiment, claim and cells.
+fn filter(loaded: LoadedPaper, request: &RunRequest, is_changed: bool) -> Result<Selected> {
+    let LoadedPaper {
+        paper,
+        mut manifest,
+    } = loaded;
+    let size = request.size;
+    if request.is_variant() {
+        confirmation::detach(&mut manifest);
+    }
+    let only_one = request.papers.len() == 1;
+    if let Some(name) = request.experiment.as_ref().filter(|_| !is_changed) {
+        check_experiment(&manifest, request)?;
+        restrict(&mut manifest, |experiment| experiment == name);
+        leave_untested(&mut manifest, size);
+    }
+    if let Some(id) = &request.claim {
+        if only_one && !manifest.claims.iter().any(|claim| claim.id == *id) {
+            let claims = manifest.claims.iter();
+            let known: Vec<&str> = claims.map(|claim| claim.id.as_str()).collect();
+            return usage_error(unknown("claim", id, &known));
+        }
+        manifest.claims.retain(|claim| claim.id == *id);
+        let tests = manifest.claims.iter().flat_map(|claim| &claim.tests);
+        let names: BTreeSet<String> = tests.map(|test| test.experiment.clone()).collect();
+        let specs = &mut manifest.experiments;
+        specs.retain(|spec| names.contains(&spec.name));
+    }
+    let mut cells = cells(&manifest, request);
+    if let Some(digits) = &request.cell {
+        cells.retain(|cell| digits.split(',').any(|digits| starts_with(cell, digits)));
+    }
+    if is_changed || request.experiment.is_some() || request.claim.is_some() {
+        prune_references(&mut manifest);
+    }
+    Ok(Selected {
+        paper,
+        manifest,
+        cells,
+        is_changed,
+    })
+}
+
+/// Returns whether a cell's id starts with these digits.
+fn starts_with(cell: &Cell, digits: &str) -> bool {
+    cell.id().to_string().starts_with(digits)
+}
+
+/// Returns all cells of a restricted manifest or, if a claim was requested, only those that it reads.
+fn cells(manifest: &Manifest, request: &RunRequest) -> Vec<Cell> {
+    if request.claim.is_none() {
+        return grid::cells(manifest, request.size);
+    }
+    let claims = manifest.claims.iter();
+    let read = claims.flat_map(|claim| grid::claim_cells(manifest, claim, request.size));
+    read.collect::<BTreeSet<Cell>>().into_iter().collect()
+}
+
+/// Derives the root seed of a sequential run from that of the ordinary run.
+fn fresh_seed(seed: u64) -> u64 {
+    let digest = blake3::derive_key("until decided v1", &seed.to_le_bytes());
+    u64::from_le_bytes(std::array::from_fn(|index| digest[index]))
+}

@@ -1,0 +1,3 @@
+//! What a run adds for a study. `harness-study` runs its script or reads its table.
+
+pub(crate) mod script;

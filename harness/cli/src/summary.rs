@@ -11,8 +11,8 @@ use harness_project::{PaperRun, Project, RunOutcome, RunRequest};
 use harness_report::race::StepTimes;
 use serde_json::{Value, json};
 
-use crate::leaderboard::leaderboard_text;
 use crate::output;
+use crate::race::leaderboard::leaderboard_text;
 use crate::session::Session;
 use crate::verdicts::{comparison, rows, statement_rows};
 

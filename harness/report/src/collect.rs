@@ -52,7 +52,7 @@ pub fn collect(
             report.tables.insert(stem, source.table(spec));
         }
     }
-    crate::comparison::collect(manifest, size, table, &mut report);
+    crate::own_data::comparison::collect(manifest, size, table, &mut report);
     crate::suspect::collect(manifest, size, &sources, &mut report);
     crate::study::collect(manifest, table, &mut report);
     race::collect(manifest, size, table, &mut report);

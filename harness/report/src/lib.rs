@@ -8,7 +8,6 @@
 
 mod collect;
 mod command;
-mod comparison;
 mod compat;
 mod differences;
 mod export;
@@ -17,6 +16,7 @@ mod files;
 mod index;
 mod json;
 mod number;
+mod own_data;
 mod page;
 mod provenance;
 pub mod race;

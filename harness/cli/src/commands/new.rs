@@ -1,10 +1,8 @@
 //! `reproduce new`: creates a paper from a template and registers it.
 
-mod entry;
-mod files;
+pub(crate) mod files;
 mod names;
 mod python;
-mod study;
 mod workspace;
 
 use std::path::Path;
@@ -43,7 +41,7 @@ const LINTS: &str = "[lints]\nworkspace = true\n\n";
 /// Creates a paper in the current project, or in the workspace given by `--outside`.
 pub(crate) fn new(session: &Session, arguments: &NewArguments) -> Result<Status> {
     if let Some(race) = &arguments.race {
-        return entry::new(session, &arguments.slug, race);
+        return crate::race::new::new(session, &arguments.slug, race);
     }
     let (slug, outside) = (arguments.slug.as_str(), arguments.outside.as_deref());
     let manifest_text = manifest_text(arguments)?;
@@ -55,7 +53,7 @@ pub(crate) fn new(session: &Session, arguments: &NewArguments) -> Result<Status>
         return python::new(session, slug, arguments.title.as_deref(), &links);
     }
     if arguments.command.is_some() || arguments.results.is_some() {
-        return study::new(session, arguments, &links);
+        return crate::study::new::new(session, arguments, &links);
     }
     let mut changes = Changes::default();
     let root = if let Some(folder) = outside {

@@ -9,8 +9,8 @@ use serde_json::{Value, json};
 use super::plan::print_plan;
 use crate::args::RaceArguments;
 use crate::exit::Status;
-use crate::leaderboard::{leaderboard_text, time_speedup};
 use crate::output;
+use crate::race::leaderboard::{leaderboard_text, time_speedup};
 use crate::session::Session;
 
 /// Runs a race, or lists the races if none is named.

@@ -2,15 +2,15 @@
 
 use std::collections::BTreeMap;
 
-use super::audit::{Comparison, Facts, is_audit, statistic};
 use super::finding::{
     DOING_NOTHING, Finding, IDENTICAL, IDENTICAL_CAUSE, Idle, Measured, Measurement, Part,
     PartState, Verdict,
 };
 use super::looks::Design;
-use super::one_line;
 use super::part::{self, Levels};
 use super::reasons::{Deferral, summary, with_notes};
+use super::study::audit::{Comparison, Facts, is_audit, statistic};
+use super::study::one_line;
 use crate::axes::Axes;
 use crate::model::{Claim, Control, Manifest, Model, Test, TypedClaim};
 use crate::size::Size;

@@ -6,8 +6,8 @@
 use std::borrow::Borrow;
 use std::collections::BTreeSet;
 
-use super::confirm::can_confirm;
 use super::finding::{Finding, Part, PartState, Verdict};
+use super::study::confirm::can_confirm;
 use crate::model::{Claim, Manifest, Model, Study, Test};
 use crate::size::Size;
 use crate::statistics::best::MIN_RUNS;

@@ -4,24 +4,18 @@
 //! [`Conclusion`] gives the answer for a whole paper. [`problems`] lists the findings that are errors.
 //! `docs/methodology.md` states the rules.
 
-mod audit;
 mod conclusion;
-mod confirm;
-mod contrast;
 mod finding;
-mod folds;
 mod inputs;
 mod judge;
 mod looks;
 pub(crate) mod measure;
-mod one_line;
 mod part;
 mod problems;
 mod reasons;
 mod reduce;
-mod score;
 mod statement;
-mod tasks;
+mod study;
 mod validate;
 
 #[expect(deprecated, reason = "released name")]
@@ -32,18 +26,18 @@ pub use crate::model::{
     Statistic, Test,
 };
 pub use crate::paper::CheckView;
-pub use audit::is_audit;
 pub use conclusion::{Conclusion, Counts, Holds};
-pub use confirm::possible_confirmations;
 pub use finding::*;
 pub use inputs::{Inputs, inputs};
 pub use judge::{judge, judge_at};
 pub use looks::{next_look, undecided};
 pub(crate) use measure::groups;
 pub use measure::{excuse_changed_grid, measure};
-pub use one_line::{chosen_settings, confirmations, describe_comparison, describe_contrast};
 pub use problems::problems;
 pub use statement::JudgedStatement;
-pub use tasks::Tuning;
+pub use study::audit::is_audit;
+pub use study::confirm::possible_confirmations;
+pub use study::one_line::{chosen_settings, confirmations, describe_comparison, describe_contrast};
+pub use study::tasks::Tuning;
 pub(crate) use validate::irrefutable_tests;
 pub use validate::{validate_refutable, validate_replicates};

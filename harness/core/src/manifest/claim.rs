@@ -3,8 +3,8 @@
 use super::control::{self, ControlDraft};
 use super::experiment::{ExperimentDraft, Shared};
 use super::keys::{CONTROL, TEST};
-use super::one_line;
 use super::reader::{Node, Table, forbid};
+use super::study::one_line;
 use super::test::{self, TestDraft};
 use crate::diagnostics::Problem;
 use crate::model::{Claim, Deviation, Kind, Rules, Study};

@@ -130,7 +130,7 @@ pub(super) fn draft<'a>(
     }
     for table in file.tables("claim", &super::keys::CLAIM) {
         let mut next = claim::claim(&table, &shared, &draft.experiments);
-        let mut rules = super::scoring::rules(&table, notes.study.as_ref());
+        let mut rules = super::study::scoring::rules(&table, notes.study.as_ref());
         if table.node.has("test") {
             let number = draft.claims.len() + 1;
             claim::complete_one_line(

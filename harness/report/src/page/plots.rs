@@ -6,8 +6,8 @@ use harness_core::manifest::{ExperimentSpec, Figure, Manifest, Model};
 use harness_formats::summaries::FigureRow;
 
 use super::experiment::plot;
-use crate::comparison::name_series;
 use crate::figure::{Plot, Styles, series_names};
+use crate::own_data::comparison::name_series;
 use crate::results::{Report, file_stem};
 
 /// Returns each figure that has rows, with its experiment.

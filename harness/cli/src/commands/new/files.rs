@@ -6,14 +6,14 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, Result};
 use harness_report::write_atomically;
 
-pub(super) fn read(path: &Path) -> Result<String> {
+pub(crate) fn read(path: &Path) -> Result<String> {
     fs::read_to_string(path).with_context(|| path.display().to_string())
 }
 
 /// The writes of one command. They are undone on drop unless they are [kept](Self::keep), so that a
 /// full disk does not block the next attempt.
 #[derive(Default)]
-pub(super) struct Changes {
+pub(crate) struct Changes {
     /// New files and folders, each folder before its contents.
     created: Vec<PathBuf>,
     /// Edited files with their previous contents.
@@ -21,7 +21,7 @@ pub(super) struct Changes {
 }
 
 impl Changes {
-    pub(super) fn write(&mut self, path: &Path, text: &str) -> Result<()> {
+    pub(crate) fn write(&mut self, path: &Path, text: &str) -> Result<()> {
         if let Ok(previous) = fs::read(path) {
             self.replaced.push((path.to_owned(), previous));
         }
@@ -33,7 +33,7 @@ impl Changes {
         Ok(())
     }
 
-    pub(super) fn keep(mut self) {
+    pub(crate) fn keep(mut self) {
         self.created.clear();
         self.replaced.clear();
     }

@@ -4,10 +4,10 @@ use std::borrow::Cow;
 
 use super::{Group, Source};
 use crate::axes::Axes;
-use crate::claims::audit::record::{Entry, Reader, Sink};
-use crate::claims::audit::statistic::MISSING_RUN;
 use crate::claims::finding::Measured;
 use crate::claims::looks::Design;
+use crate::claims::study::audit::record::{Entry, Reader, Sink};
+use crate::claims::study::audit::statistic::MISSING_RUN;
 use crate::model::{At, Control, Scoring, Statistic, Study, TypedClaim};
 use crate::run::{Run, RunTable};
 

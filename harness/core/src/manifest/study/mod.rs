@@ -2,6 +2,8 @@
 
 mod grid;
 mod guesses;
+pub(super) mod one_line;
+pub(super) mod scoring;
 mod tasks;
 
 use std::collections::BTreeSet;
@@ -81,7 +83,7 @@ pub(super) fn read<'a>(
         }
         tasks::read(&table, &mut study, &spec);
     });
-    study.scoring = super::scoring::defaults(&table, &study.metrics);
+    study.scoring = scoring::defaults(&table, &study.metrics);
     declare_metrics(&study, &mut spec);
     let has_grid = is_valid && (has_command || imported.is_some());
     let mut draft = ExperimentDraft::derived(spec, table.node, has_grid);

@@ -20,8 +20,6 @@
 //! ```
 
 mod axis;
-mod bars;
-mod fitted;
 mod plot;
 mod race;
 mod results;

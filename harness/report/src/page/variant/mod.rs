@@ -1,7 +1,7 @@
 //! The first page of a run with other data or values. Every number on it comes from that run, apart from the columns
 //! that are headed "Reference run".
 
-mod answer;
+mod own_data;
 mod reference;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -13,7 +13,7 @@ use harness_core::run::{Outcome, RunTable};
 use harness_formats::error::ReportError;
 use minijinja::{Value, context};
 
-use self::answer::{Paragraph, Wording};
+use self::own_data::{Paragraph, Wording};
 pub use self::reference::missing_number;
 use self::reference::{claim_result, figure_table, metric_table};
 use super::experiment::figure_view;
@@ -21,8 +21,8 @@ use super::plots::{styled_plots, styles};
 use super::text::{statement_of, symbol, verdict_word};
 use super::words::measured_and_criterion;
 use super::{Origin, render_plots};
-use crate::comparison::Comparison;
 use crate::figure::{self, Plot, Styles, WIDE};
+use crate::own_data::comparison::Comparison;
 use crate::results::{Results, TypedResults, file_stem};
 use crate::templates::{self, code, escape_markdown, escape_outside_code};
 

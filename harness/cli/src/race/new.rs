@@ -1,0 +1,43 @@
+//! `reproduce new NAME --race RACE`: writes a race entry to start from.
+
+use std::path::PathBuf;
+
+use anyhow::Result;
+use harness_core::manifest::{declares_race, read};
+use harness_project::{unknown, usage_error};
+use serde_json::json;
+
+use crate::commands::new::files::Changes;
+use crate::exit::Status;
+use crate::session::Session;
+
+pub(crate) fn new(session: &Session, name: &str, race: &str) -> Result<Status> {
+    // The compiled manifests, since the current folder may hold a project without races.
+    let races = session.config.papers.iter();
+    let races: Vec<_> = races
+        .filter(|paper| declares_race(paper.manifest))
+        .collect();
+    let Some(paper) = races.iter().find(|paper| paper.slug == race) else {
+        let known: Vec<&str> = races.iter().map(|paper| paper.slug).collect();
+        return usage_error(unknown("race", race, &known));
+    };
+    let template = read(paper)?.race().unwrap_or_default().template;
+    if template.is_empty() {
+        return usage_error(format!(
+            "the `{race}` race has no `template` in its [race] table"
+        ));
+    }
+    let file = PathBuf::from(format!("{}.py", name.trim_end_matches(".py")));
+    if file.symlink_metadata().is_ok() {
+        return usage_error(format!("{} already exists", file.display()));
+    }
+    let mut changes = Changes::default();
+    changes.write(&file, &template)?;
+    changes.keep();
+    let text = format!(
+        "wrote {0}; edit it, then run\nreproduce race {0}",
+        file.display()
+    );
+    session.print_result(&json!({ "schema": 1, "race": race, "file": file }), &text)?;
+    Ok(Status::Success)
+}

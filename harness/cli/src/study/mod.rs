@@ -1,0 +1,92 @@
+//! Formats a study's table, verdict lines and notes for the terminal.
+
+pub(crate) mod new;
+
+use harness_core::claims::Verdict;
+use harness_project::PaperRun;
+use harness_report::{Results, StudySummary};
+
+use crate::output;
+
+const MAX_SETTINGS: usize = 12;
+/// The number of runs that a note names in the terminal.
+const MAX_NAMED: usize = 5;
+/// The number of words in a verdict line, after the claim's id and a verdict of up to two words.
+const MAX_WORDS: usize = 22;
+
+/// Returns the best settings; nothing for a paper that is no study.
+pub(crate) fn lines(results: &Results<'_>) -> Vec<String> {
+    let Some(summary) = StudySummary::new(results) else {
+        return Vec::new();
+    };
+    let mut lines = Vec::new();
+    if let Some((caption, rows)) = summary.ranking(MAX_SETTINGS) {
+        lines.extend([output::wrapped(&caption), output::columns(&rows)]);
+    } else if summary.settings() > 0 {
+        let score = results.manifest.study().unwrap_or_default().score_name();
+        let comma = if score == "Final" { "" } else { "," };
+        let heading = format!("{score}{comma} mean [95 % confidence interval]");
+        lines.push(match summary.settings() {
+            ..=MAX_SETTINGS => format!("{heading}:"),
+            all => format!("{heading}, best {MAX_SETTINGS} of {all} settings:"),
+        });
+        lines.push(output::columns(&summary.table(MAX_SETTINGS, 1)));
+    }
+    if results.manifest.claims.is_empty() {
+        lines.push(
+            "No claim is stated yet. Add a [[claim]] to paper.toml to get a verdict.".to_owned(),
+        );
+    }
+    lines
+}
+
+/// Packs the sentences of a verdict into short lines.
+pub(crate) fn verdict_lines(sentences: &[String]) -> Vec<String> {
+    let mut lines: Vec<Vec<&str>> = Vec::new();
+    for sentence in sentences {
+        let words: Vec<&str> = sentence.split_whitespace().collect();
+        match lines.last_mut() {
+            Some(line) if line.len() + words.len() <= MAX_WORDS => line.extend(words),
+            _ => lines.extend(words.chunks(MAX_WORDS).map(<[&str]>::to_vec)),
+        }
+    }
+    lines.iter().map(|words| words.join(" ")).collect()
+}
+
+/// Returns what follows the verdicts: their causes, and the notes on the claims and on the runs.
+pub(crate) fn notes(paper: &PaperRun, results: &Results<'_>) -> Vec<String> {
+    let Some(summary) = StudySummary::new(results) else {
+        return Vec::new();
+    };
+    let mut notes = Vec::new();
+    for finding in &paper.claims {
+        let (id, cause, note) = (&finding.claim, finding.cause(), finding.note());
+        let state = if finding.verdict == Verdict::Untested {
+            "untested"
+        } else {
+            "not decided"
+        };
+        notes.extend(
+            (!cause.is_empty())
+                .then(|| format!("Why {id} is {state}: {}.", cause.trim_end_matches('.'))),
+        );
+        notes.extend((!note.is_empty()).then(|| format!("Note on {id}: {note}.")));
+    }
+    notes.extend(summary.comparisons(results));
+    notes.extend(summary.notes().into_iter().map(shortened));
+    let mut lines: Vec<String> = notes
+        .iter()
+        .map(|note| format!("\n{}", output::wrapped(note)))
+        .collect();
+    lines.extend((!lines.is_empty()).then(String::new));
+    lines
+}
+
+/// Cuts a note's list of runs, which would push the verdicts off the screen.
+pub(crate) fn shortened(note: String) -> String {
+    let list = note.find(": ").unwrap_or(note.len());
+    match note[list..].match_indices("; ").nth(MAX_NAMED - 1) {
+        Some((end, _)) => format!("{}; the report names more.", &note[..list + end]),
+        None => note,
+    }
+}

@@ -1,0 +1,328 @@
+//! `reproduce new --command` and `--results`: a study of an unchanged script or of a table.
+
+use std::path::{Path, absolute};
+
+use anyhow::Result;
+use harness_core::manifest::{self, Study};
+use harness_engine::Proposal;
+use harness_project::text::quoted;
+use harness_project::usage_error;
+use serde_json::json;
+
+use crate::args::NewArguments;
+use crate::commands::new::files::Changes;
+use crate::exit::Status;
+use crate::output;
+use crate::session::Session;
+use crate::study::shortened;
+
+/// The number of values or columns that one line of the message lists.
+const MAX_LISTED: usize = 8;
+
+/// The parts of a new manifest, and what to tell the user about them.
+struct Draft {
+    keys: Vec<String>,
+    claim: String,
+    message: String,
+}
+
+/// Creates the study's folder. `links` holds the lines of `[paper]` that follow the title.
+pub(crate) fn new(session: &Session, arguments: &NewArguments, links: &str) -> Result<Status> {
+    let slug = &arguments.slug;
+    let folder = Path::new(slug);
+    if folder.exists() {
+        return usage_error(format!("{slug} already exists"));
+    }
+    let results = arguments.results.as_deref();
+    let Draft {
+        keys,
+        claim,
+        message,
+    } = match &arguments.command {
+        Some(command) => script(command, results)?,
+        None => table(results.unwrap_or_default())?,
+    };
+    // A JSON string is also a TOML string.
+    let text = format!(
+        "#:schema manifest.schema.json\nschema = 2\npaper.title = {}{links}\n\n[study]\n{}\n\n\
+         # A claim is \"A beats B\", \"A matches B within MARGIN\" or \"A reaches NUMBER\".\n# [[claim]]\n# test = {}\n",
+        json!(arguments.title.as_ref().unwrap_or(slug)),
+        keys.join("\n"),
+        json!(claim),
+    );
+    let mut changes = Changes::default();
+    changes.write(&folder.join("paper.toml"), &text)?;
+    changes.write(&folder.join(".gitignore"), "/runs\n/scratch\n")?;
+    changes.write(&folder.join("manifest.schema.json"), &manifest::schema())?;
+    changes.keep();
+    let value = json!({ "schema": 1, "paper": slug, "folder": absolute(folder)? });
+    session.print_result(
+        &value,
+        &format!("wrote {slug}/paper.toml\n{message}, then run\n  cd {slug} && reproduce"),
+    )?;
+    Ok(Status::Success)
+}
+
+fn script(command: &str, results: Option<&str>) -> Result<Draft> {
+    let words =
+        Study::split(command).or_else(|problem| usage_error(format!("--command: {problem}")))?;
+    let mut axes = Study::placeholders(&words);
+    let mut notes = Vec::new();
+    if !axes.iter().any(|name| name == "seed") {
+        notes.push(
+            "The command has no {seed}; unless the script draws its own, no claim can be decided."
+                .to_owned(),
+        );
+    }
+    axes.retain(|name| name != "seed" && name != "out");
+    let mut keys = vec![format!("command = {}", json!(command))];
+    let is_script = |word: &&String| {
+        !word.contains(['{', '='])
+            && Path::new(word)
+                .extension()
+                .is_some_and(|end| end == "py" || end == "sh")
+    };
+    match words
+        .iter()
+        .find(is_script)
+        .filter(|script| !Path::new(script).exists())
+    {
+        Some(script) => notes.push(format!(
+            "{script} is not here; put it beside paper.toml, or give its `folder` there."
+        )),
+        None => keys.push("folder = \"..\"".to_owned()),
+    }
+    if !axes.is_empty() {
+        let empty: Vec<String> = axes
+            .iter()
+            .map(|axis| format!("{} = []", key(axis)))
+            .collect();
+        keys.push(format!(
+            "axes = {{ {} }}  # the values to try",
+            empty.join(", ")
+        ));
+    }
+    keys.push("replicates = 5".to_owned());
+    keys.push("metrics = { loss = \"lower\" }  # the script's names, and whether \"lower\" or \"higher\" is better".to_owned());
+    keys.push(results.map_or_else(
+        || {
+            "# Metrics are read from printed lines such as `loss: 0.25`. Otherwise give one of:\n\
+            # pattern = \"Test set: Average loss: {loss}\"\n# results = \"{out}/metrics.csv\""
+                .to_owned()
+        },
+        |file| format!("results = {}", json!(file)),
+    ));
+    notes.push(format!(
+        "Fill in {}`metrics`",
+        if axes.is_empty() { "" } else { "`axes` and " }
+    ));
+    let claim = axes.first().map_or_else(
+        || "loss reaches 0.1".to_owned(),
+        |axis| format!("{axis}=A beats {axis}=B"),
+    );
+    Ok(Draft {
+        keys,
+        claim,
+        message: notes.join("\n"),
+    })
+}
+
+fn table(file: &str) -> Result<Draft> {
+    let proposal = Proposal::read(Path::new(file))
+        .or_else(|problem| usage_error(format!("{file}: {problem}")))?;
+    let compared = proposal
+        .axes
+        .iter()
+        .find(|(axis, values)| Some(axis) != proposal.tasks.as_ref() && values.len() > 1);
+    let claim = match compared {
+        Some((axis, values)) => [&values[0], &values[1]]
+            .map(|value| quoted(&format!("{axis}={value}")))
+            .join(" beats "),
+        None => format!("{} reaches NUMBER", quoted(&proposal.metrics[0].0)),
+    };
+    let mut lines = vec![output::columns(&choices(&proposal)).trim_end().to_owned()];
+    lines.extend(
+        proposal
+            .notes
+            .iter()
+            .map(|note| output::wrapped(&shortened(note.clone()))),
+    );
+    let doubts = proposal.unconfirmed.iter();
+    lines.extend(doubts.map(|doubt| output::wrapped(&format!("Unconfirmed: {doubt}"))));
+    lines.push("Check these choices".to_owned());
+    Ok(Draft {
+        keys: table_keys(file, &proposal),
+        claim,
+        message: lines.join("\n"),
+    })
+}
+
+/// Returns the lines of `[study]`.
+fn table_keys(file: &str, proposal: &Proposal) -> Vec<String> {
+    let array = |names: Vec<&String>| {
+        let names: Vec<String> = names.iter().map(|name| json!(name).to_string()).collect();
+        format!("[{}]", names.join(", "))
+    };
+    let line =
+        |key: &str, value: &Option<String>| Some(format!("{key} = {}", json!(value.as_ref()?)));
+    let mut keys = vec![format!("results = {}", json!(Path::new("..").join(file)))];
+    keys.extend(line("columns", &proposal.columns));
+    keys.extend(
+        (!proposal.ignore.is_empty())
+            .then(|| format!("ignore = {}", array(proposal.ignore.iter().collect()))),
+    );
+    keys.push(format!(
+        "axes = {}",
+        array(proposal.axes.iter().map(|axis| &axis.0).collect())
+    ));
+    for (key, column) in [
+        ("tasks", &proposal.tasks),
+        ("folds", &proposal.folds),
+        ("seed", &proposal.seed),
+        ("step", &proposal.step),
+    ] {
+        keys.extend(line(key, column));
+    }
+    let directions = proposal
+        .metrics
+        .iter()
+        .map(|(name, higher)| format!("{} = \"{}\"", key(name), better(*higher)));
+    keys.push(format!(
+        "metrics = {{ {} }}",
+        directions.collect::<Vec<_>>().join(", ")
+    ));
+    keys.extend(task_keys(proposal));
+    keys.extend(
+        proposal
+            .validation
+            .iter()
+            .map(|(metric, has_curves)| match json!(metric) {
+                metric if *has_curves => format!("at = {{ best = {metric} }}"),
+                metric => format!("tune-on = {metric}"),
+            }),
+    );
+    if !proposal.unconfirmed.is_empty() {
+        keys.push(
+            "unconfirmed = [  # Correct the keys in brackets if needed, then delete this list."
+                .to_owned(),
+        );
+        keys.extend(
+            proposal
+                .unconfirmed
+                .iter()
+                .map(|doubt| format!("  {},", json!(doubt))),
+        );
+        keys.push("]".to_owned());
+    }
+    keys
+}
+
+/// Returns the lines that say how tasks are compared.
+fn task_keys(proposal: &Proposal) -> Vec<String> {
+    let reversed = proposal.reversed.iter().map(|(metric, tasks)| {
+        let tasks: Vec<String> = tasks
+            .iter()
+            .map(|task| json!(task.to_string()).to_string())
+            .collect();
+        format!(
+            "reversed.{} = [{}]  # the tasks with the opposite direction",
+            key(metric),
+            tasks.join(", ")
+        )
+    });
+    let scale = proposal.tasks.as_ref().map(|_| {
+        let (scale, meaning) = differences(proposal);
+        format!("differences = \"{scale}\"  # {meaning}")
+    });
+    reversed.chain(scale).collect()
+}
+
+const fn differences(proposal: &Proposal) -> (&'static str, &'static str) {
+    if proposal.is_relative {
+        ("relative", "in percent of each task's scores")
+    } else {
+        ("absolute", "in the metric's units, on every task")
+    }
+}
+
+/// Lists what was chosen.
+fn choices(proposal: &Proposal) -> Vec<Vec<String>> {
+    let row = |role: &str, text: &str| vec![format!("  {role}"), text.to_owned()];
+    let mut rows = vec![row("rows", &proposal.rows.to_string())];
+    for (name, values) in &proposal.axes {
+        let role = if proposal.tasks.as_ref() == Some(name) {
+            "tasks"
+        } else {
+            "axis"
+        };
+        rows.push(row(role, &format!("{name}: {}", listed(values))));
+    }
+    rows.extend(proposal.folds.iter().map(|folds| row("folds", folds)));
+    rows.push(row("seed", proposal.seed.as_deref().unwrap_or("none")));
+    rows.push(row(
+        "step",
+        proposal
+            .step
+            .as_deref()
+            .unwrap_or("none, so each row is a run"),
+    ));
+    for (name, higher) in &proposal.metrics {
+        let doubt = if higher.is_none() { " (assumed)" } else { "" };
+        rows.push(row(
+            "metric",
+            &format!("{name}: {} is better{doubt}", better(*higher)),
+        ));
+    }
+    for (metric, tasks) in &proposal.reversed {
+        rows.push(row("reversed", &format!("{metric} on {}", listed(tasks))));
+    }
+    let (scale, meaning) = differences(proposal);
+    rows.extend(
+        proposal
+            .tasks
+            .as_ref()
+            .map(|_| row("differences", &format!("{scale}: {meaning}"))),
+    );
+    rows.extend(proposal.validation.iter().map(|(metric, has_curves)| {
+        let what = if *has_curves {
+            "steps and settings"
+        } else {
+            "settings"
+        };
+        row("scoring", &format!("{what} are chosen on {metric}"))
+    }));
+    rows.extend((!proposal.unused.is_empty()).then(|| row("unused", &listed(&proposal.unused))));
+    rows
+}
+
+fn better(higher: Option<bool>) -> &'static str {
+    if higher == Some(false) {
+        "lower"
+    } else {
+        "higher"
+    }
+}
+
+fn listed(items: &[impl ToString]) -> String {
+    let mut shown: Vec<String> = items
+        .iter()
+        .take(MAX_LISTED)
+        .map(ToString::to_string)
+        .collect();
+    shown.extend(
+        (items.len() > MAX_LISTED).then(|| format!("and {} more", items.len() - MAX_LISTED)),
+    );
+    shown.join(", ")
+}
+
+/// Formats a TOML key.
+fn key(name: &str) -> String {
+    if name
+        .chars()
+        .all(|c| c.is_ascii_alphanumeric() || "_-".contains(c))
+    {
+        name.to_owned()
+    } else {
+        json!(name).to_string()
+    }
+}

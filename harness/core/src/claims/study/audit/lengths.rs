@@ -1,0 +1,224 @@
+//! Compares the lengths of runs in the unit that they were trained by, and recognises early stopping.
+
+use std::collections::BTreeSet;
+
+use super::{IN_COUNTER, PRINTED, STEP};
+use crate::claims::study::score::best_step;
+use crate::model::Study;
+use crate::run::{Curve, Run};
+use crate::value::Value;
+
+/// The fraction of a run's whole improvement below which further improvement counts as a plateau.
+const PLATEAU: f64 = 0.03;
+/// The number of short runs from which a common rule for stopping can be told from chance.
+const MIN_STOPPED: usize = 3;
+
+/// Returns whether a run is shorter than another by at least 1 %. Episodes and batches rarely end at the same step.
+pub(super) fn is_shorter(length: f64, other: f64) -> bool {
+    length < other && (other - length) * 100.0 >= other
+}
+
+/// Returns the minimum and the maximum; `None` if there are no values.
+pub(super) fn extremes(values: impl Iterator<Item = f64> + Clone) -> Option<(f64, f64)> {
+    values.clone().reduce(f64::min).zip(values.reduce(f64::max))
+}
+
+/// The unit of a run's length.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(in crate::claims) enum Unit<'a> {
+    /// The steps of its curves.
+    #[default]
+    Step,
+    /// Another counter that it logs, such as the epoch.
+    Counter(&'a str),
+    /// The values that it printed, which say nothing about the amount of training.
+    Printed,
+}
+
+impl<'a> Unit<'a> {
+    /// Returns the control name of lengths in this unit.
+    pub(super) fn control(self) -> String {
+        match self {
+            Self::Step => STEP.to_owned(),
+            Self::Counter(name) => format!("{IN_COUNTER}{name}"),
+            Self::Printed => PRINTED.to_owned(),
+        }
+    }
+
+    /// Inverts [`Self::control`]; `None` for any other control name.
+    pub(super) fn of(control: &'a str) -> Option<Self> {
+        match control {
+            STEP => Some(Self::Step),
+            PRINTED => Some(Self::Printed),
+            _ => control.strip_prefix(IN_COUNTER).map(Self::Counter),
+        }
+    }
+
+    /// Returns the keys that read all runs at a length, followed by "or"; empty if there are none. `place` says where
+    /// `at` goes.
+    pub(super) fn remedy(self, common: f64, place: &str) -> String {
+        match self {
+            Self::Step => format!("use `at = {{ step = {common} }}`{place}, or "),
+            Self::Counter(name) if common.fract() == 0.0 => {
+                format!(
+                    "set `step = {name:?}` in [study] and use `at = {{ step = {common} }}`{place}, or "
+                )
+            }
+            _ => String::new(),
+        }
+    }
+}
+
+/// The note on runs that differ only in [`Unit::Printed`].
+pub(super) const PRINTED_NOTE: &str = "the runs report different numbers of values and no step or epoch, so their lengths are not compared";
+
+/// The lengths of some runs.
+pub(super) struct Lengths<'a> {
+    pub(super) unit: Unit<'a>,
+    pub(super) values: Vec<f64>,
+}
+
+impl<'a> Lengths<'a> {
+    /// Measures runs, given with their last steps, in the unit on which most agree. Runs of ten epochs are equally long
+    /// whatever their batch sizes, and so are runs of 1,000 steps. Returns `None` if all agree.
+    pub(super) fn new(runs: &[(&'a Run, u64)], uses_counters: bool) -> Option<Self> {
+        let is_printed = runs
+            .iter()
+            .all(|(run, _)| run.records.scalars.contains_key(Study::UNCOUNTED));
+        let steps = Self {
+            unit: if is_printed {
+                Unit::Printed
+            } else {
+                Unit::Step
+            },
+            values: runs.iter().map(|(_, end)| *end as f64).collect(),
+        };
+        let keys = runs.iter().flat_map(|(run, _)| run.records.scalars.keys());
+        let keys: BTreeSet<&String> = keys.filter(|_| uses_counters).collect();
+        let counter = |key: &'a String| {
+            let name = key.strip_prefix(Study::LENGTH)?;
+            // A counter that was logged only once has not been recognised.
+            let length = |(run, end): &(&Run, u64)| {
+                run.records
+                    .scalars
+                    .get(key)
+                    .copied()
+                    .or((*end <= 1).then_some(*end as f64))
+            };
+            Some(Self {
+                unit: Unit::Counter(name),
+                values: runs.iter().map(length).collect::<Option<_>>()?,
+            })
+        };
+        let is_epoch =
+            |unit| matches!(unit, Unit::Counter(name) if name.eq_ignore_ascii_case("epoch"));
+        let counters = keys.into_iter().filter_map(counter);
+        let best = counters.min_by_key(|lengths| (lengths.count_short(), !is_epoch(lengths.unit)));
+        let best = match best {
+            Some(best) if best.count_short() == 0 || !best.is_proportional(&steps) => best,
+            _ => steps,
+        };
+        (best.count_short() > 0).then_some(best)
+    }
+
+    fn count_short(&self) -> usize {
+        let longest = self.values.iter().copied().fold(0.0, f64::max);
+        self.values
+            .iter()
+            .filter(|length| is_shorter(**length, longest))
+            .count()
+    }
+
+    /// Returns whether two units differ by the same factor in all runs. Either may count from 0.
+    fn is_proportional(&self, other: &Self) -> bool {
+        let offsets = [(0.0, 0.0), (0.0, 1.0), (1.0, 0.0), (1.0, 1.0)];
+        offsets.into_iter().any(|(own, others)| {
+            let ratios = self.values.iter().zip(&other.values);
+            let ratios = ratios.map(|(a, b)| (a + own) / (b + others));
+            extremes(ratios).is_some_and(|(low, high)| !is_shorter(low, high) && high.is_finite())
+        })
+    }
+}
+
+/// Returns whether an axis sets the length of every run, as `epochs = [10, 20]` does.
+pub(super) fn is_axis(runs: &[(&Run, u64)]) -> bool {
+    let mut axes = runs
+        .iter()
+        .take(1)
+        .flat_map(|(run, _)| run.cell.axes.names());
+    axes.any(|axis| {
+        runs.iter().all(|(run, end)| {
+            let counters = run.records.scalars.iter();
+            let counters = counters.filter(|(name, _)| name.starts_with(Study::LENGTH));
+            let mut own = counters.map(|(_, length)| *length).chain([*end as f64]);
+            let value = run.cell.axes.get(axis).and_then(Value::as_f64);
+            // A counter may start at 0.
+            value.is_some_and(|value| own.any(|length| (0.0..=1.0).contains(&(value - length))))
+        }) && runs
+            .iter()
+            .any(|(run, _)| run.cell.axes.get(axis) != runs[0].0.cell.axes.get(axis))
+    })
+}
+
+/// How a run ended.
+#[derive(Clone, Copy, Debug, Default)]
+pub(in crate::claims) struct Ending {
+    pub(super) length: f64,
+    /// The number of values after its best one.
+    pub(super) patience: usize,
+    /// Whether its last tenth, or else its last two values, brought next to no improvement.
+    pub(super) is_flat: bool,
+    /// Whether an axis sets its length, or its last quarter brought no improvement at all.
+    pub(super) is_complete: bool,
+}
+
+impl Ending {
+    /// Describes a run by the curve that a rule for stopping would watch.
+    pub(super) fn new(length: f64, watched: Option<(&Curve, bool)>) -> Self {
+        let describe = |(curve, higher_is_better): (&Curve, bool)| {
+            let (best, count) = (best_step(curve, higher_is_better)?, curve.values.len());
+            let index = curve.steps.partition_point(|step| *step < best);
+            let distance = |value: &f64| (value - curve.values[index]).abs();
+            // A script may print each evaluation several times.
+            let equal = curve.values.chunk_by(|a, b| a.total_cmp(b).is_eq());
+            let repeats = equal.rev().skip(1).map(<[f64]>::len).min().unwrap_or(1);
+            let recent = (2 * repeats).max(count / 10);
+            let earlier = curve.values[..count.saturating_sub(recent)].iter();
+            let gain = earlier.map(distance).reduce(f64::min)?;
+            let patience = (count - 1 - index) / repeats;
+            Some(Self {
+                length,
+                patience,
+                is_flat: gain <= PLATEAU * distance(&curve.values[0]),
+                is_complete: patience >= 2 && 4 * patience * repeats >= count,
+            })
+        };
+        watched.and_then(describe).unwrap_or(Self {
+            length,
+            ..Self::default()
+        })
+    }
+}
+
+/// Returns whether the shorter runs of some settings ended by design, rather than being cut off while they improved.
+pub(super) fn is_by_design(settings: &[Vec<Ending>], is_table: bool) -> bool {
+    let span = |runs: &[Ending]| extremes(runs.iter().map(|run| run.length)).unwrap_or_default();
+    let all = settings.concat();
+    let longest = span(&all).1;
+    let short: Vec<&Ending> = all
+        .iter()
+        .filter(|run| is_shorter(run.length, longest))
+        .collect();
+    let has_patience = short
+        .iter()
+        .all(|run| run.patience > 0 && run.patience == short[0].patience);
+    // Lengths that vary with the seed show a rule for stopping. But a table may also hold killed runs, so its longest
+    // setting must show it too.
+    let varies = settings
+        .iter()
+        .map(|runs| span(runs))
+        .any(|(low, high)| is_shorter(low, high) && !(is_table && is_shorter(high, longest)));
+    let is_flat = 2 * short.iter().filter(|run| run.is_flat).count() > short.len();
+    short.iter().all(|run| run.is_complete)
+        || short.len() >= MIN_STOPPED && (has_patience || varies && is_flat)
+}

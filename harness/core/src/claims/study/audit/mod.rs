@@ -1,0 +1,167 @@
+//! The audit between reading a study's runs and judging a claim.
+//!
+//! [`record`] adds facts about irregular runs to the measurements, so that a report gives the same verdict as the run.
+//! For each irregularity, [`sides`] and [`statistic`] judge the claim again without its possible effect. If the result
+//! changes, the part is undecided and its cause names the remedy. Otherwise the irregularity becomes a note.
+
+mod lengths;
+pub(in crate::claims) mod record;
+mod runs;
+pub(super) mod sides;
+pub(in crate::claims) mod statistic;
+
+pub(in crate::claims) use self::runs::Facts;
+pub(super) use self::runs::{Observation, Question, SettingRuns};
+use crate::claims::finding::{Part, PartState};
+use crate::model::{At, Concern, Field, Rules, Study, Test};
+
+// The control names of the audit's rows in `claims.csv`.
+const MISSING: &str = "audit: missing run";
+const STEP: &str = "audit: step read";
+const IN_COUNTER: &str = "audit: length in ";
+const PRINTED: &str = "audit: values printed";
+const PATIENCE: &str = "audit: values after the best";
+const FLAT: &str = "audit: ends on a plateau";
+const COMPLETE: &str = "audit: complete";
+const AT_COMMON_STEP: &str = "audit: at the common step";
+const OFF_PEAK: &str = "audit: at another run's peak";
+const DIVERGED_LATER: &str = "audit: diverged later";
+const TUNING: &str = "audit: tuning metric";
+const CONFIRMATION: &str = "audit: confirmation";
+
+/// The start of every remedy.
+pub(super) const REMEDY: &str = "; to resolve this, ";
+const PEAK: &str = "each run is read at its own peak, which favours the noisier method";
+
+/// Returns whether a control name marks a row of the audit.
+pub fn is_audit(control: &str) -> bool {
+    control.starts_with("audit: ")
+}
+
+/// Returns the ways to read a run that do not depend on its own peak, followed by "or". `place` says where `at` goes.
+fn peak_remedy(study: Option<&Study>, test: &Test, place: &str) -> String {
+    let is_validation = |metric: &&Field| {
+        let mut words = metric.name.split('-');
+        Some(metric.name.as_str()) != test.statistic.metric()
+            && words.any(|word| ["val", "valid", "validation", "dev", "eval"].contains(&word))
+    };
+    let best = study.and_then(|study| study.metrics.iter().find(is_validation));
+    let best = best.map(|metric| format!("`at = {{ best = {:?} }}` or ", metric.column));
+    format!(
+        "use {}`at = {{ last = 5 }}`{place}, or ",
+        best.unwrap_or_default()
+    )
+}
+
+/// One judged part of a claim.
+#[derive(Clone, Debug)]
+pub(in crate::claims) struct Comparison {
+    pub(in crate::claims) part: Part,
+    /// Why the runs cannot decide it.
+    pub(in crate::claims) cause: Option<String>,
+    /// Whether the cause is that runs diverged.
+    pub(super) is_diverged: bool,
+    /// The irregularities that do not decide it.
+    pub(in crate::claims) notes: Vec<String>,
+    /// For each task, the index of each side's setting; `None` if that side has none.
+    pub(super) chosen: Vec<[Option<usize>; 2]>,
+    /// The settings and the interval, in a sentence.
+    pub(super) description: String,
+}
+
+impl Comparison {
+    pub(in crate::claims) const fn new(part: Part, cause: Option<String>) -> Self {
+        Self {
+            part,
+            cause,
+            is_diverged: false,
+            notes: Vec::new(),
+            chosen: Vec::new(),
+            description: String::new(),
+        }
+    }
+
+    fn is_decided(&self) -> bool {
+        self.part.state != PartState::Undecided
+    }
+
+    fn leave_undecided(&mut self, cause: String) {
+        self.cause = Some(cause);
+        (self.part.state, self.part.margin, self.part.needed) = (PartState::Undecided, 0.0, None);
+    }
+
+    /// Records an irregularity. `survives` returns whether the given result holds without its possible effect.
+    fn raise(
+        &mut self,
+        rules: &Rules,
+        (concern, fact, other_remedy): (Concern, String, &str),
+        survives: impl FnOnce(PartState) -> bool,
+    ) {
+        if self.is_decided() && !rules.accepts(concern) && !survives(self.part.state) {
+            let remedy = remedy(concern, other_remedy);
+            self.leave_undecided(format!("{fact}, and that could decide the claim{remedy}"));
+        } else {
+            self.notes.push(fact);
+        }
+    }
+
+    /// Says what a claim's `step` means if it is not a value of the table's column.
+    fn note_ranked_step(&mut self, study: &Study, test: &Test) {
+        let at = test.statistic.reading().map(|reading| &reading.at);
+        if let (Some(At::Step(step)), true) = (at, study.has_ranked_steps) {
+            let column = study.step.as_deref().unwrap_or("step");
+            self.notes.push(format!(
+                "step {step} is the {}, not {column} {step}, because that column has fractional or negative values",
+                study.step_label()
+            ));
+        }
+    }
+
+    /// Refuses a result that treats the repeats of a cross-validation as independent. Other resamples have no
+    /// correction, so they get a note.
+    fn check_folds(&mut self, study: &Study) {
+        // One cross-validation, whose test sets do not overlap, rarely has more folds.
+        const MAX_FOLDS: usize = 10;
+        let column = study.seed.as_deref().unwrap_or_default();
+        let names = |words: &[&str]| {
+            words
+                .iter()
+                .any(|word| column.to_lowercase().contains(word))
+        };
+        let is_resampled = names(&["resampl", "shuffle", "bootstrap"])
+            || names(&["fold", "split"]) && self.part.n > MAX_FOLDS;
+        if is_resampled && study.folds.is_none() {
+            self.notes.push(format!(
+                "if each {column} draws on the same examples, the runs are not independent and the interval is too narrow"
+            ));
+        }
+        if let Some(column) = study.unused_folds.as_ref().filter(|_| self.is_decided()) {
+            self.leave_undecided(format!(
+                "the repeats of a cross-validation use the same examples, so they are not independent{REMEDY}add \
+                 `folds = {column:?}` to [study] and use a one-line claim"
+            ));
+        }
+    }
+}
+
+/// Returns the end of a cause: another remedy, which may be empty, and the line that accepts the irregularity.
+pub(super) fn remedy(concern: Concern, other: &str) -> String {
+    let purpose = match concern {
+        Concern::MissingRuns => "if their absence is unrelated to their results",
+        Concern::DivergedRuns => "to compare only the runs that finished",
+        Concern::UnequalSteps => "if the lengths are part of the methods",
+        Concern::Peak => "if the peak itself matters",
+        Concern::ConstantDifference => "if the difference is exact",
+    };
+    let name = concern.name();
+    format!("{REMEDY}{other}add `accept = \"{name}\"` to the claim {purpose}")
+}
+
+/// Formats a length that may differ between runs.
+fn range(low: f64, high: f64) -> String {
+    if low >= high {
+        low.to_string()
+    } else {
+        format!("{low} to {high}")
+    }
+}

@@ -1,0 +1,109 @@
+//! Confirms the tuned settings of a script on new seeds, if the grid leaves a claim undecided.
+//!
+//! The new runs played no part in the choice, so their interval needs no correction for it.
+
+use std::collections::BTreeSet;
+use std::ops::Range;
+
+use super::audit::{Comparison, Question, SettingRuns};
+use crate::axes::Axes;
+use crate::cell::Cell;
+use crate::claims::finding::PartState;
+use crate::grid;
+use crate::model::{Manifest, Model, Study};
+use crate::size::Size;
+use crate::statistics::best::MIN_RUNS;
+
+/// The number of new seeds beyond which the default does not grow with the grid.
+const MAX_DEFAULT: u32 = 10;
+
+/// The runs that confirm one part of a claim.
+pub(super) struct Confirmation<'a> {
+    pub(super) settings: Vec<SettingRuns<'a>>,
+    pub(super) replicates: Range<u32>,
+}
+
+impl<'a> Confirmation<'a> {
+    /// Plans the confirmation of a part; `None` if it is decided or not tuned, or if new seeds cannot help.
+    pub(super) fn plan(
+        question: &Question<'_>,
+        settings: &[SettingRuns<'a>],
+        grid: &Comparison,
+    ) -> Option<Self> {
+        let [pair] = grid.chosen.as_slice() else {
+            return None;
+        };
+        let chosen: Vec<&SettingRuns<'a>> = pair
+            .iter()
+            .flatten()
+            .map(|index| &settings[*index])
+            .collect();
+        let first = chosen.first()?;
+        let seeds = (first.runs.len() + first.missing.len() + first.dropped.len()) as u32;
+        // By default, the new runs are fewer than half of the grid's.
+        let affordable = (seeds * settings.len() as u32 - 1) / (2 * chosen.len() as u32);
+        let default = affordable.min(MAX_DEFAULT).max(seeds).max(MIN_RUNS as u32);
+        let count = question.rules.confirm.unwrap_or(default);
+        let is_open = grid.part.state == PartState::Undecided
+            && (grid.cause.is_none() || seeds < MIN_RUNS as u32);
+        (is_open && count > 0 && settings.len() > chosen.len()).then(|| Self {
+            settings: chosen.into_iter().cloned().collect(),
+            replicates: seeds..seeds + count,
+        })
+    }
+
+    /// Returns the chosen settings with only their new runs; `None` unless all of these have run.
+    pub(super) fn finished(&self) -> Option<Vec<SettingRuns<'a>>> {
+        let renewed = |setting: &SettingRuns<'a>| {
+            let mut runs = setting.confirmation.clone();
+            runs.retain(|run| self.replicates.contains(&run.replicate));
+            (runs.len() == self.replicates.len()).then(|| SettingRuns {
+                runs,
+                missing: Vec::new(),
+                dropped: Vec::new(),
+                ..setting.clone()
+            })
+        };
+        self.settings.iter().map(renewed).collect()
+    }
+}
+
+pub(in crate::claims) fn can_confirm(study: &Study) -> bool {
+    !study.is_imported() && study.task_axis().is_none() && study.fold_axis().is_none()
+}
+
+pub(super) fn cells(
+    manifest: &Manifest,
+    point: &Axes,
+    replicates: Range<u32>,
+) -> impl Iterator<Item = Cell> + use<> {
+    let (paper, axes) = (manifest.paper.slug.as_str().into(), point.clone());
+    let first = Cell {
+        paper,
+        experiment: Study::EXPERIMENT.into(),
+        axes,
+        replicate: 0,
+    };
+    replicates.map(move |replicate| Cell {
+        replicate,
+        ..first.clone()
+    })
+}
+
+/// Returns every cell that a confirmation could run, whatever the results.
+pub fn possible_confirmations(manifest: &Manifest, size: Size) -> BTreeSet<Cell> {
+    let model = Model::new(manifest);
+    let (Some(spec), true) = (
+        model.experiments.first(),
+        model.study().is_some_and(can_confirm),
+    ) else {
+        return BTreeSet::new();
+    };
+    let seeds = *spec.replicates.at(size);
+    let declared = model.typed_claims().filter_map(|claim| claim.rules.confirm);
+    let count = declared.fold(seeds.max(MAX_DEFAULT), u32::max);
+    let points = grid::points(spec, size).into_iter();
+    points
+        .flat_map(|point| cells(manifest, &point, seeds..seeds + count))
+        .collect()
+}

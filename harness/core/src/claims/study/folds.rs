@@ -1,0 +1,79 @@
+//! Cross-validation: all folds of all repeats count as the runs of one setting, with a corrected variance.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::audit::{Comparison, Question, SettingRuns};
+use crate::axes::Axes;
+use crate::claims::finding::PartState;
+use crate::value::Value;
+
+/// Merges the settings that differ only in their fold. Runs have the same replicate if they share repeat and fold.
+pub(super) fn pool<'a>(
+    question: &Question<'_>,
+    settings: Vec<SettingRuns<'a>>,
+) -> Vec<SettingRuns<'a>> {
+    let Some((study, axis)) = question
+        .study
+        .and_then(|study| Some((study, study.fold_axis()?)))
+    else {
+        return settings;
+    };
+    let mut replicates: BTreeMap<(u32, Option<&Value>), u32> = BTreeMap::new();
+    let mut pooled: BTreeMap<Axes, SettingRuns<'a>> = BTreeMap::new();
+    for mut setting in settings {
+        let point = setting.point;
+        let listed = setting.runs.iter().map(|run| run.replicate);
+        let listed = Vec::from_iter(
+            listed
+                .chain(setting.missing.iter().copied())
+                .collect::<BTreeSet<u32>>(),
+        );
+        for replicate in setting
+            .runs
+            .iter_mut()
+            .map(|run| &mut run.replicate)
+            .chain(&mut setting.missing)
+        {
+            // Without a column of repeats, the rows of a fold are its repeats in order.
+            if study.is_imported() && study.seed.is_none() {
+                *replicate = listed.partition_point(|other| other < replicate) as u32;
+            }
+            let next = replicates.len() as u32;
+            *replicate = *replicates
+                .entry((*replicate, point.get(&axis.name)))
+                .or_insert(next);
+        }
+        let key = point.without(std::slice::from_ref(&axis.name));
+        let all = pooled.entry(key.clone()).or_insert_with(|| SettingRuns {
+            runs: Vec::new(),
+            missing: Vec::new(),
+            pooled: Some((key, 0)),
+            ..setting.clone()
+        });
+        all.runs.extend(setting.runs);
+        all.missing.extend(setting.missing);
+        all.pooled.iter_mut().for_each(|(_, folds)| *folds += 1);
+    }
+    pooled
+        .values_mut()
+        .for_each(|setting| setting.runs.sort_by_key(|run| run.replicate));
+    pooled.into_values().collect()
+}
+
+/// Completes a comparison on one dataset, if its runs are folds.
+pub(super) fn annotate(mut result: Comparison, settings: &[SettingRuns<'_>]) -> Comparison {
+    let chosen = result.chosen.iter().flatten().flatten();
+    let Some(folds) = chosen.filter_map(|index| settings[*index].folds()).min() else {
+        return result;
+    };
+    // Further repeats hardly narrow the corrected interval.
+    result.part.needed = None;
+    result.description = format!(
+        "{} The Nadeau–Bengio correction for {folds}-fold cross-validation makes it cover new data.",
+        result.description
+    );
+    if folds < 2 && result.part.state == PartState::Undecided {
+        result.cause = Some("cross-validation needs at least two folds".to_owned());
+    }
+    result
+}

@@ -1,0 +1,212 @@
+//! Judges one-line claims. Their measurements are the values of single runs, labelled with the whole grid point,
+//! because settings are chosen by their means and runs need not be paired.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::audit::{Comparison, Facts, Question, SettingRuns, sides};
+use super::confirm::{self, Confirmation};
+use super::contrast::Contrast;
+use super::{folds, tasks};
+use crate::axes::Axes;
+use crate::cell::Cell;
+use crate::claims::finding::{Measurement, Part};
+use crate::claims::looks::Design;
+use crate::claims::part::Levels;
+use crate::model::{Claim, Manifest, Model, Test, TypedClaim};
+use crate::size::Size;
+
+/// Judges the parts of a one-line claim. `settings` holds the measurements of each grid point.
+pub(in crate::claims) fn judge(
+    design: &Design<'_>,
+    (claim, test): (TypedClaim<'_>, &Test),
+    settings: &[&[&Measurement]],
+    facts: &Facts<'_>,
+) -> Vec<Comparison> {
+    let parts = parts(design, (claim, test), settings, facts).into_iter();
+    parts
+        .map(|(question, settings)| judge_part(design, &question, settings))
+        .collect()
+}
+
+/// Returns the question of each part with its settings, which are none if a run is unusable.
+fn parts<'a>(
+    design: &'a Design<'_>,
+    (claim, test): (TypedClaim<'a>, &'a Test),
+    settings: &[&[&'a Measurement]],
+    facts: &Facts<'a>,
+) -> Vec<(Question<'a>, Vec<SettingRuns<'a>>)> {
+    let mut points: BTreeMap<&Axes, &[&Measurement]> =
+        facts.incomplete().map(|point| (point, &[][..])).collect();
+    points.extend(settings.iter().map(|rows| (&rows[0].group, *rows)));
+    let mut groups: BTreeMap<Axes, Vec<Option<SettingRuns<'a>>>> = BTreeMap::new();
+    for (point, rows) in points {
+        let group = point.only(test.each.iter().map(String::as_str));
+        groups
+            .entry(group)
+            .or_default()
+            .push(SettingRuns::new(point, rows, facts));
+    }
+    let levels = Levels::new(groups.len(), design.looks(test));
+    let part = |(group, settings): (Axes, Vec<Option<SettingRuns<'a>>>)| {
+        let question = Question::new(test, (design.model.study(), claim.rules), group, levels);
+        let usable = settings.into_iter().collect::<Option<_>>();
+        let settings = folds::pool(&question, usable.unwrap_or_default());
+        (question, settings)
+    };
+    groups.into_iter().map(part).collect()
+}
+
+fn judge_part(
+    design: &Design<'_>,
+    question: &Question<'_>,
+    mut settings: Vec<SettingRuns<'_>>,
+) -> Comparison {
+    let Some(confirmed) = plan(design, question, &settings).and_then(|plan| plan.finished()) else {
+        return sides::audit(question, settings, Vec::new(), compare);
+    };
+    let tuned = settings.len();
+    settings.retain(|setting| confirmed.iter().all(|chosen| chosen.point != setting.point));
+    let mut result = sides::audit(question, confirmed, settings, compare);
+    result.description = format!(
+        "{} These are new seeds, run after the choice among {tuned} settings.",
+        result.description
+    );
+    result
+}
+
+fn plan<'a>(
+    design: &Design<'_>,
+    question: &Question<'_>,
+    settings: &[SettingRuns<'a>],
+) -> Option<Confirmation<'a>> {
+    if !design.confirms(question.test) {
+        return None;
+    }
+    let mut settings: Vec<_> = settings
+        .iter()
+        .map(|setting| setting.clone().under(question.rules))
+        .collect();
+    settings.retain(|setting| !setting.runs.is_empty());
+    Confirmation::plan(question, &settings, &compare(question, &settings))
+}
+
+/// Estimates one part. The audit calls this again with other values.
+fn compare(question: &Question<'_>, settings: &[SettingRuns<'_>]) -> Comparison {
+    if let Some(result) = tasks::compare(question, settings) {
+        return result;
+    }
+    if let Some(contrast) = Contrast::new(question, settings) {
+        return folds::annotate(contrast.judge(), settings);
+    }
+    let cause = match &question.empty.group {
+        group if group.is_empty() => "a side has no finished runs".to_owned(),
+        group => {
+            format!("only one side has runs at {group}; `where` selects the settings to compare")
+        }
+    };
+    Comparison::new(question.empty.clone(), Some(cause))
+}
+
+/// Like [`parts`], from measurements in any order.
+fn parts_of<'a>(
+    design: &'a Design<'_>,
+    claim: TypedClaim<'a>,
+    measurements: &'a [Measurement],
+) -> Vec<(Question<'a>, Vec<SettingRuns<'a>>)> {
+    let Some(test) = claim.claim.tests.first() else {
+        return Vec::new();
+    };
+    let all = || measurements.iter().filter(|row| row.claim == claim.id);
+    let mut rows: Vec<&Measurement> = all().filter(|row| row.control.is_none()).collect();
+    rows.sort_by_key(|row| (&row.group, row.replicate));
+    let settings: Vec<_> = rows.chunk_by(|a, b| a.group == b.group).collect();
+    parts(design, (claim, test), &settings, &Facts::new(all()))
+}
+
+/// Says which settings one part of a one-line claim compares, and by which interval.
+pub fn describe_comparison(
+    manifest: &Manifest,
+    size: Size,
+    claim: &Claim,
+    part: &Part,
+    measurements: &[Measurement],
+) -> Option<String> {
+    describe(
+        &Design::new(&Model::new(manifest), Some(size)),
+        claim,
+        part,
+        measurements,
+    )
+}
+
+/// Like [`describe_comparison`], but without the manifest, so that a claim's scoring and confirmation are ignored.
+pub fn describe_contrast(
+    claim: &Claim,
+    part: &Part,
+    measurements: &[Measurement],
+) -> Option<String> {
+    describe(
+        &Design::new(&Model::new(&Manifest::default()), None),
+        claim,
+        part,
+        measurements,
+    )
+}
+
+fn describe(
+    design: &Design<'_>,
+    claim: &Claim,
+    part: &Part,
+    measurements: &[Measurement],
+) -> Option<String> {
+    let mut parts = parts_of(design, design.model.typed(claim), measurements).into_iter();
+    let (question, settings) = parts.find(|(question, _)| question.empty.group == part.group)?;
+    Some(judge_part(design, &question, settings).description).filter(|text| !text.is_empty())
+}
+
+/// Returns the settings that a one-line claim compares after tuning. They lack the axis of folds.
+pub fn chosen_settings(
+    model: &Model<'_>,
+    size: Size,
+    claim: &Claim,
+    measurements: &[Measurement],
+) -> Vec<Axes> {
+    let design = Design::new(model, Some(size));
+    let mut chosen = Vec::new();
+    for (question, mut settings) in parts_of(&design, model.typed(claim), measurements) {
+        settings.retain(|setting| !setting.runs.is_empty());
+        let indices = compare(&question, &settings)
+            .chosen
+            .into_iter()
+            .flatten()
+            .flatten();
+        chosen.extend(indices.map(|index| settings[index].axes().clone()));
+    }
+    chosen
+}
+
+/// Returns the runs on new seeds that these measurements of a script's grid call for, whether or not they have run.
+pub fn confirmations(
+    manifest: &Manifest,
+    size: Size,
+    measurements: &[Measurement],
+) -> BTreeSet<Cell> {
+    let model = Model::new(manifest);
+    let design = Design::new(&model, Some(size));
+    let is_confirmed = |claim: &TypedClaim<'_>| {
+        claim.is_one_line && claim.tests.iter().any(|test| design.confirms(test))
+    };
+    let claims = model.typed_claims().filter(is_confirmed);
+    let parts = claims.flat_map(|claim| parts_of(&design, claim, measurements));
+    let mut cells = BTreeSet::new();
+    for plan in parts.filter_map(|(question, settings)| plan(&design, &question, &settings)) {
+        for setting in &plan.settings {
+            cells.extend(confirm::cells(
+                manifest,
+                setting.point,
+                plan.replicates.clone(),
+            ));
+        }
+    }
+    cells
+}

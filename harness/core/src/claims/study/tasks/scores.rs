@@ -1,0 +1,70 @@
+//! The result of each side on each task, with and without the bias of tuning.
+
+use std::collections::BTreeMap;
+
+use super::choice::{Candidate, choose};
+use crate::claims::study::audit::{Question, SettingRuns};
+use crate::statistics::best::Sample;
+
+/// The result of one side on one task. Higher is better.
+pub(super) struct Score {
+    /// The index of the best setting.
+    pub(super) index: usize,
+    /// The factor that turns its values back into the metric's.
+    pub(super) sign: f64,
+    /// Its runs, which the choice flatters.
+    pub(super) best: Sample,
+    /// Runs that played no part in the choice of their setting, if there was a choice.
+    pub(super) held_out: Option<Sample>,
+}
+
+impl Score {
+    /// Returns runs whose mean is not biased upwards.
+    pub(super) fn cautious(&self) -> &Sample {
+        let is_worse = |runs: &&Sample| runs.diverged > 0 || runs.mean < self.best.mean;
+        self.held_out
+            .as_ref()
+            .filter(is_worse)
+            .filter(|_| self.best.diverged == 0)
+            .unwrap_or(&self.best)
+    }
+}
+
+/// Returns both sides' results on each task that either has.
+pub(super) fn by_task(
+    question: &Question<'_>,
+    settings: &[SettingRuns<'_>],
+    axis: &str,
+) -> Vec<[Option<Score>; 2]> {
+    let mut tasks = BTreeMap::<_, [Option<Score>; 2]>::new();
+    for side in 0..2 {
+        let indices = question.side(settings, side);
+        let own: Vec<&SettingRuns<'_>> = indices.iter().map(|index| &settings[*index]).collect();
+        let candidates = own.iter().map(|setting| {
+            let sign = question.sign_at(setting.point);
+            let runs = setting
+                .runs
+                .iter()
+                .map(|run| (run.replicate, run.tuning_score(sign)));
+            Candidate::new(setting.axes(), axis, runs)
+        });
+        let has_folds = own.iter().any(|setting| setting.folds().is_some());
+        for choice in choose(&candidates.collect::<Vec<_>>(), has_folds) {
+            let best = own[choice.best];
+            let held_out = choice.held_out.map(|runs| SettingRuns {
+                runs: runs
+                    .iter()
+                    .map(|(setting, run)| own[*setting].runs[*run])
+                    .collect(),
+                ..best.clone()
+            });
+            tasks.entry(best.point.get(axis)).or_default()[side] = Some(Score {
+                index: indices[choice.best],
+                sign: question.sign_at(best.point),
+                best: question.sample(best),
+                held_out: held_out.map(|setting| question.sample(&setting)),
+            });
+        }
+    }
+    tasks.into_values().collect()
+}

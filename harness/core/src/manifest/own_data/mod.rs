@@ -1,0 +1,125 @@
+//! Reads `[own-data]`.
+
+pub(super) mod narrowing;
+
+use super::experiment::{ExperimentDraft, Shared, experiment};
+use super::keys::{CONTENDER, EXPERIMENT, OWN_DATA};
+use super::reader::{Node, Table};
+use super::sentence::sentence;
+use super::{annotations, axes};
+use crate::diagnostics::Problem;
+use crate::grid;
+use crate::model::{Contender, ExperimentSpec, OwnData, Phrase, Piece, Quantity};
+use crate::size::Size;
+
+/// Reads the table and its experiment, which may be `like` any of the paper's.
+pub(super) fn read<'a>(
+    node: Node<'a>,
+    shared: &Shared<'a>,
+    experiments: &[ExperimentDraft<'a>],
+) -> Option<(OwnData, ExperimentDraft<'a>)> {
+    let table = node.table(&OWN_DATA)?;
+    let source = table.get("experiment")?.table(&EXPERIMENT)?;
+    let draft = experiment(source, shared, experiments);
+    let spec = &draft.spec;
+    if spec.datasets.len() != 1 || spec.question.is_empty() || spec.figures.is_empty() {
+        let needs = "a `question`, a figure and exactly one entry in `datasets`";
+        draft.node.problem(format!("this experiment needs {needs}"));
+    }
+    if node.has("baselines") == node.has("within") {
+        node.problem("[own-data] needs either `baselines` or `within`");
+    }
+    let metric = table.name("metric");
+    check_metric(spec, &metric, node.child("metric"));
+    let tune = table.names("tune");
+    for axis in tune
+        .iter()
+        .filter(|axis| !spec.axis_names().contains(&axis.as_str()))
+    {
+        let location = node.child("tune");
+        location.push(Problem::unknown(
+            location.span,
+            "axis",
+            axis,
+            spec.axis_names(),
+        ));
+    }
+    let remarks = table.entries("remarks", "sentences").into_iter();
+    let remarks = remarks.map(|entry| {
+        check_metric(spec, entry.key, entry);
+        (entry.key.to_owned(), phrase(entry))
+    });
+    let own = OwnData {
+        experiment: spec.name.clone(),
+        dataset: spec.datasets.first().cloned().unwrap_or_default(),
+        question: spec.question.trim().to_owned(),
+        setting: table.text("setting").trim().to_owned(),
+        is_larger_better: draft.larger_is_better.contains(&metric),
+        metric,
+        tune,
+        methods: contenders(&table, "methods", &draft),
+        baselines: contenders(&table, "baselines", &draft),
+        at: table.get("at").map(phrase).unwrap_or_default(),
+        result: table.get("result").map(phrase).unwrap_or_default(),
+        never: table.text("never"),
+        remarks: remarks.collect(),
+        within: table.get("within").and_then(annotations::tolerance),
+    };
+    Some((own, draft))
+}
+
+fn check_metric(spec: &ExperimentSpec, name: &str, location: Node<'_>) {
+    if !name.is_empty() && !spec.descriptions.contains_key(name) {
+        let known = spec.descriptions.keys().map(String::as_str);
+        location.push(Problem::unknown(location.span, "metric", name, known));
+    }
+}
+
+/// Reads a text with exactly one `{}`.
+fn phrase(node: Node<'_>) -> Phrase {
+    let Some(sentence) = sentence(node) else {
+        return Phrase::default();
+    };
+    let numbers = sentence.0.iter().filter_map(|piece| match piece {
+        Piece::Number(shown) => Some(shown.quantity == Quantity::Own && shown.over.is_none()),
+        Piece::Words(_) => None,
+    });
+    if !numbers.eq([true]) {
+        node.problem(format!(
+            "`{}` needs exactly one `{{}}`, for its number",
+            node.key
+        ));
+    }
+    Phrase(node.text().unwrap_or_default().trim().to_owned())
+}
+
+/// Reads the methods or the baselines, each of which must have cells at every size.
+fn contenders(table: &Table<'_>, key: &str, draft: &ExperimentDraft<'_>) -> Vec<Contender> {
+    let read = |entry: &Table<'_>| {
+        let point = entry.get("where").map(axes::point).unwrap_or_default();
+        let values = point
+            .iter()
+            .map(|(axis, value)| (axis.to_owned(), value.to_string()));
+        let contender = Contender {
+            name: entry.line("name"),
+            values: values.collect(),
+        };
+        let has_cells = |size: Size| {
+            let points = grid::points(&draft.spec, size);
+            points.iter().any(|point| contender.has(point))
+        };
+        if draft.grid_valid && !Size::ALL.into_iter().all(has_cells) {
+            let location = entry.node.child("where");
+            location.problem(format!("at some size, no cell has {point}"));
+        }
+        contender
+    };
+    let all: Vec<Contender> = table.tables(key, &CONTENDER).iter().map(read).collect();
+    if all.is_empty() && table.node.has(key) {
+        table
+            .node
+            .child(key)
+            .problem(format!("`{key}` needs at least one entry"));
+    }
+    all
+}

@@ -1,0 +1,121 @@
+//! Reads the keys that say how a study's runs are scored and audited: `at`, `tune-on`, `confirm` and `accept`.
+
+use crate::diagnostics::Problem;
+use crate::manifest::experiment::MAX_REPLICATES;
+use crate::manifest::keys::CLAIM_AT;
+use crate::manifest::reader::{Node, Table, forbid};
+use crate::manifest::statistic;
+use crate::model::{At, Checkpoint, Concern, Field, Rules, Scoring, Study};
+use crate::statistics::best::MIN_RUNS;
+
+fn is_checkpoint(at: Node<'_>) -> bool {
+    at.has("best") || at.has("last")
+}
+
+/// Reads `at` of a one-line claim. A checkpoint replaces the last value.
+pub(super) fn at(table: &Table<'_>) -> At {
+    let node = table.get("at").filter(|node| !is_checkpoint(*node));
+    node.and_then(statistic::at).unwrap_or(At::Last)
+}
+
+/// Reads the defaults in `[study]`.
+pub(super) fn defaults(table: &Table<'_>, metrics: &[Field]) -> Scoring {
+    if let Some(at) = table.get("at").filter(|node| !is_checkpoint(*node)) {
+        let problem = Problem::new(at.span, "a study's `at` needs `best` or `last`");
+        at.push(problem.note("such as { best = \"val_loss\" } or { last = 5 }"));
+    }
+    let mut defaults = scoring(table, metrics, Scoring::default());
+    // A claim with its own `at` still tunes on the validation metric.
+    defaults.tune_on = defaults.tuning_metric("").cloned();
+    defaults
+}
+
+/// Reads the rules of a claim.
+pub(in crate::manifest) fn rules(table: &Table<'_>, study: Option<&Study>) -> Rules {
+    let node = table.node;
+    let mut rules = Rules {
+        is_literal: node.has("test") && !node.has("says"),
+        ..Rules::default()
+    };
+    if let Some(study) = study {
+        rules.scoring = scoring(table, &study.metrics, study.scoring.clone());
+        let tuned = table.get("tune").map(Node::items).unwrap_or_default();
+        let axis = |item: &Node<'_>| find(&study.axes, item.value.as_str()?);
+        rules.tuned = tuned
+            .iter()
+            .filter_map(axis)
+            .map(|axis| axis.name.clone())
+            .collect();
+        let words = Concern::ALL.map(|concern| (concern.name(), concern));
+        let accepted = table.get("accept").map(Node::items).unwrap_or_default();
+        rules.accepted = accepted
+            .iter()
+            .filter_map(|item| item.word(&words))
+            .collect();
+        rules.confirm = table.get("confirm").and_then(confirm);
+        if study.is_imported() {
+            forbid(node, &["confirm"], "needs a `command` to run new seeds");
+        }
+    } else {
+        forbid(node, &["tune-on", "confirm", "accept"], "needs a [study]");
+        forbid(node.child("at"), &["best", "last"], "needs a [study]");
+    }
+    if !node.has("tune") {
+        forbid(node, &["tune-on", "confirm"], "needs the axes in `tune`");
+    }
+    rules
+}
+
+fn confirm(node: Node<'_>) -> Option<u32> {
+    let seeds = node.integer(0, MAX_REPLICATES)? as u32;
+    if (1..MIN_RUNS as u32).contains(&seeds) {
+        node.problem(format!("`confirm` needs at least {MIN_RUNS} seeds, or 0"));
+    }
+    Some(seeds)
+}
+
+fn scoring(table: &Table<'_>, metrics: &[Field], mut scoring: Scoring) -> Scoring {
+    if let Some(at) = table.get("at") {
+        scoring.checkpoint = is_checkpoint(at).then(|| checkpoint(at, metrics)).flatten();
+    }
+    if let Some(node) = table.get("tune-on") {
+        scoring.tune_on = metric(node, metrics);
+    }
+    scoring
+}
+
+fn checkpoint(at: Node<'_>, metrics: &[Field]) -> Option<Checkpoint> {
+    let table = at.table(&CLAIM_AT)?;
+    if at.value.as_table()?.len() > 1 {
+        at.problem("`at` must have exactly one key");
+    }
+    match table.get("best") {
+        Some(node) => metric(node, metrics).map(Checkpoint::Best),
+        None => Some(Checkpoint::Last(
+            table.get("last")?.integer(1, i32::MAX.into())? as usize,
+        )),
+    }
+}
+
+/// Finds an axis or metric by its column or its name.
+fn find<'a>(fields: &'a [Field], given: &str) -> Option<&'a Field> {
+    let by_column = fields.iter().find(|field| field.column == given);
+    by_column.or_else(|| {
+        fields
+            .iter()
+            .find(|field| field.name == Study::name_of(given))
+    })
+}
+
+fn metric(node: Node<'_>, metrics: &[Field]) -> Option<Field> {
+    let given = node.line()?;
+    let found = find(metrics, given);
+    if found.is_none() {
+        let known = metrics.iter().map(|metric| metric.column.as_str());
+        let problem = Problem::unknown(node.span, "metric", given, known);
+        node.push(
+            problem.note("list it in `metrics`, which says whether lower or higher is better"),
+        );
+    }
+    found.cloned()
+}

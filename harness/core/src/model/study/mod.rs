@@ -1,0 +1,273 @@
+//! Studies: experiments whose results come from an unchanged script or from a table.
+
+pub(super) mod rules;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::{Deserialize, Serialize};
+
+use crate::axes::Axes;
+
+/// The source of a study's results: `[study]`.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+#[expect(clippy::struct_excessive_bools, reason = "independent keys")]
+pub struct Study {
+    /// The program and its arguments, with placeholders; empty for a table.
+    pub command: Vec<String>,
+    /// The script's folder, relative to the manifest.
+    pub folder: String,
+    /// The table, or the file that a run writes; empty if the metrics are printed.
+    pub results: String,
+    /// The patterns of printed lines.
+    pub patterns: Vec<String>,
+    /// Whether a script's crash or time-out counts as a divergence.
+    pub failures_diverge: bool,
+    /// The CUDA devices that a script's runs take, one each; empty if the study lists none.
+    pub devices: Vec<u32>,
+    /// Whether `devices = []` lets any number of runs use all devices at once.
+    pub shares_devices: bool,
+    /// The files and folders that a script's runs use in place, relative to its folder.
+    pub shared: Vec<String>,
+    /// The values of `{seed}` for the first replicates; empty if all derive from the root seed.
+    pub seeds: Vec<u64>,
+    /// The axes, as placeholders or columns.
+    pub axes: Vec<Field>,
+    /// The metrics, most important first.
+    pub metrics: Vec<Field>,
+    /// The column of the axis over which claims aggregate, such as datasets. It is among `axes`.
+    pub tasks: Option<String>,
+    /// The column of cross-validation folds. It is among `axes`.
+    pub folds: Option<String>,
+    /// Whether scores are already comparable between tasks.
+    pub is_normalised: bool,
+    /// The default `differences` of claims across tasks.
+    pub(crate) scale: Option<super::Scale>,
+    /// The column that identifies a table's replicates.
+    pub seed: Option<String>,
+    /// The pattern of a wide table's columns of results, such as `{method}`.
+    pub columns: Option<String>,
+    /// The columns that match that pattern but hold no results.
+    pub ignore: Vec<String>,
+    /// The doubtful choices of `new` that the user has not confirmed, one sentence each.
+    pub unconfirmed: Vec<String>,
+    /// The column of steps.
+    pub step: Option<String>,
+    /// What is missing, repeated or unfinished in the table, one sentence each.
+    pub notes: Vec<String>,
+    /// See [`Imported::unused_columns`].
+    pub unused_columns: Vec<String>,
+    /// See [`Imported::unused_folds`].
+    pub(crate) unused_folds: Option<String>,
+    /// See [`Imported::has_ranked_steps`].
+    pub(crate) has_ranked_steps: bool,
+    /// The default `at` and `tune-on` of claims.
+    pub(crate) scoring: super::Scoring,
+}
+
+/// An axis or a metric of a study.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Field {
+    /// Its name in reports, such as `val-loss`.
+    pub name: String,
+    /// Its name in the script or table, such as `val/loss`.
+    pub column: String,
+    /// Whether higher values of a metric are better.
+    pub higher_is_better: bool,
+    /// The values of an axis as the manifest writes them, by canonical form: a script may reject `1` for `1.0`.
+    pub spellings: BTreeMap<String, String>,
+    /// The name of the axis of tasks, and the tasks on which a metric has the opposite direction.
+    pub(crate) reversed: Option<(String, BTreeSet<String>)>,
+}
+
+impl Field {
+    /// Returns whether higher values of a metric are better on the task of this grid point.
+    pub fn is_higher_better_at(&self, point: &Axes) -> bool {
+        let is_reversed = self.reversed.as_ref().is_some_and(|(axis, tasks)| {
+            point
+                .get(axis)
+                .is_some_and(|task| tasks.contains(&task.to_string()))
+        });
+        self.higher_is_better != is_reversed
+    }
+
+    /// Returns the factor that makes higher values better at a grid point.
+    pub(crate) fn sign_at(&self, point: &Axes) -> f64 {
+        if self.is_higher_better_at(point) {
+            1.0
+        } else {
+            -1.0
+        }
+    }
+}
+
+impl Study {
+    /// Returns what the steps of the study's curves count.
+    pub(crate) fn step_label(&self) -> String {
+        let column = self.step.as_deref().unwrap_or("step");
+        let prefix = if self.has_ranked_steps {
+            "rank of "
+        } else {
+            ""
+        };
+        format!("{prefix}{column}")
+    }
+
+    /// The name of a study's experiment.
+    pub const EXPERIMENT: &str = "runs";
+    /// The random stream behind `{seed}`.
+    pub const STREAM: &str = "seed";
+    /// A scalar of the one cell that is run twice: 1 if both runs agree to the bit, else 0.
+    pub const REPEATS: &str = "study:repeats";
+    /// The prefix of a run's scalars that carry a note for the report in their name.
+    pub const NOTE: &str = "study:note:";
+    /// The prefix of a run's scalars that hold the highest value of a counter, such as `epoch`.
+    pub const LENGTH: &str = "study:length:";
+    /// A scalar of a run that logs no counter, so that its steps only number the values.
+    pub const UNCOUNTED: &str = "study:uncounted";
+    /// Separates a failed run's error from its command and log, which differ between runs.
+    pub const REPEAT_WITH: &str = "\n  to repeat it: ";
+
+    /// Returns whether the results come from a table.
+    pub const fn is_imported(&self) -> bool {
+        self.command.is_empty()
+    }
+
+    /// Returns the axis of tasks, if there is one.
+    pub fn task_axis(&self) -> Option<&Field> {
+        self.axis(self.tasks.as_deref()?)
+    }
+
+    /// Returns the axis of cross-validation folds, if there is one.
+    pub fn fold_axis(&self) -> Option<&Field> {
+        self.axis(self.folds.as_deref()?)
+    }
+
+    fn axis(&self, column: &str) -> Option<&Field> {
+        self.axes.iter().find(|axis| axis.column == column)
+    }
+
+    /// Returns the warning about [`Study::unconfirmed`], if there are any such choices.
+    pub fn unconfirmed_note(&self) -> Option<String> {
+        let choices = self.unconfirmed.join(" ");
+        (!choices.is_empty()).then(|| {
+            format!("Warning: the results rest on unconfirmed choices. {choices} Check them in paper.toml, then delete `unconfirmed`.")
+        })
+    }
+
+    /// Shortens a script's failure to its first line and the script's last; `None` for any other message.
+    pub fn short_failure(message: &str) -> Option<String> {
+        let mut lines = message.rsplit_once(Self::REPEAT_WITH)?.0.lines();
+        let first = lines.next()?;
+        // Hydra ends with advice, after the error.
+        let error = lines
+            .clone()
+            .rfind(|line| line.contains("Error"))
+            .or_else(|| lines.next_back());
+        Some(error.map_or_else(
+            || first.to_owned(),
+            |line| format!("{first}; it printed: {}", line.trim()),
+        ))
+    }
+
+    /// Converts a column's name to the form of manifests: `params.weight_decay` gives `weight-decay`.
+    pub fn name_of(column: &str) -> String {
+        let mut prefixes = ["params.", "metrics.", "config.", "summary."].into_iter();
+        let bare = prefixes.find_map(|prefix| column.strip_prefix(prefix));
+        let lower = bare.unwrap_or(column).to_lowercase();
+        let words = lower.split(|c: char| !c.is_alphanumeric());
+        let words: Vec<&str> = words.filter(|word| !word.is_empty()).collect();
+        words.join("-")
+    }
+
+    /// Replaces each `{name}` for which `value` returns a text. Other braces stay, as in JSON or Hydra's `${name}`.
+    pub fn fill(template: &str, mut value: impl FnMut(&str) -> Option<String>) -> String {
+        let is_name = |name: &str| {
+            name.starts_with(char::is_alphabetic)
+                && name
+                    .chars()
+                    .all(|c| c.is_alphanumeric() || "_-./".contains(c))
+        };
+        let mut parts = template.split('{');
+        let mut filled = parts.next().unwrap_or_default().to_owned();
+        for part in parts {
+            let found = part.split_once('}');
+            let found = found.filter(|(name, _)| is_name(name) && !filled.ends_with('$'));
+            match found.and_then(|(name, rest)| Some((value(name)?, rest))) {
+                Some((text, rest)) => filled.extend([text.as_str(), rest]),
+                None => filled.extend(["{", part]),
+            }
+        }
+        filled
+    }
+
+    /// Returns the distinct placeholders of some templates, in order.
+    pub fn placeholders(templates: &[String]) -> Vec<String> {
+        let mut names: Vec<String> = Vec::new();
+        for template in templates {
+            Self::fill(template, |name| {
+                if !names.iter().any(|known| known == name) {
+                    names.push(name.to_owned());
+                }
+                None
+            });
+        }
+        names
+    }
+
+    /// Splits a command into arguments at spaces and quotes, as a shell would.
+    ///
+    /// # Errors
+    /// The command is empty, has an open quote or needs a shell.
+    pub fn split(command: &str) -> Result<Vec<String>, String> {
+        const OPERATORS: [&str; 10] = ["|", "||", "&", "&&", ";", "<", ">", ">>", "2>", "2>&1"];
+        let mut words = shlex::split(&command.replace("\\\n", " "))
+            .ok_or("the command has an unclosed quote")?;
+        if let Some(word) = words.iter().find(|word| OPERATORS.contains(&word.as_str())) {
+            return Err(format!(
+                "`{word}` needs a shell, but the command is started directly; move it into a shell script"
+            ));
+        }
+        if words.first().ok_or("the command is empty")?.contains('=') {
+            words.insert(0, "env".to_owned());
+        }
+        Ok(words)
+    }
+}
+
+/// The runs that a study's table holds.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Imported {
+    /// The ascending replicates of each grid point. Runs have the same replicate only if they share a seed.
+    pub runs: BTreeMap<Axes, Vec<u32>>,
+    /// The columns or tags that the manifest does not use.
+    pub unused_columns: Vec<String>,
+    /// A column of cross-validation folds that the manifest does not use, so that the runs are not independent.
+    pub unused_folds: Option<String>,
+    /// Whether steps are replaced by their ranks among all steps, because some are fractional or negative.
+    pub has_ranked_steps: bool,
+    /// See [`Study::notes`].
+    pub notes: Vec<String>,
+}
+
+/// The replicates that exist: those of a table, or else all.
+#[derive(Clone, Debug)]
+pub(crate) struct Replicates(pub(super) Option<BTreeMap<String, Vec<u32>>>);
+
+impl Replicates {
+    /// Returns a point's replicates below `count`.
+    pub(crate) fn of(&self, point: &Axes, count: u32) -> Vec<u32> {
+        let Some(runs) = &self.0 else {
+            return (0..count).collect();
+        };
+        let listed = runs.get(&point.to_string()).into_iter().flatten();
+        listed.copied().filter(|index| *index < count).collect()
+    }
+
+    /// Returns the number of a table's runs.
+    pub(crate) fn imported(&self) -> Option<u64> {
+        Some(self.0.as_ref()?.values().map(|all| all.len() as u64).sum())
+    }
+}

@@ -1,0 +1,106 @@
+//! How a study's claims score their runs, and which findings of the audit they accept.
+
+use serde::{Deserialize, Serialize};
+
+use crate::model::Field;
+
+/// The value of a curve that counts, beyond the forms of [`At`](crate::model::At).
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum Checkpoint {
+    /// The value at the best step of this metric.
+    Best(Field),
+    /// The mean of this many final values.
+    Last(usize),
+}
+
+/// The keys `at` and `tune-on` of a study or a claim.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Scoring {
+    pub(crate) checkpoint: Option<Checkpoint>,
+    pub(crate) tune_on: Option<Field>,
+}
+
+impl Scoring {
+    /// Returns the metric that chooses settings, unless it is the judged one.
+    pub(crate) fn tuning_metric(&self, judged: &str) -> Option<&Field> {
+        let best = match &self.checkpoint {
+            Some(Checkpoint::Best(metric)) => Some(metric),
+            _ => None,
+        };
+        let metric = self.tune_on.as_ref().or(best);
+        metric.filter(|metric| metric.name != judged)
+    }
+}
+
+/// An irregularity that leaves a claim inconclusive if it could decide it, unless the claim accepts it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum Concern {
+    MissingRuns,
+    DivergedRuns,
+    UnequalSteps,
+    Peak,
+    ConstantDifference,
+}
+
+impl Concern {
+    pub(crate) const ALL: [Self; 5] = [
+        Self::MissingRuns,
+        Self::DivergedRuns,
+        Self::UnequalSteps,
+        Self::Peak,
+        Self::ConstantDifference,
+    ];
+    /// The values of `accept`.
+    pub(crate) const NAMES: [&'static str; 5] = [
+        "missing-runs",
+        "diverged-runs",
+        "unequal-steps",
+        "peak",
+        "constant-difference",
+    ];
+
+    pub(crate) const fn name(self) -> &'static str {
+        Self::NAMES[self as usize]
+    }
+}
+
+/// The unit of a task's difference.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum Scale {
+    /// Percent of the mean of both magnitudes, so between −200 and 200.
+    Relative,
+    /// The metric's own.
+    Absolute,
+    /// None is declared, so both must give the same result. Relative differences are shown.
+    Both,
+}
+
+impl Scale {
+    /// The values of `differences`.
+    pub(crate) const NAMES: [&'static str; 2] = ["absolute", "relative"];
+    pub(crate) const WORDS: [(&'static str, Self); 2] = [
+        (Self::NAMES[0], Self::Absolute),
+        (Self::NAMES[1], Self::Relative),
+    ];
+}
+
+/// The rules by which a claim is judged, beyond its tests.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Rules {
+    pub(crate) scoring: Scoring,
+    /// The names of the axes in `tune`.
+    pub(crate) tuned: Vec<String>,
+    pub(crate) accepted: Vec<Concern>,
+    /// The number of new seeds that confirm tuned settings; `None` for the default.
+    pub(crate) confirm: Option<u32>,
+    /// Whether the statement was made from a one-line test.
+    pub(crate) is_literal: bool,
+    /// The scale of a comparison across tasks; `None` for any other claim.
+    pub(crate) scale: Option<Scale>,
+}
+
+impl Rules {
+    pub(crate) fn accepts(&self, concern: Concern) -> bool {
+        self.accepted.contains(&concern)
+    }
+}

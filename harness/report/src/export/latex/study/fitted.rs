@@ -1,0 +1,214 @@
+//! A study's tables, laid out for a paper with one or two columns.
+//!
+//! A table that is wider than a column spans both. One that is wider than the page is split, so that its text stays at
+//! 7 to 8 pt.
+
+use std::collections::BTreeSet;
+use std::fmt::Write as _;
+
+use crate::export::latex::caption;
+use crate::export::latex::text::escape;
+
+/// The usual widths of a column and of the page in a two-column paper, in points. The second allows for
+/// scaling the text down to about 7 pt.
+const COLUMN_WIDTH: f64 = 235.0;
+const PAGE_WIDTH: f64 = 535.0;
+/// The space on each side of a cell, in points.
+const PADDING: f64 = 3.0;
+const ROWS_PER_FLOAT: usize = 55;
+
+/// A table of labels and numbers.
+pub(super) struct Fitted<'a> {
+    /// The first is the header.
+    pub(super) rows: &'a [Vec<String>],
+    /// The number of columns before the numbers.
+    pub(super) labels: usize,
+    pub(super) bold: &'a BTreeSet<(usize, usize)>,
+    pub(super) has_footer: bool,
+}
+
+impl Fitted<'_> {
+    pub(super) fn source(&self, text: &str, label: &str) -> String {
+        let widths: Vec<f64> = (0..self.rows[0].len())
+            .map(|column| self.width(column))
+            .collect();
+        let body: Vec<usize> = (1..self.rows.len()).collect();
+        let height = body
+            .len()
+            .div_ceil(body.len().div_ceil(ROWS_PER_FLOAT).max(1))
+            .max(1);
+        let (mut source, mut index) = (String::new(), 0);
+        for columns in self.parts(&widths) {
+            let width: f64 = columns.iter().map(|column| widths[*column]).sum();
+            let float = if width > COLUMN_WIDTH {
+                "table*"
+            } else {
+                "table"
+            };
+            let layout = columns
+                .iter()
+                .map(|column| if *column < self.labels { 'l' } else { 'r' });
+            let layout: String = layout.collect();
+            for rows in body.chunks(height) {
+                let _ = write!(
+                    source,
+                    "\\begin{{{float}}}[tp]\n\\centering\n{}\\smallskip\\footnotesize\\setlength{{\\tabcolsep}}{{{PADDING}pt}}\n\
+                     \\resizebox{{\\ifdim\\width>\\linewidth\\linewidth\\else\\width\\fi}}{{!}}{{%\n\
+                     \\begin{{tabular}}{{{layout}}}\n\\toprule\n{}\\midrule\n{}\\bottomrule\n\
+                     \\end{{tabular}}}}\n\\end{{{float}}}\n",
+                    caption(text, label, index),
+                    self.line(0, &columns),
+                    rows.iter()
+                        .map(|row| self.line(*row, &columns))
+                        .collect::<String>(),
+                );
+                index += 1;
+            }
+        }
+        source
+    }
+
+    /// Divides the columns of numbers evenly into the fewest parts that fit the page. Each repeats the labels.
+    fn parts(&self, widths: &[f64]) -> Vec<Vec<usize>> {
+        let numbers: Vec<usize> = (self.labels..widths.len()).collect();
+        let labels: f64 = widths[..self.labels].iter().sum();
+        // Splitting does not help if the labels alone fill the page.
+        let limit = (PAGE_WIDTH - labels).max(0.3 * PAGE_WIDTH);
+        let fits = |part: &[usize]| part.iter().map(|column| widths[*column]).sum::<f64>() <= limit;
+        let mut sizes = (1..=numbers.len()).map(|count| numbers.len().div_ceil(count));
+        let size = sizes
+            .find(|size| numbers.chunks(*size).all(fits))
+            .unwrap_or(1);
+        let part = |numbers: &[usize]| (0..self.labels).chain(numbers.iter().copied()).collect();
+        numbers.chunks(size).map(part).collect()
+    }
+
+    fn body_width(&self, column: usize) -> f64 {
+        let cells = self.rows[1..].iter().map(|row| match halves(&row[column]) {
+            Some((mean, half)) => 1.12 * text_width(mean) + 6.2 + 0.94 * text_width(half),
+            None => text_width(&row[column]),
+        });
+        cells.fold(0.0, f64::max)
+    }
+
+    fn width(&self, column: usize) -> f64 {
+        let lines = self.heading(column).into_iter().map(text_width);
+        lines.fold(self.body_width(column), f64::max) + 2.0 * PADDING
+    }
+
+    /// Returns the lines of a heading: two if one would widen its column and it can be broken.
+    fn heading(&self, column: usize) -> Vec<&str> {
+        let text = self.rows[0][column].as_str();
+        let breaks = text
+            .match_indices([' ', '-', '_'])
+            .map(|(index, _)| index + 1);
+        // A phrase in brackets stays together.
+        let middle = text
+            .find(" (")
+            .or_else(|| breaks.min_by_key(|index| index.abs_diff(text.len() / 2)));
+        match middle.filter(|_| text_width(text) > self.body_width(column).max(45.0)) {
+            Some(index) => vec![text[..index].trim(), text[index..].trim()],
+            None => vec![text],
+        }
+    }
+
+    fn line(&self, row: usize, columns: &[usize]) -> String {
+        let cells: Vec<String> = columns
+            .iter()
+            .map(|column| self.cell(row, *column))
+            .collect();
+        let line = cells.join(" & ");
+        let start = if self.has_footer && row + 1 == self.rows.len() {
+            "\\midrule\n"
+        } else if line.starts_with(['[', '*']) {
+            // The `\\` or rule before the row would take these as its argument.
+            "{}"
+        } else {
+            ""
+        };
+        format!("{start}{line} \\\\\n")
+    }
+
+    fn cell(&self, row: usize, column: usize) -> String {
+        let text = self.rows[row][column].as_str();
+        if row == 0
+            && let [first, second] = self.heading(column)[..]
+        {
+            let side = if column < self.labels { 'l' } else { 'r' };
+            let (first, second) = (escape(first), escape(second));
+            return format!(
+                "\\begin{{tabular}}[b]{{@{{}}{side}@{{}}}}{first}\\\\{{}}{second}\\end{{tabular}}"
+            );
+        }
+        let (text, rest) = match halves(text).filter(|_| row > 0 && column >= self.labels) {
+            Some((mean, half)) => (
+                mean,
+                format!("{{\\scriptsize\\ensuremath{{\\pm}}{}}}", escape(half)),
+            ),
+            None => (text, String::new()),
+        };
+        if self.bold.contains(&(row, column)) {
+            format!("{{\\bfseries\\boldmath {}}}{rest}", escape(text))
+        } else {
+            escape(text) + &rest
+        }
+    }
+}
+
+/// Splits `0.91 ± 0.02` into `0.91` and `.02`, unless a power of ten applies to both numbers.
+fn halves(cell: &str) -> Option<(&str, &str)> {
+    let (mean, half) = cell.split_once(" ± ").filter(|_| !cell.starts_with('('))?;
+    Some((
+        mean,
+        half.strip_prefix('0')
+            .filter(|rest| rest.starts_with('.'))
+            .unwrap_or(half),
+    ))
+}
+
+/// Estimates the width of a text in points, in Computer Modern at 8 pt.
+fn text_width(text: &str) -> f64 {
+    let width = |c: char| match c {
+        '.' | ',' | '[' | ']' | ' ' | 'i' | 'l' => 2.5,
+        'A'..='Z' | 'm' | 'w' | '−' | '±' | '×' => 6.3,
+        _ => 4.25,
+    };
+    text.chars().map(width).sum()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn source(methods: usize, cell: &str) -> String {
+        let row = |first: &str, cell: &str| {
+            [vec![first.to_owned()], vec![cell.to_owned(); methods]].concat()
+        };
+        let table = Fitted {
+            rows: &[row("dataset", "adam, lr = 0.001"), row("ionosphere", cell)],
+            labels: 1,
+            bold: &BTreeSet::new(),
+            has_footer: false,
+        };
+        table.source("Title.", "tab:x")
+    }
+
+    #[test]
+    fn a_wide_table_spans_both_columns_and_is_then_split() {
+        for (methods, cell, floats) in [
+            (2, "0.912 ± 0.013", [1, 0]),
+            (8, "0.912 ± 0.013", [0, 1]),
+            (8, "1405600 ± 62000", [0, 2]),
+        ] {
+            let source = source(methods, cell);
+            let count = |float| source.matches(float).count();
+            assert_eq!(
+                ["\\begin{table}", "\\begin{table*}"].map(count),
+                floats,
+                "{source}"
+            );
+            assert_eq!([count("\\pm"), count("\\label")], [methods, 1]);
+            assert_eq!(count("ionosphere"), floats[0] + floats[1]);
+        }
+    }
+}

@@ -1,0 +1,3 @@
+//! The results of a paper's methods on a user's table.
+
+pub(crate) mod comparison;

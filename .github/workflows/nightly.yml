@@ -124,7 +124,7 @@ jobs:
             (cd examples/races && cargo reproduce race $files --size smoke --python /tmp/env/bin/python)
           done
 
-  # What programs that use the crates must know before the next release.
+  # The crates and the Python package must keep the public interfaces of the last release.
   interfaces:
     runs-on: ubuntu-24.04
     timeout-minutes: 60
@@ -133,18 +133,8 @@ jobs:
         with:
           fetch-depth: 0
       - run: rustup show
-      - name: public interfaces against those of the last release
-        run: |
-          tag=$(git describe --tags --abbrev=0 --match 'v*' 2>/dev/null) || { echo "no tag yet"; exit 0; }
-          # Reads what rustdoc 1.95 writes; a newer compiler may need a newer one.
-          cargo install --locked cargo-semver-checks@0.51.0
-          # A crate that the release did not have has nothing to be compared with.
-          old=$(git grep -hE '^name = "(harness|kit)-' "$tag" -- 'harness/*Cargo.toml')
-          crates=$(cargo metadata --no-deps --format-version 1 | jq -r --arg old "$old" \
-            '.packages[].name | select(. as $name | $old | contains("\"" + $name + "\"")) | "--package=" + .')
-          [ -n "$crates" ] || { echo "no crate to compare"; exit 1; }
-          # shellcheck disable=SC2086
-          cargo semver-checks --baseline-rev "$tag" $crates
+      - run: cargo install --locked cargo-semver-checks@0.51.0
+      - run: bash .ci/interfaces
 
   # Advisories appear without a change of ours.
   advisories:

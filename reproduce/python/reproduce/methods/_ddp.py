@@ -17,7 +17,7 @@ from ._ddp_model import counts_joined_ranks, delayed_bytes, find_model, has_join
 from ._sparsified_sgd import top_k
 
 _SAVED_KEYS = ("rank", "world_size", "density", "shapes", "residual", "bytes_sent", "dense_bytes")
-_PICKLED_FIELDS = ("_density", "_shapes", "_residual", "_is_in_model_order", "bytes_sent", "dense_bytes")
+_PICKLED_FIELDS = ("_density", "_shapes", "_strides", "_residual", "_is_in_model_order", "bytes_sent", "dense_bytes")
 
 
 class TopKState:
@@ -40,6 +40,8 @@ class TopKState:
         self.dense_bytes = 0
         """The bytes that plain DDP would have uploaded."""
         self._shapes: list[list[int]] = []
+        # The residual has the memory format of DDP's buckets. Checkpoints up to version 0.4 do not record it.
+        self._strides: list[list[int]] = []
         self._residual = self._accumulated = self._mean = torch.zeros(0)
         # Version 0.2 saved the residual in the order of the first step's buckets.
         self._is_in_model_order = True
@@ -71,6 +73,7 @@ class TopKState:
             "world_size": world_size,
             "density": self.density,
             "shapes": self._shapes,
+            "strides": self._strides,
             "residual": self._residual.clone(),
             "is_in_model_order": self._is_in_model_order,
             "bytes_sent": self.bytes_sent,
@@ -93,6 +96,7 @@ class TopKState:
         self.density = saved["density"] if density is None else density
         self.bytes_sent, self.dense_bytes = saved["bytes_sent"], saved["dense_bytes"]
         self._shapes, self._residual = saved["shapes"], saved["residual"].clone()
+        self._strides = saved.get("strides", [])
         self._is_in_model_order, self._pickled_by = saved.get("is_in_model_order", False), None
         if self._ranges:
             self._allocate(list(self._ranges))
@@ -161,8 +165,11 @@ class TopKState:
         dtype = torch.float64 if any(parameter.dtype == torch.float64 for parameter in parameters) else torch.float32
         residual = torch.zeros(size, dtype=dtype, device=parameters[0].device)
         if self._shapes:
-            for parameter, part in zip(saved_order, self._residual.split([it.numel() for it in saved_order])):
-                residual[self._ranges[parameter]] = part
+            parts = self._residual.split([parameter.numel() for parameter in saved_order])
+            for parameter, part, strides in zip(saved_order, parts, self._strides or map(_strides, saved_order)):
+                target = residual[self._ranges[parameter]].as_strided(parameter.shape, _strides(parameter))
+                target.copy_(part.as_strided(parameter.shape, strides))
+        self._strides = [_strides(parameter) for parameter in parameters]
         self._shapes, self._is_in_model_order = [list(parameter.shape) for parameter in parameters], True
         self._residual, self._accumulated, self._mean = residual, torch.empty_like(residual), torch.empty_like(residual)
 
@@ -249,6 +256,12 @@ class TopKState:
     def _is_finite(self, gradients: dict[torch.Tensor, torch.Tensor]) -> bool:
         """Returns whether to update the residual. After an overflow on any rank, all keep their old one."""
         return bool(torch.stack([it.sum(dtype=self._residual.dtype) for it in gradients.values()]).isfinite().all())
+
+
+def _strides(parameter: torch.Tensor) -> list[int]:
+    """Returns the layout of a gradient in its bucket: that of the parameter, unless this has gaps or overlaps."""
+    is_dense = torch.empty_like(parameter, device="meta").stride() == parameter.stride()
+    return list((parameter if is_dense else torch.empty(parameter.shape, device="meta")).stride())
 
 
 def _position(group: Any) -> tuple[int, int]:

@@ -173,6 +173,31 @@ def check_a_pickled_state_resumes(rank, ranks):
         Training(state=copy.deepcopy(TopKState(scaler=torch.amp.GradScaler("cpu")))).run([0])
 
 
+def check_a_restart_may_change_the_memory_format(rank, ranks):
+    def step(memory_format, state, factor):
+        torch.manual_seed(0)
+        model = DistributedDataParallel(nn.Conv2d(3, 4, 2).to(memory_format=memory_format))
+        model.register_comm_hook(state, top_k_hook)
+        x = torch.randn(2, 3, 5, 5, generator=torch.Generator().manual_seed(rank))
+        (factor * model(x).square().sum()).backward()
+        return model.module.weight.grad.contiguous()
+
+    def residual(memory_format, saved):
+        state = TopKState(1)
+        state.load_state_dict(saved, density=1)
+        return step(memory_format, state, 0)
+
+    for formats in [(torch.contiguous_format, torch.channels_last), (torch.channels_last, torch.contiguous_format)]:
+        state = TopKState(0.1)
+        expected = step(formats[0], TopKState(1), 1) - step(formats[0], state, 1)
+        saved, unpickled = state.state_dict(), pickle.loads(pickle.dumps(state))
+        unpickled.density = 1
+        torch.testing.assert_close(residual(formats[1], saved), expected)
+        torch.testing.assert_close(step(formats[1], unpickled, 0), expected)
+        del saved["strides"]  # As in version 0.4.
+        torch.testing.assert_close(residual(formats[0], saved), expected)
+
+
 def check_a_checkpoint_of_version_0_2_loads(rank, ranks):
     # That version stored the parts in the order of DDP's first buckets, which group equal dtypes.
     parts = torch.arange(40.0).view(5, 8)

@@ -81,8 +81,10 @@ impl JobSettings<'_> {
         let array = self.array().shell_command("");
         let merge = self
             .merge()
-            .shell_command("--dependency=\"afterany:${array%;*}\" ");
-        format!("set -e\narray=$({array})\nunset SBATCH_ARRAY_INX\n{merge}")
+            .shell_command("--dependency=\"afterany:${array:?$printed}\" ");
+        // A site's wrapper may print other lines beside the job's number.
+        let number = r#"printf '%s\n' "$printed" | sed -nE 's/^(Submitted batch job )?([0-9]+)(;[^ ]*| on cluster .*)?$/\2/p' | tail -n 1"#;
+        format!("set -e\nprinted=$({array})\narray=$({number})\nunset SBATCH_ARRAY_INX\n{merge}")
     }
 
     /// Builds a job that runs `subcommand` with the further arguments `rest`. `log` tags its log

@@ -122,7 +122,9 @@ fn query_jobs(program: &str, arguments: &[&str], names: &JobNames) -> Result<Opt
         }
         let text = String::from_utf8_lossy(&output.stdout);
         let fields = |line: &str| -> Vec<String> { line.split('|').map(str::to_owned).collect() };
-        tasks.extend(text.lines().filter_map(|line| fields(line).try_into().ok()));
+        let rows = text.lines().filter_map(|line| fields(line).try_into().ok());
+        // A site's banner may contain bars too.
+        tasks.extend(rows.filter(|[name, ..]: &Task| names.contains(name)));
     }
     Ok(Some(tasks))
 }

@@ -3,7 +3,7 @@
 use std::io::{ErrorKind, Write as _};
 use std::process::{Command, Stdio};
 
-use anyhow::{Context as _, Result, bail};
+use anyhow::{Context as _, Result};
 use harness_project::usage_error;
 
 use super::jobs::Job;
@@ -65,14 +65,30 @@ pub(super) fn sbatch(job: &Job, extra_options: &[String]) -> Result<AcceptedJob>
     }
     let output = child.wait_with_output().context("sbatch")?;
     let text = String::from_utf8_lossy(&output.stdout);
-    let mut parts = text.trim().split(';').map(str::to_owned);
-    // The exit code is ignored, because with `--wait` it is the job's.
-    let number = parts.next().filter(|number| number.parse::<u64>().is_ok());
-    let Some(number) = number else {
-        bail!("sbatch rejected the job ({})", output.status);
+    // A site's wrapper may print other lines before and after the job's number.
+    let mut lines = text.lines().rev().filter(|line| !line.trim().is_empty());
+    let job = if output.status.success() {
+        lines.find_map(accepted_job)
+    } else {
+        // With `--wait`, the exit code is that of an accepted job.
+        lines.next().and_then(accepted_job)
     };
-    Ok(AcceptedJob {
-        number,
-        cluster: parts.next(),
+    job.with_context(|| {
+        let printed: String = text.lines().flat_map(|line| ["\n  ", line]).collect();
+        if output.status.success() {
+            format!("sbatch printed no job number; check with `squeue --me` whether the job is queued{printed}")
+        } else {
+            format!("sbatch rejected the job ({}){printed}", output.status)
+        }
     })
+}
+
+/// Parses `NUMBER` or `NUMBER;CLUSTER`, or the sentence that a wrapper prints if it drops `--parsable`.
+fn accepted_job(line: &str) -> Option<AcceptedJob> {
+    let line = line.trim().trim_start_matches("Submitted batch job ");
+    let line = line.replace(" on cluster ", ";");
+    let mut parts = line.split(';').map(str::to_owned);
+    let number = parts.next().filter(|text| text.parse::<u64>().is_ok())?;
+    let cluster = parts.next();
+    (!line.contains(' ')).then_some(AcceptedJob { number, cluster })
 }

@@ -110,6 +110,40 @@ fn options_hold_on_the_command_line_and_an_array_is_for_the_shards() {
 }
 
 #[test]
+fn a_banner_is_not_taken_for_the_answer_of_slurm() {
+    for answer in ["4711", "4711;far\\nGoodbye", "Submitted batch job 4711"] {
+        let cluster = Cluster::new();
+        let banner = format!("printf 'Welcome to cluster 3\\n2024\\nQuota...OK\\n{answer}\\n'");
+        cluster.program("sbatch", &format!("(echo \"$*\"; cat) >>calls; {banner}"));
+        let mut shell = Command::new("/bin/sh");
+        shell.args(["-c", &cluster.submit(&["--plan"])]);
+        shell.env("PATH", cluster.path());
+        let output = shell.current_dir(cluster.world.path()).output();
+        assert!(output.expect("a shell").status.success());
+        assert!(cluster.calls().0[1].contains("=afterany:4711 "));
+        fs::remove_file(cluster.world.path().join("calls")).expect("removed");
+        cluster.submit(&[]);
+        assert!(cluster.calls().0[1].ends_with("=afterany:4711"));
+        cluster.program("squeue", "echo '| Down | for | maintenance |'");
+        let status = cluster.run(&["status"]);
+        assert!(!String::from_utf8_lossy(&status.stdout).contains("maintenance"));
+    }
+}
+
+#[test]
+fn the_output_of_sbatch_is_shown_if_it_names_no_job() {
+    for (code, problem) in [(1, "rejected the job"), (0, "whether the job is queued")] {
+        let cluster = Cluster::new();
+        cluster.program("sbatch", &format!("echo 'No allocation'; exit {code}"));
+        let errors = String::from_utf8(cluster.run(&SUBMIT).stderr).expect("UTF-8");
+        assert!(
+            errors.contains(problem) && errors.contains("No allocation"),
+            "{errors}"
+        );
+    }
+}
+
+#[test]
 fn more_shards_than_an_array_has_tasks_are_refused_with_the_limit() {
     let cluster = Cluster::new();
     cluster.program(

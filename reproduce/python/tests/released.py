@@ -1,5 +1,6 @@
 """Checks on the working folders and caches of earlier releases, which are in `reproduce/tests/released`."""
 
+import csv
 import functools
 import json
 import os
@@ -52,6 +53,30 @@ def assert_has_keys(old: Any, new: Any, path: str) -> None:
             assert_has_keys(old[0], new[0], path)
     elif not ("speedup" in path and None in (old, new)):
         assert type(old) is type(new) or {type(old), type(new)} <= {int, float}, path
+
+
+def header(path):
+    with path.open(encoding="utf-8", newline="") as file:
+        return set(next(csv.reader(file)))
+
+
+def load(path):
+    return json.loads(path.read_text(encoding="utf-8"))
+
+
+def assert_report_is_kept(command, root, slug):
+    """Checks that a study with one reproduced claim keeps its verdict, estimate, keys and columns."""
+    new = Path(root, "reports/quick", slug)
+    old = shutil.copytree(new, Path("old"))
+    succeed(f"--root {root} {command}")
+    assert (new / "README.md").exists()
+    for file in old.glob("*.json"):
+        assert_has_keys(load(file), load(new / file.name), file.name)
+    for file in old.rglob("*.csv"):
+        assert header(file) <= header(new / file.relative_to(old)), file
+    [before], [after] = (load(folder / "claims.json")["claims"] for folder in (old, new))
+    assert after["verdict"] == "reproduced"
+    assert after["parts"][0]["value"] == before["parts"][0]["value"]
 
 
 def assert_stored_runs_work(disk, runs):

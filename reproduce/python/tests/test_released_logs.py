@@ -1,12 +1,10 @@
 """The studies and the table of someone who had installed revision 210e506b, moved to another folder."""
 
-import csv
 import json
-import shutil
 from pathlib import Path
 
 import pytest
-from released import assert_has_keys, enter_copy, succeed
+from released import assert_report_is_kept, enter_copy, succeed
 
 
 @pytest.fixture(autouse=True)
@@ -14,29 +12,10 @@ def disk(empty_folder, tmp_path, monkeypatch):
     return enter_copy("210e506b", tmp_path, monkeypatch)
 
 
-def header(path):
-    with path.open(encoding="utf-8", newline="") as file:
-        return set(next(csv.reader(file)))
-
-
-def load(path):
-    return json.loads(path.read_text(encoding="utf-8"))
-
-
 @pytest.mark.parametrize(("root", "slug"), [("script/study", "study"), ("logged", "logged")])
 @pytest.mark.parametrize("command", ["report", "run --jobs 1"])
 def test_a_study_keeps_its_verdict_estimate_keys_and_columns(command, root, slug):
-    new = Path(root, "reports/quick", slug)
-    old = shutil.copytree(new, Path("old"))
-    succeed(f"--root {root} {command}")
-    assert (new / "README.md").exists()
-    for file in old.glob("*.json"):
-        assert_has_keys(load(file), load(new / file.name), file.name)
-    for file in old.rglob("*.csv"):
-        assert header(file) <= header(new / file.relative_to(old)), file
-    [before], [after] = (load(folder / "claims.json")["claims"] for folder in (old, new))
-    assert after["verdict"] == "reproduced"
-    assert after["parts"][0]["value"] == before["parts"][0]["value"]
+    assert_report_is_kept(command, root, slug)
 
 
 def test_the_cache_and_the_saved_logs_open_and_survive_a_run():

@@ -123,9 +123,9 @@ fn field(value: Option<AnyValue<'_>>, audience: Audience) -> Cow<'_, str> {
     }
 }
 
-/// Returns the first line of a file.
+/// Returns the first line of a file, which Git may have checked out with CRLF.
 pub fn first_line(bytes: &[u8]) -> &str {
-    let line = bytes.split(|byte| *byte == b'\n').next();
+    let line = bytes.split(|byte| b"\r\n".contains(byte)).next();
     std::str::from_utf8(line.unwrap_or_default()).unwrap_or_default()
 }
 

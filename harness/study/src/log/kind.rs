@@ -39,6 +39,8 @@ impl Split {
 pub(super) struct Kind {
     pub(super) splits: Vec<Split>,
     pub(super) words: Vec<String>,
+    /// The words whose number tells quantities apart, such as `rank0`.
+    pub(super) instances: Vec<String>,
     /// Whether the line calls its value final.
     pub(super) is_final: bool,
 }
@@ -58,9 +60,9 @@ impl Kind {
             } else if token == "final" {
                 kind.is_final = true;
             } else if INSTANCES.contains(&token.as_str()) {
-                kind.words.push(format!("{token}{value:?}"));
+                kind.instances.push(format!("{token}{value:?}"));
             } else if ["rank", "fold", "gpu", "top", "top-"].contains(&word.as_str()) {
-                kind.words.push(token.clone());
+                kind.instances.push(token.clone());
             } else if value.is_none() || kind == Self::default() {
                 // Later words with a value are other metrics, which come and go.
                 kind.words.push(word);

@@ -1,12 +1,13 @@
 //! Checks that the numbers which a name matches in a log are of one quantity.
 
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::ops::Range;
 
 use serde_json::json;
 
 use super::kind::{Kind, Split};
-use super::{number, shortened};
+use super::{compile, number, shortened};
 use crate::output::Output;
 
 /// One number in a log.
@@ -48,12 +49,12 @@ impl Found<'_> {
         format!(
             "`{name}` matches twice in the line `{}`; {}",
             shortened(self.line),
-            held_out.unwrap_or(self).remedy(name)
+            held_out.unwrap_or(self).remedy(name, &[])
         )
     }
 
-    /// Suggests a pattern for this number, in which other numbers may vary.
-    fn remedy(&self, name: &str) -> String {
+    /// Suggests a pattern that reads this number and none of the `others`, and in which counters may vary.
+    fn remedy(&self, name: &str, others: &[&Self]) -> String {
         let general = |text: &str| {
             let has_digit = |text: &str| text.contains(|c: char| c.is_ascii_digit());
             let masked = |word: &str| {
@@ -69,7 +70,7 @@ impl Found<'_> {
                         });
                 pieces.collect::<Vec<_>>().join(name)
             };
-            let mut words: Vec<String> = text.split([' ', '\t']).map(masked).collect();
+            let mut words = masked_words(text, masked);
             words.dedup();
             words.join(" ")
         };
@@ -85,9 +86,40 @@ impl Found<'_> {
         } else {
             String::new()
         };
-        let pattern = format!("{anchor}{}{{{name}}}{end}", general(before));
-        format!("choose one, as with `pattern = {}`", json!(pattern))
+        let plain = format!("{}{{{name}}}{end}", general(before));
+        // `*` also matches the words that tell two kinds of line apart. A regular expression need not.
+        let exact = masked_words(before, |word| match word.split_once(char::is_numeric) {
+            Some((start, _)) if !word.contains(name) => format!("{start}\0"),
+            _ => word.to_owned(),
+        });
+        let exact = regex::escape(&exact.join(" ")).replace('\0', r"\S*");
+        let exact = format!(r"^\s*{}(?P<{name}>[-+.\w]+)", exact.replace(' ', r"\s+"));
+        let selects = |pattern: &String| {
+            compile(pattern, &[]).is_ok_and(|(regex, _)| {
+                regex.is_match(self.line) && !others.iter().any(|other| regex.is_match(other.line))
+            })
+        };
+        let patterns = [format!("{anchor}{plain}"), format!("^{plain}"), exact];
+        patterns.into_iter().find(selects).map_or_else(
+            || "describe one of them in `pattern`".to_owned(),
+            |pattern| format!("choose one, as with `pattern = {}`", json!(pattern)),
+        )
     }
+}
+
+/// Splits a text into words, and masks all but those that name an instance, such as `[RANK0]` or the 1 of `Fold 1`.
+fn masked_words(text: &str, mask: impl Fn(&str) -> String) -> Vec<String> {
+    let (mut words, mut end, mut instances) = (Vec::new(), 0, Vec::new());
+    for word in text.split([' ', '\t']) {
+        let own = Kind::of(&text[..end + word.len()], "").instances;
+        words.push(if own == instances {
+            mask(word)
+        } else {
+            word.to_owned()
+        });
+        (end, instances) = (end + word.len() + 1, own);
+    }
+    words
 }
 
 /// The numbers of one group of a pattern.
@@ -119,8 +151,9 @@ impl<'a> Matches<'a> {
             }
             let mut kind = Kind::of(&found.line[..whole.start], after);
             if is_given {
-                // The user has chosen the words that matter.
+                // The user has chosen the words that matter, but may not have seen that several ranks print.
                 kind.words.clear();
+                kind.instances.retain(|word| word.starts_with("rank"));
             }
             if !found.is_blank() {
                 self.kinds.insert(kind, self.all.len());
@@ -142,24 +175,27 @@ impl<'a> Matches<'a> {
                     .any(|other| !other.is_final && other.splits == kind.splits)
         };
         let kinds = self.kinds.iter().filter(|(kind, _)| !concludes(kind));
-        let mut kinds: Vec<_> = kinds
-            .map(|(kind, last)| (&kind.splits, &self.all[*last]))
-            .collect();
-        // The last is suggested: that of held-out data if there is one.
-        kinds.sort_by_key(|(splits, found)| (splits.iter().max() > Some(&Split::Train), found.row));
-        let Some((splits, found)) = kinds.pop() else {
+        let mut kinds: Vec<_> = kinds.map(|(kind, last)| (kind, &self.all[*last])).collect();
+        // The last is suggested: that of held-out data if there is one, and of the first rank.
+        kinds.sort_by_key(|&(kind, found)| {
+            let is_held_out = kind.splits.iter().max() > Some(&Split::Train);
+            let rank = kind.instances.iter().find(|word| word.starts_with("rank"));
+            (is_held_out, Reverse(rank), found.row)
+        });
+        let Some((kind, found)) = kinds.pop() else {
             return Ok(());
         };
+        let others: Vec<_> = kinds.iter().map(|other| other.1).collect();
         match kinds
             .iter()
-            .rfind(|other| other.0 != splits || other.1.text() != found.text())
+            .rfind(|other| other.0.splits != kind.splits || other.1.text() != found.text())
         {
             None => Ok(()),
             Some((_, other)) => Err(format!(
                 "`{name}` matches two kinds of line, `{}` and `{}`; {}",
                 shortened(other.line),
                 shortened(found.line),
-                found.remedy(name),
+                found.remedy(name, &others),
             )),
         }
     }

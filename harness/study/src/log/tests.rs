@@ -82,11 +82,19 @@ fn two_kinds_of_line_are_refused_with_a_pattern_that_reads_one() {
         "step 10 loss 1\nepoch 1 loss 2",
         "best loss=1\nloss=2",
         "epoch 1 train loss 1\nepoch 1 val loss 2",
+        "[RANK0] Epoch 1 | loss 2\n[RANK1] Epoch 1 | loss 1",
+        "12:00:01 Rank 10 step 5 loss 1\n12:00:02 Rank 0 step 5 loss 2",
+        "[GPU1] loss 1\n[GPU0] loss 2",
+        "Fold 1: loss 1\nFold 2: loss 2",
+        "ema epoch 1 loss 1\nepoch 1 loss 2",
+        "epoch 1 ema loss 1\nepoch 1 loss 2",
+        "[gen0] loss 1\n[disc0] loss 2",
     ] {
         let problem = values(log).unwrap_err();
-        let pattern = problem.split('"').nth(1).unwrap();
+        let pattern = problem.rsplit("`pattern = ").next().unwrap();
+        let pattern: String = serde_json::from_str(pattern.trim_end_matches('`')).unwrap();
         assert_eq!(
-            read(&[pattern], None, log).unwrap(),
+            read(&[&pattern], None, log).unwrap(),
             [(1, 2.0)],
             "{problem}"
         );
@@ -94,11 +102,13 @@ fn two_kinds_of_line_are_refused_with_a_pattern_that_reads_one() {
     for log in [
         "loss 1 (train)\nloss 2 (test)",
         "[rank0] loss 1\n[rank1] loss 2",
-        "Fold 1: loss 1\nFold 2: loss 2",
+        "Test loss 2\nTrain loss 1",
     ] {
-        assert!(values(log).unwrap_err().contains("two kinds"), "{log}");
+        for patterns in [&[][..], &["loss {loss}"]] {
+            let problem = read(patterns, None, log).unwrap_err();
+            assert!(problem.contains("two kinds"), "{log}");
+        }
     }
-    assert!(read(&["loss {loss}"], None, "Test loss 2\nTrain loss 1").is_err());
 }
 
 #[test]

@@ -1,6 +1,7 @@
-//! Reads a table of results as columns of text: delimited text, Parquet or `TensorBoard` events.
+//! Reads a table of results as columns of text: delimited text, JSON, Parquet or `TensorBoard` events.
 
 mod events;
+mod json;
 mod numbers;
 mod wide;
 
@@ -8,6 +9,7 @@ use std::fmt::Write as _;
 
 use foldhash::fast::FixedState;
 use harness_core::Value;
+use harness_core::manifest::Field;
 use harness_formats::parquet_table::{ParquetTable, ParquetValue};
 use indexmap::IndexSet;
 use kit_files::Options;
@@ -16,6 +18,7 @@ use kit_files::records::Records;
 
 pub(crate) use self::events::{Events, Subfolder};
 pub(crate) use self::numbers::{is_empty, is_failure, is_summary, number};
+use crate::output::is_called;
 
 /// The axis value of an empty cell.
 pub(crate) const NONE: &str = "none";
@@ -128,6 +131,26 @@ impl Origin {
     }
 }
 
+/// What a study reads from a file.
+#[derive(Clone, Copy)]
+pub(crate) struct Wanted<'a> {
+    /// Whether a column's cells are needed. Other columns may have only their name.
+    pub(crate) column: &'a dyn Fn(&str) -> bool,
+    pub(crate) metrics: &'a [Field],
+    pub(crate) step: Option<&'a str>,
+    /// Whether the file is one of many, so that its records are steps rather than runs.
+    pub(crate) is_run: bool,
+}
+
+impl Wanted<'_> {
+    pub(crate) const ALL: Self = Self {
+        column: &|_| true,
+        metrics: &[],
+        step: None,
+        is_run: false,
+    };
+}
+
 /// A table.
 #[derive(Debug, Default)]
 pub(crate) struct Columns {
@@ -156,16 +179,16 @@ impl Columns {
         }
     }
 
-    /// Reads a table. Columns that are not wanted have only their name.
-    pub(crate) fn read(bytes: &[u8], is_wanted: &dyn Fn(&str) -> bool) -> Result<Self, String> {
+    /// Reads a table in the format that its contents show.
+    pub(crate) fn read(bytes: &[u8], wanted: Wanted<'_>) -> Result<Self, String> {
         if bytes.starts_with(b"PAR1") {
-            Self::parquet(bytes, is_wanted)
+            Self::parquet(bytes, wanted.column)
         } else if Events::is_start(bytes) {
             let mut events = Events::default();
-            events.read(bytes, &Subfolder::default(), is_wanted)?;
+            events.read(bytes, &Subfolder::default(), wanted.column)?;
             events.into_columns()
         } else {
-            Self::delimited(bytes, is_wanted)
+            Self::text(bytes, wanted)
         }
     }
 
@@ -180,6 +203,17 @@ impl Columns {
                 let names: Vec<&str> = self.all.iter().map(|column| column.name.as_str()).collect();
                 Err(crate::unknown_column(name, &names))
             }
+        }
+    }
+
+    /// Gives a nested column the short name that the study uses for it, if only one ends in that name.
+    pub(crate) fn shorten(&mut self, name: &str) {
+        let mut found = self
+            .all
+            .iter_mut()
+            .filter(|column| is_called(&column.name, name));
+        if let (Some(column), None) = (found.next(), found.next()) {
+            name.clone_into(&mut column.name);
         }
     }
 
@@ -269,8 +303,11 @@ impl Columns {
         Ok(())
     }
 
-    fn delimited(bytes: &[u8], is_wanted: &dyn Fn(&str) -> bool) -> Result<Self, String> {
+    fn text(bytes: &[u8], wanted: Wanted<'_>) -> Result<Self, String> {
         let text = kit_files::text::decode(bytes, &Options::default())?.text;
+        if json::is_json(&text) {
+            return json::read(&text, wanted);
+        }
         let records = Records::new(&text)?;
         let named = (1..)
             .zip(&records.names)
@@ -281,7 +318,7 @@ impl Columns {
         let mut all: Vec<Column> = named.collect();
         let is_chart = wide::is_chart(&records.names);
         let wanted: Vec<usize> = (0..all.len())
-            .filter(|index| is_chart || is_wanted(&all[*index].name))
+            .filter(|index| is_chart || (wanted.column)(&all[*index].name))
             .collect();
         let mut lines = Vec::new();
         let remarks = records.for_each(|record| {

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use serde_json::Value;
 
 pub(crate) use self::curve::{Curve, Query};
-use super::columns::{Columns, Events, is_empty, number};
+use super::columns::{Columns, Events, Wanted, is_empty, number};
 
 /// Named values in the order in which a script reported them. Each has the index of its row.
 #[derive(Debug, Default)]
@@ -71,17 +71,13 @@ impl Output {
     pub(super) fn parse(bytes: &[u8]) -> Result<Self, String> {
         let mut output = Self::default();
         if matches!(bytes.trim_ascii_start().first(), Some(b'{' | b'[')) {
-            for document in serde_json::Deserializer::from_slice(&quote_numbers(bytes)).into_iter()
-            {
-                output.add_json(
-                    "",
-                    &document.map_err(|error| format!("line {}: invalid JSON", error.line()))?,
-                );
+            for (_, document) in documents(bytes)? {
+                output.add_json("", &document);
             }
         } else {
             // An event file stores NaN, so a tag that is absent at a step is no blank.
             let has_blanks = !Events::is_start(bytes);
-            for column in Columns::read(bytes, &|_| true)?.all {
+            for column in Columns::read(bytes, Wanted::ALL)?.all {
                 let cells = column.cells().enumerate();
                 for (row, cell) in cells.filter(|(_, cell)| has_blanks || !cell.is_empty()) {
                     output.push_cell(&column.name, row, cell);
@@ -133,7 +129,21 @@ pub(super) fn is_called(path: &str, name: &str) -> bool {
         .is_some_and(|start| start.is_empty() || start.ends_with('.'))
 }
 
-fn flatten<'a>(path: String, value: &'a Value, leaves: &mut Vec<(String, &'a Value)>) {
+/// Parses JSON or JSON Lines. Each document comes with its last line, and all its values are strings.
+pub(super) fn documents(bytes: &[u8]) -> Result<Vec<(u32, Value)>, String> {
+    let (quoted, mut all, mut start, mut line) = (quote_numbers(bytes), Vec::new(), 0, 1);
+    let mut stream = serde_json::Deserializer::from_slice(&quoted).into_iter();
+    while let Some(document) = stream.next() {
+        let document = document.map_err(|error| format!("line {}: invalid JSON", error.line()))?;
+        let text = &quoted[start..stream.byte_offset()];
+        line += text.split(|byte| *byte == b'\n').count() as u32 - 1;
+        start += text.len();
+        all.push((line, document));
+    }
+    Ok(all)
+}
+
+pub(super) fn flatten<'a>(path: String, value: &'a Value, leaves: &mut Vec<(String, &'a Value)>) {
     let Some(object) = value.as_object() else {
         return leaves.push((path, value));
     };

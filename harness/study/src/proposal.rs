@@ -14,7 +14,7 @@ use harness_core::Value;
 use harness_core::manifest::{Field, Study};
 
 use self::candidate::{Candidate, candidates};
-use crate::columns::{Columns, is_empty};
+use crate::columns::{Columns, Wanted, is_empty};
 use crate::table::files::Files;
 use crate::table::{Table, totals};
 
@@ -68,7 +68,7 @@ impl Proposal {
             results: &results,
             is_output: &|_| false,
         };
-        let (mut columns, _) = files.read(&|_| true)?;
+        let (mut columns, _) = files.read(Wanted::ALL)?;
         totals::remove(&mut columns, &|_| false);
         let mut proposal = Self {
             rows: columns.rows,
@@ -148,6 +148,8 @@ impl Proposal {
                 && !name.is_setting()
                 && !name.has("start end rank")
                 && !is_derived(candidate)
+                // Sacred stores a metric's steps beside its values.
+                && !candidate.column.name.ends_with(".steps")
         });
         let preferences: [fn(&Candidate<'_>) -> bool; 2] = [
             |candidate| !candidate.name.is_counter(),

@@ -17,9 +17,10 @@ use harness_core::{Axes, Cell, CellResult, Outcome, Value};
 
 use self::files::Files;
 use self::notes::Notes;
-use crate::columns::{Column, Columns, NONE, refined};
+use crate::columns::{Column, Columns, NONE, Wanted, refined};
 use crate::counters::{is_counter, length};
 use crate::names::Name;
+use crate::output::is_called;
 use crate::pattern::Pattern;
 use crate::{curve, is_natural};
 
@@ -94,7 +95,16 @@ impl Table {
             results: &study.results,
             is_output,
         };
-        let (mut columns, digest) = files.read(&|name| is_named(name) || is_wide(name))?;
+        let is_nested = |name: &str| named.iter().any(|column| is_called(name, column));
+        let (mut columns, digest) = files.read(Wanted {
+            column: &|name| is_named(name) || is_nested(name) || is_wide(name),
+            metrics: if wide.is_some() { &[] } else { &study.metrics },
+            step: study.step.as_deref(),
+            is_run: false,
+        })?;
+        for name in named.iter().filter(|_| wide.is_none()) {
+            columns.shorten(name);
+        }
         let indices = [&study.seed, &study.step, &study.tasks, &study.folds];
         totals::remove(&mut columns, &|name| {
             indices.iter().any(|index| index.as_deref() == Some(name))

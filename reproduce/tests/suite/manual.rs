@@ -157,6 +157,8 @@ fn write_inputs(folder: &Path, page: &str) {
             &format!("logs/{method}/{task}/seed-{seed}/metrics.csv"),
             &format!("epoch,loss\n1,9\n2,{}\n", index + 1),
         );
+        let results = format!("{{\"loss\": {index}}}");
+        write(&format!("output/{method}/{seed}/results.json"), &results);
     }
     for name in ["paper.toml", "runs.csv", "train.py"] {
         let name = format!("examples/study/{name}");

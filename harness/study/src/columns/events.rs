@@ -303,6 +303,7 @@ mod tests {
     use rand::{RngExt as _, SeedableRng as _};
 
     use super::*;
+    use crate::columns::Wanted;
 
     /// Encodes one scalar as a simple value, a list of floats or a tensor's bytes.
     fn record(step: i64, tag: &str, value: f32, style: usize) -> Vec<u8> {
@@ -347,7 +348,7 @@ mod tests {
                 restarts |= expected.len() < count;
                 expected.push((step, value.to_string()));
             }
-            let table = Columns::read(&bytes, &|_| true).unwrap();
+            let table = Columns::read(&bytes, Wanted::ALL).unwrap();
             let found = table.all[0].cells().zip(table.get("a").unwrap().cells());
             let found = found.filter(|(_, value)| !value.is_empty());
             let found: Vec<(i64, String)> = found
@@ -358,16 +359,16 @@ mod tests {
                 (expected, usize::from(restarts))
             );
 
-            let cut = Columns::read(&bytes[..bytes.len() - rng.random_range(1..20)], &|_| true);
+            let cut = Columns::read(&bytes[..bytes.len() - rng.random_range(1..20)], Wanted::ALL);
             assert!(cut.unwrap().remarks[0].contains("truncated"));
             for lost in [0, rng.random_range(1..20)] {
                 let padded = [&bytes[..bytes.len() - lost], &[0; 64]].concat();
-                let remarks = Columns::read(&padded, &|_| true).unwrap().remarks;
+                let remarks = Columns::read(&padded, Wanted::ALL).unwrap().remarks;
                 assert!(remarks[0].contains("truncated"));
             }
             let offset = rng.random_range(0..bytes.len());
             bytes[offset] ^= 1 << rng.random_range(0..8);
-            assert!(Columns::read(&bytes, &|_| true).is_err());
+            assert!(Columns::read(&bytes, Wanted::ALL).is_err());
         }
     }
 }

@@ -208,9 +208,10 @@ mod tests {
     use rand::{RngExt as _, SeedableRng as _};
 
     use super::*;
+    use crate::columns::Wanted;
 
     fn last_column(text: &str) -> Result<Vec<f64>, String> {
-        let numbers = Columns::read(text.as_bytes(), &|_| true)?.numbers("y")?;
+        let numbers = Columns::read(text.as_bytes(), Wanted::ALL)?.numbers("y")?;
         Ok(numbers.into_iter().flatten().collect())
     }
 

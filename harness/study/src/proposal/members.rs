@@ -60,12 +60,13 @@ pub(super) fn members<'a, 'c>(
     let is_plain = |candidate: &Candidate<'_>| {
         is_unfamiliar(candidate) && !(has_fractions && candidate.is_integer())
     };
-    let plain: Vec<&Candidate<'_>> = eligible
-        .clone()
-        .filter(|candidate| is_plain(candidate))
-        .collect();
+    let mut plain: Vec<&Candidate<'_>> = eligible.clone().filter(|it| is_plain(it)).collect();
+    if let Some(limit) = scale_limit(&plain).filter(|_| !has_methods) {
+        plain.retain(|candidate| size(candidate).is_none_or(|size| size <= limit));
+    }
+    let is_kept = |own: &Candidate<'_>| plain.iter().any(|other| std::ptr::eq(*other, own));
     let members: Vec<&Candidate<'_>> = eligible
-        .filter(|candidate| is_plain(candidate) || resembles(candidate, &plain))
+        .filter(|candidate| is_kept(candidate) || resembles(candidate, &plain))
         .collect();
 
     let has_tasks = all.iter().any(|candidate| candidate.name.is_task());
@@ -92,15 +93,25 @@ pub(super) fn members<'a, 'c>(
     is_wide.then_some(members)
 }
 
+/// Returns the median magnitude of a column.
+fn size(candidate: &Candidate<'_>) -> Option<f64> {
+    let values = candidate.column.cells().filter_map(number).map(f64::abs);
+    let values: Vec<f64> = values.filter(|value| value.is_finite()).collect();
+    (!values.is_empty()).then(|| median(&values))
+}
+
+/// Returns the size at which the scale of most columns ends, if there are larger columns of another scale. Smaller
+/// ones stay, since a method may score about 0.
+fn scale_limit(columns: &[&Candidate<'_>]) -> Option<f64> {
+    let mut sizes: Vec<f64> = columns.iter().filter_map(|column| size(column)).collect();
+    sizes.sort_by(f64::total_cmp);
+    let mut pairs = sizes.windows(2).skip((sizes.len() / 2).max(1));
+    let gap = pairs.find(|pair| pair[0] > 0.0 && pair[1] > MAX_RATIO * pair[0]);
+    gap.map(|pair| pair[0])
+}
+
 fn has_one_scale(columns: &[&Candidate<'_>]) -> bool {
-    let sizes = columns.iter().filter_map(|member| {
-        let values = member.column.cells().filter_map(number);
-        let values: Vec<f64> = values
-            .filter(|value| value.is_finite())
-            .map(f64::abs)
-            .collect();
-        (!values.is_empty()).then(|| median(&values))
-    });
+    let sizes = columns.iter().filter_map(|member| size(member));
     sizes.clone().fold(0.0, f64::max) <= MAX_RATIO * sizes.fold(f64::INFINITY, f64::min)
 }
 

@@ -7,7 +7,6 @@ use super::Proposal;
 use super::candidate::{Candidate, filled};
 use super::members::{has_result, members};
 use crate::columns::Columns;
-use crate::listed;
 use crate::names::Name;
 use crate::pattern::Pattern;
 
@@ -124,7 +123,7 @@ impl Wide {
         proposal.columns = Some(self.pattern.clone());
         let role = Pattern::new(&self.pattern).placeholders().remove(0);
         if self.pattern == format!("{{{role}}}") {
-            let names = listed(self.members.iter().cloned(), 3, ", ");
+            let names = Vec::from_iter(self.members.iter().cloned()).join(", ");
             proposal.unconfirmed.push(format!(
                 "The table is taken to have a column per {role}: {names} (columns)."
             ));
@@ -155,7 +154,7 @@ impl Wide {
             .ignore
             .iter()
             .filter(|name| Some(name.as_str()) != directions);
-        let names = listed(doubtful.cloned(), 20, ", ");
+        let names = Vec::from_iter(doubtful.cloned()).join(", ");
         proposal.unconfirmed.extend(
             (!names.is_empty())
                 .then(|| format!("These columns are not compared: {names} (ignore).")),

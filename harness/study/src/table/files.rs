@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use harness_core::user_file;
 
 use super::subfolders;
-use crate::columns::{Columns, Events, Subfolder};
+use crate::columns::{Columns, Events, Subfolder, Wanted};
 use crate::pattern::{Pattern, Values};
 use crate::{READERS, listed};
 
@@ -34,10 +34,7 @@ struct Source {
 
 impl Files<'_> {
     /// Returns all rows, and a digest of the files.
-    pub(crate) fn read(
-        &self,
-        is_wanted: &dyn Fn(&str) -> bool,
-    ) -> Result<(Columns, String), String> {
+    pub(crate) fn read(&self, mut wanted: Wanted<'_>) -> Result<(Columns, String), String> {
         let mut hasher = blake3::Hasher::new();
         hasher.update(READERS.as_bytes());
         let mut bytes = |path: &Path| {
@@ -48,13 +45,14 @@ impl Files<'_> {
         let whole = self.folder.join(self.results);
         let mut table = Columns::default();
         if whole.is_file() || !whole.is_dir() && Pattern::new(self.results).is_literal() {
-            table = Columns::read(&bytes(Path::new(self.results))?, is_wanted)?;
+            table = Columns::read(&bytes(Path::new(self.results))?, wanted)?;
         } else {
             let (sources, remarks) = self.sources()?;
             let mut problems = Vec::new();
+            wanted.is_run = true;
             for (path, source) in &sources {
                 let name = path.to_string_lossy();
-                let read = read_source(path, source, &mut bytes, is_wanted);
+                let read = read_source(path, source, &mut bytes, wanted);
                 let appended = read.and_then(|part| {
                     table
                         .append(part, &name, &source.values)
@@ -254,16 +252,16 @@ fn read_source(
     path: &Path,
     source: &Source,
     bytes: &mut impl FnMut(&Path) -> Result<Vec<u8>, String>,
-    is_wanted: &dyn Fn(&str) -> bool,
+    wanted: Wanted<'_>,
 ) -> Result<Columns, String> {
     let named = |path: &Path, problem: String| format!("{}: {problem}", path.display());
     let mut events = Events::default();
     for (file, subfolder) in &source.events {
-        let read = bytes(file).and_then(|bytes| events.read(&bytes, subfolder, is_wanted));
+        let read = bytes(file).and_then(|bytes| events.read(&bytes, subfolder, wanted.column));
         read.map_err(|problem| named(file, problem))?;
     }
     let table = if source.events.is_empty() {
-        bytes(path).and_then(|bytes| Columns::read(&bytes, is_wanted))
+        bytes(path).and_then(|bytes| Columns::read(&bytes, wanted))
     } else {
         events.into_columns()
     };

@@ -4,6 +4,7 @@ mod audit;
 mod files;
 mod first_run;
 mod isolation;
+mod json;
 mod proposals;
 mod remedies;
 mod scripts;

@@ -200,6 +200,23 @@ fn the_values_of_a_column_decide_whether_it_is_a_method() {
 }
 
 #[test]
+fn every_method_is_shown_and_columns_of_a_larger_scale_are_ignored() {
+    let row = |row| {
+        format!("d{row},0.{row}7,0.{row}5,0.{row}3,0.{row}1,0.000{row},{row}3.5,{row}0000.5\n")
+    };
+    let rows: String = (1..9).map(row).collect();
+    let page = assert_proposes(
+        &format!("file,a,b,c,d,poor,avg_event_len,span\n{rows}"),
+        &[
+            "ignore = [\"avg_event_len\", \"span\"]",
+            "per method: a, b, c, d, poor (",
+            "unconfirmed",
+        ],
+    );
+    assert_contains(&page, &["| a | 1.00 |", "| poor | 5.00 |"]);
+}
+
+#[test]
 fn a_cell_that_ran_out_of_memory_is_a_missing_run() {
     let page = assert_proposes(
         "method,Cora,Actor,products\nGCN,81.5,30.3,75.6\nOurs,84.1,35.2,OOM\n",

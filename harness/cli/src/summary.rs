@@ -4,7 +4,7 @@ use std::mem::take;
 
 use anyhow::Result;
 use harness_core::Size;
-use harness_core::claims::{Claim, Counts, Kind, Verdict, undecided};
+use harness_core::claims::{Claim, Counts, Kind, Verdict};
 use harness_core::manifest::Manifest;
 use harness_project::race::Leaderboard;
 use harness_project::{PaperRun, Project, RunOutcome, RunRequest};
@@ -62,7 +62,7 @@ pub(crate) fn summary(session: &Session, outcome: &RunOutcome) -> Result<String>
     }
     let request = &outcome.request;
     let mut lines = match papers {
-        [paper] => match Leaderboard::new(&paper.results()) {
+        [paper] => match Leaderboard::of(&paper.results().typed(&paper.model())) {
             Some(board) if request.claim.is_none() && request.cell.is_none() => {
                 vec![leaderboard_text(
                     &paper.results(),
@@ -112,7 +112,7 @@ pub(crate) fn summary(session: &Session, outcome: &RunOutcome) -> Result<String>
 /// Returns the core papers by rank, then the others.
 fn by_rank(papers: &[PaperRun]) -> Vec<&PaperRun> {
     let mut papers: Vec<&PaperRun> = papers.iter().collect();
-    papers.sort_by_cached_key(|paper| paper.manifest.annotations().featured.unwrap_or(u32::MAX));
+    papers.sort_by_cached_key(|paper| paper.model().annotations().featured.unwrap_or(u32::MAX));
     papers
 }
 
@@ -126,7 +126,7 @@ fn full_size_answer(project: &Project, paper: &PaperRun) -> Option<&'static str>
     if paper.size != Size::Quick || !paper.is_own {
         return None;
     }
-    let full = project.full_size_answer(&paper.manifest)?;
+    let full = project.full_size_answer(&project.load_one(paper.paper.slug).ok()?.manifest)?;
     (full != paper.conclusion().answer).then(|| full.name())
 }
 
@@ -139,7 +139,8 @@ fn one_paper(
 ) -> Vec<String> {
     let mut lines = vec![output::wrapped(&citation(&paper.manifest)) + "\n"];
     lines.extend(paper.answer.iter().map(|text| output::wrapped(text) + "\n"));
-    let results = paper.results();
+    let (model, results) = (paper.model(), paper.results());
+    let results = results.typed(&model);
     lines.extend(crate::study::lines(&results));
     let mut statements = Vec::new();
     if has_answer(request) && !paper.claims.is_empty() {
@@ -181,7 +182,10 @@ fn one_paper(
             .map(|caveat| output::wrapped(caveat)),
     );
     lines.extend(crate::study::notes(paper, &results));
-    let mut inconclusive = undecided(&paper.manifest, &paper.claims);
+    let claims = model.claims.iter();
+    let mut inconclusive: Vec<_> = claims
+        .filter(|claim| model.is_undecided(claim, &paper.claims))
+        .collect();
     inconclusive.sort_by_key(|claim| claim.kind != Kind::Headline);
     lines.extend(advice(project, request, paper, &inconclusive));
     lines

@@ -2,7 +2,7 @@
 
 use harness_core::Size;
 use harness_project::PaperRun;
-use harness_report::suspect_runs;
+use harness_report::find_suspects;
 
 use crate::output::{self, Colour};
 
@@ -14,7 +14,7 @@ pub(crate) fn warnings(papers: &[PaperRun]) -> Vec<String> {
     let mut lines = Vec::new();
     // A smoke test is too short to leave chance level.
     for paper in papers.iter().filter(|paper| paper.size != Size::Smoke) {
-        let suspects = suspect_runs(&paper.manifest, paper.size, &paper.report);
+        let suspects = find_suspects(&paper.model(), paper.size, &paper.report);
         for suspect in suspects.iter().filter(|suspect| suspect.expected.is_none()) {
             let (slug, claim, runs) = (paper.paper.slug, &suspect.claim, suspect.summary());
             let text = format!("warning: {slug} {claim} includes failed runs in {runs}");

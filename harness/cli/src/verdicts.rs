@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use harness_core::claims::{Claim, Criterion, Estimand, Finding, Part, PartState, Verdict};
-use harness_core::manifest::Model;
 use harness_project::{PaperRun, Project, RunRequest};
 use harness_report::{StatementRow, missing_number};
 
@@ -29,7 +28,7 @@ pub(crate) fn rows(
         Verdict::Untested => 2,
         Verdict::Reproduced => 3,
     });
-    let (is_study, mut rows) = (Model::new(&paper.manifest).study().is_some(), Vec::new());
+    let (is_study, mut rows) = (paper.model().study().is_some(), Vec::new());
     for (claim, finding) in claims {
         let mut start = vec![
             format!("  {}", claim.id),
@@ -65,11 +64,10 @@ pub(crate) fn statement_rows(statements: &[StatementRow]) -> Vec<Vec<String>> {
         ]);
         let measured = match row.judged.verdict {
             Verdict::Untested => "Here".to_owned(),
-            _ if row.judged.at_full_size.is_some() => row
-                .result
-                .replacen(word, "Decided at full size,", 1)
-                .replace(", decided at full size", ""),
-            _ => row.result.replacen(word, "Measured", 1),
+            _ if row.judged.at_full_size.is_some() => {
+                format!("Decided at full size,{}", row.qualifier)
+            }
+            _ => format!("Measured{}", row.qualifier),
         };
         for (label, text) in [
             ("Published", &statement.published),

@@ -22,7 +22,17 @@ pub fn collect(
     table: &RunTable,
     measurements: Vec<Measurement>,
 ) -> Report {
-    let (manifest, runs) = (&Model::new(manifest), table.runs().iter());
+    reduce(&Model::new(manifest), size, table, measurements)
+}
+
+/// See [`collect`].
+pub(crate) fn reduce(
+    manifest: &Model<'_>,
+    size: Size,
+    table: &RunTable,
+    measurements: Vec<Measurement>,
+) -> Report {
+    let runs = table.runs().iter();
     let mut report = Report {
         measurements: ordered(manifest, measurements),
         cells: runs

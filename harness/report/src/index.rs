@@ -53,13 +53,14 @@ pub fn overview_with_seeds(
     entries: &[IndexEntry<'_>],
     seeds: &SeedsByPaper,
 ) -> Result<String, ReportError> {
-    let list = List::new(which, entries, seeds);
-    match which {
-        Overview::Index => list.index(&OtherReports::default()),
-        Overview::Papers if list.has_core => list.render("core.md", other_answers(entries)),
-        Overview::Papers => list.render("papers.md", context! {}),
-        Overview::Claims => list.render("claims.md", context! {}),
-    }
+    PaperList::new(&models(entries), entries, seeds).overview(which)
+}
+
+fn models<'a>(entries: &[IndexEntry<'a>]) -> Vec<Model<'a>> {
+    entries
+        .iter()
+        .map(|entry| Model::new(entry.manifest))
+        .collect()
 }
 
 /// Renders `reports/claims.md`, the table of all main claims.
@@ -67,7 +68,9 @@ pub fn overview_with_seeds(
 /// # Errors
 /// [`ReportError::Template`], which is a bug.
 pub fn claims_page(entries: &[IndexEntry<'_>]) -> Result<String, ReportError> {
-    List::new(Overview::Index, entries, &SeedsByPaper::new()).claims_page()
+    let (models, seeds) = (models(entries), SeedsByPaper::new());
+    let list = PaperList::new(&models, entries, &seeds);
+    list.claims_page(&list.values(Overview::Index, &seeds))
 }
 
 /// The reports that are no papers, to which the index links.
@@ -80,60 +83,79 @@ pub struct OtherReports {
     pub has_performance: bool,
 }
 
-/// Renders `reports/README.md` and `reports/claims.md`.
+/// The papers from which the lists are rendered.
 #[doc(hidden)]
-pub fn index_pages(
-    entries: &[IndexEntry<'_>],
-    seeds: &SeedsByPaper,
-    others: &OtherReports,
-) -> Result<[String; 2], ReportError> {
-    let list = List::new(Overview::Index, entries, seeds);
-    Ok([list.index(others)?, list.claims_page()?])
-}
-
-/// The template data of all papers.
-struct List<'a> {
-    entries: &'a [IndexEntry<'a>],
+pub struct PaperList<'a> {
+    papers: Vec<(&'a Model<'a>, &'a IndexEntry<'a>)>,
+    seeds: &'a SeedsByPaper,
     /// Whether there are core papers with statements. The README then shows only those, and the index only answers.
     has_core: bool,
-    values: Value,
 }
 
-impl<'a> List<'a> {
-    fn new(which: Overview, entries: &'a [IndexEntry<'a>], seeds: &SeedsByPaper) -> Self {
-        let mut models = entries.iter().map(|entry| Model::new(entry.manifest));
-        let has_core = models.any(|model| {
+impl<'a> PaperList<'a> {
+    /// Joins each entry with its model.
+    pub fn new(
+        models: impl IntoIterator<Item = &'a Model<'a>>,
+        entries: &'a [IndexEntry<'a>],
+        seeds: &'a SeedsByPaper,
+    ) -> Self {
+        let papers: Vec<_> = models.into_iter().zip(entries).collect();
+        let has_core = papers.iter().any(|(model, _)| {
             let paper = model.annotations();
             paper.featured.is_some() && !paper.statements.is_empty()
         });
-        let papers: Vec<Value> = entries
-            .iter()
-            .map(|entry| paper(which, entry, seeds))
+        Self {
+            papers,
+            seeds,
+            has_core,
+        }
+    }
+
+    /// See [`overview`].
+    pub fn overview(&self, which: Overview) -> Result<String, ReportError> {
+        let values = self.values(which, self.seeds);
+        match which {
+            Overview::Index => self.index(&values, &OtherReports::default()),
+            Overview::Papers if self.has_core => {
+                self.render("core.md", &context! { ..self.other_answers(), ..values })
+            }
+            Overview::Papers => self.render("papers.md", &values),
+            Overview::Claims => self.render("claims.md", &values),
+        }
+    }
+
+    /// Renders `reports/README.md` and `reports/claims.md`.
+    pub fn pages(&self, others: &OtherReports) -> Result<[String; 2], ReportError> {
+        let values = self.values(Overview::Index, self.seeds);
+        Ok([self.index(&values, others)?, self.claims_page(&values)?])
+    }
+
+    /// Returns the template data of all papers.
+    fn values(&self, which: Overview, seeds: &SeedsByPaper) -> Value {
+        let papers = self.papers.iter();
+        let papers: Vec<Value> = papers
+            .map(|(model, entry)| paper(which, model, entry, seeds))
             .collect();
-        let groups = topics(entries).into_iter().map(|(heading, indices)| {
+        let groups = group_by_topic(self.papers.iter().map(|(model, _)| *model));
+        let groups = groups.into_iter().map(|(heading, indices)| {
             let members = indices.into_iter().map(|index| papers[index].clone());
             context! { heading => escape_markdown(&heading), papers => members.collect::<Value>() }
         });
         let groups: Value = groups.collect();
-        Self {
-            entries,
-            has_core,
-            values: context! { papers, groups, has_core },
-        }
+        context! { papers, groups, has_core => self.has_core }
     }
 
-    fn render(&self, template: &str, extra: Value) -> Result<String, ReportError> {
-        let values = context! { ..extra, ..self.values.clone() };
-        let text = templates::render(templates::environment()?, template, values)?;
+    fn render(&self, template: &str, values: &Value) -> Result<String, ReportError> {
+        let text = templates::render(templates::environment()?, template, values.clone())?;
         Ok(if self.has_core { typeset(&text) } else { text })
     }
 
-    fn index(&self, others: &OtherReports) -> Result<String, ReportError> {
+    fn index(&self, values: &Value, others: &OtherReports) -> Result<String, ReportError> {
         if !self.has_core {
-            let every_claim = self.render("every-claim.md", context! {})?;
-            return self.render("index.md", context! { every_claim });
+            let every_claim = self.render("every-claim.md", values)?;
+            return self.render("index.md", &context! { every_claim, ..values.clone() });
         }
-        let totals = answer_counts(self.entries.iter()).map(|(answer, count)| {
+        let totals = answer_counts(self.papers.iter()).map(|(answer, count)| {
             context! { answer => answer.name(), count, meaning => meaning(answer) }
         });
         let races = others
@@ -141,32 +163,50 @@ impl<'a> List<'a> {
             .iter()
             .map(|(name, page)| Value::from_iter([name, page]));
         let values = context! {
-            table => self.render("papers.md", context! {})?.replace("](reports/", "]("),
+            table => self.render("papers.md", values)?.replace("](reports/", "]("),
             totals => totals.collect::<Value>(),
             races => races.collect::<Value>(),
             has_performance => others.has_performance,
+            ..values.clone()
         };
-        self.render("index.md", values)
+        self.render("index.md", &values)
     }
 
-    fn claims_page(&self) -> Result<String, ReportError> {
-        let table = overview(Overview::Claims, self.entries)?.replace("](reports/", "](");
-        let every_claim = self
-            .has_core
-            .then(|| self.render("every-claim.md", context! {}));
+    fn claims_page(&self, values: &Value) -> Result<String, ReportError> {
+        let claims = self.values(Overview::Claims, &SeedsByPaper::new());
+        let table = self
+            .render("claims.md", &claims)?
+            .replace("](reports/", "](");
+        let every_claim = self.has_core.then(|| self.render("every-claim.md", values));
         let values =
             context! { table => table.trim_end(), every_claim => every_claim.transpose()? };
         templates::render(templates::environment()?, "all-claims.md", values)
+    }
+
+    /// Counts the papers that are not core papers, by answer.
+    fn other_answers(&self) -> Value {
+        let others = self.papers.iter();
+        let others = others.filter(|(model, _)| model.annotations().featured.is_none());
+        let counts: Vec<(Holds, usize)> = answer_counts(others).collect();
+        let answers = counts
+            .iter()
+            .map(|(answer, count)| format!("{count} “{}”", answer.name()));
+        let others: usize = counts.iter().map(|(_, count)| count).sum();
+        context! { others, answers => answers.collect::<Value>() }
     }
 }
 
 /// Counts papers by the answer of their largest report, with the best answer first.
 fn answer_counts<'a>(
-    entries: impl Iterator<Item = &'a IndexEntry<'a>>,
+    papers: impl Iterator<Item = &'a (&'a Model<'a>, &'a IndexEntry<'a>)>,
 ) -> impl Iterator<Item = (Holds, usize)> {
     let mut counts = BTreeMap::new();
-    for results in entries.filter_map(|entry| entry.results.values().next_back()) {
-        *counts.entry(results.conclusion().answer).or_insert(0) += 1;
+    for (model, entry) in papers {
+        if let Some(results) = entry.results.values().next_back() {
+            *counts
+                .entry(results.typed(model).conclusion().answer)
+                .or_insert(0) += 1;
+        }
     }
     counts.into_iter().rev()
 }
@@ -188,28 +228,18 @@ const fn meaning(answer: Holds) -> &'static str {
     }
 }
 
-/// Counts the papers that are not core papers, by answer.
-fn other_answers(entries: &[IndexEntry<'_>]) -> Value {
-    let others = entries
-        .iter()
-        .filter(|entry| Model::new(entry.manifest).annotations().featured.is_none());
-    let counts: Vec<(Holds, usize)> = answer_counts(others).collect();
-    let answers = counts
-        .iter()
-        .map(|(answer, count)| format!("{count} “{}”", answer.name()));
-    let others: usize = counts.iter().map(|(_, count)| count).sum();
-    context! { others, answers => answers.collect::<Value>() }
-}
-
 /// Groups papers under headings and returns their indices.
 ///
 /// The core papers (those with a `featured` rank) come first, then the topics in alphabetical order, then the
 /// papers without a topic. If there is only that last group, its heading is empty.
 pub fn topics(entries: &[IndexEntry<'_>]) -> Vec<(String, Vec<usize>)> {
+    group_by_topic(models(entries).iter())
+}
+
+fn group_by_topic<'a>(models: impl Iterator<Item = &'a Model<'a>>) -> Vec<(String, Vec<usize>)> {
     let mut core = Vec::new();
     let mut by_topic: BTreeMap<String, Vec<usize>> = BTreeMap::new();
-    for (index, entry) in entries.iter().enumerate() {
-        let model = Model::new(entry.manifest);
+    for (index, model) in models.enumerate() {
         let annotations = model.annotations();
         match annotations.featured {
             Some(rank) => core.push((rank, index)),
@@ -256,14 +286,15 @@ pub struct Card {
 pub fn cards(entries: &[IndexEntry<'_>]) -> Vec<Card> {
     let card = |entry: &IndexEntry<'_>| {
         let (size, results) = entry.results.last_key_value()?;
-        let paper = &entry.manifest.paper;
+        let (paper, model) = (&entry.manifest.paper, &Model::new(entry.manifest));
+        let conclusion = results.typed(model).conclusion();
         let lead_figure = paper.lead.as_ref();
         Some(Card {
             slug: paper.slug.clone(),
             title: escape_markdown(&paper.title),
-            holds: results.conclusion().answer.name(),
-            says: summary_sentence(&Model::new(entry.manifest)),
-            headline: reproduced_count(results),
+            holds: conclusion.answer.name(),
+            says: summary_sentence(model),
+            headline: reproduced_count(conclusion),
             report: format!("reports/{size}/{}", paper.slug),
             figure: lead_figure
                 .map(|(experiment, id)| format!("figures/{}.svg", file_stem(experiment, id))),
@@ -276,8 +307,7 @@ pub fn cards(entries: &[IndexEntry<'_>]) -> Vec<Card> {
 /// there are neither.
 ///
 /// Revised claims were changed after their results were seen. Reclassified claims are not among the total.
-fn reproduced_count(results: &Results<'_>) -> String {
-    let conclusion = results.conclusion();
+fn reproduced_count(conclusion: Conclusion) -> String {
     if let Some(counts) = conclusion.statement_counts() {
         return counts;
     }
@@ -321,8 +351,12 @@ fn summary_sentence(manifest: &Model<'_>) -> String {
 }
 
 /// Returns the template data of one paper, with the claims that the page lists.
-fn paper(which: Overview, entry: &IndexEntry<'_>, seeds: &SeedsByPaper) -> Value {
-    let manifest = &Model::new(entry.manifest);
+fn paper(
+    which: Overview,
+    manifest: &Model<'_>,
+    entry: &IndexEntry<'_>,
+    seeds: &SeedsByPaper,
+) -> Value {
     let seeds = seeds.get(&manifest.paper.slug).map(AsRef::as_ref);
     let tally = seeds.and_then(|seeds| Tally::of_main_claims(manifest, seeds));
     let views = |results: &Results<'_>| -> Value {
@@ -360,12 +394,13 @@ fn paper(which: Overview, entry: &IndexEntry<'_>, seeds: &SeedsByPaper) -> Value
     let last = entry.results.values().next_back();
     // The smallest size first.
     let sizes = entry.results.iter().map(|(size, results)| {
+        let conclusion = results.typed(manifest).conclusion();
         context! {
             size => size.name(),
             // The display name: `full` where the folder name is `paper`.
             word => size.word(),
-            answer => results.conclusion().headline(),
-            headline => reproduced_count(results),
+            answer => conclusion.headline(),
+            headline => reproduced_count(conclusion),
             claims => signs(results),
         }
     });

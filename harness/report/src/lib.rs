@@ -47,7 +47,7 @@ pub use harness_formats::stored::read_runs;
 pub use harness_formats::summaries::{FigureKind, FigureRow, Summary, TableRow, TableRows};
 pub use harness_formats::tidy::{frame_as_csv, tidy_frame};
 pub use index::{
-    Card, IndexEntry, OtherReports, Overview, cards, claims_page, index_pages, overview,
+    Card, IndexEntry, OtherReports, Overview, PaperList, cards, claims_page, overview,
     overview_with_seeds, topics,
 };
 pub use json::json_number;
@@ -56,7 +56,7 @@ pub use page::{
     symbol, verdict_word,
 };
 pub use provenance::{PROVENANCE_FILE, Provenance, Verified};
-pub use results::{Context, JudgedClaim, Report, Results};
+pub use results::{Context, JudgedClaim, Report, Results, TypedResults};
 pub use search::{SEARCH_REPLACEMENTS, SearchHit, claim_terms, paper_terms, search};
 pub use splice::{SpliceError, splice};
 pub use stability::{
@@ -64,5 +64,5 @@ pub use stability::{
     stability_page_with_seeds,
 };
 pub use study::StudySummary;
-pub use suspect::{SuspectRuns, suspect_runs};
+pub use suspect::{SuspectRuns, find_suspects, suspect_runs};
 pub use tally::{SeedsByPaper, Tally};

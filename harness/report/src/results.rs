@@ -16,7 +16,7 @@ use harness_core::paper::Check;
 use harness_core::run::RunTable;
 use harness_core::size::Size;
 
-use crate::collect::collect;
+use crate::collect::reduce;
 use crate::files::{Files, Synced, file_names, sync};
 use crate::page::{Origin, render};
 use crate::race::TRIALS;
@@ -194,9 +194,11 @@ pub struct Results<'a> {
     pub claims: Vec<JudgedClaim>,
 }
 
-/// [`Results`] with the typed model in place of the manifest, which a public function converts once.
-pub(crate) struct TypedResults<'a> {
-    pub(crate) manifest: &'a Model<'a>,
+/// [`Results`] with the typed model in place of the manifest. The methods of `Results` convert, and call those of this type.
+#[doc(hidden)]
+pub struct TypedResults<'a> {
+    /// The model.
+    pub manifest: &'a Model<'a>,
     results: &'a Results<'a>,
 }
 
@@ -208,12 +210,54 @@ impl<'a> Deref for TypedResults<'a> {
     }
 }
 
+impl TypedResults<'_> {
+    /// See [`Results::conclusion`].
+    pub fn conclusion(&self) -> Conclusion {
+        Conclusion::of(self.manifest, &self.claims, self.size)
+    }
+
+    /// See [`Results::answer`].
+    pub fn answer(&self) -> String {
+        crate::page::answer(self)
+    }
+
+    /// See [`Results::render_with_seeds`].
+    pub fn render(
+        &self,
+        origin: &Origin,
+        seeds: Option<&JudgedSeeds>,
+    ) -> Result<Files, ReportError> {
+        render(self, origin, seeds)
+    }
+
+    /// See [`Results::write_with_seeds`].
+    pub fn write(
+        &self,
+        folder: &Path,
+        origin: &Origin,
+        seeds: Option<&JudgedSeeds>,
+    ) -> Result<Synced, ReportError> {
+        self.report.write_with(folder, &self.render(origin, seeds)?)
+    }
+}
+
 impl<'a> Results<'a> {
     /// Joins the results with the model of their manifest.
-    pub(crate) const fn typed(&'a self, manifest: &'a Model<'a>) -> TypedResults<'a> {
+    #[doc(hidden)]
+    pub const fn typed(&'a self, manifest: &'a Model<'a>) -> TypedResults<'a> {
         TypedResults {
             manifest,
             results: self,
+        }
+    }
+
+    /// Makes the results refer to the manifest from which their model was converted.
+    fn referring_to(self, manifest: &Manifest) -> Results<'_> {
+        Results {
+            manifest,
+            size: self.size,
+            report: self.report,
+            claims: self.claims,
         }
     }
 
@@ -225,12 +269,28 @@ impl<'a> Results<'a> {
         runs: &RunTable,
         context: &Context,
     ) -> Self {
-        let mut measurements = claims::measure(manifest, checks, size, runs);
+        Results::measure(&Model::new(manifest), checks, size, runs, context).referring_to(manifest)
+    }
+
+    /// See [`Self::of_runs`].
+    #[doc(hidden)]
+    pub fn measure(
+        model: &'a Model<'_>,
+        checks: &[Check],
+        size: Size,
+        runs: &RunTable,
+        context: &Context,
+    ) -> Self {
+        let mut measurements = model.measure(checks, size, runs);
         if context.is_changed_grid {
-            claims::excuse_changed_grid(manifest, &mut measurements);
+            claims::excuse_changed_grid(model, &mut measurements);
         }
-        let report = collect(manifest, size, runs, measurements);
-        Self::new(manifest, size, report, context)
+        Self::judge(
+            model,
+            size,
+            reduce(model, size, runs, measurements),
+            context,
+        )
     }
 
     /// Reads a committed report and evaluates its measurements again.
@@ -266,12 +326,18 @@ impl<'a> Results<'a> {
 
     /// Evaluates the measurements of a report.
     pub fn new(manifest: &'a Manifest, size: Size, report: Report, context: &Context) -> Self {
+        Results::judge(&Model::new(manifest), size, report, context).referring_to(manifest)
+    }
+
+    /// See [`Self::new`].
+    #[doc(hidden)]
+    pub fn judge(model: &'a Model<'_>, size: Size, report: Report, context: &Context) -> Self {
         let measurements = &report.measurements;
-        let findings = claims::judge_at(manifest, size, measurements);
+        let findings = model.judge(size, measurements);
         let flips = match &context.other_seeds {
             None => Vec::new(),
             Some(seeds) if seeds.size == size => seeds.flips(&findings),
-            Some(seeds) => seeds.flips(&claims::judge_at(manifest, Size::Quick, &context.at_quick)),
+            Some(seeds) => seeds.flips(&model.judge(Size::Quick, &context.at_quick)),
         };
         let judged = |finding: Finding| {
             let stability = flips.iter().find(|flips| flips.claim == finding.claim);
@@ -282,7 +348,7 @@ impl<'a> Results<'a> {
             }
         };
         Self {
-            manifest,
+            manifest: model,
             size,
             claims: findings.into_iter().map(judged).collect(),
             report,
@@ -306,7 +372,7 @@ impl<'a> Results<'a> {
 
     /// Returns the answer to "Does it hold?" as plain text: the verdict, its scope and the manifest's sentences.
     pub fn answer(&self) -> String {
-        crate::page::answer(self)
+        self.typed(&Model::new(self.manifest)).answer()
     }
 
     /// Returns one sentence for each error in these results, under the rules of the size `strictness`.
@@ -331,7 +397,7 @@ impl<'a> Results<'a> {
         origin: &Origin,
         seeds: Option<&JudgedSeeds>,
     ) -> Result<Files, ReportError> {
-        render(&self.typed(&Model::new(self.manifest)), origin, seeds)
+        self.typed(&Model::new(self.manifest)).render(origin, seeds)
     }
 
     /// Writes the whole report into its folder.
@@ -352,7 +418,7 @@ impl<'a> Results<'a> {
         origin: &Origin,
         seeds: Option<&JudgedSeeds>,
     ) -> Result<Synced, ReportError> {
-        self.report
-            .write_with(folder, &self.render_with_seeds(origin, seeds)?)
+        self.typed(&Model::new(self.manifest))
+            .write(folder, origin, seeds)
     }
 }

@@ -6,7 +6,7 @@ use std::fs;
 use std::path::Path;
 
 use harness_core::axes::Axes;
-use harness_core::claims::{Finding, Measured, Measurement, Part, PartState, Verdict, judge_at};
+use harness_core::claims::{Finding, Measured, Measurement, Part, PartState, Verdict};
 use harness_core::manifest::{Manifest, Model};
 use harness_core::size::Size;
 use harness_core::statistics::{Interval, binomial_interval};
@@ -187,13 +187,17 @@ impl Stability {
 
     /// Evaluates the claims under each seed.
     pub fn judge(&self, manifest: &Manifest, size: Size) -> JudgedSeeds {
+        self.judge_model(&Model::new(manifest), size)
+    }
+
+    /// See [`Self::judge`].
+    #[doc(hidden)]
+    pub fn judge_model(&self, model: &Model<'_>, size: Size) -> JudgedSeeds {
         let seeds = self.seeds.iter();
         JudgedSeeds {
             size,
             cells: self.cells.clone(),
-            findings: seeds
-                .map(|measured| judge_at(manifest, size, measured))
-                .collect(),
+            findings: seeds.map(|measured| model.judge(size, measured)).collect(),
         }
     }
 }

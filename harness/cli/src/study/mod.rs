@@ -4,7 +4,7 @@ pub(crate) mod new;
 
 use harness_core::claims::Verdict;
 use harness_project::PaperRun;
-use harness_report::{Results, StudySummary};
+use harness_report::{StudySummary, TypedResults};
 
 use crate::output;
 
@@ -15,16 +15,16 @@ const MAX_NAMED: usize = 5;
 const MAX_WORDS: usize = 22;
 
 /// Returns the best settings; nothing for a paper that is no study.
-pub(crate) fn lines(results: &Results<'_>) -> Vec<String> {
-    let Some(summary) = StudySummary::new(results) else {
+pub(crate) fn lines(results: &TypedResults<'_>) -> Vec<String> {
+    let Some((summary, study)) = StudySummary::of(results).zip(results.manifest.study()) else {
         return Vec::new();
     };
     let mut lines = Vec::new();
     if let Some((caption, rows)) = summary.ranking(MAX_SETTINGS) {
         lines.extend([output::wrapped(&caption), output::columns(&rows)]);
     } else if summary.settings() > 0 {
-        let score = results.manifest.study().unwrap_or_default().score_name();
-        let comma = if score == "Final" { "" } else { "," };
+        let score = study.score_name();
+        let comma = if study.scores_final_value() { "" } else { "," };
         let heading = format!("{score}{comma} mean [95 % confidence interval]");
         lines.push(match summary.settings() {
             ..=MAX_SETTINGS => format!("{heading}:"),
@@ -54,8 +54,8 @@ pub(crate) fn verdict_lines(sentences: &[String]) -> Vec<String> {
 }
 
 /// Returns what follows the verdicts: their causes, and the notes on the claims and on the runs.
-pub(crate) fn notes(paper: &PaperRun, results: &Results<'_>) -> Vec<String> {
-    let Some(summary) = StudySummary::new(results) else {
+pub(crate) fn notes(paper: &PaperRun, results: &TypedResults<'_>) -> Vec<String> {
+    let Some(summary) = StudySummary::of(results) else {
         return Vec::new();
     };
     let mut notes = Vec::new();

@@ -189,11 +189,16 @@ pub struct Conclusion {
 impl Conclusion {
     /// Computes the conclusion. A claim without a finding counts as untested.
     pub fn new(manifest: &Manifest, findings: &[impl Borrow<Finding>], size: Size) -> Self {
-        let model = Model::new(manifest);
+        Self::of(&Model::new(manifest), findings, size)
+    }
+
+    /// See [`Self::new`].
+    #[doc(hidden)]
+    pub fn of(model: &Model<'_>, findings: &[impl Borrow<Finding>], size: Size) -> Self {
         let annotations = model.annotations();
         let count = |kinds: &[Kind]| {
             let mut counts = Counts::default();
-            for claim in manifest.claims.iter().filter(|c| kinds.contains(&c.kind)) {
+            for claim in model.claims.iter().filter(|c| kinds.contains(&c.kind)) {
                 let mut findings = findings.iter().map(Borrow::borrow);
                 let finding = findings.find(|finding| finding.claim == claim.id);
                 let verdict = finding.map_or(Verdict::Untested, |finding| finding.verdict);
@@ -203,7 +208,7 @@ impl Conclusion {
         };
         let main = count(&[Kind::Headline]);
         let borrowed: Vec<&Finding> = findings.iter().map(Borrow::borrow).collect();
-        let statements = statement::judge(&model, &borrowed, size);
+        let statements = statement::judge(model, &borrowed, size);
         let is_from_full_size = statements.iter().any(|one| one.at_full_size.is_some());
         let scope = model.scope(if is_from_full_size { Size::Paper } else { size });
         let answer = match main.total() {
@@ -212,7 +217,7 @@ impl Conclusion {
             _ => Holds::new(&main, scope),
         };
         let ids_in = |marks: &BTreeMap<String, String>| {
-            let ids = manifest.claims.iter().map(|claim| &claim.id);
+            let ids = model.claims.iter().map(|claim| &claim.id);
             ids.filter(|id| marks.contains_key(*id)).cloned().collect()
         };
         Self {

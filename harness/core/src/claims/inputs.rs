@@ -28,55 +28,63 @@ pub struct Inputs {
 
 /// Returns the inputs of everything that [`measure`](super::measure) measures.
 pub fn inputs(manifest: &Manifest, size: Size) -> Vec<Inputs> {
-    let mut all = Vec::new();
-    for claim in Model::new(manifest).typed_claims() {
-        for test in &claim.tests {
-            let Some(experiment) = manifest.experiment(&test.experiment) else {
-                continue;
-            };
-            for group in groups(experiment, test, size) {
-                let reduction = format!(
-                    "{:?} {:?} {:?}",
-                    test.statistic, group.points, group.against
-                );
+    Model::new(manifest).inputs(size)
+}
 
-                let inputs_under = |control: Option<&Control>| {
-                    let point = |label: &Axes| match control {
-                        Some(control) => control.apply(&test.experiment, label),
-                        None => label.clone(),
-                    };
-                    Inputs {
-                        claim: claim.id.clone(),
-                        test: test.name.clone(),
-                        group: group.values.clone(),
-                        control: control.map(|control| control.name.clone()),
-                        experiment: test.experiment.clone(),
-                        points: group.all_points().map(point).collect(),
-                        reduction: reduction.clone(),
-                    }
-                };
-                if claim.is_one_line {
-                    all.extend(group.all_points().map(|point| Inputs {
-                        group: point.clone(),
-                        points: vec![point.clone()],
-                        reduction: format!("{reduction} single runs"),
-                        ..inputs_under(None)
-                    }));
+impl Model<'_> {
+    /// See [`inputs`].
+    #[doc(hidden)]
+    pub fn inputs(&self, size: Size) -> Vec<Inputs> {
+        let mut all = Vec::new();
+        for claim in self.typed_claims() {
+            for test in &claim.tests {
+                let Some(experiment) = self.experiment(&test.experiment) else {
                     continue;
-                }
-                all.extend(with_controls(&claim, test).map(inputs_under));
-                if experiment.has_start(test.statistic.metric()) {
-                    let side = (!group.against.is_empty()).then(|| favoured(&test.criterion));
-                    all.push(Inputs {
-                        control: Some(DOING_NOTHING.to_owned()),
-                        reduction: format!("{reduction} idle {side:?}"),
-                        ..inputs_under(None)
-                    });
+                };
+                for group in groups(experiment, test, size) {
+                    let reduction = format!(
+                        "{:?} {:?} {:?}",
+                        test.statistic, group.points, group.against
+                    );
+
+                    let inputs_under = |control: Option<&Control>| {
+                        let point = |label: &Axes| match control {
+                            Some(control) => control.apply(&test.experiment, label),
+                            None => label.clone(),
+                        };
+                        Inputs {
+                            claim: claim.id.clone(),
+                            test: test.name.clone(),
+                            group: group.values.clone(),
+                            control: control.map(|control| control.name.clone()),
+                            experiment: test.experiment.clone(),
+                            points: group.all_points().map(point).collect(),
+                            reduction: reduction.clone(),
+                        }
+                    };
+                    if claim.is_one_line {
+                        all.extend(group.all_points().map(|point| Inputs {
+                            group: point.clone(),
+                            points: vec![point.clone()],
+                            reduction: format!("{reduction} single runs"),
+                            ..inputs_under(None)
+                        }));
+                        continue;
+                    }
+                    all.extend(with_controls(&claim, test).map(inputs_under));
+                    if experiment.has_start(test.statistic.metric()) {
+                        let side = (!group.against.is_empty()).then(|| favoured(&test.criterion));
+                        all.push(Inputs {
+                            control: Some(DOING_NOTHING.to_owned()),
+                            reduction: format!("{reduction} idle {side:?}"),
+                            ..inputs_under(None)
+                        });
+                    }
                 }
             }
         }
+        all
     }
-    all
 }
 
 /// Returns the value that a criterion favours most, which decides the side of a comparison that is

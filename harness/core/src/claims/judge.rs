@@ -20,10 +20,15 @@ use crate::size::Size;
 /// The order of the measurements does not matter. A claim is untested unless it has one measurement for
 /// each replicate. Declared looks are replayed, and a claim keeps the first look that decides it.
 pub fn judge_at(manifest: &Manifest, size: Size, measurements: &[Measurement]) -> Vec<Finding> {
-    findings(
-        &Design::new(&Model::new(manifest), Some(size)),
-        measurements,
-    )
+    Model::new(manifest).judge(size, measurements)
+}
+
+impl Model<'_> {
+    /// See [`judge_at`].
+    #[doc(hidden)]
+    pub fn judge(&self, size: Size, measurements: &[Measurement]) -> Vec<Finding> {
+        findings(&Design::new(self, Some(size)), measurements)
+    }
 }
 
 /// Like [`judge_at`], but treats all replicates as one look, since the looks depend on the size.

@@ -14,20 +14,28 @@ use crate::statistics::best::MIN_RUNS;
 
 /// Returns the inconclusive claims that more replicates may decide, in the order of the manifest.
 pub fn undecided<'a>(manifest: &'a Manifest, findings: &[impl Borrow<Finding>]) -> Vec<&'a Claim> {
-    if Model::new(manifest).study().is_some_and(Study::is_imported) {
-        return Vec::new();
-    }
-    // More replicates remove no cause but a lack of replicates.
-    let lacks_runs = |part: &Part| part.state == PartState::Undecided && part.n < MIN_RUNS;
-    let is_inconclusive = |claim: &&Claim| {
-        let mut findings = findings.iter().map(Borrow::borrow);
-        findings.any(|entry| {
+    let model = Model::new(manifest);
+    let claims = manifest.claims.iter();
+    claims
+        .filter(|claim| model.is_undecided(claim, findings))
+        .collect()
+}
+
+impl Model<'_> {
+    /// Returns whether a claim is inconclusive, and more replicates may decide it.
+    #[doc(hidden)]
+    pub fn is_undecided(&self, claim: &Claim, findings: &[impl Borrow<Finding>]) -> bool {
+        if self.study().is_some_and(Study::is_imported) {
+            return false;
+        }
+        // More replicates remove no cause but a lack of replicates.
+        let lacks_runs = |part: &Part| part.state == PartState::Undecided && part.n < MIN_RUNS;
+        findings.iter().map(Borrow::borrow).any(|entry| {
             entry.claim == claim.id
                 && entry.verdict == Verdict::Inconclusive
                 && (entry.cause().is_empty() || entry.parts.iter().any(lacks_runs))
         })
-    };
-    manifest.claims.iter().filter(is_inconclusive).collect()
+    }
 }
 
 /// Plans one more look of each experiment that an inconclusive claim reads.

@@ -31,66 +31,73 @@ pub fn measure(
     size: Size,
     table: &RunTable,
 ) -> Vec<Measurement> {
-    let mut measurements = Vec::new();
-    let model = &Model::new(manifest);
-    let design = Design::new(model, Some(size));
-    for claim in model.typed_claims() {
-        for test in &claim.tests {
-            let Some(experiment) = manifest.experiment(&test.experiment) else {
-                continue;
-            };
-            let replicates = *experiment.replicates.at(size);
-            let source = Source {
-                model,
-                checks,
-                table,
-                test,
-                skip_reason: Deferral::of(model, test, size).map(|it| it.stored()),
-            };
-            let row = |group: &Axes, control: Option<&str>, replicate, value| Measurement {
-                claim: claim.id.clone(),
-                test: test.name.clone(),
-                group: group.clone(),
-                control: control.map(str::to_owned),
-                replicate,
-                value,
-            };
-            let mut push = |control: Option<&str>, group: &Axes, replicate, value| {
-                measurements.push(row(group, control, replicate, value));
-            };
-            let groups = groups(experiment, test, size);
-            if claim.is_one_line {
-                source.single_runs(&design, claim, (groups.as_slice(), replicates), &mut push);
-                continue;
-            }
-            for group in groups {
-                for control in with_controls(&claim, test) {
-                    if let Some(study) = model.study() {
-                        source.audited(study, (&group, control, replicates), &mut push);
-                        continue;
-                    }
-                    let name = control.map(|control| control.name.as_str());
-                    for replicate in 0..replicates {
-                        push(
-                            name,
-                            &group.values,
-                            replicate,
-                            source.measure(&group, control, replicate),
-                        );
-                    }
+    Model::new(manifest).measure(checks, size, table)
+}
+
+impl Model<'_> {
+    /// See [`measure`].
+    #[doc(hidden)]
+    pub fn measure(&self, checks: &[Check], size: Size, table: &RunTable) -> Vec<Measurement> {
+        let mut measurements = Vec::new();
+        let design = Design::new(self, Some(size));
+        for claim in self.typed_claims() {
+            for test in &claim.tests {
+                let Some(experiment) = self.experiment(&test.experiment) else {
+                    continue;
+                };
+                let replicates = *experiment.replicates.at(size);
+                let source = Source {
+                    model: self,
+                    checks,
+                    table,
+                    test,
+                    skip_reason: Deferral::of(self, test, size).map(|it| it.stored()),
+                };
+                let row = |group: &Axes, control: Option<&str>, replicate, value| Measurement {
+                    claim: claim.id.clone(),
+                    test: test.name.clone(),
+                    group: group.clone(),
+                    control: control.map(str::to_owned),
+                    replicate,
+                    value,
+                };
+                let mut push = |control: Option<&str>, group: &Axes, replicate, value| {
+                    measurements.push(row(group, control, replicate, value));
+                };
+                let groups = groups(experiment, test, size);
+                if claim.is_one_line {
+                    source.single_runs(&design, claim, (groups.as_slice(), replicates), &mut push);
+                    continue;
                 }
-                if source.is_identical(&group, replicates) {
-                    let count = Measured::Number(f64::from(replicates));
-                    push(Some(IDENTICAL), &group.values, 0, count);
-                }
-                if experiment.has_start(test.statistic.metric()) {
-                    let value = source.idle(&group, replicates);
-                    push(Some(DOING_NOTHING), &group.values, 0, value);
+                for group in groups {
+                    for control in with_controls(&claim, test) {
+                        if let Some(study) = self.study() {
+                            source.audited(study, (&group, control, replicates), &mut push);
+                            continue;
+                        }
+                        let name = control.map(|control| control.name.as_str());
+                        for replicate in 0..replicates {
+                            push(
+                                name,
+                                &group.values,
+                                replicate,
+                                source.measure(&group, control, replicate),
+                            );
+                        }
+                    }
+                    if source.is_identical(&group, replicates) {
+                        let count = Measured::Number(f64::from(replicates));
+                        push(Some(IDENTICAL), &group.values, 0, count);
+                    }
+                    if experiment.has_start(test.statistic.metric()) {
+                        let value = source.idle(&group, replicates);
+                        push(Some(DOING_NOTHING), &group.values, 0, value);
+                    }
                 }
             }
         }
+        measurements
     }
-    measurements
 }
 
 /// Marks statistics that cannot be computed on a grid that the user changed, such as with `--set`,

@@ -3,7 +3,7 @@
 use std::borrow::Borrow;
 
 use super::finding::{Finding, Verdict};
-use crate::model::{FullSize, Manifest, Model, Statement};
+use crate::model::{Annotations, FullSize, Manifest, Model, Statement};
 use crate::size::Size;
 
 /// A statement with its result.
@@ -204,20 +204,26 @@ pub(super) fn judge(model: &Model<'_>, findings: &[&Finding], size: Size) -> Vec
     judged.collect::<Option<_>>().unwrap_or_default()
 }
 
-impl Manifest {
+impl Annotations {
     /// Gives the statements their committed full-size results and numbers, in order, for judging a smaller run.
     #[doc(hidden)]
     pub fn set_full_size(&mut self, results: impl IntoIterator<Item = (JudgedStatement, String)>) {
-        self.edit(|_, annotations| {
-            for (statement, (judged, measured)) in annotations.statements.iter_mut().zip(results) {
-                statement.full_size = Some(FullSize {
-                    verdict: judged.verdict,
-                    is_partial: judged.is_partial,
-                    measured,
-                    runs: judged.runs,
-                });
-            }
-        });
+        for (statement, (judged, measured)) in self.statements.iter_mut().zip(results) {
+            statement.full_size = Some(FullSize {
+                verdict: judged.verdict,
+                is_partial: judged.is_partial,
+                measured,
+                runs: judged.runs,
+            });
+        }
+    }
+}
+
+impl Manifest {
+    /// See [`Annotations::set_full_size`].
+    #[doc(hidden)]
+    pub fn set_full_size(&mut self, results: impl IntoIterator<Item = (JudgedStatement, String)>) {
+        self.edit(|_, annotations| annotations.set_full_size(results));
     }
 
     /// Describes each statement that held at one size and failed at the other, by a test that both ran, and that has

@@ -60,7 +60,7 @@ use crate::paper::Paper;
 /// # Errors
 /// All problems of the file at once.
 pub fn parse(file: &str, text: &str) -> Result<Manifest, Diagnostics> {
-    validate(&[(file, text)], folder(file), |_, _| {})
+    validate(&[(file, text)], folder(file), |_, _| {}).map(Manifest::from)
 }
 
 /// Reads and validates a paper's manifest, without checking it against the code.
@@ -68,7 +68,7 @@ pub fn parse(file: &str, text: &str) -> Result<Manifest, Diagnostics> {
 /// # Errors
 /// All problems of the file at once.
 pub fn read(paper: &Paper) -> Result<Manifest, Diagnostics> {
-    validate(&[("paper.toml", paper.manifest)], paper.slug, |_, _| {})
+    validate(&[("paper.toml", paper.manifest)], paper.slug, |_, _| {}).map(Manifest::from)
 }
 
 /// Reads a paper's manifest and validates it against the code. Both must define the same experiments, axes and
@@ -78,9 +78,17 @@ pub fn read(paper: &Paper) -> Result<Manifest, Diagnostics> {
 /// # Errors
 /// All problems of the file at once.
 pub fn check(paper: &Paper, file: &str, datasets: &[String]) -> Result<Manifest, Diagnostics> {
-    validate(&[(file, paper.manifest)], paper.slug, |draft, grids| {
-        binding::run(draft, grids, paper, datasets, true);
-    })
+    Model::check(paper, file, datasets).map(Manifest::from)
+}
+
+impl Model<'static> {
+    /// See [`check`].
+    #[doc(hidden)]
+    pub fn check(paper: &Paper, file: &str, datasets: &[String]) -> Result<Self, Diagnostics> {
+        validate(&[(file, paper.manifest)], paper.slug, |draft, grids| {
+            binding::run(draft, grids, paper, datasets, true);
+        })
+    }
 }
 
 /// Like [`check`], after merging an extension file, given by name and text, into the manifest. See [`Extends`].
@@ -97,6 +105,7 @@ pub fn check_extended(
     validate(&files, paper.slug, |draft, grids| {
         binding::run(draft, grids, paper, datasets, false);
     })
+    .map(Manifest::from)
 }
 
 /// Like [`check`] or [`check_extended`], for a study whose table has been read.
@@ -115,6 +124,7 @@ pub fn check_imported(
     validate_with(&files, paper.slug, Some(imported), |draft, grids| {
         binding::run(draft, grids, paper, &[], false);
     })
+    .map(Manifest::from)
 }
 
 /// Returns the experiment of `[own-data]` in a valid manifest, after merging the text of an extension file. The other
@@ -152,6 +162,7 @@ pub fn parse_documented(file: &str, text: &str) -> Result<Manifest, Diagnostics>
         rules::documented(draft);
         rules::evidence(draft);
     })
+    .map(Manifest::from)
 }
 
 /// Merges the files, reads the result into a draft, validates it, and runs the caller's additional
@@ -160,7 +171,7 @@ fn validate(
     files: &[(&str, &str)],
     slug: &str,
     extra_checks: impl FnOnce(&Draft<'_>, &Grids),
-) -> Result<Manifest, Diagnostics> {
+) -> Result<Model<'static>, Diagnostics> {
     validate_with(files, slug, None, extra_checks)
 }
 
@@ -169,7 +180,7 @@ fn validate_with(
     slug: &str,
     imported: Option<&Imported>,
     extra_checks: impl FnOnce(&Draft<'_>, &Grids),
-) -> Result<Manifest, Diagnostics> {
+) -> Result<Model<'static>, Diagnostics> {
     let (path, own) = files[0];
     let pieces = files::pieces(path, own);
     let sources = pieces.iter().map(|(path, text)| (path.as_str(), *text));
@@ -205,13 +216,13 @@ fn validate_with(
     rules::run(&draft, &grids);
     extra_checks(&draft, &grids);
     let mut found = problems.take();
-    let manifest = draft.manifest();
+    let model = draft.model();
     if found.is_empty() {
-        rules::refutable(&draft, &Model::new(&manifest));
+        rules::refutable(&draft, &model);
         found = problems.take();
     }
     if found.is_empty() {
-        Ok(manifest)
+        Ok(model)
     } else {
         Err(Diagnostics::new(&sources, found))
     }

@@ -10,7 +10,7 @@ use super::worker;
 use super::{annotations, answers, details};
 use crate::diagnostics::Problem;
 use crate::model::{
-    Annotations, Covered, Deviation, Imported, Manifest, PaperInfo, RESERVED, Rules,
+    Annotations, Covered, Deviation, Imported, Manifest, Model, PaperInfo, RESERVED, Rules,
 };
 
 /// The version of the format that this program reads.
@@ -41,8 +41,8 @@ impl<'a> Draft<'a> {
         }
     }
 
-    /// Assembles the manifest, which is valid only if no problem was found.
-    pub(super) fn manifest(&self) -> Manifest {
+    /// Assembles the model, which is valid only if no problem was found.
+    pub(super) fn model(&self) -> Model<'static> {
         let claims = self.claims.iter().map(|draft| {
             let mut claim = draft.claim.clone();
             let tests = draft.tests.iter();
@@ -57,15 +57,14 @@ impl<'a> Draft<'a> {
             experiments.filter(|it| own_data.is_none_or(|own| own.experiment != it.spec.name));
         let deviations = self.deviations.iter();
         let coverage = self.coverage.iter();
-        let mut manifest = Manifest {
+        let manifest = Manifest {
             coverage: coverage.map(|(item, _)| item.clone()).collect(),
             experiments: experiments.map(|draft| draft.spec.clone()).collect(),
             claims: claims.collect(),
             deviations: deviations.map(|(item, _)| item.clone()).collect(),
             ..self.manifest.clone()
         };
-        manifest.set_annotations(&self.annotations);
-        manifest
+        Model::from_parts(manifest, self.annotations.clone())
     }
 
     /// Returns the experiment with this name.

@@ -1,11 +1,13 @@
 //! Converts between the released [`Manifest`] and the typed [`Model`].
 //!
 //! Released programs build a `Manifest` with a struct literal, so it cannot gain fields. Everything that manifests have
-//! gained since is therefore carried as JSON in two reserved entries of [`Manifest::units`]. Only this file knows that.
-//! A public function converts its `Manifest` once, and the code behind it works on the `Model`.
+//! gained since is therefore carried as JSON in reserved entries of [`Manifest::units`]. Only this file knows that.
+//! A model keeps these entries current, so it can be passed wherever a released function takes a `Manifest`.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::sync::OnceLock;
+use std::sync::atomic::{AtomicUsize, Ordering};
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -20,9 +22,15 @@ use crate::size::Size;
 pub(crate) const RESERVED: char = '\0';
 const ANNOTATIONS: &str = "\0annotations";
 const RUNS: &str = "\0runs";
+/// An empty entry that marks native arithmetic, which is all that the scheduler needs of the annotations.
+const NATIVE: &str = "\0native";
+
+/// The number of entries that this process has decoded, for tests.
+static DECODED: AtomicUsize = AtomicUsize::new(0);
 
 fn decode<T: DeserializeOwned>(manifest: &Manifest, entry: &str) -> Option<T> {
     let value = serde_json::from_str(manifest.units.get(entry)?);
+    DECODED.fetch_add(1, Ordering::Relaxed);
     // Default values would silently change the verdicts.
     Some(value.unwrap_or_else(|error| {
         panic!("the reserved entry {entry:?} of `Manifest::units` was overwritten: {error}")
@@ -40,11 +48,21 @@ impl<'a> Model<'a> {
     /// # Panics
     /// If the caller has overwritten a reserved entry of [`Manifest::units`].
     pub fn new(manifest: &'a Manifest) -> Self {
-        let mut annotations: Annotations = decode(manifest, ANNOTATIONS).unwrap_or_default();
+        Self::assemble(Cow::Borrowed(manifest), manifest.annotations())
+    }
+
+    /// Joins the plain fields with the optional data.
+    pub(crate) fn from_parts(mut manifest: Manifest, annotations: Annotations) -> Self {
+        manifest.set_annotations(&annotations);
+        Self::assemble(Cow::Owned(manifest), annotations)
+    }
+
+    fn assemble(manifest: Cow<'a, Manifest>, mut annotations: Annotations) -> Self {
+        let subject = (annotations.race.take(), annotations.study.take());
         let has_topic = annotations.topic == Race::TOPIC && manifest.experiments.len() == 1;
-        let race = annotations.race.take();
+        let (race, study) = subject.clone();
         let race = race.or_else(|| has_topic.then(Race::default));
-        let kind = match (annotations.study.take(), race) {
+        let kind = match (study, race) {
             (Some(study), _) if manifest.worker.is_some() => ManifestKind::Study(study.into()),
             (_, Some(race)) if manifest.experiment(Race::LEADERBOARD).is_some() => {
                 ManifestKind::Race(race.into())
@@ -55,15 +73,63 @@ impl<'a> Model<'a> {
             manifest,
             kind,
             annotations,
+            subject,
             replicates: OnceLock::new(),
             default_rules: Rules::default(),
         }
     }
 
+    /// Returns a copy of all optional data.
+    fn declared(&self) -> Annotations {
+        let (race, study) = self.subject.clone();
+        Annotations {
+            race,
+            study,
+            ..self.annotations.clone()
+        }
+    }
+
+    /// Returns the model of a changed copy of this manifest. Nothing is decoded if only plain fields differ.
+    #[doc(hidden)]
+    pub fn for_copy<'m>(&self, copy: &'m Manifest) -> Model<'m> {
+        if copy.units.get(ANNOTATIONS) == self.units.get(ANNOTATIONS) {
+            Model::assemble(Cow::Borrowed(copy), self.declared())
+        } else {
+            Model::new(copy)
+        }
+    }
+
+    /// Changes the optional data.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn annotate(self, change: impl FnOnce(&mut Annotations)) -> Model<'static> {
+        let mut annotations = self.declared();
+        change(&mut annotations);
+        Model::from_parts(self.into(), annotations)
+    }
+
+    /// Returns a model that owns its manifest.
+    #[doc(hidden)]
+    pub fn into_owned(self) -> Model<'static> {
+        let annotations = self.declared();
+        Model::assemble(Cow::Owned(self.into()), annotations)
+    }
+
+    /// Returns the number of reserved entries that this process has decoded.
+    #[doc(hidden)]
+    pub fn decoded_entries() -> usize {
+        DECODED.load(Ordering::Relaxed)
+    }
+
     /// Returns the replicates that exist.
     pub(crate) fn replicates(&self) -> &Replicates {
-        self.replicates
-            .get_or_init(|| Replicates::new(self.manifest))
+        self.replicates.get_or_init(|| Replicates::new(self))
+    }
+}
+
+impl From<Model<'_>> for Manifest {
+    fn from(model: Model<'_>) -> Self {
+        model.manifest.into_owned()
     }
 }
 
@@ -87,11 +153,21 @@ impl Manifest {
         } else {
             encode(self, ANNOTATIONS, annotations);
         }
+        match annotations.native_arithmetic {
+            Some(_) => self.units.insert(NATIVE.to_owned(), String::new()),
+            None => self.units.remove(NATIVE),
+        };
+    }
+
+    /// Returns whether the paper declares native arithmetic.
+    #[doc(hidden)]
+    pub fn has_native_arithmetic(&self) -> bool {
+        self.units.contains_key(NATIVE)
     }
 
     /// Changes the optional data, together with the plain fields.
     pub fn edit<T>(&mut self, change: impl FnOnce(&mut Self, &mut Annotations) -> T) -> T {
-        let mut annotations = decode(self, ANNOTATIONS).unwrap_or_default();
+        let mut annotations = self.annotations();
         let result = change(self, &mut annotations);
         self.set_annotations(&annotations);
         result

@@ -6,7 +6,7 @@ use std::ops::RangeInclusive;
 use serde::{Deserialize, Serialize};
 
 use super::sentence::parse_valid;
-use super::{Explanation, Manifest, Race, Sentence, Statement};
+use super::{ExperimentSpec, Explanation, Manifest, Race, Sentence, Statement};
 use crate::size::Size;
 use crate::verdict::Verdict;
 
@@ -104,6 +104,16 @@ impl Annotations {
     /// Returns the number of looks that an experiment declares; 1 by default.
     pub fn looks(&self, experiment: &str) -> u32 {
         self.looks.get(experiment).map_or(1, |looks| looks.declared)
+    }
+
+    /// Returns an experiment's replicates at the last look that it declares.
+    #[doc(hidden)]
+    pub fn most_replicates(&self, experiment: &ExperimentSpec, size: Size) -> u32 {
+        let planned = *experiment.replicates.at(size);
+        self.looks.get(&experiment.name).map_or(planned, |looks| {
+            let first = looks.first(size, planned);
+            first.saturating_mul(1 << (looks.declared - 1))
+        })
     }
 
     /// Returns a claim's id and those of its successors, oldest first and without repetition.

@@ -1,17 +1,20 @@
 //! The typed model of a paper, a race or a study, on which the harness works.
 
+use std::borrow::Cow;
 use std::ops::Deref;
 use std::sync::OnceLock;
 
 use super::{Annotations, Claim, Manifest, Race, Replicates, Rules, Scope, Study};
 use crate::size::Size;
 
-/// A manifest with everything that it declares. [`Model::new`] creates it, and it dereferences to the plain fields.
+/// A manifest with everything that it declares. The parser creates it, and it dereferences to the plain fields.
 #[derive(Clone, Debug)]
 pub struct Model<'a> {
-    pub(super) manifest: &'a Manifest,
+    pub(super) manifest: Cow<'a, Manifest>,
     pub(super) kind: ManifestKind,
     pub(super) annotations: Annotations,
+    /// The race and the study as declared, even if the selected experiments leave only a paper.
+    pub(super) subject: (Option<Race>, Option<Study>),
     /// The runs of a study's table. They can be many, so they are read on first use.
     pub(super) replicates: OnceLock<Replicates>,
     pub(super) default_rules: Rules,
@@ -97,7 +100,7 @@ impl Deref for Model<'_> {
     type Target = Manifest;
 
     fn deref(&self) -> &Manifest {
-        self.manifest
+        &self.manifest
     }
 }
 

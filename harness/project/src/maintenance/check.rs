@@ -2,18 +2,17 @@
 
 use anyhow::Result;
 use harness_core::{Size, grid, manifest};
-use harness_report::race::is_race;
-use harness_report::{Context, Provenance, Results};
+use harness_report::{Context, Provenance, Report, Results};
 
 use crate::maintenance::confirm;
 use crate::maintenance::requirements;
 use crate::maintenance::smoke::{SmokeDigests, listed};
 use crate::maintenance::stability::{self, TableState};
 use crate::project::layout::COMMITTED;
-use crate::project::{LoadedPaper, Project};
-use crate::reports::committed::{committed_folder, expected_cells};
+use crate::project::{ParsedPaper, Project};
+use crate::reports::committed::{committed_claims, committed_folder, expected_cells};
 use crate::text::count;
-use crate::verify::native::{self, NATIVE_FILE, Samples};
+use crate::verify::native::{NATIVE_FILE, Samples};
 
 /// The result of validating a project.
 #[derive(Clone, Debug)]
@@ -57,7 +56,7 @@ enum Staleness {
 }
 
 fn check(project: &Project, slugs: &[String], rule: Staleness) -> Result<Checked> {
-    let papers = project.load(slugs)?;
+    let papers = project.parsed(slugs)?;
     let mut problems = Vec::new();
     let datasets = harness_engine::Datasets::new(project.datasets());
     for name in datasets.names() {
@@ -78,7 +77,7 @@ fn check(project: &Project, slugs: &[String], rule: Staleness) -> Result<Checked
     for loaded in &papers {
         let slug = loaded.paper.slug;
         let file = project.manifest_name(slug);
-        if has_requirements && !is_race(&loaded.manifest) {
+        if has_requirements && loaded.model.race().is_none() {
             problems.extend(requirements::unmet(project, loaded));
         } else if let Err(found) = manifest::evidence(&loaded.paper, &file) {
             let found = found.0.iter().map(ToString::to_string);
@@ -93,7 +92,7 @@ fn check(project: &Project, slugs: &[String], rule: Staleness) -> Result<Checked
             problems.extend(crate::maintenance::recorded::problem(project, loaded, size));
             match stability::table_state(project, loaded, size)? {
                 TableState::OutOfDate(problem) => problems.push(problem),
-                TableState::Missing if size == Size::Quick && !is_race(&loaded.manifest) => {
+                TableState::Missing if size == Size::Quick && loaded.model.race().is_none() => {
                     without_stability.push(slug);
                 }
                 TableState::Missing | TableState::Current => {}
@@ -119,9 +118,9 @@ fn check(project: &Project, slugs: &[String], rule: Staleness) -> Result<Checked
     }
     let cells: usize = papers
         .iter()
-        .map(|p| grid::cells(&p.manifest, Size::Quick).len())
+        .map(|p| grid::cells(&p.model, Size::Quick).len())
         .sum();
-    let claims: usize = papers.iter().map(|p| p.manifest.claims.len()).sum();
+    let claims: usize = papers.iter().map(|p| p.model.claims.len()).sum();
     Ok(Checked {
         papers: papers.len(),
         claims,
@@ -134,7 +133,7 @@ fn check(project: &Project, slugs: &[String], rule: Staleness) -> Result<Checked
 
 /// Checks that a committed report matches the manifest's cells, and that its
 /// claims are not vacuous (unable to fail).
-fn report_problems(project: &Project, loaded: &LoadedPaper, size: Size) -> Result<Vec<String>> {
+fn report_problems(project: &Project, loaded: &ParsedPaper, size: Size) -> Result<Vec<String>> {
     let slug = loaded.paper.slug;
     let folder = committed_folder(project, size, slug);
     let command = format!(
@@ -149,16 +148,21 @@ fn report_problems(project: &Project, loaded: &LoadedPaper, size: Size) -> Resul
     if !folder.is_dir() {
         return Ok(vec![format!("reports/{size}/{slug} is missing; {command}")]);
     }
-    let results = Results::read(&loaded.manifest, size, &folder, &Context::default())?;
+    let results = Results::judge(
+        &loaded.model,
+        size,
+        Report::read(&folder)?,
+        &Context::default(),
+    );
     let report = &results.report;
     let cells: Vec<_> = report.cells.iter().map(|row| row.cell(slug)).collect();
     let mut problems = Vec::new();
-    if cells != expected_cells(&loaded.manifest, size, &report.measurements) {
+    if cells != expected_cells(&loaded.model, size, &report.measurements) {
         problems.push(format!(
             "reports/{size}/{slug} has different cells than the manifest; {command}"
         ));
     }
-    if native::tolerance(&loaded.manifest).is_some() && Samples::read(&folder)?.is_none() {
+    if loaded.model.annotations().native_arithmetic.is_some() && Samples::read(&folder)?.is_none() {
         problems.push(format!(
             "reports/{size}/{slug} has no {NATIVE_FILE}, which other processors compare with; {command}"
         ));
@@ -171,12 +175,11 @@ fn report_problems(project: &Project, loaded: &LoadedPaper, size: Size) -> Resul
 }
 
 /// Returns the statements to which the two committed reports give opposite results, without an explanation.
-fn contradictions(project: &Project, loaded: &LoadedPaper) -> Vec<String> {
-    let (slug, manifest) = (loaded.paper.slug, &loaded.manifest);
-    let [Ok(quick), Ok(full)] = [Size::Quick, Size::Paper].map(|size| {
-        let folder = committed_folder(project, size, slug);
-        Results::read_claims(manifest, size, &folder, &Context::default())
-    }) else {
+fn contradictions(project: &Project, loaded: &ParsedPaper) -> Vec<String> {
+    let (slug, manifest) = (loaded.paper.slug, &loaded.model);
+    let [Ok(quick), Ok(full)] = [Size::Quick, Size::Paper]
+        .map(|size| committed_claims(project, manifest, size, &Context::default()))
+    else {
         return Vec::new();
     };
     let found = manifest.contradictions(&quick.claims, &full.claims);
@@ -190,13 +193,13 @@ fn contradictions(project: &Project, loaded: &LoadedPaper) -> Vec<String> {
 /// Returns why a full-size report from other sources is stale, with the remedy.
 fn stale_reason(
     project: &Project,
-    loaded: &LoadedPaper,
+    loaded: &ParsedPaper,
     rule: Staleness,
 ) -> Result<Option<String>> {
     let (slug, program) = (loaded.paper.slug, project.call());
     let committed = SmokeDigests::read(&committed_folder(project, Size::Paper, slug))?;
     let stamp = format!("`{program} verify {slug} --size full --minutes 1 --stamp`");
-    if rule == Staleness::Sources || committed.is_empty() || loaded.manifest.worker.is_some() {
+    if rule == Staleness::Sources || committed.is_empty() || loaded.model.worker.is_some() {
         return Ok(Some(format!(
             "sources have changed; `{program} run {slug} --size full` regenerates it, or {stamp} \
              checks on a sample of cells that the results are unchanged"

@@ -187,12 +187,12 @@ fn own_keys(project: &Project, engine: &Engine, slugs: &[&str]) -> Result<BTreeS
         return Ok(BTreeSet::new());
     }
     let slugs: Vec<String> = slugs.iter().map(|slug| (*slug).to_owned()).collect();
-    let papers = project.load(&slugs)?;
+    let papers = project.parsed(&slugs)?;
     let work = papers.iter().flat_map(|loaded| {
         Size::ALL.map(|size| {
-            let mut work = Work::whole(&loaded.paper, &loaded.manifest, size, ROOT_SEED);
+            let mut work = Work::whole(&loaded.paper, &loaded.model, size, ROOT_SEED);
             work.cells
-                .extend(possible_confirmations(&loaded.manifest, size));
+                .extend(possible_confirmations(&loaded.model, size));
             work
         })
     });

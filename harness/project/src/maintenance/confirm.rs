@@ -15,7 +15,7 @@ use crate::execution::{execute, threads};
 use crate::project::confirmation::{FOLDER, frozen_digest, table_path};
 use crate::project::observer::Purpose;
 use crate::project::writable::unwritable;
-use crate::project::{LoadedPaper, Project};
+use crate::project::{ParsedPaper, Project};
 use crate::reports::committed::measurements;
 
 const SIZE: Size = Size::Paper;
@@ -29,9 +29,9 @@ impl Project {
         let _files = self.enter_file_scope();
         self.require_own("stability")?;
         let (mut has_confirmed, mut differing) = (false, Vec::new());
-        for loaded in self.load(&request.papers)? {
+        for loaded in self.parsed(&request.papers)? {
             let slug = loaded.paper.slug;
-            match Model::new(&loaded.manifest).annotations().confirmation_seed {
+            match loaded.model.annotations().confirmation_seed {
                 Some(seed) => differing.extend(confirm(self, &loaded, seed, request.jobs)?),
                 None if request.papers.is_empty() => continue,
                 None => return without_seed(&self.manifest_name(slug)),
@@ -56,7 +56,7 @@ fn without_seed<T>(place: &str) -> Result<T> {
 
 fn confirm(
     project: &Project,
-    loaded: &LoadedPaper,
+    loaded: &ParsedPaper,
     root_seed: u64,
     jobs: Option<u32>,
 ) -> Result<Vec<FragileClaim>> {
@@ -99,7 +99,7 @@ fn confirm(
     let [first, second] =
         [&committed, &measured].map(|rows| claims::judge_at(&manifest, SIZE, rows));
     let table = Stability {
-        cells: table_digest(&loaded.manifest, &manifest, &committed),
+        cells: table_digest(&loaded.model, &manifest, &committed),
         seeds: vec![measured],
     };
     write_atomically(&table_path(&project.root, slug), &table.to_csv())?;
@@ -116,10 +116,9 @@ fn confirm(
 }
 
 /// Returns the manifest of the deciding claims, without controls, and their committed full-size measurements.
-fn deciding(project: &Project, loaded: &LoadedPaper) -> Result<(Manifest, Vec<Measurement>)> {
-    let model = Model::new(&loaded.manifest);
-    let ids = model.annotations().deciding_claims();
-    let mut manifest = without_controls(&loaded.manifest);
+fn deciding(project: &Project, loaded: &ParsedPaper) -> Result<(Manifest, Vec<Measurement>)> {
+    let ids = loaded.model.annotations().deciding_claims();
+    let mut manifest = without_controls(&loaded.model);
     manifest.claims.retain(|claim| ids.contains(&*claim.id));
     // It is part of a table's digest, but has no effect on a confirmation.
     manifest.edit(|_, annotations| annotations.first_stability_seed = 0);
@@ -129,19 +128,19 @@ fn deciding(project: &Project, loaded: &LoadedPaper) -> Result<(Manifest, Vec<Me
 }
 
 /// Identifies the criteria, cells and first results that a table confirms.
-fn table_digest(whole: &Manifest, deciding: &Manifest, committed: &[Measurement]) -> String {
-    let frozen = frozen_digest(&Model::new(whole)).unwrap_or_default();
+fn table_digest(whole: &Model<'_>, deciding: &Manifest, committed: &[Measurement]) -> String {
+    let frozen = frozen_digest(whole).unwrap_or_default();
     format!("{frozen}-{}", digest(deciding, SIZE, committed))
 }
 
 /// Returns why a paper's confirmation no longer applies, if it has one that does not.
-pub(crate) fn problem(project: &Project, loaded: &LoadedPaper) -> Result<Option<String>> {
+pub(crate) fn problem(project: &Project, loaded: &ParsedPaper) -> Result<Option<String>> {
     let slug = loaded.paper.slug;
     let Some(table) = Stability::read(&table_path(&project.root, slug))? else {
         return Ok(None);
     };
     let (manifest, committed) = deciding(project, loaded)?;
-    let is_current = table.cells == table_digest(&loaded.manifest, &manifest, &committed);
+    let is_current = table.cells == table_digest(&loaded.model, &manifest, &committed);
     Ok((!is_current).then(|| {
         format!(
             "{FOLDER}/{slug}.csv is out of date: a frozen statement, criterion or result has changed; undo that, \

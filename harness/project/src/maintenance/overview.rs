@@ -8,33 +8,34 @@ use std::path::PathBuf;
 use anyhow::{Context as _, Result};
 use harness_core::Size;
 use harness_engine::par_map;
-use harness_report::race::is_race;
 use harness_report::{
-    IndexEntry, OtherReports, Overview, Provenance, Results, SeedsByPaper, index_pages, splice,
+    IndexEntry, OtherReports, Overview, PaperList, Provenance, SeedsByPaper, splice,
     write_atomically,
 };
 
 use crate::project::layout::COMMITTED;
-use crate::project::{LoadedPaper, Project};
-use crate::reports::committed::{committed_folder, context, other_seeds, write_or_check};
+use crate::project::{ParsedPaper, Project};
+use crate::reports::committed::{
+    committed_claims, committed_folder, context, other_seeds, write_or_check,
+};
 
 /// Writes those pages or, with `check`, only compares them. Returns the files that differ.
 pub(crate) fn overview(project: &Project, check: bool) -> Result<Vec<PathBuf>> {
     if !check {
         documents(project)?;
     }
-    let papers = project.load(&[])?;
+    let papers = project.parsed(&[])?;
     let entries = entries(project, &papers)?;
     let mut seeds = SeedsByPaper::new();
-    for entry in &entries {
+    let models = || listed(&papers).map(|loaded| &*loaded.model);
+    for (model, entry) in models().zip(&entries) {
         let largest = entry.results.keys().next_back().copied();
-        if let Some(judged) = other_seeds(project, entry.manifest, largest.unwrap_or(Size::Quick))?
-        {
-            seeds.insert(entry.manifest.paper.slug.clone(), judged);
+        if let Some(judged) = other_seeds(project, model, largest.unwrap_or(Size::Quick))? {
+            seeds.insert(model.paper.slug.clone(), judged);
         }
     }
-    let part = |which| harness_report::overview_with_seeds(which, &entries, &seeds);
-    let [index, claims_page] = index_pages(&entries, &seeds, &other_reports(project, &papers))?;
+    let list = PaperList::new(models(), &entries, &seeds);
+    let [index, claims_page] = list.pages(&other_reports(project, &papers))?;
     let mut files = vec![(project.root.join("reports/README.md"), index)];
     let claims = project.root.join("reports/claims.md");
     // A page of this name that the user wrote is left alone.
@@ -55,7 +56,7 @@ pub(crate) fn overview(project: &Project, check: bool) -> Result<Vec<PathBuf>> {
         };
         // A page without the marker is left alone.
         if text.contains(&format!("<!-- begin {name} (")) {
-            let mut part = part(which)?;
+            let mut part = list.overview(which)?;
             if page.starts_with("docs/") {
                 part = part.replace("](reports/", "](../reports/");
             }
@@ -66,9 +67,9 @@ pub(crate) fn overview(project: &Project, check: bool) -> Result<Vec<PathBuf>> {
 }
 
 /// Returns the largest report of each race, and whether speed was recorded.
-fn other_reports(project: &Project, papers: &[LoadedPaper]) -> OtherReports {
+fn other_reports(project: &Project, papers: &[ParsedPaper]) -> OtherReports {
     let reports = project.root.join("reports");
-    let races = papers.iter().filter(|loaded| is_race(&loaded.manifest));
+    let races = papers.iter().filter(|loaded| loaded.model.race().is_some());
     let races = races.filter_map(|loaded| {
         let slug = loaded.paper.slug;
         let mut pages = [Size::Paper, Size::Quick]
@@ -113,31 +114,33 @@ fn documents(project: &Project) -> Result<()> {
     Ok(())
 }
 
+/// Leaves out the races, which have a leaderboard and no verdict.
+fn listed(papers: &[ParsedPaper]) -> impl Iterator<Item = &ParsedPaper> {
+    papers.iter().filter(|loaded| loaded.model.race().is_none())
+}
+
 /// Evaluates the committed measurements of papers.
 pub(crate) fn entries<'a>(
     project: &Project,
-    papers: &'a [LoadedPaper],
+    papers: &'a [ParsedPaper],
 ) -> Result<Vec<IndexEntry<'a>>> {
-    // A race has a leaderboard and no verdict.
-    let papers = papers.iter().filter(|loaded| !is_race(&loaded.manifest));
-    let entries = par_map(papers, |loaded| entry(project, loaded));
+    let entries = par_map(listed(papers), |loaded| entry(project, loaded));
     entries.into_iter().collect()
 }
 
 /// Evaluates the committed measurements of a paper.
-fn entry<'a>(project: &Project, loaded: &'a LoadedPaper) -> Result<IndexEntry<'a>> {
+fn entry<'a>(project: &Project, loaded: &'a ParsedPaper) -> Result<IndexEntry<'a>> {
     let mut results = BTreeMap::new();
     for size in COMMITTED {
-        let folder = committed_folder(project, size, loaded.paper.slug);
-        if folder.is_dir() {
-            let context = context(project, &loaded.manifest, size)?;
-            let claims = Results::read_claims(&loaded.manifest, size, &folder, &context)?;
+        if committed_folder(project, size, loaded.paper.slug).is_dir() {
+            let context = context(project, &loaded.model, size)?;
+            let claims = committed_claims(project, &loaded.model, size, &context)?;
             results.insert(size, claims);
         }
     }
     let paper = committed_folder(project, Size::Paper, loaded.paper.slug);
     Ok(IndexEntry {
-        manifest: &loaded.manifest,
+        manifest: &loaded.model,
         results,
         // Only the durations are used here; `check` reports a damaged file.
         provenance: Provenance::read(&paper).ok(),

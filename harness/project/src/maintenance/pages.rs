@@ -27,7 +27,7 @@ pub(crate) fn update_other_pages(
         let folder = project.reports(size).join(slug);
         if let Some(other) = committed_origin(project, &folder, slug, size).also {
             let check_only = false;
-            render_report(project, &project.load_one(slug)?, other, check_only)?;
+            render_report(project, &project.parsed_one(slug)?, other, check_only)?;
         }
     }
     // The overview would lose the papers that this program was built without.

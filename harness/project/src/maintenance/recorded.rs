@@ -1,20 +1,16 @@
 //! The results that ship with a race, in `reports/recorded/SIZE/RACE.bin`.
 
 use anyhow::Result;
-use harness_core::manifest::Model;
 use harness_core::seeds::ROOT_SEED;
 use harness_core::{Size, grid};
 use harness_engine::{Engine, Identity, Recorded, Work};
 use harness_report::write_atomically;
 
 use crate::project::layout::{COMMITTED, recorded_file};
-use crate::project::{LoadedPaper, Project};
+use crate::project::{ParsedPaper, Project};
 
-fn is_recorded(loaded: &LoadedPaper, size: Size) -> bool {
-    COMMITTED.contains(&size)
-        && Model::new(&loaded.manifest)
-            .race()
-            .is_some_and(|race| race.is_recorded)
+fn is_recorded(loaded: &ParsedPaper, size: Size) -> bool {
+    COMMITTED.contains(&size) && loaded.model.race().is_some_and(|race| race.is_recorded)
 }
 
 /// Reads a race's recorded results, whatever sources they hold for.
@@ -23,15 +19,15 @@ pub(crate) fn read(project: &Project, slug: &str, size: Size) -> Option<Recorded
 }
 
 /// Reads a race's recorded results if they have exactly the manifest's cells.
-pub(crate) fn complete(project: &Project, loaded: &LoadedPaper, size: Size) -> Option<Recorded> {
+pub(crate) fn complete(project: &Project, loaded: &ParsedPaper, size: Size) -> Option<Recorded> {
     let recorded = read(project, loaded.paper.slug, size)?;
-    let (cells, durations) = (grid::cells(&loaded.manifest, size), recorded.durations());
+    let (cells, durations) = (grid::cells(&loaded.model, size), recorded.durations());
     let is_known = |cell| durations.contains_key(&Identity::from(cell));
     (durations.len() == cells.len() && cells.iter().all(is_known)).then_some(recorded)
 }
 
 /// Returns why a race's recorded results would not spare its users the run.
-pub(crate) fn problem(project: &Project, loaded: &LoadedPaper, size: Size) -> Option<String> {
+pub(crate) fn problem(project: &Project, loaded: &ParsedPaper, size: Size) -> Option<String> {
     let (slug, program, word) = (loaded.paper.slug, project.call(), size.word());
     if !is_recorded(loaded, size) {
         return None;
@@ -50,7 +46,7 @@ pub(crate) fn problem(project: &Project, loaded: &LoadedPaper, size: Size) -> Op
 pub(crate) fn write(
     project: &Project,
     engine: &Engine,
-    loaded: &LoadedPaper,
+    loaded: &ParsedPaper,
     size: Size,
 ) -> Result<()> {
     if !is_recorded(loaded, size) {
@@ -58,7 +54,7 @@ pub(crate) fn write(
     }
     let (slug, work) = (
         loaded.paper.slug,
-        Work::whole(&loaded.paper, &loaded.manifest, size, ROOT_SEED),
+        Work::whole(&loaded.paper, &loaded.model, size, ROOT_SEED),
     );
     let fresh = engine.record(&engine.plan([work])?, project.source_digest(slug));
     // Durations alone are no reason to change a committed file.

@@ -2,14 +2,13 @@
 
 use anyhow::{Result, bail};
 use harness_core::Size;
-use harness_report::race::is_race;
 use harness_report::{Provenance, Report};
 
 use crate::maintenance::smoke::{Drift, SmokeDigests};
 use crate::maintenance::update::UpdateRequest;
 use crate::maintenance::{recorded, stability};
 use crate::project::layout::COMMITTED;
-use crate::project::{LoadedPaper, Project};
+use crate::project::{ParsedPaper, Project};
 use crate::reports::committed::{committed_folder, expected_cells};
 use crate::request::RunRequest;
 use crate::verify::{Verification, VerifyRequest, verify_experiment};
@@ -23,7 +22,7 @@ impl Project {
     pub fn refresh(&self, slugs: &[String]) -> Result<()> {
         let _files = self.enter_file_scope();
         self.require_own("check --fix")?;
-        for loaded in self.load(slugs)? {
+        for loaded in self.parsed(slugs)? {
             let slug = loaded.paper.slug;
             if !has_current_cells(self, &loaded, Size::Quick) {
                 self.run(&RunRequest::new(slug, Size::Quick))?;
@@ -40,15 +39,15 @@ impl Project {
     }
 }
 
-fn has_current_cells(project: &Project, loaded: &LoadedPaper, size: Size) -> bool {
+fn has_current_cells(project: &Project, loaded: &ParsedPaper, size: Size) -> bool {
     let slug = loaded.paper.slug;
     Report::read(&committed_folder(project, size, slug)).is_ok_and(|report| {
         let cells = report.cells.iter().map(|row| row.cell(slug));
-        cells.eq(expected_cells(&loaded.manifest, size, &report.measurements))
+        cells.eq(expected_cells(&loaded.model, size, &report.measurements))
     })
 }
 
-fn refresh_full_report(project: &Project, loaded: &LoadedPaper) -> Result<()> {
+fn refresh_full_report(project: &Project, loaded: &ParsedPaper) -> Result<()> {
     let slug = loaded.paper.slug;
     let folder = committed_folder(project, Size::Paper, slug);
     let fresh = SmokeDigests::compute(project, loaded, None)?;
@@ -66,7 +65,7 @@ fn refresh_full_report(project: &Project, loaded: &LoadedPaper) -> Result<()> {
         }
         project.notice(&format!("{slug}: updating the reports"));
         project.run(&RunRequest::new(slug, Size::Quick))?;
-        if is_race(&loaded.manifest) {
+        if loaded.model.race().is_some() {
             project.run(&RunRequest::new(slug, Size::Paper))?;
         } else {
             update.rerun.extend(drift.changed);
@@ -84,7 +83,7 @@ fn refresh_full_report(project: &Project, loaded: &LoadedPaper) -> Result<()> {
 }
 
 /// Renews a race's recorded results if a sample of them is unchanged, or records them if they lack cells.
-fn refresh_recorded(project: &Project, loaded: &LoadedPaper, size: Size) -> Result<()> {
+fn refresh_recorded(project: &Project, loaded: &ParsedPaper, size: Size) -> Result<()> {
     let slug = loaded.paper.slug;
     if recorded::problem(project, loaded, size).is_none() {
         return Ok(());

@@ -7,8 +7,7 @@ use harness_core::manifest::{self, Model};
 use toml::{Table, Value};
 
 use crate::project::layout::COMMITTED;
-use crate::project::{LoadedPaper, Project};
-use crate::verify::native;
+use crate::project::{ParsedPaper, Project};
 
 /// The minimum length of a README or a fact sheet, in bytes.
 const MIN_DOCUMENT_BYTES: usize = 201;
@@ -22,7 +21,7 @@ pub(crate) fn apply_to(project: &Project) -> bool {
 }
 
 /// Returns one message for each requirement that a paper under `papers/` misses.
-pub(crate) fn unmet(project: &Project, loaded: &LoadedPaper) -> Vec<String> {
+pub(crate) fn unmet(project: &Project, loaded: &ParsedPaper) -> Vec<String> {
     let slug = loaded.paper.slug;
     let folder = format!("papers/{slug}");
     if !project.root.join(&folder).join("paper.toml").is_file() {
@@ -31,7 +30,7 @@ pub(crate) fn unmet(project: &Project, loaded: &LoadedPaper) -> Vec<String> {
     let file = project.manifest_name(slug);
     let documented = manifest::parse_documented(&file, loaded.paper.manifest);
     let mut problems: Vec<String> = documented.err().iter().map(ToString::to_string).collect();
-    let missing = missing_keys(&Model::new(&loaded.manifest)).into_iter();
+    let missing = missing_keys(&loaded.model).into_iter();
     problems.extend(missing.map(|key| format!("{file} needs {key}; see docs/manifest.md")));
     let read = |name: &str| fs::read_to_string(project.root.join(name));
     if let Some(package) = package(project, slug) {
@@ -93,7 +92,7 @@ pub(crate) fn unregistered(project: &Project) -> Vec<String> {
 }
 
 /// Returns why a paper's use of faer would give other results on another machine, if it would.
-pub(crate) fn arithmetic(project: &Project, loaded: &LoadedPaper) -> Option<String> {
+pub(crate) fn arithmetic(project: &Project, loaded: &ParsedPaper) -> Option<String> {
     let slug = loaded.paper.slug;
     let package = package(project, slug)?;
     let faer = package.get("dependencies")?.get("faer")?;
@@ -116,12 +115,17 @@ pub(crate) fn arithmetic(project: &Project, loaded: &LoadedPaper) -> Option<Stri
     if limits_faer_to_references(&package) && !calls_faer(&sources, &references) {
         return None;
     }
-    native::tolerance(&loaded.manifest).is_none().then(|| {
-        format!(
-            "{file}: the paper calls faer, whose last bits depend on the processor; add \
+    loaded
+        .model
+        .annotations()
+        .native_arithmetic
+        .is_none()
+        .then(|| {
+            format!(
+                "{file}: the paper calls faer, whose last bits depend on the processor; add \
              `native-arithmetic = {{ relative = 1e-9, absolute = 1e-12 }}` to [paper]"
-        )
-    })
+            )
+        })
 }
 
 /// Returns whether a `Cargo.toml` declares that faer serves only forms that no experiment runs.

@@ -20,7 +20,7 @@ use crate::error::usage_error;
 use crate::execution::{execute, threads};
 use crate::project::observer::Purpose;
 use crate::project::writable::unwritable;
-use crate::project::{LoadedPaper, Project};
+use crate::project::{ParsedPaper, Project};
 use crate::reports::committed::{judged_seeds, measurements, stability_table, write_or_check};
 
 /// The store of the cells under other root seeds, which nothing else uses.
@@ -69,11 +69,11 @@ pub struct FragileClaim {
 }
 
 fn stability(project: &Project, request: &StabilityRequest) -> Result<Vec<FragileClaim>> {
-    let papers = project.load(&request.papers)?;
+    let papers = project.parsed(&request.papers)?;
     let size = request.size;
     let stripped: Vec<Manifest> = papers
         .iter()
-        .map(|loaded| without_controls(&loaded.manifest))
+        .map(|loaded| without_controls(&loaded.model))
         .collect();
     let jobs = threads(request.jobs);
     let mut engine = project.engine(project.root.join(STORE), project.datasets())?;
@@ -132,9 +132,9 @@ fn stability(project: &Project, request: &StabilityRequest) -> Result<Vec<Fragil
         let entry = stability_entry(project, loaded, size)?;
         let flips = entry.iter().flat_map(|entry| &entry.flips);
         for flips in flips.filter(|flips| flips.seeds.is_fragile()) {
-            let seeds = judged_seeds(project, &loaded.manifest, size)?;
+            let seeds = judged_seeds(project, &loaded.model, size)?;
             let tally =
-                seeds.and_then(|seeds| Tally::of_claim(&loaded.manifest, &seeds, &flips.claim));
+                seeds.and_then(|seeds| Tally::of_claim(&loaded.model, &seeds, &flips.claim));
             fragile.push(FragileClaim {
                 paper: slug,
                 claim: flips.claim.clone(),
@@ -149,12 +149,12 @@ fn stability(project: &Project, request: &StabilityRequest) -> Result<Vec<Fragil
 
 /// Writes each size's page or, with `check`, only compares it. Returns the files that differ.
 pub(crate) fn pages(project: &Project, check: bool) -> Result<Vec<PathBuf>> {
-    let papers = project.load(&[])?;
+    let papers = project.parsed(&[])?;
     let mut files = Vec::new();
     for size in Size::ALL {
         let (mut entries, mut seeds) = (Vec::new(), SeedsByPaper::new());
         for loaded in &papers {
-            let judged = judged_seeds(project, &loaded.manifest, size)?;
+            let judged = judged_seeds(project, &loaded.model, size)?;
             seeds.extend(judged.map(|judged| (loaded.paper.slug.to_owned(), judged)));
             entries.extend(stability_entry(project, loaded, size)?);
         }
@@ -170,10 +170,10 @@ pub(crate) fn pages(project: &Project, check: bool) -> Result<Vec<PathBuf>> {
 /// Returns a paper's stability results; `None` if it has none or no report.
 pub(crate) fn stability_entry<'a>(
     project: &Project,
-    loaded: &'a LoadedPaper,
+    loaded: &'a ParsedPaper,
     size: Size,
 ) -> Result<Option<StabilityEntry<'a>>> {
-    let (manifest, slug) = (&loaded.manifest, loaded.paper.slug);
+    let (manifest, slug) = (&loaded.model, loaded.paper.slug);
     let measurements = measurements(project, size, slug)?;
     let Some(other_seeds) =
         judged_seeds(project, manifest, size)?.filter(|_| !measurements.is_empty())
@@ -182,7 +182,7 @@ pub(crate) fn stability_entry<'a>(
     };
     Ok(Some(StabilityEntry {
         manifest,
-        flips: other_seeds.flips(&claims::judge_at(manifest, size, &measurements)),
+        flips: other_seeds.flips(&manifest.judge(size, &measurements)),
         is_out_of_date: !is_current(&other_seeds.cells, manifest, size, &measurements),
     }))
 }
@@ -200,7 +200,7 @@ pub(crate) enum TableState {
 /// Checks whether a paper's stability table matches its committed report.
 pub(crate) fn table_state(
     project: &Project,
-    loaded: &LoadedPaper,
+    loaded: &ParsedPaper,
     size: Size,
 ) -> Result<TableState> {
     let slug = loaded.paper.slug;
@@ -208,9 +208,9 @@ pub(crate) fn table_state(
         return Ok(TableState::Missing);
     };
     let committed = measurements(project, size, slug)?;
-    let mut claims = loaded.manifest.claims.iter();
+    let mut claims = loaded.model.claims.iter();
     let has_headline = claims.any(|claim| claim.kind == Kind::Headline);
-    if !has_headline || is_current(&stability.cells, &loaded.manifest, size, &committed) {
+    if !has_headline || is_current(&stability.cells, &loaded.model, size, &committed) {
         return Ok(TableState::Current);
     }
     Ok(TableState::OutOfDate(format!(
@@ -222,8 +222,8 @@ pub(crate) fn table_state(
 }
 
 /// Measures an outdated table again, or converts the digest of a current one to the newest format.
-pub(crate) fn refresh(project: &Project, loaded: &LoadedPaper, size: Size) -> Result<()> {
-    let (slug, manifest) = (loaded.paper.slug, &loaded.manifest);
+pub(crate) fn refresh(project: &Project, loaded: &ParsedPaper, size: Size) -> Result<()> {
+    let (slug, manifest) = (loaded.paper.slug, &loaded.model);
     let Some(mut table) = Stability::read(&stability_table(project, size, slug))? else {
         return Ok(());
     };
@@ -246,7 +246,7 @@ pub(crate) fn refresh(project: &Project, loaded: &LoadedPaper, size: Size) -> Re
 /// Writes a table and discards the cached verdicts of the previous one.
 fn write_table(
     project: &Project,
-    loaded: &LoadedPaper,
+    loaded: &ParsedPaper,
     size: Size,
     table: &Stability,
 ) -> Result<()> {

@@ -3,7 +3,6 @@
 use std::path::{Path, PathBuf};
 
 use harness_core::Size;
-use harness_core::claims::judge_at;
 use harness_core::manifest::{Manifest, Model};
 use harness_report::Stability;
 
@@ -46,20 +45,20 @@ pub(crate) fn frozen_digest(model: &Model<'_>) -> Option<String> {
     Some(digest.to_hex()[..16].to_owned())
 }
 
-/// Gives a manifest the verdicts of its confirmation. A table that is damaged, or that belongs to other criteria, is
+/// Gives a model the verdicts of its confirmation. A table that is damaged, or that belongs to other criteria, is
 /// ignored here and named by `check`.
-pub(crate) fn attach(root: &Path, manifest: &mut Manifest) {
-    let Ok(Some(table)) = Stability::read(&table_path(root, &manifest.paper.slug)) else {
-        return;
+pub(crate) fn attach(root: &Path, model: Model<'static>) -> Model<'static> {
+    let Ok(Some(table)) = Stability::read(&table_path(root, &model.paper.slug)) else {
+        return model;
     };
-    let frozen = frozen_digest(&Model::new(manifest));
+    let frozen = frozen_digest(&model);
     let is_current = frozen.is_some_and(|frozen| table.cells.starts_with(&frozen));
     let Some(measurements) = table.seeds.first().filter(|_| is_current) else {
-        return;
+        return model;
     };
-    let findings = judge_at(manifest, Size::Paper, measurements).into_iter();
+    let findings = model.judge(Size::Paper, measurements).into_iter();
     let verdicts = findings.map(|finding| (finding.claim, finding.verdict));
-    manifest.edit(|_, annotations| annotations.second_run = verdicts.collect());
+    model.annotate(|annotations| annotations.second_run = verdicts.collect())
 }
 
 /// Removes the confirmation from a variant's manifest, because it repeated only the paper's own run.

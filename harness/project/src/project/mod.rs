@@ -52,7 +52,7 @@ pub struct Project {
     pub(crate) papers: Papers,
     datasets: PathBuf,
     /// Papers with validated manifests, by slug.
-    loaded: Mutex<BTreeMap<&'static str, LoadedPaper>>,
+    loaded: Mutex<BTreeMap<&'static str, ParsedPaper>>,
     /// Manifest texts that were leaked, so that each is leaked only once.
     texts: Mutex<Vec<&'static str>>,
     pub(crate) judged_seeds: Mutex<SeedCache>,
@@ -65,6 +65,22 @@ pub struct LoadedPaper {
     pub paper: Paper,
     /// The parsed manifest.
     pub manifest: Manifest,
+}
+
+/// A paper and its model, as the project holds them.
+#[derive(Clone, Debug)]
+pub(crate) struct ParsedPaper {
+    pub(crate) paper: Paper,
+    pub(crate) model: Arc<Model<'static>>,
+}
+
+impl ParsedPaper {
+    fn into_loaded(self) -> LoadedPaper {
+        LoadedPaper {
+            paper: self.paper,
+            manifest: Manifest::clone(&self.model),
+        }
+    }
 }
 
 impl Project {
@@ -341,13 +357,19 @@ impl Project {
         }
         // Loading them produces the proper error.
         if !unreadable.is_empty() {
-            self.load(&unreadable)?;
+            self.parsed(&unreadable)?;
         }
         Ok(outlines)
     }
 
     /// Loads and validates the named papers, or all, sorted by slug.
     pub fn load(&self, slugs: &[String]) -> Result<Vec<LoadedPaper>> {
+        let papers = self.parsed(slugs)?.into_iter();
+        Ok(papers.map(ParsedPaper::into_loaded).collect())
+    }
+
+    /// Returns the models of the named papers, or of all, sorted by slug.
+    pub(crate) fn parsed(&self, slugs: &[String]) -> Result<Vec<ParsedPaper>> {
         let wanted = self.named_papers(&self.expand_core(slugs)?)?;
         let datasets = Datasets::new(self.datasets()).names();
         let mut loaded = Vec::new();
@@ -366,25 +388,37 @@ impl Project {
     }
 
     /// Reads and validates a paper's manifest on first use.
-    fn read(&self, paper: &Paper, datasets: &[String]) -> Result<LoadedPaper, String> {
-        let known = |papers: &BTreeMap<_, LoadedPaper>| papers.get(paper.slug).cloned();
-        if let Some(loaded) = known(&self.loaded.lock().unwrap_or_else(PoisonError::into_inner)) {
-            return Ok(loaded);
+    fn read(&self, paper: &Paper, datasets: &[String]) -> Result<ParsedPaper, String> {
+        if let Some(parsed) = self.known(paper.slug) {
+            return Ok(parsed);
         }
         let file = self.manifest_name(paper.slug);
         let text = whole_manifest(&self.root.join(&file))
             .map_err(|problem| format!("{file}: {problem}"))?;
-        let mut loaded = self.parse(paper, text, datasets)?;
+        let (paper, mut model) = self.parse(paper, text, datasets)?;
         if let Ok(example) = fs::read_to_string(self.root.join(&file).with_file_name("EXAMPLE.md"))
         {
-            loaded
-                .manifest
-                .edit(|_, annotations| annotations.example = example);
+            model = model.annotate(|annotations| annotations.example = example);
         }
-        confirmation::attach(&self.root, &mut loaded.manifest);
+        let model = Arc::new(confirmation::attach(&self.root, model));
+        let parsed = ParsedPaper { paper, model };
         let mut known = self.loaded.lock().unwrap_or_else(PoisonError::into_inner);
-        known.insert(paper.slug, loaded.clone());
-        Ok(loaded)
+        known.insert(paper.slug, parsed.clone());
+        Ok(parsed)
+    }
+
+    fn known(&self, slug: &str) -> Option<ParsedPaper> {
+        let known = self.loaded.lock().unwrap_or_else(PoisonError::into_inner);
+        known.get(slug).cloned()
+    }
+
+    /// Returns the model of a manifest in a released type, such as a selection. It is taken from the project's own
+    /// model of that paper, unless a variant has changed more than the plain fields.
+    pub(crate) fn model_of<'m>(&self, manifest: &'m Manifest) -> Model<'m> {
+        match self.known(&manifest.paper.slug) {
+            Some(parsed) => parsed.model.for_copy(manifest),
+            None => Model::new(manifest),
+        }
     }
 
     /// Discards a loaded paper, so that its next use sees a new confirmation.
@@ -395,7 +429,12 @@ impl Project {
 
     /// Loads and validates one paper.
     pub fn load_one(&self, slug: &str) -> Result<LoadedPaper> {
-        let mut loaded = self.load(&[slug.to_owned()])?;
+        self.parsed_one(slug).map(ParsedPaper::into_loaded)
+    }
+
+    /// Returns the model of one paper.
+    pub(crate) fn parsed_one(&self, slug: &str) -> Result<ParsedPaper> {
+        let mut loaded = self.parsed(&[slug.to_owned()])?;
         loaded
             .pop()
             .ok_or_else(|| UsageError(self.unknown_paper(slug)).into())
@@ -407,8 +446,10 @@ impl Project {
             return usage_error(self.unknown_paper(slug));
         };
         let datasets = Datasets::new(self.datasets()).names();
-        self.parse(paper, manifest.to_owned(), &datasets)
-            .or_else(usage_error)
+        let parsed = self.parse(paper, manifest.to_owned(), &datasets);
+        let (paper, model) = parsed.or_else(usage_error)?;
+        let manifest = model.into();
+        Ok(LoadedPaper { paper, manifest })
     }
 
     /// Validates a manifest against a paper's code.
@@ -417,37 +458,33 @@ impl Project {
         paper: &Paper,
         text: String,
         datasets: &[String],
-    ) -> Result<LoadedPaper, String> {
+    ) -> Result<(Paper, Model<'static>), String> {
         let mut paper = *paper;
         if paper.manifest != text {
             paper.manifest = self.intern(text);
         }
-        let manifest = manifest::check(&paper, &self.manifest_name(paper.slug), datasets)
+        let model = Model::check(&paper, &self.manifest_name(paper.slug), datasets)
             .map_err(|diagnostics| diagnostics.to_string())?;
-        let manifest = self.with_table(manifest, &paper, None)?;
-        Ok(LoadedPaper { paper, manifest })
+        Ok((paper, self.with_table(model, &paper, None)?))
     }
 
     /// Completes a valid manifest with the runs of its study's table, if it has one.
-    pub(crate) fn with_table(
+    pub(crate) fn with_table<'m>(
         &self,
-        manifest: Manifest,
+        model: Model<'m>,
         paper: &Paper,
         extension: Option<(&str, &str)>,
-    ) -> Result<Manifest, String> {
-        let is_table = |_: &_| {
-            Model::new(&manifest)
-                .study()
-                .is_some_and(Study::is_imported)
-        };
+    ) -> Result<Model<'m>, String> {
+        let is_table = |_: &_| model.study().is_some_and(Study::is_imported);
         let Some(program) = self.papers.program(paper.slug).filter(is_table) else {
-            return Ok(manifest);
+            return Ok(model);
         };
         program.facts()?;
         let imported = program
             .imported()
             .ok_or("[study] has changed; open the project again")?;
         manifest::check_imported(paper, &self.manifest_name(paper.slug), extension, imported)
+            .map(|manifest| Model::new(&manifest).into_owned())
             .map_err(|diagnostics| diagnostics.to_string())
     }
 

@@ -6,16 +6,17 @@ use std::sync::{Arc, PoisonError};
 
 use anyhow::Result;
 use harness_core::claims::{self, Holds, Measurement};
-use harness_core::manifest::Manifest;
+use harness_core::manifest::{Manifest, Model};
 use harness_core::seeds::ROOT_SEED;
 use harness_core::{Cell, Size, grid};
 use harness_engine::Work;
 use harness_report::{
-    Context, JudgedSeeds, Origin, Report, Results, Stability, Synced, write_atomically,
+    Context, JudgedSeeds, Origin, Report, Results, Stability, Synced, TypedResults,
+    write_atomically,
 };
 
 use crate::project::layout::COMMITTED;
-use crate::project::{LoadedPaper, Project};
+use crate::project::{ParsedPaper, Project};
 
 /// Returns the folder of a paper's committed report. In an installed program, the user's own run takes precedence.
 pub(crate) fn committed_folder(project: &Project, size: Size, slug: &str) -> PathBuf {
@@ -27,29 +28,29 @@ pub(crate) fn committed_folder(project: &Project, size: Size, slug: &str) -> Pat
 }
 
 /// Returns the quick measurements and stability results that a report of this size refers to.
-pub(crate) fn context(project: &Project, manifest: &Manifest, size: Size) -> Result<Context> {
+pub(crate) fn context(project: &Project, model: &Model<'_>, size: Size) -> Result<Context> {
     let at_quick = match size {
-        Size::Paper => measurements(project, Size::Quick, &manifest.paper.slug)?,
+        Size::Paper => measurements(project, Size::Quick, &model.paper.slug)?,
         _ => Vec::new(),
     };
     Ok(Context {
         is_changed_grid: false,
         at_quick,
-        other_seeds: other_seeds(project, manifest, size)?,
+        other_seeds: other_seeds(project, model, size)?,
     })
 }
 
 /// Returns the claims under other root seeds that a report of this size shows. The full size falls back on quick.
 pub(crate) fn other_seeds(
     project: &Project,
-    manifest: &Manifest,
+    model: &Model<'_>,
     size: Size,
 ) -> Result<Option<Arc<JudgedSeeds>>> {
-    match judged_seeds(project, manifest, size)? {
+    match judged_seeds(project, model, size)? {
         None if size == Size::Paper
-            && committed_folder(project, Size::Quick, &manifest.paper.slug).is_dir() =>
+            && committed_folder(project, Size::Quick, &model.paper.slug).is_dir() =>
         {
-            judged_seeds(project, manifest, Size::Quick)
+            judged_seeds(project, model, Size::Quick)
         }
         seeds => Ok(seeds),
     }
@@ -58,10 +59,10 @@ pub(crate) fn other_seeds(
 /// Returns the claims evaluated under other root seeds, if that was measured. The result is cached.
 pub(crate) fn judged_seeds(
     project: &Project,
-    manifest: &Manifest,
+    model: &Model<'_>,
     size: Size,
 ) -> Result<Option<Arc<JudgedSeeds>>> {
-    let key = (manifest.paper.slug.clone(), size);
+    let key = (model.paper.slug.clone(), size);
     let cache = || {
         let judged = project.judged_seeds.lock();
         judged.unwrap_or_else(PoisonError::into_inner)
@@ -70,7 +71,7 @@ pub(crate) fn judged_seeds(
         return Ok(judged.clone());
     }
     let table = Stability::read(&stability_table(project, size, &key.0))?;
-    let judged = table.map(|table| Arc::new(table.judge(manifest, size)));
+    let judged = table.map(|table| Arc::new(table.judge_model(model, size)));
     cache().insert(key, judged.clone());
     Ok(judged)
 }
@@ -93,12 +94,12 @@ pub(crate) fn measurements(project: &Project, size: Size, slug: &str) -> Result<
 
 /// Returns the cells that a report should have: the grid, and the confirmations that its measurements call for.
 pub(crate) fn expected_cells(
-    manifest: &Manifest,
+    model: &Model<'_>,
     size: Size,
     measurements: &[Measurement],
 ) -> Vec<Cell> {
-    let mut cells = grid::cells(manifest, size);
-    cells.extend(claims::confirmations(manifest, size, measurements));
+    let mut cells = grid::cells(model, size);
+    cells.extend(claims::confirmations(model, size, measurements));
     cells.sort();
     cells
 }
@@ -106,17 +107,17 @@ pub(crate) fn expected_cells(
 /// Selects the cells of a paper's own report.
 pub(crate) fn reported_work<'a>(
     project: &Project,
-    loaded: &'a LoadedPaper,
+    loaded: &'a ParsedPaper,
     size: Size,
 ) -> Result<Work<'a>> {
-    let mut work = Work::whole(&loaded.paper, &loaded.manifest, size, ROOT_SEED);
+    let mut work = Work::whole(&loaded.paper, &loaded.model, size, ROOT_SEED);
     if loaded
-        .manifest
+        .model
         .study()
         .is_some_and(|study| !study.is_imported())
     {
         work.cells = expected_cells(
-            &loaded.manifest,
+            &loaded.model,
             size,
             &measurements(project, size, loaded.paper.slug)?,
         );
@@ -127,48 +128,71 @@ pub(crate) fn reported_work<'a>(
 /// Reads a committed report, with its tables and figures.
 pub(crate) fn committed_results<'a>(
     project: &Project,
-    manifest: &'a Manifest,
+    model: &'a Model<'_>,
     size: Size,
 ) -> Result<Results<'a>> {
-    let folder = committed_folder(project, size, &manifest.paper.slug);
-    let context = context(project, manifest, size)?;
-    Ok(Results::read(manifest, size, &folder, &context)?)
+    let folder = committed_folder(project, size, &model.paper.slug);
+    let context = context(project, model, size)?;
+    Ok(Results::judge(
+        model,
+        size,
+        Report::read(&folder)?,
+        &context,
+    ))
 }
 
-/// Returns the manifest with which a paper's own run is judged: at size quick, its statements know their results in
+/// Evaluates the measurements of a committed report, without reading its tables and figures.
+pub(crate) fn committed_claims<'a>(
+    project: &Project,
+    model: &'a Model<'_>,
+    size: Size,
+    context: &Context,
+) -> Result<Results<'a>> {
+    let folder = committed_folder(project, size, &model.paper.slug);
+    let report = Report {
+        measurements: Report::read_measurements(&folder)?,
+        ..Report::default()
+    };
+    Ok(Results::judge(model, size, report, context))
+}
+
+/// Returns the model with which a paper's own run is judged: at size quick, its statements know their results in
 /// the committed full-size report. A damaged report is ignored here, and named by `check`.
-pub(crate) fn with_full_size(project: &Project, manifest: &Manifest, size: Size) -> Manifest {
-    let mut completed = manifest.clone();
-    if size != Size::Quick || manifest.annotations().statements.is_empty() {
-        return completed;
+pub(crate) fn with_full_size(project: &Project, model: &Model<'_>, size: Size) -> Model<'static> {
+    let copy = model.clone().into_owned();
+    if size != Size::Quick || model.annotations().statements.is_empty() {
+        return copy;
     }
-    let folder = committed_folder(project, Size::Paper, &manifest.paper.slug);
-    if let Ok(full) = Results::read(manifest, Size::Paper, &folder, &Context::default()) {
-        let rows = full.statements().into_iter();
-        completed.set_full_size(rows.map(|row| (row.judged, row.measured)));
-    }
-    completed
+    let Ok(report) = Report::read(&committed_folder(project, Size::Paper, &model.paper.slug))
+    else {
+        return copy;
+    };
+    let full = Results::judge(model, Size::Paper, report, &Context::default());
+    let rows = full.typed(model).statements().into_iter();
+    copy.annotate(|annotations| {
+        annotations.set_full_size(rows.map(|row| (row.judged, row.measured)))
+    })
 }
 
 /// Writes the report of a paper's own cells into `folder`, with the links that it has at its committed place.
 pub(crate) fn write_committed(
     project: &Project,
-    results: &Results<'_>,
+    results: &TypedResults<'_>,
     committed: &Path,
     folder: &Path,
 ) -> Result<Synced> {
-    let (manifest, size) = (results.manifest, results.size);
-    let origin = committed_origin(project, committed, &manifest.paper.slug, size);
-    let seeds = other_seeds(project, manifest, size)?;
-    Ok(results.write_with_seeds(folder, &origin, seeds.as_deref())?)
+    let (model, size) = (results.manifest, results.size);
+    let origin = committed_origin(project, committed, &model.paper.slug, size);
+    let seeds = other_seeds(project, model, size)?;
+    Ok(results.write(folder, &origin, seeds.as_deref())?)
 }
 
 impl Project {
     /// Returns the answer of a paper's committed full-size report; `None` if there is no readable one.
     pub fn full_size_answer(&self, manifest: &Manifest) -> Option<Holds> {
-        let folder = committed_folder(self, Size::Paper, &manifest.paper.slug);
-        let results = Results::read_claims(manifest, Size::Paper, &folder, &Context::default());
-        Some(results.ok()?.conclusion().answer)
+        let model = &self.model_of(manifest);
+        let results = committed_claims(self, model, Size::Paper, &Context::default()).ok()?;
+        Some(results.typed(model).conclusion().answer)
     }
 }
 

@@ -85,15 +85,15 @@ fn export(project: &Project, request: &ExportRequest) -> Result<Exported> {
             &RunRequest::new(paper, *size).resolved()?,
         );
     }
-    let loaded = project.load_one(paper)?;
+    let loaded = project.parsed_one(paper)?;
     let work = reported_work(project, &loaded, *size)?;
     // An export is read outside the project, so it has no relative links.
     let no_folder = Path::new("");
     let origin = committed_origin(project, no_folder, loaded.paper.slug, *size);
     let table = stored(project, &work, &origin.command)?;
-    let manifest = &with_full_size(project, &loaded.manifest, *size);
+    let manifest = &with_full_size(project, &loaded.model, *size);
     let context = context(project, manifest, *size)?;
-    let results = Results::of_runs(manifest, loaded.paper.checks, *size, &table, &context);
+    let results = Results::measure(manifest, loaded.paper.checks, *size, &table, &context);
     let metadata = metadata(
         project,
         request,
@@ -146,7 +146,8 @@ fn export_variant(
         is_changed_grid: *is_changed,
         ..Context::default()
     };
-    let results = Results::of_runs(manifest, paper.checks, run.size, &table, &context);
+    let model = project.model_of(manifest);
+    let results = Results::measure(&model, paper.checks, run.size, &table, &context);
     let origin = Origin {
         command: variant::command(project, paper.slug, run),
         root_seed: selection.root_seed,

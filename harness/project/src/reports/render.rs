@@ -11,7 +11,7 @@ use crate::maintenance::overview::overview;
 use crate::maintenance::performance::performance_page;
 use crate::maintenance::stability;
 use crate::project::layout::COMMITTED;
-use crate::project::{LoadedPaper, Project};
+use crate::project::{ParsedPaper, Project};
 use crate::reports::committed::{
     committed_folder, committed_origin, committed_results, other_seeds, with_full_size,
     write_committed, write_or_check,
@@ -37,14 +37,14 @@ impl Project {
             }
         };
         self.require_own("report")?;
-        let render_paper = |loaded: LoadedPaper| {
+        let render_paper = |loaded: ParsedPaper| {
             let exists = |size: &&Size| committed_folder(self, **size, loaded.paper.slug).is_dir();
             let reports = sizes.iter().filter(exists);
             let changed = reports.map(|size| render_report(self, &loaded, *size, check));
             changed.collect::<Result<Vec<_>>>()
         };
         let mut changed = Vec::new();
-        for paper in par_map(self.load(slugs)?, render_paper) {
+        for paper in par_map(self.parsed(slugs)?, render_paper) {
             changed.extend(paper?.concat());
         }
         changed.extend(overview(self, check)?);
@@ -58,14 +58,15 @@ impl Project {
 /// Renders one committed report and returns the files that differ.
 pub(crate) fn render_report(
     project: &Project,
-    loaded: &LoadedPaper,
+    loaded: &ParsedPaper,
     size: Size,
     check: bool,
 ) -> Result<Vec<PathBuf>> {
     let slug = loaded.paper.slug;
     let folder = &committed_folder(project, size, slug);
-    let manifest = with_full_size(project, &loaded.manifest, size);
-    let results = committed_results(project, &manifest, size)?;
+    let model = with_full_size(project, &loaded.model, size);
+    let results = committed_results(project, &model, size)?;
+    let results = results.typed(&model);
     if !check {
         let synced = write_committed(project, &results, folder, folder)?;
         let names = synced.written.into_iter().chain(synced.removed);
@@ -73,8 +74,8 @@ pub(crate) fn render_report(
     }
     let mut files = results.report.files();
     let origin = committed_origin(project, folder, slug, size);
-    let seeds = other_seeds(project, &loaded.manifest, size)?;
-    files.extend(results.render_with_seeds(&origin, seeds.as_deref())?);
+    let seeds = other_seeds(project, &loaded.model, size)?;
+    files.extend(results.render(&origin, seeds.as_deref())?);
     let files = files.iter().map(|(name, bytes)| (folder.join(name), bytes));
     write_or_check(files, check)
 }

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use anyhow::Result;
-use harness_core::manifest::{Extends, Manifest, check_extended, extends, study};
+use harness_core::manifest::{Extends, Manifest, Model, check_extended, extends, study};
 use harness_core::{Paper, Size, grid, user_file};
 use harness_engine::Datasets;
 
@@ -53,7 +53,8 @@ impl Extension {
         let manifest = check_extended(paper, &own, (&path, &self.text), &datasets);
         let manifest = manifest.or_else(|problems| usage_error(problems.to_string()))?;
         project
-            .with_table(manifest, paper, Some((&path, &self.text)))
+            .with_table(Model::new(&manifest), paper, Some((&path, &self.text)))
+            .map(Manifest::from)
             .or_else(usage_error)
     }
 

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::mem::take;
 
 use anyhow::Result;
-use harness_core::manifest::{Manifest, Model, leave_untested};
+use harness_core::manifest::{Manifest, Model, Study, leave_untested};
 use harness_core::seeds::ROOT_SEED;
 use harness_core::{Cell, Paper, RunTable, Size, claims, grid};
 use harness_engine::{Engine, EngineError, Plan, PlanError, Work, par_map};
@@ -52,8 +52,11 @@ impl Selected {
     /// Evaluates the claims and, if one is inconclusive and has a look left, doubles the replicates that it
     /// reads. Returns whether it did. In either case, [`Self::cells`] is filled again.
     pub(crate) fn next_look(&mut self, request: &RunRequest, runs: &RunTable) -> bool {
-        let rows = claims::measure(&self.manifest, self.paper.checks, request.size, runs);
-        let findings = claims::judge_at(&self.manifest, request.size, &rows);
+        let model = Model::new(&self.manifest);
+        let findings = model.judge(
+            request.size,
+            &model.measure(self.paper.checks, request.size, runs),
+        );
         let has_next = claims::next_look(&mut self.manifest, &findings);
         self.cells = cells(&self.manifest, request);
         has_next
@@ -61,15 +64,17 @@ impl Selected {
 
     /// Fills [`Self::cells`] with the grid and the runs that confirm a script's tuned settings. Returns the number of
     /// the latter.
-    pub(crate) fn add_confirmations(&mut self, request: &RunRequest, runs: &RunTable) -> usize {
-        if self
-            .manifest
-            .study()
-            .is_none_or(|study| study.is_imported())
-        {
+    pub(crate) fn add_confirmations(
+        &mut self,
+        project: &Project,
+        request: &RunRequest,
+        runs: &RunTable,
+    ) -> usize {
+        let model = project.model_of(&self.manifest);
+        if model.study().is_none_or(Study::is_imported) {
             return 0;
         }
-        let rows = claims::measure(&self.manifest, self.paper.checks, request.size, runs);
+        let rows = model.measure(self.paper.checks, request.size, runs);
         let further = claims::confirmations(&self.manifest, request.size, &rows);
         self.cells = cells(&self.manifest, request);
         self.cells.extend(further.iter().cloned());
@@ -145,7 +150,7 @@ pub fn select(project: &Project, request: &RunRequest) -> Result<Selection> {
         for paper in &mut selected {
             // A script's runs are too costly to discard. Its further looks have an error rate of their own, as its
             // confirmations do.
-            let is_study = Model::new(&paper.manifest).study().is_some();
+            let is_study = project.model_of(&paper.manifest).study().is_some();
             is_redesigned |= paper.manifest.declare_looks(DEFAULT_LOOKS) && !is_study;
         }
         // The ordinary run has already used the whole error rate on these streams.

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use anyhow::Result;
-use harness_core::manifest::Model;
+use harness_core::manifest::{Manifest, Model};
 use harness_core::{RunTable, Size, claims};
 use harness_engine::{join, par_map};
 use harness_report::Provenance;
@@ -40,14 +40,17 @@ pub(super) fn conclude(
         None => Baseline::read(project, size, paper.paper.slug),
     };
     let committed = par_map(&selection.papers, committed);
-    let selection = quoting_full_size(destination, selection);
+    let models = par_map(&selection.papers, |paper| model(destination, paper));
     let write = |paper| destination.write(paper, selection.root_seed, &execution);
-    let (revision, written) = join(|| project.revision(), || par_map(&selection.papers, write));
+    let (revision, written) = join(
+        || project.revision(),
+        || par_map(selection.papers.iter().zip(&models), write),
+    );
     let data = own_data::arguments(project, request)?.into_iter();
     let replaced: Vec<String> = data.map(|given| given.name).collect();
     let (mut is_success, mut unwritten, mut papers) = (true, None, Vec::new());
-    for ((selected, written), committed) in selection.papers.into_iter().zip(written).zip(committed)
-    {
+    let selected = selection.papers.into_iter().zip(models);
+    for (((selected, model), written), committed) in selected.zip(written).zip(committed) {
         let WrittenReport {
             folder,
             report,
@@ -65,7 +68,8 @@ pub(super) fn conclude(
         }
         let paper = PaperRun {
             paper: selected.paper,
-            manifest: selected.manifest,
+            manifest: Manifest::clone(&model),
+            model,
             size,
             runs,
             report,
@@ -147,18 +151,17 @@ fn has_passed(destination: &Destination<'_>, paper: &PaperRun, is_changed_grid: 
         project.warn(&format!("{}: {problem}", paper.paper.slug));
     }
     // The verdicts of a study are expected to change as it is edited.
-    let must_keep_verdicts = request.fail_on_change
-        || destination.is_committed && Model::new(&paper.manifest).study().is_none();
+    let must_keep_verdicts =
+        request.fail_on_change || destination.is_committed && paper.model.study().is_none();
     problems.is_empty() && (!must_keep_verdicts || paper.changed_verdicts().is_empty())
 }
 
-/// Gives the statements of the papers' own run their committed full-size results.
-fn quoting_full_size(destination: &Destination<'_>, mut selection: Selection) -> Selection {
+/// Returns the model with which a paper is judged. The statements of its own run know their full-size results.
+fn model(destination: &Destination<'_>, paper: &Selected) -> Model<'static> {
+    let model = destination.project.model_of(&paper.manifest);
     if destination.is_committed {
-        let (project, size) = (destination.project, destination.request.size);
-        for paper in &mut selection.papers {
-            paper.manifest = with_full_size(project, &paper.manifest, size);
-        }
+        with_full_size(destination.project, &model, destination.request.size)
+    } else {
+        model.into_owned()
     }
-    selection
 }

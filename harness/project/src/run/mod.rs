@@ -56,7 +56,7 @@ impl Project {
         }
         if destination.is_committed && !self.is_release() {
             for selected in &selection.papers {
-                let loaded = self.load_one(selected.paper.slug)?;
+                let loaded = self.parsed_one(selected.paper.slug)?;
                 recorded::write(self, &runner.engine, &loaded, request.size)?;
             }
         }
@@ -66,7 +66,7 @@ impl Project {
         let mut outcome = conclude(&destination, selection, executed)?;
         if destination.is_committed && !self.is_release() && request.size == Size::Paper {
             for paper in &outcome.papers {
-                let loaded = self.load_one(paper.paper.slug)?;
+                let loaded = self.parsed_one(paper.paper.slug)?;
                 SmokeDigests::compute(self, &loaded, request.jobs)?.write(&paper.folder)?;
             }
         }
@@ -181,7 +181,7 @@ impl<'a> RequestRunner<'a> {
     fn plan<'s>(&self, selection: &'s Selection, cells: Vec<Vec<Cell>>) -> Result<Plan<'s>> {
         let mut plan = planned(self.project, &self.engine, selection, cells, self.request)?;
         if let (Some(entrants), [race]) = (&self.request.entries, selection.papers.as_slice()) {
-            entries::cost::estimate(entrants, &race.manifest, &mut plan);
+            entries::cost::estimate(entrants, &self.project.model_of(&race.manifest), &mut plan);
         }
         estimate(self.project, &self.datasets, self.request.size, &mut plan)?;
         Ok(plan)
@@ -216,7 +216,9 @@ impl<'a> RequestRunner<'a> {
         let mut count = 0;
         for paper in selection.papers.iter_mut().filter(|_| summary.failed == 0) {
             let runs = tables.get(paper.paper.slug);
-            count += runs.map_or(0, |runs| paper.add_confirmations(self.request, runs));
+            count += runs.map_or(0, |runs| {
+                paper.add_confirmations(self.project, self.request, runs)
+            });
         }
         if count == 0 {
             return Ok(executed);

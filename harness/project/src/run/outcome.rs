@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use harness_core::claims::{Claim, Conclusion, Part, Verdict};
-use harness_core::manifest::Manifest;
+use harness_core::manifest::{Manifest, Model};
 use harness_core::{Cell, Paper, RunTable, Size, grid};
 use harness_engine::{Estimate, LastRun, Summary};
 use harness_report::{JudgedClaim, Report, Results, cells_frame, values_frame};
@@ -64,6 +64,7 @@ pub struct PaperRun {
     pub paper: Paper,
     /// The manifest, restricted to the selection and with a variant's changes.
     pub manifest: Manifest,
+    pub(super) model: Model<'static>,
     /// The problem size.
     pub size: Size,
     /// Everything that the cells recorded.
@@ -87,6 +88,12 @@ pub struct PaperRun {
 }
 
 impl PaperRun {
+    /// Returns the model of [`Self::manifest`].
+    #[doc(hidden)]
+    pub fn model(&self) -> Model<'_> {
+        self.model.for_copy(&self.manifest)
+    }
+
     /// Returns a table with one row per cell: its id, replicate, outcome and axes.
     pub fn cells(&self) -> DataFrame {
         cells_frame(&self.runs)
@@ -109,7 +116,7 @@ impl PaperRun {
 
     /// Returns the answer to "Does it hold?" and the counts of claims.
     pub fn conclusion(&self) -> Conclusion {
-        Conclusion::new(&self.manifest, &self.claims, self.size)
+        Conclusion::of(&self.model(), &self.claims, self.size)
     }
 
     /// Returns whether a part of a claim was measured on one of the [replaced](Self::replaced) datasets.

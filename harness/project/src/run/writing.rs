@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::Result;
+use harness_core::manifest::Model;
 use harness_core::{Outcome, RunTable};
 use harness_engine::{Execution, join};
 use harness_report::{
@@ -32,29 +33,28 @@ impl Destination<'_> {
     /// Writes a paper's report and its Parquet tables in parallel.
     pub(super) fn write(
         &self,
-        selected: &Selected,
+        (selected, model): (&Selected, &Model<'_>),
         root_seed: u64,
         execution: &Execution,
     ) -> Result<WrittenReport> {
-        let Selected {
-            paper, manifest, ..
-        } = selected;
+        let paper = &selected.paper;
         let (slug, size) = (paper.slug, self.request.size);
         let empty = RunTable::default();
         let table = execution.tables.get(slug).unwrap_or(&empty);
         let folder = self.report_folder(slug, table);
         let report = || {
             let context = if self.is_committed {
-                context(self.project, manifest, size)?
+                context(self.project, model, size)?
             } else {
                 Context {
                     is_changed_grid: selected.is_changed,
                     ..Context::default()
                 }
             };
-            let results = Results::of_runs(manifest, paper.checks, size, table, &context);
+            let results = Results::measure(model, paper.checks, size, table, &context);
             let is_own = self.is_committed && folder.starts_with(&self.folder);
-            let kept = || native::confirmed(self.project, &results, table, (&folder, &context));
+            let kept =
+                || native::confirmed(self.project, (model, &results), table, (&folder, &context));
             let kept = is_own.then(kept).flatten();
             let is_new = is_own && kept.is_none();
             let results = kept.unwrap_or(results);
@@ -71,7 +71,9 @@ impl Destination<'_> {
             let answer = if let Some(variant) = self.variants.get(slug) {
                 self.write_variant(variant, (&results, table), &origin, &folder)?
             } else {
-                results.write_with_seeds(&folder, &origin, context.other_seeds.as_deref())?;
+                results
+                    .typed(model)
+                    .write(&folder, &origin, context.other_seeds.as_deref())?;
                 Vec::new()
             };
             if is_new {
@@ -79,7 +81,7 @@ impl Destination<'_> {
             }
             anyhow::Ok((results.report, results.claims, answer))
         };
-        let tables = || match manifest.study() {
+        let tables = || match model.study() {
             // The user has these numbers as a table already.
             Some(study) if study.is_imported() => Ok(()),
             _ => {
@@ -108,10 +110,11 @@ impl Destination<'_> {
         folder: &Path,
     ) -> Result<Vec<String>> {
         let (slug, size) = (&run.0.manifest.paper.slug, self.request.size);
-        let original = self.project.load_one(slug)?.manifest;
+        let original = self.project.parsed_one(slug)?.model;
         let published = self.project.reports(size).join(slug);
         // A missing or damaged reference must not cost the user their own report.
-        let reference = Results::read(&original, size, &published, &Context::default()).ok();
+        let report = Report::read(&published).ok();
+        let reference = report.map(|it| Results::judge(&original, size, it, &Context::default()));
         Ok(variant.write(run, reference.as_ref(), origin, folder)?)
     }
 

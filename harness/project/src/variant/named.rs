@@ -135,7 +135,7 @@ fn has_cells_of_report(project: &Project, request: &RunRequest) -> bool {
         let listed: BTreeSet<Cell> = rows.iter().map(|row| row.cell(slug)).collect();
         // A sequential run selects only its first look, and a study only its grid.
         (request.until_decided
-            || selected.manifest.study().is_some()
+            || project.model_of(&selected.manifest).study().is_some()
             || listed.len() == selected.cells.len())
             && selected.cells.iter().all(|cell| listed.contains(cell))
     };
@@ -192,7 +192,7 @@ fn from_store(
         let has_more = if request.until_decided {
             selected.next_look(request, &table)
         } else {
-            selected.add_confirmations(request, &table) > 0
+            selected.add_confirmations(project, request, &table) > 0
                 && selected.cells.len() > table.runs().len()
         };
         if !has_more {

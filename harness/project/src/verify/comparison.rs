@@ -5,6 +5,7 @@ use std::fs;
 use std::path::Path;
 
 use anyhow::{Context as _, Result};
+use harness_core::manifest::Model;
 use harness_core::manifest::NativeArithmetic;
 use harness_core::run::Run;
 use harness_core::{Cell, Outcome, RunTable, Size};
@@ -12,9 +13,9 @@ use harness_engine::Execution;
 use harness_report::{Context, PROVENANCE_FILE, Report, Results};
 
 use crate::maintenance::smoke::SMOKE_FILE;
-use crate::project::{LoadedPaper, Project};
+use crate::project::{ParsedPaper, Project};
 use crate::reports::committed::{committed_folder, context, with_full_size, write_committed};
-use crate::verify::native::{self, Gap, NATIVE_FILE, Samples, report_gap};
+use crate::verify::native::{Gap, NATIVE_FILE, Samples, report_gap};
 
 /// The counts and differences of a comparison.
 #[derive(Default)]
@@ -37,7 +38,7 @@ impl DifferenceLog {
     pub(super) fn cells(
         &mut self,
         project: &Project,
-        loaded: &LoadedPaper,
+        loaded: &ParsedPaper,
         size: Size,
         execution: &Execution,
     ) -> Result<()> {
@@ -47,7 +48,9 @@ impl DifferenceLog {
         let digests = rows.map(|row| (row.cell(slug), row.digest.as_str()));
         let runs = execution.tables.get(slug).map_or(&[][..], RunTable::runs);
         let samples = Samples::read(&committed_folder(project, size, slug))?;
-        let native = samples.as_ref().zip(native::tolerance(&loaded.manifest));
+        let native = samples
+            .as_ref()
+            .zip(loaded.model.annotations().native_arithmetic);
         if let Some((samples, _)) = native.filter(|(samples, _)| samples.is_foreign()) {
             let origin = samples.processor().to_owned();
             self.tolerated
@@ -109,13 +112,13 @@ impl DifferenceLog {
     fn numbers<'a>(
         &mut self,
         committed: Report,
-        fresh: Results<'a>,
+        (model, fresh): (&'a Model<'_>, Results<'a>),
         context: &Context,
     ) -> Option<Results<'a>> {
         let (slug, size) = (&fresh.manifest.paper.slug, fresh.size);
         let folder = format!("reports/{size}/{slug}");
         let has_skipped = self.skipped.keys().any(|(paper, ..)| paper == slug);
-        let tolerance = native::tolerance(fresh.manifest);
+        let tolerance = model.annotations().native_arithmetic;
         let Some(tolerance) = tolerance.filter(|_| self.tolerated.contains_key(slug)) else {
             let differs = !has_skipped && committed != fresh.report;
             let gap = differs.then(|| Gap::of_reports(&committed, &fresh.report, None));
@@ -129,7 +132,7 @@ impl DifferenceLog {
             self.files_with_skipped.push(folder);
             return None;
         }
-        let committed = Results::new(fresh.manifest, size, committed, context);
+        let committed = Results::judge(model, size, committed, context);
         match self.judge(slug, report_gap(&committed, &fresh, tolerance)) {
             None => return Some(committed),
             Some(problem) => self.differences.push(format!("{folder}: {problem}")),
@@ -161,7 +164,7 @@ impl DifferenceLog {
     pub(super) fn files(
         &mut self,
         project: &Project,
-        loaded: &LoadedPaper,
+        loaded: &ParsedPaper,
         size: Size,
         execution: &Execution,
         scratch: &Path,
@@ -169,18 +172,16 @@ impl DifferenceLog {
         let slug = loaded.paper.slug;
         let fresh = scratch.join("reports").join(slug);
         let empty = RunTable::default();
-        let (paper, manifest) = (
-            &loaded.paper,
-            &with_full_size(project, &loaded.manifest, size),
-        );
+        let (paper, manifest) = (&loaded.paper, &with_full_size(project, &loaded.model, size));
         let table = execution.tables.get(slug).unwrap_or(&empty);
         let context = context(project, manifest, size)?;
         let committed = committed_folder(project, size, slug);
-        let results = Results::of_runs(manifest, paper.checks, size, table, &context);
-        let Some(results) = self.numbers(Report::read(&committed)?, results, &context) else {
+        let results = Results::measure(manifest, paper.checks, size, table, &context);
+        let Some(results) = self.numbers(Report::read(&committed)?, (manifest, results), &context)
+        else {
             return Ok(());
         };
-        write_committed(project, &results, &committed, &fresh)?;
+        write_committed(project, &results.typed(manifest), &committed, &fresh)?;
         let (mut fresh, committed) = (files_in(&fresh)?, files_in(&committed)?);
         if project.is_release() {
             // A release's pages were rewritten when they were packed, including the remedies that they quote.

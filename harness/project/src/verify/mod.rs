@@ -18,7 +18,7 @@ use crate::execution::{execute, threads};
 use crate::maintenance::recorded;
 use crate::project::observer::Purpose;
 use crate::project::scratch::Scratch;
-use crate::project::{LoadedPaper, Project};
+use crate::project::{ParsedPaper, Project};
 use crate::reports::committed::{committed_folder, reported_work};
 use comparison::DifferenceLog;
 use stamp::stamp;
@@ -97,7 +97,7 @@ fn verify(
             word = size.word()
         ));
     }
-    let mut papers = project.load(&request.papers)?;
+    let mut papers = project.parsed(&request.papers)?;
     let mut missing = Vec::new();
     papers.retain(|loaded| {
         let slug = loaded.paper.slug;
@@ -202,7 +202,7 @@ impl CellSample<'_> {
     fn choose<'p>(
         &self,
         project: &Project,
-        papers: &'p [LoadedPaper],
+        papers: &'p [ParsedPaper],
         size: Size,
     ) -> Result<Vec<Work<'p>>> {
         let mut cells = Vec::new();
@@ -213,7 +213,7 @@ impl CellSample<'_> {
             } else {
                 BTreeMap::new()
             };
-            let own = grid::cells(&loaded.manifest, size);
+            let own = grid::cells(&loaded.model, size);
             let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
             for cell in &own {
                 *counts.entry(&cell.experiment).or_default() += 1;
@@ -262,7 +262,7 @@ impl CellSample<'_> {
         }
         let work = papers.iter().zip(chosen).map(|(loaded, cells)| Work {
             paper: &loaded.paper,
-            manifest: &loaded.manifest,
+            manifest: &loaded.model,
             cells,
             root_seed: ROOT_SEED,
         });

@@ -8,13 +8,13 @@ use harness_report::{PROVENANCE_FILE, Provenance, Report, Verified};
 
 use crate::maintenance::recorded;
 use crate::maintenance::smoke::{SmokeDigests, has_result, listed};
-use crate::project::{LoadedPaper, Project};
+use crate::project::{ParsedPaper, Project};
 use crate::reports::committed::committed_folder;
 
 /// Stamps a report from which none of these runs differs. Returns the reason if too little was compared.
 pub(super) fn stamp(
     project: &Project,
-    loaded: &LoadedPaper,
+    loaded: &ParsedPaper,
     size: Size,
     runs: &[Run],
     jobs: Option<u32>,
@@ -41,7 +41,7 @@ pub(super) fn stamp(
     if has_provenance {
         let fresh = SmokeDigests::compute(project, loaded, jobs)?;
         let mut drift = fresh.drift_from(&SmokeDigests::read(&folder)?);
-        drift.clear_covered(&loaded.manifest, runs);
+        drift.clear_covered(&loaded.model, runs);
         if !drift.changed.is_empty() {
             return Ok(Some(format!(
                 "the smoke results of `{}` have changed, so a sample is not enough; omit --minutes",

@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 
 use harness_core::claims::{
     Basis, Claim, Control, Controlled, Finding, Idle, Kind, Part, PartState, Tested, Verdict,
-    undecided,
 };
 use harness_core::manifest::{Annotations, Manifest, Model};
 use harness_core::size::Size;
@@ -96,7 +95,7 @@ pub(crate) fn claim_view(
         is_reproduced => verdict == Verdict::Reproduced,
         looks,
         level => confidence_level(looks, 1),
-        is_inconclusive => !undecided(manifest, std::slice::from_ref(finding)).is_empty(),
+        is_inconclusive => manifest.is_undecided(claim, std::slice::from_ref(finding)),
         is_out_of_looks => is_out_of_looks(manifest, annotations, claim, finding, size),
         id => &claim.id,
         kind => claim.kind.name(),
@@ -146,16 +145,15 @@ fn is_out_of_looks(
     if finding.verdict != Verdict::Inconclusive || !tests.any(|test| has_looks(&test.experiment)) {
         return false;
     }
-    let mut last = manifest.clone();
-    last.set_looks(u32::MAX);
+
     let mut undecided = finding
         .parts
         .iter()
         .filter(|part| part.state == PartState::Undecided);
     undecided.all(|part| {
         let test = claim.tests.iter().find(|test| test.name == part.test);
-        let spec = test.and_then(|test| last.experiment(&test.experiment));
-        spec.is_some_and(|spec| part.n >= *spec.replicates.at(size) as usize)
+        let spec = test.and_then(|test| manifest.experiment(&test.experiment));
+        spec.is_some_and(|spec| part.n >= annotations.most_replicates(spec, size) as usize)
     })
 }
 

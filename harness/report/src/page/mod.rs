@@ -153,7 +153,7 @@ fn render_plots(
         figures.push(figure_view(results, experiment, figure));
     }
     // The cells of one claim are no leaderboard.
-    if let Some(board) = Leaderboard::new(results).filter(|_| !command.is_partial()) {
+    if let Some(board) = Leaderboard::of(results).filter(|_| !command.is_partial()) {
         let (chart, figures) = (race::chart(&board), race::figures(results, &board));
         draw_race(&board, (&chart, &figures), &mut add_file)?;
         let view = race::view(results, &board, (&chart, &figures), &origin.command);

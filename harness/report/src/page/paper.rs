@@ -138,7 +138,7 @@ fn published_view(results: &Results<'_>, row: &Published) -> Value {
 
 /// Returns the template data of the statements and of the text around them.
 fn statements_view(
-    results: &Results<'_>,
+    results: &TypedResults<'_>,
     annotations: &Annotations,
     links: &dyn Fn(&[String]) -> Value,
 ) -> Value {
@@ -258,7 +258,7 @@ fn sentences(results: &Results<'_>, answer: &Answer) -> Vec<String> {
 }
 
 /// Returns the answer to "Does it hold?" as one line of plain text.
-pub(crate) fn answer(results: &Results<'_>) -> String {
+pub(crate) fn answer(results: &TypedResults<'_>) -> String {
     let conclusion = results.conclusion();
     let mut parts = vec![conclusion.headline() + ".", conclusion.scope.clone()];
     match (conclusion.statement_counts(), answers(results)) {

@@ -6,7 +6,7 @@ use harness_core::manifest::{Annotations, Model, Published};
 
 use super::text;
 use super::words::{fill_in_numbers, first_number};
-use crate::results::Results;
+use crate::results::{Results, TypedResults};
 
 /// One row of the table of statements, as plain text.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -18,23 +18,40 @@ pub struct StatementRow {
     pub measured: String,
     /// The result with its scope, such as `failed in our setting`.
     pub result: String,
+    /// Where the result was obtained, such as ` in our setting`, with its leading space; may be empty.
+    #[doc(hidden)]
+    pub qualifier: String,
 }
 
 impl Results<'_> {
     /// Returns a row for each statement; none if the manifest has no statements.
     pub fn statements(&self) -> Vec<StatementRow> {
+        self.typed(&Model::new(self.manifest)).statements()
+    }
+
+    /// Returns the sentences that qualify the answer: differences between the sizes, missed published numbers, and
+    /// what a second run confirmed or, without one, the claims that were changed after their results were seen.
+    pub fn caveats(&self) -> Vec<String> {
+        self.typed(&Model::new(self.manifest)).caveats()
+    }
+}
+
+impl TypedResults<'_> {
+    /// See [`Results::statements`].
+    pub fn statements(&self) -> Vec<StatementRow> {
         let row = |judged: JudgedStatement| {
             let setting = judged.statement.setting;
-            let mut result = match setting.filter(|_| judged.verdict != Verdict::Untested) {
+            let mut qualifier = match setting.filter(|_| judged.verdict != Verdict::Untested) {
                 Some(setting) if judged.is_partial && judged.at_full_size.is_none() => {
-                    format!("held {}, as far as tested in this run", setting.phrase())
+                    format!(" {}, as far as tested in this run", setting.phrase())
                 }
-                Some(setting) => format!("{} {}", judged.result(), setting.phrase()),
-                None => judged.result().to_owned(),
+                Some(setting) => format!(" {}", setting.phrase()),
+                None => String::new(),
             };
             if let Some(runs) = judged.disagreement() {
-                result = format!("{result} ({runs})");
+                qualifier = format!("{qualifier} ({runs})");
             }
+            let mut result = format!("{}{qualifier}", judged.result());
             if judged.at_full_size.is_some() {
                 result.push_str(", decided at full size");
             }
@@ -42,14 +59,14 @@ impl Results<'_> {
             StatementRow {
                 measured: at_full_size.unwrap_or_else(|| measured(self, &judged)),
                 result,
+                qualifier,
                 judged,
             }
         };
         self.conclusion().statements.into_iter().map(row).collect()
     }
 
-    /// Returns the sentences that qualify the answer: differences between the sizes, missed published numbers, and
-    /// what a second run confirmed or, without one, the claims that were changed after their results were seen.
+    /// See [`Results::caveats`].
     pub fn caveats(&self) -> Vec<String> {
         let mut sentences = self.limitations();
         sentences.extend(self.conclusion().confirmation());
@@ -58,8 +75,7 @@ impl Results<'_> {
 
     /// Returns the caveats without the confirmation, which a page shows beside the statements.
     pub(super) fn limitations(&self) -> Vec<String> {
-        let model = Model::new(self.manifest);
-        let annotations = model.annotations();
+        let annotations = self.manifest.annotations();
         let size_notes = annotations
             .statements
             .iter()

@@ -28,6 +28,16 @@ pub(super) fn measured_and_criterion(
     claim: &Claim,
     finding: &Finding,
 ) -> (String, String) {
+    measured_under_name(manifest, claim, finding, |name| name)
+}
+
+/// Like [`measured_and_criterion`], but shows only a part of the test's name, which may be empty.
+pub(super) fn measured_under_name(
+    manifest: &Model<'_>,
+    claim: &Claim,
+    finding: &Finding,
+    shorten: impl Fn(&str) -> &str,
+) -> (String, String) {
     // A study's reasons and tests contain the user's names.
     let is_study = manifest.study().is_some() && claim.untested.is_none();
     let escape = if is_study {
@@ -52,7 +62,10 @@ pub(super) fn measured_and_criterion(
     let mut notes = Vec::new();
     // A `measured` phrase already names the quantity and the baseline.
     if test.measured.is_none() {
-        measured = format!("{}: {measured}", escape(&test.name));
+        let name = shorten(&test.name);
+        if !name.is_empty() {
+            measured = format!("{}: {measured}", escape(name));
+        }
         if let Statistic::Compare { denominators, .. } = &test.statistic {
             notes.push(match denominators.as_slice() {
                 [only] => format!("against {}", escape_literal(&axes_label(manifest, only))),

@@ -12,8 +12,22 @@ use super::runs::ScoredRun;
 use super::{Comparison, EXPERIMENT, Leaderboard, Standing, display_name, list, unit};
 use crate::results::Results;
 
+/// A question and its answer.
+#[derive(Clone, Debug)]
+pub(super) struct Exchange {
+    /// Without the question mark.
+    pub(super) question: String,
+    pub(super) answer: String,
+}
+
+impl Exchange {
+    fn text(&self) -> String {
+        format!("{}? {}", self.question, self.answer)
+    }
+}
+
 impl Leaderboard<'_> {
-    pub(super) fn answer(&mut self, results: &Results<'_>, looks: u32) {
+    pub(super) fn answer(&mut self, results: &Results<'_>) {
         let (mut comparisons, mut answers, mut verdicts) = (Vec::new(), Vec::new(), Vec::new());
         answers.extend(self.recipe_answer());
         for candidate in self.under_test() {
@@ -44,32 +58,32 @@ impl Leaderboard<'_> {
         let is_open = [&verdicts, &self.verdicts]
             .iter()
             .any(|verdicts| verdicts.contains(&Verdict::Inconclusive));
-        let mut longest = Manifest::clone(&self.manifest);
-        longest.set_looks(looks);
+        let annotations = self.manifest.annotations();
         self.can_decide = is_open
             && !self.has_identical_replicates()
-            && longest
-                .experiment(EXPERIMENT)
-                .is_some_and(|spec| self.replicates < *spec.replicates.at(results.size) as usize);
+            && self.manifest.experiment(EXPERIMENT).is_some_and(|spec| {
+                self.replicates < annotations.most_replicates(spec, results.size) as usize
+            });
         self.is_decided = if verdicts.is_empty() {
             comparisons.iter().all(|row| row.verdict != "undecided")
         } else {
             !is_open
         };
-        (self.comparisons, self.answers) = (comparisons, answers);
+        self.answers = answers.iter().map(Exchange::text).collect();
+        (self.comparisons, self.exchanges) = (comparisons, answers);
     }
 
     /// Says whether an entry beats one baseline, or else all of them.
-    fn entry_answer(&self, entry: &Standing, baseline: Option<&str>, verdict: Verdict) -> String {
+    fn entry_answer(&self, entry: &Standing, baseline: Option<&str>, verdict: Verdict) -> Exchange {
         let opponent = baseline.map_or("every baseline", |id| self.name(id));
-        let (name, word) = (&entry.method, answer_word(verdict));
-        let mut text = format!("Does {name} beat {opponent}? {word}.");
+        let question = format!("Does {} beat {opponent}", entry.method);
+        let mut answer = format!("{}.", answer_word(verdict));
         if verdict == Verdict::Reproduced
             && let Some(remark) = self.resolution_remark(entry, baseline)
         {
-            text.extend([" ", &remark]);
+            answer.extend([" ", &remark]);
         }
-        text
+        Exchange { question, answer }
     }
 
     pub(super) fn terms(&self, trials: &BTreeSet<&Value>) -> String {
@@ -119,7 +133,7 @@ impl Leaderboard<'_> {
     }
 
     /// Says which methods beat a workload's own recipe, if it has one.
-    fn recipe_answer(&self) -> Option<String> {
+    fn recipe_answer(&self) -> Option<Exchange> {
         let rows = self.recipe_comparisons();
         let with = |verdict: &str| {
             let rows = rows.iter().filter(|row| row.verdict == verdict);
@@ -132,13 +146,18 @@ impl Leaderboard<'_> {
             (winners, "") => format!("Yes: {winners}."),
             (winners, open) => format!("Yes: {winners}. Undecided: {open}."),
         };
-        (!rows.is_empty()).then(|| format!("Does anything beat your recipe? {answer}"))
+        let question = "Does anything beat your recipe".to_owned();
+        (!rows.is_empty()).then_some(Exchange { question, answer })
     }
 
     /// Returns [`Self::answers`], or one answer for all entries if there are many.
     pub fn short_answers(&self) -> Vec<String> {
+        self.short_exchanges().iter().map(Exchange::text).collect()
+    }
+
+    pub(super) fn short_exchanges(&self) -> Vec<Exchange> {
         if self.verdicts.len() <= MAX_COLUMNS {
-            return self.answers.clone();
+            return self.exchanges.clone();
         }
         let against_adam = |entry: &Standing| {
             let row = self.comparison(&entry.method, STRONG_ADAM)?;
@@ -154,25 +173,22 @@ impl Leaderboard<'_> {
     }
 
     /// Says which entries beat an opponent, given a verdict for each.
-    fn joint_answer(&self, opponent: &str, verdicts: &[Verdict]) -> String {
+    fn joint_answer(&self, opponent: &str, verdicts: &[Verdict]) -> Exchange {
         let with = |wanted: Verdict| {
             let entries = self.entries().zip(verdicts);
             let entries = entries.filter(|(_, verdict)| **verdict == wanted);
             list(entries.map(|(entry, _)| &entry.method))
         };
         let (winners, open) = (with(Verdict::Reproduced), with(Verdict::Inconclusive));
-        let mut text = format!(
-            "Which of the {} entries beat {opponent}? {}.",
-            verdicts.len(),
-            if winners.is_empty() { "None" } else { &winners }
-        );
+        let question = format!("Which of the {} entries beat {opponent}", verdicts.len());
+        let mut answer = format!("{}.", if winners.is_empty() { "None" } else { &winners });
         if !open.is_empty() {
-            text.extend([" Undecided: ", &open, "."]);
+            answer.extend([" Undecided: ", &open, "."]);
         }
         if let Some(resolution) = self.stated_resolution().filter(|_| !winners.is_empty()) {
-            text.extend([" ", &resolution]);
+            answer.extend([" ", &resolution]);
         }
-        text
+        Exchange { question, answer }
     }
 }
 
@@ -206,7 +222,7 @@ const fn answer_word(verdict: Verdict) -> &'static str {
     }
 }
 
-fn leader_answer(manifest: &Manifest, leader: &Standing, rows: &[Comparison]) -> String {
+fn leader_answer(manifest: &Manifest, leader: &Standing, rows: &[Comparison]) -> Exchange {
     let close = rows.iter().filter(|row| row.verdict != "better");
     let close = list(close.map(|row| display_name(manifest, &row.baseline)));
     let name = display_name(manifest, &leader.id);
@@ -217,5 +233,6 @@ fn leader_answer(manifest: &Manifest, leader: &Standing, rows: &[Comparison]) ->
     } else {
         format!("The leader is {name}, but its lead over {close} is not significant.")
     };
-    format!("Which method is best? {answer}")
+    let question = "Which method is best".to_owned();
+    Exchange { question, answer }
 }

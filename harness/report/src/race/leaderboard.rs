@@ -9,6 +9,7 @@ use harness_core::value::Value;
 use kit_race::MAX_SCORE;
 use kit_race::names::{self, FINAL_METRIC, INITIAL_LOSS, LINEAR, LOSS, METRIC, RECIPE, TUNED_ONCE};
 
+use super::answers::Exchange;
 use super::collect::{control_points, has_results};
 use super::comparison::corrected;
 use super::runs::{Runs, ScoredRun, differences, replicate_scores};
@@ -18,7 +19,7 @@ use super::{
     Comparison, EXPERIMENT, ProblemStanding, REFERENCE_RUNS, RUNS, Speedup, Standing, TRIALS,
     display_name, short_name,
 };
-use crate::results::Results;
+use crate::results::{Results, TypedResults};
 
 /// The error rate of all looks together.
 const ERROR_RATE: f64 = 0.05;
@@ -51,6 +52,8 @@ pub struct Leaderboard<'a> {
     pub replicates: usize,
     /// One question with its answer for each entry, or one about the leader.
     pub answers: Vec<String>,
+    /// The same answers, each apart from its question.
+    pub(super) exchanges: Vec<Exchange>,
     /// Whether every answer is decided.
     pub is_decided: bool,
     /// Whether an answer is undecided and another look is left.
@@ -77,8 +80,17 @@ pub struct Leaderboard<'a> {
 impl<'a> Leaderboard<'a> {
     /// Aggregates a race's runs. Returns `None` for a paper, or if a run is missing.
     pub fn new(results: &Results<'a>) -> Option<Self> {
-        let (manifest, report) = (Model::new(results.manifest), &results.report);
-        let race = manifest.race()?.clone();
+        Self::with_model(Model::new(results.manifest), results)
+    }
+
+    /// See [`Self::new`].
+    #[doc(hidden)]
+    pub fn of(results: &TypedResults<'a>) -> Option<Self> {
+        Self::with_model(results.manifest.for_copy(results.manifest), results)
+    }
+
+    fn with_model(manifest: Model<'a>, results: &Results<'_>) -> Option<Self> {
+        let (race, report) = (manifest.race()?.clone(), &results.report);
         let controls = control_points(&manifest, EXPERIMENT, results.size);
         let cells = report.cells.iter();
         let cells =
@@ -101,6 +113,7 @@ impl<'a> Leaderboard<'a> {
             entry_comparisons: Vec::new(),
             replicates: runs.replicates()?,
             answers: Vec::new(),
+            exchanges: Vec::new(),
             is_decided: true,
             can_decide: false,
             terms: String::new(),
@@ -125,7 +138,7 @@ impl<'a> Leaderboard<'a> {
             board.measure_speedups(id, &Runs::new(table, "factor"));
         }
         board.compare_entries();
-        board.answer(results, looks);
+        board.answer(results);
         board.terms = board.terms(&cells.filter_map(|cell| cell.axes.get("trials")).collect());
         Some(board)
     }

@@ -3,6 +3,7 @@
 use harness_core::manifest::ExperimentSpec;
 use minijinja::{Value, context};
 
+use super::answers::Exchange;
 use super::figures::RaceFigure;
 use super::leaderboard::is_entry_claim;
 use super::tables::TextTable;
@@ -37,8 +38,7 @@ pub(crate) fn view(
         };
         figures.map(view).collect()
     };
-    let answer = |text: &String| {
-        let (question, answer) = text.split_once("? ").unwrap_or_default();
+    let answer = |Exchange { question, answer }: &Exchange| {
         context! { question => escape_literal(question), answer => escape_literal(answer) }
     };
     let warnings = board.standings.iter().flat_map(|row| board.warnings(row));
@@ -51,7 +51,7 @@ pub(crate) fn view(
         entries => table("entries"),
         scores => table("scores"),
         settings => table("settings"),
-        answers => board.short_answers().iter().map(answer).collect::<Value>(),
+        answers => board.short_exchanges().iter().map(answer).collect::<Value>(),
         caveats => board.caveats().iter().map(|text| escape_literal(text)).collect::<Value>(),
         scope => manifest.race().map(|race| escape_markdown(race.scope.trim())),
         resolution => board.measured_resolution(&results.report).map(|text| escape_literal(&text)),

@@ -56,7 +56,9 @@ impl StudySummary {
         Self::of(&results.typed(&Model::new(results.manifest)))
     }
 
-    pub(crate) fn of(results: &TypedResults<'_>) -> Option<Self> {
+    /// See [`Self::new`].
+    #[doc(hidden)]
+    pub fn of(results: &TypedResults<'_>) -> Option<Self> {
         let mut study = results.manifest.study()?.clone();
         let rows = results
             .report
@@ -347,10 +349,8 @@ fn axis_heading(axis: &Field, role: &str) -> String {
 
 /// Names a quantity with the point of a run at which it is read, as the start of a caption.
 fn scored(study: &Study, quantity: &str) -> String {
-    match study.score_name() {
-        name if name == Study::default().score_name() => format!("{name} {quantity}"),
-        name => format!("{name}: {quantity}"),
-    }
+    let colon = if study.scores_final_value() { "" } else { ":" };
+    format!("{}{colon} {quantity}", study.score_name())
 }
 
 /// Says that only some items are shown, after a space; empty if all are.

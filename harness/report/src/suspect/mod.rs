@@ -58,7 +58,9 @@ pub fn suspect_runs(manifest: &Manifest, size: Size, report: &Report) -> Vec<Sus
     find_suspects(&Model::new(manifest), size, report)
 }
 
-pub(crate) fn find_suspects(manifest: &Model<'_>, size: Size, report: &Report) -> Vec<SuspectRuns> {
+/// See [`suspect_runs`].
+#[doc(hidden)]
+pub fn find_suspects(manifest: &Model<'_>, size: Size, report: &Report) -> Vec<SuspectRuns> {
     // A leaderboard reports its own failures.
     if manifest.race().is_some() {
         return Vec::new();
@@ -80,7 +82,7 @@ pub(crate) fn find_suspects(manifest: &Model<'_>, size: Size, report: &Report) -
     if !has_diverged && failures.values().all(Vec::is_empty) {
         return Vec::new();
     }
-    let inputs = claims::inputs(manifest, size);
+    let inputs = manifest.inputs(size);
     let suspects = manifest.claims.iter().map(|claim| {
         let mut runs = BTreeMap::new();
         // The settings that tuning has rejected do not enter a one-line claim.

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use blake3::Hasher;
 use harness_core::cell::{CellId, hash_text};
 use harness_core::experiment::Runner;
-use harness_core::manifest::{DATA_CHECK, ExperimentSpec, Manifest, Model, Spacing};
+use harness_core::manifest::{DATA_CHECK, ExperimentSpec, Manifest, Spacing};
 use harness_core::seeds::Streams;
 use harness_core::setup::SetupKey;
 use harness_core::{Cell, Paper, Value};
@@ -121,13 +121,13 @@ impl<'a, 'b> PointBuilder<'a, 'b> {
         build: BuildInfo<'b>,
         datasets: &'b Datasets,
     ) -> Result<Self, PlanError> {
-        let native = Model::new(work.manifest).annotations().native_arithmetic;
+        let native = work.manifest.has_native_arithmetic();
         Ok(Self {
             paper: work.paper,
             manifest: work.manifest,
             root_seed: work.root_seed,
             facts: build.facts,
-            processor: native.map(|_| digest([build.processor])),
+            processor: native.then(|| digest([build.processor])),
             store: build.store.into(),
             program: Program::of(work, build.programs)?,
             datasets,

@@ -15,6 +15,12 @@ impl Study {
         }
     }
 
+    /// Returns whether [`Self::score`] reads the last value of a curve.
+    #[doc(hidden)]
+    pub const fn scores_final_value(&self) -> bool {
+        self.scoring.checkpoint.is_none()
+    }
+
     /// Names the value that [`Self::score`] reads, as the start of a heading.
     pub fn score_name(&self) -> String {
         match &self.scoring.checkpoint {

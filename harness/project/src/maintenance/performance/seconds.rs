@@ -16,11 +16,11 @@ use crate::project::Project;
 /// Records the durations of every paper whose quick cells are all cached. Returns the slugs of the
 /// other papers, which keep their earlier rows.
 pub fn record_seconds(project: &Project) -> Result<Vec<&'static str>> {
-    let papers = project.load(&[])?;
+    let papers = project.parsed(&[])?;
     let engine = project.engine(project.store(), project.datasets())?;
     let work = papers
         .iter()
-        .map(|loaded| Work::whole(&loaded.paper, &loaded.manifest, Size::Quick, ROOT_SEED));
+        .map(|loaded| Work::whole(&loaded.paper, &loaded.model, Size::Quick, ROOT_SEED));
     let plan = engine.plan(work)?;
     let folder = project.performance_folder();
     let earlier_rows = seconds::read(&folder)?;

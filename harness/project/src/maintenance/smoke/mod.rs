@@ -18,8 +18,8 @@ use serde::{Deserialize, Serialize};
 use crate::execution::{execute, threads};
 use crate::project::observer::Purpose;
 use crate::project::scratch::Scratch;
-use crate::project::{LoadedPaper, Project};
-use crate::verify::native::{self, Samples};
+use crate::project::{ParsedPaper, Project};
+use crate::verify::native::Samples;
 
 /// The name of the file, beside a full-size report's provenance.
 pub(crate) const SMOKE_FILE: &str = "smoke.json";
@@ -84,10 +84,10 @@ impl SmokeDigests {
     /// need be neither cheap nor identical across machines.
     pub(crate) fn compute(
         project: &Project,
-        loaded: &LoadedPaper,
+        loaded: &ParsedPaper,
         jobs: Option<u32>,
     ) -> Result<Self> {
-        let LoadedPaper { paper, manifest } = loaded;
+        let (paper, manifest) = (&loaded.paper, &*loaded.model);
         if manifest.worker.is_some() {
             return Ok(Self::default());
         }
@@ -116,7 +116,7 @@ impl SmokeDigests {
             .into_iter()
             .map(|(name, cells)| (name.to_owned(), cells.iter().map(entry).collect()))
             .collect();
-        let (tolerance, is_mixed) = (native::tolerance(manifest), false);
+        let (tolerance, is_mixed) = (manifest.annotations().native_arithmetic, false);
         Ok(Self {
             experiments,
             native: tolerance.map(|_| Samples::of(runs, is_mixed)),

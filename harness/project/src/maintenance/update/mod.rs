@@ -20,11 +20,11 @@ use crate::maintenance::smoke::{Drift, SmokeDigests};
 use crate::project::observer::Purpose;
 use crate::project::provenance::report_with_manifest;
 use crate::project::scratch::Scratch;
-use crate::project::{LoadedPaper, Project, experiment};
+use crate::project::{ParsedPaper, Project, experiment};
 use crate::reports::committed::{context, write_committed};
 use crate::reports::render::render_report;
 use crate::run::RunPlan;
-use crate::verify::native::{self, Samples};
+use crate::verify::native::Samples;
 
 /// Smaller sizes are cheap enough to run whole.
 const SIZE: Size = Size::Paper;
@@ -79,7 +79,7 @@ impl Project {
         let jobs = threads(request.jobs);
         let mut executed = execute(self, &update.engine, &plan, jobs, Purpose::Run, &[])?;
         drop(plan);
-        let (slug, manifest) = (update.loaded.paper.slug, &update.loaded.manifest);
+        let (slug, manifest) = (update.loaded.paper.slug, &update.loaded.model);
         let runs = executed.execution.tables.remove(slug).unwrap_or_default();
         update.check(&runs)?;
         let smoke = SmokeDigests::compute(self, &update.loaded, request.jobs)?;
@@ -90,7 +90,7 @@ impl Project {
         }
 
         let context = context(self, manifest, SIZE)?;
-        let partial = Results::of_runs(manifest, update.loaded.paper.checks, SIZE, &runs, &context);
+        let partial = Results::measure(manifest, update.loaded.paper.checks, SIZE, &runs, &context);
         let report = update.reuse.complete(slug, partial.report);
         let mut provenance = update.provenance;
         let (before, after) = (counts(&update.committed), counts(&report));
@@ -104,11 +104,12 @@ impl Project {
         provenance.experiment_seconds = seconds.collect();
         provenance.cells = report.cells.len();
 
-        let results = Results::new(manifest, SIZE, report, &context);
+        let results = Results::judge(manifest, SIZE, report, &context);
+        let results = results.typed(manifest);
         let folder = self.reports(SIZE).join(slug);
         write_committed(self, &results, &folder, &folder)?;
         provenance.write(&folder)?;
-        if native::tolerance(manifest).is_some() {
+        if manifest.has_native_arithmetic() {
             let is_mixed = false;
             let mut samples = Samples::of(runs.runs(), is_mixed);
             let digests = results.report.cells.iter().map(|row| &*row.digest);
@@ -139,7 +140,7 @@ impl Project {
 
 /// A committed report, compared with the current manifest.
 struct Update {
-    loaded: LoadedPaper,
+    loaded: ParsedPaper,
     engine: Engine,
     committed: Report,
     provenance: Provenance,
@@ -153,13 +154,13 @@ struct Update {
 impl Update {
     fn new(project: &Project, request: &UpdateRequest) -> Result<Self> {
         project.require_own("update")?;
-        let loaded = project.load_one(&request.paper)?;
-        let (slug, manifest) = (loaded.paper.slug, &loaded.manifest);
+        let loaded = project.parsed_one(&request.paper)?;
+        let (slug, manifest) = (loaded.paper.slug, &loaded.model);
         for name in &request.rerun {
             experiment(manifest, name)?;
         }
         let advice = format!("run `{} run {slug} --size full`", project.call());
-        if harness_report::race::is_race(manifest) {
+        if manifest.race().is_some() {
             return usage_error(format!("a race cannot be updated in parts; {advice}"));
         }
         let (folder, file) = (
@@ -200,7 +201,7 @@ impl Update {
     fn plan(&self, project: &Project) -> Result<Plan<'_>> {
         let mut plan = self.engine.plan([Work {
             paper: &self.loaded.paper,
-            manifest: &self.loaded.manifest,
+            manifest: &self.loaded.model,
             cells: self.reuse.needed.iter().cloned().collect(),
             root_seed: ROOT_SEED,
         }])?;
@@ -215,7 +216,7 @@ impl Update {
             .map(|row| (row.cell(self.loaded.paper.slug), row))
             .collect();
         let foreign = self.samples.as_ref().filter(|samples| samples.is_foreign());
-        let foreign = foreign.zip(native::tolerance(&self.loaded.manifest));
+        let foreign = foreign.zip(self.loaded.model.annotations().native_arithmetic);
         for run in runs.runs() {
             let (cell, name) = (&run.cell, &*run.cell.experiment);
             let differs = |digest: &str| {

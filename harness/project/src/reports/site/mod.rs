@@ -96,7 +96,7 @@ fn build(
     let papers = if kept.contains("index.html") {
         Vec::new()
     } else {
-        project.load(&[])?
+        project.parsed(&[])?
     };
     let entries = entries(project, &papers)?;
     let front = fs::read_to_string(project.root.join("README.md")).unwrap_or_default();
@@ -125,9 +125,10 @@ fn build(
 /// Returns the data of a paper's figures, by their path in the repository.
 fn pictures_of(project: &Project, entry: &IndexEntry<'_>) -> Result<Pictures> {
     let slug = &entry.manifest.paper.slug;
+    let model = &project.model_of(entry.manifest);
     let mut pictures = Pictures::new();
     for size in entry.results.keys() {
-        let numbers = numbers(&committed_results(project, entry.manifest, *size)?)?;
+        let numbers = numbers(&committed_results(project, model, *size)?)?;
         let with_path = |(name, numbers)| (format!("reports/{size}/{slug}/{name}"), numbers);
         pictures.extend(numbers.into_iter().map(with_path));
     }
@@ -136,7 +137,7 @@ fn pictures_of(project: &Project, entry: &IndexEntry<'_>) -> Result<Pictures> {
 
 /// Returns a paper's page at the largest size that has a report.
 fn paper_page(project: &Project, slug: &str) -> Result<String> {
-    project.load_one(slug)?;
+    project.parsed_one(slug)?;
     let sizes = || COMMITTED.into_iter().rev();
     // The user's own runs take precedence over the release's.
     let mut own = sizes().filter(|size| project.own_reports(*size).join(slug).is_dir());

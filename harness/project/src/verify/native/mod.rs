@@ -10,17 +10,12 @@ use std::path::Path;
 
 use anyhow::{Context as _, Result};
 use harness_core::RunTable;
-use harness_core::manifest::{Manifest, Model, NativeArithmetic};
-use harness_report::{Context, Results};
+use harness_core::manifest::{Model, NativeArithmetic};
+use harness_report::{Context, Report, Results};
 
 pub(crate) use self::gap::Gap;
 pub(crate) use self::samples::{NATIVE_FILE, Samples};
 use crate::project::Project;
-
-/// Returns a paper's tolerance between processors; `None` if its arithmetic is portable.
-pub(crate) fn tolerance(manifest: &Manifest) -> Option<NativeArithmetic> {
-    Model::new(manifest).annotations().native_arithmetic
-}
 
 /// Compares the verdicts and numbers of fresh results with the committed ones.
 pub(crate) fn report_gap(
@@ -45,14 +40,13 @@ pub(crate) fn report_gap(
 /// collaborators and continuous integration a change in the last digits of every file.
 pub(crate) fn confirmed<'a>(
     project: &Project,
-    fresh: &Results<'a>,
+    (model, fresh): (&'a Model<'_>, &Results<'_>),
     runs: &RunTable,
     (folder, context): (&Path, &Context),
 ) -> Option<Results<'a>> {
-    let (manifest, slug) = (fresh.manifest, &fresh.manifest.paper.slug);
-    let tolerance = tolerance(manifest)?;
+    let (slug, tolerance) = (&model.paper.slug, model.annotations().native_arithmetic?);
     let samples = Samples::read(folder).ok()?.filter(Samples::is_foreign)?;
-    let committed = Results::read(manifest, fresh.size, folder, context).ok()?;
+    let committed = Results::judge(model, fresh.size, Report::read(folder).ok()?, context);
     let rows = committed.report.cells.iter();
     let digests: BTreeMap<_, _> = rows.map(|row| (row.cell(slug), &row.digest)).collect();
     if digests.len() != runs.runs().len() {
@@ -82,7 +76,7 @@ pub(crate) fn write_samples(
     folder: &Path,
     is_mixed: bool,
 ) -> Result<()> {
-    if tolerance(results.manifest).is_some() {
+    if results.manifest.has_native_arithmetic() {
         return Samples::of(runs.runs(), is_mixed).write(folder);
     }
     if let Ok(Some(_)) = Samples::read(folder) {

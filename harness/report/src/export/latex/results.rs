@@ -23,7 +23,7 @@ impl Document {
         let manifest = &Model::new(results.manifest);
         let results = &results.typed(manifest);
         let mut document = Self::new(&manifest.paper.title);
-        if let Some(leaderboard) = Leaderboard::new(results) {
+        if let Some(leaderboard) = Leaderboard::of(results) {
             document.race(results, &leaderboard, command);
             // Without further experiments, the claims only repeat the leaderboard.
             if !race::has_checks(manifest) {

@@ -19,7 +19,7 @@ use self::reference::{claim_result, figure_table, metric_table};
 use super::experiment::figure_view;
 use super::plots::{styled_plots, styles};
 use super::text::{statement_of, symbol, verdict_word};
-use super::words::measured_and_criterion;
+use super::words::measured_under_name;
 use super::{Origin, render_plots};
 use crate::figure::{self, Plot, Styles, WIDE};
 use crate::own_data::comparison::Comparison;
@@ -202,23 +202,21 @@ impl<'a> Page<'a> {
     }
 
     /// Removes the replaced dataset from the name of a test, as in `iris: slope of the loss`.
-    fn without_dataset<'t>(&self, measured: &'t str) -> &'t str {
-        let is_replaced = |word: &str| {
-            let name = self.results.manifest.names.get(word);
-            self.variant
-                .files
-                .iter()
-                .any(|(file, _)| name == Some(file))
-        };
-        let parts = measured.split_once(": ");
-        parts
-            .filter(|(word, _)| is_replaced(word))
-            .map_or(measured, |(_, rest)| rest)
+    fn without_dataset<'t>(&self, test: &'t str) -> &'t str {
+        let (word, rest) = test.split_once(": ").unwrap_or((test, ""));
+        let name = self.results.manifest.names.get(word);
+        let mut files = self.variant.files.iter();
+        if files.any(|(file, _)| name == Some(file)) {
+            rest
+        } else {
+            test
+        }
     }
 
     fn claim(&self, claim: &Claim, finding: &Finding, reference: Option<&Model<'_>>) -> Value {
         let (manifest, part) = (self.results.manifest, finding.deciding(claim));
-        let (measured, criterion) = measured_and_criterion(manifest, claim, finding);
+        let (measured, criterion) =
+            measured_under_name(manifest, claim, finding, |name| self.without_dataset(name));
         let mut notes: Vec<String> = part.and_then(missing_number).into_iter().collect();
         let mut tests = claim.tests.iter();
         let test = tests.find(|test| part.is_some_and(|part| part.test == test.name));
@@ -231,7 +229,7 @@ impl<'a> Page<'a> {
             sign => symbol(claim.kind, finding.verdict),
             verdict => verdict_word(claim.kind, finding.verdict),
             says => statement_of(manifest, claim),
-            measured => self.without_dataset(&measured),
+            measured,
             criterion,
             notes,
             reference => reference.and_then(|(it, model)| claim_result(it, model, (claim, part))),

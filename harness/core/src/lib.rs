@@ -1,7 +1,7 @@
 //! Manifests, grids, statistics and verdicts: manifest → cells → runs → measurements → findings.
 //!
 //! Every function here is pure, and none is part of a cell's cache key. The API for experiments is in
-//! `harness-cell`. Files, clocks and tables belong to `harness-engine` and `harness-report`.
+//! `harness-cell`. The cache and the clock belong to `harness-scheduler`, and tables to `harness-formats`.
 
 pub mod claims;
 mod compat;

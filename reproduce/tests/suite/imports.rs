@@ -138,3 +138,37 @@ fn the_executor_knows_nothing_about_races_or_studies() {
         assert!(!sources[&executor].contains(word), "{word}");
     }
 }
+
+/// Returns the files on the path of a paper that import code of studies, races or own data.
+fn crossings(name: &str) -> BTreeSet<String> {
+    let is_in = |module: &[String], names: &[&str]| module.iter().any(|it| names.contains(&&**it));
+    let is_feature = |module: &Module| is_in(module, &["own_data", "race", "study"]);
+    let is_aside = |module: &Module| {
+        is_feature(module) || is_in(module, &["export", "maintenance", "variant"])
+    };
+    let crosses = |(module, used): &(Module, BTreeSet<Module>)| {
+        let mut others = used.iter().filter(|used| !used.starts_with(module));
+        !is_aside(module) && others.any(is_feature)
+    };
+    let found = imports(&sources(name)).into_iter().filter(crosses);
+    found.map(|(module, _)| module.join("/")).collect()
+}
+
+#[test]
+fn the_path_of_a_paper_meets_other_features_only_where_listed() {
+    let text = std::fs::read_to_string(repository().join("ARCHITECTURE.md")).expect("a document");
+    let mut sections = text.split("\n## ");
+    let section = sections.find(|section| section.starts_with("Studies, races and own data"));
+    let section = section.expect("a section with the list");
+    for name in ["cli", "core", "project", "report"] {
+        let start = format!("| `{name}` |");
+        let rows = section.lines().filter_map(|row| row.strip_prefix(&start));
+        let cells = rows.filter_map(|row| row.split('|').next());
+        let listed = cells.flat_map(|cell| cell.split('`').skip(1).step_by(2));
+        assert_eq!(
+            crossings(name),
+            listed.map(str::to_owned).collect(),
+            "the modules of harness/{name} that ARCHITECTURE.md must list"
+        );
+    }
+}

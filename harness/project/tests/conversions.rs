@@ -21,6 +21,7 @@ fn an_ordinary_run_decodes_nothing() {
     let paper = folder.path().join("papers/my-paper");
     fs::create_dir_all(&paper).expect("a folder");
     let text = include_str!("rates.toml")
+        .replace("dimension = 1000", "dimension = 3")
         .replace("1e4", "300")
         .replace("1e5", "300");
     fs::write(paper.join("paper.toml"), text + STATEMENT).expect("written");

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use anyhow::Result;
 use harness_core::manifest::{
-    ExperimentSpec, Manifest, ManifestKind, Model, add_case, drop_controls, judge_apart,
-    keep_readers, leave_untested, override_axis, own_experiment,
+    ExperimentSpec, Manifest, ManifestKind, add_case, drop_controls, judge_apart, keep_readers,
+    leave_untested, override_axis, own_experiment,
 };
 use harness_core::{Axes, Paper, Size, Value};
 
@@ -231,7 +231,7 @@ pub(crate) fn apply_changes(
         None => original.manifest.clone(),
     };
     // A race keeps its other problems, and a study has no datasets.
-    let is_paper = *Model::new(&base).kind() == ManifestKind::Paper;
+    let is_paper = *project.model_of(&base).kind() == ManifestKind::Paper;
     let datasets = changes.iter().filter_map(ManifestChange::dataset);
     let datasets: Vec<String> = datasets.filter(|_| is_paper).collect();
     add_own_experiment(&mut base, paper, request, &datasets);

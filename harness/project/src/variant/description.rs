@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use harness_core::Size;
-use harness_core::manifest::{Claim, ExperimentSpec, Manifest, ManifestKind, Model, Piece};
+use harness_core::manifest::{Claim, ExperimentSpec, Manifest, ManifestKind, Piece};
 use harness_report::code;
 
 use super::record::command;
@@ -18,7 +18,7 @@ pub(crate) fn mark_as_variant(
     request: &RunRequest,
     data: &[DataArgument],
 ) {
-    let is_paper = *Model::new(original).kind() == ManifestKind::Paper;
+    let is_paper = *project.model_of(original).kind() == ManifestKind::Paper;
     let title = &original.paper.title;
     let is_read = |it: &&DataArgument| {
         manifest

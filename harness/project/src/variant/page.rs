@@ -5,7 +5,7 @@ use std::slice::from_ref;
 
 use anyhow::Result;
 use harness_core::Value;
-use harness_core::manifest::{Manifest, ManifestKind, Model};
+use harness_core::manifest::{Manifest, ManifestKind};
 use harness_core::seeds::ROOT_SEED;
 use harness_report::{Variant, code};
 
@@ -25,7 +25,8 @@ pub(crate) fn describe(
     let Selected {
         paper, manifest, ..
     } = selected;
-    if request.own_command().is_some() || *Model::new(manifest).kind() != ManifestKind::Paper {
+    if request.own_command().is_some() || *project.model_of(manifest).kind() != ManifestKind::Paper
+    {
         return Ok(None);
     }
     let mut variant = Variant::default();

@@ -170,7 +170,7 @@ pub(crate) fn with_full_size(project: &Project, model: &Model<'_>, size: Size) -
     let full = Results::judge(model, Size::Paper, report, &Context::default());
     let rows = full.typed(model).statements().into_iter();
     copy.annotate(|annotations| {
-        annotations.set_full_size(rows.map(|row| (row.judged, row.measured)))
+        annotations.set_full_size(rows.map(|row| (row.judged, row.measured)));
     })
 }
 

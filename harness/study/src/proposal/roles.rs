@@ -34,6 +34,23 @@ impl Groups {
             .as_ref()
             .map_or(count, |steps| refined(&runs, steps).0)
     }
+
+    /// Returns whether a column changes within runs but has one value per step, apart from its empty cells.
+    fn follows_steps(&self, column: &Column) -> bool {
+        let filled = |codes: &[u32]| -> Vec<u32> {
+            let cells = codes.iter().zip(column.cells());
+            cells
+                .filter(|cell| !cell.1.is_empty())
+                .map(|cell| *cell.0)
+                .collect()
+        };
+        let (runs, values) = (
+            filled(&self.runs(&self.settings.1).1),
+            filled(&column.levels().1),
+        );
+        let (count, points) = refined(&runs, &filled(self.steps.as_deref().unwrap_or_default()));
+        refined(&points, &values).0 == count && refined(&runs, &values).0 > refined(&runs, &runs).0
+    }
 }
 
 impl Proposal {
@@ -201,8 +218,8 @@ impl Proposal {
             } else if name.is_setting() {
                 let is_schedule = groups.steps.is_some()
                     && name.has(SCHEDULED)
-                    && !separates_rows()
-                    && runs > groups.runs(&groups.settings.1).0;
+                    && (!separates_rows() && runs > groups.runs(&groups.settings.1).0
+                        || groups.follows_steps(candidate.column));
                 !is_schedule
                     && (values.len() <= MAX_LEVELS || !has_replicates || groups.steps.is_none())
             } else {

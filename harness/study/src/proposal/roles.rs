@@ -35,21 +35,21 @@ impl Groups {
             .map_or(count, |steps| refined(&runs, steps).0)
     }
 
-    /// Returns whether a column changes within runs but has one value per step, apart from its empty cells.
-    fn follows_steps(&self, column: &Column) -> bool {
+    /// Returns whether a column has one value per step, apart from its empty cells, and whether that changes within runs.
+    fn course(&self, column: &Column) -> (bool, bool) {
         let filled = |codes: &[u32]| -> Vec<u32> {
             let cells = codes.iter().zip(column.cells());
-            cells
-                .filter(|cell| !cell.1.is_empty())
-                .map(|cell| *cell.0)
-                .collect()
+            let cells = cells.filter(|cell| !cell.1.is_empty());
+            cells.map(|cell| *cell.0).collect()
         };
-        let (runs, values) = (
-            filled(&self.runs(&self.settings.1).1),
-            filled(&column.levels().1),
-        );
-        let (count, points) = refined(&runs, &filled(self.steps.as_deref().unwrap_or_default()));
-        refined(&points, &values).0 == count && refined(&runs, &values).0 > refined(&runs, &runs).0
+        let Some(steps) = &self.steps else {
+            return (false, false);
+        };
+        let runs = filled(&self.runs(&self.settings.1).1);
+        let values = filled(&column.levels().1);
+        let (count, points) = refined(&runs, &filled(steps));
+        let changes = refined(&runs, &values).0 > refined(&runs, &runs).0;
+        (refined(&points, &values).0 == count, changes)
     }
 }
 
@@ -219,7 +219,7 @@ impl Proposal {
                 let is_schedule = groups.steps.is_some()
                     && name.has(SCHEDULED)
                     && (!separates_rows() && runs > groups.runs(&groups.settings.1).0
-                        || groups.follows_steps(candidate.column));
+                        || groups.course(candidate.column) == (true, true));
                 !is_schedule
                     && (values.len() <= MAX_LEVELS || !has_replicates || groups.steps.is_none())
             } else {
@@ -228,7 +228,8 @@ impl Proposal {
                     .replicates
                     .as_ref()
                     .is_some_and(|codes| refined(codes, codes).0 == runs);
-                let is_needed = separates_rows() || has_ids && !name.is_counter();
+                let is_logged = || groups.course(candidate.column).0;
+                let is_needed = separates_rows() && !is_logged() || has_ids && !name.is_counter();
                 // The rows of a wide table are rarely repeated runs.
                 let is_plausible = has_replicates || self.columns.is_some() && separates_rows();
                 values.len() <= MAX_LEVELS.min(rows / 2) && is_plausible && is_needed

@@ -5,6 +5,7 @@ use std::cmp::Reverse;
 use super::candidate::Candidate;
 use crate::STEPS;
 use crate::columns::{number, refined};
+use crate::names::Name;
 
 /// With fewer values, a column whose name is not a usual one could as well be a setting.
 pub(super) const FEW_STEPS: usize = 10;
@@ -48,7 +49,10 @@ impl Course {
 
 /// Returns the position of a usual name of steps.
 pub(super) fn rank(candidate: &Candidate<'_>) -> Option<usize> {
-    STEPS.iter().position(|name| *name == candidate.name.whole)
+    let last = Name::new(candidate.column.name.rsplit('.').next()?).whole;
+    STEPS
+        .iter()
+        .position(|name| [&last, &candidate.name.whole].iter().any(|own| own == name))
 }
 
 /// Returns the index of the step among `candidates`, and whether it is certain. `runs` groups the rows by all that

@@ -44,7 +44,7 @@ fn the_usual_layouts_of_a_file_per_run_need_no_edit() {
         r#"{"epochs": 2, "epoch": [1, 2], "loss": [2, 1], "test_acc": @Y}"#,
         r#"{"epoch": 1.0, "global_step": 8, "best_metric": null, "log_history": [
             {"epoch": 0.25, "learning_rate": 0.2, "loss": 3, "step": 2}, {"epoch": 0.5, "learning_rate": 0.1, "loss": 2, "step": 4},
-            {"epoch": 0.5, "eval_accuracy": 3, "step": 4}, {"epoch": 1.0, "eval_accuracy": @Y, "step": 8}]}"#,
+            {"epoch": 0.5, "eval_accuracy": 3, "eval_samples_per_second": 2.5, "step": 4}, {"epoch": 1.0, "eval_accuracy": @Y, "step": 8}]}"#,
         r#"{"train.loss": {"steps": [1, 2, 3], "values": [3, 2, 1]}, "val.acc": {"steps": [1, 3], "values": [5, @Y]}}"#,
     ] {
         let folder = imported(template, "run-{method}-{seed}.json");

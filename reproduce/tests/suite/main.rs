@@ -17,6 +17,7 @@ mod exporting;
 mod failed_runs;
 mod faults;
 mod formats;
+mod git;
 mod imports;
 mod including;
 mod installed;

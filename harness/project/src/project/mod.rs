@@ -4,6 +4,7 @@ pub(crate) mod config;
 pub(crate) mod confirmation;
 mod datasets;
 pub(crate) mod featured;
+pub(crate) mod git;
 pub mod layout;
 pub(crate) mod observer;
 pub mod outline;

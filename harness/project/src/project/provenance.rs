@@ -1,14 +1,10 @@
 //! Facts about the checkout and the machine, for provenance.
 
-use std::io::Read;
 use std::path::Path;
-use std::process::{Command, Stdio};
-use std::sync::mpsc;
+use std::process::Command;
 use std::time::{Duration, SystemTime};
 
-/// The time limit for git, counted in polls so that a suspended process does not time out.
-const TIMEOUT: Duration = Duration::from_secs(10);
-const POLL: Duration = Duration::from_millis(100);
+use super::git::{self, TIMEOUT, output_with_timeout};
 
 /// Pathspecs that exclude what a run writes, which does not make a tree dirty.
 const OUTPUTS: [&str; 6] = [
@@ -21,7 +17,7 @@ const OUTPUTS: [&str; 6] = [
 ];
 
 /// Returns the commit checked out in `root` and whether the tree is dirty. The commit is empty, and the
-/// tree counts as dirty, if `root` is not a repository.
+/// tree counts as dirty, if `root` is not in a repository.
 pub(crate) fn revision(root: &Path) -> (String, bool) {
     if !is_repository(root) {
         return (String::new(), true);
@@ -59,11 +55,9 @@ pub(crate) fn last_change(root: &Path) -> Option<SystemTime> {
         .max()
 }
 
-/// Returns whether `root` is the top level of a repository.
+/// Returns whether `root` is committed in a repository, at its top or in a subfolder.
 fn is_repository(root: &Path) -> bool {
-    let top = git(root, "rev-parse --show-toplevel", &[]);
-    let real = |path: &Path| path.canonicalize().ok();
-    top.is_some_and(|top| real(Path::new(&top)).is_some_and(|top| Some(top) == real(root)))
+    git(root, "rev-parse --verify --quiet HEAD:./", &[]).is_some()
 }
 
 /// Returns the date of `HEAD`, as `2026-01-31`; empty outside a repository.
@@ -87,22 +81,10 @@ pub(crate) fn changed_since(
     let since = format!("--since={date}T23:59:59");
     let named =
         |arguments: &str, first: &str| git(root, arguments, &[&[first, "--"], folders].concat());
-    let names = named("diff --name-only --end-of-options", revision)
-        .or_else(|| named("log --format= --name-only", &since))
+    let names = named("diff --relative --name-only --end-of-options", revision)
+        .or_else(|| named("log --relative --format= --name-only", &since))
         .unwrap_or_default();
     names.lines().map(str::to_owned).collect()
-}
-
-/// Returns the claims and cells committed at a revision as a tar archive; `None` if there are none.
-pub(crate) fn committed_reports(root: &Path, revision: &str) -> Option<Vec<u8>> {
-    if !is_repository(root) {
-        return None;
-    }
-    let verify = "rev-parse --verify --quiet --end-of-options";
-    let commit = git(root, verify, &[&format!("{revision}^{{commit}}")])?;
-    let files = ":(glob)reports/*/*/claims.* :(glob)reports/*/*/cells.csv";
-    let archive = format!("archive --format=tar {commit} -- {files}");
-    output(root, &archive, &[])
 }
 
 /// Returns the text of a file at `HEAD`. The path is relative to `root`, which may lie inside a repository.
@@ -121,82 +103,9 @@ pub(crate) fn committed_hash(root: &Path, path: &str) -> String {
     git(root, "rev-parse --verify --quiet", &[&object]).unwrap_or_default()
 }
 
-/// Returns a report's data and provenance at `HEAD` as a tar archive, and the text of `manifest` in the
-/// last commit that changed the data. Both paths are relative to `root`.
-pub(crate) fn report_with_manifest(
-    root: &Path,
-    report: &str,
-    manifest: &str,
-) -> Option<(Vec<u8>, String)> {
-    if !is_repository(root) {
-        return None;
-    }
-    let data = format!(":(glob){report}/**/*.csv");
-    let commit = git(root, "log -1 --format=%H --", &[&data])?;
-    let read = |path: &Path| {
-        git(
-            root,
-            "cat-file blob",
-            &[&format!("{commit}:{}", path.display())],
-        )
-    };
-    let manifest = Path::new(manifest);
-    let included = |name: &str| read(&manifest.with_file_name(name)).ok_or(());
-    let text = harness_core::manifest::join_files(read(manifest)?, included).ok()?;
-    let archive = output(root, "archive --format=tar HEAD --", &[report])?;
-    Some((archive, text))
-}
-
-/// Runs git and returns its trimmed output.
+/// Asks Git for a fact that may stay unknown.
 fn git(root: &Path, arguments: &str, verbatim: &[&str]) -> Option<String> {
-    let text = String::from_utf8(output(root, arguments, verbatim)?).ok()?;
-    Some(text.trim().to_owned())
-}
-
-/// Runs git in `root` with space-separated `arguments`, then `verbatim`. Variables that redirect git,
-/// the file system monitor and optional locks are disabled. Returns `None` on failure or timeout.
-fn output(root: &Path, arguments: &str, verbatim: &[&str]) -> Option<Vec<u8>> {
-    let mut command = Command::new("git");
-    for variable in [
-        "GIT_DIR",
-        "GIT_WORK_TREE",
-        "GIT_INDEX_FILE",
-        "GIT_COMMON_DIR",
-        "GIT_OBJECT_DIRECTORY",
-        "GIT_NAMESPACE",
-        "GIT_PREFIX",
-    ] {
-        command.env_remove(variable);
-    }
-    command
-        .args(["--no-optional-locks", "-c", "core.fsmonitor=false", "-C"])
-        .arg(root)
-        .args(arguments.split(' '))
-        .args(verbatim)
-        .stdin(Stdio::null())
-        .stdout(Stdio::piped())
-        .stderr(Stdio::null());
-    output_with_timeout(&mut command, TIMEOUT)
-}
-
-/// Returns a command's output if it succeeds. Kills it on timeout.
-fn output_with_timeout(command: &mut Command, timeout: Duration) -> Option<Vec<u8>> {
-    let mut child = kit_process::spawn(command).ok()?;
-    let mut pipe = child.stdout.take()?;
-    let (sender, receiver) = mpsc::channel();
-    let read = move || {
-        let mut bytes = Vec::new();
-        // The receiver may have timed out.
-        drop(sender.send(pipe.read_to_end(&mut bytes).map(|_| bytes)));
-    };
-    let mut polls = 0..timeout.as_millis() / POLL.as_millis();
-    let reader = std::thread::Builder::new().spawn(read).ok();
-    let output = reader.and_then(|_| polls.find_map(|_| receiver.recv_timeout(POLL).ok()));
-    if output.is_none() {
-        child.kill().ok()?;
-    }
-    let has_succeeded = child.wait().ok()?.success();
-    output?.ok().filter(|_| has_succeeded)
+    git::text(root, arguments, verbatim).ok()?
 }
 
 /// Returns the processor's model name, or else the architecture.
@@ -226,9 +135,9 @@ pub(crate) fn cpu_in(text: &str) -> Option<String> {
 fn cpu_from_sysctl() -> Option<String> {
     let mut command = Command::new("/usr/sbin/sysctl");
     command.args(["-n", "machdep.cpu.brand_string"]);
-    command.stdout(Stdio::piped()).stderr(Stdio::null());
-    let name = String::from_utf8(output_with_timeout(&mut command, TIMEOUT)?).ok()?;
-    Some(name.trim().to_owned())
+    let output = output_with_timeout(&mut command, TIMEOUT).ok()?;
+    let name = String::from_utf8(output.stdout).ok()?;
+    output.status.success().then(|| name.trim().to_owned())
 }
 
 /// Returns the instruction set level, such as `x86-64-v3`.
@@ -252,23 +161,6 @@ pub(crate) fn cpu_level() -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn a_program_that_does_not_answer_is_ended() {
-        let folder = tempfile::tempdir().expect("a folder");
-        let number = folder.path().join("process");
-        let mut command = Command::new("sh");
-        command.args(["-c", "echo $$ >\"$0\"; exec sleep 600"]);
-        command.arg(&number).stdout(Stdio::piped());
-        assert_eq!(output_with_timeout(&mut command, 20 * POLL), None);
-        let number = std::fs::read_to_string(number).expect("written at its start");
-        let process = number
-            .trim()
-            .parse()
-            .ok()
-            .and_then(rustix::process::Pid::from_raw);
-        assert!(rustix::process::test_kill_process(process.expect("an id")).is_err());
-    }
 
     #[test]
     fn processors_are_told_apart_on_both_architectures() {

@@ -220,6 +220,13 @@ pub(crate) fn methodology_link(project: &Project, folder: &Path) -> String {
     }
 }
 
+/// Undoes the CRLF line endings with which Git may have checked out a generated text.
+pub(crate) fn with_line_feeds(text: &[u8]) -> Vec<u8> {
+    String::from_utf8_lossy(text)
+        .replace("\r\n", "\n")
+        .into_bytes()
+}
+
 /// Writes files or, with `check`, only compares them. Returns those that differ.
 pub(crate) fn write_or_check<T: AsRef<[u8]>>(
     files: impl IntoIterator<Item = (PathBuf, T)>,
@@ -229,7 +236,8 @@ pub(crate) fn write_or_check<T: AsRef<[u8]>>(
     for (path, bytes) in files {
         let bytes = bytes.as_ref();
         let differs = if check {
-            fs::read(&path).ok().as_deref() != Some(bytes)
+            !fs::read(&path)
+                .is_ok_and(|present| present == bytes || with_line_feeds(&present) == bytes)
         } else {
             write_atomically(&path, bytes)?
         };

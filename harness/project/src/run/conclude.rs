@@ -14,6 +14,7 @@ use super::outcome::{PaperRun, RunOutcome};
 use super::writing::WrittenReport;
 use crate::execution::{Executed, threads};
 use crate::maintenance::pages::update_other_pages;
+use crate::maintenance::update::earlier::record_manifest;
 use crate::own_data;
 use crate::project::provenance::cpu;
 use crate::reports::committed::with_full_size;
@@ -65,6 +66,9 @@ pub(super) fn conclude(
         unwritten = unwritten.or(tables.err());
         if destination.is_committed && size == Size::Paper {
             provenance.write(&folder)?;
+            if model.race().is_none() {
+                record_manifest(&folder, selected.paper.manifest)?;
+            }
         }
         let paper = PaperRun {
             paper: selected.paper,

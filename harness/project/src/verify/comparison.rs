@@ -252,7 +252,7 @@ fn files_in(folder: &Path) -> Result<BTreeMap<String, Vec<u8>>> {
                 && extension.is_some_and(|end| ["csv", "json", "md", "svg"].contains(&end))
             {
                 let content = fs::read(&path).with_context(|| path.display().to_string())?;
-                files.insert(name, content);
+                files.insert(name, crate::reports::committed::with_line_feeds(&content));
             }
         }
     }

@@ -10,6 +10,9 @@ pub(crate) fn read(path: &Path) -> Result<String> {
     fs::read_to_string(path).with_context(|| path.display().to_string())
 }
 
+/// A new project's `.gitattributes`. Sources enter digests, so they need the same bytes in every checkout.
+pub(crate) const ATTRIBUTES: &str = "* text=auto eol=lf\n";
+
 /// The writes of one command. They are undone on drop unless they are [kept](Self::keep), so that a
 /// full disk does not block the next attempt.
 #[derive(Default)]

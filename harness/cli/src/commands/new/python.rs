@@ -7,7 +7,7 @@ use harness_core::manifest;
 use harness_project::{Installation, usage_error};
 use serde_json::json;
 
-use super::files::{Changes, read};
+use super::files::{ATTRIBUTES, Changes, read};
 use crate::exit::Status;
 use crate::session::Session;
 
@@ -48,6 +48,7 @@ pub(super) fn new(
         )?;
     }
     changes.write(&folder.join(".gitignore"), "/runs\n/scratch\n__pycache__\n")?;
+    changes.write(&folder.join(".gitattributes"), ATTRIBUTES)?;
     changes.write(&folder.join("manifest.schema.json"), &manifest::schema())?;
     changes.keep();
     let value = json!({ "schema": 1, "paper": slug, "folder": absolute(folder)? });

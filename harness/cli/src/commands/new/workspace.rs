@@ -7,7 +7,7 @@ use anyhow::Result;
 use harness_core::manifest;
 use harness_project::{Config, FRONT_PAGE, Installation, usage_error};
 
-use super::files::{Changes, read};
+use super::files::{ATTRIBUTES, Changes, read};
 
 /// The dependencies copied from the repository's `Cargo.toml`, besides the harness.
 const PACKAGES: [&str; 5] = ["faer", "libm", "rand", "rand_chacha", "serde"];
@@ -74,6 +74,7 @@ pub(super) fn workspace(
         ("Cargo.lock", read_source("Cargo.lock")?),
         ("rust-toolchain.toml", read_source("rust-toolchain.toml")?),
         (".gitignore", "/target\n/runs\n/scratch\n".to_owned()),
+        (".gitattributes", ATTRIBUTES.to_owned()),
         (".cargo/config.toml", ALIAS.to_owned() + &shared),
         ("manifest.schema.json", manifest::schema()),
         ("README.md", FRONT_PAGE.to_owned()),

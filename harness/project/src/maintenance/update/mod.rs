@@ -1,24 +1,27 @@
 //! Updates a committed full-size report by running only the cells that a change affects.
 
+pub(crate) mod earlier;
 mod reuse;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
 
-use anyhow::{Context as _, Result, bail};
+use anyhow::{Result, bail};
 use harness_core::manifest::{self, ExperimentSpec, Manifest};
 use harness_core::seeds::ROOT_SEED;
 use harness_core::{Outcome, RunTable, Size};
 use harness_engine::{Engine, Plan, Work};
 use harness_report::{Provenance, Report, Results};
 
+use self::earlier::record_manifest;
 use self::reuse::ReusePlan;
 use crate::error::usage_error;
 use crate::execution::estimates::estimate;
 use crate::execution::{execute, threads};
 use crate::maintenance::overview::overview;
-use crate::maintenance::smoke::{Drift, SmokeDigests};
+use crate::maintenance::smoke::{Drift, SmokeDigests, listed};
+use crate::project::git;
 use crate::project::observer::Purpose;
-use crate::project::provenance::report_with_manifest;
 use crate::project::scratch::Scratch;
 use crate::project::{ParsedPaper, Project, experiment};
 use crate::reports::committed::{context, write_committed};
@@ -87,6 +90,7 @@ impl Project {
         if !update.provenance.stands_for(&self.source_digest(slug)) {
             drift = smoke.drift_from(&update.smoke);
             drift.clear_covered(manifest, runs.runs());
+            update.warn_of_other_code(self);
         }
 
         let context = context(self, manifest, SIZE)?;
@@ -109,6 +113,7 @@ impl Project {
         let folder = self.reports(SIZE).join(slug);
         write_committed(self, &results, &folder, &folder)?;
         provenance.write(&folder)?;
+        record_manifest(&folder, update.loaded.paper.manifest)?;
         if manifest.has_native_arithmetic() {
             let is_mixed = false;
             let mut samples = Samples::of(runs.runs(), is_mixed);
@@ -167,17 +172,28 @@ impl Update {
             format!("reports/{SIZE}/{slug}"),
             project.manifest_name(slug),
         );
-        let Some((archive, text)) = report_with_manifest(&project.root, &folder, &file) else {
-            return usage_error(format!("{folder} and {file} are not in git; {advice}"));
+        let (root, scratch) = (
+            &project.root,
+            Scratch::new(&project.store(), project.observer())?,
+        );
+        let is_data = |path: &Path| {
+            path.extension()
+                .is_some_and(|end| end != "md" && end != "svg")
         };
-        let Ok(earlier) = manifest::parse(&file, &text) else {
+        if !git::export(root, ("HEAD", folder.as_str()), is_data, scratch.path())? {
+            return usage_error(format!("{folder} is not in git; {advice}, and commit it"));
+        }
+        let text = match earlier::recorded(&scratch.path().join(&folder)) {
+            None => earlier::from_history(root, &folder, file.as_ref())?,
+            text => text,
+        };
+        // A manifest without a slug takes it from its folder.
+        let parse = |text: String| manifest::parse(&format!("{slug}/paper.toml"), &text).ok();
+        let Some(earlier) = text.and_then(parse) else {
             return usage_error(format!(
                 "{file} was invalid when {folder} was committed; {advice}"
             ));
         };
-        let scratch = Scratch::new(&project.store(), project.observer())?;
-        let unpacked = tar::Archive::new(archive.as_slice()).unpack(scratch.path());
-        unpacked.with_context(|| format!("cannot unpack the committed {folder}"))?;
         let folder = scratch.path().join(folder);
         let (committed, provenance) = (Report::read(&folder)?, Provenance::read(&folder)?);
 
@@ -207,6 +223,19 @@ impl Update {
         }])?;
         estimate(project, &project.datasets(), SIZE, &mut plan)?;
         Ok(plan)
+    }
+
+    /// Warns if results of a worker's earlier code are kept. Unlike those of Rust code, no smoke run checks them.
+    fn warn_of_other_code(&self, project: &Project) {
+        let manifest = &self.loaded.model;
+        let names = manifest.experiments.iter().map(|spec| spec.name.clone());
+        let kept: BTreeSet<String> = names.filter(|name| !self.stale.contains(name)).collect();
+        if manifest.worker.is_some() && !kept.is_empty() {
+            project.warn(&format!(
+                "the sources have changed since the report was run; if that alters results, add `--rerun {}`",
+                listed(&kept)
+            ));
+        }
     }
 
     /// Refuses runs that would lose a committed result, or that show the kept ones to be outdated.

@@ -4,14 +4,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context as _, Result};
+use anyhow::Result;
 use harness_core::Size;
 use harness_report::{Compared, Report};
 
 use crate::error::usage_error;
 use crate::project::Project;
+use crate::project::git;
 use crate::project::layout::COMMITTED;
-use crate::project::provenance::committed_reports;
 use crate::project::scratch::Scratch;
 use crate::reports::verdicts::verdicts;
 use crate::variant::{self, PREFIX};
@@ -35,10 +35,18 @@ impl ReportSet {
             for folder in folders {
                 side.add(&folder, 2);
             }
-        } else if let Some(archive) = committed_reports(&project.root, name) {
+        } else if let Some(commit) = git::commit(&project.root, name)? {
             let scratch = Scratch::new(&project.store(), project.observer())?;
-            let unpacked = tar::Archive::new(archive.as_slice()).unpack(scratch.path());
-            unpacked.with_context(|| format!("the reports of {name}"))?;
+            let is_compared = |path: &Path| {
+                let names = ["claims.csv", "claims.json", "cells.csv"];
+                path.iter().count() == 4 && names.iter().any(|name| path.ends_with(name))
+            };
+            git::export(
+                &project.root,
+                (commit.as_str(), "reports"),
+                is_compared,
+                scratch.path(),
+            )?;
             side.add(&scratch.path().join("reports"), 2);
         } else {
             return usage_error(unknown(project, name));

@@ -1,0 +1,63 @@
+//! The manifest that a full-size report was measured with.
+
+use std::fs;
+use std::path::Path;
+
+use anyhow::Result;
+use harness_core::manifest::join_files;
+use harness_report::write_atomically;
+
+use crate::error::usage_error;
+use crate::project::git;
+
+/// The copy of the manifest, beside the report's provenance.
+const FILE: &str = "measured-with.toml";
+
+/// Returns the copy's first line. It names the data, which a release that knows no such copy may have replaced.
+fn heading(folder: &Path) -> String {
+    let read = |name| fs::read_to_string(folder.join(name)).unwrap_or_default();
+    let data = ["claims.csv", "cells.csv"].map(read).concat();
+    let digest = blake3::hash(data.replace("\r\n", "\n").as_bytes()).to_hex();
+    format!(
+        "# Generated for `update`: the manifest of the results {}.",
+        &digest[..16]
+    )
+}
+
+/// Records the text of a manifest in the report that was just measured with it.
+pub(crate) fn record_manifest(folder: &Path, manifest: &str) -> Result<()> {
+    let text = format!("{}\n{manifest}", heading(folder)).replace("\r\n", "\n");
+    write_atomically(&folder.join(FILE), text.as_bytes())?;
+    Ok(())
+}
+
+/// Returns the manifest that the report in a folder records, if it does.
+pub(super) fn recorded(folder: &Path) -> Option<String> {
+    let text = fs::read_to_string(folder.join(FILE))
+        .ok()?
+        .replace("\r\n", "\n");
+    let (first, manifest) = text.split_once('\n')?;
+    (first == heading(folder)).then(|| manifest.to_owned())
+}
+
+/// Returns `manifest` as of the last commit that changed a report's data. Both paths are relative to `root`.
+pub(super) fn from_history(root: &Path, report: &str, manifest: &Path) -> Result<Option<String>> {
+    let data = format!(":(glob){report}/**/*.csv");
+    let line = git::text(root, "log -1 --format=%H:%P --", &[&data])?.unwrap_or_default();
+    let Some((commit, parents)) = line.split_once(':') else {
+        return Ok(None);
+    };
+    // The first commit of a shallow clone seems to have added every file.
+    let is_shallow = git::text(root, "rev-parse --is-shallow-repository", &[])?;
+    if parents.is_empty() && is_shallow.as_deref() == Some("true") {
+        return usage_error(format!(
+            "{report} does not record its manifest, and this shallow clone lacks the history; run `git fetch --unshallow`"
+        ));
+    }
+    let read = |path: &Path| {
+        let object = format!("{commit}:./{}", path.display());
+        git::text(root, "cat-file blob", &[&object]).map(Option::unwrap_or_default)
+    };
+    let included = |name: &str| read(&manifest.with_file_name(name));
+    join_files(read(manifest)?, included).map(Some)
+}

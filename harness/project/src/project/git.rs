@@ -1,0 +1,175 @@
+//! The one place that calls Git.
+
+use std::io::{self, Read};
+use std::path::{Component, Path};
+use std::process::{Command, Output, Stdio};
+use std::sync::mpsc::{self, Receiver};
+use std::time::Duration;
+use std::{fs, thread};
+
+use anyhow::{Context as _, Result};
+
+use crate::error::usage_error;
+
+/// The time limit for a program, counted in polls so that a suspended process does not time out.
+pub(super) const TIMEOUT: Duration = Duration::from_secs(10);
+const POLL: Duration = Duration::from_millis(100);
+
+/// The variables that redirect Git or change the meaning of paths.
+const VARIABLES: [&str; 11] = [
+    "GIT_DIR",
+    "GIT_WORK_TREE",
+    "GIT_INDEX_FILE",
+    "GIT_COMMON_DIR",
+    "GIT_OBJECT_DIRECTORY",
+    "GIT_NAMESPACE",
+    "GIT_PREFIX",
+    "GIT_LITERAL_PATHSPECS",
+    "GIT_GLOB_PATHSPECS",
+    "GIT_NOGLOB_PATHSPECS",
+    "GIT_ICASE_PATHSPECS",
+];
+
+/// Overrides of the settings that change Git's answers. Those that describe the checkout, such as `safe.directory`
+/// and `core.autocrlf`, must stay in force.
+const SETTINGS: [&str; 11] = [
+    "color.ui=false",
+    "core.fsmonitor=false",
+    "core.quotePath=false",
+    "diff.autoRefreshIndex=true",
+    "diff.renames=false",
+    "log.follow=false",
+    "log.showRoot=true",
+    "log.showSignature=false",
+    "status.showUntrackedFiles=normal",
+    "i18n.logOutputEncoding=UTF-8",
+    "core.safecrlf=false",
+];
+
+/// Runs Git in `root` with space-separated `arguments`, then `verbatim`. Returns `None` outside a repository, and
+/// if Git answers "no" by exit code 1. Any other failure is an error with Git's own message.
+fn call(root: &Path, arguments: &str, verbatim: &[&str]) -> Result<Option<Vec<u8>>> {
+    let real = root.canonicalize().unwrap_or_default();
+    if !real.ancestors().any(|folder| folder.join(".git").exists()) {
+        return Ok(None);
+    }
+    let mut command = Command::new("git");
+    for variable in VARIABLES {
+        command.env_remove(variable);
+    }
+    command
+        .env("GIT_TERMINAL_PROMPT", "0")
+        .args(SETTINGS.into_iter().flat_map(|setting| ["-c", setting]))
+        .args(["--no-optional-locks", "-C"])
+        .arg(root)
+        .args(arguments.split(' '))
+        .args(verbatim);
+    match output_with_timeout(&mut command, TIMEOUT) {
+        Ok(output) if output.status.success() => Ok(Some(output.stdout)),
+        Ok(output) if output.status.code() == Some(1) && output.stderr.is_empty() => Ok(None),
+        Ok(output) => {
+            let reason = String::from_utf8_lossy(&output.stderr);
+            usage_error(format!("git failed ({}): {}", output.status, reason.trim()))
+        }
+        Err(error) if error.kind() == io::ErrorKind::NotFound => {
+            usage_error("git failed to start; install it, or add it to PATH")
+        }
+        Err(error) => usage_error(format!("git failed: {error}")),
+    }
+}
+
+/// Like [`call`], and returns the trimmed text.
+pub(crate) fn text(root: &Path, arguments: &str, verbatim: &[&str]) -> Result<Option<String>> {
+    let output = call(root, arguments, verbatim)?;
+    Ok(output.map(|bytes| String::from_utf8_lossy(&bytes).trim().to_owned()))
+}
+
+/// Returns the commit that a revision names, if there is one.
+pub(crate) fn commit(root: &Path, revision: &str) -> Result<Option<String>> {
+    let verify = "rev-parse --verify --quiet --end-of-options";
+    text(root, verify, &[&format!("{revision}^{{commit}}")])
+}
+
+/// Copies the wanted files below `folder` at a revision into `target`, and returns whether there were any. Paths are
+/// relative to `root`, which may lie inside a repository.
+pub(crate) fn export(
+    root: &Path,
+    (revision, folder): (&str, &str),
+    is_wanted: impl Fn(&Path) -> bool,
+    target: &Path,
+) -> Result<bool> {
+    let Some(commit) = commit(root, revision)? else {
+        return Ok(false);
+    };
+    // `git archive` would obey `export-ignore`.
+    let names = text(root, "ls-tree -r -z --name-only", &[&commit, "--", folder])?;
+    let is_inside = |path: &Path| {
+        let mut parts = path.components();
+        parts.all(|part| matches!(part, Component::Normal(_)))
+    };
+    let names = names.iter().flat_map(|names| names.split_terminator('\0'));
+    let names: Vec<&str> = names
+        .filter(|name| is_inside(name.as_ref()) && is_wanted(name.as_ref()))
+        .collect();
+    for name in &names {
+        // The filters resolve the pointers of Git LFS.
+        let bytes = call(root, "cat-file --filters", &[&format!("{commit}:./{name}")])?;
+        let path = target.join(name);
+        fs::create_dir_all(path.parent().unwrap_or(target))
+            .and_then(|()| fs::write(&path, bytes.unwrap_or_default()))
+            .with_context(|| format!("cannot write {}", path.display()))?;
+    }
+    Ok(!names.is_empty())
+}
+
+/// Returns a command's output. Kills it on timeout.
+pub(super) fn output_with_timeout(command: &mut Command, timeout: Duration) -> io::Result<Output> {
+    fn read(pipe: Option<impl Read + Send + 'static>) -> io::Result<Receiver<io::Result<Vec<u8>>>> {
+        let (sender, receiver) = mpsc::channel();
+        thread::Builder::new().spawn(move || {
+            let mut bytes = Vec::new();
+            let result = pipe.map_or(Ok(0), |mut pipe| pipe.read_to_end(&mut bytes));
+            // The receiver may have timed out.
+            drop(sender.send(result.map(|_| bytes)));
+        })?;
+        Ok(receiver)
+    }
+    command.stdin(Stdio::null());
+    let mut child = kit_process::spawn(command.stdout(Stdio::piped()).stderr(Stdio::piped()))?;
+    let mut polls = 0..timeout.as_millis() / POLL.as_millis();
+    let [stdout, stderr] = [read(child.stdout.take()), read(child.stderr.take())].map(|reader| {
+        let reader = reader?;
+        let bytes = polls.find_map(|_| reader.recv_timeout(POLL).ok());
+        bytes.ok_or(io::ErrorKind::TimedOut)?
+    });
+    if stdout.is_err() || stderr.is_err() {
+        child.kill()?;
+    }
+    Ok(Output {
+        status: child.wait()?,
+        stdout: stdout?,
+        stderr: stderr?,
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_program_that_does_not_answer_is_ended() {
+        let folder = tempfile::tempdir().expect("a folder");
+        let number = folder.path().join("process");
+        let mut command = Command::new("sh");
+        command.args(["-c", "echo $$ >\"$0\"; exec sleep 600"]);
+        let error = output_with_timeout(command.arg(&number), 20 * POLL).expect_err("too slow");
+        assert_eq!(error.kind(), io::ErrorKind::TimedOut);
+        let number = fs::read_to_string(number).expect("written at its start");
+        let process = number
+            .trim()
+            .parse()
+            .ok()
+            .and_then(rustix::process::Pid::from_raw);
+        assert!(rustix::process::test_kill_process(process.expect("an id")).is_err());
+    }
+}

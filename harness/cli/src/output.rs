@@ -235,6 +235,20 @@ fn with_digits(value: f64, digits: i32) -> String {
     }
 }
 
+/// Returns each distinct message once, in order, with the claims that have it.
+pub(crate) fn grouped<'a, T: PartialEq>(
+    messages: impl Iterator<Item = (&'a str, T)>,
+) -> Vec<(Vec<&'a str>, T)> {
+    let mut groups: Vec<(Vec<&str>, T)> = Vec::new();
+    for (claim, message) in messages {
+        match groups.iter_mut().find(|group| group.1 == message) {
+            Some(group) => group.0.push(claim),
+            None => groups.push((vec![claim], message)),
+        }
+    }
+    groups
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

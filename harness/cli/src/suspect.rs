@@ -9,15 +9,21 @@ use crate::output::{self, Colour};
 const ADVICE: &str =
     "Check these runs. If a claim is meant to include them, say why in its `expects-failed-runs`.";
 
-/// Returns one warning for each such claim, and the advice.
+/// Returns one warning for the claims that share such runs, and the advice.
 pub(crate) fn warnings(papers: &[PaperRun]) -> Vec<String> {
     let mut lines = Vec::new();
     // A smoke test is too short to leave chance level.
     for paper in papers.iter().filter(|paper| paper.size != Size::Smoke) {
         let suspects = find_suspects(&paper.model(), paper.size, &paper.report);
-        for suspect in suspects.iter().filter(|suspect| suspect.expected.is_none()) {
-            let (slug, claim, runs) = (paper.paper.slug, &suspect.claim, suspect.summary());
-            let text = format!("warning: {slug} {claim} includes failed runs in {runs}");
+        let suspects = suspects.iter().filter(|suspect| suspect.expected.is_none());
+        for (claims, runs) in output::grouped(suspects.map(|it| (&*it.claim, it.summary()))) {
+            let verb = if claims.len() > 1 {
+                "include"
+            } else {
+                "includes"
+            };
+            let (slug, claims) = (paper.paper.slug, claims.join(", "));
+            let text = format!("warning: {slug} {claims} {verb} failed runs in {runs}");
             lines.push(output::paint(Colour::Yellow, &output::wrapped(&text)));
         }
     }

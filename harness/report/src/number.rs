@@ -158,11 +158,22 @@ pub(crate) fn alike<const N: usize>(
     let sizes = values.into_iter().filter(|value| value.is_normal());
     let size = sizes.map(magnitude).max().unwrap_or(0);
     let is_plain = size < 7 && (size >= -3 || place >= -5);
-    let power = if is_plain { 0 } else { size };
+    with_power(values, place, (!is_plain).then_some(size), false, join)
+}
+
+/// Like [`alike`], with a given power of ten or none. With `pads_zero`, 0 has as many decimals as other numbers.
+pub(crate) fn with_power<const N: usize>(
+    values: [f64; N],
+    place: i32,
+    power: Option<i32>,
+    pads_zero: bool,
+    join: impl FnOnce([String; N]) -> String,
+) -> String {
+    let (is_plain, power) = (power.is_none(), power.unwrap_or(0));
     let text = join(values.map(|value| {
         let scaled = |power: i32| value / libm::exp10(f64::from(power));
         match place - power {
-            _ if !value.is_normal() => rounded(value, 0),
+            _ if !(value.is_normal() || pads_zero && value == 0.0) => rounded(value, 0),
             zeros @ 1.. if scaled(place).abs() > 0.5 => signed(&format!(
                 "{:.0}{}",
                 scaled(place),

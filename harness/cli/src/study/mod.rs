@@ -58,19 +58,22 @@ pub(crate) fn notes(paper: &PaperRun, results: &TypedResults<'_>) -> Vec<String>
     let Some(summary) = StudySummary::of(results) else {
         return Vec::new();
     };
-    let mut notes = Vec::new();
-    for finding in &paper.claims {
-        let (id, cause, note) = (&finding.claim, finding.cause(), finding.note());
-        let state = if finding.verdict == Verdict::Untested {
-            "untested"
-        } else {
-            "not decided"
+    let causes = paper.claims.iter().map(|finding| {
+        let state = match finding.verdict {
+            Verdict::Untested => "untested",
+            _ => "not decided",
         };
-        notes.extend(
-            (!cause.is_empty())
-                .then(|| format!("Why {id} is {state}: {}.", cause.trim_end_matches('.'))),
-        );
-        notes.extend((!note.is_empty()).then(|| format!("Note on {id}: {note}.")));
+        (&*finding.claim, (state, finding.cause().to_owned()))
+    });
+    let mut notes = Vec::new();
+    for (ids, (state, cause)) in output::grouped(causes.filter(|cause| !cause.1.1.is_empty())) {
+        let verb = if ids.len() > 1 { "are" } else { "is" };
+        let (ids, cause) = (ids.join(", "), cause.trim_end_matches('.'));
+        notes.push(format!("Why {ids} {verb} {state}: {cause}."));
+    }
+    let own = paper.claims.iter().map(|it| (&*it.claim, it.note()));
+    for (ids, note) in output::grouped(own.filter(|note| !note.1.is_empty())) {
+        notes.push(format!("Note on {}: {note}.", ids.join(", ")));
     }
     notes.extend(summary.comparisons(results));
     notes.extend(summary.notes().into_iter().map(shortened));

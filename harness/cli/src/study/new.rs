@@ -10,7 +10,7 @@ use harness_project::usage_error;
 use serde_json::json;
 
 use crate::args::NewArguments;
-use crate::commands::new::files::Changes;
+use crate::commands::new::files::{ATTRIBUTES, Changes};
 use crate::exit::Status;
 use crate::output;
 use crate::session::Session;
@@ -53,6 +53,7 @@ pub(crate) fn new(session: &Session, arguments: &NewArguments, links: &str) -> R
     let mut changes = Changes::default();
     changes.write(&folder.join("paper.toml"), &text)?;
     changes.write(&folder.join(".gitignore"), "/runs\n/scratch\n")?;
+    changes.write(&folder.join(".gitattributes"), ATTRIBUTES)?;
     changes.write(&folder.join("manifest.schema.json"), &manifest::schema())?;
     changes.keep();
     let value = json!({ "schema": 1, "paper": slug, "folder": absolute(folder)? });
@@ -255,7 +256,15 @@ fn choices(proposal: &Proposal) -> Vec<Vec<String>> {
         } else {
             "axis"
         };
-        rows.push(row(role, &format!("{name}: {}", listed(values))));
+        // Each header of a wide table may be a wrong guess, so none is hidden.
+        let is_header = proposal.columns.as_ref() == Some(&format!("{{{name}}}"));
+        let shown = values.chunks(if is_header { MAX_LISTED } else { usize::MAX });
+        for (index, values) in shown.enumerate() {
+            rows.push(match index {
+                0 => row(role, &format!("{name}: {}", listed(values))),
+                _ => row("", &listed(values)),
+            });
+        }
     }
     rows.extend(proposal.folds.iter().map(|folds| row("folds", folds)));
     rows.push(row("seed", proposal.seed.as_deref().unwrap_or("none")));

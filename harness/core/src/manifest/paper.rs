@@ -108,7 +108,10 @@ pub(super) fn draft<'a>(
     notes.axis_help = lines(&file, "axis-help");
     let coverage = file.tables("coverage", &COVERAGE).into_iter();
     draft.coverage = coverage.map(|table| covered(&table)).collect();
-    if let Some((study, worker, experiment)) = super::study::read(node, imported) {
+    if let Some((study, worker, experiment)) =
+        super::study::read(node, imported, &draft.manifest.names)
+    {
+        super::study::keep_hyphens(&experiment.spec, &mut draft.manifest.names);
         notes.study = Some(study);
         draft.manifest.worker = Some(worker);
         draft.experiments.push(experiment);

@@ -17,7 +17,8 @@ pub fn worker(text: &str) -> Option<Worker> {
     let problems = Problems::default();
     let node = Node::file(&root, &problems);
     if node.has("study") {
-        let worker = super::study::read(node, None).map(|(_, worker, _)| worker);
+        let worker = super::study::read(node, None, &std::collections::BTreeMap::new())
+            .map(|(_, worker, _)| worker);
         return Some(worker.unwrap_or_default());
     }
     node.has("worker").then(|| read(node.child("worker")))

@@ -184,7 +184,7 @@ fn value_text(manifest: &Manifest, axis: &str, value: &Value) -> String {
 fn display_name(manifest: &Manifest, word: &str) -> String {
     match manifest.names.get(word) {
         Some(given) => given.clone(),
-        None if word.starts_with("file:") => word.to_owned(),
+        None if word.starts_with("file:") || word.starts_with('-') => word.to_owned(),
         None => word.replace('-', " "),
     }
 }

@@ -15,10 +15,10 @@ const NONE: &str = "none";
 /// The number of characters above which labels abbreviate their axes, and then lose those that they do not need.
 const LONG_LABEL: usize = 40;
 
-pub(super) fn value(point: &Axes, axis: &Field) -> String {
+pub(super) fn value(study: &Study, point: &Axes, axis: &Field) -> String {
     let text = point.get(&axis.name).map(ToString::to_string);
-    text.filter(|text| !text.is_empty())
-        .unwrap_or_else(|| NONE.to_owned())
+    let text = text.filter(|text| !text.is_empty());
+    study.display(text.as_deref().unwrap_or(NONE)).to_owned()
 }
 
 /// Returns the axes that tell settings apart, or all of a lone setting's.
@@ -38,7 +38,7 @@ pub(super) fn labels(study: &Study, points: &[&Axes]) -> Vec<String> {
     let with = |axes: &[&Field], is_short| -> Vec<String> {
         points
             .iter()
-            .map(|point| label(point, axes, is_short))
+            .map(|point| label(study, point, axes, is_short))
             .collect()
     };
     let is_long = |labels: Vec<String>| {
@@ -69,13 +69,15 @@ fn initials(name: &str) -> String {
     }
 }
 
-fn label(point: &Axes, axes: &[&Field], is_short: bool) -> String {
-    let parts = axes.iter().filter_map(|axis| match value(point, axis) {
-        text if text == NONE => None,
-        text if point.get(&axis.name)?.as_text().is_some() => Some(text),
-        number if is_short => Some(format!("{} = {number}", initials(&axis.name))),
-        number => Some(format!("{} = {number}", axis.name)),
-    });
+fn label(study: &Study, point: &Axes, axes: &[&Field], is_short: bool) -> String {
+    let parts = axes
+        .iter()
+        .filter_map(|axis| match value(study, point, axis) {
+            text if text == NONE => None,
+            text if point.get(&axis.name)?.as_text().is_some() => Some(text),
+            number if is_short => Some(format!("{} = {number}", initials(&axis.name))),
+            number => Some(format!("{} = {number}", axis.name)),
+        });
     match parts.collect::<Vec<_>>() {
         parts if parts.is_empty() && !axes.is_empty() => format!("{} = {NONE}", axes[0].name),
         parts => parts.join(", "),
@@ -115,7 +117,7 @@ pub(crate) fn adapt(
             .find(|panel| panel.title == title)
             .zip(task.as_text())
         {
-            name.clone_into(&mut panel.title);
+            study.display(name).clone_into(&mut panel.title);
         }
     }
     let metric = study.metrics.iter().find(|metric| metric.name == figure.y);

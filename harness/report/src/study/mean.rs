@@ -7,7 +7,8 @@ use harness_core::statistics::{fold_correction, mean, mean_interval};
 use harness_core::{Axes, Run};
 use harness_formats::summaries::{Summary, TableRow};
 
-use crate::number::{alike, decimal_place_for, magnitude, with_limits};
+use super::MISSING;
+use crate::number::{decimal_place_for, magnitude, with_power};
 
 /// The rows of a quantity in a table are called `NAME:STATISTIC`.
 const STATISTICS: [&str; 3] = ["mean", "ci-low", "ci-high"];
@@ -79,47 +80,106 @@ impl Mean {
         Some(0.5 * (high - low)).filter(|half| half.is_finite() && *half > 1e-12 * centre.abs())
     }
 
-    /// Formats the mean as `0.91 [0.89, 0.93]`.
-    pub(super) fn with_limits(self) -> String {
-        let centre = self.values[0];
-        match self.half_width() {
-            Some(_) => with_limits(self.values, [f64::INFINITY; 2]),
-            None => self.alone(decimal_place_for(
-                centre,
-                centre,
-                centre,
-                [f64::INFINITY; 2],
-            )),
-        }
+    /// Returns the decimal place that suits the mean with the ends of its interval.
+    fn place_for_limits(self) -> i32 {
+        let [centre, low, high] = self
+            .half_width()
+            .map_or([self.values[0]; 3], |_| self.values);
+        decimal_place_for(centre, low, high, [f64::INFINITY; 2])
     }
 
-    /// Formats the mean as `0.912 ± 0.021`, which suits a wide table. Without an interval, it is rounded to `place`.
-    pub(super) fn with_half_width(self, place: i32) -> String {
-        let Some(half) = self.half_width() else {
-            return self.alone(place);
+    /// Returns the decimal place that shows two digits of the half-width, or one if the mean then still has three.
+    fn place_for_half_width(self) -> Option<i32> {
+        let half = self.half_width()?;
+        let size = magnitude(self.values[0].abs().max(half));
+        Some(
+            (size - 2)
+                .clamp(magnitude(half) - 1, magnitude(half))
+                .max(size - 8),
+        )
+    }
+}
+
+/// Formats comparable means as `0.91 [0.89, 0.93]`.
+pub(super) fn with_limits(means: &[Option<Mean>], higher_is_better: bool) -> Vec<String> {
+    let numbers = |mean: Mean| mean.values;
+    let join = |[centre, low, high]: [String; 3]| format!("{centre} [{low}, {high}]");
+    in_one_notation(
+        means,
+        higher_is_better,
+        Mean::place_for_limits,
+        (numbers, join),
+    )
+}
+
+/// Formats comparable means as `0.912 ± 0.021`, which suits a wide table.
+pub(super) fn with_half_widths(means: &[Option<Mean>], higher_is_better: bool) -> Vec<String> {
+    let common = common_place(means.iter().flatten().copied());
+    let place = |mean: Mean| mean.place_for_half_width().unwrap_or(common);
+    let numbers = |mean: Mean| [mean.values[0], mean.half_width().unwrap_or_default()];
+    let join = |[centre, half]: [String; 2]| format!("{centre} ± {half}");
+    in_one_notation(means, higher_is_better, place, (numbers, join))
+}
+
+/// Formats all means with the same decimals, which the best one decides to within a digit. If that would need long
+/// numbers, each gets a power of ten instead.
+fn in_one_notation<const N: usize>(
+    means: &[Option<Mean>],
+    higher_is_better: bool,
+    place: impl Fn(Mean) -> i32,
+    (numbers, join): (impl Fn(Mean) -> [f64; N], impl Fn([String; N]) -> String),
+) -> Vec<String> {
+    let size = |mean: Mean| {
+        mean.values
+            .into_iter()
+            .filter(|value| value.is_normal())
+            .map(magnitude)
+            .max()
+            .unwrap_or(0)
+    };
+    let known = means
+        .iter()
+        .flatten()
+        .copied()
+        .filter(|mean| mean.values[0].is_normal());
+    let best = known.clone().min_by(|a, b| {
+        a.cost(higher_is_better)
+            .total_cmp(&b.cost(higher_is_better))
+    });
+    let peers = known
+        .clone()
+        .filter(|mean| Some(size(*mean) + 1) >= best.map(size) && mean.half_width().is_some());
+    let common = best.map_or(0, |best| {
+        peers
+            .map(&place)
+            .min()
+            .unwrap_or_else(|| place(best))
+            .max(place(best) - 1)
+    });
+    let largest = known.map(size).max().unwrap_or(0);
+    let is_plain =
+        largest < 7 && largest - common <= 9 && (best.map_or(0, size) >= -3 || common >= -5);
+    let text = |mean: Mean| {
+        let (place, power) = if is_plain {
+            (common, None)
+        } else {
+            (place(mean), Some(size(mean)))
         };
-        let centre = self.values[0];
-        // Two digits of the half-width, or one if the mean then still has three.
-        let size = magnitude(centre.abs().max(half));
-        let place = (size - 2)
-            .clamp(magnitude(half) - 1, magnitude(half))
-            .max(size - 8);
-        alike([centre, half], place, |[centre, half]| {
-            format!("{centre} ± {half}")
-        })
-    }
-
-    fn alone(self, place: i32) -> String {
-        match self.values[0] {
-            centre if centre.is_finite() => alike([centre], place, |[text]| text),
-            _ => "diverged".to_owned(),
+        match mean.half_width() {
+            _ if !mean.values[0].is_finite() => "diverged".to_owned(),
+            Some(_) => with_power(numbers(mean), place, power, true, &join),
+            None => with_power([mean.values[0]], place, power, true, |[text]| text),
         }
-    }
+    };
+    means
+        .iter()
+        .map(|mean| mean.map_or_else(|| MISSING.to_owned(), text))
+        .collect()
 }
 
 /// Returns the decimal place for results that stand side by side without intervals. It shows up to four significant
 /// digits of the smallest, and up to six if two results would otherwise look equal.
-pub(super) fn common_place(means: impl Iterator<Item = Mean>) -> i32 {
+fn common_place(means: impl Iterator<Item = Mean>) -> i32 {
     let values: Vec<f64> = means
         .map(|mean| mean.values[0])
         .filter(|value| value.is_normal())
@@ -197,5 +257,34 @@ pub(super) fn row(axes: &Axes, metric: String, n: usize, value: f64) -> TableRow
             n,
             ..Summary::of_one(value)
         },
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_column_has_one_notation() {
+        let column = |rows: [[f64; 3]; 2], higher_is_better| {
+            with_limits(
+                &rows.map(|values| Some(Mean { n: 5, values })),
+                higher_is_better,
+            )
+        };
+        let (large, small) = ([0.702, 0.69, 0.713], [2e-7, 0.0, 5e-7]);
+        assert_eq!(
+            column([large, small], true),
+            ["0.702 [0.690, 0.713]", "0.000 [0.000, 0.000]"]
+        );
+        assert_eq!(
+            column([small, large], false),
+            ["(2.00 [0.00, 5.00])×10⁻⁷", "(7.02 [6.90, 7.13])×10⁻¹"]
+        );
+        assert_eq!(
+            column([[0.7065, 0.6997, 0.7131], large], true),
+            ["0.7065 [0.6997, 0.7131]", "0.7020 [0.6900, 0.7130]"]
+        );
+        assert_eq!(column([large, [f64::NAN; 3]], false)[1], "diverged");
     }
 }

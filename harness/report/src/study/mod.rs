@@ -25,7 +25,7 @@ pub(crate) use self::exhibit::{Content, Exhibit};
 use self::grid::Grid;
 pub(crate) use self::labels::adapt;
 use self::labels::{labels, naming_axes, value};
-use self::mean::{Mean, cost, legend};
+use self::mean::{Mean, cost, legend, with_limits};
 use self::tasks::Tasks;
 use crate::figure::{Dot, DotChart};
 use crate::results::{Results, TypedResults};
@@ -102,27 +102,23 @@ impl StudySummary {
     pub fn table(&self, settings: usize, metrics: usize) -> Vec<Vec<String>> {
         let points: Vec<&Axes> = self.settings.iter().map(|(point, _)| point).collect();
         let axes = naming_axes(&self.study, &points);
-        let names = axes
-            .iter()
-            .map(|axis| axis_heading(axis, "setting"))
-            .chain(["runs".to_owned()]);
+        let (study, shown) = (&self.study, &self.settings[..settings.min(self.settings())]);
+        let names = axes.iter().map(|axis| axis_heading(study, axis, "setting"));
+        let names = names.chain([study.display("runs").to_owned()]);
+        let metrics = study.metrics.iter().take(metrics);
         let header = names
-            .chain(self.study.metrics.iter().take(metrics).map(heading))
+            .chain(metrics.clone().map(|metric| heading(study, metric)))
             .collect();
-        let rows = self.settings.iter().take(settings).map(|(point, means)| {
+        let column = |(index, metric): (usize, &Field)| {
+            let means: Vec<_> = shown.iter().map(|(_, means)| means[index]).collect();
+            with_limits(&means, metric.higher_is_better)
+        };
+        let columns: Vec<Vec<String>> = metrics.enumerate().map(column).collect();
+        let rows = shown.iter().enumerate().map(|(row, (point, means))| {
             let runs = means.iter().flatten().map(|mean| mean.n).max().unwrap_or(0);
-            let values = axes
-                .iter()
-                .map(|axis| value(point, axis))
-                .chain([runs.to_string()]);
-            values
-                .chain(
-                    means
-                        .iter()
-                        .take(metrics)
-                        .map(|mean| mean.map_or_else(|| MISSING.to_owned(), Mean::with_limits)),
-                )
-                .collect()
+            let values = axes.iter().map(|axis| value(study, point, axis));
+            let means = columns.iter().map(|column| column[row].clone());
+            values.chain([runs.to_string()]).chain(means).collect()
         });
         std::iter::once(header).chain(rows).collect()
     }
@@ -267,7 +263,7 @@ impl StudySummary {
         let dots = labels(&self.study, &points).into_iter().zip(values);
         let metric = &self.study.metrics[0];
         (!best.is_empty()).then(|| DotChart {
-            x_label: heading(metric),
+            x_label: heading(&self.study, metric),
             higher_is_better: metric.higher_is_better,
             dots: dots.map(|(name, values)| Dot { name, values }).collect(),
         })
@@ -327,23 +323,31 @@ fn describe(results: &TypedResults<'_>, claim: &Claim, finding: &Finding) -> Opt
     describe_comparison(manifest, results.size, claim, part, &report.measurements)
 }
 
-fn heading(metric: &Field) -> String {
+/// Returns a metric's header: the name that the user gave it, or else its column and direction.
+fn heading(study: &Study, metric: &Field) -> String {
+    match study.display(&metric.column) {
+        name if name == metric.column => with_direction(study, metric),
+        name => name.to_owned(),
+    }
+}
+
+fn with_direction(study: &Study, metric: &Field) -> String {
     let better = if metric.higher_is_better {
         "higher"
     } else {
         "lower"
     };
-    format!("{} ({better} is better)", metric.column)
+    format!("{} ({better} is better)", study.display(&metric.column))
 }
 
 /// Returns the heading of an axis: its column, or its role if the corner of a table gave it no name, as in `column 1`,
 /// `Unnamed: 0` or `folds:`.
-fn axis_heading(axis: &Field, role: &str) -> String {
+fn axis_heading(study: &Study, axis: &Field, role: &str) -> String {
     let stem = axis.name.trim_end_matches(|c: char| c.is_ascii_digit());
-    if ["column-", "unnamed-"].contains(&stem) || axis.column.ends_with(':') {
-        role.to_owned()
-    } else {
-        axis.column.clone()
+    let is_unnamed = ["column-", "unnamed-"].contains(&stem) || axis.column.ends_with(':');
+    match study.display(&axis.column) {
+        name if is_unnamed && name == axis.column => study.display(role).to_owned(),
+        name => name.to_owned(),
     }
 }
 

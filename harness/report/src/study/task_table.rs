@@ -6,8 +6,8 @@ use harness_core::manifest::Study;
 
 use super::aggregate::MAX_METHODS;
 use super::grid::{Grid, Method};
-use super::mean::{Mean, common_place, legend};
-use super::{Content, Exhibit, MISSING, axis_heading, best_of, heading, scored};
+use super::mean::{Mean, legend, with_half_widths};
+use super::{Content, Exhibit, MISSING, axis_heading, best_of, scored, with_direction};
 
 /// The number of columns of numbers that fit on a page, and the number of tasks in a table.
 const MAX_COLUMNS: usize = 8;
@@ -26,7 +26,7 @@ pub(super) fn tables(study: &Study, grid: &Grid, names: &[String]) -> Vec<Exhibi
         Exhibit::new(
             id,
             caption(study, grid, methods),
-            table(grid, methods, is_tall),
+            table(study, grid, methods, is_tall),
         )
     };
     parts.zip(1..).map(part).collect()
@@ -37,11 +37,11 @@ fn caption(study: &Study, grid: &Grid, methods: &[(&String, &Method)]) -> String
     let means = methods.iter().flat_map(|(_, method)| method.means.values());
     let means: Vec<Mean> = means.copied().collect();
     let metric = if has_one_direction(grid) {
-        heading(&tuning.metric)
+        with_direction(study, &tuning.metric)
     } else {
         format!(
             "{} (↑: higher is better; ↓: lower is better)",
-            tuning.metric.column
+            study.display(&tuning.metric.column)
         )
     };
     let mut text = format!(
@@ -69,7 +69,7 @@ fn has_one_direction(grid: &Grid) -> bool {
         .all(|task| grid.is_higher_better(task) == usual)
 }
 
-fn table(grid: &Grid, methods: &[(&String, &Method)], is_tall: bool) -> Content {
+fn table(study: &Study, grid: &Grid, methods: &[(&String, &Method)], is_tall: bool) -> Content {
     let line = |first: String, cell: &dyn Fn(&String, &Method) -> Option<String>| -> Vec<String> {
         let cells = methods
             .iter()
@@ -77,19 +77,20 @@ fn table(grid: &Grid, methods: &[(&String, &Method)], is_tall: bool) -> Content 
         std::iter::once(first).chain(cells).collect()
     };
     let corner = if is_tall {
-        "method".to_owned()
+        study.display("method").to_owned()
     } else {
-        axis_heading(&grid.axis, "task")
+        axis_heading(study, &grid.axis, "task")
     };
     let mut rows = vec![line(corner, &|name, _| Some(name.clone()))];
     let (mut bold, has_one_direction) = (BTreeSet::new(), has_one_direction(grid));
     for task in grid.tasks.iter().take(MAX_TASKS) {
         let mean = |method: &Method| method.means.get(task).copied();
         let is_higher = grid.is_higher_better(task);
+        let name = study.display(&task.to_string()).to_owned();
         let name = match is_higher {
-            _ if has_one_direction => task.to_string(),
-            true => format!("{task} ↑"),
-            false => format!("{task} ↓"),
+            _ if has_one_direction => name,
+            true => name + " ↑",
+            false => name + " ↓",
         };
         let cost =
             |method: &Method| mean(method).map_or(f64::INFINITY, |mean| mean.cost(is_higher));
@@ -106,13 +107,16 @@ fn table(grid: &Grid, methods: &[(&String, &Method)], is_tall: bool) -> Content 
                 (rows.len(), column)
             });
         }
-        let place = common_place(grid.methods.iter().filter_map(mean));
-        rows.push(line(name, &|_, method| {
-            Some(mean(method)?.with_half_width(place))
-        }));
+        // The parts of a wide table share the task's notation.
+        let own = methods.iter().map(|(_, method)| *method);
+        let means: Vec<_> = own.chain(&grid.methods).map(mean).collect();
+        let cells = with_half_widths(&means, is_higher)
+            .into_iter()
+            .take(methods.len());
+        rows.push(std::iter::once(name).chain(cells).collect());
     }
     if grid.ranks.is_some() {
-        rows.push(line("mean rank".to_owned(), &|_, method| {
+        rows.push(line(study.display("mean rank").to_owned(), &|_, method| {
             Some(format!("{:.2}", method.rank?))
         }));
     }

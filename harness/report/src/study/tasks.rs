@@ -10,9 +10,9 @@ use super::bootstrap::Resampled;
 use super::collect::MAX_CURVES;
 use super::grid::Grid;
 use super::labels::{labels, relabel};
-use super::mean::Mean;
+use super::mean::{Mean, with_limits};
 use super::ranks::Ranks;
-use super::{Content, Exhibit, MAX_DOTS, best_of, heading, task_table};
+use super::{Content, Exhibit, MAX_DOTS, best_of, task_table, with_direction};
 use crate::figure::{Dot, DotChart, Plot, Styles, rank_diagram, series_names};
 use crate::number::significant;
 use crate::results::{Report, TypedResults};
@@ -66,16 +66,17 @@ impl Tasks {
         count: usize,
     ) -> Option<(String, Vec<Vec<String>>)> {
         let (grid, ranks) = (&self.grid, self.grid.ranks.as_ref()?);
-        let header = ["method", "mean rank", "IQM"].map(str::to_owned).to_vec();
-        let methods = self
-            .names
-            .iter()
-            .zip(grid.ranked())
-            .zip(&self.iqms)
-            .take(count);
-        let rows = methods.map(|((name, (_, rank)), iqm)| {
-            vec![name.clone(), format!("{rank:.2}"), iqm.with_limits()]
-        });
+        let header = ["method", "mean rank", "IQM"]
+            .map(|name| study.display(name).to_owned())
+            .to_vec();
+        let iqms: Vec<_> = self.iqms.iter().copied().map(Some).collect();
+        let iqms = with_limits(
+            &iqms,
+            !study.is_normalised || grid.tuning.metric.higher_is_better,
+        );
+        let methods = self.names.iter().zip(grid.ranked()).zip(iqms).take(count);
+        let rows =
+            methods.map(|((name, (_, rank)), iqm)| vec![name.clone(), format!("{rank:.2}"), iqm]);
         let tasks = self.shared_tasks();
         let unranked = match grid.methods.len() - ranks.means.len() {
             0 => "",
@@ -102,9 +103,9 @@ impl Tasks {
     fn score(&self, study: &Study) -> String {
         let metric = &self.grid.tuning.metric;
         if study.is_normalised {
-            heading(metric)
+            with_direction(study, metric)
         } else {
-            format!("normalised {} (1 is best)", metric.column)
+            format!("normalised {} (1 is best)", study.display(&metric.column))
         }
     }
 

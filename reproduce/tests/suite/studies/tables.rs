@@ -87,6 +87,44 @@ fn irregular_runs_are_named() {
 }
 
 #[test]
+fn names_stay_as_they_are_unless_the_manifest_changes_them() {
+    let text = rows("method,seed,acc", "M,S,Y").replace("\nb,", "\nno-aug,");
+    let folder = imported(&text);
+    edit(&folder, CLAIM.0, "[[claim]]\ntest = \"a beats no-aug\"");
+    assert_contains(&page(&folder), &["(against no-aug)"]);
+    let names = "[names]\nacc = \"Accuracy\"\nmethod = \"Model\"\nruns = \"Seeds\"\na = \"Ours\"\n[[claim]]";
+    edit(&folder, "[[claim]]", names);
+    assert_contains(
+        &page(&folder),
+        &["| Model | Seeds | Accuracy |", "| Ours | 4 | 92.05"],
+    );
+    folder.succeed(&[
+        "--root", "study", "export", "study", "tex", "--format", "latex",
+    ]);
+    assert_contains(
+        &read(&folder, "tex/tables/means.tex"),
+        &["Accuracy", "Ours"],
+    );
+}
+
+#[test]
+fn a_note_or_warning_that_several_claims_share_is_printed_once() {
+    let text = rows("method,seed,acc", "M,S,Y") + "a,4,92\nb,4,\n";
+    let folder = imported(&text.replace("90.", "10."));
+    let claims =
+        ["a beats b", "a beats b by 1"].map(|test| format!("[[claim]]\ntest = \"{test}\"\n"));
+    edit(&folder, CLAIM.0, &claims.concat());
+    let printed = folder.succeed(&RUN);
+    assert_contains(&printed, &["Note on C1, C2:", "C1, C2 include failed runs"]);
+    edit(
+        &folder,
+        "by 1\"",
+        "by 1\"\nexpects-failed-runs = \"It is a control.\"",
+    );
+    assert_contains(&folder.succeed(&RUN), &["C1 includes failed runs"]);
+}
+
+#[test]
 fn an_edited_table_is_read_again() {
     let text = rows("method,seed,acc", "M,S,Y");
     let folder = imported(&text);

@@ -6,7 +6,7 @@ pub(super) mod one_line;
 pub(super) mod scoring;
 mod tasks;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use toml::de::{DeTable, DeValue};
 
@@ -42,13 +42,14 @@ pub fn study(text: &str) -> Option<Study> {
     let (document, _) = DeTable::parse_recoverable(text);
     let root = DeValue::Table(document.into_inner());
     let problems = Problems::default();
-    read(Node::file(&root, &problems), None).map(|(study, ..)| study)
+    read(Node::file(&root, &problems), None, &BTreeMap::new()).map(|(study, ..)| study)
 }
 
 /// Reads the study of a file, if it has one. A table's grid is unknown without `imported`.
 pub(super) fn read<'a>(
     file: Node<'a>,
     imported: Option<&Imported>,
+    names: &BTreeMap<String, String>,
 ) -> Option<(Study, Worker, ExperimentDraft<'a>)> {
     let table = file
         .has("study")
@@ -61,6 +62,7 @@ pub(super) fn read<'a>(
     );
     let line = |key| table.get(key).and_then(Node::line).map(str::to_owned);
     let mut study = Study {
+        names: names.clone(),
         folder: line("folder").unwrap_or_else(|| ".".to_owned()),
         results: table.line("results"),
         seed: line("seed"),
@@ -94,6 +96,20 @@ pub(super) fn read<'a>(
     draft.larger_is_better = higher.map(|metric| metric.name.clone()).collect();
     let worker = worker(&table, &study);
     Some((study, worker, draft))
+}
+
+/// Makes each value its own display name. By default, pages would replace its hyphens by spaces.
+pub(super) fn keep_hyphens(spec: &ExperimentSpec, names: &mut BTreeMap<String, String>) {
+    for axis in spec.axis_names() {
+        let values = Size::ALL
+            .into_iter()
+            .flat_map(|size| spec.axis_values(axis, size));
+        for text in values.filter_map(|value| value.as_text().map(str::to_owned)) {
+            if text.contains('-') {
+                names.entry(text.clone()).or_insert(text);
+            }
+        }
+    }
 }
 
 /// Creates a field whose name is neither reserved nor taken.
@@ -331,10 +347,10 @@ fn declare_metrics(study: &Study, spec: &mut ExperimentSpec) {
     let step = study.step_label();
     let figure = |metric: &Field| Figure {
         id: metric.name.clone(),
-        title: format!("{} by {step}", metric.column),
+        title: format!("{} by {step}", study.display(&metric.column)),
         y: metric.name.clone(),
         x_label: step.clone(),
-        y_label: metric.column.clone(),
+        y_label: study.display(&metric.column).to_owned(),
         series: series.clone(),
         panels: panels.clone(),
         ..Figure::default()

@@ -63,6 +63,9 @@ pub struct Study {
     pub(crate) has_ranked_steps: bool,
     /// The default `at` and `tune-on` of claims.
     pub(crate) scoring: super::Scoring,
+    /// The manifest's `[names]`.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) names: BTreeMap<String, String>,
 }
 
 /// An axis or a metric of a study.
@@ -105,7 +108,7 @@ impl Field {
 impl Study {
     /// Returns what the steps of the study's curves count.
     pub(crate) fn step_label(&self) -> String {
-        let column = self.step.as_deref().unwrap_or("step");
+        let column = self.display(self.step.as_deref().unwrap_or("step"));
         let prefix = if self.has_ranked_steps {
             "rank of "
         } else {
@@ -132,6 +135,11 @@ impl Study {
     /// Returns whether the results come from a table.
     pub const fn is_imported(&self) -> bool {
         self.command.is_empty()
+    }
+
+    /// Returns the name under which the manifest's `[names]` shows a column, a value or a header, or else that text.
+    pub fn display<'a>(&'a self, text: &'a str) -> &'a str {
+        self.names.get(text).map_or(text, String::as_str)
     }
 
     /// Returns the axis of tasks, if there is one.

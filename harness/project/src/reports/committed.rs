@@ -236,8 +236,9 @@ pub(crate) fn write_or_check<T: AsRef<[u8]>>(
     for (path, bytes) in files {
         let bytes = bytes.as_ref();
         let differs = if check {
-            !fs::read(&path)
-                .is_ok_and(|present| present == bytes || with_line_feeds(&present) == bytes)
+            !fs::read(&path).is_ok_and(|present| {
+                present == bytes || with_line_feeds(&present) == with_line_feeds(bytes)
+            })
         } else {
             write_atomically(&path, bytes)?
         };

@@ -110,7 +110,7 @@ fn names_stay_as_they_are_unless_the_manifest_changes_them() {
 #[test]
 fn a_note_or_warning_that_several_claims_share_is_printed_once() {
     let text = rows("method,seed,acc", "M,S,Y") + "a,4,92\nb,4,\n";
-    let folder = imported(&text.replace("90.", "10."));
+    let folder = imported(&text.replace("90.", "10.").replace("89.", "9."));
     let claims =
         ["a beats b", "a beats b by 1"].map(|test| format!("[[claim]]\ntest = \"{test}\"\n"));
     edit(&folder, CLAIM.0, &claims.concat());

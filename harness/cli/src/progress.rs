@@ -93,7 +93,8 @@ impl Observer for TerminalObserver {
         if matches!(purpose, Purpose::Run | Purpose::Shard) {
             display.print(&plan_text(
                 plan.jobs().len(),
-                misses,
+                plan.misses().filter(|job| !job.is_reused()).count(),
+                plan.reasons(),
                 plan.estimate(jobs),
                 jobs,
             ));
@@ -350,8 +351,14 @@ fn style() -> ProgressStyle {
     ProgressStyle::with_template(template).unwrap_or_else(|_| ProgressStyle::default_bar())
 }
 
-/// Summarises a plan of `total` cells, of which `misses` have to run.
-pub(crate) fn plan_text(total: usize, misses: usize, estimate: Estimate, jobs: usize) -> String {
+/// Summarises a plan of `total` cells, of which `misses` have to run, with a line for each of a study's `reasons`.
+pub(crate) fn plan_text(
+    total: usize,
+    misses: usize,
+    reasons: &BTreeMap<String, usize>,
+    estimate: Estimate,
+    jobs: usize,
+) -> String {
     let Estimate {
         wall,
         unknown,
@@ -376,5 +383,14 @@ pub(crate) fn plan_text(total: usize, misses: usize, estimate: Estimate, jobs: u
         (_, n) => format!(", at least {wall} on {threads} ({n} never timed){qualifier}"),
     };
     let cells = count(total, "cell");
-    format!("{cells}: {} cached, {misses} to run{time}", total - misses)
+    let mut lines = vec![format!(
+        "{cells}: {} cached, {misses} to run{time}",
+        total - misses
+    )];
+    lines.extend(
+        reasons
+            .iter()
+            .map(|(reason, count)| format!("  {count} because {reason}")),
+    );
+    lines.join("\n")
 }

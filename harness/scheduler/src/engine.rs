@@ -106,10 +106,7 @@ impl<P> Engine<P> {
         for program in &self.programs {
             warnings.extend(program.recheck(&plan, &self.store, &self.datasets)?);
         }
-        // Stale results always come with a warning.
-        if !warnings.is_empty() {
-            self.add_worker_facts();
-        }
+        self.add_worker_facts();
         Ok(warnings)
     }
 

@@ -374,7 +374,8 @@ impl<'a> Shared<'a> {
         if let Some(snapshots) = snapshots {
             snapshots.remove();
         }
-        part.summary.ran += 1;
+        part.summary.cached += usize::from(job.is_saved);
+        part.summary.ran += usize::from(!job.is_saved);
         part.summary.cpu += duration;
         let run = with_requested_metrics(job, point, stored.outcome, stored.records);
         match run.outcome {

@@ -3,6 +3,7 @@
 mod data_check;
 mod point;
 
+use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
@@ -64,6 +65,8 @@ pub struct Plan<'a> {
     pub(crate) jobs: Vec<Job>,
     /// The users' files as they entered the keys.
     pub(crate) files: FileScope,
+    /// The number of cells that start a study's script, for each reason.
+    pub(crate) reasons: BTreeMap<String, usize>,
 }
 
 /// One planned cell.
@@ -85,12 +88,20 @@ pub struct Job {
     is_imported: bool,
     /// Whether the result comes from another build or processor.
     pub(crate) is_adopted: bool,
+    /// Whether the result is read from a script's saved run.
+    pub(crate) is_saved: bool,
 }
 
 impl Job {
     /// Returns whether the result is cached or imported.
     pub const fn is_hit(&self) -> bool {
         self.location.is_some() || self.is_imported
+    }
+
+    /// Returns whether the result needs no computation: it is a hit, or is read from a script's saved run.
+    #[doc(hidden)]
+    pub const fn is_reused(&self) -> bool {
+        self.is_hit() || self.is_saved
     }
 }
 
@@ -206,6 +217,7 @@ impl<'a> Plan<'a> {
             points: Vec::new(),
             jobs: Vec::new(),
             files: FileScope::current().unwrap_or_default(),
+            reasons: BTreeMap::new(),
         }
     }
 
@@ -246,6 +258,7 @@ impl<'a> Plan<'a> {
                     estimate: known.or_else(|| index.estimate(point.work)),
                     is_assumed: false,
                     is_adopted: false,
+                    is_saved: false,
                     is_imported: imported.is_some(),
                 }
             }));

@@ -1,5 +1,6 @@
 //! The interface to `harness-study`, whose scripts and tables replace a paper's cells. It is not stable.
 
+use std::collections::BTreeMap;
 use std::fmt::Debug;
 use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::path::Path;
@@ -33,15 +34,31 @@ pub trait Source: Debug + Send + Sync + RefUnwindSafe + UnwindSafe {
     /// Runs or reads one cell, and records its metrics.
     fn run(&self, task: &Task<'_>, context: &CellContext<'_>) -> CellResult;
 
-    /// Returns whether a cell's script has already run, so that only its output has to be read.
-    fn is_saved(&self, _task: &Task<'_>) -> bool {
-        false
+    /// Returns whether a cell's script has to start.
+    fn outlook(&self, _task: &Task<'_>) -> Outlook {
+        Outlook::New
+    }
+
+    /// Removes the saved runs of earlier code from the folder `store`.
+    fn remove_outdated(&self, _store: &Path) -> std::io::Result<()> {
+        Ok(())
     }
 
     /// Returns a CSV file with one row for each of a script's runs; `None` for a table.
     fn list(&self, _runs: &[(Task<'_>, &Run)]) -> Option<Vec<u8>> {
         None
     }
+}
+
+/// Whether a cell's script has to start.
+#[derive(Debug)]
+pub enum Outlook {
+    /// It has already run, so only its output has to be read.
+    Saved,
+    /// It has no saved run.
+    New,
+    /// It runs again for this reason, and took this long before.
+    Outdated(String, Option<Duration>),
 }
 
 /// A cell for a [`Source`] to run.
@@ -91,16 +108,45 @@ impl<'a> Task<'a> {
 }
 
 impl Plan<'_> {
-    /// Expects no time for the cells whose script has already run.
+    /// Looks up the saved runs of the scripts' uncached cells. If `checks_hits`, cached cells whose runs are outdated
+    /// count as uncached, as they will after [`Engine::recheck_workers`](crate::Engine::recheck_workers).
     #[doc(hidden)]
-    pub fn discount_saved_runs(&mut self) {
-        for job in self.jobs.iter_mut().filter(|job| !job.is_hit()) {
+    pub fn look_up_saved_runs(&mut self, checks_hits: bool) {
+        self.reasons.clear();
+        let mut new = 0;
+        for job in self
+            .jobs
+            .iter_mut()
+            .filter(|job| checks_hits || !job.is_hit())
+        {
             let point = &self.points[job.point];
             let source = point.program.as_ref().and_then(|program| program.source());
             let task = Task::new(&job.cell, point.experiment, &point.store, point.root_seed);
-            if source.is_some_and(|source| source.is_saved(&task)) {
-                job.estimate = Some(Duration::ZERO);
+            match source.map(|source| source.outlook(&task)) {
+                Some(Outlook::Saved) => (job.is_saved, job.estimate) = (true, Some(Duration::ZERO)),
+                Some(Outlook::Outdated(reason, duration)) => {
+                    *self.reasons.entry(reason).or_default() += 1;
+                    (job.location, job.estimate) = (None, duration.or(job.estimate));
+                }
+                Some(Outlook::New) if !job.is_hit() => new += 1,
+                _ => {}
             }
         }
+        if new > 0 && new < self.jobs.len() {
+            self.reasons
+                .insert("the setting or seed has no finished run".to_owned(), new);
+        }
+    }
+
+    /// Returns the number of cells that start a script, for each reason.
+    #[doc(hidden)]
+    pub const fn reasons(&self) -> &BTreeMap<String, usize> {
+        &self.reasons
+    }
+
+    /// Expects no time for the cells whose script has already run.
+    #[doc(hidden)]
+    pub fn discount_saved_runs(&mut self) {
+        self.look_up_saved_runs(false);
     }
 }

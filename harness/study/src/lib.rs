@@ -22,7 +22,9 @@ use harness_core::manifest::{ExperimentSpec, Imported, Study, Worker};
 use harness_core::running::CellContext;
 use harness_core::{Axes, CellResult, Run};
 use harness_scheduler::PaperFacts;
-use harness_scheduler::source::{Digest, PROTOCOL, Recheck, Source, Task, digest, output_of};
+use harness_scheduler::source::{
+    Digest, Outlook, PROTOCOL, Recheck, Source, Task, digest, output_of,
+};
 
 pub use self::proposal::Proposal;
 pub use self::run_folder::remove_outputs;
@@ -103,8 +105,12 @@ impl Source for Script {
         Self::run(self, task, context)
     }
 
-    fn is_saved(&self, task: &Task<'_>) -> bool {
-        Self::is_saved(self, task)
+    fn outlook(&self, task: &Task<'_>) -> Outlook {
+        Self::outlook(self, task)
+    }
+
+    fn remove_outdated(&self, store: &Path) -> std::io::Result<()> {
+        Self::remove_outdated(self, store)
     }
 
     fn list(&self, runs: &[(Task<'_>, &Run)]) -> Option<Vec<u8>> {

@@ -16,6 +16,10 @@ use super::workspace::{Inputs, entries, modified};
 pub(super) const OUTPUTS: &str = "script-runs";
 pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(50);
 const RECORD: &str = "finished.json";
+/// The part of a folder's name that marks the runs in it as replaced. A number follows it.
+pub(super) const EARLIER: &str = ".earlier-";
+/// The file which says that a run has left a folder, so that cached cells may belong to a run that is not there.
+pub(super) const MOVED: &str = ".moved";
 
 /// A function that fails once the run should stop.
 pub(super) type Stop<'a> = &'a dyn Fn() -> Result<(), Failure>;
@@ -52,6 +56,15 @@ pub(super) struct RunRecord {
     /// Whether other runs of the study were running at the same time.
     #[serde(default)]
     pub(super) had_company: bool,
+    /// A digest of `sources` and the versions; `None` if only the name of the study's folder records them.
+    pub(super) setup: Option<String>,
+    /// What may affect the run without being an input, such as packages; `None` if its reads were not all seen.
+    pub(super) hints: Option<Inputs>,
+    /// The study's settings when the crash last counted as a divergence.
+    pub(super) diverged_under: Option<String>,
+    /// Whether the run must not be used again, although its inputs may be unchanged.
+    #[serde(default)]
+    pub(super) is_revoked: bool,
 }
 
 /// A run's folder.
@@ -85,10 +98,45 @@ impl RunFolder {
         fs::write(self.0.join(RECORD), serde_json::to_vec(record)?)
     }
 
-    /// Marks the run as outdated.
-    pub(super) fn revoke(&self) {
-        // In a read-only store, the change of the cache keys fails too and is reported.
+    /// Changes the run's record, if it has one.
+    pub(super) fn amend(&self, change: impl FnOnce(&mut RunRecord)) -> io::Result<()> {
+        self.record().map_or(Ok(()), |mut record| {
+            change(&mut record);
+            self.finish(&record)
+        })
+    }
+
+    /// Marks the run as unfinished.
+    pub(super) fn discard(&self) {
+        // In a read-only store, the next write fails too and is reported.
         drop(fs::remove_file(self.0.join(RECORD)));
+    }
+
+    /// Moves a finished run, replacing an unfinished one.
+    pub(super) fn move_to(&self, target: &Self, record: &RunRecord) -> io::Result<()> {
+        if record.crash.is_none() || record.diverged_under.is_some() {
+            File::create(self.0.with_file_name(MOVED))?;
+        }
+        drop(fs::remove_dir_all(&target.0));
+        fs::rename(&self.0, &target.0)
+    }
+
+    /// Moves the run, if it has finished, to a folder of earlier runs. The caller holds its lock.
+    pub(super) fn retire(&self) -> Result<(), Failure> {
+        let (Some(record), Some(folder), Some(name)) =
+            (self.record(), self.0.parent(), self.0.file_name())
+        else {
+            return Ok(());
+        };
+        let mut folders = (1..u32::MAX)
+            .map(|number| PathBuf::from(format!("{}{EARLIER}{number}", folder.display())));
+        let free = folders
+            .find(|folder| !folder.join(name).exists())
+            .unwrap_or_default();
+        // The lock file also marks the folder as ours.
+        lock(&free, "earlier", &|| Ok(()))?;
+        self.move_to(&Self(free.join(name)), &record)
+            .map_err(|error| unwritable(&error))
     }
 
     /// Returns the run's own files that match `results`, oldest first.

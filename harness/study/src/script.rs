@@ -2,8 +2,10 @@
 
 mod devices;
 mod diagnosis;
+mod earlier;
 mod environment;
 mod first;
+mod inputs;
 mod launch;
 mod leftovers;
 mod list;
@@ -13,7 +15,7 @@ mod recheck;
 mod runs;
 mod shared;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
@@ -32,7 +34,7 @@ use self::first::FirstRun;
 use super::failure::{Cause, Failure};
 use super::log::Patterns;
 use super::reading::Reading;
-use super::run_folder::{Call, OUTPUTS, RunFolder, Stop};
+use super::run_folder::{Call, OUTPUTS, RunFolder, Stop, lock};
 use super::workspace::{Inputs, Listing, Provided, content, is_code};
 
 /// A script with its folder.
@@ -44,6 +46,8 @@ pub(crate) struct Script {
     pub(super) digest: String,
     /// The same with all code of the folder, as in version 0.2.
     former_digest: String,
+    /// A digest of the `sources` and the versions alone.
+    setup: String,
     slug: &'static str,
     worker: Worker,
     listing: Listing,
@@ -67,6 +71,11 @@ struct State {
     halt: Option<String>,
     /// The version of each file that a run has read.
     inputs: Inputs,
+    /// Whether each input of a saved run is unchanged.
+    checked: BTreeMap<(PathBuf, String), bool>,
+    /// The outside paths that runs have made, and the identities and folders of earlier runs, once they are needed.
+    made: Option<BTreeSet<PathBuf>>,
+    earlier: Option<BTreeSet<(String, PathBuf)>>,
     /// The folders of the runs that were started.
     started: BTreeSet<PathBuf>,
     /// The files that earlier runs by hand have left, and rewritten ones that the script needs.
@@ -155,6 +164,7 @@ impl Script {
         Ok(Self {
             digest,
             former_digest,
+            setup: format!("{:016x}", short_digest([&sources.digest, version])),
             patterns: Patterns::new(&study, &selecting)?,
             selecting,
             named_code: named.into_iter().collect(),
@@ -195,9 +205,10 @@ impl Script {
 
     /// Returns the folder of this version's runs.
     fn folder(&self, store: &Path) -> PathBuf {
-        let store = store.canonicalize().unwrap_or_else(|_| store.to_owned());
+        let real = |path: PathBuf| path.canonicalize().unwrap_or(path);
+        let outputs = real(real(store.to_owned()).join(OUTPUTS));
         let [folder, former] = [&self.digest, &self.former_digest]
-            .map(|digest| store.join(OUTPUTS).join(format!("{}-{digest}", self.slug)));
+            .map(|digest| outputs.join(format!("{}-{digest}", self.slug)));
         if !folder.exists() {
             // Usually there is no such folder.
             drop(fs::rename(former, &folder));
@@ -263,11 +274,18 @@ impl Script {
         let (cell, folder) = (task.cell, self.folder(task.store));
         let (name, call) = self.call(task, &cell.axes, cell.replicate);
         let mut result = self.examined(task, callbacks);
+        let keep_diverged = |name: &str| {
+            let _lock = lock(&folder, name, &stop);
+            let keys = Some(self.divergence_keys());
+            // If this fails, the run is only made again.
+            drop(RunFolder(folder.join(name)).amend(|record| record.diverged_under = keys));
+        };
         let is_first = cell.replicate == 0 && is_repeated(task.experiment, &cell.axes);
         if is_first && let Ok(reading) = &result {
             match self.obtain(&folder, &format!("{name}-again"), &call, callbacks) {
                 Ok(again) => context.scalar(Study::REPEATS, f64::from(reading.is_same(&again)))?,
                 Err(Failure::Crash(..)) if self.study.failures_diverge => {
+                    keep_diverged(&format!("{name}-again"));
                     context.scalar(Study::REPEATS, 0.0)?;
                 }
                 Err(failure) => result = Err(failure),
@@ -281,6 +299,7 @@ impl Script {
                 return Ok(Outcome::Skipped { reason });
             }
             Err(Failure::Crash(_, cause)) if self.study.failures_diverge => {
+                keep_diverged(&name);
                 self.as_diverged(&RunFolder(folder.join(name)), &call, &cause)
             }
             Err(Failure::Crash(message, _)) => {

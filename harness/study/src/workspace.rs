@@ -18,7 +18,10 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use rustix::fs::{AtFlags, CWD, Timespec, Timestamps, utimensat};
 
 pub(super) use self::deferred::{Provided, Provision};
-pub(super) use self::fingerprint::{Inputs, content, fingerprint, is_current, modified, stamp};
+pub(super) use self::fingerprint::{
+    ABSENT, Inputs, NAMES, content, fingerprint, is_current, is_lookup, modified, stamp, variable,
+    variable_name,
+};
 pub(super) use self::listing::{LEVELS, Listing};
 use crate::run_folder::glob;
 
@@ -34,6 +37,7 @@ pub(super) struct Workspace<'a> {
     /// The run's working directory.
     pub(super) directory: PathBuf,
     copies: Vec<PathBuf>,
+    folders: Vec<PathBuf>,
     /// The deferred paths that no run has used yet. Each is a link to nothing, whose access time shows a use.
     placeholders: Vec<&'a PathBuf>,
     /// The links to the user's own files and folders, with each file's stamp before the run.
@@ -56,6 +60,7 @@ impl<'a> Workspace<'a> {
             base: base.to_owned(),
             directory: directory.clone(),
             copies: Vec::new(),
+            folders: listing.folders.clone(),
             placeholders: Vec::new(),
             in_place: BTreeMap::new(),
             has_access_times: false,
@@ -76,6 +81,7 @@ impl<'a> Workspace<'a> {
                 Some(Provision::Private(tree)) => {
                     for folder in &tree.folders {
                         fs::create_dir_all(directory.join(name).join(folder))?;
+                        workspace.folders.push(tree::below(name, folder));
                     }
                     files.extend(tree.files.iter().map(|file| tree::below(name, file)));
                     links.extend(tree.links.iter().map(|file| tree::below(name, file)));
@@ -95,6 +101,9 @@ impl<'a> Workspace<'a> {
             let copy = directory.join(name);
             fs::copy(listing.root.join(name), &copy)?;
             backdate(&copy)?;
+        }
+        for name in &workspace.folders {
+            backdate(&directory.join(name))?;
         }
         workspace.copies = files;
         Ok(workspace)
@@ -134,6 +143,32 @@ impl<'a> Workspace<'a> {
         self.copies.iter().filter(is_read).collect()
     }
 
+    /// Returns the copied folders that the run has listed; `None` if the file system does not record that.
+    pub(super) fn listed(&self) -> Option<Vec<PathBuf>> {
+        let is_listed = |name: &&PathBuf| is_accessed(&self.directory.join(name));
+        let listed = self.folders.iter().filter(is_listed).cloned().collect();
+        backdate(&self.base).ok()?;
+        entries(&self.base).next()?;
+        (self.has_access_times && is_accessed(&self.base)).then_some(listed)
+    }
+
+    /// Returns the name of a real path, which may be in this copy or in a common one; `None` if it is elsewhere.
+    pub(super) fn name_of(&self, path: &Path, used: &Provided) -> Option<PathBuf> {
+        let levels = self.directory.strip_prefix(&self.base).ok()?.iter().count();
+        let top = self.listing.root.ancestors().nth(levels)?;
+        let own = path.strip_prefix(&self.base).ok();
+        own.map(|rest| self.listing.name_of(&top.join(rest)))
+            .or_else(|| {
+                used.iter()
+                    .find_map(|(name, provision)| match &**provision {
+                        Provision::Common { copy, .. } => {
+                            Some(tree::below(name, path.strip_prefix(copy).ok()?))
+                        }
+                        _ => None,
+                    })
+            })
+    }
+
     /// Returns the [`series`] of those copies of which the run has saved another version.
     pub(super) fn rewritten<'n>(
         &self,
@@ -157,15 +192,14 @@ impl<'a> Workspace<'a> {
         rewritten
     }
 
-    /// Fingerprints the files that were `read`, with their subfolders, in which a new file may be new data.
-    pub(super) fn inputs(&self, read: &[&PathBuf]) -> Inputs {
+    /// Fingerprints the files that were `read` or `used`, and returns them with the listed folders of common copies.
+    pub(super) fn inputs(&self, read: &[&PathBuf], used: &Provided) -> (Inputs, Vec<PathBuf>) {
         let root = &self.listing.root;
-        let stamps = self
-            .used_in_place()
-            .filter_map(|name| Some((name.clone(), self.in_place[name].clone()?)));
         // A shared file that changed during the run is an output.
-        let mut inputs: Inputs = stamps
-            .filter(|(name, old)| is_current(&root.join(name), old))
+        let is_input = |name: &&PathBuf| self.in_place[*name] == Some(stamp(&root.join(name)));
+        let shared = self.used_in_place().filter(is_input);
+        let mut inputs: Inputs = shared
+            .map(|name| (name.clone(), fingerprint(&root.join(name))))
             .collect();
         for &name in read {
             let copy = self.directory.join(name);
@@ -175,16 +209,12 @@ impl<'a> Workspace<'a> {
                 fingerprint(&root.join(name))
             };
             inputs.insert(name.clone(), version);
-            let parent = name
-                .parent()
-                .filter(|parent| parent.file_name().is_some() && !is_code(name));
-            if let Some(parent) = parent {
-                inputs
-                    .entry(parent.to_owned())
-                    .or_insert_with(|| content(&root.join(parent)));
-            }
         }
-        inputs
+        let listed = used.iter().flat_map(|(name, provision)| {
+            provision.add_reads((root, name), !self.has_access_times, &mut inputs)
+        });
+        let listed = listed.collect();
+        (inputs, listed)
     }
 }
 
@@ -256,7 +286,7 @@ pub(super) fn series(name: &Path) -> String {
     text.into_iter().collect()
 }
 
-fn has_extension(path: &Path, extensions: &[&str]) -> bool {
+pub(super) fn has_extension(path: &Path, extensions: &[&str]) -> bool {
     path.extension()
         .is_some_and(|own| extensions.iter().any(|other| own == *other))
 }

@@ -54,6 +54,7 @@ pub(crate) fn print_plan(session: &Session, plan: &RunPlan) -> Result<Status> {
     output::line(&plan_text(
         plan.cells.len(),
         misses,
+        &plan.reasons,
         plan.estimate,
         plan.jobs,
     ))?;

@@ -68,6 +68,13 @@ impl Project {
                     .context("cannot remove the output of scripts")?;
                 crate::race::entries::journal::remove_all(&directory);
             }
+            let papers = self.papers().iter().filter(|_| stale);
+            let programs = papers.filter_map(|paper| self.papers.program(paper.slug));
+            for source in programs.filter_map(|program| (**program).as_ref().source()) {
+                source
+                    .remove_outdated(&directory)
+                    .context("cannot remove the earlier runs of a script")?;
+            }
             remove_unused_data(&directory)?;
             if let Some(installed) = installed {
                 installed.clean(stale)?;

@@ -116,7 +116,8 @@ impl Project {
         for refusal in &refusals {
             self.warn(refusal);
         }
-        let plan = runner.plan(&selection, cells)?;
+        let mut plan = runner.plan(&selection, cells)?;
+        plan.look_up_saved_runs(!request.allow_mixed && !request.trust_cache);
         Ok(RunPlan::new(&plan, threads(request.jobs)))
     }
 }

@@ -1,5 +1,6 @@
 //! The values that a run returns.
 
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use harness_core::claims::{Claim, Conclusion, Part, Verdict};
@@ -22,6 +23,9 @@ pub struct RunPlan {
     pub jobs: usize,
     /// The expected time for the cells that are not cached.
     pub estimate: Estimate,
+    /// The number of cells that start a study's script, for each reason.
+    #[doc(hidden)]
+    pub reasons: BTreeMap<String, usize>,
 }
 
 /// The results of a run whose reports have been written.
@@ -161,8 +165,11 @@ impl RunPlan {
     pub(crate) fn new(plan: &harness_engine::Plan<'_>, jobs: usize) -> Self {
         let cells = plan.jobs().iter();
         Self {
-            cells: cells.map(|job| (job.cell.clone(), job.is_hit())).collect(),
+            cells: cells
+                .map(|job| (job.cell.clone(), job.is_reused()))
+                .collect(),
             jobs,
+            reasons: plan.reasons().clone(),
             estimate: plan.estimate(jobs),
         }
     }

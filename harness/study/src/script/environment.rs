@@ -4,8 +4,9 @@ use std::env;
 use std::fs;
 use std::net::{Ipv4Addr, TcpListener};
 use std::path::{Path, PathBuf};
-use std::sync::{LazyLock, OnceLock};
+use std::sync::{LazyLock, Once, OnceLock};
 
+use harness_scheduler::Progress;
 use regex::Regex;
 
 use crate::failure::Failure;
@@ -19,6 +20,12 @@ static INSTALLS: LazyLock<Option<Regex>> = LazyLock::new(|| {
     Regex::new(&format!(r"(?m)^[^#\n]*(?:{installers})[^\n]*")).ok()
 });
 
+/// The options and assignments that can keep Python from loading the observer.
+static HIDES: LazyLock<Option<Regex>> = LazyLock::new(|| {
+    Regex::new(r"(?m)^[^#\n]*(python[\d.]*(?: +-[bBOqsu]+)* +-[bBOqsu]*[IES]|\bPYTHONPATH=\S*)")
+        .ok()
+});
+
 /// The environments that a script may use.
 #[derive(Debug)]
 pub(super) struct Environment {
@@ -27,6 +34,7 @@ pub(super) struct Environment {
     is_uv_project: bool,
     /// The stamps of their packages when the first run began.
     packages: OnceLock<Inputs>,
+    warning: Once,
 }
 
 impl Environment {
@@ -55,6 +63,7 @@ impl Environment {
             folders,
             is_uv_project,
             packages: OnceLock::new(),
+            warning: Once::new(),
         }
     }
 
@@ -70,12 +79,14 @@ impl Environment {
         variables
     }
 
-    /// Refuses a command or shell script that would point a shared environment at one run's copy.
+    /// Refuses a command or shell script that would point a shared environment at one run's copy, and warns of one
+    /// that hides Python from the study.
     pub(super) fn check_commands(
         &self,
         code: &Inputs,
         root: &Path,
         arguments: &[String],
+        progress: &dyn Progress,
     ) -> Result<(), Failure> {
         let scripts = code
             .keys()
@@ -85,6 +96,16 @@ impl Environment {
             .chain([arguments.join(" ")])
             .collect::<Vec<_>>()
             .join("\n");
+        let found = HIDES.iter().flat_map(|regex| regex.captures_iter(&text));
+        let mut found = found.map(|captures| captures[1].to_owned());
+        // The observer adds itself to an assignment that is an argument.
+        if let Some(found) = found
+            .find(|found| found.matches("PYTHONPATH").count() < 2 && !arguments.contains(found))
+        {
+            self.warning.call_once(|| progress.warning(&format!(
+                "`{found}` hides Python from the study, so an installed project is imported from your own folder, and can overwrite files there. Keep `$PYTHONPATH`, and pass none of -I, -E and -S."
+            )));
+        }
         let is_harmless = |line: &str| {
             line.starts_with("echo") || line.contains("uv sync") && !self.is_uv_project
         };

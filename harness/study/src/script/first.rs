@@ -1,5 +1,6 @@
 //! Looks at the first run before the rest of the grid starts.
 
+use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError, TryLockError};
 use std::time::Duration;
@@ -7,12 +8,14 @@ use std::time::Duration;
 use harness_core::{Axes, Size, grid};
 use harness_scheduler::source::Task;
 
+use super::inputs::shown;
 use super::recheck::saved_runs;
 use super::{Callbacks, Script};
 use crate::failure::Failure;
 use crate::listed;
 use crate::reading::Reading;
 use crate::run_folder::{POLL_INTERVAL, RunFolder, RunRecord, Stop};
+use crate::workspace::{is_lookup, variable_name};
 
 /// How long the other jobs wait for the first run. Those that start before it ends are kept, so they are not lost.
 const PATIENCE: Duration = Duration::from_secs(30);
@@ -124,7 +127,7 @@ impl Script {
                 reading.origins.join("\n  "),
                 RunFolder(folder.join(name))
                     .record()
-                    .map(tracked)
+                    .map(|record| tracked(&record, &self.listing.root))
                     .unwrap_or_default()
             ));
         }
@@ -164,20 +167,27 @@ impl Script {
 }
 
 /// Says which files a run has read, and which reads cannot be seen.
-fn tracked(record: RunRecord) -> String {
-    let names = record
-        .inputs
-        .into_keys()
-        .map(|name| name.display().to_string());
-    let names = Some(listed(names, 5, ", ")).filter(|names| !names.is_empty());
+fn tracked(record: &RunRecord, root: &Path) -> String {
+    let inputs = record.inputs.iter().filter(|(name, old)| {
+        variable_name(name, old).is_some() || !is_lookup(old) && root.join(name).exists()
+    });
+    let (variables, files): (Vec<_>, Vec<_>) = inputs
+        .map(|(name, fingerprint)| shown(name, fingerprint))
+        .partition(|name| name.starts_with('$'));
+    let [variables, files] = [variables, files].map(|names| {
+        if names.is_empty() {
+            "none".to_owned()
+        } else {
+            listed(names.into_iter(), 5, ", ")
+        }
+    });
     let opener = if record.is_observed {
         "compiled code"
     } else {
         "the script"
     };
     format!(
-        "\n  Tracked files: {}\n  Not tracked: packages, and files that {opener} opens by an absolute path (list those in `sources`)",
-        names.as_deref().unwrap_or("none")
+        "\n  Tracked files: {files}\n  Tracked variables: {variables}\n  Not tracked: packages, the variables that they read, and files that {opener} opens by an absolute path (list those in `sources`)"
     )
 }
 

@@ -5,7 +5,7 @@ use std::fs::{self, File};
 use std::io;
 use std::path::Path;
 use std::process::Stdio;
-use std::time::Duration;
+use std::time::{Duration, UNIX_EPOCH};
 
 use harness_scheduler::source::now;
 use kit_process::{Group, cannot_start, prepared};
@@ -19,7 +19,7 @@ use crate::failure::{Cause, Failure};
 use crate::run_folder::{
     Call, POLL_INTERVAL, RunFolder, RunRecord, Stop, glob, is_outside, lock, unwritable,
 };
-use crate::workspace::{Inputs, Workspace, is_current, series, stamp};
+use crate::workspace::{Inputs, Workspace, fingerprint, is_current, is_lookup, series, stamp};
 
 /// The number of polls between two checks of whether a run must start again.
 const POLLS_PER_LOOK: u64 = 10;
@@ -48,8 +48,12 @@ impl Script {
             .is_shared(&call.results)
             .then(|| lock(run.outputs(), "shared", callbacks.stop))
             .transpose()?;
-        self.environment
-            .check_commands(&self.named_code, &self.listing.root, &call.arguments)?;
+        self.environment.check_commands(
+            &self.named_code,
+            &self.listing.root,
+            &call.arguments,
+            callbacks.progress,
+        )?;
         let attempt = |omitted: &BTreeSet<String>| {
             let first = self.attempt(run, call, omitted, alone, callbacks)?;
             if first.record.crash.is_none() || !first.record.had_company {
@@ -63,9 +67,11 @@ impl Script {
             Ok(second)
         };
         let record = self.without_leftovers(run, &attempt, callbacks)?;
+        self.environment.check_packages()?;
+        // The run is kept even if a file was edited meanwhile, since its record names the version that it read.
+        run.finish(&record).map_err(|error| unwritable(&error))?;
         self.check_current(&Inputs::new())?;
-        self.add_inputs(&record.inputs)?;
-        run.finish(&record).map_err(|error| unwritable(&error))
+        self.add_inputs(&record.inputs)
     }
 
     pub(super) fn warn_of_crowding(&self, callbacks: Callbacks<'_>) {
@@ -87,19 +93,20 @@ impl Script {
     }
 
     /// Records the files that a run has read, and fails if another run read another version.
-    fn add_inputs(&self, inputs: &Inputs) -> Result<(), Failure> {
+    pub(super) fn add_inputs(&self, inputs: &Inputs) -> Result<(), Failure> {
         let mut state = self.state();
-        for (name, new) in inputs {
+        for (name, new) in inputs.iter().filter(|(_, new)| !is_lookup(new)) {
             let path = self.listing.root.join(name);
+            if !path.is_file() {
+                continue;
+            }
             let old = state
                 .inputs
                 .entry(name.clone())
                 .or_insert_with(|| new.clone());
             // One version can have two kinds of fingerprint.
             let is_same = old == new || is_current(&path, old) && is_current(&path, new);
-            if path.is_dir() {
-                state.inputs.remove(name);
-            } else if !is_same {
+            if !is_same {
                 return Err(edited(name));
             }
         }
@@ -123,10 +130,12 @@ impl Script {
         // Each new start has one more path, or one more private copy, so this ends.
         loop {
             if run.0.exists() {
-                run.revoke();
+                run.discard();
                 fs::remove_dir_all(&run.0).map_err(|error| unwritable(&error))?;
             }
             fs::create_dir_all(run.out()).map_err(|error| unwritable(&error))?;
+            let time = file_time(run).map_err(|error| unwritable(&error))?;
+            self.state().began.get_or_insert(time);
             self.provide_known(run, call, callbacks)?;
             if let Some(attempt) = self.start(run, call, omitted, &slot, callbacks)? {
                 return Ok(attempt);
@@ -167,30 +176,39 @@ impl Script {
         let (duration, had_company) = (begin.elapsed(), slot.has_had_company());
 
         // Any further look at the copy would count as a read.
-        let (read, missed) = (workspace.read(), workspace.missed());
+        let (read, listed, missed) = (workspace.read(), workspace.listed(), workspace.missed());
+        let observed = observer.finish();
         (callbacks.stop)()?;
         if !missed.is_empty() {
             return self.provide_missed(&missed, run, callbacks).map(|()| None);
         }
-        let (crash, observed) = (ending?, observer.finish());
+        let crash = ending?;
+        if let Some(module) = observed.of("uncopied").next() {
+            return self.provide_module(module, &used).map(|()| None);
+        }
         used.retain(|name, _| workspace.has_followed(name));
         if self.separate_spoilt(&used) {
             return Ok(None);
         }
-        if let Some(file) = &observed.refused {
+        if let Some(file) = observed.of("refused").next() {
             return Err(refused(file, root).with(&self.details(run, call, false)));
         }
         inputs.retain(|name, old| is_current(&root.join(name), old));
+        inputs
+            .iter_mut()
+            .for_each(|(name, old)| *old = fingerprint(&root.join(name)));
         let mut notes = shared.after(&observed, &mut inputs)?;
-        inputs.extend(workspace.inputs(&read));
-        inputs.extend(
-            used.iter()
-                .filter_map(|(name, how)| Some((name.clone(), how.version()?.clone()))),
-        );
+        let (copied, common) = workspace.inputs(&read, &used);
+        inputs.extend(copied);
         notes.extend(self.checkpoint_note(inputs.keys(), call));
-        notes.extend(observed.is_truncated.then(|| {
-            "Runs read too many files outside the script's folder to track them all. After changing such data, run `reproduce clean`.".to_owned()
+        notes.extend(observed.has("truncated").then(|| {
+            "Runs read or look for too many files to track them all. After changing such data, run `reproduce clean`.".to_owned()
         }));
+        let name_of = |path: &Path| workspace.name_of(path, &used);
+        let mut lookups = self.lookups(run, &observed, (listed, common), &inputs, &name_of);
+        lookups.retain(|name, _| !is_omitted(name));
+        let (variables, hints) = self.variables_and_hints(&observed, &inputs, call);
+        let inputs = lookups.into_iter().chain(inputs).chain(variables).collect();
         Ok(Some(Attempt {
             rewritten: self.rewritten(&workspace, &read, call),
             record: RunRecord {
@@ -202,21 +220,24 @@ impl Script {
                 notes: Some(notes),
                 rejected_by: None,
                 used: Some(used.into_keys().collect()),
-                is_observed: observed.has_started,
+                is_observed: observed.has("started"),
                 had_company,
+                setup: Some(self.setup.clone()),
+                hints,
+                diverged_under: None,
+                is_revoked: false,
             },
         }))
     }
 
     fn observer(&self, run: &RunFolder, call: &Call) -> io::Result<Observer> {
-        let time = file_time(run)?;
-        let began = *self.state().began.get_or_insert(time);
+        let began = self.state().began.unwrap_or(UNIX_EPOCH);
         let mut shared = self.listing.shared.clone();
         if self.is_shared(&call.results) {
             let results = glob(&self.listing.root, &call.results);
             shared.extend(results.iter().filter_map(|file| file.canonicalize().ok()));
         }
-        Observer::new(run, &self.listing.root, &shared, began)
+        Observer::new(run, &self.listing, &shared, began)
     }
 
     /// Fingerprints the files outside the script's folder that the command names.
@@ -309,13 +330,17 @@ pub(super) fn edited(name: &Path) -> Failure {
     ))
 }
 
-fn refused(file: &Path, root: &Path) -> Failure {
-    // Messages are stored without absolute paths, so the remedy needs a relative one.
+/// Returns a path as seen from `root`. Messages are stored without absolute paths, so a remedy needs a relative one.
+pub(super) fn relative(file: &Path, root: &Path) -> String {
     let mut folders = root.ancestors().enumerate();
     let name = folders.find_map(|(levels, folder)| {
         Some("../".repeat(levels) + &file.strip_prefix(folder).ok()?.to_string_lossy())
     });
-    let name = name.unwrap_or_default();
+    name.unwrap_or_default()
+}
+
+fn refused(file: &Path, root: &Path) -> Failure {
+    let name = relative(file, root);
     Failure::Fatal(format!(
         "the script tried to overwrite or delete your file `{name}`, and was stopped; let it write under `{{out}}` \
          instead of an absolute path, or allow it with `shared = [{name:?}]` in [study], which also takes a folder"

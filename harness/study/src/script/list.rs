@@ -2,9 +2,9 @@
 
 use harness_core::Run;
 use harness_formats::csv;
-use harness_scheduler::source::Task;
+use harness_scheduler::source::{Outlook, Task};
 
-use super::Script;
+use super::{Script, is_repeated};
 use crate::run_folder::RunFolder;
 
 impl Script {
@@ -13,9 +13,24 @@ impl Script {
         RunFolder(self.folder(task.store).join(name))
     }
 
-    pub(crate) fn is_saved(&self, task: &Task<'_>) -> bool {
-        let record = self.run_folder(task).record();
-        record.is_some_and(|record| record.crash.is_none())
+    pub(crate) fn outlook(&self, task: &Task<'_>) -> Outlook {
+        let run = self.run_folder(task);
+        let Some((reason, _, record)) = self.nearest(&run) else {
+            return Outlook::New;
+        };
+        let is_first = task.cell.replicate == 0 && is_repeated(task.experiment, &task.cell.axes);
+        let again = RunFolder(format!("{}-again", run.0.display()).into());
+        let lacks_repeat =
+            || record.crash.is_none() && !matches!(self.nearest(&again), Some((None, ..)));
+        match reason {
+            Some(reason) => {
+                Outlook::Outdated(reason, record.crash.is_none().then_some(record.duration))
+            }
+            None if is_first && lacks_repeat() => {
+                Outlook::Outdated("the first run is made twice".to_owned(), None)
+            }
+            None => Outlook::Saved,
+        }
     }
 
     /// Returns a CSV file with each run's settings, seed, metrics, outcome and folder. The metrics are read under the

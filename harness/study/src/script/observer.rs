@@ -1,18 +1,22 @@
-//! Observes the files that a run's Python processes open outside its copy, through the audit hook in `observer.py`.
+//! Collects what a run's Python processes observe, through the hook in `observer.py`.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::{OsStr, OsString};
 use std::fs::{self, File};
+use std::io::Write as _;
 use std::os::unix::ffi::OsStrExt as _;
 use std::path::{Path, PathBuf};
 use std::time::{SystemTime, UNIX_EPOCH};
 use std::{env, io};
 
+use super::launch::COPY;
 use crate::run_folder::RunFolder;
+use crate::workspace::{Listing, stamp};
 
 /// The variable through which Python finds the hook.
 pub(super) const VARIABLE: &str = "PYTHONPATH";
-/// The file, beside the folders of runs, that lists the outside files that runs have made.
+/// The file, beside the folders of runs, that lists the outside paths that runs have made. Once a run has ended, its
+/// files are listed again, each after its stamp.
 const WRITTEN: &str = ".written";
 
 /// The hook of one run. On drop, its files are removed.
@@ -21,34 +25,57 @@ pub(super) struct Observer {
     written: PathBuf,
 }
 
-/// The files that Python has reported, as real paths.
+/// The real paths and the variables that Python has reported, by the kinds of event in `observer.py`.
 #[derive(Debug, Default)]
 pub(super) struct Observed {
-    /// Whether any process loaded the hook.
-    pub(super) has_started: bool,
-    /// Whether a process read more data files than it reports.
-    pub(super) is_truncated: bool,
-    /// The files that were read, unless runs have made them.
-    pub(super) modules: BTreeSet<PathBuf>,
-    pub(super) data: BTreeSet<PathBuf>,
-    /// The files that were there already, and that this run or another has written.
-    pub(super) written: BTreeSet<PathBuf>,
-    /// The existing folders that the script made sure of, in which compiled code may then write.
-    pub(super) folders: BTreeSet<PathBuf>,
-    /// A file of the user's that the run was kept from overwriting.
-    pub(super) refused: Option<PathBuf>,
+    events: BTreeMap<Vec<u8>, BTreeSet<PathBuf>>,
+    /// The outside paths that runs have made.
+    pub(super) made: BTreeSet<PathBuf>,
 }
 
-fn entries(bytes: &[u8]) -> impl Iterator<Item = &[u8]> {
-    bytes.split(|byte| *byte == 0)
+impl Observed {
+    pub(super) fn of(&self, kind: &str) -> impl Iterator<Item = &PathBuf> + use<'_> {
+        self.events.get(kind.as_bytes()).into_iter().flatten()
+    }
+
+    pub(super) fn has(&self, kind: &str) -> bool {
+        self.events.contains_key(kind.as_bytes())
+    }
+}
+
+/// Reads the NUL-terminated entries of a file, each split before the first `separator`.
+fn entries(file: &Path, separator: u8) -> Vec<(Vec<u8>, Vec<u8>)> {
+    let bytes = fs::read(file).unwrap_or_default();
+    let split = |entry: &[u8]| {
+        let (start, rest) = entry.split_at(entry.iter().position(|byte| *byte == separator)?);
+        Some((start.to_vec(), rest.to_vec()))
+    };
+    bytes.split(|byte| *byte == 0).filter_map(split).collect()
+}
+
+fn list(entries: impl IntoIterator<Item = impl AsRef<OsStr>>) -> Vec<u8> {
+    let terminated = entries
+        .into_iter()
+        .map(|entry| [entry.as_ref().as_bytes(), b"\0"].concat());
+    terminated.flatten().collect()
+}
+
+/// Returns the outside paths that runs have made, and that nobody else has written since.
+pub(super) fn made(outputs: &Path) -> BTreeSet<PathBuf> {
+    let stamps = entries(&outputs.join(WRITTEN), b'/').into_iter();
+    let mut last: BTreeMap<PathBuf, _> = stamps
+        .map(|(stamp, path)| (OsStr::from_bytes(&path).into(), stamp))
+        .collect();
+    last.retain(|path, old| old.is_empty() || stamp(path).as_bytes() == *old);
+    last.into_keys().collect()
 }
 
 impl Observer {
-    /// Installs the hook for a run of the script in `root`. It may overwrite the `shared` paths, and the files that
-    /// were modified after the command `began`.
+    /// Installs the hook for a run. It may overwrite the `shared` paths, and the files that were modified after the
+    /// command `began`.
     pub(super) fn new(
         run: &RunFolder,
-        root: &Path,
+        listing: &Listing,
         shared: &[PathBuf],
         began: SystemTime,
     ) -> io::Result<Self> {
@@ -57,21 +84,33 @@ impl Observer {
             written: run.outputs().join(WRITTEN),
         };
         let began = began.duration_since(UNIX_EPOCH).unwrap_or_default();
-        let mut settings = format!("{}\0", began.as_nanos()).into_bytes();
-        let paths = [observer.written.as_path(), run.outputs(), root];
-        for path in paths.into_iter().chain(shared.iter().map(PathBuf::as_path)) {
-            settings.extend(path.as_os_str().as_bytes().iter().chain(&[0]));
-        }
-        File::options()
-            .create(true)
-            .append(true)
-            .open(&observer.written)?;
+        let (began, copy) = (began.as_nanos().to_string(), run.0.join(COPY));
+        let settings: [&Path; 7] = [
+            began.as_ref(),
+            &observer.written,
+            run.outputs(),
+            &listing.root,
+            listing.project(),
+            &copy,
+            &listing.directory(&copy),
+        ];
+        let in_place = listing
+            .in_place
+            .iter()
+            .filter_map(|name| listing.root.join(name).canonicalize().ok());
+        let in_place = in_place
+            .chain(shared.iter().cloned())
+            .map(|path| path.join(""));
         fs::create_dir_all(&observer.folder)?;
-        fs::write(observer.folder.join("settings"), settings)?;
-        fs::write(
-            observer.folder.join("sitecustomize.py"),
-            include_str!("observer.py"),
-        )?;
+        for (name, bytes) in [
+            ("settings", list(settings)),
+            ("shared", list(shared)),
+            ("in-place", list(in_place)),
+            ("made", list(made(run.outputs()))),
+            ("sitecustomize.py", include_bytes!("observer.py").into()),
+        ] {
+            fs::write(observer.folder.join(name), bytes)?;
+        }
         Ok(observer)
     }
 
@@ -93,30 +132,24 @@ impl Observer {
         }
     }
 
-    /// Reads the events of a run that has ended.
+    /// Reads the events of a run that has ended, and notes the state in which it has left its outside files.
     pub(super) fn finish(self) -> Observed {
-        let [events, written] = [&self.folder.join("events"), &self.written]
-            .map(|file| fs::read(file).unwrap_or_default());
-        let written: BTreeSet<&[u8]> = entries(&written).collect();
         let mut observed = Observed::default();
-        for event in entries(&events) {
-            let mut words = event.splitn(2, |byte| *byte == b' ');
-            let (kind, name) = (
-                words.next().unwrap_or_default(),
-                words.next().unwrap_or_default(),
-            );
-            let path = PathBuf::from(OsStr::from_bytes(name));
-            match kind {
-                b"started" => observed.has_started = true,
-                b"truncated" => observed.is_truncated = true,
-                b"refused" => observed.refused = Some(path),
-                b"module" if !written.contains(name) => observed.modules.extend([path]),
-                b"data" if !written.contains(name) => observed.data.extend([path]),
-                b"written" | b"data" => observed.written.extend([path]),
-                b"folder" => observed.folders.extend([path]),
-                _ => {}
-            }
+        for (kind, name) in entries(&self.folder.join("events"), b' ') {
+            let paths = observed.events.entry(kind).or_default();
+            paths.insert(OsStr::from_bytes(&name[1..]).into());
         }
+        let stamped =
+            |file: &PathBuf| OsString::from_iter([stamp(file).as_ref(), file.as_os_str()]);
+        let stamps = list(observed.of("made").map(stamped));
+        // If this fails, the files count as made by runs whatever happens to them.
+        drop(
+            File::options()
+                .append(true)
+                .open(&self.written)
+                .and_then(|mut file| file.write_all(&stamps)),
+        );
+        observed.made = self.written.parent().map(made).unwrap_or_default();
         observed
     }
 }

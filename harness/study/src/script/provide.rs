@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, MutexGuard, PoisonError};
 
+use super::launch::relative;
 use super::{Callbacks, Script};
 use crate::failure::Failure;
 use crate::run_folder::{Call, RunFolder, unwritable};
@@ -53,6 +54,31 @@ impl Script {
         let mut names = self.listing.deferred.clone();
         names.retain(|name| missed.contains(name) || patterns.contains(&series(name)));
         self.provide(&names, run, callbacks)
+    }
+
+    /// Gives each run its own copy of a module of the project, or says why that is impossible.
+    pub(super) fn provide_module(&self, module: &Path, used: &Provided) -> Result<(), Failure> {
+        let (root, name) = (&self.listing.root, self.listing.name_of(module));
+        let holder = self
+            .listing
+            .deferred
+            .iter()
+            .find(|holder| name.starts_with(holder));
+        let is_untried = |holder: &&PathBuf| {
+            used.get(*holder)
+                .is_none_or(|old| matches!(**old, Provision::Common { .. }))
+        };
+        if let Some(holder) = holder.filter(is_untried) {
+            let private = Provision::private(&root.join(holder));
+            self.provided().insert(holder.clone(), Arc::new(private));
+            return Ok(());
+        }
+        let folder = relative(module.parent().unwrap_or(module), root);
+        Err(Failure::Fatal(format!(
+            "the script imports `{}`, which runs cannot get a copy of, so it could overwrite your files; set `folder` to \
+             a folder that holds it, or accept that with `shared = [{folder:?}]` in [study]",
+            relative(module, root)
+        )))
     }
 
     fn provide(

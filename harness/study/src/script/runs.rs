@@ -8,8 +8,7 @@ use harness_scheduler::source::budget;
 use super::{Callbacks, Script};
 use crate::failure::{Cause, Failure};
 use crate::reading::{Reader, Reading};
-use crate::run_folder::{Call, RunFolder, RunRecord, lock};
-use crate::workspace::is_current;
+use crate::run_folder::{Call, RunFolder, RunRecord, lock, unwritable};
 
 impl Script {
     pub(super) fn read(
@@ -61,14 +60,9 @@ impl Script {
         callbacks: Callbacks<'_>,
     ) -> Result<Reading, Failure> {
         let is_fresh = self.state().started.contains(&run.0);
-        // The cause of an earlier command's crash may have been fixed.
-        let is_valid = |record: &RunRecord| {
-            let mut inputs = record.inputs.iter();
-            is_fresh
-                || record.crash.is_none()
-                    && inputs.all(|(name, old)| is_current(&self.listing.root.join(name), old))
-        };
-        let Some(record) = run.record().filter(is_valid) else {
+        let fresh = run.record().filter(|record| is_fresh && !record.is_revoked);
+        let Some(record) = fresh.map_or_else(|| self.restore(run), |record| Ok(Some(record)))?
+        else {
             return self.new_run(run, call, callbacks);
         };
         // A misspelt metric must not cost a run its output. If the study is unchanged, the script's environment may
@@ -78,7 +72,8 @@ impl Script {
         let is_uncollected = record.call.results != call.results && self.is_shared(&call.results);
         match self.outcome(run, record, call) {
             Err(Failure::Unreadable(_)) if !is_fresh && is_cheap_retry || is_uncollected => {
-                run.revoke();
+                run.amend(|record| record.is_revoked = true)
+                    .map_err(|error| unwritable(&error))?;
                 self.saved_or_new(run, call, callbacks)
             }
             result => result,
@@ -104,7 +99,7 @@ impl Script {
         match self.outcome(run, record, call) {
             // Until some run has been read, the study's names are the likelier cause.
             Err(Failure::Unreadable(_)) if had_company && self.first.has_succeeded() => {
-                run.revoke();
+                run.discard();
                 let result = self.outcome(run, launch(true)?, call);
                 result.inspect(|_| self.warn_of_crowding(callbacks))
             }

@@ -93,17 +93,19 @@ impl<'a> SharedFiles<'a> {
         let end = file_time(self.run).map_err(fail)?;
         let is_written =
             |file: &Path| modified(file).is_some_and(|time| self.start < time && time <= end);
-        if let Some(module) = observed.modules.iter().find(|module| is_written(module)) {
+        let modules = || {
+            observed
+                .of("module")
+                .filter(|file| !observed.made.contains(*file))
+        };
+        if let Some(module) = modules().find(|module| is_written(module)) {
             return Err(edited(&listing.name_of(module)));
         }
         // A file that a run wrote is an output, even if the run read it again.
-        let (outputs, data): (Vec<_>, Vec<_>) =
-            observed.data.iter().partition(|file| is_written(file));
-        let read = observed
-            .modules
-            .iter()
-            .chain(data)
-            .filter(|file| file.is_file());
+        let (outputs, data): (Vec<_>, Vec<_>) = observed
+            .of("data")
+            .partition(|file| is_written(file) || observed.made.contains(*file));
+        let read = modules().chain(data).filter(|file| file.is_file());
         inputs.extend(read.map(|file| (listing.name_of(file), fingerprint(file))));
 
         let used = self
@@ -112,15 +114,14 @@ impl<'a> SharedFiles<'a> {
             .map(|name| listing.root.join(name));
         let places = used
             .chain(self.absolute_arguments())
-            .chain(observed.folders.iter().cloned());
+            .chain(observed.of("folder").cloned());
         let places = places.filter_map(|place| place.canonicalize().ok());
         let found = places
             // Other programs write to `/tmp` itself.
             .filter(|place| !listing.root.starts_with(place) && place.components().count() > 2)
             .filter_map(|place| find(&place, &skipped, &is_written));
         let mut files: Vec<PathBuf> = observed
-            .written
-            .iter()
+            .of("written")
             .chain(outputs)
             .cloned()
             .chain(found)

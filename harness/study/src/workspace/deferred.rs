@@ -8,9 +8,9 @@ use std::sync::Arc;
 use harness_scheduler::Progress;
 use harness_scheduler::source::short_digest;
 
-use super::is_current;
 use super::listing::{MAX_COPIED_BYTES, MAX_ENTRIES};
-use super::tree::Tree;
+use super::tree::{Tree, below};
+use super::{Inputs, fingerprint, is_accessed, stamp};
 use crate::failure::Failure;
 use crate::run_folder::{Stop, lock};
 
@@ -28,8 +28,9 @@ pub(crate) enum Provision {
     /// All runs read one copy.
     Common {
         copy: PathBuf,
-        /// The fingerprints of the user's path and of the copy, which differ if their file systems round times.
-        fingerprints: [String; 2],
+        tree: Tree,
+        /// The stamps of the copies, which differ from the tree's if their file system rounds times.
+        stamps: Vec<String>,
     },
     /// Runs use the user's own folder, which is too large to copy.
     InPlace,
@@ -60,7 +61,21 @@ impl Provision {
         let _lock = lock(&outputs.join(COPIES), &id, stop)?;
         let folder = outputs.join(COPIES).join(id);
         let copy = folder.join(name.file_name().unwrap_or_default());
-        if !is_current(&copy, &tree.fingerprint) {
+        // Listing the copy would count as a read, so a file beside it says what it was made from.
+        let origin = folder.with_extension("txt");
+        let made_from = |stamps: &[String]| {
+            format!(
+                "{:?}",
+                (
+                    tree.fingerprint(Path::new("")),
+                    short_digest(stamps.iter().map(String::as_str))
+                )
+            )
+        };
+        let expected = made_from(&tree.stamps_in(&copy));
+        if !fs::read_to_string(&origin).is_ok_and(|found| found == expected)
+            || tree.has_grown(&copy)
+        {
             let remedy =
                 format!("If the script only reads it, add {key} to [study] to use it in place.");
             let what = format!(
@@ -74,16 +89,14 @@ impl Provision {
             // It exists only if it is outdated.
             drop(fs::remove_dir_all(&folder));
             let copied = fs::create_dir_all(&folder).and_then(|()| tree.copy(&real, &copy));
+            let copied = copied.and_then(|()| fs::write(origin, made_from(&tree.stamps_in(&copy))));
             copied.map_err(|error| {
                 drop(fs::remove_dir_all(&folder));
                 Failure::Fatal(format!("cannot copy {what}: {error}. {remedy}"))
             })?;
         }
-        let own = Tree::scan(&copy).unwrap_or_default().fingerprint;
-        Ok(Self::Common {
-            copy,
-            fingerprints: [tree.fingerprint, own],
-        })
+        let stamps = tree.stamps_in(&copy);
+        Ok(Self::Common { copy, tree, stamps })
     }
 
     /// Gives each run its own copy of a path.
@@ -93,7 +106,7 @@ impl Provision {
 
     /// Returns whether a run has written to the common copy.
     pub(crate) fn is_spoilt(&self) -> bool {
-        matches!(self, Self::Common { copy, fingerprints } if !is_current(copy, &fingerprints[1]))
+        matches!(self, Self::Common { copy, tree, stamps } if tree.stamps_in(copy) != *stamps || tree.has_grown(copy))
     }
 
     /// Like [`Self::is_spoilt`], but only for a single file, which is quick to check.
@@ -101,11 +114,51 @@ impl Provision {
         matches!(self, Self::Common { copy, .. } if copy.is_file()) && self.is_spoilt()
     }
 
-    /// Returns the fingerprint of the user's path, if runs read a common copy of it.
-    pub(crate) const fn version(&self) -> Option<&String> {
-        match self {
-            Self::Common { fingerprints, .. } => Some(&fingerprints[0]),
-            _ => None,
+    /// Adds the files of a common copy of `name` that any run has read, and returns the folders that any has listed.
+    /// Many paths count as the one folder that holds them all.
+    pub(super) fn add_reads(
+        &self,
+        (root, name): (&Path, &Path),
+        is_blind: bool,
+        inputs: &mut Inputs,
+    ) -> Vec<PathBuf> {
+        let Self::Common { copy, tree, .. } = self else {
+            return Vec::new();
+        };
+        let is_read = |part: &&PathBuf| is_blind || is_accessed(&below(copy, part));
+        let read: Vec<&PathBuf> = tree
+            .files
+            .iter()
+            .chain(&tree.folders)
+            .filter(is_read)
+            .collect();
+        if let Some(first) = read
+            .first()
+            .filter(|_| is_blind || read.len() > MAX_ENTRIES)
+        {
+            let mut parts = first.ancestors();
+            let part = parts.find(|part| read.iter().all(|other| other.starts_with(part)));
+            inputs.extend(part.map(|part| (below(name, part), tree.fingerprint(part))));
+            return Vec::new();
         }
+        for (part, old) in tree
+            .files
+            .iter()
+            .zip(&tree.stamps)
+            .filter(|(part, _)| is_read(part))
+        {
+            let real = root.join(below(name, part));
+            let version = if stamp(&real) == *old {
+                fingerprint(&real)
+            } else {
+                old.clone()
+            };
+            inputs.insert(below(name, part), version);
+        }
+        tree.folders
+            .iter()
+            .filter(is_read)
+            .map(|part| below(name, part))
+            .collect()
     }
 }

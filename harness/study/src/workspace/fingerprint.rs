@@ -1,6 +1,7 @@
 //! Short texts that change when a file or folder does.
 
 use std::collections::BTreeMap;
+use std::env;
 use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::time::{SystemTime, UNIX_EPOCH};
@@ -14,7 +15,14 @@ const MAX_HASHED_BYTES: u64 = 16 << 20;
 /// The start of the fingerprint of a [`Tree`].
 pub(super) const TREE: &str = "tree ";
 
-/// Fingerprints of the files that a run has read, by their path from the script's folder.
+/// The fingerprints of a path that was only looked for.
+pub(crate) const ABSENT: &str = "absent";
+pub(super) const PRESENT: &str = "present";
+/// The starts of the fingerprints of a folder's names and of a variable.
+pub(crate) const NAMES: &str = "names ";
+const VARIABLE: &str = "variable ";
+
+/// Fingerprints of what a run has observed, by the path from the script's folder, or by `$NAME` for a variable.
 pub(crate) type Inputs = BTreeMap<PathBuf, String>;
 
 pub(crate) fn modified(file: &Path) -> Option<SystemTime> {
@@ -53,13 +61,33 @@ pub(crate) fn fingerprint(path: &Path) -> String {
     }
 }
 
-/// Returns whether a path still has its fingerprint, of whichever kind.
+/// Returns the input for an environment variable. It holds only a digest, because values can be secret.
+pub(crate) fn variable(name: &str) -> (PathBuf, String) {
+    let digest = blake3::hash(format!("{name}={:?}", env::var_os(name)).as_bytes());
+    (
+        format!("${name}").into(),
+        format!("{VARIABLE}{}", &digest.to_hex()[..32]),
+    )
+}
+
+/// Returns the name of the variable that an input stands for, if it does.
+pub(crate) fn variable_name<'a>(name: &'a Path, fingerprint: &str) -> Option<&'a str> {
+    let name = name.to_str()?.strip_prefix('$');
+    name.filter(|_| fingerprint.starts_with(VARIABLE))
+}
+
+/// Returns whether a fingerprint only says whether a path exists.
+pub(crate) fn is_lookup(fingerprint: &str) -> bool {
+    [ABSENT, PRESENT].contains(&fingerprint)
+}
+
+/// Returns whether a path still has its [`stamp`], its [`content`] or the fingerprint of its tree.
 pub(crate) fn is_current(path: &Path, fingerprint: &str) -> bool {
     if fingerprint.starts_with(TREE) {
-        Tree::scan(path).is_some_and(|tree| tree.fingerprint == fingerprint)
+        Tree::scan(path).is_some_and(|tree| tree.fingerprint(Path::new("")) == fingerprint)
     } else if fingerprint.contains(' ') {
         stamp(path) == fingerprint
     } else {
-        content(path) == fingerprint
+        path.exists() && content(path) == fingerprint
     }
 }

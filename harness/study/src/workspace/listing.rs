@@ -1,12 +1,16 @@
 //! Decides which files every run's copy holds, which are deferred, and which are used in place.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::ffi::OsString;
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
 use harness_core::manifest::Study;
+use harness_scheduler::source::short_digest;
 
+use super::fingerprint::{ABSENT, NAMES, PRESENT};
+use super::tree::is_generated;
 use super::{entries, is_managed};
 use crate::run_folder::glob;
 
@@ -39,6 +43,8 @@ pub(crate) struct Listing {
     pub(crate) omitted: Vec<PathBuf>,
     /// The real paths of the study's `shared`.
     pub(crate) shared: Vec<PathBuf>,
+    /// The entries of each of the `folders`, as every copy has them.
+    names: BTreeMap<PathBuf, BTreeSet<OsString>>,
 }
 
 impl Listing {
@@ -128,6 +134,50 @@ impl Listing {
         near.unwrap_or_else(|| path.to_owned())
     }
 
+    /// Returns the nearest folder, from the script's upwards, that is the top of a Python project or a repository.
+    pub(crate) fn project(&self) -> &Path {
+        let marks = ["pyproject.toml", "setup.py", "setup.cfg", ".git"];
+        let is_top = |folder: &&Path| marks.iter().any(|mark| folder.join(mark).exists());
+        self.root.ancestors().find(is_top).unwrap_or(&self.root)
+    }
+
+    /// Returns whether a path is missing from the copies, although its folder is not.
+    fn lacks(&self, name: &Path) -> bool {
+        let names = name.parent().and_then(|folder| self.names.get(folder));
+        (names.zip(name.file_name())).is_some_and(|(names, last)| !names.contains(last))
+    }
+
+    /// Fingerprints a path by whether a run finds it.
+    pub(crate) fn presence(&self, name: &Path) -> &'static str {
+        let is_absent = name.ancestors().any(|name| self.lacks(name));
+        if is_absent || !self.root.join(name).exists() {
+            ABSENT
+        } else {
+            PRESENT
+        }
+    }
+
+    /// Fingerprints a folder by the visible names that a run finds in it, apart from the paths that are skipped.
+    pub(crate) fn names(&self, name: &Path, is_skipped: &dyn Fn(&Path) -> bool) -> String {
+        let real = self.root.join(name).canonicalize().ok();
+        let real = real.filter(|_| self.presence(name) == PRESENT);
+        let found = real
+            .iter()
+            .flat_map(|folder| entries(folder))
+            .filter(|entry| {
+                let is_folder = entry.file_type().is_ok_and(|kind| kind.is_dir());
+                let is_output =
+                    is_folder && is_generated(&entry.path()) || is_skipped(&entry.path());
+                !is_output && !self.lacks(&name.join(entry.file_name()))
+            });
+        let names = found.map(|entry| entry.file_name().to_string_lossy().into_owned());
+        let names: BTreeSet<String> = names.filter(|name| !name.starts_with('.')).collect();
+        format!(
+            "{NAMES}{:016x}",
+            short_digest(names.iter().map(String::as_str))
+        )
+    }
+
     /// Returns the working directory of a copy under `base`.
     pub(crate) fn directory(&self, base: &Path) -> PathBuf {
         let top = self
@@ -157,6 +207,7 @@ impl Listing {
                 continue;
             }
             found.sort_by_key(fs::DirEntry::file_name);
+            let mut names: BTreeSet<_> = found.iter().map(fs::DirEntry::file_name).collect();
             for entry in found {
                 let (name, path) = (folder.join(entry.file_name()), entry.path());
                 let is_hidden = entry.file_name().as_encoded_bytes().starts_with(b".");
@@ -165,6 +216,7 @@ impl Listing {
                     _ if is_excluded(&path)
                         || GENERATED.iter().any(|other| name.ends_with(other)) =>
                     {
+                        names.remove(&entry.file_name());
                         self.omitted.push(name);
                     }
                     Ok(file) if file.is_file() => files.push((file.len(), name)),
@@ -174,6 +226,7 @@ impl Listing {
                     _ => self.defer(name),
                 }
             }
+            self.names.insert(folder.clone(), names);
             self.folders.push(folder);
         }
         files.sort();

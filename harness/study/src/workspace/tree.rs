@@ -9,7 +9,7 @@ use harness_scheduler::source::short_digest;
 
 use super::fingerprint::{TREE, modified, stamp};
 use super::listing::GENERATED;
-use super::{entries, is_managed};
+use super::{backdate, entries, is_managed, is_unchanged};
 use crate::run_folder::OUTPUTS;
 
 /// The entries and bytes above which a folder is not copied. A single file has no limit.
@@ -23,13 +23,20 @@ pub(crate) struct Tree {
     /// Environments, links to folders and special files, which are not copied.
     pub(super) links: Vec<PathBuf>,
     pub(super) bytes: u64,
-    /// A fingerprint of the names, sizes and times of modification of the files.
-    pub(super) fingerprint: String,
+    /// The stamp of each file.
+    pub(super) stamps: Vec<String>,
 }
 
 /// Joins two paths, without a trailing slash if the second is empty.
 pub(super) fn below(path: &Path, name: &Path) -> PathBuf {
     path.iter().chain(name).collect()
+}
+
+/// Returns whether a folder holds a study or the output of earlier runs.
+pub(super) fn is_generated(path: &Path) -> bool {
+    let marks = ["paper.toml", OUTPUTS];
+    GENERATED.iter().any(|name| path.ends_with(name))
+        || marks.iter().any(|mark| path.join(mark).exists())
 }
 
 impl Tree {
@@ -38,18 +45,12 @@ impl Tree {
         let (mut tree, mut pending) = (Self::default(), vec![PathBuf::new()]);
         while let Some(name) = pending.pop() {
             let (path, is_top) = (below(top, &name), name.as_os_str().is_empty());
-            let is_ours = || {
-                ["paper.toml", OUTPUTS]
-                    .iter()
-                    .any(|mark| path.join(mark).exists())
-            };
             match path.metadata() {
                 Ok(file) if file.is_file() => {
                     tree.bytes = tree.bytes.saturating_add(file.len());
                     tree.files.push(name);
                 }
-                _ if !is_top
-                    && (GENERATED.iter().any(|other| name.ends_with(other)) || is_ours()) => {}
+                _ if !is_top && is_generated(&path) => {}
                 Ok(file)
                     if file.is_dir() && (is_top || !path.is_symlink() && !is_managed(&path)) =>
                 {
@@ -71,14 +72,48 @@ impl Tree {
             }
         }
         tree.files.sort();
-        let describe = |name: &PathBuf| format!("{} {}", name.display(), stamp(&below(top, name)));
-        let files: Vec<String> = tree.files.iter().map(describe).collect();
-        let digest = short_digest(files.iter().map(String::as_str));
-        tree.fingerprint = format!("{TREE}{digest:016x}");
+        tree.stamps = tree.stamps_in(top);
         Some(tree)
     }
 
-    /// Copies the tree with its times of modification, so that the copy has the same fingerprint.
+    /// Returns the stamps of the same files under `top`.
+    pub(super) fn stamps_in(&self, top: &Path) -> Vec<String> {
+        let files = self.files.iter();
+        files.map(|name| stamp(&below(top, name))).collect()
+    }
+
+    /// Fingerprints the files at or below `part` by their names, sizes and times of modification.
+    pub(super) fn fingerprint(&self, part: &Path) -> String {
+        let files = self
+            .files
+            .iter()
+            .zip(&self.stamps)
+            .filter_map(|(name, stamp)| {
+                Some(format!(
+                    "{} {stamp}",
+                    name.strip_prefix(part).ok()?.display()
+                ))
+            });
+        let files: Vec<String> = files.collect();
+        let digest = short_digest(files.iter().map(String::as_str));
+        format!("{TREE}{digest:016x}")
+    }
+
+    /// Returns whether a copy has further entries. Only changed folders are listed, since that counts as a read.
+    pub(super) fn has_grown(&self, copy: &Path) -> bool {
+        let changed = self
+            .folders
+            .iter()
+            .filter(|name| !is_unchanged(&copy.join(name)));
+        let mut found = changed
+            .flat_map(|name| entries(&copy.join(name)).map(|entry| name.join(entry.file_name())));
+        found.any(|name| {
+            let is_known = self.files.binary_search(&name).is_ok() || self.folders.contains(&name);
+            !is_known && !self.links.contains(&name) && !is_generated(&copy.join(name))
+        })
+    }
+
+    /// Copies the tree with its files' times of modification, and with access times that show a read.
     pub(super) fn copy(&self, from: &Path, to: &Path) -> io::Result<()> {
         for name in &self.folders {
             fs::create_dir_all(to.join(name))?;
@@ -91,9 +126,12 @@ impl Tree {
             // A file that has gone or is unreadable is none that the script could use.
             if let (Some(time), Ok(_)) = (modified(&file), File::open(&file)) {
                 fs::copy(&file, &copy)?;
+                backdate(&copy)?;
                 File::open(&copy)?.set_modified(time)?;
             }
         }
-        Ok(())
+        self.folders
+            .iter()
+            .try_for_each(|name| backdate(&to.join(name)))
     }
 }

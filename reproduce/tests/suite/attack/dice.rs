@@ -7,11 +7,11 @@ const PIECES: &str = "|0|-1|1e400|nan|inf|true|[]|{}|\"\"|= =|]|}|,|\n|\r\n|\u{f
                       1979-05-27|99999999999999999999";
 
 /// The random number generator of one trial.
-pub(super) struct Dice(u64);
+pub(crate) struct Dice(u64);
 
 impl Dice {
     /// Creates an independent generator for each seed, kind and trial number.
-    pub(super) fn new(seed: u64, kind: &str, number: u64) -> Self {
+    pub(crate) fn new(seed: u64, kind: &str, number: u64) -> Self {
         let mut dice = Self(seed);
         for part in kind.bytes().map(u64::from).chain([number]) {
             dice.0 = dice.next() ^ part;
@@ -20,7 +20,7 @@ impl Dice {
     }
 
     /// Returns the next output of `SplitMix64`.
-    pub(super) fn next(&mut self) -> u64 {
+    pub(crate) fn next(&mut self) -> u64 {
         self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
         let mixed = (self.0 ^ (self.0 >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
         let mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
@@ -28,11 +28,11 @@ impl Dice {
     }
 
     /// Returns a number below `count`, which must be positive.
-    pub(super) fn below(&mut self, count: usize) -> usize {
+    pub(crate) fn below(&mut self, count: usize) -> usize {
         (self.next() % count as u64) as usize
     }
 
-    pub(super) fn one_of<'a, T>(&mut self, items: &'a [T]) -> &'a T {
+    pub(crate) fn one_of<'a, T>(&mut self, items: &'a [T]) -> &'a T {
         &items[self.below(items.len())]
     }
 

@@ -3,7 +3,7 @@
 //! Every trial derives from a seed, so a failure can be reproduced. A trial fails on a panic or a hang, if a later
 //! run differs from the reference, or if the command touches a file that it does not own.
 
-mod dice;
+pub(crate) mod dice;
 mod ground;
 mod inputs;
 mod processes;

@@ -7,14 +7,14 @@ use super::scripts::{calls, shell};
 use super::{CLAIM, RUN, assert_contains, edit, page, read, study};
 use crate::own_programs::Folder;
 
-fn write(folder: &Folder, name: &str, text: &str) {
+pub(super) fn write(folder: &Folder, name: &str, text: &str) {
     let path = folder.path().join(name);
     fs::create_dir_all(path.parent().expect("a folder")).expect("it is writable");
     folder.write(name, text);
 }
 
 /// Creates a study of a Python script, which starts with `method`, and a `loss` that never repeats.
-fn python(body: &str) -> Folder {
+pub(super) fn python(body: &str) -> Folder {
     let start = "import os, random, sys\nmethod = sys.argv[1]\nloss = random.random() + (1 if method == 'a' else 5)";
     study(
         &[(
@@ -112,7 +112,10 @@ fn a_change_in_a_large_or_neighbouring_folder_reruns_the_study() {
         assert_contains(&page(&folder), &["hold? Yes"]);
         assert_contains(&folder.run(&RUN).2, &["10 cached, 0 to run"]);
         folder.write(&format!("{place}/a"), "99");
-        assert_contains(&folder.run(&RUN).2, &[place, "changed, so the runs"]);
+        assert_contains(
+            &folder.run(&RUN).2,
+            &[&format!("because `{place}/a` changed")],
+        );
         assert_contains(&page(&folder), &["hold? No."]);
     }
 }
@@ -159,7 +162,7 @@ fn python_reports_the_modules_and_data_that_it_reads_anywhere() {
         folder.write(name, after);
         assert_contains(&run(), &[name, "hold? No."]);
         folder.write(name, before);
-        assert_contains(&run(), &["hold? Yes"]);
+        assert_contains(&run(), &["hold? Yes", "8 cached, 0 to run"]);
     }
 }
 
@@ -168,6 +171,8 @@ fn python_cannot_destroy_a_file_at_an_absolute_path_until_it_is_shared() {
     for statement in [
         "open(path, 'w').write('new')",
         "open('new', 'w').write('new'); os.replace('new', path)",
+        "import io; io.FileIO(path, 'w')",
+        "import pathlib; pathlib.Path(path).write_text('new')",
         "import shutil; shutil.rmtree(os.path.dirname(path))",
     ] {
         let folder = python(&format!("path = open('where').read()\n{statement}"));
@@ -194,6 +199,10 @@ fn runs_may_replace_their_own_output_at_an_absolute_path() {
     assert_contains(&page(&folder), &["hold? Yes", "all share"]);
     folder.succeed(&["--root", "study", "clean"]);
     assert_contains(&page(&folder), &["hold? Yes"]);
+    folder.write("../last", "trained by hand");
+    folder.succeed(&["--root", "study", "clean"]);
+    assert_contains(&errors(&folder), &["your file `../last`"]);
+    assert_eq!(read(&folder, "../last"), "trained by hand");
 }
 
 #[test]

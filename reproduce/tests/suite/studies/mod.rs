@@ -1,10 +1,12 @@
 //! End-to-end tests of studies, from `new` to the report.
 
 mod audit;
+mod editing;
 mod files;
 mod first_run;
 mod isolation;
 mod json;
+mod observing;
 mod proposals;
 mod remedies;
 mod scripts;

@@ -237,12 +237,12 @@ fn more_seeds_are_added_to_the_runs_that_exist() {
 }
 
 #[test]
-fn reading_saved_logs_again_is_announced_as_quick() {
-    let folder = shell("sleep 0.5; echo loss $loss other 1", &[]);
+fn reading_saved_logs_again_counts_as_cached() {
+    let folder = shell("echo loss $loss other 1", &[]);
     page(&folder);
     edit(&folder, "\"lower\" }", "\"lower\", other = \"lower\" }");
     let messages = folder.run(&["--root", "study", "run", "--jobs", "1"]).2;
-    assert_contains(&messages, &["10 to run, about a second"]);
+    assert_contains(&messages, &["10 cached, 0 to run"]);
 }
 
 #[test]

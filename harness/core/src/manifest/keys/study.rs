@@ -47,8 +47,11 @@ pub(in crate::manifest) static STUDY: Form = Form {
             .or("derived from the root seed"),
         optional("folder", Line, "The script's folder, relative to the manifest.", "\"..\"").or("`.`"),
         optional("sources", OneOrMore(&Line), "Further input files and folders, relative to `folder`.", "\"../data\""),
-        optional("shared", OneOrMore(&Line), "Files and folders that runs [use in place](study-scripts.md#your-files-stay-untouched) \
+        optional("shared", OneOrMore(&Line), "Files and folders that runs [use in place](study-scripts.md#each-run-works-in-a-copy) \
              and may overwrite, relative to `folder`.", "\"data\""),
+        optional("ignored-variables", OneOrMore(&Line), "Environment variables whose values do not \
+             [make runs start again](study-scripts.md#what-makes-runs-start-again). `*` stands for any text.",
+            "[\"SLURM_JOB_ID\", \"WANDB_*\"]"),
         optional("version", List(&Line), "As in `[worker]`.", "[\"python3\", \"-m\", \"pip\", \"freeze\"]")
             .or("Python's version, if it is the program"),
         optional("timeout", Integer(1), "Seconds allowed per run.", "3600").or("no limit"),

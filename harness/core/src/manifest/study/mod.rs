@@ -24,7 +24,7 @@ const DEFAULT_REPLICATES: u32 = 5;
 /// The number of metrics whose curves are drawn.
 const MAX_FIGURES: usize = 4;
 /// The keys that a table has no use for.
-const COMMAND_KEYS: [&str; 10] = [
+const COMMAND_KEYS: [&str; 11] = [
     "pattern",
     "replicates",
     "folder",
@@ -35,6 +35,7 @@ const COMMAND_KEYS: [&str; 10] = [
     "devices",
     "seeds",
     "shared",
+    "ignored-variables",
 ];
 
 /// Returns a manifest's `[study]`. The manifest need not be valid; [`check`](super::check) reports its problems.
@@ -249,10 +250,13 @@ fn seeds(node: Node<'_>) -> Vec<u64> {
     seeds
 }
 
-/// Reads `shared`, `failures` and `devices`.
+/// Reads `shared`, `ignored-variables`, `failures` and `devices`.
 fn run_options(table: &Table<'_>, study: &mut Study) {
     if let Some(shared) = table.get("shared") {
         study.shared = shared.distinct_strings(Node::line);
+    }
+    if let Some(names) = table.get("ignored-variables") {
+        study.ignored_variables = names.distinct_strings(Node::line);
     }
     let failures = table.get("failures");
     let words = [("error", false), ("diverged", true)];

@@ -29,6 +29,9 @@ pub struct Study {
     pub shares_devices: bool,
     /// The files and folders that a script's runs use in place, relative to its folder.
     pub shared: Vec<String>,
+    /// The patterns of the environment variables on which a script's runs do not depend.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub ignored_variables: Vec<String>,
     /// The values of `{seed}` for the first replicates; empty if all derive from the root seed.
     pub seeds: Vec<u64>,
     /// The axes, as placeholders or columns.

@@ -1,0 +1,158 @@
+//! The runs of earlier versions of a project, which are kept and used again when an edit is undone.
+//!
+//! Cached cells always belong to the runs in the study's current folder. So a run that is outdated moves to a folder
+//! beside it, and one that is valid again moves back.
+
+use std::fs;
+use std::io;
+use std::path::{Path, PathBuf};
+
+use super::Script;
+use crate::failure::Failure;
+use crate::listed;
+use crate::run_folder::{EARLIER, MOVED, RunFolder, RunRecord, unwritable};
+use crate::workspace::entries;
+
+/// Returns the part of a run's name that stands for its seed and its arguments.
+fn identity(run: &Path) -> Option<String> {
+    Some(
+        run.file_name()?
+            .to_str()?
+            .rsplit_once("seed-")?
+            .1
+            .to_owned(),
+    )
+}
+
+/// Returns the slug and the digest in the name of a folder of runs.
+fn version(folder: &Path) -> Option<(&str, &str)> {
+    let name = folder.file_name()?.to_str()?.split(EARLIER).next()?;
+    name.rsplit_once('-')
+        .filter(|(_, digest)| digest.len() == 16)
+}
+
+fn size(folder: &Path) -> u64 {
+    let of = |entry: fs::DirEntry| match entry.metadata() {
+        Ok(file) if file.is_dir() => size(&entry.path()),
+        file => file.map_or(0, |file| file.len()),
+    };
+    entries(folder).map(of).sum()
+}
+
+impl Script {
+    /// Returns the study's runs outside its current `folder`.
+    pub(super) fn other_runs(&self, folder: &Path) -> impl Iterator<Item = RunFolder> {
+        let is_other = move |other: &PathBuf| {
+            other != folder && version(other).is_some_and(|(slug, _)| slug == self.slug)
+        };
+        let folders = folder
+            .parent()
+            .into_iter()
+            .flat_map(entries)
+            .map(|entry| entry.path());
+        let runs = folders.filter(is_other).flat_map(|other| entries(&other));
+        runs.map(|entry| RunFolder(entry.path()))
+            .filter(|run| identity(&run.0).is_some() && run.0.is_dir())
+    }
+
+    /// Returns whether a run was made by the study's present command, script, `sources` and versions.
+    pub(super) fn has_same_digest(&self, run: &RunFolder) -> bool {
+        run.0.parent().and_then(version) == Some((self.slug, &self.digest))
+    }
+
+    /// Returns why a saved run cannot be used, with the number of its changed inputs; `None` if it can.
+    pub(super) fn obstacle(&self, run: &RunFolder, record: &RunRecord) -> Option<(usize, String)> {
+        let changes = self.changes(&record.inputs, run.outputs());
+        let reason = if !changes.is_empty() {
+            format!("{} changed", listed(changes.iter().cloned(), 5, ", "))
+        } else if record.setup.as_ref() != Some(&self.setup) && !self.has_same_digest(run) {
+            "the command, `sources` or the output of `version` changed".to_owned()
+        } else if record.is_revoked {
+            "the saved results proved outdated".to_owned()
+        } else if record.crash.is_some() && record.diverged_under != Some(self.divergence_keys()) {
+            // Its cause may have been fixed.
+            "the last attempt failed".to_owned()
+        } else {
+            return None;
+        };
+        Some((changes.len(), reason))
+    }
+
+    /// Returns the saved run with the same seed and arguments as `run` that is valid or else nearest to it.
+    pub(super) fn nearest(
+        &self,
+        run: &RunFolder,
+    ) -> Option<(Option<String>, RunFolder, RunRecord)> {
+        let (folder, own) = (run.0.parent()?, identity(&run.0)?);
+        let index = || {
+            let identified = |RunFolder(other)| Some((identity(&other)?, other));
+            self.other_runs(folder).filter_map(identified).collect()
+        };
+        let mut runs = vec![run.0.clone()];
+        let mut state = self.state();
+        let others = state
+            .earlier
+            .get_or_insert_with(index)
+            .range((own.clone(), PathBuf::new())..);
+        runs.extend(
+            others
+                .take_while(|(other, _)| *other == own)
+                .map(|(_, other)| other.clone()),
+        );
+        drop(state);
+        let mut nearest: Option<(usize, _)> = None;
+        for run in runs.into_iter().map(RunFolder) {
+            let Some(record) = run.record() else { continue };
+            let Some((count, reason)) = self.obstacle(&run, &record) else {
+                return Some((None, run, record));
+            };
+            if nearest.as_ref().is_none_or(|(least, _)| count < *least) {
+                nearest = Some((count, (Some(reason), run, record)));
+            }
+        }
+        nearest.map(|(_, nearest)| nearest)
+    }
+
+    /// Leaves a valid saved run in `run`'s folder and returns its record, or else leaves no finished run there.
+    pub(super) fn restore(&self, run: &RunFolder) -> Result<Option<RunRecord>, Failure> {
+        let Some((None, saved, record)) = self.nearest(run) else {
+            return run.retire().map(|()| None);
+        };
+        if saved.0 != run.0 {
+            run.retire()?;
+            saved
+                .move_to(run, &record)
+                .map_err(|error| unwritable(&error))?;
+            self.add_inputs(&record.inputs)?;
+        }
+        Ok(Some(record))
+    }
+
+    /// Returns the runs of other versions of the project.
+    fn outdated_runs(&self, folder: &Path) -> impl Iterator<Item = RunFolder> {
+        self.other_runs(folder).filter(|run| {
+            let record = self.has_same_digest(run).then(|| run.record()).flatten();
+            record.is_none_or(|record| self.obstacle(run, &record).is_some())
+        })
+    }
+
+    /// Mentions the runs of other versions once they take a gigabyte.
+    pub(super) fn size_warning(&self, folder: &Path) -> Option<String> {
+        let gigabytes = self
+            .outdated_runs(folder)
+            .map(|run| size(&run.0))
+            .sum::<u64>() as f64
+            / 1e9;
+        (gigabytes >= 1.0).then(|| {
+            format!("runs of earlier code take {gigabytes:.1} GB; `reproduce clean --stale` removes them, with their logs and checkpoints")
+        })
+    }
+
+    pub(crate) fn remove_outdated(&self, store: &Path) -> io::Result<()> {
+        for run in self.outdated_runs(&self.folder(store)) {
+            fs::write(run.0.with_file_name(MOVED), "")?;
+            fs::remove_dir_all(run.0)?;
+        }
+        Ok(())
+    }
+}

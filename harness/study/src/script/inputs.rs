@@ -1,0 +1,150 @@
+//! Turns what a run has looked for, listed and asked its environment for into inputs, and checks inputs later.
+
+use std::collections::BTreeSet;
+use std::fs::{self, Metadata};
+use std::os::unix::fs::MetadataExt as _;
+use std::path::{Path, PathBuf};
+use std::sync::LazyLock;
+use std::time::{Duration, UNIX_EPOCH};
+
+use harness_scheduler::source::matches_pattern;
+use regex::Regex;
+
+use super::Script;
+use super::observer::{self, Observed};
+use crate::run_folder::{Call, RunFolder};
+use crate::workspace::{
+    ABSENT, Inputs, NAMES, has_extension, is_current, is_lookup, stamp, variable, variable_name,
+};
+
+/// The variables that have other values in a run than in this process.
+const REPLACED: [&str; 3] = ["PWD", "OLDPWD", observer::VARIABLE];
+/// A comment line or a variable in a shell script.
+static EXPANSION: LazyLock<Option<Regex>> =
+    LazyLock::new(|| Regex::new(r"(?m)^\s*#.*|\$\{?([A-Za-z]\w*)").ok());
+
+impl Script {
+    /// Fingerprints the paths that a run has looked for and the folders that it has listed, given those that access
+    /// times show in its own copy and in common ones. `name_of` names a path in a copy.
+    pub(super) fn lookups(
+        &self,
+        run: &RunFolder,
+        observed: &Observed,
+        (own, common): (Option<Vec<PathBuf>>, Vec<PathBuf>),
+        read: &Inputs,
+        name_of: &dyn Fn(&Path) -> Option<PathBuf>,
+    ) -> Inputs {
+        let listing = &self.listing;
+        // What runs have made is output.
+        let is_outside =
+            |path: &Path| !path.starts_with(run.outputs()) && !observed.made.contains(path);
+        let names = |kind| {
+            let name = move |path: &PathBuf| {
+                name_of(path).or_else(|| is_outside(path).then(|| listing.name_of(path)))
+            };
+            observed.of(kind).filter_map(name)
+        };
+        let mut inputs = Inputs::new();
+        for name in ["looked", "absent", "sought"].into_iter().flat_map(names) {
+            inputs.insert(name.clone(), listing.presence(&name).to_owned());
+        }
+        // An outside file may have appeared since.
+        let absent = observed.of("absent").filter(|path| is_outside(path));
+        inputs.extend(absent.map(|path| (listing.name_of(path), ABSENT.to_owned())));
+        // A run that makes sure of a folder, or replaces a file, does not care whether it was there.
+        let ensured: BTreeSet<PathBuf> = names("ensured").collect();
+        inputs.retain(|name, _| !ensured.iter().any(|folder| folder.starts_with(name)));
+
+        // Python lists the folders of its modules, but only to find these.
+        let mut searched: BTreeSet<PathBuf> = names("searched").collect();
+        let (is_blind, mut listed) = (own.is_none(), [own.unwrap_or_default(), common].concat());
+        for file in read.keys().filter(|_| !observed.has("started")) {
+            let folder = file.parent().map(Path::to_owned);
+            if has_extension(file, &["py"]) {
+                searched.extend(folder);
+            } else if is_blind {
+                // Nothing shows which subfolders were listed, so any may have been.
+                listed.extend(folder.filter(|folder| folder.file_name().is_some()));
+            }
+        }
+        listed.retain(|name| !searched.contains(name));
+        let began = self.state().began;
+        let is_new = |path: &Path| {
+            let time =
+                |file: Metadata| Duration::new(file.ctime() as u64, file.ctime_nsec() as u32);
+            (path.symlink_metadata()).is_ok_and(|file| Some(UNIX_EPOCH + time(file)) > began)
+        };
+        for name in BTreeSet::from_iter(names("listed").chain(listed)) {
+            // The run may not have seen an entry that was added during the command.
+            let has_grown = is_new(&listing.root.join(&name).join("."));
+            let is_skipped =
+                |path: &Path| observed.made.contains(path) || has_grown && is_new(path);
+            inputs.insert(name.clone(), listing.names(&name, &is_skipped));
+        }
+        inputs
+    }
+
+    /// Returns the variables that the project's Python code or shell scripts have read, and the run's hints.
+    pub(super) fn variables_and_hints(
+        &self,
+        observed: &Observed,
+        read: &Inputs,
+        call: &Call,
+    ) -> (Inputs, Option<Inputs>) {
+        let scripts = read.keys().filter(|name| has_extension(name, &["sh"]));
+        let text = |name| fs::read_to_string(self.listing.root.join(name)).unwrap_or_default();
+        let scripts: Vec<String> = scripts.map(text).collect();
+        let text = [&scripts[..], &call.arguments].concat().join("\n");
+        let expansions = EXPANSION
+            .iter()
+            .flat_map(|regex| regex.captures_iter(&text));
+        let expanded = expansions.filter_map(|found| Some(found.get(1)?.as_str()));
+        let reported = |kind| observed.of(kind).filter_map(|name| name.to_str());
+        let is_inherited = |name: &&str| !REPLACED.contains(name);
+        let named = expanded.chain(reported("variable")).filter(is_inherited);
+
+        let hinted = reported("hinted-variable").filter(is_inherited);
+        let mut hints: Inputs = hinted.chain([observer::VARIABLE]).map(variable).collect();
+        let written: BTreeSet<_> = observed.of("written").chain(&observed.made).collect();
+        for file in observed.of("hint").filter(|file| !written.contains(file)) {
+            hints.insert(self.listing.name_of(file), stamp(file));
+        }
+        hints.retain(|name, _| !read.contains_key(name));
+        let is_seen = observed.has("started") && !observed.has("spawned") && scripts.is_empty();
+        (named.map(variable).collect(), is_seen.then_some(hints))
+    }
+
+    /// Returns the names of the inputs that have changed, for messages. Each is looked at once per command.
+    pub(super) fn changes(&self, inputs: &Inputs, outputs: &Path) -> Vec<String> {
+        let mut state = self.state();
+        let mut changes = Vec::new();
+        for (name, old) in inputs {
+            let key = (name.clone(), old.clone());
+            let is_same = if let Some(known) = state.checked.get(&key) {
+                *known
+            } else if let Some(name) = variable_name(name, old) {
+                let mut ignored = self.study.ignored_variables.iter();
+                variable(name).1 == *old || ignored.any(|pattern| matches_pattern(name, pattern))
+            } else if is_lookup(old) {
+                self.listing.presence(name) == old
+            } else if old.starts_with(NAMES) {
+                let made = state.made.get_or_insert_with(|| observer::made(outputs));
+                self.listing.names(name, &|path| made.contains(path)) == *old
+            } else {
+                is_current(&self.listing.root.join(name), old)
+            };
+            state.checked.insert(key, is_same);
+            changes.extend((!is_same).then(|| format!("`{}`", shown(name, old))));
+        }
+        changes
+    }
+}
+
+/// Formats an input's name. That of a listed folder ends with a slash.
+pub(super) fn shown(name: &Path, fingerprint: &str) -> String {
+    match name.to_string_lossy() {
+        name if name.is_empty() => "./".to_owned(),
+        name if fingerprint.starts_with(NAMES) => format!("{}/", name.trim_end_matches('/')),
+        name => name.into_owned(),
+    }
+}

@@ -42,6 +42,8 @@ class MspdResult:
 
     It is infinite if the theorem does not apply: `step_factor` is not 1, or the subgradients contradict `lipschitz`.
     """
+    last_iterates: Array = field(default_factory=lambda: np.empty((0, 0)), repr=False)
+    """Each node's last iterate. It has no guarantee, but is often far better than a mean if `step_factor` is tuned."""
 
 
 def mspd(
@@ -59,6 +61,8 @@ def mspd(
     vectorised: bool = False,
 ) -> MspdResult:
     """Minimises the mean of the nodes' convex functions over a ball around 0, simulating the network in this process.
+
+    The result holds the mean of all iterates, which the theorem bounds, and each node's last iterate.
 
     It warns if the solution is no better than the starting point 0, or if `outer` and `inner` guarantee nothing.
 
@@ -119,7 +123,7 @@ def mspd(
     _warn_if_useless(oracle, history[-1], len(nodes), radius, bound, has_own_schedule=accuracy is None)
     rounds = outer * gossip.rounds
     messages = rounds * int(adjacency.sum())
-    return MspdResult(history[-1], total / outer, history, rounds, messages, outer * inner, plain.eigengap, bound)
+    return MspdResult(history[-1], total / outer, history, rounds, messages, outer * inner, plain.eigengap, bound, x)
 
 
 def _warn_if_useless(

@@ -43,6 +43,12 @@ def test_the_error_bound_is_the_theorems():
     assert solve(**schedule, step_factor=0.5).error_bound == np.inf
 
 
+def test_the_last_iterates_are_the_last_term_of_each_nodes_mean():
+    shorter, longer = (solve(accuracy=None, outer=outer, inner=20) for outer in [39, 40])
+    assert longer.last_iterates == pytest.approx(40 * longer.local_solutions - 39 * shorter.local_solutions)
+    assert longer.last_iterates == pytest.approx(np.full((3, 1), 0.3), abs=0.05)
+
+
 def test_a_solution_that_is_worse_than_the_start_is_reported():
     X, y = load_diabetes(return_X_y=True, scaled=False)
 

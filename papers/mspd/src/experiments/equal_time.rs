@@ -7,6 +7,7 @@ use harness_cell::{CellContext, CellError, CellResult, Experiment, Outcome, Shar
 use kit_optimisers::StepSizes;
 use serde::Deserialize;
 
+use crate::experiments::search::Trial;
 use crate::fast::fused::{Descent, PrimalDual, decreasing, simulation};
 use crate::fast::gossip::Gossip;
 use crate::fast::primal_dual::{equal_counts, iterations_within};
@@ -22,6 +23,9 @@ pub(crate) struct EqualTime<S> {
     method: Method,
     delay: Within<0, 1_000_000>,
     descent_steps: BoundedInt<1, 100_000>,
+    /// Whether every method records the scalars of a search, so that they can share a table.
+    #[serde(default)]
+    with_settings: bool,
     #[serde(skip)]
     on: PhantomData<S>,
 }
@@ -41,6 +45,12 @@ enum Method {
     Descent,
     /// Descent with the best of one or two Chebyshev gossips and 1, 4 or 16 local steps.
     ChebyshevDescent,
+    /// The journal's MSPD with 1, 4 or 16 inner steps and a search for η.
+    SearchedJournal,
+    /// Descent with Chebyshev gossip after the local steps instead of before them, and the same search.
+    StepFirstDescent,
+    /// Descent with plain gossip after the local steps, heavy-ball momentum, and the same search.
+    MomentumDescent,
 }
 
 /// The factors on the theorem's η over which MSPD is tuned.
@@ -74,7 +84,15 @@ impl<P: LocalFunctions, S: Shared<Made = (Graph, P)>> Experiment for EqualTime<S
                 let once = budget.descent(&averaging(), &[1, 4, 16])?;
                 once.min(budget.descent(&averaging().twice(), &[1, 4, 16])?)
             }
+            Method::SearchedJournal => return budget.search_mspd(graph)?.record(problem, cell),
+            Method::StepFirstDescent => {
+                return budget.search_step_first(graph)?.record(problem, cell);
+            }
+            Method::MomentumDescent => return budget.search_momentum(graph)?.record(problem, cell),
         };
+        if self.with_settings {
+            return Trial::with_error(error).record(problem, cell);
+        }
         if error.is_infinite() {
             return Ok(Outcome::OutOfBudget { step: 0 });
         }
@@ -83,17 +101,18 @@ impl<P: LocalFunctions, S: Shared<Made = (Graph, P)>> Experiment for EqualTime<S
     }
 }
 
-struct Budget<'r, 'a, P> {
-    problem: &'r P,
+/// A problem and the simulated time for solving it.
+pub(super) struct Budget<'r, 'a, P> {
+    pub(super) problem: &'r P,
     /// The communication delay τ.
     delay: f64,
     time: f64,
-    cell: &'r CellContext<'a>,
+    pub(super) cell: &'r CellContext<'a>,
 }
 
 impl<P: LocalFunctions> Budget<'_, '_, P> {
     /// Returns the number of iterations that fit in the budget.
-    fn iterations(&self, rounds: u64, subgradients: u64) -> u64 {
+    pub(super) fn iterations(&self, rounds: u64, subgradients: u64) -> u64 {
         iterations_within(self.time, rounds as f64 * self.delay + subgradients as f64)
     }
 

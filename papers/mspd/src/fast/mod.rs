@@ -3,6 +3,7 @@
 pub(crate) mod descent;
 pub(crate) mod fused;
 pub(crate) mod gossip;
+pub(crate) mod heavy_ball;
 pub(crate) mod hinge_screen;
 pub(crate) mod iterates;
 pub(crate) mod mixing;

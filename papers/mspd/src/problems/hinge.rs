@@ -15,7 +15,7 @@ use serde::Deserialize;
 
 use crate::fast::hinge_screen::Screen;
 use crate::problems::LocalFunctions;
-use crate::problems::hinge_minimum::minimum;
+use crate::problems::hinge_minimum::{enclosing_ball, minimum};
 use crate::problems::network::{Graph, Network};
 
 /// A table with two classes.
@@ -84,6 +84,70 @@ fn fingerprint(dataset: &Dataset) -> u64 {
 
 /// The radius of the feasible ball.
 const RADIUS: f64 = 5.0;
+/// The default limit on the rows that an experiment uses. Tuning takes about a million passes over them.
+const MAX_ROWS: usize = 2000;
+
+/// The feasible ball.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+enum Ball {
+    /// B(5).
+    #[default]
+    Fixed,
+    /// A ball that contains an unconstrained minimiser.
+    Enclosing,
+}
+
+/// The rows of a table before they are partitioned, and their minimum loss on a ball.
+#[derive(Debug)]
+struct Solved {
+    width: usize,
+    /// y a, divided by the square root of the width.
+    inputs: Vec<f64>,
+    signs: Vec<f64>,
+    radius: f64,
+    optimum: f64,
+}
+
+impl Solved {
+    fn new(table: Table, data: &Dataset, ball: Ball, max_rows: usize) -> Result<Self, CellError> {
+        let classes = table.view().of(data);
+        let (width, signs) = (classes.width, classes.signs.clone());
+        let reference = table.reference(data);
+        let reference = reference.filter(|(count, _)| ball == Ball::Fixed && *count <= max_rows);
+        let count = reference.map_or(signs.len(), |(count, _)| count);
+        let kept = stratified_sample(&signs[..count], max_rows);
+        let (all, factor) = (classes.absorbed(), 1.0 / (width as f64).sqrt());
+        let inputs = kept.iter().flat_map(|row| &all[row * width..][..width]);
+        let inputs: Vec<f64> = inputs.map(|input| input * factor).collect();
+        let solution = match (reference, ball) {
+            (Some((_, optimum)), _) => Ok((RADIUS, optimum)),
+            (None, Ball::Fixed) => minimum(&inputs, width, RADIUS).map(|value| (RADIUS, value)),
+            (None, Ball::Enclosing) => enclosing_ball(&inputs, width, RADIUS),
+        };
+        let (radius, optimum) = solution.map_err(CellError::Bug)?;
+        Ok(Self {
+            width,
+            inputs,
+            signs: kept.iter().map(|row| signs[*row]).collect(),
+            radius,
+            optimum,
+        })
+    }
+}
+
+/// Returns at most `limit` ≥ 2 row indices in increasing order. They are evenly spaced in the order by
+/// class and include both ends, so each class keeps its proportion and at least one row.
+fn stratified_sample(signs: &[f64], limit: usize) -> Vec<usize> {
+    let mut rows: Vec<usize> = (0..signs.len()).collect();
+    if rows.len() > limit {
+        rows.sort_by(|a, b| signs[*a].total_cmp(&signs[*b]));
+        let spaced = (0..limit).map(|index| rows[index * (rows.len() - 1) / (limit - 1)]);
+        rows = spaced.collect();
+        rows.sort_unstable();
+    }
+    rows
+}
 
 /// The mean of max(0, 1 − y aᵀθ) over the rows (a, y) of a table, on B(5). Each of the n nodes holds the
 /// terms of its own rows, times n.
@@ -96,6 +160,7 @@ pub struct Hinge {
     rows: Vec<f64>,
     /// One per node.
     screens: Vec<Screen>,
+    radius: f64,
     optimum: f64,
 }
 
@@ -125,18 +190,13 @@ impl Hinge {
         split: Split,
         rng: &mut impl Rng,
     ) -> Result<Self, CellError> {
-        let classes = table.view().of(dataset);
-        let (width, signs) = (classes.width, classes.signs.clone());
-        let factor = 1.0 / (width as f64).sqrt();
-        let mut inputs = classes.absorbed();
-        inputs.iter_mut().for_each(|input| *input *= factor);
-        let (count, optimum) = match table.reference(dataset) {
-            Some(reference) => reference,
-            None => (
-                signs.len(),
-                minimum(&inputs, width, RADIUS).map_err(CellError::Bug)?,
-            ),
-        };
+        let solved = Solved::new(table, dataset, Ball::Fixed, usize::MAX)?;
+        Ok(Self::partitioned(&solved, nodes, split, rng))
+    }
+
+    fn partitioned(solved: &Solved, nodes: usize, split: Split, rng: &mut impl Rng) -> Self {
+        let (inputs, signs) = (&solved.inputs, &solved.signs);
+        let (width, count) = (solved.width, signs.len());
         let mut order: Vec<usize> = (0..count).collect();
         if split != Split::InOrder {
             shuffle(rng, &mut order);
@@ -154,11 +214,12 @@ impl Hinge {
             dimension,
             rows,
             screens: Vec::new(),
-            optimum,
+            radius: solved.radius,
+            optimum: solved.optimum,
         };
         let screen = |node| Screen::new(problem.rows(node), dimension);
         problem.screens = (0..nodes).map(screen).collect();
-        Ok(problem)
+        problem
     }
 
     /// Returns y a for all rows, scaled and padded to [`LocalFunctions::dimension`] numbers each.
@@ -212,7 +273,7 @@ impl LocalFunctions for Hinge {
     }
 
     fn radius(&self) -> f64 {
-        RADIUS
+        self.radius
     }
 
     fn value(&self, node: usize, x: &[f64]) -> f64 {
@@ -264,6 +325,10 @@ pub(crate) struct RealData {
     nodes: BoundedInt<2, 360>,
     table: Table,
     split: Split,
+    #[serde(default)]
+    ball: Ball,
+    /// The limit on the rows that are used; 2,000 by default.
+    rows: Option<BoundedInt<2, 1_000_000_000>>,
 }
 
 impl Shared for RealData {
@@ -283,8 +348,10 @@ impl Shared for RealData {
         let nodes = self.nodes.size();
         let graph = Graph::new(&self.graph, nodes, &mut setup.stream("network")?)?;
         let data = setup.dataset(self.table.dataset())?;
+        let max_rows = self.rows.map_or(MAX_ROWS, BoundedInt::size);
+        let solved = Solved::new(self.table, data, self.ball, max_rows)?;
         let mut rng = setup.stream("instance")?;
-        let problem = Hinge::try_new(self.table, data, nodes, self.split, &mut rng)?;
+        let problem = Hinge::partitioned(&solved, nodes, self.split, &mut rng);
         Ok((graph, problem))
     }
 
@@ -312,5 +379,24 @@ impl Experiment for DataCheck {
         let reason =
             "it separates class 4 of `digits` from class 9, so it needs ten classes".to_owned();
         Ok(Outcome::Skipped { reason })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::stratified_sample;
+
+    #[test]
+    fn a_sample_keeps_the_proportions_and_a_rare_class() {
+        for (period, expected) in [(4, 25), (5000, 1)] {
+            let sign = |row: usize| if row % period == 1 { 1.0 } else { -1.0 };
+            let signs: Vec<f64> = (0..1000).map(sign).collect();
+            let kept = stratified_sample(&signs, 100);
+            assert!(kept.len() == 100 && kept.is_sorted_by(|a, b| a < b));
+            assert_eq!(
+                kept.iter().filter(|row| signs[**row] > 0.0).count(),
+                expected
+            );
+        }
     }
 }

@@ -39,6 +39,24 @@ pub fn minimum(rows: &[f64], width: usize, radius: f64) -> Result<f64, String> {
     ))
 }
 
+/// Returns the first of the radii `first` · 4ᵏ whose ball contains an unconstrained minimiser, and the
+/// minimum. The minimum is convex in the radius, so it is constant once it has stopped falling.
+///
+/// If rounding errors defeat the solver before that, the largest solved ball is returned.
+///
+/// # Errors
+/// As [`minimum`], on the first ball.
+pub(crate) fn enclosing_ball(rows: &[f64], width: usize, first: f64) -> Result<(f64, f64), String> {
+    let (mut radius, mut value) = (first, minimum(rows, width, first)?);
+    while value > MAX_GAP {
+        match minimum(rows, width, 4.0 * radius) {
+            Ok(lower) if lower < value - MAX_GAP => (radius, value) = (4.0 * radius, lower),
+            _ => break,
+        }
+    }
+    Ok((radius, value))
+}
+
 /// Returns the rows' coordinates in an orthonormal basis of their span, as a square matrix.
 ///
 /// This keeps the Newton systems of a wide table small and does not change the minimum.
@@ -201,6 +219,15 @@ impl<'a> Barrier<'a> {
 
 #[cfg(test)]
 mod tests {
+    #[test]
+    fn the_enclosing_ball_contains_the_unconstrained_minimiser() {
+        // Three rows against one have the minimiser 100 and the minimum ½. Without it they are separable.
+        for (rows, expected) in [(&[0.01, 0.01, 0.01, -0.01][..], 0.5), (&[0.01; 3], 0.0)] {
+            let (radius, value) = super::enclosing_ball(rows, 1, 5.0).expect("converges");
+            harness_testkit::near(&[radius, value], &[320.0, expected], 1e-8);
+        }
+    }
+
     #[test]
     fn row_space_coordinates_are_the_triangular_factor_of_faer() {
         let entry = |index: u32| libm::cos(f64::from(index * index));

@@ -1,0 +1,224 @@
+//! Tunes MSPD and two stronger forms of subgradient descent with the same step-size search.
+
+use std::f64::consts::SQRT_2;
+
+use harness_cell::{CellContext, CellError, CellResult, Outcome};
+
+use crate::experiments::equal_time::Budget;
+use crate::fast::fused::PrimalDual;
+use crate::fast::gossip::Gossip;
+use crate::fast::heavy_ball::HeavyBall;
+use crate::problems::LocalFunctions;
+use crate::problems::network::Graph;
+
+/// The search starts at this step size divided by `L_ℓ`. It does not depend on the radius, which can
+/// be far larger than any iterate.
+const FIRST_STEP: f64 = 8.0;
+/// The limit on the doublings or halvings beyond the first five step sizes.
+const MAX_EXTENSIONS: usize = 24;
+/// The numbers of subgradients per iteration.
+const LOCAL_STEPS: [u64; 3] = [1, 4, 16];
+/// The powers p in the step-size schedule (1 − t/T)ᵖ.
+const DECAYS: [u8; 2] = [1, 2];
+const MOMENTA: [f64; 4] = [0.5, 0.8, 0.9, 0.95];
+
+/// A setting and its result. Values that the method does not have are NaN.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Trial {
+    error: f64,
+    /// The worst node's error at its average over the iterations.
+    error_of_average: f64,
+    step_size: f64,
+    local_steps: f64,
+    momentum: f64,
+    decay: f64,
+}
+
+impl Trial {
+    const NONE: Self = Self {
+        error: f64::INFINITY,
+        error_of_average: f64::INFINITY,
+        step_size: f64::NAN,
+        local_steps: f64::NAN,
+        momentum: f64::NAN,
+        decay: f64::NAN,
+    };
+
+    /// Creates the result of a method that chose nothing by this search.
+    pub(super) const fn with_error(error: f64) -> Self {
+        Self {
+            error,
+            error_of_average: f64::NAN,
+            ..Self::NONE
+        }
+    }
+
+    /// Returns the trial with the lower error, and `self` in a tie. The lowest error of an average
+    /// is tracked separately, because another setting may reach it.
+    fn or_better(self, other: Self) -> Self {
+        Self {
+            error_of_average: self.error_of_average.min(other.error_of_average),
+            ..if other.error < self.error {
+                other
+            } else {
+                self
+            }
+        }
+    }
+
+    /// Records the trial, and the problem's minimum and radius.
+    pub(super) fn record(
+        &self,
+        problem: &impl LocalFunctions,
+        cell: &CellContext<'_>,
+    ) -> CellResult {
+        if self.error.is_infinite() {
+            return Ok(Outcome::OutOfBudget { step: 0 });
+        }
+        cell.scalars(&[
+            ("worst-error", self.error),
+            ("error-of-average", self.error_of_average),
+            ("step-size", self.step_size),
+            ("local-steps", self.local_steps),
+            ("momentum", self.momentum),
+            ("decay", self.decay),
+            ("minimum", problem.optimum()),
+            ("radius", problem.radius()),
+        ])?;
+        Ok(Outcome::Done)
+    }
+}
+
+/// Returns the best trial, and moves `centre` to its argument. It tries five powers of 2 around
+/// `centre`, continues while the best one is at an end, and then tries a factor of √2 to each side.
+fn search(
+    centre: &mut f64,
+    mut run: impl FnMut(f64) -> Result<Trial, CellError>,
+) -> Result<Trial, CellError> {
+    let (mut best, start) = (Trial::NONE, *centre);
+    let mut improves = |step: f64, centre: &mut f64| -> Result<bool, CellError> {
+        let trial = run(step)?;
+        let is_better = trial.error < best.error;
+        best = best.or_better(trial);
+        *centre = if is_better { step } else { *centre };
+        Ok(is_better)
+    };
+    let mut direction = None;
+    for factor in [1.0, 0.5, 2.0, 0.25, 4.0] {
+        if improves(factor * start, centre)? {
+            direction = (!(0.5..=2.0).contains(&factor)).then(|| f64::sqrt(factor));
+        }
+    }
+    if let Some(factor) = direction {
+        for _ in 0..MAX_EXTENSIONS {
+            if !improves(factor * *centre, centre)? {
+                break;
+            }
+        }
+    }
+    for step in [*centre / SQRT_2, *centre * SQRT_2] {
+        improves(step, centre)?;
+    }
+    Ok(best)
+}
+
+impl<P: LocalFunctions> Budget<'_, '_, P> {
+    /// Returns the best setting of the journal's MSPD.
+    pub(super) fn search_mspd(&self, graph: &Graph) -> Result<Trial, CellError> {
+        let (problem, gossip) = (self.problem, Gossip::plain(graph));
+        let theoretical = problem.radius() / problem.local_lipschitz() * gossip.root_gap;
+        let (mut best, mut centre) = (Trial::NONE, FIRST_STEP / problem.local_lipschitz());
+        for inner in LOCAL_STEPS {
+            let count = self.iterations(gossip.rounds, inner);
+            if count == 0 {
+                continue;
+            }
+            best = best.or_better(search(&mut centre, |step_size| {
+                let factor = step_size / theoretical;
+                let mut method = PrimalDual::with_steps(problem, &gossip, inner, factor);
+                for _ in 0..count {
+                    self.cell.check_stop()?;
+                    method.step();
+                }
+                let error_of_average = method.iterates.errors(problem).worst;
+                Ok(Trial {
+                    error: error_of_average.min(method.iterates.last_errors(problem).worst),
+                    error_of_average,
+                    step_size,
+                    local_steps: inner as f64,
+                    ..Trial::NONE
+                })
+            })?);
+        }
+        Ok(best)
+    }
+
+    /// Returns the best setting of descent that steps first, and then gossips by one or two
+    /// Chebyshev polynomials.
+    pub(super) fn search_step_first(&self, graph: &Graph) -> Result<Trial, CellError> {
+        let once = Gossip::chebyshev(graph).averaging();
+        let best = self.search_descent(&once, &LOCAL_STEPS, &[0.0])?;
+        Ok(best.or_better(self.search_descent(&once.twice(), &LOCAL_STEPS, &[0.0])?))
+    }
+
+    /// Returns the best setting of descent with momentum and one round of gossip per iteration.
+    pub(super) fn search_momentum(&self, graph: &Graph) -> Result<Trial, CellError> {
+        let averaging = Gossip::plain(graph).averaging();
+        self.search_descent(&averaging, &LOCAL_STEPS[..2], &MOMENTA)
+    }
+
+    fn search_descent(
+        &self,
+        averaging: &Gossip,
+        locals: &[u64],
+        momenta: &[f64],
+    ) -> Result<Trial, CellError> {
+        let problem = self.problem;
+        let (mut best, mut centre) = (Trial::NONE, FIRST_STEP / problem.local_lipschitz());
+        for &local in locals {
+            let count = self.iterations(averaging.rounds, local);
+            if count == 0 {
+                continue;
+            }
+            for (&momentum, decay) in momenta.iter().flat_map(|m| DECAYS.map(|decay| (m, decay))) {
+                // The search is over an iteration's total step, which changes little between settings.
+                best = best.or_better(search(&mut centre, |total| {
+                    let step_size = total * (1.0 - momentum) / local as f64;
+                    let mut method = HeavyBall::new(problem, averaging, local, momentum);
+                    for iteration in 0..count {
+                        self.cell.check_stop()?;
+                        let remaining = 1.0 - iteration as f64 / count as f64;
+                        method.step((0..decay).fold(step_size, |size, _| size * remaining));
+                    }
+                    let error_of_average = method.iterates.errors(problem).worst;
+                    Ok(Trial {
+                        error: error_of_average.min(method.iterates.last_errors(problem).worst),
+                        error_of_average,
+                        step_size,
+                        local_steps: local as f64,
+                        momentum,
+                        decay: decay.into(),
+                    })
+                })?);
+            }
+        }
+        Ok(best)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_search_finds_an_optimum_far_outside_its_first_grid() {
+        for optimum in [3e-5, 0.3, 1.0, 5.0, 7e4] {
+            let mut centre = 1.0;
+            let distance = |step: f64| (step / optimum).max(optimum / step);
+            let best = search(&mut centre, |step| Ok(Trial::with_error(distance(step))));
+            let error = best.expect("no interruption").error;
+            assert!(error <= SQRT_2.sqrt(), "{optimum}: {error}");
+            assert_eq!(error.to_bits(), distance(centre).to_bits());
+        }
+    }
+}

@@ -1,12 +1,13 @@
-//! The loss that each method reaches on a user's table with a fixed number of bits.
+//! The loss that each method reaches on a user's table with a fixed number of bits and rows.
 
-use harness_cell::ranges::{BoundedInt, Positive};
+use harness_cell::ranges::{BoundedInt, Fraction, Positive};
 use harness_cell::{CellContext, CellError, CellResult, Experiment, Setup, Shared};
 use kit_tables::views::BREAST_CANCER;
+use rand_chacha::ChaCha8Rng;
 use serde::Deserialize;
 
 use crate::fast::cluster::{Cluster, Streams};
-use crate::fast::compressors::{Method, Percent, VALUE_BITS, kept};
+use crate::fast::compressors::{Compressor, Message, Method, Percent, VALUE_BITS, kept};
 use crate::problems::documents::Csr;
 use crate::problems::logistic::SparseLogistic;
 use crate::problems::partition::partition_randomly;
@@ -49,8 +50,8 @@ impl Shared for Table {
     }
 }
 
-/// Trains until each node has sent as many bits as `budget` dense gradients take. The step size
-/// falls linearly to 0 as the bits are spent.
+/// Trains until each node has sent as many bits as `budget` dense gradients take, or has read as many
+/// rows as top-k SGD reads with those bits. The step size falls linearly to 0 on the way.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct EqualBits {
@@ -58,6 +59,19 @@ pub(crate) struct EqualBits {
     percent: Percent,
     step_size: Positive,
     budget: BoundedInt<1, 1_000_000>,
+    /// The rows per node in a step of top-k SGD; 1 by default. A method with longer messages takes
+    /// fewer steps, and gets larger batches.
+    batch: Option<BoundedInt<1, 100_000>>,
+    /// The momentum coefficient β. The step size is multiplied by 1 − β.
+    momentum: Option<Fraction>,
+}
+
+/// Returns the bits of a message for a vector of ones.
+fn message_bits(method: Method, kept: usize, dimension: usize, rng: &mut ChaCha8Rng) -> f64 {
+    let mut message = Message::default();
+    let mut compressor = method.compressor(kept);
+    compressor.compress(&vec![1.0; dimension], rng, &mut message);
+    message.bits as f64
 }
 
 impl Experiment for EqualBits {
@@ -68,16 +82,28 @@ impl Experiment for EqualBits {
         let partitions = partition_randomly(model.labels.len(), NODES, &mut streams("split", "")?);
         let (start, kept) = (vec![0.0; dimension], kept(*self.percent, dimension));
         let mut run = Cluster::new(start, &partitions, self.method, kept, streams)?;
+        run.momentum = self.momentum.map_or(0.0, Fraction::get);
+        let step_size = *self.step_size * (1.0 - run.momentum);
+
+        let rng = &mut streams("compressor", "probe")?;
         let bits = (*self.budget * VALUE_BITS * dimension as u64) as f64;
-        // Every message counts as at least one bit, so that a run of empty ones ends too.
-        while run.bits_up().max(run.steps as f64) < bits {
+        let top_k_steps = (bits / message_bits(Method::TopkEf, kept, dimension, rng)).ceil();
+        let max_rows = self.batch.map_or(1, BoundedInt::size) * top_k_steps as usize;
+        let (mut rows, mut next_bits) = (0, message_bits(self.method, kept, dimension, rng));
+        while run.bits_up() < bits && rows < max_rows {
             cell.check_stop()?;
-            let remaining = 1.0 - run.bits_up() / bits;
-            run.step(&mut &*model, *self.step_size * remaining);
+            // The remaining rows are spread evenly over the steps that the remaining bits allow.
+            let remaining_steps = ((bits - run.bits_up()) / next_bits).ceil() as usize;
+            run.batch = ((max_rows - rows) / remaining_steps).max(1);
+            let spent = (run.bits_up() / bits).max(rows as f64 / max_rows as f64);
+            run.step(&mut &*model, step_size * (1.0 - spent));
+            rows += run.batch;
+            next_bits = run.bits_up() / run.steps as f64;
         }
         cell.scalars(&[
             ("excess-loss", model.value(&run.parameters) - minimum),
             ("rounds", run.steps as f64),
+            ("rows-read", rows as f64),
         ])?;
         Ok(run.outcome())
     }

@@ -40,6 +40,8 @@ enum Name {
     SubsetGd,
     SubsetAgd,
     CoresetAgd,
+    /// A coreset whose cells ignore the label, so that each point has a mean label.
+    FeatureCoresetAgd,
 }
 
 /// The smaller set of points that replaces the data.
@@ -48,6 +50,7 @@ enum Terms {
     Nodes,
     Subset,
     Coreset,
+    FeatureCoreset,
 }
 
 /// The optimiser that runs on those points.
@@ -71,6 +74,7 @@ impl Name {
             Self::SubsetGd => Some((Optimiser::Rule(Rule::Gd), Terms::Subset)),
             Self::SubsetAgd => Some((Optimiser::Rule(Rule::Agd), Terms::Subset)),
             Self::CoresetAgd => Some((Optimiser::Rule(Rule::Agd), Terms::Coreset)),
+            Self::FeatureCoresetAgd => Some((Optimiser::Rule(Rule::Agd), Terms::FeatureCoreset)),
             Self::Gd | Self::Agd | Self::Stm | Self::Sgd | Self::Svrg => None,
         }
     }
@@ -154,6 +158,12 @@ impl Race {
                 instance.subset(grid().map_err(bug)?.nodes().count(), &mut rng)
             }
             Terms::Coreset => instance.points.merged(&instance.weights, per_axis),
+            Terms::FeatureCoreset => {
+                let features = instance.points.dimension() - 1;
+                instance
+                    .points
+                    .merged_along(features, &instance.weights, per_axis)
+            }
         })
     }
 
@@ -167,7 +177,7 @@ impl Race {
         let finest = self.grid().map_err(bug)?.per_axis;
         if self.grid == Choice::Tuned {
             let coarsest = match terms {
-                Terms::Coreset => 1,
+                Terms::Coreset | Terms::FeatureCoreset => 1,
                 Terms::Nodes | Terms::Subset => self.degree.size() + 2,
             };
             let sizes = successors(Some(1), |size| Some(size + (size / 7).max(1)));
@@ -230,6 +240,10 @@ impl Experiment for Race {
         if self.momentum_for.is_some() && self.method.on_surrogate().is_none() {
             let message = "only for methods on a grid or on random points";
             return Err(AxisError::invalid("momentum-for", message));
+        }
+        if self.method == Name::FeatureCoresetAgd && self.loss != Loss::Coordinate {
+            let message = "this coreset averages the labels, so it needs the loss `coordinate`";
+            return Err(AxisError::invalid("method", message));
         }
         self.grid().map(|_| ())
     }

@@ -75,11 +75,23 @@ impl Points {
     /// Returns a coreset that merges the points nearest to each node u/m into their weighted mean.
     /// The weights must be positive. Allocates (m + 1)ᵈ cells.
     pub fn merged(&self, weights: &[f64], per_axis: usize) -> (Self, Vec<f64>) {
+        self.merged_along(self.dimension, weights, per_axis)
+    }
+
+    /// Like [`Points::merged`], with a grid over the first `axes` coordinates only.
+    pub(crate) fn merged_along(
+        &self,
+        axes: usize,
+        weights: &[f64],
+        per_axis: usize,
+    ) -> (Self, Vec<f64>) {
         let width = self.dimension;
         // Each cell holds its total weight and then its weighted sum. The last axis varies fastest.
-        let mut cells = vec![0.0; (per_axis + 1).pow(width as u32) * (width + 1)];
+        let mut cells = vec![0.0; (per_axis + 1).pow(axes as u32) * (width + 1)];
         for (x, weight) in self.iter().zip(weights) {
-            let nearest = x.iter().map(|x| (x * per_axis as f64).round() as usize);
+            let nearest = x[..axes]
+                .iter()
+                .map(|x| (x * per_axis as f64).round() as usize);
             let node = nearest.fold(0, |node, index| node * (per_axis + 1) + index);
             let cell = &mut cells[node * (width + 1)..][..=width];
             cell[0] += weight;

@@ -106,6 +106,14 @@ mod tests {
     }
 
     #[test]
+    fn a_coreset_over_the_features_merges_both_classes() {
+        let points = Points::new(2, vec![0.1, 0.1, 0.2, 0.9, 0.9, 0.9]).expect("three rows");
+        let (merged, weights) = points.merged_along(1, &[0.25, 0.25, 0.5], 1);
+        harness_testkit::near(&merged.coordinates, &[0.15, 0.5, 0.9, 0.9], 1e-15);
+        harness_testkit::near(&weights, &[0.5, 0.5], 1e-15);
+    }
+
+    #[test]
     fn a_wide_table_is_refused_with_its_width() {
         let reason = points(&table(5), 60).expect_err("four features");
         assert!(reason.starts_with("the table has 4 features"), "{reason}");

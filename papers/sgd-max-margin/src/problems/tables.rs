@@ -1,5 +1,8 @@
 //! Real datasets with two linearly separable classes.
 
+use std::collections::BTreeSet;
+
+use harness_cell::ranges::AtLeastOne;
 use harness_cell::{
     CellContext, CellError, CellResult, Dataset, Experiment, Outcome, Setup, Shared,
 };
@@ -39,12 +42,7 @@ impl Table {
     /// Returns the table's two classes with their separator, or why there is none.
     fn instance(self, data: &Dataset) -> Result<Instance, String> {
         let classes = self.name_and_view().1.of(data);
-        let rows = Rows {
-            dimension: classes.width,
-            values: classes.absorbed(),
-        };
-        // Nothing is changed, so nothing is drawn.
-        Instance::new(rows, Change::None, &mut ChaCha8Rng::seed_from_u64(0))
+        solved(classes.width, classes.absorbed())
     }
 }
 
@@ -63,6 +61,30 @@ const MNIST_ZERO_ONE: View = View {
 #[derive(Clone, Copy, Debug, Deserialize)]
 pub(crate) struct Separated {
     data: Table,
+    /// The limit on the rows of a table besides its support vectors; 2,000 by default. Images have none.
+    rows: Option<AtLeastOne>,
+}
+
+/// The default limit on a table's rows, over which the experiments take about 600,000 passes.
+const MAX_ROWS: usize = 2000;
+
+/// Keeps the support vectors and `limit` evenly spaced rows, which have the same separator as all rows.
+fn thinned(set: Instance, limit: usize) -> Result<Instance, String> {
+    let count = set.rows.count();
+    if count <= limit {
+        return Ok(set);
+    }
+    let mut kept: BTreeSet<usize> = (1..=limit).map(|index| index * count / limit - 1).collect();
+    kept.extend(set.separator.support.iter().map(|(row, _)| row));
+    let values = kept.iter().flat_map(|row| set.rows.row(*row)).copied();
+    solved(set.rows.dimension, values.collect())
+}
+
+/// Returns the rows y·x with their separator, or why there is none.
+fn solved(dimension: usize, values: Vec<f64>) -> Result<Instance, String> {
+    // Nothing is changed, so nothing is drawn.
+    let rng = &mut ChaCha8Rng::seed_from_u64(0);
+    Instance::new(Rows { dimension, values }, Change::None, rng)
 }
 
 impl Shared for Separated {
@@ -76,7 +98,12 @@ impl Shared for Separated {
 
     fn make(&self, setup: &Setup<'_, '_>) -> Result<Instance, CellError> {
         let data = setup.dataset(self.data.name_and_view().0)?;
-        self.data.instance(data).map_err(CellError::Bug)
+        let limit = match self.data {
+            Table::Iris | Table::WithIntercept => self.rows.map_or(MAX_ROWS, AtLeastOne::size),
+            Table::Digits | Table::Mnist => usize::MAX,
+        };
+        let set = self.data.instance(data).and_then(|set| thinned(set, limit));
+        set.map_err(CellError::Bug)
     }
 
     fn bytes(set: &Instance) -> usize {
@@ -114,5 +141,25 @@ impl Experiment for DataCheck {
             }
         };
         Ok(Outcome::Skipped { reason })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_thinned_table_keeps_its_separator() {
+        let row = |index: u32| {
+            [
+                2.0 + libm::cos(f64::from(index)),
+                libm::sin(f64::from(3 * index)),
+            ]
+        };
+        let all = solved(2, (0..500).flat_map(row).collect()).expect("separable");
+        let (weights, support) = (all.separator.weights.clone(), all.separator.support.len());
+        let few = thinned(all, 20).expect("separable");
+        assert!((20..=20 + support).contains(&few.rows.count()));
+        harness_testkit::near(&few.separator.weights, &weights, 1e-12);
     }
 }

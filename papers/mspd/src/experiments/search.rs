@@ -157,14 +157,18 @@ impl<P: LocalFunctions> Budget<'_, '_, P> {
     /// Chebyshev polynomials.
     pub(super) fn search_step_first(&self, graph: &Graph) -> Result<Trial, CellError> {
         let once = Gossip::chebyshev(graph).averaging();
-        let best = self.search_descent(&once, &LOCAL_STEPS, &[0.0])?;
-        Ok(best.or_better(self.search_descent(&once.twice(), &LOCAL_STEPS, &[0.0])?))
+        let best = self.search_descent(&once, &LOCAL_STEPS, &[0.0], &DECAYS)?;
+        Ok(best.or_better(self.search_descent(&once.twice(), &LOCAL_STEPS, &[0.0], &DECAYS)?))
     }
 
-    /// Returns the best setting of descent with momentum and one round of gossip per iteration.
+    /// Returns the best setting of descent with momentum and one round of gossip per iteration. The
+    /// longest local loop is the most expensive, so it gets only the best momentum and decay of the others.
     pub(super) fn search_momentum(&self, graph: &Graph) -> Result<Trial, CellError> {
         let averaging = Gossip::plain(graph).averaging();
-        self.search_descent(&averaging, &LOCAL_STEPS[..2], &MOMENTA)
+        let (shorter, longest) = LOCAL_STEPS.split_at(2);
+        let best = self.search_descent(&averaging, shorter, &MOMENTA, &DECAYS)?;
+        let (momenta, decays) = ([best.momentum], [best.decay as u8]);
+        Ok(best.or_better(self.search_descent(&averaging, longest, &momenta, &decays)?))
     }
 
     fn search_descent(
@@ -172,6 +176,7 @@ impl<P: LocalFunctions> Budget<'_, '_, P> {
         averaging: &Gossip,
         locals: &[u64],
         momenta: &[f64],
+        decays: &[u8],
     ) -> Result<Trial, CellError> {
         let problem = self.problem;
         let (mut best, mut centre) = (Trial::NONE, FIRST_STEP / problem.local_lipschitz());
@@ -180,7 +185,10 @@ impl<P: LocalFunctions> Budget<'_, '_, P> {
             if count == 0 {
                 continue;
             }
-            for (&momentum, decay) in momenta.iter().flat_map(|m| DECAYS.map(|decay| (m, decay))) {
+            let settings = momenta
+                .iter()
+                .flat_map(|m| decays.iter().map(move |decay| (*m, *decay)));
+            for (momentum, decay) in settings {
                 // The search is over an iteration's total step, which changes little between settings.
                 best = best.or_better(search(&mut centre, |total| {
                     let step_size = total * (1.0 - momentum) / local as f64;

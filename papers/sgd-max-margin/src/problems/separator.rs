@@ -91,13 +91,22 @@ pub enum NoSeparator {
 /// # Errors
 /// See [`NoSeparator`].
 pub fn separate(rows: &Rows) -> Result<Separator, NoSeparator> {
+    // The tolerance for all rows is too loose for a long table with a small margin.
+    match separate_with(rows, rows.count().max(rows.dimension + 1)) {
+        Err(NoSeparator::Rounding) => separate_with(rows, rows.dimension + 1),
+        result => result,
+    }
+}
+
+/// Like [`separate`], with the tolerance for the rounding errors of `size` terms.
+fn separate_with(rows: &Rows, size: usize) -> Result<Separator, NoSeparator> {
     let scale = rows.values.iter().fold(0.0_f64, |a, b| a.max(b.abs()));
     // Fit the target (0, …, 0, 1) with the columns (xₙ/scale, 1).
     let column = |row: &[f64]| row.iter().map(|x| x / scale).chain([1.0]).collect();
     let columns: Vec<Vec<f64>> = rows.each().map(column).collect();
     let mut target = vec![0.0; rows.dimension];
     target.push(1.0);
-    let solution = nonnegative_least_squares(&columns, &target).ok_or(NoSeparator::Rounding)?;
+    let solution = active_set(&columns, &target, size).ok_or(NoSeparator::Rounding)?;
     if norm(&residual(&columns, &solution, &target)) < 1e-9 {
         return Err(NoSeparator::Combination(solution));
     }
@@ -170,9 +179,13 @@ fn residual(columns: &[Vec<f64>], solution: &[f64], target: &[f64]) -> Vec<f64> 
 /// Returns the z ≥ 0 that minimises ‖Σ zⱼ columnⱼ − target‖. Returns `None` after 100 active-set
 /// changes per column, which only rounding errors can cause.
 pub fn nonnegative_least_squares(columns: &[Vec<f64>], target: &[f64]) -> Option<Vec<f64>> {
+    active_set(columns, target, columns.len().max(target.len()))
+}
+
+fn active_set(columns: &[Vec<f64>], target: &[f64], size: usize) -> Option<Vec<f64>> {
     let entries = columns.iter().flatten();
     let largest = entries.fold(0.0_f64, |a, b| a.max(b.abs()));
-    let size = columns.len().max(target.len()) as f64;
+    let size = size as f64;
     let tolerance = 10.0 * size * size * f64::EPSILON * largest;
     let mut solution = vec![0.0; columns.len()];
     let mut passive: Vec<usize> = Vec::new();

@@ -149,6 +149,20 @@ mod tests {
     use super::*;
 
     #[test]
+    fn a_long_table_with_a_small_margin_is_separable() {
+        let mut values = vec![1e-3, 1.0, 1e-3, -1.0];
+        let row = |index: u32| {
+            [
+                1.002 + libm::cos(f64::from(index)),
+                libm::sin(f64::from(3 * index)),
+            ]
+        };
+        values.extend((0..50_000).flat_map(row));
+        let margin = solved(2, values).expect("separable").separator.margin;
+        harness_testkit::near(&[margin], &[1e-3], 1e-12);
+    }
+
+    #[test]
     fn a_thinned_table_keeps_its_separator() {
         let row = |index: u32| {
             [

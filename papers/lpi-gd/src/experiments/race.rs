@@ -19,7 +19,6 @@ use crate::fast::stochastic::{UNTUNED, checkpoints};
 use crate::problems::axes::{Condition, Degree, Samples};
 use crate::problems::data::Data;
 use crate::problems::points::Points;
-use crate::problems::table;
 
 /// The methods. The prefix `lpi-` means interpolated gradients, `subset-` a random subset of the
 /// same size as the grid, and `coreset-` the means of the data around the nodes.
@@ -139,7 +138,10 @@ impl Race {
         Ok(match terms {
             Terms::Nodes if self.data == Data::Table => {
                 let grid = self.feature_grid(per_axis, instance)?;
-                table::nodes(&grid, &instance.points).ok_or_else(|| bug("a class is empty"))?
+                let nodes = cell
+                    .shared::<FixedData>()?
+                    .table_nodes(&grid, &instance.points);
+                nodes.ok_or_else(|| bug("a class is empty"))?
             }
             Terms::Nodes => {
                 let grid = grid().map_err(bug)?;
@@ -204,10 +206,10 @@ impl Race {
         let (per_axis, (points, weights)) = self.chosen(terms, (instance, target), cell)?;
         if self.data == Data::Table && matches!(terms, Terms::Nodes) {
             let grid = self.feature_grid(per_axis, instance)?;
-            cell.scalar(
-                "weights",
-                table::weight_count(&grid, &instance.points) as f64,
-            )?;
+            let count = cell
+                .shared::<FixedData>()?
+                .table_count(&grid, &instance.points);
+            cell.scalar("weights", count as f64)?;
         }
         let (sum, floor) = instance.surrogate(&points, &weights);
         let terms = points.count() as u64;

@@ -9,21 +9,54 @@ use crate::fast::interpolation::Grid;
 use crate::problems::axes::Samples;
 use crate::problems::data::Data;
 use crate::problems::points::Points;
+use crate::problems::table;
+
+/// One value for each grid used so far.
+#[derive(Debug)]
+struct PerGrid<T>(Mutex<Vec<(Grid, T)>>);
+
+impl<T> Default for PerGrid<T> {
+    fn default() -> Self {
+        Self(Mutex::default())
+    }
+}
+
+impl<T: Clone> PerGrid<T> {
+    fn get(&self, grid: &Grid, compute: impl FnOnce() -> T) -> T {
+        let cache = &mut *self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let index = cache.iter().position(|(other, _)| other == grid);
+        let index = index.unwrap_or_else(|| {
+            cache.push((*grid, compute()));
+            cache.len() - 1
+        });
+        cache[index].1.clone()
+    }
+}
 
 /// The weights of each grid used so far, for one dataset.
 #[derive(Debug, Default)]
-pub(crate) struct Weights(Mutex<Vec<(Grid, Vec<f64>)>>);
+pub(crate) struct Weights {
+    means: PerGrid<Vec<f64>>,
+    table_nodes: PerGrid<Option<(Points, Vec<f64>)>>,
+    table_counts: PerGrid<u64>,
+}
 
 impl Weights {
     /// Returns the weights ω of a grid's nodes.
     pub(crate) fn of(&self, grid: &Grid, points: &Points, point_weights: &[f64]) -> Vec<f64> {
-        let cache = &mut *self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        let index = cache.iter().position(|(other, _)| other == grid);
-        let index = index.unwrap_or_else(|| {
-            cache.push((*grid, grid.mean_weights(points, point_weights)));
-            cache.len() - 1
-        });
-        cache[index].1.clone()
+        self.means
+            .get(grid, || grid.mean_weights(points, point_weights))
+    }
+
+    /// Returns [`table::nodes`].
+    pub(crate) fn table_nodes(&self, grid: &Grid, points: &Points) -> Option<(Points, Vec<f64>)> {
+        self.table_nodes.get(grid, || table::nodes(grid, points))
+    }
+
+    /// Returns [`table::weight_count`].
+    pub(crate) fn table_count(&self, grid: &Grid, points: &Points) -> u64 {
+        self.table_counts
+            .get(grid, || table::weight_count(grid, points))
     }
 }
 

@@ -40,9 +40,16 @@ impl Table {
     }
 
     /// Returns the table's two classes with their separator, or why there is none.
-    fn instance(self, data: &Dataset) -> Result<Instance, String> {
+    fn instance(self, data: &Dataset, max_rows: usize) -> Result<Instance, String> {
         let classes = self.name_and_view().1.of(data);
-        solved(classes.width, classes.absorbed())
+        let rows = Rows {
+            dimension: classes.width,
+            values: classes.absorbed(),
+        };
+        match self {
+            Self::Iris | Self::WithIntercept => thinned(rows, max_rows),
+            Self::Digits | Self::Mnist => thinned(rows, usize::MAX),
+        }
     }
 }
 
@@ -61,23 +68,42 @@ const MNIST_ZERO_ONE: View = View {
 #[derive(Clone, Copy, Debug, Deserialize)]
 pub(crate) struct Separated {
     data: Table,
-    /// The limit on the rows of a table besides its support vectors; 2,000 by default. Images have none.
+    /// The limit on the rows of a table besides its support vectors; 1,000 by default. Images have none.
     rows: Option<AtLeastOne>,
 }
 
 /// The default limit on a table's rows, over which the experiments take about 600,000 passes.
-const MAX_ROWS: usize = 2000;
+const MAX_ROWS: usize = 1000;
 
 /// Keeps the support vectors and `limit` evenly spaced rows, which have the same separator as all rows.
-fn thinned(set: Instance, limit: usize) -> Result<Instance, String> {
-    let count = set.rows.count();
+///
+/// Solving a long table directly is slow, so the solver sees only rows that violated an earlier separator.
+fn thinned(rows: Rows, limit: usize) -> Result<Instance, String> {
+    /// The number of violating rows that are added at a time.
+    const ADDED: usize = 200;
+    let count = rows.count();
     if count <= limit {
-        return Ok(set);
+        return solved(rows.dimension, rows.values);
     }
-    let mut kept: BTreeSet<usize> = (1..=limit).map(|index| index * count / limit - 1).collect();
-    kept.extend(set.separator.support.iter().map(|(row, _)| row));
-    let values = kept.iter().flat_map(|row| set.rows.row(*row)).copied();
-    solved(set.rows.dimension, values.collect())
+    let solve = |indices: &BTreeSet<usize>| {
+        let values = indices.iter().flat_map(|row| rows.row(*row)).copied();
+        solved(rows.dimension, values.collect())
+    };
+    let mut working = BTreeSet::from([0]);
+    loop {
+        let separator = solve(&working)?.separator;
+        let margins = rows.margins(&separator.weights);
+        let is_violating = |row: &usize| margins[*row] < 1.0 - 1e-9 && !working.contains(row);
+        let mut violating: Vec<usize> = (0..count).filter(is_violating).collect();
+        if violating.is_empty() {
+            let working = Vec::from_iter(working);
+            let support = separator.support.iter().map(|(row, _)| working[*row]);
+            let spaced = (1..=limit).map(|index| index * count / limit - 1);
+            return solve(&support.chain(spaced).collect());
+        }
+        violating.sort_by(|a, b| margins[*a].total_cmp(&margins[*b]));
+        working.extend(violating.into_iter().take(ADDED));
+    }
 }
 
 /// Returns the rows y·x with their separator, or why there is none.
@@ -98,12 +124,8 @@ impl Shared for Separated {
 
     fn make(&self, setup: &Setup<'_, '_>) -> Result<Instance, CellError> {
         let data = setup.dataset(self.data.name_and_view().0)?;
-        let limit = match self.data {
-            Table::Iris | Table::WithIntercept => self.rows.map_or(MAX_ROWS, AtLeastOne::size),
-            Table::Digits | Table::Mnist => usize::MAX,
-        };
-        let set = self.data.instance(data).and_then(|set| thinned(set, limit));
-        set.map_err(CellError::Bug)
+        let max_rows = self.rows.map_or(MAX_ROWS, AtLeastOne::size);
+        self.data.instance(data, max_rows).map_err(CellError::Bug)
     }
 
     fn bytes(set: &Instance) -> usize {
@@ -123,7 +145,7 @@ impl Experiment for DataCheck {
             return Ok(Outcome::Done);
         };
         let name = table.name_and_view().0;
-        let Err(problem) = table.instance(cell.dataset(name)?) else {
+        let Err(problem) = table.instance(cell.dataset(name)?, MAX_ROWS) else {
             return Ok(Outcome::Done);
         };
         let reason = match table {
@@ -171,8 +193,8 @@ mod tests {
             ]
         };
         let all = solved(2, (0..500).flat_map(row).collect()).expect("separable");
-        let (weights, support) = (all.separator.weights.clone(), all.separator.support.len());
-        let few = thinned(all, 20).expect("separable");
+        let (weights, support) = (all.separator.weights, all.separator.support.len());
+        let few = thinned(all.rows, 20).expect("separable");
         assert!((20..=20 + support).contains(&few.rows.count()));
         harness_testkit::near(&few.separator.weights, &weights, 1e-12);
     }

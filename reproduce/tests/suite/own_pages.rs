@@ -205,6 +205,29 @@ fn the_answer_compares_the_best_setting_of_each_method() {
 }
 
 #[test]
+fn dense_sgd_reads_as_many_rows_as_top_k() {
+    let world = World::new();
+    write_csv(&world, "mine.csv", &rows(3, 90, 7, 0.5));
+    let page = page(&run(&world, "sparsified-sgd/your-table", &["--data", "mine.csv"]).1);
+    // Ten dense gradients of 8 entries have 2,560 bits. Top-k sends them in 74 rounds of 35 bits and 2 rows.
+    for (method, counts) in [("top-k SGD", "| 74 | 148 |"), ("dense SGD", "| 10 | 148 |")] {
+        let start = format!("| {method} |");
+        let row = page.lines().find(|line| line.starts_with(&start));
+        assert!(row.is_some_and(|row| row.contains(counts)), "{page}");
+    }
+}
+
+#[test]
+fn the_minimum_of_mspd_is_the_unconstrained_one() {
+    let world = World::new();
+    // The classes are separable, but only by weights far outside the ball of radius 5.
+    write_csv(&world, "mine.csv", &rows(1, 60, 2, 1.01));
+    let (printed, _) = run(&world, "mspd/your-table", &["--data", "mine.csv"]);
+    assert!(printed.contains("The minimum loss is 0. "), "{printed}");
+    assert!(!printed.contains("radius 5."), "{printed}");
+}
+
+#[test]
 fn a_method_that_does_not_apply_or_misses_its_target_says_so() {
     let world = World::new();
     write_csv(&world, "wide.csv", &rows(1, 200, 5, 0.0));

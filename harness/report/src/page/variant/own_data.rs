@@ -99,6 +99,15 @@ impl Wording<'_> {
         let others = group.methods[1..].iter();
         sentences.extend(others.map(|other| format!("For comparison, {}.", self.clause(other))));
         sentences.extend(self.doubts(group));
+        let (runs, failed) = method.counts();
+        let is_undecided = group.answer(own) == Answer::Undecided;
+        let is_judged = own.criterion().is_some() || group.best_baseline().is_some();
+        if is_undecided && is_judged && failed == 0 && median_is_bounded(runs, LEVEL) {
+            sentences.push(format!(
+                "More runs may decide it, unless it is a tie: add `--replicates {}`.",
+                4 * runs
+            ));
+        }
         sentences
     }
 

@@ -44,9 +44,9 @@ pub fn scaling_exponents(networks: Vec<ResNet>, batches: &[Batch], epochs: usize
     }
     // 8: fit |δ| ∝ L^−α
     let alpha = -log_log_slope(&deltas);
-    // 9: fit ‖Σ A[k]‖ ∝ L^(1 − β(sum))
+    // The evidence page also fits ‖Σ A[k]‖ ∝ L^(1 − β(sum)).
     let beta_of_sum = 1.0 - log_log_slope(&sums);
-    // 10: fit max ‖A[k]‖ ∝ L^−β(max)
+    // 9: fit max ‖A[k]‖ ∝ L^−β
     let beta_of_max = -log_log_slope(&maxima);
     [alpha, beta_of_sum, beta_of_max]
 }

@@ -149,7 +149,7 @@ impl Proposal {
                 && !name.has("start end rank")
                 && !is_derived(candidate)
                 // Sacred stores a metric's steps beside its values.
-                && !candidate.column.name.ends_with(".steps")
+                && candidate.column.name.strip_suffix(".steps").is_none()
         });
         let preferences: [fn(&Candidate<'_>) -> bool; 2] = [
             |candidate| !candidate.name.is_counter(),

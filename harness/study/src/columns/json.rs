@@ -158,7 +158,8 @@ pub(super) fn read(text: &str, wanted: Wanted<'_>) -> Result<Columns, String> {
             "the metrics and `{step}` are lists of different lengths; remove the metrics that do not belong to that step"
         ));
     }
-    let mut all = Vec::from_iter(keys.enumerate().map(|(key, name)| reader.column(key, name)));
+    let all = keys.enumerate().map(|(key, name)| reader.column(key, name));
+    let mut all: Vec<Column> = all.collect();
     let tells_rows_apart = |column: &Column| {
         let name = Name::new(&column.name);
         let changes =

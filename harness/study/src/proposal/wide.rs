@@ -123,7 +123,7 @@ impl Wide {
         proposal.columns = Some(self.pattern.clone());
         let role = Pattern::new(&self.pattern).placeholders().remove(0);
         if self.pattern == format!("{{{role}}}") {
-            let names = Vec::from_iter(self.members.iter().cloned()).join(", ");
+            let names = self.members.iter().cloned().collect::<Vec<_>>().join(", ");
             proposal.unconfirmed.push(format!(
                 "The table is taken to have a column per {role}: {names} (columns)."
             ));
@@ -154,7 +154,7 @@ impl Wide {
             .ignore
             .iter()
             .filter(|name| Some(name.as_str()) != directions);
-        let names = Vec::from_iter(doubtful.cloned()).join(", ");
+        let names = doubtful.cloned().collect::<Vec<_>>().join(", ");
         proposal.unconfirmed.extend(
             (!names.is_empty())
                 .then(|| format!("These columns are not compared: {names} (ignore).")),

@@ -4,8 +4,8 @@ use crate::options::Separator;
 use crate::rows::{Quotes, Rows, is_comment};
 use crate::text::lines;
 
-/// The attribute names and the data section.
-pub(crate) type Arff<'a> = (Vec<String>, Rows<'a>);
+/// The attribute names, the indices of the nominal attributes, and the data section.
+pub(crate) type Arff<'a> = (Vec<String>, Vec<usize>, Rows<'a>);
 
 /// Returns whether a text starts with an ARFF header.
 pub(crate) fn is_arff(text: &str) -> bool {
@@ -24,7 +24,7 @@ pub(crate) fn split(text: &str) -> Result<Arff<'_>, String> {
              `java weka.core.converters.CSVSaver -i FILE -o mine.csv`"
         )
     };
-    let mut names = Vec::new();
+    let (mut names, mut nominal) = (Vec::new(), Vec::new());
     let mut content = content(text);
     while let Some((number, line)) = content.next() {
         if let Some(attribute) = strip_keyword(line, "@attribute") {
@@ -36,6 +36,7 @@ pub(crate) fn split(text: &str) -> Result<Arff<'_>, String> {
             if kind.trim().eq_ignore_ascii_case("relational") {
                 return Err(unsupported(number, "relational"));
             }
+            nominal.extend(kind.contains('}').then_some(names.len()));
             names.push(name.to_owned());
         } else if strip_keyword(line, "@data").is_some() && !names.is_empty() {
             let Some((first_line, first)) = content.next() else {
@@ -56,7 +57,7 @@ pub(crate) fn split(text: &str) -> Result<Arff<'_>, String> {
             } else {
                 rows.separator
             };
-            return Ok((names, Rows { separator, ..rows }));
+            return Ok((names, nominal, Rows { separator, ..rows }));
         }
     }
     Err("this ARFF file needs `@attribute` lines, then `@data`, then rows".to_owned())

@@ -14,6 +14,7 @@ const MAX_LEVELS: usize = 10_000;
 
 /// A column of a table.
 #[derive(Debug, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "independent facts")]
 pub struct Column {
     /// Its number in the file, from 1.
     pub place: usize,
@@ -40,6 +41,8 @@ pub struct Column {
     pub(crate) is_padded: bool,
     /// Whether the numbers were written as true and false.
     pub(crate) is_boolean: bool,
+    /// Whether the file or the user declares its values to be categories, even if they are numbers.
+    pub(crate) is_nominal: bool,
 }
 
 /// The cells of a column that hold one marker of a missing value.
@@ -237,6 +240,22 @@ impl Column {
             }
             Cells::TooManyWords(rows) | Cells::Unreadable(rows, _) => *rows += 1,
         }
+    }
+
+    /// Treats the numbers as names of categories.
+    pub(crate) fn convert_to_categories(&mut self) {
+        let first = self
+            .values()
+            .into_iter()
+            .flatten()
+            .copied()
+            .find(|value| !value.is_nan());
+        self.first_text = self
+            .first_text
+            .take()
+            .or(first.map(|value| (0, number_as_word(value))));
+        self.convert_to_words();
+        self.numeric = 0;
     }
 
     /// Inserts a cell before all others.

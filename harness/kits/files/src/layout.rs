@@ -17,6 +17,8 @@ pub(crate) struct Layout<'a> {
     /// The line of the first row, which may be the header.
     pub(crate) start: usize,
     pub(crate) preamble: Preamble,
+    /// The indices of the columns that the header declares to be categories.
+    pub(crate) nominal: Vec<usize>,
     /// Whether a full row that starts with a comment marker is data, such as a hashtag or a colour.
     pub(crate) keeps_marked_rows: bool,
     /// Whether comments after a row are removed.
@@ -51,9 +53,9 @@ impl<'a> Layout<'a> {
         wanted: &[&str],
     ) -> Result<Self, String> {
         if arff::is_arff(text) {
-            let (names, rows) = arff::split(text)?;
+            let (names, nominal, rows) = arff::split(text)?;
             let mut layout = Self::new(rows, names.len());
-            layout.preamble = Preamble::Names(names);
+            (layout.preamble, layout.nominal) = (Preamble::Names(names), nominal);
             layout.remarks.push("ARFF format".to_owned());
             return Ok(layout);
         }
@@ -106,6 +108,7 @@ impl<'a> Layout<'a> {
             width,
             start: 0,
             preamble: Preamble::None,
+            nominal: Vec::new(),
             keeps_marked_rows: false,
             cuts_comments: false,
             allows_short_rows: false,

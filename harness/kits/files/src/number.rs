@@ -68,6 +68,7 @@ pub(crate) fn parse_error(cell: &str) -> String {
 pub(crate) struct DecimalSigns {
     point: SignEvidence,
     comma: SignEvidence,
+    thousands: Option<DecimalSign>,
 }
 
 #[derive(Debug, Default)]
@@ -98,9 +99,31 @@ fn may_group_thousands(cell: &str, sign: char) -> bool {
         && groups.all(|group| group.len() == 3 && is_digits(group))
 }
 
+/// Removes the currency sign and the groups of thousands from a number such as `$19,000.50`.
+pub fn ungrouped(cell: &str, thousands: DecimalSign) -> Option<String> {
+    let (group, decimal) = match thousands {
+        DecimalSign::Point => ('.', ','),
+        DecimalSign::Comma => (',', '.'),
+    };
+    let bare = cell.replacen(['$', '€', '£', '¥', '₹'], "", 1);
+    let integer = bare.trim().split(decimal).next()?;
+    let is_valid = !integer.contains(group) || may_group_thousands(integer, group);
+    let plain = integer.replace(group, "") + &bare.trim()[integer.len()..];
+    (is_valid && number(&plain).is_some()).then_some(plain)
+}
+
 impl DecimalSigns {
+    pub(crate) fn new(thousands: Option<DecimalSign>) -> Self {
+        Self {
+            thousands,
+            ..Self::default()
+        }
+    }
+
     /// Parses a cell and records its decimal sign.
     pub(crate) fn number(&mut self, cell: &str, line: usize) -> Option<f64> {
+        let plain = self.thousands.and_then(|sign| ungrouped(cell, sign));
+        let cell = plain.as_deref().unwrap_or(cell);
         let value: f64 = if let Ok(value) = cell.parse() {
             self.point.observe(cell, '.', line);
             value
@@ -130,8 +153,10 @@ impl DecimalSigns {
         let (sign, seen) = match (&self.point.first, &self.comma.first) {
             (Some(point), Some(comma)) => {
                 let (point, comma) = (shown(point), shown(comma));
+                let option =
+                    options.or_option("name them with `thousands=comma` or `thousands=point`");
                 return Err(format!(
-                    "{point} and {comma} have different decimal signs; {REMEDY}"
+                    "{point} and {comma} have different decimal signs; {REMEDY}{option}"
                 ));
             }
             (None, Some(_)) => (DecimalSign::Comma, &self.comma),
@@ -150,12 +175,13 @@ impl DecimalSigns {
                     "{first} has a {name}, but `decimal={given}` was passed; {REMEDY}"
                 ));
             }
-            None if !seen.is_certain && !is_usual => {
+            None if !seen.is_certain && !is_usual && self.thousands.is_none() => {
                 let problem = format!(
                     "the {name} in {first} could be a decimal sign or group thousands; {REMEDY}{}",
                     options.or_option(&format!("pass `decimal={name}`"))
                 );
                 obstacles.add(problem, [format!("decimal={name}")]);
+                obstacles.offer(["decimal", "thousands"].map(|role| format!("{role}={name}")));
             }
             _ => {}
         }

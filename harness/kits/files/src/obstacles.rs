@@ -10,6 +10,8 @@ const LISTED: usize = 12;
 pub struct Obstacles {
     problems: Vec<String>,
     options: Vec<String>,
+    /// Options of which the user must choose one, because each reads the file as something else.
+    choices: Vec<String>,
     /// A sentence that follows the problems.
     note: Option<String>,
 }
@@ -27,6 +29,18 @@ impl Obstacles {
     /// Adds a problem that no option resolves.
     pub(crate) fn add_problem(&mut self, problem: String) {
         self.problems.push(problem);
+    }
+
+    /// Offers alternatives for the last problem, unless an earlier decision is still open.
+    pub(crate) fn offer(&mut self, choices: impl IntoIterator<Item = String>) {
+        if self.choices.is_empty() {
+            self.choices.extend(choices.into_iter().take(LISTED));
+        }
+    }
+
+    /// Returns the options of which the user must choose one. If there are any, [`Self::options`] rests on a guess.
+    pub fn choices(&self) -> &[String] {
+        &self.choices
     }
 
     pub(crate) fn with_note(mut self, note: String) -> Self {

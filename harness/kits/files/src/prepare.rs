@@ -11,8 +11,9 @@ use harness_cell::user_file::excerpt;
 use crate::column::Column;
 use crate::label::is_label_name;
 use crate::limits::{check_shape, check_table};
-use crate::number::word_marker;
+use crate::number::{ungrouped, word_marker};
 use crate::obstacles::{Obstacles, list};
+use crate::options::DecimalSign;
 use crate::table::{Table, retain};
 
 /// The maximum number of categories in a column that is one-hot encoded.
@@ -24,7 +25,7 @@ const MAX_CATEGORIES: usize = 100;
 pub struct Preparation {
     /// The label column: its name, or its number from 1.
     pub label: Option<String>,
-    /// Whether a categorical column becomes one 0/1 column per category.
+    /// Whether a categorical column becomes one 0/1 column per category, or a single one for two categories.
     pub one_hot: bool,
     /// Whether rows with a missing value are dropped.
     pub drop_missing: bool,
@@ -34,6 +35,10 @@ pub struct Preparation {
     pub threshold: Option<f64>,
     /// The classes whose rows are kept; all if empty. A marker such as `None` is a class if it is listed.
     pub classes: Vec<String>,
+    /// The class that is set against all others.
+    pub positive: Option<String>,
+    /// The columns whose numbers are names of categories: their names, or their numbers from 1.
+    pub categorical: Vec<String>,
 }
 
 /// Features and labels.
@@ -78,17 +83,23 @@ impl Table<'_> {
         choices: &Preparation,
         max_classes: Option<usize>,
     ) -> Result<Prepared, Obstacles> {
+        for wanted in &choices.categorical {
+            let index = self.place_of(wanted, "categorical")?;
+            self.columns[index].is_nominal = true;
+        }
         let (obstacles, remarks) = (take(&mut self.obstacles), take(&mut self.remarks));
         let mut preparer = Preparer::new(&self, choices, obstacles, remarks);
         let (mut label, mut levels) = (None, None);
         if let Some(max_classes) = max_classes {
             let candidates = self.label_candidates(choices.label.as_deref())?;
             let index = preparer.choose_label(candidates, max_classes);
-            if let Some(column) = preparer.with_markers_as_classes(index, max_classes) {
-                let (obstacles, remarks) = (preparer.obstacles, preparer.remarks);
+            let with_markers = preparer.with_markers_as_classes(index, max_classes);
+            let (obstacles, mut remarks) = (preparer.obstacles, preparer.remarks);
+            if let Some(column) = with_markers {
                 self.columns[index] = column;
-                preparer = Preparer::new(&self, choices, obstacles, remarks);
             }
+            remarks.extend(self.convert_nominal(index, choices.one_hot));
+            preparer = Preparer::new(&self, choices, obstacles, remarks);
             (label, levels) = (Some(index), preparer.label_levels(index, max_classes));
         }
         let mut used = preparer.usable_features(label, levels.as_ref());
@@ -121,6 +132,25 @@ impl Table<'_> {
             prepared.features.extend(encode(column, &is_kept));
         }
         Ok(prepared)
+    }
+
+    /// Turns the features that are declared nominal into categories. Without `one_hot`, returns a note instead.
+    fn convert_nominal(&mut self, label: usize, one_hot: bool) -> Option<String> {
+        let mut names = Vec::new();
+        for (index, column) in self.columns.iter_mut().enumerate() {
+            if index == label || !column.is_nominal {
+                continue;
+            }
+            if one_hot {
+                column.convert_to_categories();
+            } else if column.is_numeric() && column.distinct(2).is_none() {
+                names.push(column.shown());
+            }
+        }
+        let names = list(names);
+        (!names.is_empty()).then(|| {
+            format!("read the nominal {names} as numbers; `categories=one-hot` encodes them")
+        })
     }
 }
 
@@ -200,6 +230,8 @@ impl<'a> Preparer<'a> {
                 }
             } else if column.first_text.is_none() {
                 &mut unreadable
+            } else if self.suggest_thousands(column) {
+                continue;
             } else if !column.is_mostly_text_or_repeats() {
                 &mut mixed
             } else if !column.distinct(MAX_CATEGORIES).is_some_and(is_categorical) {
@@ -250,6 +282,34 @@ impl<'a> Preparer<'a> {
             }
         }
         used
+    }
+
+    /// Reports a column of formatted numbers, such as `$19,000`, and returns whether it is one.
+    fn suggest_thousands(&mut self, column: &Column) -> bool {
+        let cell = column.first_text.as_ref().map_or("", |first| &first.1);
+        let words = column.classes().unwrap_or_default().1;
+        let mut signs = vec![DecimalSign::Comma, DecimalSign::Point];
+        signs.retain(|sign| {
+            let is_number = |word: &str| {
+                word.is_empty() || word.parse::<f64>().is_ok() || ungrouped(word, *sign).is_some()
+            };
+            !column.is_nominal
+                && ungrouped(cell, *sign).is_some()
+                && words.iter().all(|word| is_number(word))
+        });
+        let options = signs
+            .iter()
+            .map(|sign| format!("thousands={}", sign.name()));
+        if !signs.is_empty() {
+            let problem = format!(
+                "column {} has formatted numbers such as `{}`; name the sign that groups thousands with `thousands=SIGN`",
+                column.shown(),
+                excerpt(cell)
+            );
+            self.obstacles.add(problem, options.clone().take(1));
+            self.obstacles.offer(options.filter(|_| signs.len() > 1));
+        }
+        !signs.is_empty()
     }
 
     /// Returns the categorical features whose missing values form a category. Suggests that if one
@@ -412,7 +472,7 @@ fn kept_levels((mut codes, mut names): Levels, is_kept: &[bool]) -> Levels {
     (codes, names)
 }
 
-/// Returns the kept rows of a numeric column, or one indicator column per category.
+/// Returns the kept rows of a numeric column, or one indicator column per category. Of two, the first is redundant.
 fn encode(column: Column, is_kept: &[bool]) -> Vec<Vec<f64>> {
     if column.is_numeric() {
         let mut values = column.into_values().unwrap_or_default();
@@ -426,5 +486,7 @@ fn encode(column: Column, is_kept: &[bool]) -> Vec<Vec<f64>> {
             .map(|code| f64::from(*code == category))
             .collect()
     };
-    (0..names.len() as u32).map(indicator).collect()
+    (u32::from(names.len() == 2)..names.len() as u32)
+        .map(indicator)
+        .collect()
 }

@@ -110,12 +110,27 @@ impl<'a> Table<'a> {
     /// # Errors
     /// A malformed line.
     pub fn read_for_preparation(text: &'a str, options: &Options) -> Result<Self, String> {
+        Self::read_grouped(text, options, None)
+    }
+
+    /// Like [`Table::read_for_preparation`]. If a sign groups `thousands`, numbers may also have a currency sign.
+    ///
+    /// # Errors
+    /// A malformed line.
+    pub fn read_grouped(
+        text: &'a str,
+        options: &Options,
+        thousands: Option<DecimalSign>,
+    ) -> Result<Self, String> {
         let mut layout = Layout::detect(text, options, &[])?;
         let lines = count_lines(text.as_bytes());
         check_table(lines.saturating_sub(1), layout.width)?;
         let columns = (1..=layout.width).map(|number| Column::new(number, lines + 1));
         let mut table = Self::new(columns.collect(), "line", options);
-        let mut signs = DecimalSigns::default();
+        for index in &layout.nominal {
+            table.columns[*index].is_nominal = true;
+        }
+        let mut signs = DecimalSigns::new(thousands);
         let (mut first, mut repeats) = (None::<(Row, bool)>, 0);
         let comments = layout.for_each_row(|row| {
             match &first {
@@ -145,7 +160,7 @@ impl<'a> Table<'a> {
                 // The repeated lines were data after all.
                 let mut options = options.clone();
                 options.header = Some(false);
-                return Self::read_for_preparation(text, &options);
+                return Self::read_grouped(text, &options, thousands);
             } else {
                 for (column, cell) in table.columns.iter_mut().zip(&first.cells) {
                     column.push_first(cell, signs.number(cell, first.line), first.line);

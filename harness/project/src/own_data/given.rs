@@ -11,7 +11,8 @@ use crate::error::{unknown, usage_error};
 use crate::project::layout::VARIANTS;
 use crate::text::split;
 
-const OPTIONS: [&str; 14] = [
+const OPTIONS: [&str; 17] = [
+    "categorical",
     "categories",
     "class",
     "decimal",
@@ -19,10 +20,12 @@ const OPTIONS: [&str; 14] = [
     "header",
     "label",
     "missing",
+    "positive",
     "row-numbers",
     "separator",
     "standardise",
     "text",
+    "thousands",
     "threshold",
     "white",
     "without",
@@ -48,6 +51,8 @@ pub(super) struct Options {
     pub(super) text: Option<String>,
     /// Whether each feature is scaled to mean 0 and standard deviation 1.
     pub(super) standardise: bool,
+    /// The sign that groups thousands.
+    pub(super) thousands: Option<DecimalSign>,
     /// The pixel value of white in the file.
     pub(super) white: Option<f64>,
 }
@@ -90,6 +95,11 @@ impl DataArgument {
                 return invalid(problem);
             }
         }
+        if options.preparation.positive.is_some() && options.preparation.threshold.is_some() {
+            return invalid(
+                "`positive` and `threshold` both define the classes; pass one".to_owned(),
+            );
+        }
         Ok(Self {
             name: name.to_owned(),
             path: expand_home(&path),
@@ -116,6 +126,18 @@ impl DataArgument {
     /// Formats the file's problems, followed by the argument that resolves them.
     pub(super) fn explain(&self, obstacles: &Obstacles) -> String {
         let problems = format!("`{}`: {obstacles}", self.path);
+        if !obstacles.choices().is_empty() {
+            let line = |choice| {
+                format!(
+                    "\n    --data {}",
+                    shell_quoted(&format!("{},{choice}", self.argument))
+                )
+            };
+            let lines: String = obstacles.choices().iter().map(line).collect();
+            return format!(
+                "{problems}\n  The file can be read in several ways. Choose one:{lines}"
+            );
+        }
         if obstacles.options().is_empty() {
             return problems;
         }
@@ -137,6 +159,7 @@ impl Options {
             || preparation.drop_missing
             || preparation.missing_as_category
             || preparation.threshold.is_some()
+            || preparation.positive.is_some()
             || !preparation.classes.is_empty()
     }
 
@@ -152,15 +175,21 @@ impl Options {
                 .then_some(true)
                 .ok_or_else(|| invalid(allowed))
         };
+        let sign = || {
+            let mut signs = [DecimalSign::Point, DecimalSign::Comma].into_iter();
+            signs
+                .find(|sign| sign.name() == value)
+                .ok_or_else(|| invalid("point or comma"))
+        };
         let (file, preparation) = (&mut self.file, &mut self.preparation);
         match option {
+            "categorical" => {
+                preparation.categorical.push(value.to_owned());
+                preparation.one_hot = true;
+            }
             "categories" => preparation.one_hot = only("one-hot")?,
             "class" => preparation.classes.push(value.to_owned()),
-            "decimal" => {
-                let signs = [DecimalSign::Point, DecimalSign::Comma];
-                let sign = signs.into_iter().find(|sign| sign.name() == value);
-                file.decimal = Some(sign.ok_or_else(|| invalid("point or comma"))?);
-            }
+            "decimal" => file.decimal = Some(sign()?),
             "encoding" => file.encoding = Some(value.to_owned()),
             "header" => file.header = Some(boolean()?),
             "label" => preparation.label = Some(value.to_owned()),
@@ -169,6 +198,7 @@ impl Options {
                 "category" => preparation.missing_as_category = true,
                 _ => return Err(invalid("drop or category")),
             },
+            "positive" => preparation.positive = Some(value.to_owned()),
             "row-numbers" => file.row_numbers = Some(boolean()?),
             "separator" => {
                 let names = Separator::ALL.map(Separator::name).join(", ");
@@ -176,6 +206,7 @@ impl Options {
             }
             "standardise" => self.standardise = boolean()?,
             "text" => self.text = Some(value.to_owned()),
+            "thousands" => self.thousands = Some(sign()?),
             "threshold" => {
                 let threshold = value.parse().ok().filter(|value: &f64| value.is_finite());
                 preparation.threshold = Some(threshold.ok_or_else(|| invalid("a number"))?);

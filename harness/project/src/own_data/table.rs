@@ -1,11 +1,13 @@
 //! Reads a user's table and fits it to the dataset that it replaces.
 
+use std::borrow::Cow;
 use std::collections::BTreeSet;
 
 use harness_core::Dataset;
 use harness_report::{ParquetTable, ParquetValue};
 use kit_files::limits::check_table_file;
 use kit_files::memory::read_file;
+use kit_files::number::ungrouped;
 use kit_files::obstacles::Obstacles;
 use kit_files::prepare::Prepared;
 use kit_files::sparse::{SparseRows, is_sparse};
@@ -102,12 +104,19 @@ impl Table {
         }
         let mut parquet = ParquetTable::open(&bytes)?;
         let (names, rows) = (parquet.names(), parquet.rows());
-        let table = table::Table::from_columns(names, rows, &options.file, |index, sink| {
-            parquet.read_column(index, &mut |value| match value {
-                ParquetValue::Number(number) => sink.number(number),
-                ParquetValue::Text(text) => sink.text(text),
-            })
-        })?;
+        let table =
+            table::Table::from_columns(names, rows, &options.file, |index, sink| {
+                parquet.read_column(index, &mut |value| match value {
+                    ParquetValue::Number(number) => sink.number(number),
+                    ParquetValue::Text(text) => {
+                        let plain = options.thousands.and_then(|sign| ungrouped(text, sign));
+                        sink.text(&plain.map_or_else(
+                            || text.into(),
+                            |plain| Cow::from(plain.replace(',', ".")),
+                        ));
+                    }
+                })
+            })?;
         Self::prepare(table, options, target)
     }
 
@@ -118,7 +127,7 @@ impl Table {
         target: &ReplacedDataset<'_>,
     ) -> Result<Self, Obstacles> {
         if !is_sparse(text) {
-            let table = table::Table::read_for_preparation(text, &options.file)?;
+            let table = table::Table::read_grouped(text, &options.file, options.thousands)?;
             return Self::prepare(table, options, target);
         }
         if options.preparation.label.is_some() || options.file.header.is_some() {

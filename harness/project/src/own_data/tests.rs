@@ -230,7 +230,72 @@ fn the_suggested_argument_reads_the_table() {
     let suggestion = format!("--data 'iris=mine.csv{options}'");
     assert!(refused.ends_with(&suggestion), "{refused}");
     let (csv, _) = fitted(options, &text).expect("the second try");
-    assert_eq!(csv, rows("x1,x2,x3,label\n", "1,1,0,0\n2,0,1,1\n3,1,0,2\n"));
+    assert_eq!(csv, rows("x1,x2,label\n", "1,0,0\n2,1,1\n3,0,2\n"));
+}
+
+#[test]
+fn an_ambiguous_file_gets_choices_instead_of_a_guess() {
+    let row = |row: usize| {
+        format!(
+            "{row}.5,{},{},{}.25\n",
+            ["no", "yes"][row % 2],
+            ["a", "b"][row / 2 % 2],
+            7 * row
+        )
+    };
+    let lapsed = "age,lapsed,plan,income\n".to_owned() + &(0..40).map(row).collect::<String>();
+    for (text, choices) in [
+        (lapsed, ["label=lapsed", "label=plan"]),
+        (
+            rows("a,b,label\n", "\"19,000\",1,0\n\"2,500\",3,1\n"),
+            ["decimal=comma", "thousands=comma"],
+        ),
+        (
+            rows("a,b,label\n", "\"$19,000\",1,0\n$500,3,1\n"),
+            ["thousands=comma", "thousands=point"],
+        ),
+    ] {
+        let refused = fitted("", &text).expect_err("ambiguous");
+        let offered = refused
+            .split("--data iris=mine.csv,")
+            .skip(1)
+            .map(str::trim);
+        assert_eq!(offered.collect::<Vec<_>>(), choices, "{refused}");
+    }
+}
+
+#[test]
+fn the_table_does_not_depend_on_how_a_column_is_written() {
+    let read =
+        |option: &str, head: &str, body: &str| fitted(option, &rows(head, body)).expect(body).0;
+    let (head, plain) = ("a,b,label\n", "19000.5,0,0\n500,1,1\n");
+    for (option, body) in [
+        (",categories=one-hot", "19000.5,no,0\n500,yes,1\n"),
+        (",thousands=comma", "\"$19,000.50\",0,0\n$500,1,1\n"),
+        (",thousands=point", "\"19.000,5 €\",0,0\n500 €,1,1\n"),
+    ] {
+        assert_eq!(read(option, head, body), read("", head, plain));
+    }
+    let (words, codes) = ("7,a,0\n5,b,1\n6,c,1\n", "7,1,0\n5,2,1\n6,3,1\n");
+    let arff =
+        "@relation r\n@attribute a numeric\n@attribute b {1,2,3}\n@attribute label {0,1}\n@data\n";
+    let expected = read(",categories=one-hot", head, words);
+    assert_eq!(read(",categories=one-hot", arff, codes), expected);
+    assert_eq!(read(",categorical=b", head, codes), expected);
+    let (_, summary) = fitted("", &rows(arff, codes)).expect("numbers");
+    assert!(summary.contains("read the nominal"), "{summary}");
+}
+
+#[test]
+fn one_class_can_be_set_against_the_rest() {
+    let text = rows("a,b,label\n", "1,2,x\n3,4,y\n5,6,z\n7,8,w\n");
+    let (csv, _) = fitted(",positive=y", &text).expect("two classes");
+    assert_eq!(csv, rows("x1,x2,label\n", "1,2,0\n3,4,1\n5,6,0\n7,8,0\n"));
+    assert!(
+        fitted(",positive=v", &text)
+            .expect_err("absent")
+            .contains("has no class `v`")
+    );
 }
 
 /// Ten short texts in two classes.

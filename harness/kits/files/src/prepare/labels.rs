@@ -12,8 +12,8 @@ use crate::obstacles::list;
 
 impl Preparer<'_> {
     pub(super) fn choose_label(&mut self, mut candidates: Vec<usize>, max_classes: usize) -> usize {
-        let fits =
-            |index: &usize, max_classes| self.columns[*index].distinct(max_classes) >= Some(2);
+        let columns = self.columns;
+        let fits = |index: &usize, max_classes| columns[*index].distinct(max_classes) >= Some(2);
         let is_guess = self.choices.label.is_none() && self.choices.threshold.is_none();
         // Many UCI files have their labels first.
         if let [only] = candidates[..]
@@ -49,6 +49,17 @@ impl Preparer<'_> {
         let best = *best.unwrap_or(&candidates[0]);
         let problem = ambiguity(self.columns, &candidates);
         self.obstacles.add(problem, [self.option("label", best)]);
+        // Beside several columns of classes, a measurement is no likely label unless its name says so.
+        let is_likely =
+            |index: &usize| fits(index, FEW_CLASSES) || has_label_hint(&self.columns[*index]);
+        if candidates.iter().filter(|index| is_likely(index)).count() > 1 {
+            candidates.retain(is_likely);
+        }
+        let choices: Vec<String> = candidates
+            .iter()
+            .map(|index| self.option("label", *index))
+            .collect();
+        self.obstacles.offer(choices);
         best
     }
 
@@ -123,7 +134,7 @@ impl Preparer<'_> {
                 .add(problem, names.iter().map(|name| class_option(name)));
             return Some(column);
         }
-        let chosen = self.choices.classes.iter();
+        let chosen = self.choices.classes.iter().chain(&self.choices.positive);
         classes.extend(chosen.filter_map(|class| word_marker(class)));
         column.with_markers_as_classes(&classes)
     }
@@ -147,7 +158,9 @@ impl Preparer<'_> {
                 return None;
             }
             (None, Some(values))
-                if self.choices.classes.is_empty() && is_continuous(column, max_classes) =>
+                if self.choices.classes.is_empty()
+                    && self.choices.positive.is_none()
+                    && is_continuous(column, max_classes) =>
             {
                 let [low, median, high] = range_and_median(values);
                 let problem = format!(
@@ -177,23 +190,35 @@ impl Preparer<'_> {
         if !self.choices.classes.is_empty() {
             let mut is_chosen = vec![false; names.len()];
             for wanted in &self.choices.classes {
-                let wanted = canonical_value(wanted);
-                let Some(code) = names.iter().position(|name| *name == wanted) else {
-                    self.obstacles.add_problem(format!(
-                        "column {shown} has no class `{}`; it has {}",
-                        excerpt(&wanted),
-                        quoted(&names)
-                    ));
-                    return None;
-                };
-                is_chosen[code] = true;
+                is_chosen[self.find_class(wanted, &names, &shown)?] = true;
             }
             self.is_kept = codes.iter().map(|code| is_chosen[*code as usize]).collect();
             let dropped = codes.len() - self.kept_row_count();
             self.remarks
                 .push(format!("dropped {dropped} rows of other classes"));
         }
-        Some((codes, names))
+        let Some(wanted) = &self.choices.positive else {
+            return Some((codes, names));
+        };
+        let positive = self.find_class(wanted, &names, &shown)?;
+        let codes = codes
+            .iter()
+            .map(|code| u32::from(*code as usize == positive));
+        let name = &names[positive];
+        Some((codes.collect(), vec![format!("not {name}"), name.clone()]))
+    }
+
+    /// Returns the index of a class that the user named, or reports that the column lacks it.
+    fn find_class(&mut self, wanted: &str, names: &[String], column: &str) -> Option<usize> {
+        let wanted = canonical_value(wanted);
+        let code = names.iter().position(|name| *name == wanted);
+        if code.is_none() {
+            let (wanted, names) = (excerpt(&wanted), quoted(names));
+            self.obstacles.add_problem(format!(
+                "column {column} has no class `{wanted}`; it has {names}"
+            ));
+        }
+        code
     }
 
     pub(super) fn check_classes(&mut self, prepared: &Prepared, max_classes: usize) {
@@ -237,7 +262,7 @@ impl Preparer<'_> {
         sizes.sort_by_key(|(size, _)| std::cmp::Reverse(*size));
         let largest = sizes.iter().take(max_classes);
         self.obstacles.add(
-            format!("{problem}; keep some with `class=NAME`, or choose another column with `label=COLUMN`"),
+            format!("{problem}; keep some with `class=NAME`, set one against the rest with `positive=NAME`, or choose another column with `label=COLUMN`"),
             largest.map(|(_, name)| class_option(name)),
         );
     }

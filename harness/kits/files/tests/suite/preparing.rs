@@ -114,7 +114,7 @@ fn a_name_outranks_a_text_column() {
     ] {
         let (_, _, prepared) = second_try(&rows(header));
         assert_eq!(prepared.labels[..4], [0, 1, 0, 1], "{header}");
-        assert_eq!(prepared.features.len(), 3, "{header}");
+        assert_eq!(prepared.features.len(), 2, "{header}");
     }
     let prepared = prepare(&rows("a,class,flag\n"), &[]).expect("the name agrees");
     assert_eq!(prepared.label_column, "`class`");

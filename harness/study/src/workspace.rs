@@ -118,9 +118,10 @@ impl<'a> Workspace<'a> {
             .collect()
     }
 
-    /// Returns whether the run may have followed a link.
+    /// Returns whether the run may have followed a link, or used the copy that stands in its place.
     pub(super) fn has_followed(&self, name: &Path) -> bool {
-        !self.has_access_times || is_accessed(&self.directory.join(name))
+        let path = self.directory.join(name);
+        !self.has_access_times || is_accessed(&path) || !path.is_symlink() && path.is_dir()
     }
 
     /// Returns the user's own files and folders that the run may have used.

@@ -75,6 +75,17 @@ fn only_the_parts_of_a_large_folder_that_runs_read_count() {
 }
 
 #[test]
+fn a_neighbouring_folder_costs_no_further_start_after_an_edit() {
+    let folder = shell("cat ../data/file; echo loss $loss", &[]);
+    write(&folder, "../data/file", "");
+    page(&folder);
+    let before = calls(&folder);
+    folder.write("train.sh", &(read(&folder, "train.sh") + "\n"));
+    page(&folder);
+    assert_eq!(calls(&folder), before + 11);
+}
+
+#[test]
 fn folders_that_runs_write_to_or_packages_search_are_no_inputs() {
     let folder = python(
         "import importlib.metadata, pathlib\nlist(importlib.metadata.distributions())\n\

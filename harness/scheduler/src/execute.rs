@@ -358,8 +358,10 @@ impl<'a> Shared<'a> {
             outcome,
             records,
         };
+        // Later estimates need the time of a saved run, not that of reading it.
+        let cost = job.saved.unwrap_or(duration);
         if is_cacheable(&stored.outcome)
-            && let Err(error) = self.output.append(&job.key, point.work, duration, &stored)
+            && let Err(error) = self.output.append(&job.key, point.work, cost, &stored)
         {
             self.has_failed.store(true, Ordering::Relaxed);
             let fallback = &self.fallback;
@@ -374,8 +376,8 @@ impl<'a> Shared<'a> {
         if let Some(snapshots) = snapshots {
             snapshots.remove();
         }
-        part.summary.cached += usize::from(job.is_saved);
-        part.summary.ran += usize::from(!job.is_saved);
+        part.summary.cached += usize::from(job.saved.is_some());
+        part.summary.ran += usize::from(job.saved.is_none());
         part.summary.cpu += duration;
         let run = with_requested_metrics(job, point, stored.outcome, stored.records);
         match run.outcome {

@@ -88,8 +88,8 @@ pub struct Job {
     is_imported: bool,
     /// Whether the result comes from another build or processor.
     pub(crate) is_adopted: bool,
-    /// Whether the result is read from a script's saved run.
-    pub(crate) is_saved: bool,
+    /// The duration of the script's saved run from which the result is read, if there is one.
+    pub(crate) saved: Option<Duration>,
 }
 
 impl Job {
@@ -101,7 +101,7 @@ impl Job {
     /// Returns whether the result needs no computation: it is a hit, or is read from a script's saved run.
     #[doc(hidden)]
     pub const fn is_reused(&self) -> bool {
-        self.is_hit() || self.is_saved
+        self.is_hit() || self.saved.is_some()
     }
 }
 
@@ -258,7 +258,7 @@ impl<'a> Plan<'a> {
                     estimate: known.or_else(|| index.estimate(point.work)),
                     is_assumed: false,
                     is_adopted: false,
-                    is_saved: false,
+                    saved: None,
                     is_imported: imported.is_some(),
                 }
             }));

@@ -53,8 +53,8 @@ pub trait Source: Debug + Send + Sync + RefUnwindSafe + UnwindSafe {
 /// Whether a cell's script has to start.
 #[derive(Debug)]
 pub enum Outlook {
-    /// It has already run, so only its output has to be read.
-    Saved,
+    /// It has already run for this long, so only its output has to be read.
+    Saved(Duration),
     /// It has no saved run.
     New,
     /// It runs again for this reason, and took this long before.
@@ -123,7 +123,9 @@ impl Plan<'_> {
             let source = point.program.as_ref().and_then(|program| program.source());
             let task = Task::new(&job.cell, point.experiment, &point.store, point.root_seed);
             match source.map(|source| source.outlook(&task)) {
-                Some(Outlook::Saved) => (job.is_saved, job.estimate) = (true, Some(Duration::ZERO)),
+                Some(Outlook::Saved(duration)) => {
+                    (job.saved, job.estimate) = (Some(duration), Some(Duration::ZERO));
+                }
                 Some(Outlook::Outdated(reason, duration)) => {
                     *self.reasons.entry(reason).or_default() += 1;
                     (job.location, job.estimate) = (None, duration.or(job.estimate));

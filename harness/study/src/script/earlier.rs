@@ -100,14 +100,15 @@ impl Script {
                 .map(|(_, other)| other.clone()),
         );
         drop(state);
-        let mut nearest: Option<(usize, _)> = None;
+        let mut nearest: Option<((usize, bool), _)> = None;
         for run in runs.into_iter().map(RunFolder) {
             let Some(record) = run.record() else { continue };
             let Some((count, reason)) = self.obstacle(&run, &record) else {
                 return Some((None, run, record));
             };
-            if nearest.as_ref().is_none_or(|(least, _)| count < *least) {
-                nearest = Some((count, (Some(reason), run, record)));
+            let distance = (count, !self.has_same_digest(&run));
+            if nearest.as_ref().is_none_or(|(least, _)| distance < *least) {
+                nearest = Some((distance, (Some(reason), run, record)));
             }
         }
         nearest.map(|(_, nearest)| nearest)

@@ -29,7 +29,7 @@ impl Script {
             None if is_first && lacks_repeat() => {
                 Outlook::Outdated("the first run is made twice".to_owned(), None)
             }
-            None => Outlook::Saved,
+            None => Outlook::Saved(record.duration),
         }
     }
 

@@ -74,7 +74,7 @@ impl Script {
                 |file: Metadata| Duration::new(file.ctime() as u64, file.ctime_nsec() as u32);
             (path.symlink_metadata()).is_ok_and(|file| Some(UNIX_EPOCH + time(file)) > began)
         };
-        for name in BTreeSet::from_iter(names("listed").chain(listed)) {
+        for name in names("listed").chain(listed).collect::<BTreeSet<_>>() {
             // The run may not have seen an entry that was added during the command.
             let has_grown = is_new(&listing.root.join(&name).join("."));
             let is_skipped =

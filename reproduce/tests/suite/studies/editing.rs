@@ -86,7 +86,7 @@ impl Project {
              folder = '..'\naxes.method = {:?}\nseeds = {:?}\nmetrics.loss = 'lower'\nignored-variables = 'JOB'\n\
              [[claim]]\ntest = 'a beats b'",
             &["a", "b", "c"][..self.methods],
-            Vec::from_iter(0..self.seeds),
+            (0..self.seeds).collect::<Vec<_>>(),
         );
         folder.write("study/paper.toml", &manifest);
     }
@@ -105,7 +105,7 @@ impl Project {
             });
             (
                 format!("{method} {seed}"),
-                format!("{:?} {repeat}", Vec::from_iter(versions)),
+                format!("{:?} {repeat}", versions.collect::<Vec<_>>()),
             )
         };
         let methods = "abc".chars().take(self.methods);
@@ -130,10 +130,13 @@ impl Project {
         let table = fs::read_to_string(store.join("tables/quick/study/runs.csv")).unwrap();
         let rows = table.lines().map(|row| row.rsplit_once(',').unwrap().0);
         let claims = super::read(folder, "study/reports/quick/study/claims.json");
-        let mut calls = Vec::from_iter(super::read(folder, "../calls").lines().map(str::to_owned));
+        let mut calls = super::read(folder, "../calls")
+            .lines()
+            .map(str::to_owned)
+            .collect::<Vec<_>>();
         calls.sort();
         (
-            Vec::from_iter(rows).join("\n") + &claims,
+            rows.collect::<Vec<_>>().join("\n") + &claims,
             String::from_utf8(output.stderr).unwrap(),
             calls,
         )
@@ -161,7 +164,7 @@ fn any_sequence_of_edits_gives_fresh_results_from_the_fewest_runs() {
         seeds: 2,
     }];
     // Every kind of edit occurs. The kinds after the parts add a method, add a seed, and return to an earlier version.
-    let mut kinds = Vec::from_iter(0..PARTS.len() + 9);
+    let mut kinds = (0..PARTS.len() + 9).collect::<Vec<_>>();
     kinds.sort_by_cached_key(|_| dice.next());
     let mut finished = BTreeSet::new();
     for kind in kinds.into_iter().map(Some).chain([None]) {

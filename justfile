@@ -1,168 +1,119 @@
-# `just` lists these recipes.
+# `just` lists these recipes in this order. They must work with just 1.10, which `.ci/recipes` tests.
 
-[private]
-default:
-    @just --list --unsorted
+# Recipes read their arguments as "$@", which keeps quoted ones intact.
+set positional-arguments
 
-# Run the five core papers (`just reproduce core`), one (`just reproduce mspd --size full`) or all.
-[group("1. Run")]
-[positional-arguments]
+launch := "REPRODUCE_CALL='just reproduce' bash reproduce/launch"
+program := '"${CARGO_TARGET_DIR:-$PWD/target}/release/reproduce"'
+
+_default:
+    @"{{just_executable()}}" --list --unsorted
+
+# Run `core`, `all` or a paper such as `mspd`
 reproduce *ARGS:
-    @bash reproduce/launch "$@"
+    @{{launch}} "$@"
 
-# Race your method against tuned baselines: `just race examples/races/lion.py`.
-[group("1. Run")]
+# Race an optimiser against tuned baselines
 race *ARGS:
-    cargo reproduce race {{ARGS}}
+    @{{launch}} race "$@"
 
-# Build the website and open it.
-[group("1. Run")]
+# Build the website and open it
 site:
-    cargo reproduce open
+    @{{launch}} open
 
-# Install the program for use in any folder.
-[group("1. Run")]
-install:
-    cargo install --locked --path reproduce
-
-# Run the Rust and Python tests, installing their packages, or some Rust tests: `just test -p mspd`.
-[group("2. Develop")]
+# Run all tests, or some: `just test -p mspd`
 test *ARGS:
-    {{ if ARGS == "" { "bash .ci/python with-rust" } else { "cargo test --release " + ARGS } }}
+    @bash .ci/test "$@"
 
-# Run the Python tests, with pytest's options: `just test-python -k released`.
-[group("2. Develop")]
-[positional-arguments]
-test-python *ARGS:
-    @bash .ci/python clone "$@"
+# Time all benchmarks, or `mspd` or `mspd/outer`
+bench *ARGS:
+    @bash harness/performance/bench "$@"
 
-# Check formatting, lints and Python types.
-[group("2. Develop")]
+# Find invalid manifests and stale reports
+check *PAPERS:
+    @{{launch}} check "$@"
+    @{{launch}} report --check "$@"
+
+# Regenerate whatever `just check` names
+refresh *PAPERS:
+    @# A changed verdict gives exit code 1, and is no reason to stop.
+    {{launch}} run --quiet "$@" || [ $? = 1 ]
+    {{launch}} check --fix "$@"
+    {{launch}} report "$@"
+
+# Check formatting, lints and Python types
 lint:
     cargo fmt --all --check
     cargo clippy --release --workspace --all-targets -- -D warnings
     bash .ci/python lint
 
-# Validate manifests and find stale reports, for all papers or those named.
-[group("2. Develop")]
-check *PAPERS:
-    @bash reproduce/launch check {{PAPERS}}
-    @bash reproduce/launch report --check {{PAPERS}}
+# Install the program for use in any folder
+install:
+    cargo install --locked --path reproduce
 
-# Regenerate whatever `just check` names, for all papers or one.
-[group("2. Develop")]
-refresh PAPER="":
-    @# A changed verdict gives exit code 1, and is no reason to stop.
-    bash reproduce/launch run --quiet {{PAPER}} || [ $? = 1 ]
-    bash reproduce/launch check --fix {{PAPER}}
-    bash reproduce/launch report {{PAPER}}
+# Run the Python tests, with pytest's options
+test-python *ARGS:
+    @bash .ci/python clone "$@"
 
-# Everything that continuous integration runs.
-[group("2. Develop")]
+# Run everything that CI runs
 ci:
     bash .ci/run
 
-# Run randomised fault tests: corrupt texts, rounds of other faults, seed. Writes reports/reliability.
-[group("2. Develop")]
-attack TEXTS="100000" ROUNDS="5" SEED="1":
-    ATTACK_TEXTS={{TEXTS}} ATTACK_ROUNDS={{ROUNDS}} ATTACK_SEED={{SEED}} ATTACK_PAGE=1 \
+# Compare public interfaces with the last release
+interfaces *ARGS:
+    @bash .ci/interfaces "$@"
+
+# Run random fault tests: [TEXTS [ROUNDS [SEED]]]
+attack *ARGS:
+    ATTACK_TEXTS="${1:-100000}" ATTACK_ROUNDS="${2:-5}" ATTACK_SEED="${3:-1}" ATTACK_PAGE=1 \
       cargo test --release -p reproduce --test suite -- --ignored --exact attack::attack --nocapture
 
-# Run all benchmarks, or those of one paper or crate: `just bench mspd` or `just bench mspd/outer`.
-[group("3. Measure")]
-[positional-arguments]
-bench FILTER="" *OPTIONS:
-    #!/usr/bin/env bash
-    set -euo pipefail
-    name=${1%%/*}
-    case $name in
-      machine) targets=(-p harness-numerics --bench calibration) ;;
-      numerics) targets=(-p harness-numerics --bench kernels) ;;
-      layers) targets=(-p kit-layers --bench kernels) ;;
-      linalg) targets=(-p kit-linalg --bench kernels) ;;
-      harness) targets=(-p harness-engine --bench overhead) ;;
-      reading) targets=(-p kit-files --bench reading) ;;
-      "") targets=(--workspace --exclude example-paper --bench calibration --bench kernels --bench overhead --bench reading) ;;
-      *)
-        # A slug selects its paper. Any other text selects the papers whose benchmarks contain it.
-        files=$(find papers races -path "*/$name/benches/kernels.rs")
-        files=${files:-$(grep -lsE -- "$name" {papers,races}/*/benches/kernels.rs || true)}
-        if [ -z "$files" ]; then
-          known=$(find papers races -path '*/benches/kernels.rs' | cut -d/ -f2 | sort | xargs)
-          echo "error: \`$name\` has no benches/kernels.rs; expected one of: $known" \
-            "machine numerics layers linalg harness reading" >&2
-          exit 2
-        fi
-        targets=(--bench kernels)
-        for file in $files; do targets+=(-p "$(cut -d/ -f2 <<<"$file")"); done ;;
-    esac
-    cargo bench "${targets[@]}" -- --noplot ${1:+"$1"} "${@:2}"
-
-# Compare the working tree's benchmarks with a revision's: `just bench-compare main mspd`. Exits 1 on a regression.
-[group("3. Measure")]
-[positional-arguments]
+# Compare speed with a revision: `main mspd`
 bench-compare *ARGS:
     @python3 harness/performance/compare.py "$@"
 
-# Time the core papers at the released revisions and the last commit, in alternation, and draw their charts.
-[group("3. Measure")]
-bench-history *OPTIONS:
-    python3 harness/performance/history.py f50c675 0f4b328 9408df16 8a7bd516 fe5cef6a 210e506b HEAD {{OPTIONS}}
-    cargo reproduce report
+# Time the core papers at every release
+bench-history *ARGS:
+    python3 harness/performance/history.py f50c675 0f4b328 9408df16 8a7bd516 fe5cef6a 210e506b HEAD "$@"
+    {{launch}} report
 
-# Time the optimised Python peers against this program, for all papers or those named.
-[group("3. Measure")]
-bench-peers *ARGS:
-    cargo build --release --bin reproduce
-    python3 harness/performance/peers/run.py {{ARGS}}
-    cargo reproduce report
+# Time papers against their Python peers
+bench-peers *ARGS: _build
+    python3 harness/performance/peers/run.py --program {{program}} "$@"
+    {{launch}} report
 
-# Time a training step of kit-layers against PyTorch and JAX; needs harness/performance/peers/networks/requirements.txt.
-[group("3. Measure")]
+# Time kit-layers against PyTorch and JAX
 bench-networks *ARGS:
-    python3 harness/performance/peers/networks/run.py {{ARGS}}
+    python3 harness/performance/peers/networks/run.py "$@"
 
-# Measure studies: large imports (`rows`, `files`), and error rates and power (`rates`, `tasks`).
-[group("3. Measure")]
-bench-studies *PARTS:
-    cargo build --release --bin reproduce
-    python3 harness/performance/studies.py target/release/reproduce {{PARTS}}
+# Measure the speed and error rates of studies
+bench-studies *ARGS: _build
+    python3 harness/performance/studies.py {{program}} "$@"
 
-# Compare the search on PyTorch models with a dense grid and TPE; needs this package, PyTorch, scikit-learn and Optuna.
-[group("3. Measure")]
-bench-search *SPLITS:
-    python3 harness/performance/search/run.py {{SPLITS}}
+# Compare the search with a dense grid and TPE
+bench-search *ARGS:
+    python3 harness/performance/search/run.py "$@"
 
-# Time the Python methods against SciPy and scikit-learn; needs harness/performance/methods/requirements.txt.
-[group("3. Measure")]
+# Time the Python methods against their peers
 bench-methods:
     PYTHONPATH=reproduce/python python3 harness/performance/methods/run.py
 
-# Measure what the top-k hook costs in quality; needs this package's dependencies, PyTorch and transformers.
-[group("3. Measure")]
+# Measure what the top-k hook costs in quality
 bench-hook:
     PYTHONPATH=reproduce/python python3 harness/performance/hook/run.py
 
-# Time a race's first look, a rerun after an edit, and one oracle call; needs python3 with NumPy.
-[group("3. Measure")]
-bench-races:
-    #!/usr/bin/env bash
-    set -euo pipefail
-    cargo build --release --bin reproduce
+# Time a race, its rerun and one oracle call
+bench-races: _build
     cargo bench -p kit-race --bench entry -- --noplot
-    folder=$(mktemp -d) && cp examples/races/lion.py "$folder" && cd "$folder"
-    race() { XDG_CACHE_HOME="$folder" "{{justfile_directory()}}/target/release/reproduce" race lion.py --quiet; }
-    time race
-    echo "# edited" >> lion.py
-    time race
+    bash harness/performance/time-race {{program}}
 
-# Count instructions and check them against their limits; needs valgrind.
-[group("3. Measure")]
-instructions:
-    bash .ci/instructions
+# Check instruction counts against their limits
+instructions *ARGS:
+    bash .ci/instructions "$@"
 
-# Race the published PyTorch optimisers again and rewrite reports/published; needs the packages in its requirements.txt.
-[group("3. Measure")]
-published *CLASSES:
+# Race the published PyTorch optimisers again
+published *ARGS: _build
+    REPRODUCE_PROGRAM={{program}} python3 races/networks/published/renew.py "$@"
+
+_build:
     cargo build --release --bin reproduce
-    python3 races/networks/published/renew.py {{CLASSES}}

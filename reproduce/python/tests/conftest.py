@@ -33,8 +33,11 @@ def pytest_sessionfinish(session: pytest.Session) -> None:
     """Fails the run if `FAIL_ON_SKIP` is set and a test or a module was skipped."""
     reporter = session.config.pluginmanager.get_plugin("terminalreporter")
     is_worker = hasattr(session.config, "workerinput")
-    if os.environ.get("FAIL_ON_SKIP") and not is_worker and reporter.stats.get("skipped"):
-        reporter.write_line("\nFAIL_ON_SKIP is set, so the skipped tests below count as failures", red=True)
+    # No installation helps a test that needs another version of Python, which only continuous integration must have.
+    reasons = [str(report.longrepr) for report in reporter.stats.get("skipped", [])]
+    skipped = [reason for reason in reasons if os.environ.get("CI") or "pickled by" not in reason]
+    if os.environ.get("FAIL_ON_SKIP") and not is_worker and skipped:
+        reporter.write_line("\nSkipped tests count as failures; `ALLOW_SKIP=1 just test` accepts them", red=True)
         session.exitstatus = pytest.ExitCode.TESTS_FAILED
 
 

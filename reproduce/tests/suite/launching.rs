@@ -8,9 +8,10 @@ use harness_testkit::tempfile::{TempDir, tempdir};
 
 use crate::world::{repository, script};
 
-const INPUTS: [&str; 8] = [
+const INPUTS: [&str; 9] = [
     "papers/one/paper.toml",
     "papers/one/claims.toml",
+    "papers/one/constants.toml",
     "papers/one/Cargo.toml",
     "papers/one/src/lib.rs",
     "reports/README.md",
@@ -26,7 +27,7 @@ program=$PWD/target/$2 root=$(pwd -P | sed 's/ /\\ /g')
 printf '#!/bin/sh\nprintf "%%s|" %s "$@"\n' "$2" >"$program"
 chmod +x "$program"
 one=$root/papers/one
-printf '%s\n' "$root/target/$2: $one/paper.toml $one/claims.toml $one/Cargo.toml $one/src $root/reports/README.md $root/Cargo.lock" >"$program.d"
+printf '%s\n' "$root/target/$2: $one/paper.toml $one/claims.toml $one/constants.toml $one/Cargo.toml $one/src $root/reports/README.md $root/Cargo.lock" >"$program.d"
 echo '{"executable":null}'
 echo "{\"executable\":\"$program\",\"fresh\":false}"
 echo Compiling >&2"#;
@@ -41,7 +42,10 @@ impl Checkout {
             fs::create_dir_all(path.parent().expect("a folder")).expect("made");
             fs::write(path, "").expect("written");
         }
+        let manifest = clone.0.path().join("a clone").join(INPUTS[0]);
+        fs::write(manifest, "include = [\n  \"claims.toml\",\n]\n").expect("written");
         script(clone.0.path(), "cargo", CARGO);
+        script(clone.0.path(), "rustc", "echo \"${COMPILER:-1}\"");
         clone
     }
 
@@ -78,16 +82,27 @@ fn only_an_edit_of_manifests_skips_the_build() {
     assert_eq!(clone.launch("launch one 'a b'"), (false, printed()));
     for (name, builds) in INPUTS[1..]
         .iter()
-        .zip([false, true, true, false, true, true, false])
+        .zip([false, true, true, true, false, true, true, false])
     {
         clone.date(name, true);
         assert_eq!(clone.launch("launch one").0, builds, "{name}");
         clone.date(name, false);
     }
-    assert!(clone.launch("echo other >Cargo.lock; launch one").0);
-    assert!(clone.launch("RUSTFLAGS=-g launch one").0);
+    for change in [
+        "echo other >Cargo.lock;",
+        "RUSTFLAGS=-g",
+        "COMPILER=2",
+        "mkdir ../.cargo; echo '[build]' >../.cargo/config.toml;",
+        "touch papers/one/build.rs;",
+        "touch -t 200001010000 target/reproduce;",
+    ] {
+        assert!(clone.launch(&format!("{change} launch one")).0, "{change}");
+        clone.launch("launch one");
+        assert!(!clone.launch("launch one").0, "{change}");
+    }
     // A failed build neither runs the old program nor counts as done.
-    assert_eq!(clone.launch("touch broken; launch one").1, "");
+    let failed = clone.launch("touch broken; echo third >Cargo.lock; launch one");
+    assert_eq!(failed.1, "");
     assert!(clone.launch("rm broken; launch one").0);
     assert!(clone.launch("rm papers/one/claims.toml; launch one").0);
 }

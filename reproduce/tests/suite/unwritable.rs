@@ -29,29 +29,18 @@ fn a_full_disk_is_one_message_and_harms_nothing() {
     }
 }
 
-/// Runs a command as another user; `None` if that is impossible.
-fn as_another_user(world: &World, arguments: &[&str]) -> Option<Output> {
+/// Runs a command with the permissions of another user.
+fn as_another_user(world: &World, arguments: &[&str]) -> Output {
     let folder = world.path();
     fs::set_permissions(folder, fs::Permissions::from_mode(0o755)).expect("own folder");
     let binary = folder.join("reproduce");
-    fs::copy(env!("CARGO_BIN_EXE_reproduce"), &binary).expect("a copy that anybody may run");
-    let output = Command::new("setpriv")
-        .args(["--reuid=65534", "--regid=65534", "--clear-groups"])
-        .arg(&binary)
-        .args(arguments)
-        .current_dir(folder)
-        .output();
-    let refused = output
-        .as_ref()
-        .is_ok_and(|output| String::from_utf8_lossy(&output.stderr).starts_with("setpriv:"));
-    if output.is_err() || refused {
-        let must = cfg!(target_os = "linux")
-            && std::env::var_os("CI").is_some_and(|value| value == "true");
-        assert!(!must, "setpriv is missing or may not change the user");
-        eprintln!("not run: setpriv is missing or may not change the user");
-        return None;
-    }
-    output.ok()
+    fs::copy(env!("CARGO_BIN_EXE_reproduce"), &binary).expect("a copy that every user may run");
+    // Only root may change the user. Any other owner takes the permissions of others for a while.
+    let script = r#"[ "$(id -u)" = 0 ] && exec setpriv --reuid=65534 --regid=65534 --clear-groups "$@"
+        chmod -R u=o .; "$@"; code=$?; chmod -R u+rwX .; exit $code"#;
+    let mut shell = Command::new("sh");
+    shell.args(["-c", script, "sh"]).arg(&binary).args(arguments);
+    shell.current_dir(folder).output().expect("a shell starts")
 }
 
 #[test]
@@ -69,9 +58,7 @@ fn another_users_segment_is_left_alone_and_the_next_is_taken() {
     let out = fs::Permissions::from_mode(0o777);
     fs::set_permissions(world.path().join("out"), out).expect("own folder");
     let run = ["run", "sgd-max-margin", "--size", "smoke", "--out", "out"];
-    let Some(output) = as_another_user(&world, &run) else {
-        return;
-    };
+    let output = as_another_user(&world, &run);
     let errors = String::from_utf8_lossy(&output.stderr);
     assert!(
         errors.contains("000001.log") && errors.contains("Permission denied"),
@@ -93,9 +80,7 @@ fn reports_that_cannot_be_written_are_found_out_before_anything_is_run() {
         fs::set_permissions(folder, fs::Permissions::from_mode(mode)).expect("own folder");
     }
     let run = ["run", "sgd-max-margin", "--size", "smoke", "--out", "out"];
-    let Some(output) = as_another_user(&world, &run) else {
-        return;
-    };
+    let output = as_another_user(&world, &run);
     let errors = String::from_utf8_lossy(&output.stderr);
     assert_eq!(output.status.code(), Some(2), "{errors}");
     assert!(
@@ -121,9 +106,7 @@ fn what_only_reads_works_where_nothing_may_be_written() {
         &["export", "sgd-max-margin", "out/export", "--size", "smoke"],
         &[&run[..], &["--out", "out"]].concat(),
     ] {
-        let Some(output) = as_another_user(&world, arguments) else {
-            return;
-        };
+        let output = as_another_user(&world, arguments);
         let errors = String::from_utf8_lossy(&output.stderr);
         assert_eq!(output.status.code(), Some(0), "{arguments:?}: {errors}");
     }
@@ -170,9 +153,7 @@ fn a_read_only_folder_is_one_message() {
     let world = World::new();
     let folder = world.path();
     // A user with read-only access.
-    let Some(output) = as_another_user(&world, &["run", "--size", "smoke", "--quiet"]) else {
-        return;
-    };
+    let output = as_another_user(&world, &["run", "--size", "smoke", "--quiet"]);
     let errors = String::from_utf8_lossy(&output.stderr);
     assert_eq!(output.status.code(), Some(1), "{errors}");
     assert_eq!(errors.lines().count(), 1, "{errors}");

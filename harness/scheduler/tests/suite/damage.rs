@@ -212,7 +212,7 @@ fn a_full_disk_is_one_clear_error_and_damages_nothing() {
     assert_eq!(run(stored.path(), &more).1.cached, 4);
 }
 
-/// The next test runs this as another user, who cannot write to the directory.
+/// The next test runs this without the permission to write to the directory.
 #[cfg(target_os = "linux")]
 #[test]
 #[ignore = "run by another test, as another user"]
@@ -243,14 +243,16 @@ fn a_read_only_folder_is_one_clear_error_and_damages_nothing() {
     let readable = std::fs::Permissions::from_mode(0o755);
     std::fs::set_permissions(stored.path(), readable).expect("it is ours");
     let this = std::env::current_exe().expect("it runs");
-    let ids = ["--reuid=65534", "--regid=65534", "--clear-groups"];
-    let output = std::process::Command::new("setpriv")
-        .args(ids)
+    // Permissions do not restrict root, and only root may change the user.
+    let script = r#"[ "$(id -u)" = 0 ] && exec setpriv --reuid=65534 --regid=65534 --clear-groups "$@"
+        chmod -R u-w "$READ_ONLY_FOLDER"; "$@"; code=$?; chmod -R u+w "$READ_ONLY_FOLDER"; exit $code"#;
+    let output = std::process::Command::new("sh")
+        .args(["-c", script, "sh"])
         .arg(this)
         .args(["--exact", "damage::read_only_child", "--ignored"])
         .env("READ_ONLY_FOLDER", stored.path())
         .output()
-        .expect("setpriv (util-linux) is installed");
+        .expect("a shell starts");
     let stdout = String::from_utf8_lossy(&output.stdout);
     assert!(
         output.status.success() && stdout.contains("1 passed"),

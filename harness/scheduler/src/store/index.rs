@@ -13,6 +13,10 @@ use crate::key::Key;
 /// A map with a fast hash, because every planned cell is looked up.
 type Map<K, V> = IndexMap<K, V, FixedState>;
 
+/// Cells that took less than this in total, such as those of size smoke, mostly measure their set-up. They say nothing
+/// about other grid points.
+const MIN_EVIDENCE: Duration = Duration::from_secs(1);
+
 /// The location of a record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Location {
@@ -123,10 +127,14 @@ impl Times {
     /// Uses other replicates of the same point if possible, then the same point with a different
     /// last step, then the entire experiment. The last two are scaled by the number of steps.
     fn estimate(&self, work: WorkClass) -> Option<Duration> {
+        let similar = [
+            self.families.get(&work.family),
+            self.experiments.get(&work.experiment),
+        ];
+        let mut similar = similar.into_iter().flatten();
         self.points
             .get(&work)
-            .or_else(|| self.families.get(&work.family))
-            .or_else(|| self.experiments.get(&work.experiment))
+            .or_else(|| similar.find(|sum| sum.nanoseconds >= MIN_EVIDENCE.as_nanos()))
             .map(|sum| sum.scaled_to(work.last_step))
     }
 }
@@ -144,13 +152,16 @@ mod tests {
         };
         let mut times = Times::default();
         assert_eq!(times.estimate(work(1, 100)), None);
-        times.add(work(1, 100), 1_000);
-        times.add(work(1, 100), 3_000);
-        times.add(work(2, 100), 60_000);
+        let second = 1_000_000_000;
+        times.add(work(1, 100), second / 2);
+        assert_eq!(times.estimate(work(1, 100)), Some(MIN_EVIDENCE / 2));
+        assert_eq!(times.estimate(work(1, 1_000)), None, "too short to scale");
+        times.add(work(1, 100), 7 * second / 2);
+        times.add(work(2, 100), 60 * second);
         let of = |family, last| times.estimate(work(family, last));
-        assert_eq!(of(1, 100), Some(Duration::from_micros(2)));
-        assert_eq!(of(1, 1_000), Some(Duration::from_micros(20)));
-        assert_eq!(of(3, 300), Some(Duration::from_micros(64)));
+        assert_eq!(of(1, 100), Some(Duration::from_secs(2)));
+        assert_eq!(of(1, 1_000), Some(Duration::from_secs(20)));
+        assert_eq!(of(3, 300), Some(Duration::from_secs(64)));
         let other = WorkClass {
             experiment: 2,
             ..work(1, 0)

@@ -54,15 +54,49 @@ pub fn write(parts: impl IntoIterator<Item = DataFrame>, audience: Audience) -> 
         let mut columns: Vec<_> = part
             .columns()
             .iter()
-            .map(|column| column.as_materialized_series().iter())
+            .map(|column| {
+                let values = || column.as_materialized_series().iter();
+                let fields = || values().map(move |value| field(value, audience));
+                let marks = (audience == Audience::Report).then(|| integer_marks(fields()));
+                fields().map(move |field| match marks.flatten() {
+                    Some([before, after]) if is_integer(&field) => {
+                        format!("{before}{field}{after}").into()
+                    }
+                    _ => field,
+                })
+            })
             .collect();
         for _ in 0..part.height() {
-            let values = columns.iter_mut().map(Iterator::next);
-            record(&mut file, values.map(|value| field(value, audience)));
+            record(&mut file, columns.iter_mut().filter_map(Iterator::next));
         }
     }
     // Flushing to a vector cannot fail.
     file.into_inner().unwrap_or_default()
+}
+
+/// polars infers the type of a column from this many rows.
+const INFERRED_ROWS: usize = 100;
+
+fn is_integer(field: &str) -> bool {
+    field.parse::<i128>().is_ok()
+}
+
+/// Returns what to write before and after the integers of a column whose first rows would hide its type: `1.0` among
+/// other numbers, and `'1` among words.
+fn integer_marks<'a>(mut fields: impl Iterator<Item = Cow<'a, str>>) -> Option<[&'static str; 2]> {
+    let is_other = |field: &Cow<'_, str>| !field.is_empty() && !is_integer(field);
+    if fields.by_ref().take(INFERRED_ROWS).any(|field| is_other(&field)) {
+        return None;
+    }
+    let others = fields.filter(is_other);
+    let has_words = others.map(|field| field.parse::<f64>().is_err()).max()?;
+    Some(if has_words { ["'", ""] } else { ["", ".0"] })
+}
+
+/// Removes those marks from an axis value, whose own encoding has neither.
+pub(crate) fn unmarked(field: &str) -> &str {
+    let integer = field.strip_prefix('\'').or(field.strip_suffix(".0"));
+    integer.filter(|text| is_integer(text)).unwrap_or(field)
 }
 
 /// Encodes rows of text. For a long table this takes less time and memory than a data frame.
@@ -110,16 +144,16 @@ fn record<T: AsRef<str>>(file: &mut csv::Writer<Vec<u8>>, mut fields: impl Itera
     debug_assert!(written.is_ok(), "{written:?}");
 }
 
-fn field(value: Option<AnyValue<'_>>, audience: Audience) -> Cow<'_, str> {
+fn field(value: AnyValue<'_>, audience: Audience) -> Cow<'_, str> {
     match value {
-        None | Some(AnyValue::Null) => "".into(),
-        Some(AnyValue::String(text)) => text.into(),
-        Some(AnyValue::Float64(value)) if audience == Audience::Report => number(value).into(),
-        Some(AnyValue::Float64(value)) => format!("{value:?}").into(),
-        Some(AnyValue::Int64(integer)) => integer.to_string().into(),
-        Some(AnyValue::UInt32(integer)) => integer.to_string().into(),
-        Some(AnyValue::UInt64(integer)) => integer.to_string().into(),
-        Some(other) => other.to_string().into(),
+        AnyValue::Null => "".into(),
+        AnyValue::String(text) => text.into(),
+        AnyValue::Float64(value) if audience == Audience::Report => number(value).into(),
+        AnyValue::Float64(value) => format!("{value:?}").into(),
+        AnyValue::Int64(integer) => integer.to_string().into(),
+        AnyValue::UInt32(integer) => integer.to_string().into(),
+        AnyValue::UInt64(integer) => integer.to_string().into(),
+        other => other.to_string().into(),
     }
 }
 

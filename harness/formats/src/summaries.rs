@@ -221,7 +221,7 @@ pub fn read_figure(path: &Path, bytes: &[u8]) -> Result<Vec<FigureRow>, ReportEr
                 }
             };
             Ok(FigureRow {
-                panel: row.text("panel")?.to_owned(),
+                panel: csv::unmarked(row.text("panel")?).to_owned(),
                 series: row.text("series")?.to_owned(),
                 kind,
                 metric: row.text("metric")?.to_owned(),
@@ -247,8 +247,8 @@ pub fn read_table(path: &Path, bytes: &[u8]) -> Result<TableRows, ReportError> {
         let mut point = Axes::new();
         for (index, name) in axes.iter().enumerate() {
             if !row.field_at(index).is_empty() {
-                let value =
-                    decode_value(row.field_at(index)).map_err(|message| row.damaged(message))?;
+                let value = decode_value(csv::unmarked(row.field_at(index)));
+                let value = value.map_err(|message| row.damaged(message))?;
                 point.set(name.clone(), value);
             }
         }
@@ -268,6 +268,30 @@ mod tests {
     fn summary(values: &[f64], band: Band) -> (f64, f64, f64) {
         let summary = Summary::of(values.to_vec(), band).expect("values");
         (summary.low, summary.median, summary.high)
+    }
+
+    #[test]
+    fn the_first_rows_of_a_figure_show_the_types_of_its_columns() {
+        let row = |panel: &str, x| FigureRow {
+            panel: panel.to_owned(),
+            series: String::new(),
+            kind: FigureKind::Measured,
+            metric: "loss".to_owned(),
+            x,
+            y: Summary::of_one(2.0),
+        };
+        for (last, first_line) in [
+            (row("1", 2.0), "0,,measured,loss,1,2,2,2,1"),
+            (row("1e-8", 2.0), "0.0,,measured,loss,1,2,2,2,1"),
+            (row("auto", 0.5), "'0,,measured,loss,1.0,2,2,2,1"),
+        ] {
+            let mut rows = vec![row("0", 1.0); 100];
+            rows.push(last);
+            let bytes = write_figure(&rows);
+            let text = String::from_utf8_lossy(&bytes);
+            assert_eq!(text.lines().nth(1), Some(first_line));
+            assert_eq!(read_figure(Path::new("a"), &bytes).expect("valid"), rows);
+        }
     }
 
     #[test]

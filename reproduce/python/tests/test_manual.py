@@ -6,6 +6,7 @@ import re
 from pathlib import Path
 from typing import Any
 
+import polars
 import pytest
 
 import reproduce
@@ -47,3 +48,10 @@ def test_the_guide_to_pytorch(torch: Any) -> None:
 def test_reading_an_export() -> None:
     reproduce.run("sgd-max-margin/rates", size="smoke", jobs=1).export("step-tables")
     assert run_examples("tables.md")["loss"].height > 0
+
+
+def test_polars_reads_every_committed_table() -> None:
+    files = sorted((DOCS.parent / "reports").rglob("*.csv"))
+    assert len(files) > 1000
+    for file in files:
+        assert polars.read_csv(file).width > 0, file

@@ -85,7 +85,11 @@ fn is_integer(field: &str) -> bool {
 /// other numbers, and `'1` among words.
 fn integer_marks<'a>(mut fields: impl Iterator<Item = Cow<'a, str>>) -> Option<[&'static str; 2]> {
     let is_other = |field: &Cow<'_, str>| !field.is_empty() && !is_integer(field);
-    if fields.by_ref().take(INFERRED_ROWS).any(|field| is_other(&field)) {
+    if fields
+        .by_ref()
+        .take(INFERRED_ROWS)
+        .any(|field| is_other(&field))
+    {
         return None;
     }
     let others = fields.filter(is_other);

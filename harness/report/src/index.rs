@@ -7,9 +7,9 @@ use harness_core::manifest::{Manifest, Model};
 use harness_core::size::Size;
 use minijinja::{Value, context};
 
-use crate::page::{claim_view, describe_consulted_sources, symbol, typeset};
+use crate::page::{answer_sign, claim_view, describe_consulted_sources, symbol, typeset};
 use crate::provenance::Provenance;
-use crate::results::{JudgedClaim, Results, file_stem};
+use crate::results::{JudgedClaim, Results, TypedResults, file_stem};
 use crate::tally::{SeedsByPaper, Tally};
 use crate::templates::{self, escape_markdown};
 use harness_formats::error::ReportError;
@@ -19,7 +19,7 @@ use harness_formats::error::ReportError;
 pub struct IndexEntry<'a> {
     /// The paper.
     pub manifest: &'a Manifest,
-    /// The results at each size, without tables and figures.
+    /// The results at each size. Tables and figures may be left out.
     pub results: BTreeMap<Size, Results<'a>>,
     /// The provenance of the full-size report, for running times.
     pub provenance: Option<Provenance>,
@@ -288,7 +288,6 @@ pub fn cards(entries: &[IndexEntry<'_>]) -> Vec<Card> {
         let (size, results) = entry.results.last_key_value()?;
         let (paper, model) = (&entry.manifest.paper, &Model::new(entry.manifest));
         let conclusion = results.typed(model).conclusion();
-        let lead_figure = paper.lead.as_ref();
         Some(Card {
             slug: paper.slug.clone(),
             title: escape_markdown(&paper.title),
@@ -296,11 +295,57 @@ pub fn cards(entries: &[IndexEntry<'_>]) -> Vec<Card> {
             says: summary_sentence(model),
             headline: reproduced_count(conclusion),
             report: format!("reports/{size}/{}", paper.slug),
-            figure: lead_figure
-                .map(|(experiment, id)| format!("figures/{}.svg", file_stem(experiment, id))),
+            figure: lead_figure(entry.manifest),
         })
     };
     entries.iter().filter_map(card).collect()
+}
+
+/// Returns the path of the figure that shows a paper's answer, relative to its report.
+fn lead_figure(manifest: &Manifest) -> Option<String> {
+    let (experiment, id) = manifest.paper.lead.as_ref()?;
+    Some(format!("figures/{}.svg", file_stem(experiment, id)))
+}
+
+/// Returns the sign of a paper's answer, the answer with its setting, and its numbers in Markdown.
+#[doc(hidden)]
+pub fn card_result(entry: &IndexEntry<'_>) -> [String; 3] {
+    let Some(results) = entry.results.values().next_back() else {
+        return Default::default();
+    };
+    let model = Model::new(entry.manifest);
+    let results = results.typed(&model);
+    let conclusion = results.conclusion();
+    let sign = answer_sign(conclusion.answer).to_owned();
+    [
+        sign,
+        conclusion.headline(),
+        typeset(&lead_numbers(&results)),
+    ]
+}
+
+/// Returns one published number beside ours, in Markdown; empty if there is no such pair.
+fn lead_numbers(results: &TypedResults<'_>) -> String {
+    let row = results.lead_statement();
+    let row = row.filter(|row| !row.judged.statement.published.is_empty());
+    row.map_or_else(String::new, |row| {
+        let published = escape_markdown(&row.judged.statement.published);
+        let measured = escape_markdown(&row.own[0]);
+        format!("*Published:* {published}. *Measured:* {measured}.")
+    })
+}
+
+/// Says for how many of the tested statements a second run gave the same result.
+fn confirmed(conclusion: &Conclusion) -> String {
+    let statements = conclusion.statements.iter();
+    let tested = statements.filter(|one| one.verdict != Verdict::Untested);
+    let runs: Vec<_> = tested.map(|one| one.runs).collect();
+    let same = runs.iter().flatten().filter(|[one, two]| one == two);
+    match same.count() {
+        _ if runs.iter().all(Option::is_none) => "not yet".to_owned(),
+        count if count == runs.len() => "yes".to_owned(),
+        count => format!("{count} of {} statements", runs.len()),
+    }
 }
 
 /// Counts the statements, or else the main claims, as in `5 of 6 (2 revised; 1 failed and reclassified)`; empty if
@@ -399,6 +444,8 @@ fn paper(
             size => size.name(),
             // The display name: `full` where the folder name is `paper`.
             word => size.word(),
+            sign => answer_sign(conclusion.answer),
+            confirmed => confirmed(&conclusion),
             answer => conclusion.headline(),
             headline => reproduced_count(conclusion),
             claims => signs(results),
@@ -409,6 +456,8 @@ fn paper(
         title => escape_markdown(&manifest.paper.title),
         has_statements => !annotations.statements.is_empty(),
         year => manifest.paper.year,
+        figure => lead_figure(manifest),
+        numbers => last.filter(|_| which == Overview::Papers).map(|results| lead_numbers(&results.typed(manifest))),
         says => summary_sentence(manifest),
         // At the largest size.
         claims => last.map(views),

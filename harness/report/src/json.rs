@@ -108,6 +108,7 @@ pub(crate) fn conclusion(results: &TypedResults<'_>) -> Result<String, ReportErr
             setting => statement.setting.map(Setting::name),
             published => &statement.published,
             measured => &row.measured,
+            measured_in_this_run => row.judged.at_full_size.as_ref().map(|_| row.own.join("; ")),
             claims => &statement.claims,
         }
     });

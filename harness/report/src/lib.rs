@@ -47,7 +47,7 @@ pub use harness_formats::stored::read_runs;
 pub use harness_formats::summaries::{FigureKind, FigureRow, Summary, TableRow, TableRows};
 pub use harness_formats::tidy::{frame_as_csv, tidy_frame};
 pub use index::{
-    Card, IndexEntry, OtherReports, Overview, PaperList, cards, claims_page, overview,
+    Card, IndexEntry, OtherReports, Overview, PaperList, card_result, cards, claims_page, overview,
     overview_with_seeds, topics,
 };
 pub use json::json_number;

@@ -126,7 +126,8 @@ pub(crate) fn new(session: &Session, arguments: &NewArguments) -> Result<Status>
 
 /// Returns the template's manifest with the given title and arXiv link.
 fn manifest_text(arguments: &NewArguments) -> Result<String> {
-    let mut text = MANIFEST.to_owned();
+    let folder = format!("\"papers/{}/", arguments.slug);
+    let mut text = MANIFEST.replacen("\"papers/my-paper/", &folder, 1);
     if let Some(title) = &arguments.title {
         // A JSON string is also a valid TOML string.
         let title = json!(title).to_string();

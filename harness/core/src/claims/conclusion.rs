@@ -275,15 +275,25 @@ impl Conclusion {
                 parts.push(format!("{} {}", count(verdict), result_name(verdict)));
             }
         }
-        let from_full_size = self
-            .statements
-            .iter()
-            .filter(|one| one.at_full_size.is_some());
-        let source = match from_full_size.count() {
+        let (decided, shipped) = self.decided_and_shipped();
+        let source = match shipped {
             0 => String::new(),
-            count => format!(" ({count} decided at full size)"),
+            1 => format!(" (this run decided {decided}; 1 result is shipped)"),
+            _ => format!(" (this run decided {decided}; {shipped} results are shipped)"),
         };
         (total > 0).then(|| parts.join(", ") + &source)
+    }
+
+    /// Counts the statements that held or failed in this run, and those whose result is the committed full size's.
+    #[doc(hidden)]
+    pub fn decided_and_shipped(&self) -> (usize, usize) {
+        let statements = self.statements.iter();
+        let (own, shipped): (Vec<_>, Vec<_>) =
+            statements.partition(|one| one.at_full_size.is_none());
+        let is_decided = |one: &&&JudgedStatement| {
+            matches!(one.verdict, Verdict::Reproduced | Verdict::NotReproduced)
+        };
+        (own.iter().filter(is_decided).count(), shipped.len())
     }
 
     /// Returns a sentence that says what the second full-size run confirmed; `None` if it repeated no statement.

@@ -16,6 +16,9 @@ pub struct JudgedStatement {
     pub verdict: Verdict,
     /// Whether it held although some of its claims did not run, for example because they need a larger size.
     pub is_partial: bool,
+    /// Whether it failed only because the successors of its failed claims are inconclusive.
+    #[doc(hidden)]
+    pub is_retest_open: bool,
     /// The numbers of the committed full-size report, if the verdict is that report's.
     pub at_full_size: Option<String>,
     /// Its verdicts in the full-size report and in the confirmation, if both tested it.
@@ -145,8 +148,8 @@ fn verdict_of(lineages: &[Lineage]) -> Verdict {
     }
 }
 
-/// Returns a statement's verdict in the confirmation; `None` if claims that could change it have not run.
-fn second_verdict(model: &Model<'_>, statement: &Statement) -> Option<Verdict> {
+/// Returns a statement's evidence in the confirmation; `None` if claims that could change its verdict have not run.
+fn second_lineages(model: &Model<'_>, statement: &Statement) -> Option<Vec<Lineage>> {
     let second_run = &model.annotations().second_run;
     if second_run.is_empty() {
         return None;
@@ -154,8 +157,7 @@ fn second_verdict(model: &Model<'_>, statement: &Statement) -> Option<Verdict> {
     let mut lineages = lineages_by(model, statement, |id| Some((*second_run.get(id)?, false)))?;
     let count = lineages.len();
     lineages.retain(|one| one.newest != Evidence::NotRun);
-    let verdict = verdict_of(&lineages);
-    (lineages.len() == count || verdict == Verdict::NotReproduced).then_some(verdict)
+    (lineages.len() == count || verdict_of(&lineages) == Verdict::NotReproduced).then_some(lineages)
 }
 
 /// Judges one statement. It is inconclusive if the confirmation gave another verdict. It takes the full size's result
@@ -163,16 +165,22 @@ fn second_verdict(model: &Model<'_>, statement: &Statement) -> Option<Verdict> {
 fn judge_one(
     statement: &Statement,
     lineages: &[Lineage],
-    second: Option<Verdict>,
+    repeated: Option<&[Lineage]>,
 ) -> JudgedStatement {
     let first = verdict_of(lineages);
-    let second = second.filter(|_| first != Verdict::Untested);
+    let second = repeated
+        .map(verdict_of)
+        .filter(|_| first != Verdict::Untested);
     let verdict = match second {
         Some(second) if second != first => Verdict::Inconclusive,
         _ => first,
     };
     let is_partial = verdict == Verdict::Reproduced
         && lineages.iter().any(|one| one.combined == Evidence::NotRun);
+    let mut both_runs = lineages.iter().chain(repeated.unwrap_or_default());
+    let is_retest_open = verdict == Verdict::NotReproduced
+        && both_runs
+            .all(|one| one.combined != Evidence::Failed || one.newest == Evidence::Inconclusive);
     // A committed result must not hide that this run is broken, or that it refutes the statement.
     let is_binding = lineages.iter().any(|one| {
         one.has_failed_cell || one.newest == Evidence::Failed && statement.size_note.is_empty()
@@ -189,6 +197,7 @@ fn judge_one(
         statement: statement.clone(),
         verdict: full.map_or(verdict, |full| full.verdict),
         is_partial: full.map_or(is_partial, |full| full.is_partial),
+        is_retest_open: full.map_or(is_retest_open, |full| full.is_retest_open),
         at_full_size: full.map(|full| full.measured.clone()),
         runs,
     }
@@ -198,8 +207,8 @@ fn judge_one(
 pub(super) fn judge(model: &Model<'_>, findings: &[&Finding], size: Size) -> Vec<JudgedStatement> {
     let judged = model.annotations().statements.iter().map(|statement| {
         let lineages = lineages(model, statement, findings)?;
-        let second = second_verdict(model, statement).filter(|_| size == Size::Paper);
-        Some(judge_one(statement, &lineages, second))
+        let second = second_lineages(model, statement).filter(|_| size == Size::Paper);
+        Some(judge_one(statement, &lineages, second.as_deref()))
     });
     judged.collect::<Option<_>>().unwrap_or_default()
 }
@@ -212,6 +221,7 @@ impl Annotations {
             statement.full_size = Some(FullSize {
                 verdict: judged.verdict,
                 is_partial: judged.is_partial,
+                is_retest_open: judged.is_retest_open,
                 measured,
                 runs: judged.runs,
             });

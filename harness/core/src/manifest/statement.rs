@@ -31,6 +31,7 @@ fn statement(table: &Table<'_>) -> Statement {
     Statement {
         says: table.text("says").trim().to_owned(),
         is_central: table.get("central").and_then(Node::flag) == Some(true),
+        is_lead: table.get("lead").and_then(Node::flag) == Some(true),
         setting: (!claims.is_empty()).then(|| setting.unwrap_or(Setting::Ours)),
         claims,
         untested: table.text("untested").trim().to_owned(),
@@ -41,7 +42,7 @@ fn statement(table: &Table<'_>) -> Statement {
     }
 }
 
-/// Reads `pseudocode`, `symbols`, `figures` and `limits`.
+/// Reads `pseudocode`, `symbols`, `algorithm`, `figures` and `limits`.
 pub(super) fn explanation(paper: &Table<'_>) -> Explanation {
     let pseudocode = paper.text("pseudocode");
     let pseudocode = pseudocode.trim_start_matches(['\r', '\n']).trim_end();
@@ -58,6 +59,7 @@ pub(super) fn explanation(paper: &Table<'_>) -> Explanation {
     Explanation {
         pseudocode: pseudocode.to_owned(),
         symbols: paper.text("symbols"),
+        algorithm: paper.line("algorithm"),
         figures: figures.into_iter().filter_map(lead).collect(),
         limits: sentences(paper, "limits"),
     }

@@ -50,6 +50,10 @@ pub struct Annotations {
     /// The verdicts of that run by claim id, which the project adds; empty until it has run.
     #[serde(default)]
     pub second_run: BTreeMap<String, Verdict>,
+    /// The numbers of that run as text: those of each claim by id, and those of each statement in order.
+    #[doc(hidden)]
+    #[serde(default)]
+    pub second_numbers: (BTreeMap<String, String>, Vec<String>),
     /// The id of each superseded claim's successor, by claim id.
     #[serde(default)]
     pub superseded: BTreeMap<String, String>,

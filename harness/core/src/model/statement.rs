@@ -14,6 +14,10 @@ pub struct Statement {
     pub says: String,
     /// Whether the title and abstract present it as the contribution.
     pub is_central: bool,
+    /// Whether its numbers represent the paper in lists.
+    #[doc(hidden)]
+    #[serde(default)]
+    pub is_lead: bool,
     /// The ids of the claims that decide it, of any kind.
     pub claims: Vec<String>,
     /// The setting of those claims; `None` if there are no claims.
@@ -35,6 +39,7 @@ pub struct Statement {
 pub(crate) struct FullSize {
     pub(crate) verdict: Verdict,
     pub(crate) is_partial: bool,
+    pub(crate) is_retest_open: bool,
     pub(crate) measured: String,
     pub(crate) runs: Option<[Verdict; 2]>,
 }
@@ -82,6 +87,10 @@ pub struct Explanation {
     pub pseudocode: String,
     /// The definitions of its symbols.
     pub symbols: String,
+    /// The method's source file, relative to the project.
+    #[doc(hidden)]
+    #[serde(default)]
+    pub algorithm: String,
     /// The figures after the lead figure: experiment and id.
     pub figures: Vec<(String, String)>,
     pub(crate) limits: Vec<String>,

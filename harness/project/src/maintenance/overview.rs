@@ -16,7 +16,7 @@ use harness_report::{
 use crate::project::layout::COMMITTED;
 use crate::project::{ParsedPaper, Project};
 use crate::reports::committed::{
-    committed_claims, committed_folder, context, other_seeds, write_or_check,
+    committed_claims, committed_folder, committed_results, context, other_seeds, write_or_check,
 };
 
 /// Writes those pages or, with `check`, only compares them. Returns the files that differ.
@@ -133,8 +133,13 @@ fn entry<'a>(project: &Project, loaded: &'a ParsedPaper) -> Result<IndexEntry<'a
     let mut results = BTreeMap::new();
     for size in COMMITTED {
         if committed_folder(project, size, loaded.paper.slug).is_dir() {
-            let context = context(project, &loaded.model, size)?;
-            let claims = committed_claims(project, &loaded.model, size, &context)?;
+            // The numbers that represent a core paper may come from its tables.
+            let claims = if size == Size::Paper && loaded.model.annotations().featured.is_some() {
+                committed_results(project, &loaded.model, size)?
+            } else {
+                let context = context(project, &loaded.model, size)?;
+                committed_claims(project, &loaded.model, size, &context)?
+            };
             results.insert(size, claims);
         }
     }

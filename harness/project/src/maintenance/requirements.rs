@@ -210,7 +210,7 @@ fn undeclared_benchmarks(folder: &Path, package: &Table) -> Vec<String> {
     names
 }
 
-/// Counts the words of a page outside comments, collapsed sections and pictures.
+/// Counts the words of a page outside comments, collapsed sections, pictures and confidence intervals.
 fn visible_words(page: &str) -> usize {
     let mut text = page.to_owned();
     for (open, close) in [
@@ -223,8 +223,15 @@ fn visible_words(page: &str) -> usize {
         let rest = parts.map(|part| part.split_once(close).map_or(part, |(_, after)| after));
         text = first.into_iter().chain(rest).collect();
     }
+    let is_limit = |word: &str| {
+        let low = word
+            .strip_prefix('[')
+            .and_then(|rest| rest.strip_suffix(','));
+        let number = low.or(word.trim_end_matches([',', '.', ';']).strip_suffix(']'));
+        number.is_some_and(|text| !text.contains(char::is_alphabetic))
+    };
     let words = text.split_whitespace();
     words
-        .filter(|word| word.contains(char::is_alphanumeric))
+        .filter(|word| !is_limit(word) && word.contains(char::is_alphanumeric))
         .count()
 }

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use harness_core::Size;
 use harness_core::manifest::{Manifest, Model};
-use harness_report::Stability;
+use harness_report::{Context, Report, Results, Stability};
 
 /// The folder of the confirmations' tables, relative to the project's root.
 pub(crate) const FOLDER: &str = "reports/stability/confirmation";
@@ -45,7 +45,7 @@ pub(crate) fn frozen_digest(model: &Model<'_>) -> Option<String> {
     Some(digest.to_hex()[..16].to_owned())
 }
 
-/// Gives a model the verdicts of its confirmation. A table that is damaged, or that belongs to other criteria, is
+/// Gives a model the verdicts and numbers of its confirmation. A table that is damaged, or that belongs to other criteria, is
 /// ignored here and named by `check`.
 pub(crate) fn attach(root: &Path, model: Model<'static>) -> Model<'static> {
     let Ok(Some(table)) = Stability::read(&table_path(root, &model.paper.slug)) else {
@@ -56,9 +56,18 @@ pub(crate) fn attach(root: &Path, model: Model<'static>) -> Model<'static> {
     let Some(measurements) = table.seeds.first().filter(|_| is_current) else {
         return model;
     };
-    let findings = model.judge(Size::Paper, measurements).into_iter();
-    let verdicts = findings.map(|finding| (finding.claim, finding.verdict));
-    model.annotate(|annotations| annotations.second_run = verdicts.collect())
+    let report = Report {
+        measurements: measurements.clone(),
+        ..Report::default()
+    };
+    let results = Results::judge(&model, Size::Paper, report, &Context::default());
+    let numbers = results.typed(&model).numbers_as_text();
+    let findings = results.claims.into_iter().map(|judged| judged.finding);
+    let verdicts = findings.map(|it| (it.claim, it.verdict)).collect();
+    model.annotate(|annotations| {
+        annotations.second_run = verdicts;
+        annotations.second_numbers = numbers;
+    })
 }
 
 /// Removes the confirmation from a variant's manifest, because it repeated only the paper's own run.

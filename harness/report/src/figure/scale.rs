@@ -71,10 +71,8 @@ impl Scale {
 
     /// Returns ticks at these increasing values if their labels fit, and [`Self::ticks`] otherwise.
     pub(crate) fn ticks_or(&self, values: &[f64], max_labels: usize) -> Vec<Tick> {
-        let largest = values
-            .iter()
-            .fold(0.0, |max: f64, value| max.max(value.abs()));
-        let tick = |value: &f64| self.tick(*value, Some(number_label(*value, 0, largest)));
+        let is_scientific = needs_exponents(values.iter().copied());
+        let tick = |value: &f64| self.tick(*value, Some(number_label(*value, is_scientific)));
         let given: Vec<Tick> = values
             .iter()
             .filter_map(tick)
@@ -112,13 +110,14 @@ impl Scale {
             return self.linear_ticks(ends, max_labels);
         }
         let stride = inside.div_ceil(max_labels).max(1) as i32;
+        let is_scientific = needs_exponents([low, high].map(|end| libm::pow(10.0, end)));
         let mut ticks = Vec::new();
         for exponent in first..=last {
             for step in 1..10 {
                 let value = f64::from(step) * decade(exponent);
                 let major = step == 1;
                 let label = if inside < 2 && matches!(step, 1 | 2 | 5) {
-                    Some(number_label(value, 0, value))
+                    Some(number_label(value, is_scientific))
                 } else if major && exponent.rem_euclid(stride) == 0 {
                     Some(power_label(exponent, first, last))
                 } else {
@@ -149,15 +148,11 @@ impl Scale {
         let digits = (libm::floor(libm::log10(largest)) - decade).clamp(2.0, 15.0) as usize;
         let first = libm::ceil(low / step - 1e-9) as i64;
         let last = libm::floor(high / step + 1e-9) as i64;
-        (first..=last)
-            .filter_map(|count| {
-                let value = count as f64 * step;
-                self.tick(
-                    value,
-                    Some(label_with_digits(value, decimals, digits, largest)),
-                )
-            })
-            .collect()
+        let values = (first..=last).map(|count| count as f64 * step);
+        let is_scientific = needs_exponents(values.clone().chain([largest]));
+        let label = |value| label_with_digits(value, decimals, digits, is_scientific);
+        let ticks = values.map(|value| self.tick(value, Some(label(value))));
+        ticks.flatten().collect()
     }
 
     fn tick(&self, value: f64, label: Option<Label>) -> Option<Tick> {
@@ -165,9 +160,6 @@ impl Scale {
         Some(Tick { pixel, label })
     }
 }
-
-/// The maximum number of decimals in a tick label.
-const MAX_DECIMALS: usize = 20;
 
 /// Returns a correctly rounded power of ten.
 fn decade(exponent: i32) -> f64 {
@@ -229,15 +221,21 @@ fn power_label(exponent: i32, first: i32, last: i32) -> Label {
     }
 }
 
-/// Formats a tick label. The largest value on the axis decides whether all labels use scientific notation.
-fn number_label(value: f64, decimals: usize, largest: f64) -> Label {
-    label_with_digits(value, decimals, 2, largest)
+/// Returns whether one of an axis's values needs scientific notation, which all its labels then use.
+fn needs_exponents(values: impl IntoIterator<Item = f64>) -> bool {
+    let mut magnitudes = values.into_iter().map(f64::abs);
+    magnitudes.any(|magnitude| magnitude > 0.0 && !(1e-4..1e6).contains(&magnitude))
+}
+
+/// Formats a tick label.
+fn number_label(value: f64, is_scientific: bool) -> Label {
+    label_with_digits(value, 0, 2, is_scientific)
 }
 
 /// Like [`number_label`], with up to `digits` decimals in scientific notation.
-fn label_with_digits(value: f64, decimals: usize, digits: usize, largest: f64) -> Label {
+fn label_with_digits(value: f64, decimals: usize, digits: usize, is_scientific: bool) -> Label {
     let magnitude = value.abs();
-    if magnitude > 0.0 && (largest >= 1e6 || magnitude < 1e-4) {
+    if magnitude > 0.0 && is_scientific {
         let text = format!("{value:.digits$e}");
         let (mantissa, exponent) = text.split_once('e').unwrap_or((&text, "0"));
         let mantissa = mantissa.trim_end_matches('0').trim_end_matches('.');
@@ -251,7 +249,7 @@ fn label_with_digits(value: f64, decimals: usize, digits: usize, largest: f64) -
         };
     }
     // Zero among labels in scientific notation.
-    let decimals = if decimals > MAX_DECIMALS { 0 } else { decimals };
+    let decimals = if is_scientific { 0 } else { decimals };
     if decimals > 0 || magnitude == 0.0 || libm::fmod(magnitude, 1.0) == 0.0 {
         Label::plain(minus(&format!("{value:.decimals$}")))
     } else {
@@ -311,6 +309,15 @@ mod tests {
         assert_eq!(labels(true, (-0.5, 0.5), 6), ["0.5", "1", "2"]);
         assert_eq!(labels(true, (-2.9, -1.8), 6), ["0.002", "0.005", "0.01"]);
         assert_eq!(labels(true, (0.0, 0.2), 4), ["1.0", "1.2", "1.4"]);
+    }
+
+    #[test]
+    fn an_axis_has_one_notation() {
+        assert_eq!(
+            labels(true, (-4.4, -3.6), 6),
+            ["5×10^−5", "10^−4", "2×10^−4"]
+        );
+        assert_eq!(labels(false, (0.0, 1e-4), 2), ["0", "5×10^−5", "10^−4"]);
     }
 
     #[test]

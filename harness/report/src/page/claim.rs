@@ -79,6 +79,13 @@ pub(crate) fn claim_view(
             result => phrase(&revision.earlier_result),
         }
     });
+    let second = annotations.second_run.get(&claim.id);
+    let second = second.zip(annotations.second_numbers.0.get(&claim.id));
+    let second = second
+        .filter(|_| size == Size::Paper)
+        .map(|(verdict, measured)| {
+            context! { verdict => text::verdict_word(claim.kind, *verdict), measured }
+        });
     let reclassified = annotations.reclassified.get(&claim.id);
     let looks = claim
         .tests
@@ -92,6 +99,7 @@ pub(crate) fn claim_view(
         successor => annotations.superseded.get(&claim.id).filter(|id| manifest.claims.iter().any(|other| other.id == **id)),
         detached => annotations.detached.get(&claim.id).map(|reason| escape_markdown(reason.trim())),
         withdrawn => annotations.withdrawn.get(&claim.id).map(|reason| escape_markdown(reason.trim())),
+        second,
         is_reproduced => verdict == Verdict::Reproduced,
         looks,
         level => confidence_level(looks, 1),

@@ -171,9 +171,9 @@ pub(super) fn figure_view(
         results.size,
         results.report.cells.iter(),
     )) {
-        _ if largest < 2 => "One run for each point.".to_owned(),
+        _ if largest < 2 => "From a single run.".to_owned(),
         _ if measured.iter().all(|y| y.low.to_bits() == y.high.to_bits()) => {
-            format!("Line: median of {largest} runs{over}, whose band has no width.")
+            format!("Line: median of {largest} runs{over}.")
         }
         Band::Range => format!("Line: median of {largest} runs{over}; band: their range."),
         Band::Deciles => {

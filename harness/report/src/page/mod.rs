@@ -24,7 +24,7 @@ pub(crate) use self::claim::claim_view;
 pub use self::claim::seen;
 pub(crate) use self::exponents::typeset;
 pub use self::numbers::{Numbers, numbers};
-pub(crate) use self::paper::{answer, describe_consulted_sources};
+pub(crate) use self::paper::{answer, answer_sign, describe_consulted_sources};
 pub(crate) use self::plots::plots;
 pub use self::statements::StatementRow;
 pub(crate) use self::statements::is_matched;

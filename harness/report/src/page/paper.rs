@@ -1,5 +1,6 @@
 //! The template data for a paper as a whole.
 
+use harness_core::Size;
 use harness_core::claims::{Basis, Holds, Kind, Verdict};
 use harness_core::manifest::{
     Annotations, Answer, Answers, NativeArithmetic, PaperInfo, Published,
@@ -110,7 +111,7 @@ pub(super) fn paper_view(results: &TypedResults<'_>, seeds: Option<&JudgedSeeds>
 }
 
 /// Returns the sign before a paper's answer. The site takes the answer's colour from it.
-const fn answer_sign(answer: Holds) -> &'static str {
+pub(crate) const fn answer_sign(answer: Holds) -> &'static str {
     match answer {
         Holds::Yes | Holds::YesOnSmallerProblems | Holds::YesInTheseTests => "✅",
         Holds::Partly => "⚠️",
@@ -142,8 +143,17 @@ fn statements_view(
     annotations: &Annotations,
     links: &dyn Fn(&[String]) -> Value,
 ) -> Value {
-    let statements = results.statements().into_iter().map(|row| {
+    let statements = results.statements().into_iter().enumerate();
+    let statements = statements.map(|(index, row)| {
         let statement = &row.judged.statement;
+        let is_shipped = row.judged.at_full_size.is_some();
+        let measured = if is_shipped {
+            row.own.join("; ")
+        } else {
+            row.measured.clone()
+        };
+        let runs = row.judged.runs.filter(|_| results.size == Size::Paper);
+        let second = runs.zip(annotations.second_numbers.1.get(index));
         let mut ids = statement.claims.clone();
         for id in statement
             .claims
@@ -158,7 +168,14 @@ fn statements_view(
             says => escape_markdown(statement.says.trim_end_matches('.')),
             is_central => statement.is_central,
             published => escape_markdown(&statement.published),
-            measured => escape_markdown(&row.measured),
+            measured => escape_markdown(&measured),
+            is_shipped,
+            shipped => row.shipped.as_deref().map(escape_markdown),
+            is_retest_open => row.judged.is_retest_open,
+            second => second.map(|(runs, numbers)| context! {
+                signs => Value::from_iter(runs.map(|verdict| symbol(Kind::Headline, verdict))),
+                measured => escape_markdown(numbers),
+            }),
             sign => symbol(Kind::Headline, row.judged.verdict),
             has_failed => row.judged.verdict == Verdict::NotReproduced,
             result => &row.result,
@@ -174,6 +191,7 @@ fn statements_view(
     context! {
         statements => statements.collect::<Value>(),
         pseudocode => &explanation.pseudocode,
+        algorithm => &explanation.algorithm,
         symbols => escape_markdown(explanation.symbols.trim()),
         limits => limits.map(|limit| escape_markdown(&limit)).collect::<Value>(),
         caveats => results.limitations().join(" "),

@@ -1,11 +1,13 @@
 //! A paper's statements and published numbers in words, for its pages, the terminal and `conclusion.json`.
 
+use std::collections::BTreeMap;
+
 use harness_core::Size;
 use harness_core::claims::{JudgedStatement, Verdict};
-use harness_core::manifest::{Annotations, Model, Published};
+use harness_core::manifest::{Annotations, Model, Published, Statement};
 
 use super::text;
-use super::words::{fill_in_numbers, first_number};
+use super::words::{fill_in_intervals, fill_in_numbers, first_number, measured_and_criterion};
 use crate::results::{Results, TypedResults};
 
 /// One row of the table of statements, as plain text.
@@ -21,6 +23,12 @@ pub struct StatementRow {
     /// Where the result was obtained, such as ` in our setting`, with its leading space; may be empty.
     #[doc(hidden)]
     pub qualifier: String,
+    /// The numbers of this run, also where the result is shipped; empty if it has none.
+    #[doc(hidden)]
+    pub own: Vec<String>,
+    /// The numbers of a shipped result, unless this run measured all of them too.
+    #[doc(hidden)]
+    pub shipped: Option<String>,
 }
 
 impl Results<'_> {
@@ -51,19 +59,52 @@ impl TypedResults<'_> {
             if let Some(runs) = judged.disagreement() {
                 qualifier = format!("{qualifier} ({runs})");
             }
+            if judged.is_retest_open {
+                qualifier.push_str(
+                    ", only because the newer test that replaces the failed one is inconclusive",
+                );
+            }
             let mut result = format!("{}{qualifier}", judged.result());
             if judged.at_full_size.is_some() {
-                result.push_str(", decided at full size");
+                result.push_str(" (shipped)");
             }
             let at_full_size = judged.at_full_size.clone();
+            let own = phrases(self, &judged.statement);
+            let is_complete = own.len() >= judged.statement.measured().len().max(1);
             StatementRow {
-                measured: at_full_size.unwrap_or_else(|| measured(self, &judged)),
+                shipped: at_full_size.clone().filter(|_| !is_complete),
+                measured: at_full_size.unwrap_or_else(|| measured(&judged.statement, own.clone())),
+                own,
                 result,
                 qualifier,
                 judged,
             }
         };
         self.conclusion().statements.into_iter().map(row).collect()
+    }
+
+    /// Returns the tested statement whose numbers represent the paper in lists, if these results have any.
+    pub fn lead_statement(&self) -> Option<StatementRow> {
+        let rows = self.statements().into_iter();
+        let rows =
+            rows.filter(|row| row.judged.verdict != Verdict::Untested && !row.own.is_empty());
+        rows.min_by_key(|row| {
+            let statement = &row.judged.statement;
+            (!statement.is_lead, statement.published.is_empty())
+        })
+    }
+
+    /// Returns the numbers of these results as [`Annotations::second_numbers`] holds them.
+    pub fn numbers_as_text(&self) -> (BTreeMap<String, String>, Vec<String>) {
+        let tested = self.judged();
+        let tested = tested.filter(|(_, finding)| finding.verdict != Verdict::Untested);
+        let claims = tested.map(|(claim, finding)| {
+            let (measured, _) = measured_and_criterion(self.manifest, claim, finding);
+            (claim.id.clone(), measured)
+        });
+        let statements = self.manifest.annotations().statements.iter();
+        let statements = statements.map(|statement| phrases(self, statement).join("; "));
+        (claims.collect(), statements.collect())
     }
 
     /// See [`Results::caveats`].
@@ -133,20 +174,24 @@ fn compare_claims(results: &Results<'_>, annotations: &Annotations) -> String {
     )
 }
 
-fn measured(results: &Results<'_>, judged: &JudgedStatement) -> String {
-    let statement = &judged.statement;
+/// Returns those of a statement's phrases whose numbers were measured.
+fn phrases(results: &Results<'_>, statement: &Statement) -> Vec<String> {
     let sentences = statement.measured();
-    let phrases = sentences
-        .iter()
-        .filter_map(|phrase| fill_in_numbers(results, phrase));
-    let mut phrases: Vec<String> = phrases.collect();
     if sentences.is_empty() {
-        phrases.extend(deciding_numbers(results, &statement.claims));
+        return deciding_numbers(results, &statement.claims);
     }
+    let filled = sentences
+        .iter()
+        .map(|phrase| fill_in_intervals(results, phrase));
+    filled.flatten().collect()
+}
+
+/// Joins a statement's phrases, or says why there are none.
+fn measured(statement: &Statement, mut phrases: Vec<String>) -> String {
     if !statement.untested.is_empty() {
         phrases.push(statement.untested.trim_end_matches('.').to_owned());
     }
-    if phrases.is_empty() && !sentences.is_empty() {
+    if phrases.is_empty() && !statement.measured().is_empty() {
         return "not measured at this size".to_owned();
     }
     phrases.join("; ")

@@ -1,5 +1,6 @@
 //! Formats measurements and criteria for tables of claims and for the manifest's sentences.
 
+use std::mem::take;
 use std::ops::RangeInclusive;
 
 use harness_core::axes::Axes;
@@ -383,6 +384,57 @@ pub(crate) fn fill_in_numbers(results: &Results<'_>, sentence: &Sentence) -> Opt
     pieces.collect()
 }
 
+/// Like [`fill_in_numbers`], with the confidence interval of each number that has one.
+pub(super) fn fill_in_intervals(results: &Results<'_>, sentence: &Sentence) -> Option<String> {
+    let (mut text, mut pending) = (String::new(), String::new());
+    for piece in &sentence.0 {
+        match piece {
+            // The interval follows a unit that is attached to the number, as in `81× [70, 95]`.
+            Piece::Words(words) => {
+                let (unit, rest) =
+                    words.split_at(words.len() - words.trim_start_matches('×').len());
+                text.extend([unit, &take(&mut pending), rest]);
+            }
+            Piece::Number(shown) => {
+                let plain = format_number(&shown.format, evaluate(results, shown)?)?;
+                let number = interval(results, shown).unwrap_or(plain);
+                let end = number.find(" [").filter(|_| number.ends_with(']'));
+                let (estimate, limits) = number.split_at(end.unwrap_or(number.len()));
+                text.extend([&take(&mut pending), estimate]);
+                limits.clone_into(&mut pending);
+            }
+        }
+    }
+    Some(text + &pending)
+}
+
+/// Formats the estimate of a claim, or its reciprocal, with its interval. A table's band and a quotient have none.
+fn interval(results: &Results<'_>, shown: &Shown) -> Option<String> {
+    let limits = |quantity| {
+        let part = part_of(results, quantity)?;
+        let has_interval = matches!(part.estimand, Estimand::Mean | Estimand::Median);
+        has_interval.then_some([part.estimate, part.low, part.high])
+    };
+    let numbers = match (&shown.quantity, &shown.over) {
+        (quantity, None) => limits(quantity)?,
+        (Quantity::One, Some(over)) => {
+            let [value, low, high] = limits(over).filter(|[_, low, _]| *low > 0.0)?;
+            [value, high, low].map(f64::recip)
+        }
+        _ => return None,
+    };
+    with_interval(&shown.format, numbers)
+}
+
+/// Returns the part of a claim to which a quantity refers.
+fn part_of<'r>(results: &'r Results<'_>, quantity: &Quantity) -> Option<&'r Part> {
+    let Quantity::Estimate { claim, test, group } = quantity else {
+        return None;
+    };
+    let parts = results.finding(claim)?.parts.iter();
+    only(parts.filter(|part| part.test == *test && has_values(&part.group, group)))
+}
+
 /// Returns the first number of a sentence, unrounded.
 pub(super) fn first_number(results: &Results<'_>, sentence: &Sentence) -> Option<f64> {
     let first = sentence.0.iter().find_map(|piece| match piece {
@@ -405,12 +457,7 @@ fn look_up(results: &Results<'_>, quantity: &Quantity) -> Option<MeasuredNumber>
     match quantity {
         Quantity::One => MeasuredNumber::new(1.0, 1.0, 1.0),
         Quantity::Own => None,
-        Quantity::Estimate { claim, test, group } => {
-            let parts = results.finding(claim)?.parts.iter();
-            let matching =
-                parts.filter(|part| part.test == *test && has_values(&part.group, group));
-            only(matching).and_then(MeasuredNumber::of)
-        }
+        Quantity::Estimate { .. } => part_of(results, quantity).and_then(MeasuredNumber::of),
         Quantity::Last {
             experiment,
             metric,

@@ -67,6 +67,8 @@ pub(in crate::manifest) static STATEMENT: Form = Form {
         required("says", Text, "What the paper says.", "\"Top-k SGD converges.\""),
         optional("central", Flag, "Marks the paper's contribution: exactly one statement.",
             "true").or("false"),
+        optional("lead", Flag, "Marks the statement whose numbers represent the paper in lists.",
+            "true").or("the first tested one with `published`"),
         optional("claims", OneOrMore(&Line), "The claims that decide it, of any kind.", "[\"C1\", \"C2\"]"),
         optional("untested", Text, "Why it has no claims.", "\"needs a GPU\""),
         optional("setting", Words(&["authors", "ours"]), "`authors`: their experiment, or an instance of their \

@@ -31,6 +31,7 @@ races = "optimisers"
 intro = "Gradient descent."
 pseudocode = "w ← w − g"
 symbols = "Here g is the gradient."
+algorithm = "descent.rs"
 limits = "It is a toy."
 figures = "rates/loss"
 scope = { stand-ins = "A.", as-published = "B.", not-run = "C.", from = "paper" }
@@ -127,6 +128,7 @@ within = [0.8, 1.2]
 [[statement]]
 says = "It converges."
 central = true
+lead = true
 claims = "C1"
 untested = "No data."
 size-note = "Too short."

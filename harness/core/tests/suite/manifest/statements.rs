@@ -183,7 +183,7 @@ fn a_superseded_failure_does_not_return_at_a_smaller_size() {
         assert_eq!(conclusion.answer, Holds::Yes);
         assert_eq!(
             conclusion.statement_counts().as_deref(),
-            Some("3 of 3 statements held (1 decided at full size)")
+            Some("3 of 3 statements held (this run decided 2; 1 result is shipped)")
         );
         assert_eq!(
             conclusion.statements[0].at_full_size.as_deref(),
@@ -274,6 +274,22 @@ fn an_incomplete_confirmation_can_confirm_only_a_failure() {
     let superseded = central_claim_with("superseded-by = \"C3\"");
     let open = conclude_twice(&superseded, first, second);
     assert_eq!((open.answer, open.statements[0].runs), (Holds::Yes, None));
+}
+
+#[test]
+fn a_failure_says_whether_it_only_awaits_its_successor() {
+    let superseded = central_claim_with("superseded-by = \"C3\"");
+    let runs = |successor| [FAIL, PASS, PASS, successor];
+    let is_open = |conclusion: Conclusion| conclusion.statements[0].is_retest_open;
+    for (successor, expected) in [(OPEN, true), (FAIL, false), (PASS, false), (ABSENT, false)] {
+        assert_eq!(is_open(conclude(&superseded, runs(successor))), expected);
+    }
+    assert!(!is_open(conclude(&manifest(&[]), runs(OPEN))));
+    assert!(!is_open(conclude_twice(
+        &superseded,
+        runs(OPEN),
+        runs(FAIL)
+    )));
 }
 
 #[test]

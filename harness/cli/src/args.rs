@@ -3,6 +3,7 @@
 use std::env;
 use std::path::PathBuf;
 
+use clap::error::{ContextKind, ContextValue};
 use clap::{Args, CommandFactory as _, Parser, Subcommand};
 use harness_core::Size;
 use harness_report::ExportFormat;
@@ -39,7 +40,7 @@ pub(crate) use self::run::RunArguments;
         cargo reproduce show sgd-max-margin/rates       the axes that --set can change\n  \
         cargo reproduce run sgd-max-margin/rates --set step-factor=0.5,1 --name steps\n  \
         cargo reproduce compare quick steps             compare that variant with the paper's run\n\n\
-        Exit codes: 0 success, 1 a difference or a failed cell, 2 invalid input,\n\
+        Exit codes: 0 success, 1 a difference or a failed cell, 2 invalid input, \
         128 plus the signal number if interrupted (130 after Ctrl-C)."
 )]
 pub(crate) struct Arguments {
@@ -56,9 +57,10 @@ pub(crate) fn command() -> clap::Command {
     if env::var_os("CARGO").is_some() {
         return command;
     }
+    let call = crate::session::launcher().unwrap_or_else(|| "reproduce".to_owned());
     let omit_cargo = |command: clap::Command| match command.get_after_help() {
         Some(help) => {
-            let help = help.to_string().replace("cargo reproduce", "reproduce");
+            let help = help.to_string().replace("cargo reproduce", &call);
             command.after_help(help)
         }
         None => command,
@@ -71,6 +73,21 @@ pub(crate) fn command() -> clap::Command {
             omit_cargo(subcommand)
         }
     })
+}
+
+/// Suggests `--size full` for `--full`, and likewise for the other sizes.
+pub(crate) fn suggest_size(mut error: clap::Error) -> clap::Error {
+    let given = error.get(ContextKind::InvalidArg).map(ToString::to_string);
+    let name = given.as_deref().and_then(|flag| flag.strip_prefix("--"));
+    if let Some(size) = name.and_then(|name| name.parse::<Size>().ok()) {
+        let tip = format!("to choose this size, use '--size {}'", size.word());
+        error.remove(ContextKind::SuggestedArg);
+        error.insert(
+            ContextKind::Suggested,
+            ContextValue::StyledStrs(vec![tip.into()]),
+        );
+    }
+    error
 }
 
 /// Options that every command accepts.
@@ -88,7 +105,7 @@ pub(crate) struct GlobalOptions {
     #[arg(long, short, global = true)]
     pub(crate) quiet: bool,
 
-    /// Print every claim, in `run` and `search`
+    /// Print every claim in `run` and `search`, and every experiment of a plan
     #[arg(long, short, global = true, conflicts_with = "quiet")]
     pub(crate) verbose: bool,
 
@@ -158,7 +175,7 @@ pub(crate) enum Command {
         cargo reproduce run sgd-max-margin --claim C2 --replicates 20\n  \
         cargo reproduce run sgd-max-margin/rates --set step-factor=0.5,1 --name steps\n  \
         cargo reproduce run sgd-max-margin --with mine.toml\n\n\
-        A run with changed settings or a subset of the cells is a variant. It is reported under scratch/\n\
+        A run with changed settings or a subset of the cells is a variant. It is reported under scratch/ \
         (or --out), never in the committed reports. `show PAPER/EXPERIMENT` lists the axes.")]
     Run(RunArguments),
     /// Compare two or more reports
@@ -224,7 +241,7 @@ pub(crate) enum Command {
     /// Test every claim again with other random seeds
     #[command(
         after_help = "Example: cargo reproduce stability sgd-max-margin --seeds 20\n\n\
-        Writes reports/stability/SIZE: one CSV file of measurements per paper, and a summary\n\
+        Writes reports/stability/SIZE: one CSV file of measurements per paper, and a summary \
         page. The folder of size full is named `paper`.\n\
         Each seed takes as long as one run. An interrupted check resumes."
     )]
@@ -300,7 +317,7 @@ pub(crate) enum Command {
         cargo reproduce bench --save 2026-01\n  \
         cargo reproduce bench --instructions\n  \
         cargo reproduce bench --seconds\n\n\
-        Only results from the same processor model are compared. Such runs are unpaired, so no\n\
+        Only results from the same processor model are compared. Such runs are unpaired, so no \
         difference counts as a regression; `just bench-compare` tests for one.")]
     Bench(BenchArguments),
     /// Delete cached results
@@ -434,8 +451,12 @@ pub(crate) struct BenchArguments {
     #[arg(long, conflicts_with_all = ["save", "compare", "bar", "dry_run", "instructions"])]
     pub(crate) seconds: bool,
     /// Cargo's target folder
-    #[arg(long, value_name = "DIR", default_value = "target")]
+    #[arg(long, value_name = "DIR", default_value_os_t = target_folder())]
     pub(crate) target: PathBuf,
+}
+
+fn target_folder() -> PathBuf {
+    env::var_os("CARGO_TARGET_DIR").map_or_else(|| "target".into(), PathBuf::from)
 }
 
 fn positive(text: &str) -> Result<f64, String> {

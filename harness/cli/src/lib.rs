@@ -10,6 +10,7 @@
 
 mod abort;
 mod args;
+mod changes;
 mod commands;
 mod exit;
 mod interrupt;
@@ -18,12 +19,14 @@ mod plot;
 mod progress;
 mod race;
 mod session;
+mod shipped;
 mod shorthand;
 mod status_file;
 mod study;
 mod summary;
 mod suspect;
 mod verdicts;
+mod wrap;
 
 use std::process::ExitCode;
 
@@ -69,8 +72,11 @@ fn run(config: Config) -> ExitCode {
     let (command_line, shorthand_word) = shorthand::expand(std::env::args_os().collect());
     // Without the handler, an abort only lacks its message.
     drop(abort::report_aborts(&command_line));
-    let matches = args::command().get_matches_from(command_line);
-    let arguments = Arguments::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
+    let matches = args::command().try_get_matches_from(command_line);
+    let arguments = match matches.and_then(|matches| Arguments::from_arg_matches(&matches)) {
+        Ok(arguments) => arguments,
+        Err(error) => return ExitCode::from(output::usage(&args::suggest_size(error))),
+    };
     // A download leaves nothing inconsistent, so Ctrl-C may end it at once.
     let listening = match &arguments.command {
         Some(Command::Data { .. }) => Ok(()),

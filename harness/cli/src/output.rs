@@ -3,12 +3,11 @@
 use std::borrow::Cow;
 use std::env;
 use std::io::{self, IsTerminal as _, Write as _};
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, OnceLock, PoisonError};
 use std::time::Duration;
 
 use anyhow::{Context as _, Result};
-use console::{Alignment, measure_text_width, pad_str};
+use console::{Alignment, Term, measure_text_width, pad_str};
 use indicatif::{HumanDuration, MultiProgress};
 use serde_json::Value;
 
@@ -38,20 +37,19 @@ pub(crate) fn json(value: &Value) -> Result<()> {
     line(&format!("{value:#}"))
 }
 
-/// Whether the program is installed, and so is not started through cargo.
-static IS_INSTALLED: AtomicBool = AtomicBool::new(false);
+/// How the user starts the program, if not with `cargo reproduce`.
+static CALL: OnceLock<String> = OnceLock::new();
 
-/// Prints `reproduce` instead of `cargo reproduce` from now on.
-pub(crate) fn omit_cargo() {
-    IS_INSTALLED.store(true, Ordering::Relaxed);
+/// Prints this command instead of `cargo reproduce` from now on.
+pub(crate) fn set_call(call: &str) {
+    CALL.get_or_init(|| call.to_owned());
 }
 
 /// Adapts the commands in a message to how the user starts the program.
 fn adapt_commands(text: &str) -> Cow<'_, str> {
-    if IS_INSTALLED.load(Ordering::Relaxed) {
-        text.replace("cargo reproduce", "reproduce").into()
-    } else {
-        text.into()
+    match CALL.get() {
+        Some(call) => text.replace("cargo reproduce", call).into(),
+        None => text.into(),
     }
 }
 
@@ -69,7 +67,7 @@ pub(crate) fn error_line(text: &str) {
     let write = || {
         // A failure to write to standard error cannot be reported.
         let prefix = PREFIX.get().map_or("", String::as_str);
-        let text = sanitise(&adapt_commands(text));
+        let text = fitted(&sanitise(&adapt_commands(text)), &Term::stderr());
         drop(writeln!(anstream::stderr().lock(), "{prefix}{text}"));
     };
     match &*BARS.lock().unwrap_or_else(PoisonError::into_inner) {
@@ -109,7 +107,10 @@ pub(crate) fn paint(colour: Colour, text: &str) -> String {
 
 /// Returns the terminal's width, or `None` if standard output is not a terminal.
 pub(crate) fn width() -> Option<usize> {
-    let term = console::Term::stdout();
+    width_of(&Term::stdout())
+}
+
+fn width_of(term: &Term) -> Option<usize> {
     let size = term.is_term().then(|| term.size_checked()).flatten();
     size.map(|(_, columns)| usize::from(columns))
 }
@@ -143,7 +144,23 @@ fn min_width(text: &str) -> usize {
 
 /// Wraps text to the terminal's width.
 pub(crate) fn wrapped(text: &str) -> String {
-    width().map_or_else(|| text.to_owned(), |width| wrap(text, width).join("\n"))
+    fitted(&adapt_commands(text), &Term::stdout())
+}
+
+fn fitted(text: &str, term: &Term) -> String {
+    width_of(term).map_or_else(|| text.to_owned(), |width| crate::wrap::fit(text, width))
+}
+
+/// Prints the help, the version or an error in the arguments, and returns the exit code.
+pub(crate) fn usage(error: &clap::Error) -> u8 {
+    let text = error.render().ansi().to_string();
+    // As in clap, a closed pipe is not reported.
+    drop(if error.use_stderr() {
+        write!(anstream::stderr(), "{}", fitted(&text, &Term::stderr()))
+    } else {
+        write!(anstream::stdout(), "{}", fitted(&text, &Term::stdout()))
+    });
+    error.exit_code() as u8
 }
 
 /// Joins the lines of a multi-line manifest string.

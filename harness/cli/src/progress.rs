@@ -90,7 +90,7 @@ impl Observer for TerminalObserver {
         if purpose == Purpose::Shard || purpose == Purpose::Run && misses > 0 {
             display.status_file = StatusFile::create(batch.store);
         }
-        if matches!(purpose, Purpose::Run | Purpose::Shard) {
+        if matches!(purpose, Purpose::Run | Purpose::Shard | Purpose::Verify) {
             display.print(&plan_text(
                 plan.jobs().len(),
                 plan.misses().filter(|job| !job.is_reused()).count(),
@@ -132,6 +132,7 @@ struct ProgressDisplay {
     papers: Mutex<BTreeMap<String, PaperProgress>>,
     /// Makes the first signal stop the run cleanly; released when the cells have ended.
     guard: Option<StopGuard>,
+    last_printed: Mutex<Instant>,
     /// The failures and skips that have been printed.
     reported: Mutex<BTreeSet<String>>,
 }
@@ -148,8 +149,10 @@ struct PaperProgress {
     cpu_time: Duration,
     threads: u32,
     started: Instant,
-    last_printed: Instant,
 }
+
+/// The minimum time between lines of progress in a log.
+const LINE_INTERVAL: Duration = Duration::from_secs(10);
 
 /// The minimum time between updates of the status file.
 const STATUS_INTERVAL: Duration = Duration::from_secs(1);
@@ -202,6 +205,7 @@ impl ProgressDisplay {
             bars,
             papers: Mutex::default(),
             guard: Some(StopGuard::new()),
+            last_printed: Mutex::new(now()),
             reported: Mutex::default(),
         }
     }
@@ -224,7 +228,6 @@ impl ProgressDisplay {
             cpu_time: Duration::ZERO,
             threads: u32::try_from(threads.max(1)).unwrap_or(u32::MAX),
             started: now(),
-            last_printed: now(),
         };
         if let Ok(mut papers) = self.papers.lock() {
             papers.insert(slug.to_owned(), progress);
@@ -252,23 +255,39 @@ impl ProgressDisplay {
         let Some(paper) = papers.get_mut(slug) else {
             return;
         };
-        let message = paper.message(remaining);
-        paper.bar.set_message(message.clone());
+        paper.bar.set_message(paper.message(remaining));
         paper.bar.inc(1);
-        let last = paper.done == paper.total;
-        if self.mode == ProgressMode::Lines
-            && (last || paper.last_printed.elapsed() > Duration::from_secs(5))
-        {
-            paper.last_printed = now();
-            let comma = if message.is_empty() { "" } else { ", " };
-            self.print(&format!(
-                "{slug}: {}/{} cells{comma}{message}",
-                paper.done, paper.total
-            ));
-        }
-        if last {
+        if paper.done == paper.total {
             paper.bar.finish();
         }
+        if self.mode == ProgressMode::Lines {
+            self.print_progress(&papers, remaining);
+        }
+    }
+
+    /// Prints one line for the whole run when it ends, or if the last line is old.
+    fn print_progress(
+        &self,
+        papers: &BTreeMap<String, PaperProgress>,
+        remaining: Option<Duration>,
+    ) {
+        let total: usize = papers.values().map(|paper| paper.total).sum();
+        let done: usize = papers.values().map(|paper| paper.done).sum();
+        let Ok(mut last_printed) = self.last_printed.lock() else {
+            return;
+        };
+        if done < total && last_printed.elapsed() < LINE_INTERVAL {
+            return;
+        }
+        *last_printed = now();
+        let name = papers.keys().next().filter(|_| papers.len() == 1);
+        let left = remaining.filter(|_| done < total);
+        let left = left.map(|time| format!(", about {} left", output::time(time)));
+        self.print(&format!(
+            "{}: {done}/{total} cells{}",
+            name.map_or("total", String::as_str),
+            left.unwrap_or_default()
+        ));
     }
 
     /// Updates the status file unless it is recent.

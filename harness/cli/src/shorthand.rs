@@ -51,7 +51,8 @@ pub(crate) fn check(session: &Session, word: &str) -> Result<()> {
     {
         papers = project.papers().iter().map(|paper| paper.slug).collect();
     }
-    if papers.contains(&slug) || word == CORE {
+    papers.extend([CORE, "all"]);
+    if papers.contains(&slug) {
         return Ok(());
     }
     let commands: Vec<String> = commands().collect();

@@ -7,6 +7,7 @@ use harness_core::Size;
 use harness_core::claims::{Claim, Counts, Kind, Verdict};
 use harness_core::manifest::Manifest;
 use harness_project::race::Leaderboard;
+use harness_project::text::count;
 use harness_project::{PaperRun, Project, RunOutcome, RunRequest};
 use harness_report::race::StepTimes;
 use serde_json::{Value, json};
@@ -14,7 +15,7 @@ use serde_json::{Value, json};
 use crate::output;
 use crate::race::leaderboard::leaderboard_text;
 use crate::session::Session;
-use crate::verdicts::{comparison, rows, statement_rows};
+use crate::verdicts::{rows, statement_rows};
 
 /// A run with at most this many claims prints all of them.
 const FEW_CLAIMS: usize = 5;
@@ -23,7 +24,7 @@ const FEW_CLAIMS: usize = 5;
 const ON_YOUR_DATA: &str =
     "These claims are worded for the built-in data, and were judged on yours:";
 
-/// A run with at most this many papers prints the path of each report.
+/// A run with at most this many papers prints numbers and the path of the report for each.
 const FEW_PAPERS: usize = 5;
 
 fn as_json(paper: &PaperRun) -> Value {
@@ -61,6 +62,9 @@ pub(crate) fn summary(session: &Session, outcome: &RunOutcome) -> Result<String>
         return Ok(String::new());
     }
     let request = &outcome.request;
+    if size == Size::Smoke && !session.verbose && !has_own_results(outcome) {
+        return Ok(output::wrapped(&smoke_line(outcome)));
+    }
     let mut lines = match papers {
         [paper] => match Leaderboard::of(&paper.results().typed(&paper.model())) {
             Some(board) if request.claim.is_none() && request.cell.is_none() => {
@@ -75,7 +79,7 @@ pub(crate) fn summary(session: &Session, outcome: &RunOutcome) -> Result<String>
         _ => many_papers(project, request, papers, session.verbose),
     };
     lines.extend(crate::suspect::warnings(papers));
-    lines.extend(comparison(project, request, papers));
+    lines.extend(crate::shipped::notes(project, papers));
     if size == Size::Smoke {
         lines.push(
             "Size smoke only checks that the code runs; its verdicts are not meaningful."
@@ -106,7 +110,31 @@ pub(crate) fn summary(session: &Session, outcome: &RunOutcome) -> Result<String>
         }
         _ => lines.push(format!("Reports: {}", folder.display())),
     }
+    lines.extend(crate::changes::lines(project, outcome));
     Ok(lines.join("\n"))
+}
+
+/// Returns whether the user asked for one claim, or brought a script, a table or a method.
+fn has_own_results(outcome: &RunOutcome) -> bool {
+    let request = &outcome.request;
+    let is_study = |paper: &PaperRun| paper.model().study().is_some();
+    request.claim.is_some()
+        || !request.data.is_empty()
+        || request.with.is_some()
+        || matches!(&outcome.papers[..], [paper] if is_study(paper))
+}
+
+/// Returns the only line of a run at size smoke, whose verdicts mean nothing.
+fn smoke_line(outcome: &RunOutcome) -> String {
+    let summary = &outcome.summary;
+    let cells = count(summary.cached + summary.ran, "cell");
+    match (summary.failed, outcome.is_success) {
+        (0, true) => {
+            format!("Size smoke: {cells} ran without errors. For verdicts, use --size quick.")
+        }
+        (0, false) => format!("Size smoke: {cells} ran, with the errors above."),
+        (failed, _) => format!("Size smoke: {} failed.", count(failed, "cell")),
+    }
 }
 
 /// Returns the core papers by rank, then the others.
@@ -216,7 +244,7 @@ fn advice(
     ))
 }
 
-/// Formats one row per paper, and the counts over all papers.
+/// Formats one row per paper, or one paragraph if they are few, and the counts over all papers.
 fn many_papers(
     project: &Project,
     request: &RunRequest,
@@ -265,12 +293,13 @@ fn many_papers(
         if let Some(full) = full_size_answer(project, paper) {
             answer = format!("{answer} (full: {full})");
         }
-        let counts = conclusion.statement_counts().filter(|_| has_statements);
-        table.push(vec![
-            slug.to_owned(),
-            answer,
-            counts.unwrap_or_else(|| format_counts_with_ids(&conclusion.main)),
-        ]);
+        if has_statements && papers.len() <= FEW_PAPERS {
+            lines.push(crate::shipped::answer_with_numbers(paper, &answer));
+        } else {
+            let counts = conclusion.statement_counts().filter(|_| has_statements);
+            let counts = counts.unwrap_or_else(|| format_counts_with_ids(&conclusion.main));
+            table.push(vec![slug.to_owned(), answer, counts]);
+        }
         add(&mut main, conclusion.main);
         add(&mut other, conclusion.other);
     }

@@ -1,9 +1,7 @@
-//! Formats the verdicts of single claims and statements, and their changes.
-
-use std::collections::{BTreeMap, BTreeSet};
+//! Formats the verdicts of single claims and statements.
 
 use harness_core::claims::{Claim, Criterion, Estimand, Finding, Part, PartState, Verdict};
-use harness_project::{PaperRun, Project, RunRequest};
+use harness_project::PaperRun;
 use harness_report::{StatementRow, missing_number};
 
 use crate::output::{self, Colour};
@@ -62,81 +60,28 @@ pub(crate) fn statement_rows(statements: &[StatementRow]) -> Vec<Vec<String>> {
             output::paint(colour(row.judged.verdict), word),
             format!("{central}{}", output::one_line(&statement.says)),
         ]);
-        let measured = match row.judged.verdict {
-            Verdict::Untested => "Here".to_owned(),
-            _ if row.judged.at_full_size.is_some() => {
-                format!("Decided at full size,{}", row.qualifier)
-            }
-            _ => format!("Measured{}", row.qualifier),
-        };
-        for (label, text) in [
-            ("Published", &statement.published),
-            (&measured, &row.measured),
-        ] {
-            if !text.is_empty() {
-                rows.push(vec![
-                    String::new(),
-                    format!("{label}: {}", output::one_line(text)),
-                ]);
-            }
+        let mut lines = Vec::new();
+        if !statement.published.is_empty() {
+            lines.push(format!("Published: {}", statement.published));
         }
+        if row.judged.at_full_size.is_some() {
+            lines
+                .extend((!row.own.is_empty()).then(|| format!("This run: {}", row.own.join("; "))));
+            let numbers = row.shipped.as_ref().map(|numbers| format!(": {numbers}"));
+            lines.push(format!(
+                "Shipped result{}{}",
+                row.qualifier,
+                numbers.unwrap_or_default()
+            ));
+        } else if row.judged.verdict == Verdict::Untested {
+            lines.extend((!row.measured.is_empty()).then(|| format!("({})", row.measured)));
+        } else if !row.measured.is_empty() {
+            lines.push(format!("Measured{}: {}", row.qualifier, row.measured));
+        }
+        let lines = lines.iter().map(|line| output::one_line(line));
+        rows.extend(lines.map(|line| vec![String::new(), line]));
     }
     rows
-}
-
-/// Names the report that a run's verdicts are compared with.
-const fn baseline(project: &Project, paper: &PaperRun) -> &'static str {
-    match (project.is_release(), paper.has_commit) {
-        (true, _) => "the release",
-        (false, true) => "the committed report",
-        (false, false) => "the previous run",
-    }
-}
-
-/// Describes the changed verdicts in groups, such as `reproduced → inconclusive: C2, C4`; `None` if there are none.
-pub(crate) fn difference(project: &Project, paper: &PaperRun) -> Option<String> {
-    let mut groups: BTreeMap<(&str, &str), Vec<&str>> = BTreeMap::new();
-    for (claim, before, after) in paper.changed_verdicts() {
-        groups.entry((before, after)).or_default().push(claim);
-    }
-    let groups = groups
-        .iter()
-        .map(|((before, after), ids)| format!("{before} → {after}: {}", ids.join(", ")));
-    let changes = groups.collect::<Vec<_>>().join("; ");
-    let (slug, baseline) = (paper.paper.slug, baseline(project, paper));
-    (!changes.is_empty()).then(|| format!("{slug} differs from {baseline}: {changes}"))
-}
-
-/// Returns the lines that compare the verdicts with earlier ones.
-pub(crate) fn comparison(
-    project: &Project,
-    request: &RunRequest,
-    papers: &[PaperRun],
-) -> Vec<String> {
-    let (compared, new): (Vec<_>, Vec<_>) =
-        papers.iter().partition(|paper| !paper.committed.is_empty());
-    let differences = papers.iter().filter_map(|paper| difference(project, paper));
-    let paint = |text: String| output::paint(Colour::Yellow, &output::wrapped(&text));
-    let mut lines: Vec<String> = differences.map(paint).collect();
-    let mut findings = compared.iter().flat_map(|paper| &paper.claims);
-    let is_tested = findings.any(|finding| finding.verdict != Verdict::Untested);
-    if lines.is_empty() && is_tested && !request.is_variant() {
-        let names = compared.iter().map(|paper| baseline(project, paper));
-        let names = Vec::from_iter(names.collect::<BTreeSet<_>>()).join(" or ");
-        let mut text = format!("Same verdicts as {names}.");
-        let new = new.iter().filter(|paper| !paper.claims.is_empty());
-        let mut new: Vec<String> = new.map(|paper| paper.paper.slug.to_owned()).collect();
-        for paper in compared {
-            let ids = paper.claims.iter().map(|finding| &finding.claim);
-            let ids = ids.filter(|id| !paper.committed.contains_key(*id));
-            new.extend(ids.map(|id| format!("{}/{id}", paper.paper.slug)));
-        }
-        if !new.is_empty() {
-            text = format!("{text} New, so not compared: {}.", new.join(", "));
-        }
-        lines.push(output::wrapped(&text));
-    }
-    lines
 }
 
 const fn colour(verdict: Verdict) -> Colour {

@@ -68,6 +68,7 @@ pub use project::featured::CORE;
 pub use project::observer::{Batch, Monitor, Observer, Purpose};
 pub use project::release::Installation;
 pub use project::{LoadedPaper, Project, experiment, layout, outline};
+pub use reports::changes::Changes;
 pub use reports::compare::{Comparison, Regressions};
 pub use reports::export::{ExportRequest, Exported};
 pub use reports::frame::write_csv;

@@ -3,6 +3,7 @@
 mod attack;
 mod beginning;
 mod bench;
+mod changes;
 mod checking;
 mod cluster;
 mod commands;

@@ -216,7 +216,7 @@ fn one_bad_dataset_hides_no_other() {
 fn colours_follow_the_environment() {
     let world = World::new();
     let is_coloured = |variables: &[(&str, &str)]| {
-        let mut command = world.command(&["run", SLUG, "--size", "smoke"]);
+        let mut command = world.command(&["run", SLUG, "--size", "smoke", "-v"]);
         for name in ["NO_COLOR", "CLICOLOR", "CLICOLOR_FORCE"] {
             command.env_remove(name);
         }
@@ -238,7 +238,7 @@ fn a_number_that_misses_its_bound_is_told_apart_from_it() {
     let program = folder.path().join("experiment.py");
     let text = fs::read_to_string(&program).expect("a program");
     fs::write(program, text.replace("rest=rest", "rest=0.01000004")).expect("written");
-    let (_, told, _) = folder.run(&["run", "--size", "smoke"]);
+    let (_, told, _) = folder.run(&["run", "--size", "smoke", "--verbose"]);
     assert!(
         told.contains("0.01000004. Criterion: at most 0.01"),
         "{told}"

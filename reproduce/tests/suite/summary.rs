@@ -86,7 +86,7 @@ fn the_summary_answers_and_names_the_command_that_decides() {
     let verbose = folder.succeed(&["run", "--verbose"]);
     assert!(verbose.contains("The mean is small"), "{verbose}");
     assert!(
-        verbose.contains("Same verdicts as the previous run."),
+        verbose.contains("Identical results: 0 of 4 cells differ from the previous run."),
         "{verbose}"
     );
 
@@ -97,7 +97,7 @@ fn the_summary_answers_and_names_the_command_that_decides() {
     let decided = folder.succeed(&words);
     assert!(decided.contains("C1  reproduced"), "{decided}");
     assert!(
-        !decided.contains("Same verdicts") && !decided.contains("Does it hold"),
+        !decided.contains("Identical") && !decided.contains("Does it hold"),
         "{decided}"
     );
 }
@@ -224,7 +224,7 @@ fn committed_means_the_head_of_git() {
     assert!(
         folder
             .succeed(&["run"])
-            .contains("Same verdicts as the committed report.")
+            .contains("0 of 4 cells differ from the committed report.")
     );
     folder.write(
         "paper.toml",
@@ -236,15 +236,15 @@ fn committed_means_the_head_of_git() {
             text.contains("differs from the committed report: inconclusive →"),
             "{text}"
         );
-        assert!(code == Some(1) && !text.contains("Same verdicts"), "{text}");
+        assert!(code == Some(1) && !text.contains("Identical"), "{text}");
     }
-    let (_, _, warning) = folder.run(&["verify"]);
-    assert!(warning.contains("differ from those in Git"), "{warning}");
+    let (_, verified, _) = folder.run(&["verify"]);
+    assert!(verified.contains("differs from Git's HEAD"), "{verified}");
     git("commit --quiet --all --message second");
     assert!(
         folder
             .succeed(&["run"])
-            .contains("Same verdicts as the committed report.")
+            .contains("0 of 4 cells differ from the committed report.")
     );
 }
 

@@ -39,7 +39,10 @@ fn as_another_user(world: &World, arguments: &[&str]) -> Output {
     let script = r#"[ "$(id -u)" = 0 ] && exec setpriv --reuid=65534 --regid=65534 --clear-groups "$@"
         chmod -R u=o .; "$@"; code=$?; chmod -R u+rwX .; exit $code"#;
     let mut shell = Command::new("sh");
-    shell.args(["-c", script, "sh"]).arg(&binary).args(arguments);
+    shell
+        .args(["-c", script, "sh"])
+        .arg(&binary)
+        .args(arguments);
     shell.current_dir(folder).output().expect("a shell starts")
 }
 

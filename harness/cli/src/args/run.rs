@@ -9,7 +9,7 @@ use harness_project::{Extension, RunRequest, variant_name};
 #[derive(Clone, Debug, Default, Args)]
 #[expect(clippy::struct_excessive_bools, reason = "one per flag")]
 pub(crate) struct RunArguments {
-    /// PAPER, PAPER/EXPERIMENT, or `core` for the core papers [default: all papers]
+    /// PAPER, PAPER/EXPERIMENT, `core` for the core papers, or `all` [default: all]
     pub(crate) papers: Vec<String>,
     /// Problem size: smoke, quick, full or large
     #[arg(long, default_value = "quick")]

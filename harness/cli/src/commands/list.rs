@@ -17,15 +17,14 @@ pub(crate) fn list(session: &Session, slugs: &[String]) -> Result<Status> {
     let is_brief = slugs.is_empty() || slugs.len() == 1 && named != slugs;
     let mut papers = project.outlines(&named)?;
     let core = project.core_slugs();
-    // `reproduce race` lists the races.
     let races = project.races()?;
-    papers.retain(|(slug, _)| !slugs.is_empty() || !races.contains(slug));
+    papers.retain(|(slug, _)| !named.is_empty() || !races.contains(slug));
     if session.json {
         let papers = papers.iter().map(|(slug, outline)| {
             json!({
                 "slug": slug, "title": outline.paper.title, "year": outline.paper.year,
                 "experiments": outline.experiments, "claims": outline.claims,
-                "core": core.contains(slug),
+                "core": core.contains(slug), "answer": project.written_answer(slug),
             })
         });
         let papers: Vec<_> = papers.collect();
@@ -34,7 +33,7 @@ pub(crate) fn list(session: &Session, slugs: &[String]) -> Result<Status> {
         let rank = |slug: &str| core.iter().position(|other| *other == slug);
         papers.sort_by_key(|(slug, _)| rank(slug).unwrap_or(core.len()));
         let mut rows = vec![
-            ["paper", "year", "claims", "title"]
+            ["paper", "does it hold?", "title"]
                 .map(str::to_owned)
                 .to_vec(),
         ];
@@ -42,19 +41,21 @@ pub(crate) fn list(session: &Session, slugs: &[String]) -> Result<Status> {
             let mark = if core.contains(&slug) { " *" } else { "" };
             rows.push(vec![
                 format!("{slug}{mark}"),
-                outline
-                    .paper
-                    .year
-                    .map(|year| year.to_string())
-                    .unwrap_or_default(),
-                outline.claims.len().to_string(),
-                outline.paper.title,
+                project.written_answer(slug).unwrap_or_default(),
+                match outline.paper.year {
+                    Some(year) => format!("{} ({year})", outline.paper.title),
+                    None => outline.paper.title,
+                },
             ]);
         }
         output::line(output::columns(&rows).trim_end())?;
+        let call = project.call();
         if !core.is_empty() {
-            let call = project.call();
             output::line(&format!("\n* Core paper; `{call} core` runs them all."))?;
+        }
+        if named.is_empty() && !races.is_empty() {
+            let text = format!("Races: {}; `{call} race` describes them.", races.join(", "));
+            output::line(&output::wrapped(&text))?;
         }
     } else {
         project.load(slugs)?.iter().try_for_each(print_details)?;

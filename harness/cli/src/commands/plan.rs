@@ -11,7 +11,7 @@ use crate::output;
 use crate::progress::plan_text;
 use crate::session::Session;
 
-/// Prints the cell counts per experiment and the time estimate.
+/// Prints the time estimate, and the cell counts per experiment or, for several papers, per paper.
 pub(crate) fn print_plan(session: &Session, plan: &RunPlan) -> Result<Status> {
     if session.json {
         let cells: Vec<_> = plan
@@ -28,22 +28,26 @@ pub(crate) fn print_plan(session: &Session, plan: &RunPlan) -> Result<Status> {
         output::json(&json!({ "schema": 1, "cells": cells }))?;
         return Ok(Status::Success);
     }
+    let mut papers = plan.cells.iter().map(|(cell, _)| &cell.paper);
+    let first = papers.next();
+    let is_detailed = session.verbose || papers.all(|paper| Some(paper) == first);
+    let unit = if is_detailed { "experiment" } else { "paper" };
     let mut rows = vec![
-        ["experiment", "cells", "cached", "to run"]
+        [unit, "cells", "cached", "to run"]
             .map(str::to_owned)
             .to_vec(),
     ];
-    let mut counts: BTreeMap<(&str, &str), (usize, usize)> = BTreeMap::new();
+    let mut counts: BTreeMap<(&str, Option<&str>), (usize, usize)> = BTreeMap::new();
     for (cell, is_stored) in &plan.cells {
-        let count = counts
-            .entry((cell.paper.as_str(), cell.experiment.as_str()))
-            .or_default();
+        let experiment = is_detailed.then_some(cell.experiment.as_str());
+        let count = counts.entry((&cell.paper, experiment)).or_default();
         count.0 += 1;
         count.1 += usize::from(*is_stored);
     }
     for ((paper, experiment), (total, hits)) in counts {
         let numbers = [total, hits, total - hits].map(|count| count.to_string());
-        rows.push([vec![format!("{paper}/{experiment}")], numbers.to_vec()].concat());
+        let name = experiment.map_or(paper.to_owned(), |name| format!("{paper}/{name}"));
+        rows.push([vec![name], numbers.to_vec()].concat());
     }
     output::line(output::columns(&rows).trim_end())?;
     let misses = plan
@@ -51,12 +55,8 @@ pub(crate) fn print_plan(session: &Session, plan: &RunPlan) -> Result<Status> {
         .iter()
         .filter(|(_, is_stored)| !is_stored)
         .count();
-    output::line(&plan_text(
-        plan.cells.len(),
-        misses,
-        &plan.reasons,
-        plan.estimate,
-        plan.jobs,
-    ))?;
+    let total = plan.cells.len();
+    let text = plan_text(total, misses, &plan.reasons, plan.estimate, plan.jobs);
+    output::line(&output::wrapped(&text))?;
     Ok(Status::Success)
 }

@@ -7,11 +7,11 @@ use harness_project::RunRequest;
 use super::cell::print_cells;
 use super::plan::print_plan;
 use crate::args::RunArguments;
+use crate::changes::difference;
 use crate::exit::Status;
 use crate::output;
-use crate::session::Session;
+use crate::session::{Session, launcher};
 use crate::summary::summary;
-use crate::verdicts::difference;
 
 /// Runs the selected cells, or prints the plan.
 pub(crate) fn run(session: &Session, arguments: RunArguments) -> Result<Status> {
@@ -30,7 +30,10 @@ pub(crate) fn run_request(session: &Session, request: &RunRequest) -> Result<Sta
     if let Some(cell) = &request.cell {
         return print_cells(session, cell, &project.run_cells(request)?);
     }
-    let style = format!("{:?}", (session.quiet, session.verbose, output::width()));
+    let style = format!(
+        "{:?}",
+        (session.quiet, session.verbose, output::width(), launcher())
+    );
     let last = (!session.json)
         .then(|| project.last_run(request, &style))
         .flatten();

@@ -34,12 +34,27 @@ pub(crate) fn verify(session: &Session, arguments: VerifyArguments) -> Result<St
     let value = json!({
         "schema": 1, "size": request.size.name(), "cells": cells, "files": files,
         "not_compared": result.not_compared, "differences": result.differences, "notes": result.notes,
+        "uncommitted": result.uncommitted,
     });
     let count = result.differences.len();
-    session.print_result(
-        &value,
-        &format!("{cells} cells and {files} files compared: {count} differences"),
-    )?;
+    let mut text = format!("{cells} cells and {files} files compared");
+    if result.uncommitted.is_empty() {
+        text = format!("{text}: {count} differences");
+    } else {
+        let warning = format!(
+            "the reference differs from Git's HEAD in {}; `{} compare HEAD` shows the changed numbers",
+            result.uncommitted.join(", "),
+            session.project()?.call()
+        );
+        if session.quiet || session.json {
+            output::error_line(&warning);
+        }
+        text = match count {
+            0 => format!("{text}; they equal the files on disk, but {warning}"),
+            _ => format!("{text}: {count} differences; {warning}"),
+        };
+    }
+    session.print_result(&value, &output::wrapped(&text))?;
     if cells == 0 {
         output::error_line("nothing was compared");
     }

@@ -99,6 +99,14 @@ fn check(project: &Project, slugs: &[String], rule: Staleness) -> Result<Checked
             }
         }
         problems.extend(contradictions(project, loaded));
+        let algorithm = &loaded.model.annotations().explanation.algorithm;
+        let has_sources = loaded.model.worker.is_some()
+            || project.manifest_file(slug).with_file_name("src").is_dir();
+        if has_sources && !algorithm.is_empty() && !project.root.join(algorithm).is_file() {
+            problems.push(format!(
+                "{file}: `algorithm` names {algorithm}, which does not exist; give the path from the project's root"
+            ));
+        }
         problems.extend(confirm::problem(project, loaded)?);
         let folder = committed_folder(project, Size::Paper, slug);
         if folder.is_dir() && !Provenance::read(&folder)?.stands_for(&project.source_digest(slug)) {
@@ -182,7 +190,9 @@ fn contradictions(project: &Project, loaded: &ParsedPaper) -> Vec<String> {
     else {
         return Vec::new();
     };
-    let found = manifest.contradictions(&quick.claims, &full.claims);
+    let mut found = manifest.contradictions(&quick.claims, &full.claims);
+    // An outdated report needs a new run, and no explanation.
+    found.retain(|_| !project.is_full_size_outdated(slug));
     let file = project.manifest_name(slug);
     found
         .iter()

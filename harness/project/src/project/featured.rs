@@ -1,4 +1,4 @@
-//! The name that selects the core papers.
+//! The names that select the core papers, and all papers.
 
 use std::fs;
 
@@ -25,8 +25,11 @@ impl Project {
         ranked.into_iter().map(|(_, slug)| slug).collect()
     }
 
-    /// Replaces [`CORE`] in a list of slugs by the core papers.
+    /// Replaces [`CORE`] in a list of slugs by the core papers. `all` gives the empty list, which selects every paper.
     pub fn expand_core(&self, slugs: &[String]) -> Result<Vec<String>> {
+        if slugs == ["all"] && !self.has_paper("all") {
+            return Ok(Vec::new());
+        }
         if self.has_paper(CORE) || !slugs.iter().any(|slug| slug == CORE) {
             return Ok(slugs.to_vec());
         }

@@ -57,6 +57,8 @@ pub struct Project {
     /// Manifest texts that were leaked, so that each is leaked only once.
     texts: Mutex<Vec<&'static str>>,
     pub(crate) judged_seeds: Mutex<SeedCache>,
+    /// Whether the smoke results of a full-size report have changed, by slug.
+    pub(crate) outdated: Mutex<BTreeMap<String, bool>>,
 }
 
 /// A paper and its validated manifest.
@@ -121,6 +123,7 @@ impl Project {
             loaded: Mutex::default(),
             texts: Mutex::default(),
             judged_seeds: Mutex::default(),
+            outdated: Mutex::default(),
         })
     }
 

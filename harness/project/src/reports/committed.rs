@@ -5,8 +5,8 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, PoisonError};
 
 use anyhow::Result;
-use harness_core::claims::{self, Holds, Measurement};
-use harness_core::manifest::{Manifest, Model};
+use harness_core::claims::{self, Measurement};
+use harness_core::manifest::Model;
 use harness_core::seeds::ROOT_SEED;
 use harness_core::{Cell, Size, grid};
 use harness_engine::Work;
@@ -156,24 +156,6 @@ pub(crate) fn committed_claims<'a>(
     Ok(Results::judge(model, size, report, context))
 }
 
-/// Returns the model with which a paper's own run is judged: at size quick, its statements know their results in
-/// the committed full-size report. A damaged report is ignored here, and named by `check`.
-pub(crate) fn with_full_size(project: &Project, model: &Model<'_>, size: Size) -> Model<'static> {
-    let copy = model.clone().into_owned();
-    if size != Size::Quick || model.annotations().statements.is_empty() {
-        return copy;
-    }
-    let Ok(report) = Report::read(&committed_folder(project, Size::Paper, &model.paper.slug))
-    else {
-        return copy;
-    };
-    let full = Results::judge(model, Size::Paper, report, &Context::default());
-    let rows = full.typed(model).statements().into_iter();
-    copy.annotate(|annotations| {
-        annotations.set_full_size(rows.map(|row| (row.judged, row.measured)));
-    })
-}
-
 /// Writes the report of a paper's own cells into `folder`, with the links that it has at its committed place.
 pub(crate) fn write_committed(
     project: &Project,
@@ -185,15 +167,6 @@ pub(crate) fn write_committed(
     let origin = committed_origin(project, committed, &model.paper.slug, size);
     let seeds = other_seeds(project, model, size)?;
     Ok(results.write(folder, &origin, seeds.as_deref())?)
-}
-
-impl Project {
-    /// Returns the answer of a paper's committed full-size report; `None` if there is no readable one.
-    pub fn full_size_answer(&self, manifest: &Manifest) -> Option<Holds> {
-        let model = &self.model_of(manifest);
-        let results = committed_claims(self, model, Size::Paper, &Context::default()).ok()?;
-        Some(results.typed(model).conclusion().answer)
-    }
 }
 
 /// Returns the command, seed and links that the report of a paper's own cells shows.

@@ -16,9 +16,8 @@ use crate::error::usage_error;
 use crate::execution::stored;
 use crate::project::Project;
 use crate::project::provenance::commit_date;
-use crate::reports::committed::{
-    committed_origin, context, methodology_link, reported_work, with_full_size,
-};
+use crate::reports::committed::{committed_origin, context, methodology_link, reported_work};
+use crate::reports::full_size::with_full_size;
 use crate::request::RunRequest;
 use crate::request::selection::{Selected, select};
 use crate::variant::{self, VariantRecord, named};

@@ -1,9 +1,11 @@
 //! Reads finished reports and cached results, and renders, compares, exports and publishes them.
 
+pub(crate) mod changes;
 pub(crate) mod committed;
 pub(crate) mod compare;
 pub(crate) mod export;
 pub(crate) mod frame;
+pub(crate) mod full_size;
 pub(crate) mod render;
 mod site;
 pub(crate) mod verdicts;

@@ -13,9 +13,10 @@ use crate::maintenance::stability;
 use crate::project::layout::COMMITTED;
 use crate::project::{ParsedPaper, Project};
 use crate::reports::committed::{
-    committed_folder, committed_origin, committed_results, other_seeds, with_full_size,
-    write_committed, write_or_check,
+    committed_folder, committed_origin, committed_results, other_seeds, write_committed,
+    write_or_check,
 };
+use crate::reports::full_size::with_full_size;
 
 impl Project {
     /// Renders the committed reports of some papers, or of all, from their CSV files. Returns the files that

@@ -17,8 +17,8 @@ use crate::maintenance::pages::update_other_pages;
 use crate::maintenance::update::earlier::record_manifest;
 use crate::own_data;
 use crate::project::provenance::cpu;
-use crate::reports::committed::with_full_size;
-use crate::reports::verdicts::Baseline;
+use crate::reports::changes::{Baseline, Changes};
+use crate::reports::full_size::with_full_size;
 use crate::request::selection::{Selected, Selection};
 use crate::variant;
 
@@ -57,6 +57,7 @@ pub(super) fn conclude(
             report,
             findings,
             answer,
+            is_kept,
             tables,
         } = written?;
         let slug = selected.paper.slug;
@@ -70,7 +71,7 @@ pub(super) fn conclude(
                 record_manifest(&folder, selected.paper.manifest)?;
             }
         }
-        let paper = PaperRun {
+        let mut paper = PaperRun {
             paper: selected.paper,
             manifest: Manifest::clone(&model),
             model,
@@ -78,17 +79,22 @@ pub(super) fn conclude(
             runs,
             report,
             claims: findings,
-            committed: committed.verdicts,
+            committed: committed.verdicts(),
+            changes: None,
             has_commit: committed.is_committed,
             is_own: destination.is_committed,
             replaced: replaced.clone(),
             answer,
             folder,
         };
+        paper.changes = changes(destination, &paper, &committed, is_kept)?;
         is_success &= has_passed(destination, &paper, selected.is_changed);
         papers.push(paper);
     }
-    let mut is_complete = unwritten.is_none();
+    // A repetition would be compared with this run, and so find no changes.
+    let is_changed = |paper: &PaperRun| paper.changes.as_ref().is_some_and(|it| !it.is_empty());
+    let is_compared_anew = papers.iter().any(|it| !it.has_commit && is_changed(it));
+    let mut is_complete = unwritten.is_none() && !is_compared_anew;
     if destination.is_committed && !project.is_release() {
         is_complete &= update_other_pages(project, size, &papers)?;
     }
@@ -110,6 +116,24 @@ pub(super) fn conclude(
         is_settled: is_complete && is_success,
         segment: None,
     })
+}
+
+/// Compares the numbers of a paper's own cells with its baseline.
+fn changes(
+    destination: &Destination<'_>,
+    paper: &PaperRun,
+    baseline: &Baseline,
+    is_kept: bool,
+) -> Result<Option<Changes>> {
+    let changes = (!destination.request.is_variant()).then(|| baseline.changes(&paper.folder));
+    let Some(mut changes) = changes.flatten() else {
+        return Ok(None);
+    };
+    let is_different = !changes.is_empty() || !paper.changed_verdicts().is_empty();
+    let report = (paper.size, paper.paper.slug);
+    changes.baseline = baseline.keep(destination.project, report, is_different)?;
+    changes.is_within_tolerance = is_kept;
+    Ok(Some(changes))
 }
 
 /// Describes how a paper's runs were produced. `durations` has the CPU time of each experiment.

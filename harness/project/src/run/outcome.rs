@@ -10,6 +10,7 @@ use harness_engine::{Estimate, LastRun, Summary};
 use harness_report::{JudgedClaim, Report, Results, cells_frame, values_frame};
 use polars::prelude::DataFrame;
 
+use crate::reports::changes::Changes;
 use crate::reports::verdicts::Verdicts;
 use crate::request::RunRequest;
 
@@ -81,6 +82,9 @@ pub struct PaperRun {
     pub committed: Verdicts,
     /// Whether [`Self::committed`] comes from Git or the release.
     pub has_commit: bool,
+    /// How the numbers differ from that report's; `None` for a variant, and if there is no such report.
+    #[doc(hidden)]
+    pub changes: Option<Changes>,
     /// Whether these are the paper's own cells at a committed size.
     pub is_own: bool,
     /// The datasets that the user replaced.

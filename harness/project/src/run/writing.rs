@@ -25,6 +25,8 @@ pub(super) struct WrittenReport {
     pub(super) findings: Vec<JudgedClaim>,
     /// The answer about the user's table; see [`Variant::write`].
     pub(super) answer: Vec<String>,
+    /// Whether the report of another processor was kept, because the run agrees with it.
+    pub(super) is_kept: bool,
     /// The outcome of writing the Parquet tables.
     pub(super) tables: Result<(), ReportError>,
 }
@@ -56,7 +58,7 @@ impl Destination<'_> {
             let kept =
                 || native::confirmed(self.project, (model, &results), table, (&folder, &context));
             let kept = is_own.then(kept).flatten();
-            let is_new = is_own && kept.is_none();
+            let is_kept = kept.is_some();
             let results = kept.unwrap_or(results);
             let origin = if is_own {
                 committed_origin(self.project, &folder, slug, size)
@@ -76,10 +78,10 @@ impl Destination<'_> {
                     .write(&folder, &origin, context.other_seeds.as_deref())?;
                 Vec::new()
             };
-            if is_new {
+            if is_own && !is_kept {
                 native::write_samples(&results, table, &folder, self.mixed.contains(&slug))?;
             }
-            anyhow::Ok((results.report, results.claims, answer))
+            anyhow::Ok((results.report, results.claims, answer, is_kept))
         };
         let tables = || match model.study() {
             // The user has these numbers as a table already.
@@ -91,12 +93,13 @@ impl Destination<'_> {
             }
         };
         let (tables, results) = join(tables, report);
-        let (report, findings, answer) = results?;
+        let (report, findings, answer, is_kept) = results?;
         Ok(WrittenReport {
             folder,
             report,
             findings,
             answer,
+            is_kept,
             tables,
         })
     }

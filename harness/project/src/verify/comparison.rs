@@ -14,7 +14,8 @@ use harness_report::{Context, PROVENANCE_FILE, Report, Results};
 
 use crate::maintenance::smoke::SMOKE_FILE;
 use crate::project::{ParsedPaper, Project};
-use crate::reports::committed::{committed_folder, context, with_full_size, write_committed};
+use crate::reports::committed::{committed_folder, context, write_committed};
+use crate::reports::full_size::with_full_size;
 use crate::verify::native::{Gap, NATIVE_FILE, Samples, report_gap};
 
 /// The counts and differences of a comparison.

@@ -14,11 +14,13 @@ use harness_engine::{Identity, Recorded, Work};
 use harness_report::{PROVENANCE_FILE, Provenance};
 
 use crate::error::usage_error;
+use crate::execution::estimates::estimate;
 use crate::execution::{execute, threads};
 use crate::maintenance::recorded;
 use crate::project::observer::Purpose;
 use crate::project::scratch::Scratch;
 use crate::project::{ParsedPaper, Project};
+use crate::reports::changes::uncommitted;
 use crate::reports::committed::{committed_folder, reported_work};
 use comparison::DifferenceLog;
 use stamp::stamp;
@@ -55,6 +57,9 @@ pub struct Verification {
     pub differences: Vec<String>,
     /// The size of each paper's largest disagreement, including those that native arithmetic tolerates.
     pub notes: Vec<String>,
+    /// The reports that were compared with, but differ from Git's `HEAD`.
+    #[doc(hidden)]
+    pub uncommitted: Vec<String>,
     /// Papers that could not be stamped, with the reason.
     pub unstamped: Vec<(&'static str, String)>,
 }
@@ -101,7 +106,6 @@ fn verify(
     let mut missing = Vec::new();
     papers.retain(|loaded| {
         let slug = loaded.paper.slug;
-        crate::reports::verdicts::warn_if_rewritten(project, size, slug);
         let has_report = committed_folder(project, size, slug).is_dir();
         missing.extend((!has_report).then_some(slug));
         has_report
@@ -135,7 +139,8 @@ fn verify(
     let scratch = Scratch::new(&project.store(), project.observer())?;
     let engine = project.engine(scratch.path().join("store"), project.datasets())?;
     let engine = engine.with_recorded(Vec::new());
-    let plan = engine.plan(work)?;
+    let mut plan = engine.plan(work)?;
+    estimate(project, &project.datasets(), size, &mut plan)?;
     if plan.jobs().is_empty() {
         return match request.minutes {
             Some(minutes) => usage_error(format!(
@@ -171,6 +176,9 @@ fn verify(
         not_compared: comparison.not_compared(),
         notes: comparison.notes(),
         differences: comparison.differences,
+        uncommitted: (papers.iter())
+            .filter_map(|loaded| uncommitted(project, size, loaded.paper.slug))
+            .collect(),
         unstamped: Vec::new(),
     };
     if request.stamp && verification.is_success() {

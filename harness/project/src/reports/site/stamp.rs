@@ -34,6 +34,7 @@ pub(super) fn source(name: &str) -> String {
         (Some(folder), _) if folder.is_empty() || folder.ends_with('/') => {
             format!("{folder}README.md")
         }
+        (_, Some(stem)) if Path::new(stem).extension() == Some("rs".as_ref()) => stem.to_owned(),
         (_, Some(stem)) => format!("{stem}.md"),
         _ => name.to_owned(),
     }

@@ -1,0 +1,152 @@
+//! Compares a report with the committed one, or else with that of the previous run.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use anyhow::Result;
+use harness_core::{Outcome, Size};
+use harness_formats::outcomes::{self, CellRow};
+use harness_report::write_atomically;
+
+use crate::project::Project;
+use crate::project::provenance::{committed_text, is_modified};
+use crate::reports::verdicts::{Verdicts, parse_verdicts};
+
+/// The files that `compare` reads.
+const FILES: [&str; 3] = ["claims.json", "claims.csv", "cells.csv"];
+
+/// How the numbers of a paper's report differ from those of its baseline.
+#[doc(hidden)]
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct Changes {
+    /// The number of cells that both have and did not skip.
+    pub compared: usize,
+    /// The number of those whose results differ.
+    pub differing: usize,
+    /// The number of cells for which only one of the two has a result.
+    pub unmatched: usize,
+    /// Whether the measurements of the claims differ.
+    pub has_other_measurements: bool,
+    /// Whether the report was kept, because the run agrees with it within the tolerance of native arithmetic.
+    pub is_within_tolerance: bool,
+    /// The argument of `compare` that names the baseline.
+    pub baseline: String,
+}
+
+impl Changes {
+    /// Returns whether the two have the same cells and numbers.
+    pub const fn is_empty(&self) -> bool {
+        self.differing + self.unmatched == 0 && !self.has_other_measurements
+    }
+}
+
+/// The report with which a run is compared.
+#[derive(Debug, Default)]
+pub(crate) struct Baseline {
+    /// The texts of [`FILES`]; empty if there is no report.
+    texts: [String; 3],
+    /// Whether it comes from Git or the release, and not from the files of an earlier run.
+    pub(crate) is_committed: bool,
+}
+
+impl Baseline {
+    /// Reads a paper's report from the release or from `HEAD`, or else from disk.
+    pub(crate) fn read(project: &Project, size: Size, slug: &str) -> Self {
+        let in_git = |name: &str| {
+            let path = format!("reports/{}/{slug}/{name}", size.name());
+            // A table without its last line break counts as truncated.
+            committed_text(&project.root, &path).map(|text| text.trim_end().to_owned() + "\n")
+        };
+        match (!project.is_release()).then(|| in_git(FILES[0])).flatten() {
+            Some(verdicts) => {
+                let [measurements, cells] = [FILES[1], FILES[2]]
+                    .map(in_git)
+                    .map(Option::unwrap_or_default);
+                Self {
+                    texts: [verdicts, measurements, cells],
+                    is_committed: true,
+                }
+            }
+            None => Self {
+                texts: read_texts(&project.reports(size).join(slug)),
+                is_committed: project.is_release(),
+            },
+        }
+    }
+
+    pub(crate) fn verdicts(&self) -> Verdicts {
+        parse_verdicts(&self.texts[0])
+    }
+
+    /// Compares the report in a folder with this one; `None` if one of them has no readable cells.
+    pub(crate) fn changes(&self, folder: &Path) -> Option<Changes> {
+        let [_, measurements, cells] = read_texts(folder);
+        let parse = |text: &str| outcomes::read(folder, text.as_bytes()).ok();
+        let (before, now) = (parse(&self.texts[2])?, parse(&cells)?);
+        let (before, now) = (digests(&before), digests(&now));
+        let both = now
+            .iter()
+            .filter_map(|(cell, digest)| Some((before.get(cell)?, digest)));
+        let compared = both.clone().count();
+        Some(Changes {
+            compared,
+            differing: both.filter(|(before, now)| before != now).count(),
+            unmatched: before.len() + now.len() - 2 * compared,
+            has_other_measurements: !self.texts[1].lines().eq(measurements.lines()),
+            ..Changes::default()
+        })
+    }
+
+    /// Returns the name under which `compare` finds this report. A run replaces that of the previous run, so a copy is
+    /// kept if the two differ.
+    pub(crate) fn keep(
+        &self,
+        project: &Project,
+        (size, slug): (Size, &str),
+        is_different: bool,
+    ) -> Result<String> {
+        if self.is_committed {
+            let release = project.is_release().then(|| project.reports(size));
+            return Ok(release.map_or("HEAD".to_owned(), |folder| folder.display().to_string()));
+        }
+        let folder: PathBuf = project.scratch(size).join("previous-run");
+        for (name, text) in FILES.iter().zip(&self.texts) {
+            let path = folder.join(slug).join(name);
+            if is_different {
+                write_atomically(&path, text.as_bytes())?;
+            } else {
+                // An older copy would show changes that this run did not make. Usually there is none.
+                drop(fs::remove_file(path));
+            }
+        }
+        Ok(folder.display().to_string())
+    }
+}
+
+fn read_texts(folder: &Path) -> [String; 3] {
+    FILES.map(|name| fs::read_to_string(folder.join(name)).unwrap_or_default())
+}
+
+/// Returns the digest of each cell that was not skipped.
+fn digests(rows: &[CellRow]) -> BTreeMap<(&str, &harness_core::Axes, u32), &str> {
+    let rows = rows
+        .iter()
+        .filter(|row| !matches!(row.outcome, Outcome::Skipped { .. }));
+    rows.map(|row| ((&*row.experiment, &row.axes, row.replicate), &*row.digest))
+        .collect()
+}
+
+/// Describes how a report on disk, with which `verify` compares, differs from the one in Git; `None` if it does not.
+pub(crate) fn uncommitted(project: &Project, size: Size, slug: &str) -> Option<String> {
+    let folder = format!("reports/{}/{slug}", size.name());
+    if project.is_release() || !is_modified(&project.root, &folder) {
+        return None;
+    }
+    let changes = Baseline::read(project, size, slug).changes(&project.root.join(&folder));
+    Some(match changes.filter(|changes| changes.differing > 0) {
+        Some(it) => format!("{folder} ({} of {} cells)", it.differing, it.compared),
+        None => folder,
+    })
+}

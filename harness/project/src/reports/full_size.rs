@@ -1,0 +1,144 @@
+//! Quotes the committed full-size report in a smaller run, provided that the present code still gives its results.
+
+use std::collections::BTreeSet;
+use std::fs;
+use std::path::Path;
+use std::sync::PoisonError;
+use std::time::Duration;
+
+use anyhow::Result;
+use harness_core::Size;
+use harness_core::claims::Holds;
+use harness_core::manifest::{Manifest, Model};
+use harness_engine::Datasets;
+use harness_report::{Context, Provenance, Report, Results, write_atomically};
+
+use crate::execution::threads;
+use crate::maintenance::smoke::SmokeDigests;
+use crate::project::Project;
+use crate::project::layout::COMMITTED;
+use crate::reports::committed::{committed_claims, committed_folder};
+
+/// Returns the model with which a paper's own run is judged: at size quick, its statements know their results in
+/// the committed full-size report. A damaged or outdated report is ignored here, and named by `check`.
+pub(crate) fn with_full_size(project: &Project, model: &Model<'_>, size: Size) -> Model<'static> {
+    let (copy, slug) = (model.clone().into_owned(), &model.paper.slug);
+    if size != Size::Quick
+        || model.annotations().statements.is_empty()
+        || project.is_full_size_outdated(slug)
+    {
+        return copy;
+    }
+    let Ok(report) = Report::read(&committed_folder(project, Size::Paper, slug)) else {
+        return copy;
+    };
+    let full = Results::judge(model, Size::Paper, report, &Context::default());
+    let rows = full.typed(model).statements().into_iter();
+    copy.annotate(|annotations| {
+        annotations.set_full_size(rows.map(|row| (row.judged, row.measured)));
+    })
+}
+
+/// Compares a paper's smoke results with those beside its report. They take seconds, so the cache notes a success.
+fn has_same_smoke_results(project: &Project, slug: &str, folder: &Path) -> Result<bool> {
+    let (loaded, committed) = (project.parsed_one(slug)?, SmokeDigests::read(folder)?);
+    if loaded.model.worker.is_some() || committed.is_empty() {
+        return Ok(false);
+    }
+    let inputs = format!(
+        "{:?}",
+        (
+            project.source_digest(slug),
+            loaded.paper.manifest,
+            &committed
+        )
+    );
+    let name = format!("smoke-{}", &blake3::hash(inputs.as_bytes()).to_hex()[..24]);
+    let note = project.store().join("last-run").join(name);
+    if note.exists() {
+        return Ok(true);
+    }
+    let fresh = SmokeDigests::compute(project, &loaded, None)?;
+    let is_same = fresh.drift_from(&committed).is_empty();
+    if is_same {
+        // Without the note, they are only computed again.
+        drop(write_atomically(&note, b""));
+    }
+    Ok(is_same)
+}
+
+impl Project {
+    /// Returns the answer of a paper's committed full-size report; `None` if there is no readable one, or if the
+    /// present code may give other results.
+    pub fn full_size_answer(&self, manifest: &Manifest) -> Option<Holds> {
+        if self.is_full_size_outdated(&manifest.paper.slug) {
+            return None;
+        }
+        let model = &self.model_of(manifest);
+        let results = committed_claims(self, model, Size::Paper, &Context::default()).ok()?;
+        Some(results.typed(model).conclusion().answer)
+    }
+
+    /// Returns whether a paper's full-size report comes from other sources, whose smoke results the present ones are
+    /// not known to give. `check` calls such a report stale.
+    #[doc(hidden)]
+    pub fn is_full_size_outdated(&self, slug: &str) -> bool {
+        let folder = committed_folder(self, Size::Paper, slug);
+        let provenance = Provenance::read(&folder);
+        // A release's reports were checked against its code.
+        if self.is_release()
+            || !provenance.is_ok_and(|it| !it.stands_for(&self.source_digest(slug)))
+        {
+            return false;
+        }
+        let known = || self.outdated.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(is_outdated) = known().get(slug) {
+            return *is_outdated;
+        }
+        let is_outdated = !has_same_smoke_results(self, slug, &folder).unwrap_or(false);
+        known().insert(slug.to_owned(), is_outdated);
+        is_outdated
+    }
+
+    /// Returns the time that the full size of these papers took, divided among this machine's cores, and the optional
+    /// datasets that must be fetched for it.
+    #[doc(hidden)]
+    pub fn full_size_cost(&self, papers: &[&Manifest]) -> (Duration, BTreeSet<String>) {
+        let folders = papers
+            .iter()
+            .map(|it| committed_folder(self, Size::Paper, &it.paper.slug));
+        let recorded = folders.filter_map(|folder| Provenance::read(&folder).ok());
+        let seconds: f64 = recorded
+            .flat_map(|it| it.experiment_seconds.into_values())
+            .sum();
+        let time = Duration::try_from_secs_f64(seconds / threads(None) as f64);
+        let datasets = Datasets::new(self.datasets());
+        let is_absent = |name: &&String| {
+            let folder = datasets.directory().join(name);
+            let meta = datasets.meta(name);
+            meta.is_ok_and(|meta| {
+                meta.optional
+                    && meta
+                        .files
+                        .iter()
+                        .any(|file| !folder.join(&file.path).exists())
+            })
+        };
+        let experiments = papers.iter().flat_map(|manifest| &manifest.experiments);
+        let names = experiments.flat_map(|spec| &spec.datasets);
+        (
+            time.unwrap_or_default(),
+            names.filter(is_absent).cloned().collect(),
+        )
+    }
+
+    /// Returns the answer of a paper's largest report as it was written, without judging it again.
+    #[doc(hidden)]
+    pub fn written_answer(&self, slug: &str) -> Option<String> {
+        COMMITTED.into_iter().rev().find_map(|size| {
+            let path = committed_folder(self, size, slug).join("conclusion.json");
+            let json: serde_json::Value = serde_json::from_slice(&fs::read(path).ok()?).ok()?;
+            json["answer"].as_str().map(str::to_owned)
+        })
+    }
+}

@@ -1,0 +1,178 @@
+//! Tests that a run says whether its numbers changed, and which results it did not compute.
+
+use std::process::Command;
+
+use crate::own_programs::Folder;
+use crate::world::{World, json};
+
+const MANIFEST: &str = r#"schema = 2
+paper.title = "Levels"
+paper.algorithm = "experiment.py"
+
+[worker]
+command = ["python3", "experiment.py"]
+sources = "*.py"
+
+[[statement]]
+says = "The small error is small"
+central = true
+claims = ["C1", "C2"]
+measured = ["small {C1.error}", "large {C2.error}"]
+
+[[experiment]]
+name = "errors"
+axes = { scale = { quick = [1, 2], paper = [1, 2, 3] } }
+replicates = 8
+streams = { noise = "experiment" }
+scalars = { error = "the final error" }
+
+[defaults]
+estimand = "mean"
+
+[[claim]]
+id = "C1"
+says = "The error is small at scale 1."
+experiment = "errors"
+all = [{ name = "error", metric = "error", where = { scale = 1 }, at-most = 10 }]
+
+[[claim]]
+id = "C2"
+says = "The error is small at scale 3."
+experiment = "errors"
+all = [{ name = "error", metric = "error", where = { scale = 3 }, at-most = 10 }]
+"#;
+
+/// Writes an experiment whose error at scale 1 is `level` ± 0.5.
+fn set_level(folder: &Folder, level: u32) {
+    let code = format!(
+        "import worker\n\n\
+         def errors(cell, scale):\n    \
+         cell.once(error=({level} if scale == 1 else scale) + (-1) ** cell.replicate / 2)\n\n\
+         worker.serve(errors)\n"
+    );
+    folder.write("experiment.py", &code);
+}
+
+fn levels() -> Folder {
+    let folder = Folder::new();
+    folder.write("paper.toml", MANIFEST);
+    set_level(&folder, 1);
+    folder
+}
+
+fn commit(folder: &Folder) {
+    let script = "git init -q && git add reports && git -c user.name=a -c user.email=a@localhost commit -qm a";
+    let mut shell = Command::new("sh");
+    let status = shell
+        .args(["-c", script])
+        .current_dir(folder.path())
+        .status();
+    assert!(status.expect("git starts").success());
+}
+
+/// Returns a command's exit code and last line.
+fn ending(folder: &Folder, command: &str) -> (Option<i32>, String) {
+    let (code, text, _) = folder.run(&[command]);
+    (code, text.lines().last().unwrap_or_default().to_owned())
+}
+
+#[test]
+fn the_last_line_tells_identical_results_from_changed_numbers_and_verdicts() {
+    for (is_in_git, baseline) in [(true, "the committed report"), (false, "the previous run")] {
+        let folder = levels();
+        folder.succeed(&["run"]);
+        if is_in_git {
+            commit(&folder);
+        }
+        let identical = format!("Identical results: 0 of 16 cells differ from {baseline}.");
+        assert_eq!(ending(&folder, "run"), (Some(0), identical));
+        for (level, code, kind) in [
+            (3, 0, "Changed numbers, same verdicts"),
+            (30, 1, "Changed verdicts (1)"),
+        ] {
+            set_level(&folder, level);
+            let (found, line) = ending(&folder, "run");
+            let expected =
+                format!("{kind}: 8 of 16 cells differ from {baseline}. `reproduce compare ");
+            assert!(found == Some(code) && line.starts_with(&expected), "{line}");
+            let command = line.split('`').nth(1).expect("a command");
+            let (_, shown, _) = folder.run(&command.split(' ').skip(1).collect::<Vec<_>>());
+            assert!(
+                shown.contains("C1") && shown.contains(&format!(" {level}.0")),
+                "{shown}"
+            );
+        }
+    }
+}
+
+#[test]
+fn verify_does_not_approve_a_reference_that_differs_from_git() {
+    let folder = levels();
+    folder.succeed(&["run"]);
+    commit(&folder);
+    assert!(ending(&folder, "verify").1.ends_with(": 0 differences"));
+    set_level(&folder, 3);
+    folder.succeed(&["run"]);
+    let (code, line) = ending(&folder, "verify");
+    assert!(code == Some(0) && !line.contains("0 differences"), "{line}");
+    assert!(
+        line.contains("(8 of 16 cells)") && line.contains("compare HEAD"),
+        "{line}"
+    );
+    let listed = json(&folder.succeed(&["verify", "--json"]));
+    assert_eq!(listed["uncommitted"].as_array().map(Vec::len), Some(1));
+}
+
+#[test]
+fn a_shipped_result_is_marked_and_is_not_quoted_after_the_code_has_changed() {
+    let folder = levels();
+    folder.succeed(&["run", "--size", "full"]);
+    let text = folder.succeed(&["run"]);
+    for expected in [
+        "(this run decided 0; 1 result is shipped)",
+        "This run: small 1.0 [0.6, 1.4]\n",
+        "Shipped result in our setting: small 1.0 [0.6, 1.4]; large 3.0 [2.6, 3.4]\n",
+        "\n  reproduce run halving --size full\n",
+    ] {
+        assert!(text.contains(expected), "{expected}\n{text}");
+    }
+    set_level(&folder, 30);
+    let (_, text, _) = folder.run(&["run"]);
+    assert!(
+        text.contains("comes from older code, so it is not quoted"),
+        "{text}"
+    );
+    assert!(!text.contains("Yes") && !text.contains("shipped"), "{text}");
+    let (_, _, problems) = folder.run(&["check"]);
+    assert!(
+        problems.contains("is stale") && !problems.contains("size-note"),
+        "{problems}"
+    );
+}
+
+#[test]
+fn size_smoke_prints_one_line() {
+    let world = World::new();
+    let text = world.succeed(&["sgd-max-margin", "--size", "smoke"]);
+    assert!(
+        text.starts_with("Size smoke: ") && text.len() <= 81,
+        "{text}"
+    );
+    assert_eq!(text.lines().count(), 1);
+}
+
+#[test]
+fn short_names_get_one_suggestion_and_all_selects_every_paper() {
+    let world = World::new();
+    for (word, hint) in [
+        ("cor", "did you mean `core`?\n"),
+        ("resnet", "did you mean `resnet-scaling`?\n"),
+        ("--full", "use '--size full'"),
+    ] {
+        let errors = world.fail(2, &[word]);
+        assert!(errors.contains(hint), "{errors}");
+    }
+    let plan = |words: &[&str]| world.succeed(&[words, &["--size", "smoke", "--plan"]].concat());
+    assert_eq!(plan(&["all"]), plan(&["run"]));
+    assert_eq!(plan(&["core"]).lines().count(), 7, "a row for each paper");
+}

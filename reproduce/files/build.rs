@@ -16,7 +16,7 @@ const ROOT_FILES: [&str; 3] = ["Cargo.toml", "Cargo.lock", "rust-toolchain.toml"
 const FOLDERS: [&str; 7] = [
     "datasets", "docs", "examples", "harness", "papers", "races", "reports",
 ];
-/// The only file type embedded from crates, since the program already contains the manifests and the code.
+/// The only file type embedded from crates, apart from each paper's algorithm. The program already contains the manifests.
 const PAGE: &str = "md";
 /// Files that change with a release, watched in addition to git's `HEAD`. Reports are not watched: a run
 /// in a checkout rewrites them, and the next command would link the program again.
@@ -51,7 +51,9 @@ fn main() -> Result<(), Box<dyn Error>> {
             &mut files,
         )?;
     }
+    files.extend(algorithms(&root)?);
     files.sort();
+    files.dedup();
     let out = env::var_os("OUT_DIR").ok_or("cargo sets OUT_DIR")?;
     let packed = File::create(Path::new(&out).join("files.tar.gz"))?;
     let mut archive = tar::Builder::new(GzEncoder::new(packed, Compression::default()));
@@ -72,6 +74,19 @@ fn main() -> Result<(), Box<dyn Error>> {
     }
     archive.into_inner()?.finish()?;
     Ok(())
+}
+
+/// Returns the source file of each paper's algorithm, to which its page links.
+fn algorithms(root: &Path) -> io::Result<Vec<PathBuf>> {
+    let mut files = Vec::new();
+    for paper in fs::read_dir(root.join("papers"))? {
+        let manifest = fs::read_to_string(paper?.path().join("paper.toml")).unwrap_or_default();
+        let mut lines = manifest.lines();
+        let value = lines.find_map(|line| line.strip_prefix("algorithm = \""));
+        let path = value.map(|value| root.join(value.trim_end_matches('"')));
+        files.extend(path.filter(|path| path.is_file()));
+    }
+    Ok(files)
 }
 
 /// Replaces the links to files that only the repository has by their text. `packed` is sorted.

@@ -95,7 +95,7 @@ struct FilterOption {
     word: &'static str,
 }
 
-/// Renders the papers, claims and filters as HTML.
+/// Renders the papers with the filters, and the claims, as HTML. [`CLAIMS`](crate::front::CLAIMS) separates the two.
 pub(crate) fn list(
     templates: &Environment<'_>,
     root: &Path,
@@ -166,6 +166,7 @@ fn groups(root: &Path, papers: &[IndexEntry<'_>]) -> Vec<TopicGroup> {
         let card = cards(&papers[index..=index]).pop()?;
         Some(CardView::new(
             root,
+            &papers[index],
             &card,
             paper_terms(papers[index].manifest),
         ))

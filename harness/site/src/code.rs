@@ -4,6 +4,14 @@ use std::fmt::Write as _;
 
 use crate::html::escaped;
 
+/// Returns a Markdown page that shows a source file.
+pub(crate) fn source_page(path: &str, text: &str) -> String {
+    // The fence must be longer than any in the file's own documentation.
+    let runs = text.split(|c| c != '`').map(str::len);
+    let fence = "`".repeat(runs.max().unwrap_or(0) + 3);
+    format!("# `{path}`\n\n{fence}rust\n{}\n{fence}\n", text.trim_end())
+}
+
 /// Returns the HTML of a code block in this language.
 pub(crate) fn block(language: &str, text: &str) -> String {
     // A wrapped diagram is unreadable, so it scrolls, also by keyboard.
@@ -38,6 +46,12 @@ pub(crate) fn block(language: &str, text: &str) -> String {
 mod tests {
     use super::*;
     use crate::html::pieces;
+
+    #[test]
+    fn a_source_page_contains_the_fences_of_its_file() {
+        let page = source_page("a.rs", "/*\n```\n*/\n");
+        assert_eq!(page, "# `a.rs`\n\n``````rust\n/*\n```\n*/\n``````\n");
+    }
 
     #[test]
     fn a_block_keeps_its_text() {

@@ -1,26 +1,28 @@
-//! The site's start page: the README, followed by a card for each paper.
+//! The site's start page: the README, with a card for each paper in place of its table, and then the claims.
 
 use std::fs;
 use std::path::Path;
 
-use harness_report::Card;
+use harness_report::{Card, IndexEntry, card_result};
 use serde::Serialize;
 
-use crate::{html, markdown};
+use crate::{html, markdown, marks};
 
-/// The placeholder for the papers and claims.
-pub(crate) const PLACEHOLDER: &str = "<!-- papers -->";
+/// The placeholder for the papers.
+pub(crate) const PAPERS: &str = "<!-- papers -->";
+/// The placeholder for the claims.
+pub(crate) const CLAIMS: &str = "<!-- claims -->";
 
 /// The markers of the table that cards replace.
 const TABLE: [&str; 2] = ["<!-- begin papers (", "<!-- end papers -->"];
 
-/// Appends the placeholder to the README. The cards replace a table of papers that ends the page.
+/// Inserts the placeholders into the README. Without a table of papers, both end the page.
 pub(crate) fn arranged(text: &str) -> String {
-    let table = text
-        .find(TABLE[0])
-        .filter(|_| text.trim_end().ends_with(TABLE[1]));
-    let text = captioned(text[..table.unwrap_or(text.len())].trim_end());
-    format!("{text}\n\n{PLACEHOLDER}\n")
+    let parts = text.split_once(TABLE[0]);
+    let parts = parts.and_then(|(before, rest)| Some((before, rest.split_once(TABLE[1])?.1)));
+    let [before, after] = <[&str; 2]>::from(parts.unwrap_or((text, ""))).map(captioned);
+    let parts = [before.trim_end(), PAPERS, after.trim(), CLAIMS];
+    parts.join("\n\n") + "\n"
 }
 
 /// Repeats a figure's alternative text below it, unless a caption in italics follows.
@@ -46,8 +48,11 @@ fn captioned(text: &str) -> String {
 pub(crate) struct CardView {
     slug: String,
     title: String,
-    holds: &'static str,
+    /// The answer with its sign.
+    holds: String,
     says: String,
+    /// A published number beside ours; may be empty.
+    numbers: String,
     headline: String,
     report: String,
     /// The figure that shows the answer.
@@ -57,7 +62,8 @@ pub(crate) struct CardView {
 }
 
 impl CardView {
-    pub(crate) fn new(root: &Path, card: &Card, terms: String) -> Self {
+    pub(crate) fn new(root: &Path, entry: &IndexEntry<'_>, card: &Card, terms: String) -> Self {
+        let [sign, answer, numbers] = card_result(entry);
         let image = card.figure.as_ref().and_then(|figure| {
             let path = format!("{}/{figure}", card.report);
             let svg = fs::read_to_string(root.join(&path)).ok()?;
@@ -67,7 +73,8 @@ impl CardView {
         Self {
             slug: card.slug.clone(),
             title: markdown::line(&card.title),
-            holds: card.holds,
+            holds: format!("{} {answer}", marks::icon(&sign)),
+            numbers: markdown::line(&numbers),
             says: markdown::line(&card.says),
             headline: card.headline.clone(),
             report: card.report.clone(),
@@ -84,9 +91,10 @@ mod tests {
     const PAGE: &str = "# A\n\n<!-- begin papers (x) -->\n| a |\n<!-- end papers -->\n";
 
     #[test]
-    fn the_readme_keeps_its_order() {
-        let text = format!("{PAGE}\n## More\n");
-        assert_eq!(arranged(&text), format!("{text}\n{PLACEHOLDER}\n"));
+    fn cards_replace_the_table_and_claims_end_the_page() {
+        let expected = format!("# A\n\n{PAPERS}\n\n## More\n\n{CLAIMS}\n");
+        assert_eq!(arranged(&format!("{PAGE}\n## More\n")), expected);
+        assert_eq!(arranged("# A\n"), arranged(PAGE));
     }
 
     #[test]
@@ -94,12 +102,5 @@ mod tests {
         let expected = "![Loss](a.svg)\n\n*Loss.*\n\nText";
         assert_eq!(captioned("![Loss](a.svg)\n\nText"), expected);
         assert_eq!(captioned(expected), expected);
-    }
-
-    #[test]
-    fn cards_replace_a_final_table() {
-        for text in ["# A\n", PAGE] {
-            assert_eq!(arranged(text), "# A\n\n<!-- papers -->\n");
-        }
     }
 }

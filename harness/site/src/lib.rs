@@ -34,7 +34,9 @@ pub use folder::{listed, write, write_part};
 pub type Pictures = BTreeMap<String, Numbers>;
 
 /// The pages in the navigation bar, if the repository has them.
-const NAVIGATION: [(&str, &str); 3] = [
+const NAVIGATION: [(&str, &str); 5] = [
+    ("docs/races.md", "Races"),
+    ("docs/README.md", "Manual"),
     ("reports/performance/README.md", "Performance"),
     ("docs/methodology.md", "Methodology"),
     ("docs/glossary.md", "Glossary"),
@@ -117,10 +119,12 @@ pub fn render_part(
             continue;
         }
         let read = fs::read(root.join(&path)).with_context(|| path.clone())?;
-        let bytes = if has_extension(&path, "md") {
+        let bytes = if links::html(&path) != path {
             let mut text = String::from_utf8(read).with_context(|| path.clone())?;
             if path == "README.md" {
                 text = front::arranged(&text);
+            } else if has_extension(&path, "rs") {
+                text = code::source_page(&path, &text);
             }
             let page = markdown::convert(root, &path, &text, pictures);
             let new = page
@@ -130,8 +134,10 @@ pub fn render_part(
             pending.extend(new);
             let mut body = page.html;
             if path == "README.md" {
-                let papers = browser::list(&templates, root, papers)?;
-                body = body.replacen(front::PLACEHOLDER, &papers, 1);
+                let lists = browser::list(&templates, root, papers)?;
+                let (papers, claims) = lists.split_once(front::CLAIMS).unwrap_or_default();
+                body = body.replacen(front::CLAIMS, claims, 1);
+                body = body.replacen(front::PAPERS, papers, 1);
             }
             if page.has_formula && !files.contains_key("formula.css") {
                 files.insert("formula.css".into(), formula::style_sheet());

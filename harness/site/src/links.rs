@@ -4,9 +4,11 @@ use std::path::Path;
 
 use crate::html::is_safe_url;
 
-/// Returns a file's path on the site: pages become `.html`, and `README.md` becomes `index.html`.
+/// Returns a file's path on the site: pages become `.html`, and `README.md` becomes `index.html`. Rust sources become
+/// pages too, because a browser would download them.
 pub(crate) fn html(path: &str) -> String {
     match path.strip_suffix(".md") {
+        None if crate::has_extension(path, "rs") => format!("{path}.html"),
         None => path.to_owned(),
         Some("README") => "index.html".to_owned(),
         Some(stem) => match stem.strip_suffix("/README") {
@@ -81,6 +83,7 @@ mod tests {
         assert_eq!(html("README.md"), "index.html");
         assert_eq!(html("a/README.md"), "a/index.html");
         assert_eq!(html("a/b.md"), "a/b.html");
+        assert_eq!(html("a/b.rs"), "a/b.rs.html");
         assert_eq!(html("a/b.csv"), "a/b.csv");
         assert_eq!(path_to_root("a/b/c.md"), "../../");
     }

@@ -152,20 +152,23 @@ const tops = (page, selectors) => Promise.all(selectors.map(async part => (await
 /** All papers' pages at their largest size. */
 const papers = async page => page.locator("#cards a").evaluateAll(links => links.map(link => link.getAttribute("href")));
 
-test("the start page has the order of the README, then every paper and race", async () => {
+test("the start page opens with the papers, and the rest of the README follows", async () => {
   const page = await open(FRONT);
   const cards = page.locator("#cards li");
   assert.ok(await cards.count() >= 13);
   for (const card of await cards.all()) {
-    assert.match(await card.textContent(), /Does it hold\? (Yes|Partly|No|Undecided)[^]*\d/);
+    assert.match(await card.textContent(), /Does it hold\? [a-z ]+ (Yes|Partly|No|Undecided)[^]*\d/);
   }
   const figures = await page.locator("#cards img").evaluateAll(all => all.map(image => image.naturalWidth > 0 || !image.complete));
   assert.deepEqual(figures, Array(5).fill(true), "each core paper has a figure");
   assert.ok(await page.evaluate(() => document.documentElement.scrollHeight) < 10_000);
-  assert.ok(await page.locator("main > p:has(img) + p > em").first().isVisible(), "the first figure has a caption");
-  const order = await tops(page, ["pre.commands", "main img", "main table", "#test-your-own-results", "#compare-your-own-optimiser", "#use-a-method", "#filters", "#cards"]);
+  const order = await tops(page, ["pre.commands", "#filters", "#cards", "#test-your-own-results", "#compare-your-own-optimiser", "#use-a-method", "#claims"]);
   assert.deepEqual(order, [...order].sort((a, b) => a - b));
-  assert.equal(await page.locator("main table").first().locator("tbody tr").count(), 5);
+  for (const card of await page.locator("#cards .featured li").all()) {
+    const numbers = await card.getByText("Measured:").boundingBox();
+    assert.ok(numbers.y + numbers.height <= DESK.height, `a core paper's numbers end at ${numbers.y + numbers.height} px`);
+    assert.equal(await card.locator(".sign").count(), 1);
+  }
   assert.match(await page.locator("#shortcuts").textContent(), /compression, decentralised, networks, optimisers/);
   await page.getByRole("navigation").getByRole("link", { name: "Performance" }).click();
   await page.waitForURL(/reports\/performance/);
@@ -174,7 +177,7 @@ test("the start page has the order of the README, then every paper and race", as
 test("no two links of the navigation look alike", async () => {
   const page = await open(PAPER);
   const names = await page.locator("nav a").allTextContents();
-  assert.deepEqual(names, ["Home", "Papers", "Claims", "Performance", "Methodology", "Glossary"]);
+  assert.deepEqual(names, ["Home", "Papers", "Claims", "Races", "Manual", "Performance", "Methodology", "Glossary"]);
 });
 
 test("a paper's first screen has its answer and its first figure, and the method follows", async () => {
@@ -192,6 +195,15 @@ test("a paper's first screen has its answer and its first figure, and the method
       page.locator(part).evaluate(element => getComputedStyle(element).backgroundColor)));
     assert.notEqual(answer, body);
     assert.match(await page.locator(".answer strong").first().textContent(), /^Does it hold\?/);
+  }
+});
+
+test("every paper's page leads to the source of its algorithm", async () => {
+  const page = await open(FRONT);
+  for (const path of await papers(page)) {
+    await page.goto(pathToFileURL(join(SITE, path)).href);
+    await page.locator("main a[href$='.rs.html']").first().click();
+    assert.match(await page.locator("main pre").textContent(), /fn /, path);
   }
 });
 

@@ -167,7 +167,12 @@ fn write_inputs(folder: &Path, page: &str) {
             &fs::read_to_string(repository().join(&name)).expect("an example"),
         );
     }
-    for variant in ["full.py", "no-momentum.py", "no-decay.py"] {
+    for variant in [
+        "full.py",
+        "no-momentum.py",
+        "no-decay.py",
+        "examples/races/lion.py",
+    ] {
         write(variant, include_str!("../../../examples/races/lion.py"));
     }
     for index in 0..8 {
@@ -210,7 +215,8 @@ fn run_page(path: &Path, home: &Path, has_numpy: bool, failures: &mut String) ->
     write_inputs(&folder, &page);
     fs::create_dir(&tools).expect("a new folder");
     script(&tools, "reproduce", SMALL);
-    script(&tools, "just", "[ \"$1\" = reproduce ] && exec \"$@\"");
+    let just = "case $1 in reproduce) exec \"$@\" ;; race) exec reproduce \"$@\" ;; esac; exit 1";
+    script(&tools, "just", just);
     script(&tools, "cargo", "[ \"$1\" = reproduce ] && exec \"$@\"");
     let mut count = 0;
     for command in commands(&page) {

@@ -74,7 +74,7 @@ bench-compare *ARGS:
 
 # Time the core papers at every release
 bench-history *ARGS:
-    python3 harness/performance/history.py f50c675 0f4b328 9408df16 8a7bd516 fe5cef6a 210e506b HEAD "$@"
+    python3 harness/performance/history.py $(cut -d' ' -f1 .ci/releases.txt) HEAD "$@"
     {{launch}} report
 
 # Time papers against their Python peers

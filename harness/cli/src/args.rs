@@ -57,7 +57,7 @@ pub(crate) fn command() -> clap::Command {
     if env::var_os("CARGO").is_some() {
         return command;
     }
-    let call = crate::session::launcher().unwrap_or_else(|| "reproduce".to_owned());
+    let call = crate::output::launcher().unwrap_or_else(|| "reproduce".to_owned());
     let omit_cargo = |command: clap::Command| match command.get_after_help() {
         Some(help) => {
             let help = help.to_string().replace("cargo reproduce", &call);

@@ -37,6 +37,11 @@ pub(crate) fn json(value: &Value) -> Result<()> {
     line(&format!("{value:#}"))
 }
 
+/// Returns the command by which `reproduce/launch` was started, such as `just reproduce`.
+pub(crate) fn launcher() -> Option<String> {
+    env::var_os("REPRODUCE_CALL")?.into_string().ok()
+}
+
 /// How the user starts the program, if not with `cargo reproduce`.
 static CALL: OnceLock<String> = OnceLock::new();
 

@@ -12,11 +12,6 @@ use crate::args::GlobalOptions;
 use crate::output;
 use crate::progress::TerminalObserver;
 
-/// Returns the command by which `reproduce/launch` was started, such as `just reproduce`.
-pub(crate) fn launcher() -> Option<String> {
-    std::env::var("REPRODUCE_CALL").ok()
-}
-
 /// The state that every command receives.
 pub(crate) struct Session {
     pub(crate) quiet: bool,
@@ -59,7 +54,7 @@ impl Session {
         };
         if project.is_release() {
             output::set_call("reproduce");
-        } else if let Some(call) = launcher().filter(|_| !self.json) {
+        } else if let Some(call) = output::launcher().filter(|_| !self.json) {
             output::set_call(&call);
         }
         Ok(self.project.get_or_init(|| project))

@@ -128,10 +128,14 @@ fn has_own_results(outcome: &RunOutcome) -> bool {
 fn smoke_line(outcome: &RunOutcome) -> String {
     let summary = &outcome.summary;
     let cells = count(summary.cached + summary.ran, "cell");
-    match (summary.failed, outcome.is_success) {
-        (0, true) => {
-            format!("Size smoke: {cells} ran without errors. For verdicts, use --size quick.")
+    let next = match &outcome.papers[..] {
+        [paper] if outcome.request.is_variant() => {
+            format!("Report: {}", paper.folder.join("README.md").display())
         }
+        _ => "For verdicts, use --size quick.".to_owned(),
+    };
+    match (summary.failed, outcome.is_success) {
+        (0, true) => format!("Size smoke: {cells} ran without errors. {next}"),
         (0, false) => format!("Size smoke: {cells} ran, with the errors above."),
         (failed, _) => format!("Size smoke: {} failed.", count(failed, "cell")),
     }

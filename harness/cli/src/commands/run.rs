@@ -10,7 +10,7 @@ use crate::args::RunArguments;
 use crate::changes::difference;
 use crate::exit::Status;
 use crate::output;
-use crate::session::{Session, launcher};
+use crate::session::Session;
 use crate::summary::summary;
 
 /// Runs the selected cells, or prints the plan.
@@ -32,7 +32,12 @@ pub(crate) fn run_request(session: &Session, request: &RunRequest) -> Result<Sta
     }
     let style = format!(
         "{:?}",
-        (session.quiet, session.verbose, output::width(), launcher())
+        (
+            session.quiet,
+            session.verbose,
+            output::width(),
+            output::launcher()
+        )
     );
     let last = (!session.json)
         .then(|| project.last_run(request, &style))

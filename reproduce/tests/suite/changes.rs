@@ -21,7 +21,7 @@ measured = ["small {C1.error}", "large {C2.error}"]
 
 [[experiment]]
 name = "errors"
-axes = { scale = { quick = [1, 2], paper = [1, 2, 3] } }
+axes = { scale = { smoke = [1, 2], paper = [1, 2, 3] } }
 replicates = 8
 streams = { noise = "experiment" }
 scalars = { error = "the final error" }

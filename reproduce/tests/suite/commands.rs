@@ -74,7 +74,7 @@ fn open_shows_a_papers_page() {
     let report = told
         .lines()
         .last()
-        .and_then(|line| line.strip_prefix("Report: "));
+        .and_then(|line| Some(line.split_once("Report: ")?.1));
     assert!(
         report.is_some_and(|page| Path::new(page).is_file()),
         "{told}"

@@ -12,8 +12,8 @@ const SLUG: &str = "sgd-max-margin";
 fn names_on_the_command_line() {
     let world = World::new();
     let errors = world.fail(2, &["run", "sgd-max-margn", "--size", "smoke"]);
-    let expected = "error: unknown paper `sgd-max-margn`; did you mean `sgd-max-margin`? allowed: ";
-    assert!(errors.starts_with(expected), "{errors}");
+    let expected = "error: unknown paper `sgd-max-margn`; did you mean `sgd-max-margin`?\n";
+    assert_eq!(errors, expected);
     assert!(
         world
             .fail(2, &["show", "C7"])

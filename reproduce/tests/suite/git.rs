@@ -170,7 +170,7 @@ fn a_failure_of_git_is_passed_on() {
     let path = format!(
         "{}:{}",
         tools.display(),
-        std::env::var("PATH").expect("a path")
+        std::env::var_os("PATH").expect("a path").display()
     );
     for line in ["compare HEAD", "update p"] {
         let mut command = repository.reproduce("first/code/p", line);

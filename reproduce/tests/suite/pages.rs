@@ -95,7 +95,7 @@ fn the_page_and_the_terminal_show_the_same_statements() {
 
 #[test]
 fn core_runs_the_five_core_papers() {
-    let text = World::new().succeed(&["core", "--size", "smoke"]);
+    let text = World::new().succeed(&["core", "--size", "smoke", "--verbose"]);
     let pages = text
         .lines()
         .filter_map(|line| line.strip_suffix("/README.md"));

@@ -180,6 +180,8 @@ fn a_signal_outside_the_cells_ends_the_process_at_once() {
     // Only the second run's git hangs. The program waits for it after the cells finish.
     let [bin, begun] = ["bin", "begun"].map(|name| world.path().join(name));
     fs::create_dir(&bin).expect("a new folder");
+    // Git is called only inside a repository.
+    fs::create_dir(world.path().join(".git")).expect("a new folder");
     let hang = format!(": > {}\nexec sleep 60", begun.display());
     script(&bin, "git", &hang);
     let path = format!("{}:/usr/bin:/bin", bin.display());

@@ -55,7 +55,7 @@ impl World {
         }
         copy_folder(&there.join("datasets"), &here.join("datasets"));
         fs::create_dir(here.join("docs")).expect("a new folder");
-        for page in ["README.md", "docs/artifact.md"] {
+        for page in ["README.md", "docs/README.md", "docs/artifact.md"] {
             fs::copy(there.join(page), here.join(page)).expect("a page to copy");
         }
         Self { folder }

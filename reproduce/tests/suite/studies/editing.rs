@@ -71,7 +71,8 @@ impl Project {
             let rest = match *name {
                 "train.py" => SCRIPT.to_owned(),
                 "src/package/__init__.py" => format!(
-                    "import os\nROOT = os.path.realpath(__file__ + '/../../..')\nTOP = {top:?}"
+                    "import os\nROOT = os.path.realpath(__file__ + '/../../..')\nTOP = {}",
+                    serde_json::json!(top)
                 ),
                 _ => String::new(),
             };
@@ -125,10 +126,12 @@ impl Project {
                 command.env(name, format!("secret-{version}"));
             }
         }
-        let output = command.output().unwrap();
+        let output = command.output().expect("the program starts");
         assert!(output.status.success(), "{output:?}");
-        let table = fs::read_to_string(store.join("tables/quick/study/runs.csv")).unwrap();
-        let rows = table.lines().map(|row| row.rsplit_once(',').unwrap().0);
+        let table = fs::read_to_string(store.join("tables/quick/study/runs.csv")).expect("a table");
+        let rows = table
+            .lines()
+            .map(|row| row.rsplit_once(',').expect("columns").0);
         let claims = super::read(folder, "study/reports/quick/study/claims.json");
         let mut calls = super::read(folder, "../calls")
             .lines()
@@ -137,7 +140,7 @@ impl Project {
         calls.sort();
         (
             rows.collect::<Vec<_>>().join("\n") + &claims,
-            String::from_utf8(output.stderr).unwrap(),
+            String::from_utf8(output.stderr).expect("UTF-8"),
             calls,
         )
     }
@@ -151,7 +154,8 @@ fn users_files(folder: &Folder) -> BTreeMap<String, Vec<u8>> {
 
 #[test]
 fn any_sequence_of_edits_gives_fresh_results_from_the_fewest_runs() {
-    let seed = std::env::var("EDITING_SEED").map_or(1, |seed| seed.parse().unwrap());
+    let seed = std::env::var_os("EDITING_SEED");
+    let seed = seed.map_or(1, |seed| seed.to_string_lossy().parse().expect("a number"));
     let mut dice = Dice::new(seed, "editing", 0);
     let folder = Folder::new();
     fs::remove_file(folder.path().join("paper.toml")).unwrap();

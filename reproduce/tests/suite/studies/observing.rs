@@ -15,7 +15,10 @@ const ALL_CACHED: &str = "cached, 0 to run";
 /// Runs the study with some variables, and returns all that it prints.
 fn run_with(folder: &Folder, variables: &[(&str, &str)]) -> String {
     let mut command = folder.command(&RUN);
-    let output = command.envs(variables.iter().copied()).output().unwrap();
+    let output = command
+        .envs(variables.iter().copied())
+        .output()
+        .expect("the program starts");
     String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned()
 }
 
@@ -138,7 +141,7 @@ fn installed(top: &str) -> (Folder, PathBuf) {
     folder.write(&format!("{top}/best.pt"), "mine");
     folder.write(&format!("{top}/pyproject.toml"), "");
     let package = folder.path().join(top).join("src/mine");
-    (folder, package.canonicalize().unwrap())
+    (folder, package.canonicalize().expect("a folder"))
 }
 
 #[test]

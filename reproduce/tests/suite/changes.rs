@@ -21,7 +21,16 @@ measured = ["small {C1.error}", "large {C2.error}"]
 
 [[experiment]]
 name = "errors"
-axes = { scale = { smoke = [1, 2], paper = [1, 2, 3] } }
+axes = { scale = [1, 2] }
+replicates = 8
+streams = { noise = "experiment" }
+scalars = { error = "the final error" }
+
+[[experiment]]
+name = "large"
+runs = "errors"
+axes = { scale = 3 }
+from = "paper"
 replicates = 8
 streams = { noise = "experiment" }
 scalars = { error = "the final error" }
@@ -38,8 +47,8 @@ all = [{ name = "error", metric = "error", where = { scale = 1 }, at-most = 10 }
 [[claim]]
 id = "C2"
 says = "The error is small at scale 3."
-experiment = "errors"
-all = [{ name = "error", metric = "error", where = { scale = 3 }, at-most = 10 }]
+experiment = "large"
+all = [{ name = "error", metric = "error", at-most = 10 }]
 "#;
 
 /// Writes an experiment whose error at scale 1 is `level` ± 0.5.

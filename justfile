@@ -57,7 +57,7 @@ test-python *ARGS:
 
 # Run everything that CI runs
 ci:
-    bash .ci/run
+    bash .ci/run all
 
 # Compare public interfaces with the last release
 interfaces *ARGS:

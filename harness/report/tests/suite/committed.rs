@@ -130,10 +130,14 @@ fn a_papers_page_has_at_most_900_words_and_no_claim_links() {
         ] {
             text = without(&text, open, close);
         }
-        let words = text
-            .split_whitespace()
-            .filter(|word| word.contains(char::is_alphanumeric))
-            .count();
+        // The limits of a confidence interval belong to their number.
+        let is_interval =
+            |inside: &str| inside.contains(", ") && !inside.contains(char::is_alphabetic);
+        let brackets = text.split('[').filter_map(|rest| rest.split_once(']'));
+        let intervals = brackets.filter(|(inside, _)| is_interval(inside)).count();
+        let words = text.split_whitespace();
+        let words = words.filter(|word| word.contains(char::is_alphanumeric));
+        let words = words.count() - 2 * intervals;
         assert!(words <= 900, "{}: {words} words", page.display());
         assert!(
             !text.contains("](claims/") && !text.contains('†'),

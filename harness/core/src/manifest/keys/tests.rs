@@ -73,6 +73,7 @@ failures = "diverged"
 devices = [0, 1]
 seeds = [0, 1, 2]
 shared = "data"
+ignored-variables = "SLURM_JOB_ID"
 folder = ".."
 sources = "data"
 version = ["python3", "--version"]

@@ -131,7 +131,7 @@ impl Origin {
     }
 }
 
-/// What a study reads from a file.
+/// The data that a study reads from a file.
 #[derive(Clone, Copy)]
 pub(crate) struct Wanted<'a> {
     /// Whether a column's cells are needed. Other columns may have only their name.

@@ -58,7 +58,7 @@ pub(super) struct RunRecord {
     pub(super) had_company: bool,
     /// A digest of `sources` and the versions; `None` if only the name of the study's folder records them.
     pub(super) setup: Option<String>,
-    /// What may affect the run without being an input, such as packages; `None` if its reads were not all seen.
+    /// Influences on the run that are not inputs, such as packages; `None` if its reads were not all seen.
     pub(super) hints: Option<Inputs>,
     /// The study's settings when the crash last counted as a divergence.
     pub(super) diverged_under: Option<String>,

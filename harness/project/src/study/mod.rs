@@ -1,3 +1,3 @@
-//! What a run adds for a study. `harness-study` runs its script or reads its table.
+//! The steps that a run adds for a study. `harness-study` runs its script or reads its table.
 
 pub(crate) mod script;

@@ -20,7 +20,7 @@ pub struct StatementRow {
     pub measured: String,
     /// The result with its scope, such as `failed in our setting`.
     pub result: String,
-    /// Where the result was obtained, such as ` in our setting`, with its leading space; may be empty.
+    /// The scope of the result, such as ` in our setting`, with its leading space; may be empty.
     #[doc(hidden)]
     pub qualifier: String,
     /// The numbers of this run, also where the result is shipped; empty if it has none.

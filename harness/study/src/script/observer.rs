@@ -60,7 +60,7 @@ fn list(entries: impl IntoIterator<Item = impl AsRef<OsStr>>) -> Vec<u8> {
     terminated.flatten().collect()
 }
 
-/// Returns the outside paths that runs have made, and that nobody else has written since.
+/// Returns the outside paths that runs have made, and that no other program has written since.
 pub(super) fn made(outputs: &Path) -> BTreeSet<PathBuf> {
     let stamps = entries(&outputs.join(WRITTEN), b'/').into_iter();
     let mut last: BTreeMap<PathBuf, _> = stamps

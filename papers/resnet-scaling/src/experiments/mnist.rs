@@ -88,7 +88,7 @@ impl Mnist {
         }
 
         let outcome = progress.outcome;
-        if has_diverged(outcome.loss) {
+        if has_diverged(outcome.loss, WIDTH) {
             let step = outcome.epochs;
             return Ok(Outcome::Diverged { step });
         }
@@ -125,8 +125,8 @@ impl Batches {
 
 /// Returns whether a loss is worse than that of any untrained network. Such a network is nearly the
 /// identity, and inputs and targets have unit length, so their squared distance is at most 4.
-fn has_diverged(loss: f64) -> bool {
-    loss.is_nan() || loss > 4.0 / WIDTH as f64
+pub(super) fn has_diverged(loss: f64, width: usize) -> bool {
+    loss.is_nan() || loss > 4.0 / width as f64
 }
 
 /// Returns the fraction of samples whose class has a larger output than every other coordinate.
@@ -163,10 +163,10 @@ mod tests {
         assert!(
             [0.2, 3e17, f64::INFINITY, f64::NAN]
                 .into_iter()
-                .all(has_diverged)
+                .all(|loss| has_diverged(loss, WIDTH))
         );
         // An output of zero has this loss.
-        assert!(!has_diverged(1.0 / WIDTH as f64));
+        assert!(!has_diverged(1.0 / WIDTH as f64, WIDTH));
     }
 
     #[test]

@@ -2,6 +2,7 @@
 
 pub(crate) mod depths;
 pub(crate) mod exponents;
+pub(crate) mod hidden_path;
 pub(crate) mod mnist;
 pub(crate) mod ode_limits;
 pub(crate) mod power_laws;
@@ -21,6 +22,8 @@ pub(crate) const RUNNERS: &[Runner] = &[
     Runner::with_setup::<study::Study, power_laws::PowerLaws>("power-laws"),
     Runner::of::<weights::Weights>("weights"),
     Runner::with_setup::<EmbeddedMnist, mnist::Mnist>("mnist-network"),
+    Runner::of::<hidden_path::OnSynthetic>("synthetic-path"),
+    Runner::with_setup::<EmbeddedMnist, hidden_path::OnMnist>("mnist-path"),
     Runner::with_setup::<scalar_limit::LimitErrors, scalar_limit::Scalar>("scalar"),
     Runner::with_setup::<system_limit::LimitErrors, system_limit::System>("system"),
     Runner::with_setup::<ode_limits::OdeSetup, ode_limits::SmoothWeights>("smooth-weights"),

@@ -9,7 +9,6 @@ use harness_core::manifest::Manifest;
 use harness_project::race::Leaderboard;
 use harness_project::text::count;
 use harness_project::{PaperRun, Project, RunOutcome, RunRequest};
-use harness_report::race::StepTimes;
 use serde_json::{Value, json};
 
 use crate::output;
@@ -68,11 +67,7 @@ pub(crate) fn summary(session: &Session, outcome: &RunOutcome) -> Result<String>
     let mut lines = match papers {
         [paper] => match Leaderboard::of(&paper.results().typed(&paper.model())) {
             Some(board) if request.claim.is_none() && request.cell.is_none() => {
-                vec![leaderboard_text(
-                    &paper.results(),
-                    &board,
-                    &StepTimes::new(),
-                )]
+                vec![leaderboard_text(&paper.results(), &board)]
             }
             _ => one_paper(project, request, paper, session.verbose),
         },

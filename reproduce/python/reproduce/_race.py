@@ -50,7 +50,7 @@ class Race:
 
     `networks` adds `loss`, `speedup`, `speedup_low` and `speedup_high`. A speed-up beyond the reference's budgets is
     null, and `speedup_above` or `speedup_below` holds its bound. A `Workload` adds its `metric`, the `seconds` of a
-    run and the `time_speedup`.
+    run and the `time_speedup`. The runs are not timed in alternation, so these times do not rank methods.
     """
     comparisons: pl.DataFrame
     """One row for each pair: `entry`, `baseline`, the `ratio` of their errors, `low`, `high`, `verdict`.

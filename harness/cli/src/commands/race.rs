@@ -3,14 +3,14 @@
 use anyhow::{Result, bail};
 use harness_project::race::{Leaderboard, curves};
 use harness_project::{PaperRun, Project, RunRequest, Size};
-use harness_report::race::{StepTimes, settings, trials};
+use harness_report::race::{Standing, StepTimes, settings, trials};
 use serde_json::{Value, json};
 
 use super::plan::print_plan;
 use crate::args::RaceArguments;
 use crate::exit::Status;
 use crate::output;
-use crate::race::leaderboard::{leaderboard_text, time_speedup};
+use crate::race::leaderboard::leaderboard_text;
 use crate::session::Session;
 
 /// Runs a race, or lists the races if none is named.
@@ -33,8 +33,7 @@ pub(crate) fn race(session: &Session, arguments: RaceArguments) -> Result<Status
     };
     let slug = paper.paper.slug;
     let name = race.run.name.as_deref();
-    let step_times = project.step_times(&race.run, paper)?;
-    let mut lines = vec![leaderboard_text(&results, &board, &step_times)];
+    let mut lines = vec![leaderboard_text(&results, &board)];
     // These qualify the answer, and have scrolled away since the start.
     let warnings = race.run.entries.iter().flat_map(|it| &it.warnings);
     lines.extend(warnings.map(|warning| output::wrapped(warning)));
@@ -76,8 +75,8 @@ pub(crate) fn race(session: &Session, arguments: RaceArguments) -> Result<Status
     });
     let value = session
         .json
-        .then(|| document(project, &race.run, paper, &board, &step_times));
-    session.print_result(&value.unwrap_or_default(), &lines.join("\n"))?;
+        .then(|| document(project, &race.run, paper, &board));
+    session.print_result(&value.transpose()?.unwrap_or_default(), &lines.join("\n"))?;
     Ok(Status::success_if(outcome.is_success))
 }
 
@@ -87,8 +86,8 @@ fn document(
     request: &RunRequest,
     paper: &PaperRun,
     board: &Leaderboard<'_>,
-    times: &StepTimes,
-) -> Value {
+) -> Result<Value> {
+    let times = &project.step_times(request, paper)?;
     let results = paper.results();
     let warnings = board.standings.iter().flat_map(|row| board.warnings(row));
     let name = request.name.as_deref().unwrap_or(paper.paper.slug);
@@ -109,14 +108,20 @@ fn document(
     });
     let reference = board.reference();
     let reference = reference.map(|(id, factors)| json!({ "method": id, "factors": factors }));
-    json!({
+    Ok(json!({
         "schema": 1, "race": paper.paper.slug, "name": name, "size": paper.size.name(), "report": paper.folder,
         "version": harness_core::VERSION, "replicates": board.replicates, "answer": board.answers.join(" "),
         "leaderboard": rows.collect::<Value>(), "reference": reference, "comparisons": board.comparisons,
         "entry_comparisons": board.entry_comparisons, "warnings": warnings, "curves": curves(&results),
         "settings": settings(&results, &paper.runs), "trials": trials(&results, &paper.runs),
         "recipe_comparisons": board.recipe_comparisons(), "metric": board.metric(),
-    })
+    }))
+}
+
+/// Returns a method's speed-up over the reference in seconds instead of steps.
+fn time_speedup(board: &Leaderboard<'_>, times: &StepTimes, row: &Standing) -> Option<f64> {
+    let reference = times.get(board.reference()?.0)?;
+    Some(row.speedup.as_ref()?.estimate? * reference.seconds / times.get(&row.id)?.seconds)
 }
 
 fn list(session: &Session, project: &Project) -> Result<Status> {

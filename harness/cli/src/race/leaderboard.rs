@@ -1,26 +1,16 @@
 //! A race's leaderboard in the terminal.
 
 use harness_report::Results;
-use harness_report::race::{Leaderboard, ProblemStanding, Standing, StepTime, StepTimes};
+use harness_report::race::{Leaderboard, ProblemStanding, Standing};
 
 use crate::output;
 
-/// Formats the standings, the comparisons, the entries' warnings, the caveats and the answers. `times` adds
-/// a column unless it is empty.
-pub(crate) fn leaderboard_text(
-    results: &Results<'_>,
-    board: &Leaderboard<'_>,
-    times: &StepTimes,
-) -> String {
+/// Formats the standings, the comparisons, the entries' warnings, the caveats and the answers.
+pub(crate) fn leaderboard_text(results: &Results<'_>, board: &Leaderboard<'_>) -> String {
     let (slug, size) = (&results.manifest.paper.slug, results.size.word());
     let (terms, replicates) = (&board.terms, board.replicates);
     let name = |row: &Standing| row.method.clone() + board.handicap_mark(&row.id);
     let mut columns = vec![column(board, "method", name)];
-    let time = (!times.is_empty()).then(|| {
-        column(board, "time per step", |row| {
-            times.get(&row.id).map_or_else(String::new, StepTime::text)
-        })
-    });
     let heading = if board.has_loss() {
         columns.extend(
             board
@@ -28,12 +18,10 @@ pub(crate) fn leaderboard_text(
                 .map(|name| column(board, name, |row| row.metric_text().unwrap_or_default())),
         );
         columns.extend(losses(board));
-        columns.extend(run_times(board, times).or(time));
         columns.extend(relations(board));
         format!("{terms}, {replicates} replicates")
     } else {
         columns.push(column(board, "score", |row| format!("{:5.2}", row.score)));
-        columns.extend(time);
         columns.extend(ratios(board));
         let state = if board.is_decided {
             "Decided"
@@ -59,34 +47,6 @@ pub(crate) fn leaderboard_text(
         output::columns(&rows),
         notes.join("\n"),
     )
-}
-
-/// Returns a method's speed-up over the reference in seconds instead of steps.
-pub(crate) fn time_speedup(
-    board: &Leaderboard<'_>,
-    times: &StepTimes,
-    row: &Standing,
-) -> Option<f64> {
-    let reference = times.get(board.reference()?.0)?;
-    Some(row.speedup.as_ref()?.estimate? * reference.seconds / times.get(&row.id)?.seconds)
-}
-
-/// Returns the column of the training times on a user's PyTorch model.
-fn run_times(board: &Leaderboard<'_>, times: &StepTimes) -> Option<Vec<String>> {
-    times.values().find_map(|time| time.run_seconds)?;
-    let heading = board
-        .reference()
-        .map_or("time per run", |_| "time per run (speed-up)");
-    Some(column(board, heading, |row| {
-        let seconds = times.get(&row.id).and_then(|time| time.run_seconds);
-        let time = seconds
-            .map(|seconds| StepTime::new(seconds, false).text())
-            .unwrap_or_default();
-        match time_speedup(board, times, row) {
-            Some(speedup) => format!("{time} ({speedup:.2}×)"),
-            None => time,
-        }
-    }))
 }
 
 /// Returns a heading followed by a cell for each method.

@@ -127,6 +127,20 @@ pub fn nearest<'a>(given: &str, allowed: impl IntoIterator<Item = &'a str>) -> O
     (edits <= (longest / 3).max(1) && edits < longest).then_some(name)
 }
 
+/// Joins the first `shown` items for a message, and counts the rest.
+#[doc(hidden)]
+pub fn listed(mut items: impl Iterator<Item = String>, shown: usize, separator: &str) -> String {
+    let text = items
+        .by_ref()
+        .take(shown)
+        .collect::<Vec<_>>()
+        .join(separator);
+    match items.count() {
+        0 => text,
+        more => format!("{text}{separator}and {more} more"),
+    }
+}
+
 /// Joins names for a message, truncating long lists.
 pub(crate) fn list<T: fmt::Display>(names: &[T]) -> String {
     list_of(names, 24)

@@ -18,6 +18,7 @@ mod workspace;
 
 use std::path::Path;
 
+use harness_core::diagnostics::listed;
 use harness_core::manifest::{ExperimentSpec, Imported, Study, Worker};
 use harness_core::running::CellContext;
 use harness_core::{Axes, CellResult, Run};
@@ -148,19 +149,6 @@ fn curve(points: &[(f64, f64)]) -> impl Iterator<Item = (u64, f64)> {
     (1..).zip(points).map(move |(number, (step, value))| {
         (if keeps_steps { *step as u64 } else { number }, *value)
     })
-}
-
-/// Joins the first `shown` items for a message, and counts the rest.
-fn listed(mut items: impl Iterator<Item = String>, shown: usize, separator: &str) -> String {
-    let text = items
-        .by_ref()
-        .take(shown)
-        .collect::<Vec<_>>()
-        .join(separator);
-    match items.count() {
-        0 => text,
-        more => format!("{text}{separator}and {more} more"),
-    }
 }
 
 /// Says that a column is absent, and lists those that exist.

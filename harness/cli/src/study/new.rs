@@ -3,6 +3,7 @@
 use std::path::{Path, absolute};
 
 use anyhow::Result;
+use harness_core::diagnostics;
 use harness_core::manifest::{self, Study};
 use harness_engine::Proposal;
 use harness_project::text::quoted;
@@ -313,15 +314,7 @@ fn better(higher: Option<bool>) -> &'static str {
 }
 
 fn listed(items: &[impl ToString]) -> String {
-    let mut shown: Vec<String> = items
-        .iter()
-        .take(MAX_LISTED)
-        .map(ToString::to_string)
-        .collect();
-    shown.extend(
-        (items.len() > MAX_LISTED).then(|| format!("and {} more", items.len() - MAX_LISTED)),
-    );
-    shown.join(", ")
+    diagnostics::listed(items.iter().map(ToString::to_string), MAX_LISTED, ", ")
 }
 
 /// Formats a TOML key.

@@ -7,6 +7,7 @@ use std::io::Read as _;
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, PoisonError};
 
+use harness_core::diagnostics::listed;
 use serde::{Deserialize, Serialize};
 
 use super::sources::Sources;
@@ -168,12 +169,8 @@ impl Record {
 
 /// Joins the first few names for a message; `None` if there are none.
 fn name_list<'a>(names: impl Iterator<Item = &'a String>) -> Option<String> {
-    let mut names: Vec<String> = names.map(|name| format!("`{name}`")).collect();
-    if let Some(more) = names.len().checked_sub(MAX_NAMES + 1) {
-        names.truncate(MAX_NAMES);
-        names.push(format!("and {} more", more + 1));
-    }
-    (!names.is_empty()).then(|| names.join(", "))
+    let names = listed(names.map(|name| format!("`{name}`")), MAX_NAMES, ", ");
+    (!names.is_empty()).then_some(names)
 }
 
 /// Fingerprints a file by its length and the digest of its beginning; empty if it is missing.

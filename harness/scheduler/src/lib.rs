@@ -41,5 +41,7 @@ pub use parallel::{join, par_map};
 pub use plan::{Estimate, Job, Plan, Work, check_data};
 pub use progress::{Finished, Progress, Quiet};
 pub use recorded::Recorded;
+#[doc(hidden)]
+pub use sizes::folder_size;
 pub use store::{Cleaned, Damage, Identity, Merged, Store, Stored, dead_link};
 pub use worker::Program;

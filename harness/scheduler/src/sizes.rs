@@ -8,6 +8,7 @@ use std::fs;
 use std::path::Path;
 
 use harness_core::dataset::DatasetError;
+use walkdir::WalkDir;
 
 use crate::datasets::{DataFile, Datasets, Format, Meta};
 
@@ -71,6 +72,15 @@ const fn max_values_per_byte(file: &DataFile) -> u64 {
         // The same factor, and two bytes may hold more than one word.
         Format::Table | Format::Texts => 1032,
     }
+}
+
+/// Returns the size in bytes of everything below a folder. Links are not followed.
+#[doc(hidden)]
+pub fn folder_size(folder: &Path) -> u64 {
+    let entries = WalkDir::new(folder).min_depth(1).into_iter().flatten();
+    let files = entries.filter(|entry| !entry.file_type().is_dir());
+    let sizes = files.map(|file| file.metadata().map_or(0, |metadata| metadata.len()));
+    sizes.sum()
 }
 
 /// Returns the size in bytes of a file or directory tree. A missing path gives `u64::MAX`, since

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use harness_scheduler::source::matches_pattern;
 use serde::{Deserialize, Serialize};
+use walkdir::{DirEntry, WalkDir};
 
 use super::failure::Failure;
 use super::listed;
@@ -196,13 +197,9 @@ pub(super) fn glob(folder: &Path, pattern: &str) -> Vec<PathBuf> {
     }];
     for part in pattern.split('/').filter(|part| !part.is_empty()) {
         if part == "**" {
-            let mut pending = std::mem::take(&mut found);
-            while let Some(folder) = pending.pop() {
-                let below = entries(&folder)
-                    .filter(|entry| entry.file_type().is_ok_and(|kind| kind.is_dir()));
-                pending.extend(below.map(|entry| entry.path()));
-                found.push(folder);
-            }
+            let below = found.iter().flat_map(WalkDir::new).flatten();
+            let folders = below.filter(|entry| entry.depth() == 0 || entry.file_type().is_dir());
+            found = folders.map(DirEntry::into_path).collect();
         } else if part.contains('*') {
             let below = found.iter().flat_map(|folder| entries(folder));
             found = below

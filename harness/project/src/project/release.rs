@@ -10,6 +10,7 @@ use std::os::unix::fs::{DirBuilderExt as _, MetadataExt as _, symlink};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result};
+use harness_engine::folder_size;
 
 use crate::error::usage_error;
 use crate::project::config::Config;
@@ -118,7 +119,7 @@ impl Installation {
 
     /// Returns the size of the cache in bytes.
     pub(crate) fn size(&self) -> u64 {
-        size(&self.cache)
+        folder_size(&self.cache)
     }
 
     /// Links the release's pages and the user's reports into a temporary folder laid out like a clone.
@@ -180,14 +181,4 @@ fn temporary_cache() -> Result<PathBuf> {
         || usage_error("no writable cache folder; set XDG_CACHE_HOME to the absolute path of one"),
         Ok,
     )
-}
-
-fn size(folder: &Path) -> u64 {
-    let entries = fs::read_dir(folder).into_iter().flatten().flatten();
-    let sizes = entries.map(|entry| match entry.metadata() {
-        Ok(file) if file.is_dir() => size(&entry.path()),
-        Ok(file) => file.len(),
-        Err(_) => 0,
-    });
-    sizes.sum()
 }

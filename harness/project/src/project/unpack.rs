@@ -12,6 +12,7 @@ use anyhow::Result;
 use flate2::read::GzDecoder;
 use harness_core::manifest::split_files;
 use harness_report::write_atomically;
+use walkdir::WalkDir;
 
 use crate::project::config::{Config, Release};
 use crate::project::scratch::Scratch;
@@ -69,8 +70,14 @@ pub(crate) fn unpack(release: &Release, config: &Config, parent: &Path, name: &s
             fs::write(folder.join(name), text)?;
         }
     }
-    let mut folders = Vec::new();
-    list_folders(&new, PathBuf::from("."), &mut folders)?;
+    let mut folders: Vec<PathBuf> = Vec::new();
+    for entry in WalkDir::new(&new).contents_first(true) {
+        let entry = entry.map_err(io::Error::from)?;
+        if entry.file_type().is_dir() {
+            let name = entry.path().strip_prefix(&new)?;
+            folders.push(Path::new(".").iter().chain(name).collect());
+        }
+    }
     fs::create_dir(new.join(INDEX_FOLDER))?;
     let target = parent.join(name);
     move_missing(&new, &target)?;
@@ -89,18 +96,6 @@ pub(crate) fn unpack(release: &Release, config: &Config, parent: &Path, name: &s
 fn modified(folder: &Path) -> io::Result<String> {
     let metadata = fs::metadata(folder)?;
     Ok(format!("{}.{}", metadata.mtime(), metadata.mtime_nsec()))
-}
-
-/// Appends `folder` and all folders below it, relative to `root`.
-fn list_folders(root: &Path, folder: PathBuf, folders: &mut Vec<PathBuf>) -> io::Result<()> {
-    for entry in fs::read_dir(root.join(&folder))? {
-        let entry = entry?;
-        if entry.file_type()?.is_dir() {
-            list_folders(root, folder.join(entry.file_name()), folders)?;
-        }
-    }
-    folders.push(folder);
-    Ok(())
 }
 
 /// Moves the files and folders that `to` lacks from `from`.

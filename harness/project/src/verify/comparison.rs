@@ -11,10 +11,11 @@ use harness_core::run::Run;
 use harness_core::{Cell, Outcome, RunTable, Size};
 use harness_engine::Execution;
 use harness_report::{Context, PROVENANCE_FILE, Report, Results};
+use walkdir::WalkDir;
 
 use crate::maintenance::smoke::SMOKE_FILE;
 use crate::project::{ParsedPaper, Project};
-use crate::reports::committed::{committed_folder, context, write_committed};
+use crate::reports::committed::{committed_folder, context, with_line_feeds, write_committed};
 use crate::reports::full_size::with_full_size;
 use crate::verify::native::{Gap, NATIVE_FILE, Samples, report_gap};
 
@@ -232,37 +233,22 @@ impl DifferenceLog {
 /// Reads the files of a report by relative path, except the provenance, hidden files and unrelated file types.
 fn files_in(folder: &Path) -> Result<BTreeMap<String, Vec<u8>>> {
     let mut files = BTreeMap::new();
-    let mut folders = vec![folder.to_owned()];
-    while let Some(next) = folders.pop() {
-        let Ok(entries) = fs::read_dir(&next) else {
-            continue;
-        };
-        for entry in entries {
-            let path = entry.with_context(|| next.display().to_string())?.path();
-            let name = path
-                .strip_prefix(folder)
-                .unwrap_or(&path)
-                .to_string_lossy()
-                .into_owned();
-            let extension = path.extension().and_then(|extension| extension.to_str());
-            let is_hidden = entry_name(&path).starts_with('.');
-            if path.is_dir() {
-                folders.push(path);
-            } else if ![PROVENANCE_FILE, SMOKE_FILE, NATIVE_FILE].contains(&name.as_str())
-                && !is_hidden
-                && extension.is_some_and(|end| ["csv", "json", "md", "svg"].contains(&end))
-            {
-                let content = fs::read(&path).with_context(|| path.display().to_string())?;
-                files.insert(name, crate::reports::committed::with_line_feeds(&content));
-            }
+    let entries = WalkDir::new(folder).min_depth(1).follow_links(true);
+    for entry in entries.into_iter().flatten() {
+        let path = entry.path();
+        let name = path.strip_prefix(folder).unwrap_or(path).to_string_lossy();
+        let extension = path.extension().and_then(|extension| extension.to_str());
+        let is_hidden = entry.file_name().as_encoded_bytes().starts_with(b".");
+        if !entry.file_type().is_dir()
+            && ![PROVENANCE_FILE, SMOKE_FILE, NATIVE_FILE].contains(&&*name)
+            && !is_hidden
+            && extension.is_some_and(|end| ["csv", "json", "md", "svg"].contains(&end))
+        {
+            let content = fs::read(path).with_context(|| path.display().to_string())?;
+            files.insert(name.into_owned(), with_line_feeds(&content));
         }
     }
     Ok(files)
-}
-
-fn entry_name(path: &Path) -> String {
-    let name = path.file_name().unwrap_or_default();
-    name.to_string_lossy().into_owned()
 }
 
 #[cfg(test)]

@@ -7,6 +7,8 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
+use harness_scheduler::folder_size;
+
 use super::Script;
 use crate::failure::Failure;
 use crate::listed;
@@ -29,14 +31,6 @@ fn version(folder: &Path) -> Option<(&str, &str)> {
     let name = folder.file_name()?.to_str()?.split(EARLIER).next()?;
     name.rsplit_once('-')
         .filter(|(_, digest)| digest.len() == 16)
-}
-
-fn size(folder: &Path) -> u64 {
-    let of = |entry: fs::DirEntry| match entry.metadata() {
-        Ok(file) if file.is_dir() => size(&entry.path()),
-        file => file.map_or(0, |file| file.len()),
-    };
-    entries(folder).map(of).sum()
 }
 
 impl Script {
@@ -141,7 +135,7 @@ impl Script {
     pub(super) fn size_warning(&self, folder: &Path) -> Option<String> {
         let gigabytes = self
             .outdated_runs(folder)
-            .map(|run| size(&run.0))
+            .map(|run| folder_size(&run.0))
             .sum::<u64>() as f64
             / 1e9;
         (gigabytes >= 1.0).then(|| {

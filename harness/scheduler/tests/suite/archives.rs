@@ -1,6 +1,6 @@
 //! Tests that invalid archives are rejected entirely, without writing anything.
 
-use crate::far::{Far, TABLE, assert_says};
+use crate::remote::{RemoteDataset, TABLE, assert_says};
 use crate::server::{Answer, Entry, Server, bz2, gz, tar_gz, zip};
 
 const GOOD: Entry<'_> = Entry::File("t.csv", TABLE.as_bytes());
@@ -10,7 +10,7 @@ fn refused(kind: &str, limit: usize, packed: &[u8]) -> String {
     let server = Server::start(&[("/file", Answer::Whole(packed.to_vec()))]);
     let url = server.url("/file");
     let fetch = format!("url = \"{url}\"\narchive = \"{kind}\"\nunpacked-bytes = {limit}");
-    Far::new(&fetch, packed).refused()
+    RemoteDataset::new(&fetch, packed).refused()
 }
 
 #[test]

@@ -6,22 +6,22 @@ use std::path::PathBuf;
 use harness_scheduler::Clients;
 use harness_testkit::tempfile::tempdir;
 
-use crate::far::{Far, TABLE, assert_says};
+use crate::remote::{RemoteDataset, TABLE, assert_says};
 use crate::server::gz;
 
 #[test]
 fn a_missing_client_is_one_clear_message() {
     for manager in ["npm", "pip"] {
         let package = format!("{{ manager = \"{manager}\", name = \"p\", version = \"1.2\" }}");
-        let far = Far::new(&format!("package = {package}"), b"");
+        let remote = RemoteDataset::new(&format!("package = {package}"), b"");
         let none = PathBuf::from("/nowhere/client");
         let clients = Clients {
             npm: vec![none.clone()],
             pip: vec![none],
             ..Clients::default()
         };
-        let before = far.files();
-        let message = far
+        let before = remote.files();
+        let message = remote
             .fetch_with(&clients)
             .expect_err("there is none")
             .to_string();
@@ -31,18 +31,18 @@ fn a_missing_client_is_one_clear_message() {
              install it, or get the package in another way and run \
              `cargo reproduce data import far FILE`"
         );
-        assert_eq!(before, far.files());
+        assert_eq!(before, remote.files());
     }
 }
 
 #[test]
 fn without_curl_the_file_can_be_imported() {
-    let far = Far::new("url = \"https://example.org/t.csv\"", b"");
+    let remote = RemoteDataset::new("url = \"https://example.org/t.csv\"", b"");
     let clients = Clients {
         curl: "/nowhere/curl".into(),
         ..Clients::default()
     };
-    let message = far
+    let message = remote
         .fetch_with(&clients)
         .expect_err("there is none")
         .to_string();
@@ -89,9 +89,9 @@ fn a_client_is_asked_for_exactly_the_package() {
         let package =
             format!("{{ manager = \"{manager}\", name = \"{name}\", version = \"1.2\" }}");
         let fetch = format!("package = {package}\narchive = \"gz\"\nunpacked-bytes = 20");
-        let far = Far::new(&fetch, &packed);
-        let before = far.files();
-        let message = far
+        let remote = RemoteDataset::new(&fetch, &packed);
+        let before = remote.files();
+        let message = remote
             .fetch_with(&clients(&bad))
             .expect_err("it fails")
             .to_string();
@@ -99,15 +99,16 @@ fn a_client_is_asked_for_exactly_the_package() {
             &message,
             &[words, "exit status: 3; first | no such package"],
         );
-        let message = far
+        let message = remote
             .fetch_with(&clients(&idle))
             .expect_err("it does nothing")
             .to_string();
         assert_says(&message, &["it did not produce exactly one file"]);
-        assert_eq!(before, far.files());
-        far.fetch_with(&clients(&good))
+        assert_eq!(before, remote.files());
+        remote
+            .fetch_with(&clients(&good))
             .expect("the package is right");
-        far.datasets().load("far").expect("it is here");
+        remote.datasets().load("far").expect("it is here");
         let asked = fs::read_to_string(&asked).expect("it was run");
         assert_eq!(asked.trim(), words);
     }

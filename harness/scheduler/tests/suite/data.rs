@@ -5,7 +5,7 @@ use std::fs;
 use harness_scheduler::Clients;
 use harness_testkit::tempfile::tempdir;
 
-use crate::far::{Far, TABLE, assert_says};
+use crate::remote::{RemoteDataset, TABLE, assert_says};
 use crate::server::{Answer, Entry, Server, bz2, gz, sha256, tar_gz, zip};
 
 fn server(answer: Answer) -> (Server, String) {
@@ -37,8 +37,8 @@ fn every_kind_of_archive_ends_as_the_declared_file() {
             Answer::Unannounced(packed.clone()),
         ] {
             let (_server, url) = server(answer);
-            let far = Far::new(&format!("{url}\n{kind}"), &packed);
-            let datasets = far.datasets();
+            let remote = RemoteDataset::new(&format!("{url}\n{kind}"), &packed);
+            let datasets = remote.datasets();
             let absent = datasets
                 .load("far")
                 .expect_err("not yet fetched")
@@ -47,7 +47,7 @@ fn every_kind_of_archive_ends_as_the_declared_file() {
             datasets.fetch("far", &Clients::default()).expect(kind);
             let data = datasets.load("far").expect("it is here now");
             assert_eq!(data.values, [1.5, 0.0, 2.5, 1.0]);
-            let files: Vec<String> = far.files().into_keys().collect();
+            let files: Vec<String> = remote.files().into_keys().collect();
             assert_eq!(files, ["far/", "far/meta.toml", "far/t.csv"], "{kind}");
         }
     }
@@ -58,14 +58,14 @@ fn another_digest_or_size_is_refused() {
     let table = TABLE.as_bytes();
     let (_server, url) = server(Answer::Whole(table.to_vec()));
     let zeros = "0".repeat(64);
-    let wrong = Far::new(&format!("{url}\nsha256 = \"{zeros}\""), table);
+    let wrong = RemoteDataset::new(&format!("{url}\nsha256 = \"{zeros}\""), table);
     assert_says(
         &wrong.refused(),
         &["SHA-256", &sha256(table), &zeros, "not used"],
     );
-    let (length, digest) = (table.len(), Far::digest(table));
+    let (length, digest) = (table.len(), RemoteDataset::digest(table));
     for (bytes, expected) in [(length - 1, "more than 19 bytes"), (length + 1, "20 bytes")] {
-        let other = Far::new(&format!("bytes = {bytes}\n{url}\n{digest}"), table);
+        let other = RemoteDataset::new(&format!("bytes = {bytes}\n{url}\n{digest}"), table);
         assert_says(
             &other.refused(),
             &[expected, &format!("expected {bytes} bytes")],
@@ -74,7 +74,7 @@ fn another_digest_or_size_is_refused() {
     // A valid archive that contains a different file.
     let packed = gz(b"2,1,a,b\n1.5,0\n2.5,9\n");
     let (_server, url) = server(Answer::Whole(packed.clone()));
-    let other = Far::new(
+    let other = RemoteDataset::new(
         &format!("{url}\narchive = \"gz\"\nunpacked-bytes = 99"),
         &packed,
     );
@@ -83,7 +83,7 @@ fn another_digest_or_size_is_refused() {
     let files =
         format!("[[files]]\npath = \"t.csv\"\nformat = \"csv\"\nrows = 3\ncolumns = 2\n{digest}");
     let (_server, url) = server(Answer::Whole(table.to_vec()));
-    let other = Far::with_files(&url, table, &files);
+    let other = RemoteDataset::with_files(&url, table, &files);
     assert_says(&other.refused(), &["2 rows, expected 3"]);
 }
 
@@ -91,11 +91,11 @@ fn another_digest_or_size_is_refused() {
 fn a_download_that_breaks_off_is_refused() {
     let table = TABLE.as_bytes();
     let (_server, url) = server(Answer::Half(table.to_vec()));
-    let far = Far::new(&url, table);
-    assert_says(&far.refused(), &[&url[7..url.len() - 1], "10 bytes"]);
+    let remote = RemoteDataset::new(&url, table);
+    assert_says(&remote.refused(), &[&url[7..url.len() - 1], "10 bytes"]);
     let (_server, url) = server(Answer::Unannounced(table[..10].to_vec()));
-    let far = Far::new(&url, table);
-    assert_says(&far.refused(), &["has 10 bytes, expected 20 bytes"]);
+    let remote = RemoteDataset::new(&url, table);
+    assert_says(&remote.refused(), &["has 10 bytes, expected 20 bytes"]);
 }
 
 #[test]
@@ -107,19 +107,19 @@ fn sparse_rows_in_two_files_become_one_table_of_entries() {
         ("/b.txt", Answer::Whole(second.into())),
     ]);
     let files = "[[files]]\npath = \"t.csv\"\nformat = \"csv\"\nrows = 3\ncolumns = 4";
-    let far = |path: &str| {
+    let remote = |path: &str| {
         let (url, download) = (server.url(path), [first, second].concat());
-        let files = format!("{files}\n{}", Far::digest(table));
-        Far::with_files(&format!("url = \"{url}\""), download.as_bytes(), &files)
+        let files = format!("{files}\n{}", RemoteDataset::digest(table));
+        RemoteDataset::with_files(&format!("url = \"{url}\""), download.as_bytes(), &files)
     };
-    let ordered = far("/{a,b}.txt");
+    let ordered = remote("/{a,b}.txt");
     ordered.fetch().expect("both files are served");
     assert_eq!(ordered.files()["far/t.csv"], table.as_bytes());
     let folder = ordered.import(&ordered.path()).expect_err("not a file");
     assert_says(&folder.to_string(), &["concatenate", "/{a,b}.txt"]);
-    assert_says(&far("/{b,a}.txt").refused(), &["SHA-256"]);
-    assert_says(&far("/{a,b,a}.txt").refused(), &["more than"]);
-    assert_says(&far("/{a,c}.txt").refused(), &["cannot fetch", "/c.txt"]);
+    assert_says(&remote("/{b,a}.txt").refused(), &["SHA-256"]);
+    assert_says(&remote("/{a,b,a}.txt").refused(), &["more than"]);
+    assert_says(&remote("/{a,c}.txt").refused(), &["cannot fetch", "/c.txt"]);
 }
 
 #[test]
@@ -130,16 +130,19 @@ fn server_errors_and_redirects_are_refused() {
         ("/moved", Answer::Moved("/file".to_owned())),
     ]);
     for (path, expected) in [("/none", "404"), ("/moved", "redirects")] {
-        let far = Far::new(&format!("url = \"{}\"", server.url(path)), table);
-        assert_says(&far.refused(), &["cannot fetch", path, expected]);
+        let remote = RemoteDataset::new(&format!("url = \"{}\"", server.url(path)), table);
+        assert_says(&remote.refused(), &["cannot fetch", path, expected]);
     }
     // A server that does not speak TLS.
     let url = server.url("/file").replace("http:", "https:");
-    let far = Far::new(&format!("url = \"{url}\""), table);
-    assert_says(&far.refused(), &[&format!("cannot fetch {url}: ")]);
+    let remote = RemoteDataset::new(&format!("url = \"{url}\""), table);
+    assert_says(&remote.refused(), &[&format!("cannot fetch {url}: ")]);
     // Nothing listens on port 1.
-    let far = Far::new("url = \"http://127.0.0.1:1/file\"", table);
-    assert_says(&far.refused(), &["cannot fetch http://127.0.0.1:1/file: "]);
+    let remote = RemoteDataset::new("url = \"http://127.0.0.1:1/file\"", table);
+    assert_says(
+        &remote.refused(),
+        &["cannot fetch http://127.0.0.1:1/file: "],
+    );
 }
 
 #[test]
@@ -157,29 +160,29 @@ fn what_a_killed_fetch_left_is_cleared_and_old_files_are_replaced() {
     let files = format!(
         "[[files]]\npath = \"texts\"\nmember = \"b\"\nformat = \"documents\"\nrows = 2\n\
          columns = 4\n{}",
-        Far::digest(lines)
+        RemoteDataset::digest(lines)
     );
     let fetch = format!("{url}\narchive = \"tar.gz\"\nunpacked-bytes = 99999");
-    let far = Far::with_files(&fetch, &packed, &files);
+    let remote = RemoteDataset::with_files(&fetch, &packed, &files);
     for left in [
         ".incoming/unpacked/texts/c",
         ".incoming/scratch",
         "texts/old",
     ] {
-        fs::create_dir_all(far.path().join(left)).expect("a new folder");
+        fs::create_dir_all(remote.path().join(left)).expect("a new folder");
     }
     for left in [
         ".incoming/download",
         ".incoming/unpacked/texts/c/1.txt",
         "texts/old/3.txt",
     ] {
-        fs::write(far.path().join(left), "rubbish").expect("a writable folder");
+        fs::write(remote.path().join(left), "rubbish").expect("a writable folder");
     }
-    far.fetch().expect("it is fetched");
-    let data = far.datasets().load("far").expect("it is whole");
+    remote.fetch().expect("it is fetched");
+    let data = remote.datasets().load("far").expect("it is whole");
     // Only `two` is in both documents.
     assert_eq!(data.values, [0.0, 0.0, 1.0, 0.0, 1.0, 0.0, 1.0, 1.0]);
-    let files = far.files();
+    let files = remote.files();
     let texts = files
         .keys()
         .filter(|name| name.contains("texts/") && !name.ends_with('/'));
@@ -187,10 +190,10 @@ fn what_a_killed_fetch_left_is_cleared_and_old_files_are_replaced() {
         texts.collect::<Vec<_>>(),
         ["far/texts/c/1.txt", "far/texts/d/2.txt"]
     );
-    assert!(!far.path().join(".incoming").exists());
+    assert!(!remote.path().join(".incoming").exists());
     // An extra file is detected.
-    fs::write(far.path().join("texts/d/3.txt"), "two").expect("a writable folder");
-    let damaged = far
+    fs::write(remote.path().join("texts/d/3.txt"), "two").expect("a writable folder");
+    let damaged = remote
         .datasets()
         .load("far")
         .expect_err("it is changed")
@@ -202,60 +205,62 @@ fn what_a_killed_fetch_left_is_cleared_and_old_files_are_replaced() {
 fn two_processes_do_not_fetch_the_same_data() {
     let table = TABLE.as_bytes();
     let (_server, url) = server(Answer::Whole(table.to_vec()));
-    let far = Far::new(&url, table);
-    let lock = fs::File::open(far.path()).expect("the folder");
+    let remote = RemoteDataset::new(&url, table);
+    let lock = fs::File::open(remote.path()).expect("the folder");
     lock.lock().expect("nobody else has it");
-    assert_says(&far.refused(), &["being fetched by another process"]);
+    assert_says(&remote.refused(), &["being fetched by another process"]);
     drop(lock);
-    far.fetch().expect("nobody else fetches now");
+    remote.fetch().expect("nobody else fetches now");
 }
 
 #[test]
 fn a_file_is_imported_if_it_is_what_would_be_fetched() {
     let packed = gz(TABLE.as_bytes());
     let fetch = "url = \"https://example.org/t.gz\"\narchive = \"gz\"\nunpacked-bytes = 20";
-    let far = Far::new(fetch, &packed);
+    let remote = RemoteDataset::new(fetch, &packed);
     let scratch = tempdir().expect("a folder");
     let (right, wrong) = (scratch.path().join("right"), scratch.path().join("wrong"));
     fs::write(&right, &packed).expect("a writable folder");
     fs::write(&wrong, gz(b"other")).expect("a writable folder");
-    let before = far.files();
+    let before = remote.files();
     for (file, expected) in [
         (&wrong, "it was not used"),
         (&scratch.path().to_owned(), "import the downloaded file"),
         (&scratch.path().join("none"), "cannot read"),
     ] {
-        let message = far.import(file).expect_err("not it").to_string();
+        let message = remote.import(file).expect_err("not it").to_string();
         assert_says(&message, &[expected, &file.display().to_string()]);
-        assert_eq!(before, far.files());
+        assert_eq!(before, remote.files());
     }
-    far.import(&right).expect("it is what would be fetched");
-    far.datasets().load("far").expect("it is here");
+    remote.import(&right).expect("it is what would be fetched");
+    remote.datasets().load("far").expect("it is here");
     assert_eq!(fs::read(&right).expect("still there"), packed);
 
-    let meta = fs::read_to_string(far.path().join("meta.toml")).expect("readable");
+    let meta = fs::read_to_string(remote.path().join("meta.toml")).expect("readable");
     let (head, _) = meta.split_once("[fetch]").expect("one table");
     let (_, files) = meta.split_once("[[files]]").expect("one file");
     let by_hand = format!("{head}remedy = \"ask for it\"\n[[files]]{files}");
-    fs::write(far.path().join("meta.toml"), by_hand).expect("a writable folder");
-    fs::remove_file(far.path().join("t.csv")).expect("it is there");
-    assert_says(&far.refused(), &["cannot be fetched; ask for it"]);
-    assert!(far.import(&right).is_err(), "still packed");
+    fs::write(remote.path().join("meta.toml"), by_hand).expect("a writable folder");
+    fs::remove_file(remote.path().join("t.csv")).expect("it is there");
+    assert_says(&remote.refused(), &["cannot be fetched; ask for it"]);
+    assert!(remote.import(&right).is_err(), "still packed");
     fs::write(&right, TABLE).expect("a writable folder");
-    far.import(&right).expect("it has the digest of the file");
-    far.datasets().load("far").expect("it is here");
+    remote
+        .import(&right)
+        .expect("it has the digest of the file");
+    remote.datasets().load("far").expect("it is here");
 
-    let vendored = by_hand_vendored(&far);
+    let vendored = by_hand_vendored(&remote);
     assert_says(
         &vendored,
         &["part of the repository", "git checkout -- datasets/far"],
     );
 }
 
-fn by_hand_vendored(far: &Far) -> String {
-    let path = far.path().join("meta.toml");
+fn by_hand_vendored(remote: &RemoteDataset) -> String {
+    let path = remote.path().join("meta.toml");
     let meta = fs::read_to_string(&path).expect("readable");
     let vendored = meta.replace("optional = true\nremedy = \"ask for it\"\n", "");
     fs::write(&path, vendored).expect("a writable folder");
-    far.fetch().expect_err("it is not optional").to_string()
+    remote.fetch().expect_err("it is not optional").to_string()
 }

@@ -7,7 +7,7 @@ use harness_core::dataset::DatasetError;
 use harness_scheduler::{Clients, Datasets};
 use harness_testkit::tempfile::{TempDir, tempdir};
 
-use crate::far::assert_says;
+use crate::remote::assert_says;
 use crate::server::{Answer, Entry, Server, gz, sha256, tar_gz};
 
 type Files = [(&'static str, Vec<u8>); 4];

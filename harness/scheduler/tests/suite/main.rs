@@ -7,10 +7,10 @@ mod damage; // flipped bytes, torn tails, full disks, read-only folders
 mod data; // fetching and importing optional data
 mod datasets; // digests, shapes, absent data
 mod explaining; // which component differs
-mod far; // a dataset to be fetched
 mod idx; // images in the IDX format
 mod merging; // results of another store
 mod outcomes; // panics, bugs, skipped and interrupted cells
+mod remote; // a dataset to be fetched
 mod resuming; // dropped results, two processes, order and threads, snapshots
 mod server; // files on the loopback address
 mod sharing; // set-ups that cells share

@@ -13,11 +13,11 @@ use crate::server::sha256;
 pub(crate) const TABLE: &str = "2,1,a,b\n1.5,0\n2.5,1\n";
 
 /// A folder of datasets with one optional dataset, `far`, whose table is `t.csv`.
-pub(crate) struct Far {
+pub(crate) struct RemoteDataset {
     folder: TempDir,
 }
 
-impl Far {
+impl RemoteDataset {
     /// `fetch` is the rest of the `[fetch]` table; the origin's digest and size are those of
     /// `download` if it does not give them.
     pub(crate) fn new(fetch: &str, download: &[u8]) -> Self {
@@ -31,8 +31,8 @@ impl Far {
 
     pub(crate) fn with_files(fetch: &str, download: &[u8], files: &str) -> Self {
         let folder = tempdir().expect("a folder");
-        let far = folder.path().join("far");
-        fs::create_dir(&far).expect("a new folder");
+        let remote = folder.path().join("far");
+        fs::create_dir(&remote).expect("a new folder");
         let mut fetch = fetch.to_owned();
         if !fetch.contains("sha256") {
             fetch = format!("{fetch}\n{}", Self::digest(download));
@@ -44,7 +44,7 @@ impl Far {
             "name = \"far\"\ntitle = \"\"\nsource = \"\"\nlicence = \"\"\ncitation = \"\"\n\
              optional = true\n[fetch]\n{fetch}\n{files}\n"
         );
-        fs::write(far.join("meta.toml"), meta).expect("a writable folder");
+        fs::write(remote.join("meta.toml"), meta).expect("a writable folder");
         Self { folder }
     }
 

@@ -1,0 +1,83 @@
+//! Creates a project's engine, and identifies the code that produces its results.
+
+use std::path::PathBuf;
+
+use harness_engine::{BuildFacts, Engine, Recorded, StoreError};
+
+use super::layout::{COMMITTED, recorded_file};
+use super::processor::processor;
+use super::{Project, provenance};
+
+impl Project {
+    /// Creates an engine for the project's papers. If the build states no source digests for one of
+    /// them, results are not cached and the observer is warned.
+    pub fn engine(
+        &self,
+        store: impl Into<PathBuf>,
+        datasets: impl Into<PathBuf>,
+    ) -> Result<Engine, StoreError> {
+        let (facts, programs) = (self.config.facts, self.papers.programs());
+        let mut compiled = self.config.papers.iter();
+        let Some(unknown) = compiled.find(|paper| facts.of_paper(paper.slug).is_none()) else {
+            let engine = Engine::open(store, datasets, facts)?;
+            let engine = engine.with_recorded(self.current_recordings());
+            let engine = engine.on_processor(processor());
+            return Ok(engine.with_programs(programs).signed(self.origin()));
+        };
+        self.warn(&format!(
+            "results are not cached, because the build has no source digest for `{}`; call \
+             `harness_build::state_facts()` in the build script, and name the paper's package after \
+             its slug",
+            unknown.slug
+        ));
+        Ok(Engine::open(store, datasets, BuildFacts::UNSTATED)?.with_programs(programs))
+    }
+
+    /// Returns the recorded results that hold for this program's sources.
+    fn current_recordings(&self) -> Vec<Recorded> {
+        let slugs = self.papers().iter().map(|paper| paper.slug);
+        let files = slugs.flat_map(|slug| COMMITTED.map(|size| (slug, size)));
+        let read = |(slug, size)| {
+            let recorded = Recorded::read(&recorded_file(&self.root, slug, size));
+            recorded.filter(|it| it.sources == self.source_digest(slug))
+        };
+        files.filter_map(read).collect()
+    }
+
+    /// Describes the program that produces results. Its revision is a digest of the sources that it
+    /// was built from, regardless of what is checked out now.
+    pub fn origin(&self) -> String {
+        let BuildFacts {
+            papers, toolchain, ..
+        } = self.config.facts;
+        let sources = papers.iter().map(|paper| self.source_digest(paper.slug));
+        let sources = blake3::hash(sources.collect::<String>().as_bytes()).to_hex();
+        format!("{toolchain}, revision {}, {}", &sources[..12], processor())
+    }
+
+    /// Returns a digest of all sources that a paper's results depend on.
+    pub fn source_digest(&self, slug: &str) -> String {
+        let facts = match self.papers.program(slug) {
+            Some(program) => program.facts().ok().copied(),
+            None => self.config.facts.of_paper(slug).copied(),
+        };
+        let text = facts.map(|paper| format!("{}-{}", paper.shared, paper.sources));
+        blake3::hash(text.unwrap_or_default().as_bytes()).to_hex()[..32].to_owned()
+    }
+
+    /// Returns the compiler of a paper's code, or the versions that its worker reports.
+    pub fn toolchain(&self, slug: &str) -> String {
+        match self.papers.program(slug) {
+            Some(program) => program.versions(),
+            None => self.config.facts.toolchain.to_owned(),
+        }
+    }
+
+    /// Returns the commit of the sources, and whether the working tree differs from it.
+    pub(crate) fn revision(&self) -> (String, bool) {
+        match self.config.release {
+            Some(release) if self.installed.is_some() => (release.revision.to_owned(), false),
+            _ => provenance::revision(&self.root),
+        }
+    }
+}

@@ -1,0 +1,192 @@
+//! Loads and validates the manifests of a project's papers, each once.
+
+use std::fs;
+use std::sync::{Arc, PoisonError};
+
+use anyhow::Result;
+use harness_core::Paper;
+use harness_core::manifest::{self, Manifest, Model, Study};
+use harness_engine::{Datasets, par_map};
+
+use super::manifest_text::whole_manifest;
+use super::outline::Outline;
+use super::{LoadedPaper, ParsedPaper, Project, confirmation};
+use crate::error::{UsageError, unknown, usage_error};
+
+impl Project {
+    /// Returns the outlines of the named papers, or of all, sorted by slug.
+    pub fn outlines(&self, slugs: &[String]) -> Result<Vec<(&'static str, Outline)>> {
+        let (mut outlines, mut unreadable) = (Vec::new(), Vec::new());
+        for paper in self.named_papers(slugs)? {
+            let file = self.manifest_file(paper.slug);
+            let text = whole_manifest(&file).unwrap_or_default();
+            match toml::from_str::<Outline>(&text) {
+                Ok(outline) => outlines.push((paper.slug, outline.completed())),
+                Err(_) => unreadable.push(paper.slug.to_owned()),
+            }
+        }
+        // Loading them produces the proper error.
+        if !unreadable.is_empty() {
+            self.parsed(&unreadable)?;
+        }
+        Ok(outlines)
+    }
+
+    /// Loads and validates the named papers, or all, sorted by slug.
+    pub fn load(&self, slugs: &[String]) -> Result<Vec<LoadedPaper>> {
+        let papers = self.parsed(slugs)?.into_iter();
+        Ok(papers.map(ParsedPaper::into_loaded).collect())
+    }
+
+    /// Returns the models of the named papers, or of all, sorted by slug.
+    pub(crate) fn parsed(&self, slugs: &[String]) -> Result<Vec<ParsedPaper>> {
+        let wanted = self.named_papers(&self.expand_core(slugs)?)?;
+        let datasets = Datasets::new(self.datasets()).names();
+        let mut loaded = Vec::new();
+        let mut problems = Vec::new();
+        for paper in par_map(wanted, |paper| self.read(paper, &datasets)) {
+            match paper {
+                Ok(paper) => loaded.push(paper),
+                Err(problem) => problems.push(problem),
+            }
+        }
+        if problems.is_empty() {
+            Ok(loaded)
+        } else {
+            usage_error(problems.join("\n"))
+        }
+    }
+
+    /// Reads and validates a paper's manifest on first use.
+    fn read(&self, paper: &Paper, datasets: &[String]) -> Result<ParsedPaper, String> {
+        if let Some(parsed) = self.known(paper.slug) {
+            return Ok(parsed);
+        }
+        let file = self.manifest_name(paper.slug);
+        let text = whole_manifest(&self.root.join(&file))
+            .map_err(|problem| format!("{file}: {problem}"))?;
+        let (paper, mut model) = self.parse(paper, text, datasets)?;
+        if let Ok(example) = fs::read_to_string(self.root.join(&file).with_file_name("EXAMPLE.md"))
+        {
+            model = model.annotate(|annotations| annotations.example = example);
+        }
+        let model = Arc::new(confirmation::attach(&self.root, model));
+        let parsed = ParsedPaper { paper, model };
+        let mut known = self.loaded.lock().unwrap_or_else(PoisonError::into_inner);
+        known.insert(paper.slug, parsed.clone());
+        Ok(parsed)
+    }
+
+    fn known(&self, slug: &str) -> Option<ParsedPaper> {
+        let known = self.loaded.lock().unwrap_or_else(PoisonError::into_inner);
+        known.get(slug).cloned()
+    }
+
+    /// Returns the model of a manifest in a released type, such as a selection. It is taken from the project's own
+    /// model of that paper, unless a variant has changed more than the plain fields.
+    pub(crate) fn model_of<'m>(&self, manifest: &'m Manifest) -> Model<'m> {
+        match self.known(&manifest.paper.slug) {
+            Some(parsed) => parsed.model.for_copy(manifest),
+            None => Model::new(manifest),
+        }
+    }
+
+    /// Discards a loaded paper, so that its next use sees a new confirmation.
+    pub(crate) fn forget(&self, slug: &str) {
+        let mut known = self.loaded.lock().unwrap_or_else(PoisonError::into_inner);
+        known.remove(slug);
+    }
+
+    /// Loads and validates one paper.
+    pub fn load_one(&self, slug: &str) -> Result<LoadedPaper> {
+        self.parsed_one(slug).map(ParsedPaper::into_loaded)
+    }
+
+    /// Returns the model of one paper.
+    pub(crate) fn parsed_one(&self, slug: &str) -> Result<ParsedPaper> {
+        let mut loaded = self.parsed(&[slug.to_owned()])?;
+        loaded
+            .pop()
+            .ok_or_else(|| UsageError(self.unknown_paper(slug)).into())
+    }
+
+    /// Loads a paper's code with a generated manifest instead of the one on disk.
+    pub fn load_generated(&self, slug: &str, manifest: &str) -> Result<LoadedPaper> {
+        let Some(paper) = self.papers().iter().find(|paper| paper.slug == slug) else {
+            return usage_error(self.unknown_paper(slug));
+        };
+        let datasets = Datasets::new(self.datasets()).names();
+        let parsed = self.parse(paper, manifest.to_owned(), &datasets);
+        let (paper, model) = parsed.or_else(usage_error)?;
+        let manifest = model.into();
+        Ok(LoadedPaper { paper, manifest })
+    }
+
+    /// Validates a manifest against a paper's code.
+    fn parse(
+        &self,
+        paper: &Paper,
+        text: String,
+        datasets: &[String],
+    ) -> Result<(Paper, Model<'static>), String> {
+        let mut paper = *paper;
+        if paper.manifest != text {
+            paper.manifest = self.intern(text);
+        }
+        let model = Model::check(&paper, &self.manifest_name(paper.slug), datasets)
+            .map_err(|diagnostics| diagnostics.to_string())?;
+        Ok((paper, self.with_table(model, &paper, None)?))
+    }
+
+    /// Completes a valid manifest with the runs of its study's table, if it has one.
+    pub(crate) fn with_table<'m>(
+        &self,
+        model: Model<'m>,
+        paper: &Paper,
+        extension: Option<(&str, &str)>,
+    ) -> Result<Model<'m>, String> {
+        let is_table = |_: &_| model.study().is_some_and(Study::is_imported);
+        let Some(program) = self.papers.program(paper.slug).filter(is_table) else {
+            return Ok(model);
+        };
+        program.facts()?;
+        let imported = program
+            .imported()
+            .ok_or("[study] has changed; open the project again")?;
+        manifest::check_imported(paper, &self.manifest_name(paper.slug), extension, imported)
+            .map(|manifest| Model::new(&manifest).into_owned())
+            .map_err(|diagnostics| diagnostics.to_string())
+    }
+
+    /// Returns the text with the static lifetime that [`Paper`] requires.
+    fn intern(&self, text: String) -> &'static str {
+        let mut texts = self.texts.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(known) = texts.iter().find(|known| **known == text) {
+            return known;
+        }
+        let leaked = &*text.leak();
+        texts.push(leaked);
+        leaked
+    }
+
+    /// Returns the named papers, or all.
+    fn named_papers(&self, slugs: &[String]) -> Result<Vec<&Paper>> {
+        if let Some(slug) = slugs.iter().find(|slug| !self.has_paper(slug)) {
+            return usage_error(self.unknown_paper(slug));
+        }
+        let wanted =
+            |paper: &&Paper| slugs.is_empty() || slugs.iter().any(|slug| slug == paper.slug);
+        Ok(self.papers().iter().filter(wanted).collect())
+    }
+
+    fn unknown_paper(&self, slug: &str) -> String {
+        let known: Vec<&str> = self.papers().iter().map(|paper| paper.slug).collect();
+        let text = unknown("paper", slug, &known);
+        // Slugs are lower case, while claim ids start with a capital.
+        if slug.starts_with(|c: char| c.is_ascii_uppercase()) {
+            format!("{text}; a claim is `--claim {slug}`")
+        } else {
+            text
+        }
+    }
+}

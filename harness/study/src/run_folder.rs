@@ -35,6 +35,14 @@ pub(super) struct Call {
     pub(super) selection: Vec<(String, String)>,
 }
 
+impl Call {
+    /// Returns the arguments, with only the value of each `--option=value`.
+    pub(super) fn values(&self) -> impl Iterator<Item = &str> {
+        let words = self.arguments.iter();
+        words.filter_map(|word| word.rsplit('=').next())
+    }
+}
+
 /// The record of a finished run.
 #[derive(Debug, Deserialize, Serialize)]
 pub(super) struct RunRecord {

@@ -242,11 +242,7 @@ impl Script {
 
     /// Fingerprints the files outside the script's folder that the command names.
     fn files_in_arguments(&self, call: &Call) -> Inputs {
-        let names = call
-            .arguments
-            .iter()
-            .filter_map(|word| word.rsplit('=').next())
-            .filter(|name| is_outside(name));
+        let names = call.values().filter(|name| is_outside(name));
         let files = names.map(|name| (name, self.listing.root.join(name)));
         // An installed interpreter has another timestamp on every node, and `version` covers it.
         let files = files.filter(|(name, file)| {

@@ -112,10 +112,7 @@ impl Script {
         call: &Call,
     ) -> Option<String> {
         let is_passed = |name: &Path| {
-            let mut values = call
-                .arguments
-                .iter()
-                .filter_map(|word| word.rsplit('=').next());
+            let mut values = call.values();
             values.any(|value| {
                 let given = Path::new(value.trim_start_matches("./"));
                 !value.is_empty()

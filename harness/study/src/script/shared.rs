@@ -143,11 +143,7 @@ impl<'a> SharedFiles<'a> {
 
     /// Returns the absolute paths in the command.
     fn absolute_arguments(&self) -> impl Iterator<Item = PathBuf> {
-        let values = self
-            .call
-            .arguments
-            .iter()
-            .filter_map(|word| word.rsplit('=').next());
+        let values = self.call.values();
         values.map(PathBuf::from).filter(|path| path.is_absolute())
     }
 }

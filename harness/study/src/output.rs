@@ -134,13 +134,30 @@ pub(super) fn documents(bytes: &[u8]) -> Result<Vec<(u32, Value)>, String> {
     let (quoted, mut all, mut start, mut line) = (quote_numbers(bytes), Vec::new(), 0, 1);
     let mut stream = serde_json::Deserializer::from_slice(&quoted).into_iter();
     while let Some(document) = stream.next() {
-        let document = document.map_err(|error| format!("line {}: invalid JSON", error.line()))?;
+        let document = document.map_err(|error| invalid_json(bytes, error.line()))?;
         let text = &quoted[start..stream.byte_offset()];
         line += text.split(|byte| *byte == b'\n').count() as u32 - 1;
         start += text.len();
         all.push((line, document));
     }
     Ok(all)
+}
+
+/// Returns whether a line is a comment in one of the usual notations.
+pub(super) fn is_comment(line: &str) -> bool {
+    let line = line.trim_start();
+    ["#", "//", "/*"].iter().any(|mark| line.starts_with(mark))
+}
+
+/// Describes a syntax error in a line, counted from 1.
+fn invalid_json(bytes: &[u8], line: usize) -> String {
+    let text = String::from_utf8_lossy(bytes);
+    let found = text.lines().nth(line.saturating_sub(1));
+    if found.is_some_and(is_comment) {
+        format!("line {line}: JSON does not allow comments; remove them")
+    } else {
+        format!("line {line}: invalid JSON")
+    }
 }
 
 pub(super) fn flatten<'a>(path: String, value: &'a Value, leaves: &mut Vec<(String, &'a Value)>) {

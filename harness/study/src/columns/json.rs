@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use super::{Column, Columns, Wanted, check_size};
 use crate::names::Name;
-use crate::output::{documents, flatten, is_called};
+use crate::output::{documents, flatten, is_called, is_comment};
 
 /// The column that numbers a run's values if they have no steps of their own.
 const STEP: &str = "step";
@@ -114,9 +114,14 @@ fn text(value: &Value) -> String {
     text.map_or_else(|| value.to_string(), str::to_owned)
 }
 
-/// Returns whether a text starts like a JSON object or a list of them. A CSV header such as `[s],loss` does not.
+/// Returns whether a text starts like a JSON object or a list of them, after any comments. A CSV header such as
+/// `[s],loss` does not.
 pub(super) fn is_json(text: &str) -> bool {
-    let start = text.chars().filter(|c| !c.is_whitespace()).take(2);
+    let lines = text.lines().filter(|line| !is_comment(line));
+    let start = lines
+        .flat_map(str::chars)
+        .filter(|c| !c.is_whitespace())
+        .take(2);
     ["{\"", "{}", "[{"].contains(&start.collect::<String>().as_str())
 }
 

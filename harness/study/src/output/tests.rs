@@ -129,3 +129,17 @@ fn any_steps_give_an_increasing_curve_that_ends_with_the_last_value() {
         assert_eq!(curve(&csv, "y", None), format!("{points:?}"));
     }
 }
+
+#[test]
+fn a_comment_in_json_is_named_with_its_line() {
+    for (text, line) in [
+        ("# seed 0\n{\"loss\": 1}\n{\"loss\": 2}\n", 1),
+        ("\n// seed 0\n[{\"loss\": 1}]\n", 2),
+        ("{\"loss\": 1}\n# resumed\n{\"loss\": 2}\n", 2),
+        ("{\n  \"seed\": 0,\n  /* final */\n  \"loss\": 1\n}\n", 3),
+    ] {
+        let problem = Columns::read(text.as_bytes(), Wanted::ALL).expect_err(text);
+        let expected = format!("line {line}: JSON does not allow comments; remove them");
+        assert_eq!(problem, expected);
+    }
+}

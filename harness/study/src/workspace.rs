@@ -28,7 +28,7 @@ use crate::run_folder::glob;
 /// The extensions of source files.
 const CODE: [&str; 8] = ["py", "sh", "r", "R", "jl", "m", "lua", "js"];
 /// The time of every copy and link in seconds, which a read or a write replaces. ZIP files admit none before 1980.
-const LONG_AGO: u32 = 1_000_000_000;
+const BACKDATED_SECONDS: u32 = 1_000_000_000;
 
 /// One run's copy. On drop, it is reduced to the files that the run wrote.
 pub(super) struct Workspace<'a> {
@@ -292,33 +292,33 @@ pub(super) fn has_extension(path: &Path, extensions: &[&str]) -> bool {
         .is_some_and(|own| extensions.iter().any(|other| own == *other))
 }
 
-fn long_ago() -> SystemTime {
-    UNIX_EPOCH + Duration::from_secs(LONG_AGO.into())
+fn backdated_time() -> SystemTime {
+    UNIX_EPOCH + Duration::from_secs(BACKDATED_SECONDS.into())
 }
 
 fn is_accessed(copy: &Path) -> bool {
     copy.symlink_metadata()
         .and_then(|file| file.accessed())
         .ok()
-        != Some(long_ago())
+        != Some(backdated_time())
 }
 
 fn backdate(file: &Path) -> io::Result<()> {
     File::open(file)?.set_times(
         FileTimes::new()
-            .set_accessed(long_ago())
-            .set_modified(long_ago()),
+            .set_accessed(backdated_time())
+            .set_modified(backdated_time()),
     )
 }
 
 fn is_unchanged(copy: &Path) -> bool {
-    modified(copy) == Some(long_ago())
+    modified(copy) == Some(backdated_time())
 }
 
 /// Makes a link whose access time shows whether it has been followed.
 fn link(target: &Path, name: &Path) -> io::Result<()> {
     let time = Timespec {
-        tv_sec: LONG_AGO.into(),
+        tv_sec: BACKDATED_SECONDS.into(),
         tv_nsec: 0,
     };
     let times = Timestamps {

@@ -8,7 +8,7 @@ use std::time::Duration;
 use harness_core::{Axes, Size, grid};
 use harness_scheduler::source::Task;
 
-use super::inputs::shown;
+use super::inputs::display_name;
 use super::recheck::saved_runs;
 use super::{Callbacks, Script};
 use crate::failure::Failure;
@@ -172,7 +172,7 @@ fn tracked(record: &RunRecord, root: &Path) -> String {
         variable_name(name, old).is_some() || !is_lookup(old) && root.join(name).exists()
     });
     let (variables, files): (Vec<_>, Vec<_>) = inputs
-        .map(|(name, fingerprint)| shown(name, fingerprint))
+        .map(|(name, fingerprint)| display_name(name, fingerprint))
         .partition(|name| name.starts_with('$'));
     let [variables, files] = [variables, files].map(|names| {
         if names.is_empty() {

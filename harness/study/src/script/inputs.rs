@@ -134,14 +134,14 @@ impl Script {
                 is_current(&self.listing.root.join(name), old)
             };
             state.checked.insert(key, is_same);
-            changes.extend((!is_same).then(|| format!("`{}`", shown(name, old))));
+            changes.extend((!is_same).then(|| format!("`{}`", display_name(name, old))));
         }
         changes
     }
 }
 
 /// Formats an input's name. That of a listed folder ends with a slash.
-pub(super) fn shown(name: &Path, fingerprint: &str) -> String {
+pub(super) fn display_name(name: &Path, fingerprint: &str) -> String {
     match name.to_string_lossy() {
         name if name.is_empty() => "./".to_owned(),
         name if fingerprint.starts_with(NAMES) => format!("{}/", name.trim_end_matches('/')),

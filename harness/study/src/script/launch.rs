@@ -165,14 +165,14 @@ impl Script {
         let mut inputs = self.files_in_arguments(call);
 
         let begin = now();
-        let is_in_vain = || {
-            let mut spoilt = used
+        let must_restart = || {
+            let mut written = used
                 .iter()
-                .filter(|(_, provision)| provision.is_spoilt_file());
-            !workspace.missed().is_empty() || spoilt.any(|(name, _)| workspace.has_followed(name))
+                .filter(|(_, provision)| provision.is_written_file());
+            !workspace.missed().is_empty() || written.any(|(name, _)| workspace.has_followed(name))
         };
         let launch = (&*workspace.directory, &observer, slot);
-        let ending = self.wait(run, call, launch, &is_in_vain, callbacks.stop);
+        let ending = self.wait(run, call, launch, &must_restart, callbacks.stop);
         let (duration, had_company) = (begin.elapsed(), slot.has_had_company());
 
         // Any further look at the copy would count as a read.
@@ -187,7 +187,7 @@ impl Script {
             return self.provide_module(module, &used).map(|()| None);
         }
         used.retain(|name, _| workspace.has_followed(name));
-        if self.separate_spoilt(&used) {
+        if self.unshare_written(&used) {
             return Ok(None);
         }
         if let Some(file) = observed.of("refused").next() {
@@ -258,13 +258,13 @@ impl Script {
             .collect()
     }
 
-    /// Runs a command until it ends or `is_in_vain`. Returns how it crashed or timed out, if it did.
+    /// Runs a command until it ends or `must_restart`. Returns how it crashed or timed out, if it did.
     fn wait(
         &self,
         run: &RunFolder,
         call: &Call,
         (directory, observer, slot): (&Path, &Observer, &Slot<'_>),
-        is_in_vain: &dyn Fn() -> bool,
+        must_restart: &dyn Fn() -> bool,
         stop: Stop<'_>,
     ) -> Result<Option<String>, Failure> {
         let given = command(run, call);
@@ -305,7 +305,7 @@ impl Script {
                 return Ok((!status.success()).then(|| format!("the script failed ({status})")));
             }
             polls += 1;
-            if polls % POLLS_PER_LOOK == 0 && is_in_vain() {
+            if polls % POLLS_PER_LOOK == 0 && must_restart() {
                 return Ok(Some(
                     "the run was stopped, because its files had to change".to_owned(),
                 ));

@@ -101,13 +101,13 @@ impl Script {
 
     /// Gives each further run its own copy of every common copy in `used` that was written to. Returns whether there
     /// was one, in which case the run may have seen another run's output.
-    pub(super) fn separate_spoilt(&self, used: &Provided) -> bool {
-        let mut is_spoilt = false;
-        for (name, _) in used.iter().filter(|(_, provision)| provision.is_spoilt()) {
+    pub(super) fn unshare_written(&self, used: &Provided) -> bool {
+        let mut was_written = false;
+        for (name, _) in used.iter().filter(|(_, provision)| provision.was_written()) {
             let private = Provision::private(&self.listing.root.join(name));
             self.provided().insert(name.clone(), Arc::new(private));
-            is_spoilt = true;
+            was_written = true;
         }
-        is_spoilt
+        was_written
     }
 }

@@ -105,13 +105,13 @@ impl Provision {
     }
 
     /// Returns whether a run has written to the common copy.
-    pub(crate) fn is_spoilt(&self) -> bool {
+    pub(crate) fn was_written(&self) -> bool {
         matches!(self, Self::Common { copy, tree, stamps } if tree.stamps_in(copy) != *stamps || tree.has_grown(copy))
     }
 
-    /// Like [`Self::is_spoilt`], but only for a single file, which is quick to check.
-    pub(crate) fn is_spoilt_file(&self) -> bool {
-        matches!(self, Self::Common { copy, .. } if copy.is_file()) && self.is_spoilt()
+    /// Like [`Self::was_written`], but only for a single file, which is quick to check.
+    pub(crate) fn is_written_file(&self) -> bool {
+        matches!(self, Self::Common { copy, .. } if copy.is_file()) && self.was_written()
     }
 
     /// Adds the files of a common copy of `name` that any run has read, and returns the folders that any has listed.

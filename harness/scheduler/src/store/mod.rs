@@ -287,7 +287,7 @@ impl Reader<'_> {
             .map_err(|error| at(&format!("cannot be read: {error}")))?;
         let right_key = Header::parse(&self.buffer).is_some_and(|header| header.key == *key);
         if !right_key || !record::is_intact(&self.buffer) {
-            return Err(at("has been damaged since the store was opened"));
+            return Err(at("has been damaged since the cache was opened"));
         }
         Stored::decode(&self.buffer[record::HEADER_LENGTH..])
             .ok_or_else(|| at("is not laid out as this version expects"))

@@ -4,6 +4,14 @@ use super::{Format, Piece, Quantity, Sentence, Shown};
 use crate::axes::Axes;
 use crate::value::Value;
 
+impl Sentence {
+    /// Parses a text; `None` if its braces are no references.
+    #[doc(hidden)]
+    pub fn parse(text: &str) -> Option<Self> {
+        parse(text).ok()
+    }
+}
+
 /// Parses a text that was validated when the manifest was read.
 pub(super) fn parse_valid(text: &str) -> Sentence {
     parse(text).expect("the manifest's reader stores only valid sentences")

@@ -196,7 +196,7 @@ pub(super) fn figure_view(
         // Whether there is nothing to draw at this size.
         is_empty => !plot.shows_something(),
         omitted => escape_markdown(&missing),
-        caption => escape_markdown(format!("{} {explanation}{missing}", figure.caption.trim()).trim()),
+        caption => escape_markdown(format!("{} {explanation}{missing}", super::fill_in_caption(results, &figure.caption)).trim()),
     }
 }
 

@@ -31,7 +31,7 @@ pub(crate) use self::statements::is_matched;
 pub(crate) use self::text::statement_of;
 pub use self::text::{kind_word, statement, symbol, verdict_word};
 pub use self::variant::{Variant, missing_number};
-pub(crate) use self::words::fill_in_numbers;
+pub(crate) use self::words::{fill_in_caption, fill_in_numbers};
 
 use self::experiment::{experiment_view, figure_view};
 use self::paper::paper_view;

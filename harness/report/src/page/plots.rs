@@ -1,6 +1,6 @@
 //! The plots of a report's figures, in which each series has the same style throughout.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use harness_core::manifest::{ExperimentSpec, Figure, Manifest, Model};
 use harness_formats::summaries::FigureRow;
@@ -26,9 +26,20 @@ fn figures<'a>(
 }
 
 /// Adds the series of a report to the known styles.
-pub(super) fn styles(manifest: &Manifest, report: &Report, known: Styles) -> Styles {
-    let names = figures(manifest, report).map(|(.., rows)| series_names(manifest, rows));
-    known.extended(&names.collect::<Vec<_>>())
+pub(super) fn styles(manifest: &Model<'_>, report: &Report, known: Styles) -> Styles {
+    let further = &manifest.annotations().explanation.figures;
+    let (mut groups, mut on_front_page) = (Vec::new(), BTreeSet::new());
+    for (experiment, figure, rows) in figures(manifest, report) {
+        let names = series_names(manifest, rows);
+        let mut shown = manifest.paper.lead.iter().chain(further);
+        if shown.any(|(name, id)| *name == experiment.name && *id == figure.id) {
+            on_front_page.extend(names.iter().cloned());
+        }
+        groups.push(names);
+    }
+    // The figures of the front page are read together, so a colour has one meaning in all of them.
+    groups.push(on_front_page);
+    known.extended(&groups)
 }
 
 /// Returns the figures that have data, by file name.

@@ -1,5 +1,6 @@
 //! Formats measurements and criteria for tables of claims and for the manifest's sentences.
 
+use std::collections::BTreeSet;
 use std::mem::take;
 use std::ops::RangeInclusive;
 
@@ -7,6 +8,7 @@ use harness_core::axes::Axes;
 use harness_core::claims::{
     Claim, Criterion, ENDED, Estimand, Finding, Part, PartState, Statistic, Test, Verdict,
 };
+use harness_core::grid;
 use harness_core::manifest::{Format, Model, Piece, Quantity, Sentence, Shown};
 
 use super::text;
@@ -126,7 +128,12 @@ fn measured(manifest: &Model<'_>, test: &Test, part: &Part) -> String {
             .unwrap_or_else(|| "no finite value".to_owned())
     };
     if let Some(sentence) = &test.measured {
-        return escape_markdown(&with_number(sentence, number));
+        // The phrase is written for a number, and would be false or garbled without one.
+        return escape_markdown(&if part.estimate.is_finite() {
+            with_number(sentence, number)
+        } else {
+            format!("{}: no finite value", test.name)
+        });
     }
     in_words(&test.statistic, part).unwrap_or_else(|| {
         let unit = match &test.statistic {
@@ -379,9 +386,46 @@ pub(super) fn format_of(sentence: &Sentence) -> &Format {
 pub(crate) fn fill_in_numbers(results: &Results<'_>, sentence: &Sentence) -> Option<String> {
     let pieces = sentence.0.iter().map(|piece| match piece {
         Piece::Words(words) => Some(words.clone()),
-        Piece::Number(shown) => format_number(&shown.format, evaluate(results, shown)?),
+        Piece::Number(shown) => shown_text(results, shown),
     });
     pieces.collect()
+}
+
+/// Formats a measured number to the digits that its interval allows, and a setting in full.
+fn shown_text(results: &Results<'_>, shown: &Shown) -> Option<String> {
+    match setting(results, &shown.quantity).filter(|_| shown.over.is_none()) {
+        Some(number) => formatted(&shown.format, number, |number| {
+            significant(number.value, WRITTEN_DIGITS)
+        }),
+        None => format_number(&shown.format, evaluate(results, shown)?),
+    }
+}
+
+/// Returns the value of the axis that a quantity names, if all the selected grid points share it.
+fn setting(results: &Results<'_>, quantity: &Quantity) -> Option<MeasuredNumber> {
+    let Quantity::Last {
+        experiment,
+        metric,
+        point,
+    } = quantity
+    else {
+        return None;
+    };
+    let spec = results.manifest.experiment(experiment)?;
+    if spec.descriptions.contains_key(metric) {
+        return None;
+    }
+    let points = grid::points(spec, results.size);
+    let selected = points.iter().filter(|axes| has_values(axes, point));
+    let values: BTreeSet<_> = selected.filter_map(|axes| axes.get(metric)).collect();
+    let value = only(values.into_iter())?.as_f64()?;
+    MeasuredNumber::new(value, value, value)
+}
+
+/// Fills in a caption's references. Other braces are text.
+pub(crate) fn fill_in_caption(results: &Results<'_>, caption: &str) -> String {
+    let filled = Sentence::parse(caption).and_then(|sentence| fill_in_numbers(results, &sentence));
+    filled.as_deref().unwrap_or(caption).trim().to_owned()
 }
 
 /// Like [`fill_in_numbers`], with the confidence interval of each number that has one.
@@ -396,7 +440,7 @@ pub(super) fn fill_in_intervals(results: &Results<'_>, sentence: &Sentence) -> O
                 text.extend([unit, &take(&mut pending), rest]);
             }
             Piece::Number(shown) => {
-                let plain = format_number(&shown.format, evaluate(results, shown)?)?;
+                let plain = shown_text(results, shown)?;
                 let number = interval(results, shown).unwrap_or(plain);
                 let end = number.find(" [").filter(|_| number.ends_with(']'));
                 let (estimate, limits) = number.split_at(end.unwrap_or(number.len()));
@@ -470,8 +514,10 @@ fn look_up(results: &Results<'_>, quantity: &Quantity) -> Option<MeasuredNumber>
                 only(rows.filter(|row| row.metric == *metric && has_values(&row.axes, point)))
             });
             // Another table may show the same row.
-            let y = found.next()?.y;
-            MeasuredNumber::new(y.median, y.low, y.high)
+            match found.next() {
+                Some(row) => MeasuredNumber::new(row.y.median, row.y.low, row.y.high),
+                None => setting(results, quantity),
+            }
         }
     }
 }

@@ -54,14 +54,14 @@ const NUMBERS: &str = "
 `answers`, `limits`, `ours` and `measured` refer to numbers in braces. They are rounded to two or three \
 digits, as their interval allows. `check` reports unknown names, and axis \
 values that match several groups or rows at some size. In `measured`, the number is followed by its \
-confidence interval.
+confidence interval. A figure's `caption` may contain references too, and is printed unchanged if one is unknown.
 
 | in the text | what it is | on the page |
 |---|---|---|
 ";
 
 /// The notation for numbers in sentences: syntax, meaning and sample output.
-pub(in crate::manifest) const NOTATION: [(&str, &str, &str); 8] = [
+pub(in crate::manifest) const NOTATION: [(&str, &str, &str); 9] = [
     (
         "{C2.accuracy}",
         "the estimate of test `accuracy` of claim C2",
@@ -77,6 +77,11 @@ pub(in crate::manifest) const NOTATION: [(&str, &str, &str); 8] = [
         "the median over replicates of the last `loss` in experiment `rates`. The axis values must \
          select one row of a table that shows it",
         "0.0291",
+    ),
+    (
+        "{rates/steps}",
+        "the value of the numeric axis `steps` in experiment `rates`, at the size of the page",
+        "10000",
     ),
     (
         "{rates/loss[method=gd] / rates/loss[method=sgd]}",

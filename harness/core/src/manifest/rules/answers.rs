@@ -162,9 +162,31 @@ fn estimate(
     check_unique_match(&all, group, &description, "groups", location);
 }
 
+/// Checks a reference to the value of an axis.
+fn setting(subject: Subject<'_>, name: &str, point: &Axes, location: Node<'_>) {
+    let distinct = |points: &[Axes]| {
+        let names = || point.names().chain([name]);
+        points.iter().map(|axes| axes.only(names())).collect()
+    };
+    let all = subject
+        .sizes()
+        .map(|(size, points)| (size, distinct(points)));
+    let description = format!("axis `{name}` of experiment `{}`", subject.draft.spec.name);
+    check_unique_match(
+        &Vec::from_iter(all),
+        point,
+        &description,
+        "values",
+        location,
+    );
+}
+
 /// Checks a reference to a metric's last value in one table row.
 fn last(subject: Subject<'_>, name: &str, point: &Axes, location: Node<'_>) {
     let spec = &subject.draft.spec;
+    if subject.has_axis(name) && !spec.descriptions.contains_key(name) {
+        return setting(subject, name, point, location);
+    }
     let ((), is_valid) = location.problems.track(|| {
         metric(subject, name, Use::Any, location, location.span);
         for other in point.names() {

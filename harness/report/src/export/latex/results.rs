@@ -6,7 +6,7 @@ use harness_core::manifest::{ExperimentSpec, Figure, Manifest, Model, TableSpec}
 use super::{Column, Document, LinePlot, Table};
 use crate::figure::Plot;
 use crate::number::significant;
-use crate::page::{plots, text, verdict_word};
+use crate::page::{fill_in_caption, plots, text, verdict_word};
 use crate::race::{self, Leaderboard};
 use crate::results::{Results, TypedResults, file_stem};
 use crate::study::StudySummary;
@@ -47,7 +47,7 @@ impl Document {
             for figure in &experiment.figures {
                 let stem = file_stem(&experiment.name, &figure.id);
                 if let Some(plot) = plots.remove(&stem) {
-                    document.plot(&stem, &line_plot(figure, plot, replicates, &note));
+                    document.plot(&stem, &line_plot(results, figure, plot, replicates, &note));
                 }
             }
             for spec in &experiment.tables {
@@ -146,14 +146,23 @@ fn tests(results: &TypedResults<'_>) -> Table {
     table
 }
 
-fn line_plot(figure: &Figure, plot: Plot, replicates: u32, note: &str) -> LinePlot {
+fn line_plot(
+    results: &Results<'_>,
+    figure: &Figure,
+    plot: Plot,
+    replicates: u32,
+    note: &str,
+) -> LinePlot {
     let spread = match Band::for_replicates(replicates) {
         _ if replicates < 2 => "",
         Band::Range => "Lines show the median over replicates, and bands the range.",
         Band::Deciles => "Lines show the median over replicates, and bands the 10–90 % quantiles.",
     };
     let title = figure.title.trim_end_matches('.');
-    let caption = format!("{title}. {} {spread}{note}", figure.caption.trim());
+    let caption = format!(
+        "{title}. {} {spread}{note}",
+        fill_in_caption(results, &figure.caption)
+    );
     LinePlot::of_figure(caption.trim_end(), plot)
 }
 

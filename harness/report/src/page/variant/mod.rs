@@ -100,7 +100,8 @@ impl Variant {
     ) -> Result<Vec<String>, ReportError> {
         let model = Model::new(results.manifest);
         // A method keeps the colour that it has on the paper's page.
-        let known = reference.map(|it| styles(it.manifest, &it.report, Styles::default()));
+        let known =
+            reference.map(|it| styles(&Model::new(it.manifest), &it.report, Styles::default()));
         let page = Page {
             results: &results.typed(&model),
             variant: self,

@@ -24,6 +24,8 @@ struct Training {
     activation: ActivationKind,
     delta: Delta,
     depth: Depth,
+    /// Divides the depth, so that small sizes can keep the values of the axis.
+    depth_divisor: BoundedInt<1, 1_000>,
     learning_rate: Positive,
     tolerance: Positive,
     max_epochs: BoundedInt<1, 1_000_000>,
@@ -75,7 +77,8 @@ impl Training {
         cell: &CellContext<'_>,
         samples: &Samples<D>,
     ) -> CellResult {
-        let mut network = Network::draw(self.delta, self.depth.size(), &mut cell.stream("init")?);
+        let depth = self.depth.size().div_ceil(self.depth_divisor.size());
+        let mut network = Network::draw(self.delta, depth, &mut cell.stream("init")?);
         let method = adam(&network, *self.learning_rate);
         let plan = (method, Stop::Epoch, *self.tolerance, *self.max_epochs);
         let (mut passes, mut rng) = (Passes::new(network.depth()), cell.stream("order")?);

@@ -19,7 +19,8 @@ use harness_formats::csv::{self, Audience, number, rows};
 use harness_formats::error::ReportError;
 use harness_formats::{column, table};
 
-const COLUMNS: [&str; 6] = ["cells", "seed", "claim", "test", "group", "values"];
+/// The last column exists only in tables that have a row for it.
+const COLUMNS: [&str; 7] = ["cells", "seed", "claim", "test", "group", "values", "audit"];
 
 /// The claims of one paper measured under several root seeds.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -127,7 +128,8 @@ impl Stability {
             Err(error) => return Err(ReportError::io("read", path)(error)),
         };
         let mut stability = Self::default();
-        for row in rows(path, &bytes, &COLUMNS)? {
+        let has_audit = csv::header(path, &bytes).is_ok_and(|names| names == COLUMNS);
+        for row in rows(path, &bytes, &COLUMNS[..6 + usize::from(has_audit)])? {
             let cells = row.text("cells")?;
             if !cells.is_empty() {
                 cells.clone_into(&mut stability.cells);
@@ -141,12 +143,17 @@ impl Stability {
             }
             let (claim, test) = (row.text("claim")?, row.text("test")?);
             let group = row.decoded("group", decode)?;
-            for (replicate, word) in (0_u32..).zip(row.text("values")?.split(' ')) {
+            let audit = if has_audit { row.text("audit")? } else { "" };
+            for (position, word) in (0_u32..).zip(row.text("values")?.split(' ')) {
+                let numbered = word
+                    .split_once('=')
+                    .and_then(|(number, word)| Some((number.parse().ok()?, word)));
+                let (replicate, word) = numbered.unwrap_or((position, word));
                 stability.seeds[seed].push(Measurement {
                     claim: claim.to_owned(),
                     test: test.to_owned(),
                     group: group.clone(),
-                    control: None,
+                    control: (!audit.is_empty()).then(|| audit.to_owned()),
                     replicate,
                     value: measured(word).map_err(|message| row.damaged(message))?,
                 });
@@ -156,25 +163,30 @@ impl Stability {
     }
 
     /// Returns the bytes of `<slug>.csv`: one row for each seed, test and group, with the values of all replicates
-    /// in order. Only the first row has the digest in `cells`.
+    /// in order, or as `REPLICATE=VALUE` after a gap. Only the first row has the digest in `cells`.
     pub fn to_csv(&self) -> Vec<u8> {
         let mut lines: Vec<(u64, &Measurement, String)> = Vec::new();
         for (seed, measurements) in (0..).zip(&self.seeds) {
             let claim_rows: Vec<&Measurement> = measurements
                 .iter()
-                .filter(|row| row.control.is_none())
+                .filter(|row| row.affects_verdict())
                 .collect();
             let is_same = |a: &&Measurement, b: &&Measurement| {
-                (&a.claim, &a.test, &a.group) == (&b.claim, &b.test, &b.group)
+                (&a.claim, &a.test, &a.group, &a.control)
+                    == (&b.claim, &b.test, &b.group, &b.control)
             };
             lines.extend(claim_rows.chunk_by(is_same).map(|rows| {
-                let values: Vec<String> = rows.iter().map(|row| word(&row.value)).collect();
+                let values = (0..).zip(rows).map(|(position, row)| match row.replicate {
+                    replicate if replicate == position => word(&row.value),
+                    replicate => format!("{replicate}={}", word(&row.value)),
+                });
+                let values: Vec<String> = values.collect();
                 (seed, rows[0], values.join(" "))
             }));
         }
         let digests = std::iter::once(self.cells.as_str()).chain(std::iter::repeat(""));
         let rows = || lines.iter().map(|(_, row, _)| row);
-        let columns = vec![
+        let mut columns = vec![
             column("cells", digests.take(lines.len())),
             column("seed", lines.iter().map(|(seed, ..)| *seed)),
             column("claim", rows().map(|row| row.claim.as_str())),
@@ -182,6 +194,12 @@ impl Stability {
             column("group", rows().map(|row| encode(&row.group))),
             column("values", lines.iter().map(|(.., values)| values.as_str())),
         ];
+        if rows().any(|row| row.control.is_some()) {
+            columns.push(column(
+                "audit",
+                rows().map(|row| row.control.as_deref().unwrap_or_default()),
+            ));
+        }
         csv::write([table(columns)], Audience::Report)
     }
 

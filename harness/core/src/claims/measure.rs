@@ -34,6 +34,15 @@ pub fn measure(
     Model::new(manifest).measure(checks, size, table)
 }
 
+impl Measurement {
+    /// Returns whether the claim's own verdict depends on this row, unlike on those of its controls.
+    #[doc(hidden)]
+    pub fn affects_verdict(&self) -> bool {
+        let control = self.control.as_deref();
+        control.is_none_or(|name| name == IDENTICAL || super::is_audit(name))
+    }
+}
+
 impl Model<'_> {
     /// See [`measure`].
     #[doc(hidden)]

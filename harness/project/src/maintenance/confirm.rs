@@ -123,7 +123,7 @@ fn deciding(project: &Project, loaded: &ParsedPaper) -> Result<(Manifest, Vec<Me
     // It is part of a table's digest, but has no effect on a confirmation.
     manifest.edit(|_, annotations| annotations.first_stability_seed = 0);
     let mut committed = measurements(project, SIZE, loaded.paper.slug)?;
-    committed.retain(|row| row.control.is_none() && ids.contains(&*row.claim));
+    committed.retain(|row| row.affects_verdict() && ids.contains(&*row.claim));
     Ok((manifest, committed))
 }
 

@@ -134,13 +134,14 @@ thread_local! {
     static LAST_PANIC: RefCell<Option<String>> = const { RefCell::new(None) };
 }
 
-/// Calls a cell's code. A panic is not printed, but returned as a message with its location.
+/// Calls a cell's code. A panic is returned as a message with its location, and printed only if `RUST_BACKTRACE` is set.
 pub(crate) fn catch<T>(run: impl FnOnce() -> T) -> Result<T, String> {
     static HOOK: Once = Once::new();
     HOOK.call_once(|| {
         let previous = panic::take_hook();
         panic::set_hook(Box::new(move |info| {
-            if INSIDE_A_CELL.get() {
+            let is_caught = INSIDE_A_CELL.get();
+            if is_caught {
                 let location = info.location().map(|location| format!(" at {location}"));
                 let message = format!(
                     "panic{}: {}",
@@ -148,7 +149,8 @@ pub(crate) fn catch<T>(run: impl FnOnce() -> T) -> Result<T, String> {
                     text_of(info.payload())
                 );
                 LAST_PANIC.set(Some(message));
-            } else {
+            }
+            if !is_caught || std::env::var_os("RUST_BACKTRACE").is_some_and(|value| value != "0") {
                 previous(info);
             }
         }));

@@ -3,14 +3,15 @@
 use std::collections::BTreeSet;
 
 use harness_core::claims::{
-    Basis, Claim, Control, Controlled, Finding, Idle, Kind, Part, PartState, Tested, Verdict,
+    Basis, Claim, Control, Controlled, Estimand, Finding, Idle, Kind, Part, PartState, Tested,
+    Verdict,
 };
 use harness_core::manifest::{Annotations, Manifest, Model};
 use harness_core::size::Size;
 use minijinja::{Value, context};
 
 use super::text;
-use super::words::measured_and_criterion;
+use super::words::{distance_from_bound, measured_and_criterion};
 use crate::figure::worst_parts;
 use crate::number::significant;
 use crate::results::JudgedClaim;
@@ -33,10 +34,20 @@ pub(crate) fn claim_view(
     let (departing, agreeing) = other_seeds(manifest, finding, seeds);
     let tests = finding.tests(claim, size);
     let all = worst_parts(claim, finding);
+    let measured = |part: &Part| {
+        let test = claim.tests.iter().find(|test| test.name == part.test);
+        let words = test.and_then(|test| distance_from_bound(&test.statistic, part));
+        words
+            .filter(|_| part.estimand == Estimand::Surely)
+            .map_or_else(
+                || text::measured(part),
+                |words| format!("{words} in the worst run, n = {}", part.n),
+            )
+    };
     let parts = all.iter().take(MAX_PARTS_SHOWN).map(|part| {
         context! {
             name => text::part_name(manifest, part, escape_literal),
-            measured => text::measured(part),
+            measured => measured(part),
             criterion => text::criterion(part),
             state => text::state(part),
         }
@@ -51,7 +62,7 @@ pub(crate) fn claim_view(
                 ..part.clone()
             };
             let name = text::part_name(manifest, &part, escape_literal);
-            format!("{name}: {}", text::measured(&part))
+            format!("{name}: {}", measured(&part))
         });
         Some(context! {
             name => escape_markdown(&declared.name),

@@ -222,22 +222,31 @@ fn in_words(statistic: &Statistic, part: &Part) -> Option<String> {
     match statistic {
         Statistic::Trend { .. } if is_met => Some("everywhere".to_owned()),
         Statistic::Trend { .. } => Some("not everywhere".to_owned()),
-        Statistic::Bound { upper, .. } => {
-            let is_above = (part.estimate > 0.0) == *upper;
-            let side = if is_above { "above" } else { "below" };
-            match part.estimate.abs() {
-                size if !size.is_finite() => None,
-                size if size < ROUNDING => Some("at its bound".to_owned()),
-                size => Some(format!(
-                    "{} % {side} its bound",
-                    significant(100.0 * size, 2)
-                )),
-            }
-        }
+        Statistic::Bound { .. } => distance_from_bound(statistic, part),
         statistic if is_outcome(statistic) => {
             Some(if is_met { "yes" } else { "not always" }.into())
         }
         _ => None,
+    }
+}
+
+/// Describes the estimate of a bound's test, such as `73 % below its bound`.
+pub(super) fn distance_from_bound(statistic: &Statistic, part: &Part) -> Option<String> {
+    let Statistic::Bound { upper, .. } = statistic else {
+        return None;
+    };
+    let side = if (part.estimate > 0.0) == *upper {
+        "above"
+    } else {
+        "below"
+    };
+    match part.estimate.abs() {
+        size if !size.is_finite() => None,
+        size if size < ROUNDING => Some("at its bound".to_owned()),
+        size => Some(format!(
+            "{} % {side} its bound",
+            significant(100.0 * size, 2)
+        )),
     }
 }
 

@@ -11,8 +11,7 @@ fn exchange(criterion: &mut Criterion) {
     const ENTRIES: usize = 6570;
     let gradients = normal_vector(&mut ChaCha8Rng::seed_from_u64(1), 0.1, CLIENTS * ENTRIES);
     let mut mean = vec![0.0; ENTRIES];
-    // Error, gradient, message and two sums: six numbers read and five written.
-    let mut group = criterion.benchmark_group("co3-compression/exchange [88 B]");
+    let mut group = criterion.benchmark_group("co3-compression/exchange");
     group.throughput(Throughput::Elements((CLIENTS * ENTRIES) as u64));
     for (name, design) in [("shared scale", Design::Shared), ("own scale", Design::Own)] {
         let mut co3 = Co3::new(design, 1.0, CLIENTS, &[ENTRIES]);

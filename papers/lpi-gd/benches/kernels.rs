@@ -1,9 +1,11 @@
 //! The cost of interpolation apart from oracle calls, and the cost of one call.
 
+use faer::Mat;
 use harness_tools::criterion::{Criterion, Throughput, criterion_group, criterion_main};
 use lpi_gd::field::Field;
 use lpi_gd::interpolation::Grid;
 use lpi_gd::logistic::{Label, Logistic};
+use lpi_gd::method::plain::grid_weights;
 use lpi_gd::points::Points;
 use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
@@ -49,5 +51,24 @@ fn gradients(criterion: &mut Criterion) {
     group.finish();
 }
 
-criterion_group!(benches, weights, gradients);
+/// The weights of 1,000 one-dimensional samples, in the plain and the optimised form.
+fn forms(criterion: &mut Criterion) {
+    let (per_axis, degree) = (40, 3);
+    let points = Points::draw(&mut ChaCha8Rng::seed_from_u64(1), 1000, 1, 0);
+    let rows: Vec<&[f64]> = points.iter().collect();
+    let samples = Mat::from_fn(rows.len(), 1, |i, j| rows[i][j]);
+    let mut group = criterion.benchmark_group("lpi-gd/forms");
+    group.bench_function("plain", |bencher| {
+        bencher.iter(|| grid_weights(&samples, per_axis, degree));
+    });
+    group.bench_function("fast", |bencher| {
+        bencher.iter(|| {
+            let grid = Grid::new(per_axis, 1, degree).expect("a possible grid");
+            grid.mean_weights(&points, &points.equal_weights())
+        });
+    });
+    group.finish();
+}
+
+criterion_group!(benches, weights, gradients, forms);
 criterion_main!(benches);

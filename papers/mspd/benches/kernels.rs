@@ -5,13 +5,15 @@
 
 use std::hint::black_box;
 
+use faer::Mat;
 use harness_tools::criterion::{
     BenchmarkId, Criterion, Throughput, criterion_group, criterion_main,
 };
 use mspd::gossip::Gossip;
+use mspd::method::plain::{Schedule, minimise};
 use mspd::methods::PrimalDual;
 use mspd::network::{Family, Graph, Network};
-use mspd::problems::Median;
+use mspd::problems::{LocalFunctions, Median};
 use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
 
@@ -54,5 +56,47 @@ fn outer_step(criterion: &mut Criterion) {
     group.finish();
 }
 
-criterion_group!(benches, gossip, outer_step);
+/// Ten rounds of the plain and the optimised form, on a cycle of 16 nodes.
+fn forms(criterion: &mut Criterion) {
+    const NODES: usize = 16;
+    let (gossip, problem) = setting(Family::Cycle, NODES);
+    let (radius, outer, inner) = (problem.radius(), 10, 20);
+    let eta = radius / problem.local_lipschitz() * gossip.root_gap;
+    let w = Mat::from_fn(NODES, NODES, |i, j| {
+        let (mut unit, mut row) = ([0.0; NODES], [0.0; NODES]);
+        unit[i] = 1.0 / gossip.largest;
+        gossip.apply(&unit, &mut row);
+        row[j]
+    });
+    let subgradients = |x: &Mat<f64>| {
+        let mut rows = [[0.0; DIMENSION]; NODES];
+        for (node, row) in rows.iter_mut().enumerate() {
+            let point: [f64; DIMENSION] = std::array::from_fn(|j| x[(node, j)]);
+            problem.subgradient(node, &point, row);
+        }
+        Mat::from_fn(NODES, DIMENSION, |i, j| rows[i][j])
+    };
+    let mut group = criterion.benchmark_group("mspd/forms");
+    group.bench_function("plain", |bencher| {
+        bencher.iter(|| {
+            minimise(
+                &w,
+                subgradients,
+                DIMENSION,
+                radius,
+                Schedule { eta, outer, inner },
+            )
+        });
+    });
+    group.bench_function("fast", |bencher| {
+        bencher.iter(|| {
+            let mut method = PrimalDual::new(&problem, &gossip, inner);
+            (0..outer).for_each(|_| method.step());
+            method.iterates.mean()
+        });
+    });
+    group.finish();
+}
+
+criterion_group!(benches, gossip, outer_step, forms);
 criterion_main!(benches);

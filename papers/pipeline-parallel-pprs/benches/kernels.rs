@@ -25,9 +25,7 @@ fn sweep<T: Real>(
     let mut rng = ChaCha8Rng::seed_from_u64(1);
     let mut noise = vec![T::ZERO; COPIES * start.len()];
     group.throughput(Throughput::Elements((COPIES * work) as u64));
-    group.bench_function("noise", |bencher| {
-        bencher.iter(|| fill_normal(&mut rng, &mut noise));
-    });
+    fill_normal(&mut rng, &mut noise);
     group.bench_function("sweep", |bencher| {
         bencher.iter(|| run.step(objective, &noise));
     });

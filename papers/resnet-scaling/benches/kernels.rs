@@ -3,6 +3,8 @@
 //!
 //! An element is a layer of a batch of 32.
 
+use faer::Mat;
+use harness_numerics::normal::Paired;
 use harness_tools::criterion::{
     BenchmarkId, Criterion, Throughput, criterion_group, criterion_main,
 };
@@ -10,6 +12,7 @@ use kit_optimisers::{Adam, Betas};
 use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
 use resnet_scaling::data::Samples;
+use resnet_scaling::method::plain::ResNet;
 use resnet_scaling::network::{Activation, Delta, Network, Relu, Tanh};
 use resnet_scaling::passes::{BATCH, Method, Passes, forward};
 
@@ -70,5 +73,36 @@ fn readings(criterion: &mut Criterion) {
     group.finish();
 }
 
-criterion_group!(benches, training, readings);
+/// Initialising a network of 100 layers and taking eight Adam steps, in the plain and the optimised form. Both use
+/// double precision.
+fn forms(criterion: &mut Criterion) {
+    let (depth, steps) = (100, 8);
+    let batch = batch::<f64, 10>();
+    let batches = vec![batch.map(|panel| Mat::from_fn(BATCH, 10, |i, j| panel[j][i])); steps];
+    let mut group = criterion.benchmark_group("resnet-scaling/forms");
+    group.bench_function("plain", |bencher| {
+        bencher.iter(|| {
+            let (mut normal, mut rng) = (Paired::default(), ChaCha8Rng::seed_from_u64(2));
+            let mut network = ResNet::new(depth, 10, || normal.draw(&mut rng));
+            network.train(&batches, 1);
+            network
+        });
+    });
+    group.bench_function("fast", |bencher| {
+        bencher.iter(|| {
+            let mut network =
+                Network::<f64, 10>::draw(Delta::Shared, depth, &mut ChaCha8Rng::seed_from_u64(2));
+            let parameters = network.weights.len() + network.scales.len();
+            let mut adam = Method::Adam(Adam::new(parameters, 0.01, Betas::DEFAULT, 1e-8));
+            let mut passes = Passes::<f64, 10, 16>::new(depth);
+            for _ in 0..steps {
+                passes.step::<Tanh>(&mut network, &batch, &mut adam);
+            }
+            network
+        });
+    });
+    group.finish();
+}
+
+criterion_group!(benches, training, readings, forms);
 criterion_main!(benches);

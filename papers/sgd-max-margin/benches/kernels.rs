@@ -1,11 +1,13 @@
 //! Cost of a single-sample SGD step, on eight datasets in SIMD lanes and on one.
 
+use faer::{Col, Mat};
 use harness_tools::criterion::{Criterion, Throughput, criterion_group, criterion_main};
 use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
 use sgd_max_margin::data::{Change, Instance, SETS, planted};
 use sgd_max_margin::descent::{Descent, Order, Sampler, epoch};
 use sgd_max_margin::losses::Loss;
+use sgd_max_margin::method::plain::train;
 use sgd_max_margin::plane::Plane;
 
 fn sets(d: usize, rows: usize) -> Vec<Instance> {
@@ -49,5 +51,28 @@ fn steps(criterion: &mut Criterion) {
     group.finish();
 }
 
-criterion_group!(benches, steps);
+/// Twenty epochs of the plain and the optimised form, on one set of 24 samples in 16 dimensions.
+fn forms(criterion: &mut Criterion) {
+    let (d, rows, epochs) = (16, 24, 20);
+    let set = sets(d, rows).swap_remove(0);
+    let signed: Vec<&[f64]> = set.rows.each().collect();
+    let (x, y) = (Mat::from_fn(rows, d, |i, j| signed[i][j]), Col::ones(rows));
+    let mut group = criterion.benchmark_group("sgd-max-margin/forms");
+    group.bench_function("plain", |bencher| {
+        bencher.iter(|| train(&x, &y, 0.01, 1, epochs, || (0..rows).collect()));
+    });
+    let order: Vec<u32> = (0..rows as u32).collect();
+    group.bench_function("fast", |bencher| {
+        bencher.iter(|| {
+            let mut weights = vec![0.0; d];
+            for _ in 0..epochs {
+                epoch(&set.rows, Loss::Logistic, 0.01, 1, &order, &mut weights);
+            }
+            weights
+        });
+    });
+    group.finish();
+}
+
+criterion_group!(benches, steps, forms);
 criterion_main!(benches);

@@ -2,6 +2,7 @@
 
 use std::hint::black_box;
 
+use faer::Col;
 use harness_numerics::random::{standard_normal, unit};
 use harness_tools::criterion::{
     BenchmarkId, Criterion, Throughput, criterion_group, criterion_main,
@@ -9,11 +10,13 @@ use harness_tools::criterion::{
 use kit_tables::Labelled;
 use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
-use sparsified_sgd::cluster::{Cluster, Gradients, partition_randomly};
+use sparsified_sgd::cluster::{Cluster, Gradients, cut, partition_randomly};
 use sparsified_sgd::compressors::Method;
 use sparsified_sgd::documents::text_like;
 use sparsified_sgd::logistic::SparseLogistic;
+use sparsified_sgd::method::plain::train;
 use sparsified_sgd::networks::FusedClassifier;
+use sparsified_sgd::regression::Regression;
 use sparsified_sgd::selection::Selector;
 
 fn stream(seed: u64) -> ChaCha8Rng {
@@ -91,5 +94,49 @@ fn gradient(criterion: &mut Criterion) {
     group.finish();
 }
 
-criterion_group!(benches, top_k, corrected_step, gradient);
+/// Twenty steps of the plain and the optimised form. Eight nodes each hold one row, and send 1 % of the entries.
+fn forms(criterion: &mut Criterion) {
+    const DIMENSION: usize = 1000;
+    let (nodes, kept, steps, step_size) = (8, 10, 20, 0.01);
+    let problem = Regression::drawn(DIMENSION, nodes, 0.1, 0.05, &mut stream(2));
+    let gradient = |node: usize, point: &Col<f64>| {
+        let point: [f64; DIMENSION] = std::array::from_fn(|i| point[i]);
+        let mut gradient = [0.0; DIMENSION];
+        (&problem).add_gradient(&point, &[node as u32], 1.0, &mut gradient);
+        Col::from_fn(DIMENSION, |i| gradient[i])
+    };
+    let mut group = criterion.benchmark_group("sparsified-sgd/forms");
+    group.bench_function("plain", |bencher| {
+        bencher.iter(|| {
+            train(
+                Col::zeros(DIMENSION),
+                nodes,
+                kept,
+                steps,
+                |_| step_size,
+                gradient,
+            )
+        });
+    });
+    let parts = cut(&Vec::from_iter(0..nodes as u32), nodes);
+    group.bench_function("fast", |bencher| {
+        bencher.iter(|| {
+            let cluster = Cluster::new(
+                vec![0.0; DIMENSION],
+                &parts,
+                Method::TopkEf,
+                kept,
+                &|_, _| Ok(stream(3)),
+            );
+            let mut cluster = cluster.expect("streams");
+            for _ in 0..steps {
+                cluster.step(&mut &problem, step_size);
+            }
+            cluster.parameters
+        });
+    });
+    group.finish();
+}
+
+criterion_group!(benches, top_k, corrected_step, gradient, forms);
 criterion_main!(benches);

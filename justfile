@@ -68,19 +68,23 @@ attack *ARGS:
     ATTACK_TEXTS="${1:-100000}" ATTACK_ROUNDS="${2:-5}" ATTACK_SEED="${3:-1}" ATTACK_PAGE=1 \
       cargo test --release -p reproduce --test suite -- --ignored --exact attack::attack --nocapture
 
-# Compare speed with a revision: `main mspd`
+# Compare speed: `main mspd`, or `A..B mspd`
 bench-compare *ARGS:
     @python3 harness/performance/compare.py "$@"
 
-# Time the core papers at every release
+# Time the core papers or others, by revision
 bench-history *ARGS:
-    python3 harness/performance/history.py $(cut -d' ' -f1 .ci/releases.txt) HEAD "$@"
-    {{launch}} report
+    python3 harness/performance/history.py "$@"
+    {{launch}} bench --stamp
+
+# Renew the performance page's first table
+bench-renew *PAPERS:
+    bash harness/performance/renew "$@"
 
 # Time papers against their Python peers
 bench-peers *ARGS: _build
     python3 harness/performance/peers/run.py --program {{program}} "$@"
-    {{launch}} report
+    {{launch}} bench --stamp
 
 # Time kit-layers against PyTorch and JAX
 bench-networks *ARGS:

@@ -1,13 +1,16 @@
 """Compares the working tree's criterion benchmarks with those of another revision, on this machine.
 
+Given a range A..B, it compares B with A, and finds the commit of the largest slowdown.
+
 Exit codes suit `git bisect run`: 0 if nothing is slower, 1 on a regression, 125 if the working tree does not
-build, and 128 for any other error. The script needs only Python 3.8 and can be copied anywhere.
+build, and 128 for any other error. The script needs only Python 3.9 and can be copied anywhere.
 """
 
 from __future__ import annotations
 
 import argparse
 import difflib
+import functools
 import io
 import json
 import math
@@ -29,6 +32,8 @@ TARGETS = {"kernels", "overhead", "reading"}
 """The criterion targets that measure our code and need nothing but Rust."""
 WORK = re.compile(r" \[[^\]]*\]")
 """The work per element in a benchmark's id, which is no part of its name."""
+Pairs = list[tuple[float, float]]
+"""The seconds before and after, in each round."""
 
 
 def fail(message: str, code: int = ABORT) -> NoReturn:
@@ -43,13 +48,16 @@ def output(folder: Path, *command: str | Path, env: dict[str, str] | None = None
     return done.stdout
 
 
+def git(root: Path, *arguments: str) -> str:
+    return output(root, "git", *arguments).decode().strip()
+
+
 def metadata(folder: Path, code: int = ABORT) -> dict[str, Any]:
     return json.loads(output(folder, "cargo", "metadata", "--no-deps", "--format-version=1", code=code))
 
 
 def committed_files(root: Path, revision: str) -> dict[str, bytes]:
-    commit = output(root, "git", "rev-parse", "--verify", "--end-of-options", f"{revision}^{{commit}}").decode().strip()
-    archive = output(root, "git", "archive", commit, ".", ":!reports")
+    archive = output(root, "git", "archive", "--end-of-options", revision, ".", ":!reports")
     with tarfile.open(fileobj=io.BytesIO(archive)) as tar:
         return {member.name: file.read() for member in tar if member.isfile() and (file := tar.extractfile(member))}
 
@@ -86,7 +94,7 @@ def select(packages: list[dict[str, Any]], pattern: str) -> list[tuple[str, str]
     }
     head = pattern.split("/")[0]
     by_crate = [key for key, text in sources.items() if any(head in name for name in re.findall(r'"([\w-]+)/', text))]
-    return by_crate or [key for key, text in sources.items() if head in text]
+    return [key for key in sources if key[0] == head] or by_crate or [key for key in sources if head in sources[key]]
 
 
 def unused_libraries(packages: list[dict[str, Any]], selected: set[str]) -> list[Path]:
@@ -117,25 +125,34 @@ class Benchmark:
 
     def workload(self) -> tuple[str, object]:
         """Returns the id, which has the work per element, and the declared throughput."""
-        return self.id, self.run(0.001)[1]
+        return self.id, probe(self)[1]
 
     def seconds(self, duration: float) -> float:
-        return self.run(duration)[0]
+        """Times many short samples where it can, so that most of them run without an interruption."""
+        return self.sample(duration, int(min(max(duration / probe(self)[0], 10), 50)))[0]
 
-    def run(self, duration: float) -> tuple[float, object]:
-        """Runs the benchmark once, and returns the median time per iteration and the declared throughput."""
+    def sample(self, duration: float, count: int) -> tuple[float, object]:
+        """Returns the lower quartile of the time per iteration, which load barely changes, and the throughput."""
         with tempfile.TemporaryDirectory() as home:
-            times = ["--warm-up-time", str(duration / 4), "--measurement-time", str(duration)]
-            options = ["--bench", "--noplot", "--sample-size", "10", "--nresamples", "1001", *times, "--exact", self.id]
-            env = {**os.environ, "CRITERION_HOME": home}
-            # Outside a repository, the benchmark spends no time on recording its revision.
-            command = [str(self.executable), *options]
-            done = subprocess.run(command, cwd=home, env=env, capture_output=True, text=True, check=False)
-            estimates = list(Path(home).rglob("new/estimates.json"))
-            if done.returncode != 0 or len(estimates) != 1:
-                fail(f"benchmark `{self.id}` failed:\n{done.stderr}")
-            declared = json.loads(estimates[0].with_name("benchmark.json").read_text())["throughput"]
-            return 1e-9 * json.loads(estimates[0].read_text())["median"]["point_estimate"], declared
+            self.run(Path(home), duration, "--noplot", "--sample-size", str(count), "--nresamples", "1001")
+            (path,) = Path(home).rglob("new/sample.json")
+            sample, declared = (json.loads(file.read_text()) for file in (path, path.with_name("benchmark.json")))
+        times = sorted(time / iterations for time, iterations in zip(sample["times"], sample["iters"]))
+        return 1e-9 * times[len(times) // 4], declared["throughput"]
+
+    def run(self, home: Path, duration: float, *options: str) -> None:
+        times = ["--warm-up-time", str(duration / 4), "--measurement-time", str(duration)]
+        command = [str(self.executable), "--bench", *options, *times, "--exact", self.id]
+        # Outside a repository, the benchmark spends no time on recording its revision.
+        env = {**os.environ, "CRITERION_HOME": str(home)}
+        done = subprocess.run(command, cwd=home, env=env, capture_output=True, text=True, check=False)
+        if done.returncode != 0:
+            fail(f"benchmark `{self.id}` failed:\n{done.stderr}")
+
+
+@functools.cache
+def probe(benchmark: Benchmark) -> tuple[float, object]:
+    return benchmark.sample(0.001, 10)
 
 
 def build(files: dict[str, bytes], target: Path, pattern: str, keep: Path, code: int) -> dict[str, Benchmark]:
@@ -168,7 +185,23 @@ def build(files: dict[str, bytes], target: Path, pattern: str, keep: Path, code:
     return {name: benchmark for name, benchmark in found.items() if pattern in name}
 
 
-def change(pairs: list[tuple[float, float]]) -> tuple[float, float, float]:
+def benchmarks_at(root: Path, commit: str, pattern: str) -> dict[str, Benchmark]:
+    """Builds the matching benchmarks of a commit. They are kept in the target folder, so a killed run resumes."""
+    target, head = Path(metadata(root)["target_directory"]), pattern.split("/")[0]
+    folder = target / "bench-history" / commit[:10] / (re.sub(r"[^\w-]", "_", head) or "_all")
+    index = folder.with_suffix(".json")
+    if not index.exists():
+        shutil.rmtree(folder, ignore_errors=True)
+        folder.parent.mkdir(parents=True, exist_ok=True)
+        built = build(committed_files(root, commit), target, head, folder, ABORT)
+        partial = index.with_suffix(".partial")
+        partial.write_text(json.dumps({name: [found.executable.name, found.id] for name, found in built.items()}))
+        partial.replace(index)
+    listed = json.loads(index.read_text()).items()
+    return {name: Benchmark(folder / file, label) for name, (file, label) in listed if pattern in name}
+
+
+def change(pairs: Pairs) -> tuple[float, float, float]:
     """Returns the relative change of paired times, with the 95 % Student's t interval of their mean log ratio."""
     logs = [math.log(after / before) for before, after in pairs]
     z, degrees = statistics.NormalDist().inv_cdf(0.975), len(logs) - 1
@@ -186,14 +219,55 @@ def verdict(value: float, low: float, high: float, bar: float) -> str:
     return "too noisy to tell" if high > bar and low <= 0 else ""
 
 
-def compare(before: Benchmark, after: Benchmark, rounds: int, duration: float) -> list[tuple[float, float]]:
-    """Times both versions in the order AB, BA, AB, …, so that a drift of the machine cancels."""
-    pairs = []
-    for index in range(rounds):
-        order = (before, after) if index % 2 == 0 else (after, before)
-        seconds = {benchmark: benchmark.seconds(duration) for benchmark in order}
-        pairs.append((seconds[before], seconds[after]))
+def paired_times(before: Benchmark, after: Benchmark, rounds: int, duration: float, bar: float) -> Pairs:
+    """Times both versions in the order AB, BA, AB, …, so that a drift of the machine cancels.
+
+    While a slowdown beyond the bar is not excluded, up to three times as many rounds run, so that noise raises no alarm.
+    """
+    pairs: Pairs = []
+    while not pairs or (len(pairs) < 3 * rounds and change(pairs)[2] > bar):
+        for _ in range(rounds):
+            order = (before, after) if len(pairs) % 2 == 0 else (after, before)
+            seconds = {benchmark: benchmark.seconds(duration) for benchmark in order}
+            pairs.append((seconds[before], seconds[after]))
     return pairs
+
+
+def describe(pairs: Pairs) -> str:
+    value, low, high = (100 * number for number in change(pairs))
+    times = "  ".join(f"{1e6 * statistics.geometric_mean(side):9.4g} µs" for side in zip(*pairs))
+    return f"{times}  {value:+6.1f} %  [{low:+.1f} %, {high:+.1f} %]"
+
+
+def bisect(root: Path, commits: list[str], name: str, slowdown: float, arguments: argparse.Namespace) -> None:
+    """Prints the first commit that has half of a benchmark's slowdown, with its own change."""
+
+    def at(index: int) -> Benchmark:
+        found = benchmarks_at(root, commits[index], name)
+        return found[name] if name in found else fail(f"{commits[index][:10]} lacks `{name}`; choose another range")
+
+    def timed(before: int, after: int) -> Pairs:
+        return paired_times(at(before), at(after), arguments.rounds, arguments.seconds, slowdown / 2)
+
+    fast, slow = 0, len(commits) - 1
+    while slow - fast > 1:
+        middle = (fast + slow) // 2
+        value = change(timed(0, middle))[0]
+        print(f"{commits[middle][:10]}: {100 * value:+.1f} %", flush=True)
+        fast, slow = (fast, middle) if value > slowdown / 2 else (middle, slow)
+    pairs = timed(fast, slow)
+    where = "at" if change(pairs)[1] > 0 else "in several commits, or by noise; the largest step may be"
+    print(f"{name} became slower {where} {git(root, 'log', '-1', '--format=%h %s', commits[slow])}\n{describe(pairs)}")
+
+
+def write_html(old: dict[str, Benchmark], new: dict[str, Benchmark], names: list[str], home: Path) -> None:
+    """Lets criterion draw the distributions of both versions."""
+    shutil.rmtree(home, ignore_errors=True)
+    home.mkdir(parents=True)
+    for name in names:
+        old[name].run(home, 1, "--noplot", "--save-baseline", "before")
+        new[name].run(home, 1, "--baseline", "before")
+    print(f"criterion's report, from one more run of each version: {home / 'report/index.html'}")
 
 
 class Parser(argparse.ArgumentParser):
@@ -203,16 +277,25 @@ class Parser(argparse.ArgumentParser):
 
 def main() -> int:
     parser = Parser(description=__doc__)
-    parser.add_argument("revision", metavar="REV", help="the baseline")
+    parser.add_argument("revision", metavar="REV", help="the baseline, or a range A..B")
     parser.add_argument("filter", metavar="FILTER", nargs="?", default="", help="text in the name, such as mspd/outer")
     parser.add_argument("--bar", type=float, default=10, metavar="PERCENT", help="ignore smaller changes (default: 10)")
     parser.add_argument("--rounds", type=int, default=8, help="runs of each version (default: 8)")
     parser.add_argument("--seconds", type=float, default=0.2, help="measurement time of one run (default: 0.2)")
+    parser.add_argument("--html", action="store_true", help="also write criterion's report; needs gnuplot")
     arguments = parser.parse_args()
+    if arguments.html and not shutil.which("gnuplot"):
+        fail("--html needs gnuplot; on Debian and Ubuntu, run `sudo apt-get install gnuplot-nox`")
     if not (arguments.rounds >= 5 and arguments.seconds > 0 and arguments.bar > 0):
         parser.error("--rounds must be at least 5, and --seconds and --bar must be positive")
-    root = Path(os.fsdecode(output(Path.cwd(), "git", "rev-parse", "--show-toplevel")).strip())
-    baseline, workspace = committed_files(root, arguments.revision), metadata(root, SKIP)
+    root = Path.cwd() / git(Path.cwd(), "rev-parse", "--show-cdup")
+    first, is_range, last = arguments.revision.partition("..")
+    commits = [git(root, "rev-parse", "--verify", "--end-of-options", f"{first}^{{commit}}")]
+    if is_range:
+        commits += git(root, "rev-list", "--first-parent", "--reverse", f"{commits[0]}..{last}").split()
+        if len(commits) < 2:
+            fail(f"{arguments.revision} has no commits; put the older revision first")
+    baseline, workspace = committed_files(root, commits[0]), metadata(root, SKIP)
     target, head = Path(workspace["target_directory"]), arguments.filter.split("/")[0]
     # Refuse a typing error before anything is built. During a bisection, the baseline may have the benchmark.
     is_in_baseline = any(head.encode() in text for name, text in baseline.items() if "/benches/" in name)
@@ -220,8 +303,11 @@ def main() -> int:
         close = difflib.get_close_matches(head, [package["name"] for package in workspace["packages"]], n=1)
         fail(f"no benchmark's name contains `{head}`" + "".join(f"; did you mean `{name}`?" for name in close))
     with tempfile.TemporaryDirectory() as folder:
-        old = build(baseline, target, arguments.filter, Path(folder, "old"), ABORT)
-        new = build(working_files(root), target, arguments.filter, Path(folder, "new"), SKIP)
+        old = benchmarks_at(root, commits[0], arguments.filter)
+        if is_range:
+            new = benchmarks_at(root, commits[-1], arguments.filter)
+        else:
+            new = build(working_files(root), target, arguments.filter, Path(folder, "new"), SKIP)
         for name in sorted(old.keys() ^ new.keys()):
             print(f"{name}: {'new' if name in new else 'removed'}")
         names = sorted(old.keys() & new.keys())
@@ -234,17 +320,19 @@ def main() -> int:
             names.remove(name)
         if not names:
             fail("no benchmark has the same workload in both revisions", SKIP)
-        width, slower = max(map(len, names)), 0
+        width, bar, slower = max(map(len, names)), arguments.bar / 100, {}
         print(f"{'benchmark':{width}}  {'before':>12}  {'after':>12}  {'change':>8}  95 % confidence interval")
         for name in names:
-            pairs = compare(old[name], new[name], arguments.rounds, arguments.seconds)
-            value, low, high = change(pairs)
-            word = verdict(value, low, high, arguments.bar / 100)
-            slower += word == "SLOWER"
-            times = "  ".join(f"{1e6 * statistics.geometric_mean(side):9.4g} µs" for side in zip(*pairs))
-            interval = f"[{100 * low:+.1f} %, {100 * high:+.1f} %]"
-            print(f"{name:{width}}  {times}  {100 * value:+6.1f} %  {interval}  {word}".rstrip(), flush=True)
-    print(f"{slower} of {len(names)} slower than {arguments.revision} by more than {arguments.bar:g} %")
+            pairs = paired_times(old[name], new[name], arguments.rounds, arguments.seconds, bar)
+            word = verdict(*change(pairs), bar)
+            if word == "SLOWER":
+                slower[name] = change(pairs)[0]
+            print(f"{name:{width}}  {describe(pairs)}  {word}".rstrip(), flush=True)
+        print(f"{len(slower)} of {len(names)} slower than {first} by more than {arguments.bar:g} %")
+        if arguments.html:
+            write_html(old, new, names, target / "bench-report")
+    if is_range and slower:
+        bisect(root, commits, *max(slower.items(), key=lambda item: item[1]), arguments)
     return REGRESSION if slower else 0
 
 

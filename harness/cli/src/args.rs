@@ -418,6 +418,9 @@ pub(crate) struct NewArguments {
     /// Create a study of a table, or of files such as 'logs/{method}/{seed}.csv'; with --command, the file that each run writes
     #[arg(long, value_name = "FILE", conflicts_with_all = ["race", "outside", "python"])]
     pub(crate) results: Option<String>,
+    /// Start with one experiment on a dataset and a figure, without claims or page text
+    #[arg(long, conflicts_with_all = ["race", "python", "command", "results", "arxiv"])]
+    pub(crate) draft: bool,
     /// Title of the publication
     #[arg(long)]
     pub(crate) title: Option<String>,
@@ -450,6 +453,9 @@ pub(crate) struct BenchArguments {
     /// Record each experiment's CPU time at size quick from the cache, for time estimates on other machines
     #[arg(long, conflicts_with_all = ["save", "compare", "bar", "dry_run", "instructions"])]
     pub(crate) seconds: bool,
+    /// Record which code the current commit has, so that its timings count as current, and render the pages
+    #[arg(long, conflicts_with_all = ["save", "compare", "bar", "dry_run", "instructions", "seconds"])]
+    pub(crate) stamp: bool,
     /// Cargo's target folder
     #[arg(long, value_name = "DIR", default_value_os_t = target_folder())]
     pub(crate) target: PathBuf,

@@ -65,8 +65,8 @@ pub(crate) fn machine(limits: &Limits<'_>) -> Vec<[String; 2]> {
     let others = [
         ("operations/multiply-add-f64", "multiply and add, f64"),
         ("operations/multiply-add-f32", "multiply and add, f32"),
-        ("operations/fused-f64", "FMA, f64 (for reference)"),
-        ("operations/fused-f32", "FMA, f32 (for reference)"),
+        ("operations/fused-f64", "FMA, f64"),
+        ("operations/fused-f32", "FMA, f32"),
         ("functions/exp", "one exp"),
         ("functions/tanh", "one tanh"),
     ];

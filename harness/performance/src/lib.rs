@@ -5,11 +5,13 @@
 //! performance, and [`page`] renders the report. [`instructions`] checks instruction counts against
 //! committed limits, free of timing noise, and [`trend`] keeps their history. [`seconds`] holds
 //! each experiment's running time, for estimating the remaining time of a first run. [`peers`]
-//! holds timings of the same work in other programs, and [`revisions`] paired timings of releases.
+//! holds timings of the same work in other programs, and [`revisions`] paired timings of revisions.
 //!
 //! None of this affects a paper's report.
 
 pub mod change;
+#[doc(hidden)]
+pub mod chart;
 mod compat;
 pub mod error;
 pub mod estimates;
@@ -24,11 +26,14 @@ pub mod origin;
 pub mod page;
 pub mod peers;
 mod quantity;
+mod regression;
 pub mod revisions;
 pub mod seconds;
 mod summary;
 mod table;
 mod template;
+#[doc(hidden)]
+pub mod timed_code;
 pub mod trend;
 
 pub use error::PerformanceError;

@@ -29,8 +29,7 @@ pub struct Limits<'a> {
 pub struct Reached {
     /// The throughput, formatted for display.
     pub rate: String,
-    /// The percentage of the limit. It can exceed 100 if the work is cheaper than in the
-    /// calibration.
+    /// The percentage of the limit. Empty for function evaluations, which the processor does not limit by itself.
     pub share: String,
 }
 
@@ -59,22 +58,31 @@ impl<'a> Limits<'a> {
     pub fn reached(&self, row: &Row) -> Option<Reached> {
         let (amount, unit) = row.work.split_once(' ')?;
         let amount: f64 = amount.parse().ok()?;
+        let arithmetic = |precision: &str| {
+            let names =
+                ["multiply-add", "fused"].map(|form| format!("operations/{form}-{precision}"));
+            let rates = names
+                .iter()
+                .filter_map(|name| self.rates.get(name.as_str()));
+            rates.copied().reduce(f64::max)
+        };
         let (unit, limit) = match unit {
             "B" => {
                 let working_set = amount * row.elements as f64;
                 let smallest_fitting = self.bandwidth.iter().find(|(size, _)| *size >= working_set);
-                (unit, &smallest_fitting.or(self.bandwidth.last())?.1)
+                (unit, Some(smallest_fitting.or(self.bandwidth.last())?.1))
             }
-            "flop" => (unit, self.rates.get("operations/multiply-add-f64")?),
-            "flop-f32" => ("flop", self.rates.get("operations/multiply-add-f32")?),
-            "exp" => (unit, self.rates.get("functions/exp")?),
-            "tanh" => (unit, self.rates.get("functions/tanh")?),
+            "flop" => (unit, Some(arithmetic("f64")?)),
+            "flop-f32" => ("flop", Some(arithmetic("f32")?)),
+            "exp" | "tanh" => (unit, None),
             _ => return None,
         };
         let rate = row.elements as f64 / row.median().value * amount;
         Some(Reached {
             rate: quantity::rate(rate, unit),
-            share: format!("{:.0} %", 100.0 * rate / limit),
+            share: limit.map_or_else(String::new, |limit| {
+                format!("{:.0} %", 100.0 * rate / limit)
+            }),
         })
     }
 }

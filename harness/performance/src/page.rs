@@ -7,6 +7,7 @@ use minijinja::value::Serde;
 use serde::Serialize;
 
 use crate::PerformanceError;
+use crate::chart::Chart;
 use crate::history::Row;
 pub use crate::input::Input;
 use crate::instructions::{ALLOWED_GROWTH, Counts};
@@ -15,21 +16,28 @@ use crate::limits::{Limits, MACHINE};
 use crate::notes;
 use crate::origin::{self, Origin};
 use crate::peers::PeerTime;
+use crate::regression::Regression;
+use crate::revisions::{self, Histories};
 use crate::seconds::ExperimentSeconds;
 use crate::summary::Summary;
 use crate::template::{environment, template_error};
+use crate::timed_code::TimedCode;
 use crate::trend::{Trend, TrendPoint};
 
 /// The page's file name in the performance report's directory.
 pub const PAGE_FILE: &str = "README.md";
 
 /// The file names and templates of the front page and its subpages.
-const PAGES: [(&str, &str); 5] = [
+const PAGES: [(&str, &str); 6] = [
     (PAGE_FILE, include_str!("../templates/README.md.j2")),
     ("kernels.md", include_str!("../templates/kernels.md.j2")),
     (
         "instructions.md",
         include_str!("../templates/instructions.md.j2"),
+    ),
+    (
+        "regressions.md",
+        include_str!("../templates/regressions.md.j2"),
     ),
     ("times.md", include_str!("../templates/times.md.j2")),
     ("notes.md", include_str!("../templates/notes.md.j2")),
@@ -48,8 +56,14 @@ pub struct Page {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Report {
-    /// The name and text of each page and chart.
+    /// The name and text of each page.
     pub files: Vec<(&'static str, String)>,
+    /// The charts that the pages show.
+    #[doc(hidden)]
+    pub charts: Vec<Chart>,
+    /// The papers whose row on the front page has timings of other code, and whether those are only its history.
+    #[doc(hidden)]
+    pub outdated: Vec<(String, bool)>,
     /// Pairs of a paper or crate and an origin of its measurements.
     pub origins: BTreeSet<(String, Origin)>,
 }
@@ -57,7 +71,10 @@ pub struct Report {
 #[derive(Serialize)]
 struct TemplateData<'a> {
     point: Option<&'a Row>,
-    summary: &'a Summary,
+    summary: &'a Summary<'a>,
+    has_overview: bool,
+    slower_times: Vec<Regression<'a>>,
+    higher_counts: Vec<Regression<'a>>,
     /// The allowed growth of an instruction count in per cent.
     growth: f64,
     machine: Vec<[String; 2]>,
@@ -78,18 +95,18 @@ struct TemplateData<'a> {
 /// # Errors
 /// Fails if a note is not a valid template.
 pub fn render(input: &Input<'_>) -> Result<Page, PerformanceError> {
-    let Report { files, origins } = render_report(input, &Trend::default())?;
+    let Report { files, origins, .. } = render_report(input, &Trend::default())?;
     let texts: Vec<String> = files.into_iter().map(|(_, text)| text).collect();
     let text = texts.join("\n");
     Ok(Page { text, origins })
 }
 
-/// Renders the front page, its chart and the subpages.
+/// Renders the front page and the subpages.
 ///
 /// # Errors
 /// Fails if a note is not a valid template.
 pub fn render_report(input: &Input<'_>, trend: &Trend) -> Result<Report, PerformanceError> {
-    render_pages(input, trend, &Summary::default())
+    render_pages(input, trend, &Summary::default(), (&[], &Histories::new()))
 }
 
 /// Like [`render_report`], with the trend, timings of releases and known slowdowns in `folder`. The front page opens
@@ -102,18 +119,28 @@ pub fn render_folder(
     folder: &Path,
     core: &[&str],
 ) -> Result<Report, PerformanceError> {
-    let summary = Summary::read(input, folder, core)?;
-    let mut report = render_pages(input, &Trend::read(folder)?, &summary)?;
-    report
-        .files
-        .extend(summary.chart.map(|svg| ("releases.svg", svg)));
-    Ok(report)
+    render_current(input, folder, core, None)
+}
+
+/// Like [`render_folder`]. The front page omits the timings that `code` does not know as current.
+#[doc(hidden)]
+pub fn render_current(
+    input: &Input<'_>,
+    folder: &Path,
+    core: &[&str],
+    code: Option<&TimedCode<'_>>,
+) -> Result<Report, PerformanceError> {
+    let rows = revisions::read(folder)?;
+    let timed = (core, &revisions::histories(&rows));
+    let summary = Summary::read(input, folder, timed, code)?;
+    render_pages(input, &Trend::read(folder)?, &summary, timed)
 }
 
 fn render_pages(
     input: &Input<'_>,
     trend: &Trend,
-    summary: &Summary,
+    summary: &Summary<'_>,
+    (core, histories): (&[&str], &Histories<'_>),
 ) -> Result<Report, PerformanceError> {
     let rows = kernels::newest(input.history.rows().iter());
     let point = kernels::main_processor(&rows);
@@ -150,9 +177,13 @@ fn render_pages(
     let (plain, optimised): (Vec<_>, Vec<_>) = peers.partition(|row| row.is_plain());
     let optimised_origins = optimised.iter();
     let optimised_origins = optimised_origins.map(|row| Origin::new(&row.date, &row.revision));
+    let overview = revisions::overview(histories, core);
     let values = TemplateData {
         point,
         summary,
+        has_overview: overview.is_some(),
+        slower_times: revisions::regressions(histories),
+        higher_counts: trend.regressions(),
         growth: 100.0 * ALLOWED_GROWTH,
         machine: kernels::machine(&limits),
         machine_cpu: calibrated.map_or("", |row| &row.cpu),
@@ -172,6 +203,14 @@ fn render_pages(
         let text = environment(path)?.render_str(template, Serde(&values));
         files.push((name, text.map_err(|error| template_error(path, &error))?));
     }
-    files.extend(trend.chart()?.map(|svg| ("trend.svg", svg)));
-    Ok(Report { files, origins })
+    let mut charts = revisions::paper_charts(histories);
+    charts.extend(overview.into_iter().chain(trend.chart()));
+    let outdated = summary.papers.iter().filter(|row| !row.outdated.is_empty());
+    let outdated = outdated.map(|row| (row.paper.to_owned(), row.outdated == ["history"].into()));
+    Ok(Report {
+        files,
+        charts,
+        outdated: outdated.collect(),
+        origins,
+    })
 }

@@ -1,173 +1,197 @@
-//! Paired timings of several revisions, from `just bench-history`, with one chart per paper.
+//! Paired timings of consecutive revisions, from `just bench-history`, with one chart per paper.
 
-mod chart;
+mod row;
 
 use std::collections::BTreeMap;
 use std::path::Path;
 
 use minijinja::value::Serde;
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 
-use crate::change::Change;
+pub(crate) use self::row::{Ratio, Row, read};
+use crate::PerformanceError;
+use crate::chart::{Chart, ChartPoint};
+use crate::regression::Regression;
 use crate::template::{environment, template_error};
-use crate::{PerformanceError, table};
 
 /// The file name in the performance report's directory.
 pub const REVISIONS_FILE: &str = "revisions.csv";
 
-/// A benchmark has regressed if its time grew by more than this fraction, as in `just bench-compare`.
-const THRESHOLD: f64 = 0.1;
-
-/// One benchmark at one revision. The file lists the oldest revision first.
-#[derive(Deserialize, Serialize)]
-pub(crate) struct Row {
-    bench: String,
-    date: String,
-    revision: String,
-    seconds: f64,
-    /// The time relative to the newest revision's, with its 95 % confidence interval.
-    ratio: f64,
-    low: f64,
-    high: f64,
-    rounds: u32,
-    cpu: String,
-    /// The program's version. Older files lack it, and show the commit instead.
-    #[serde(default)]
-    version: String,
-}
-
-impl Row {
-    /// Returns the paper and the rest of the name, if the row is valid.
-    fn split(&self) -> Option<(&str, &str)> {
-        let (paper, name) = self.bench.split_once('/')?;
-        let is_slug = paper.chars().all(|c| c.is_ascii_alphanumeric() || c == '-');
-        let is_ordered = [1e-6, self.low, self.ratio, self.high, 1e6].is_sorted();
-        (is_slug && is_ordered).then_some((paper, name))
-    }
-
-    /// Returns whether the newest revision is a regression against this one.
-    fn has_regressed_since(&self) -> bool {
-        let change = Change {
-            value: 1.0 / self.ratio - 1.0,
-            low: 1.0 / self.high - 1.0,
-            high: 1.0 / self.low - 1.0,
-        };
-        change.is_regression(THRESHOLD)
-    }
-}
-
-/// A benchmark's name and its row at each revision that has it.
-type Series<'a> = (&'a str, Vec<Option<&'a Row>>);
-
-/// The rows by paper and benchmark.
+/// One benchmark at one revision.
 #[derive(Serialize)]
-pub(crate) struct Releases<'a> {
-    /// The first row of each revision.
-    revisions: Vec<&'a Row>,
-    papers: BTreeMap<&'a str, Vec<Series<'a>>>,
+pub(crate) struct Timing<'a> {
+    pub(crate) row: &'a Row,
+    /// The time relative to the previous revision's.
+    pub(crate) change: Option<Ratio>,
+    /// The time relative to the newest revision's. `None` if the workload has changed since.
+    pub(crate) ratio: Option<Ratio>,
 }
 
-/// The change of a paper's benchmarks between the last two revisions.
-#[derive(Serialize)]
-pub(crate) struct Progress {
-    /// The geometric mean of the new times divided by the old.
-    ratio: f64,
-    benchmarks: usize,
-    regressions: usize,
+/// A benchmark's timing at each revision of its paper.
+type Series<'a> = Vec<Option<Timing<'a>>>;
+
+/// The timings of one paper.
+#[derive(Default, Serialize)]
+pub(crate) struct PaperHistory<'a> {
+    /// The first row of each revision, oldest first.
+    pub(crate) revisions: Vec<&'a Row>,
+    pub(crate) benchmarks: Vec<(&'a str, Series<'a>)>,
 }
 
-/// Reads and validates the timings in `folder`.
-pub(crate) fn read(folder: &Path) -> Result<Vec<Row>, PerformanceError> {
-    let path = folder.join(REVISIONS_FILE);
-    let mut rows: Vec<Row> = table::read(&path)?;
-    if let Some(index) = rows.iter().position(|row| row.split().is_none()) {
-        let expected = "expected a name PAPER/BENCHMARK and 0 < low ≤ ratio ≤ high";
-        let message = format!("line {}: {expected}; run `just bench-history`", index + 2);
-        return Err(PerformanceError::invalid(&path, message));
+/// The timings of each paper, by slug.
+pub(crate) type Histories<'a> = BTreeMap<&'a str, PaperHistory<'a>>;
+
+/// Groups rows by paper and benchmark.
+pub(crate) fn histories(rows: &[Row]) -> Histories<'_> {
+    let mut papers = Histories::new();
+    for row in rows {
+        let revisions = &mut papers.entry(row.split().0).or_default().revisions;
+        if revisions.iter().all(|known| known.revision != row.revision) {
+            revisions.push(row);
+        }
     }
-    for row in rows.iter_mut().filter(|row| row.version.is_empty()) {
-        row.version = row.revision.chars().take(8).collect();
+    for row in rows {
+        let (paper, name) = row.split();
+        let PaperHistory {
+            revisions,
+            benchmarks,
+        } = papers.entry(paper).or_default();
+        if benchmarks.iter().all(|(known, _)| *known != name) {
+            let own = || rows.iter().filter(|other| other.bench == row.bench);
+            let at = |first: &&Row| own().find(|other| other.revision == first.revision);
+            benchmarks.push((name, series(&revisions.iter().map(at).collect::<Vec<_>>())));
+        }
     }
-    Ok(rows)
+    papers
 }
 
-/// Returns the names and texts of the history page and its charts, for the timings in `folder`.
+/// Chains a benchmark's changes into ratios, from the newest revision backwards. Older files have the ratios, and
+/// lack the changes.
+fn series<'a>(rows: &[Option<&'a Row>]) -> Series<'a> {
+    let (mut timings, mut chained) = (Vec::new(), Some(Ratio::ONE));
+    for (index, row) in rows.iter().enumerate().rev() {
+        let timing = row.map(|row| {
+            let derived = || {
+                Some(
+                    row.ratio()?
+                        .divided_by(rows[index.checked_sub(1)?]?.ratio()?),
+                )
+            };
+            let (change, ratio) = (row.change().or_else(derived), row.ratio().or(chained));
+            Timing { row, change, ratio }
+        });
+        chained = timing
+            .as_ref()
+            .and_then(|it| Some(it.ratio?.divided_by(it.change?)));
+        timings.push(timing);
+    }
+    timings.reverse();
+    timings
+}
+
+/// Returns the name and text of the history page, for the timings in `folder`.
 ///
 /// # Errors
 /// Fails if the file is unreadable or a row is malformed, giving its line number.
 pub fn render(folder: &Path) -> Result<Vec<(String, String)>, PerformanceError> {
     let (path, rows) = (folder.join(REVISIONS_FILE), read(folder)?);
-    let releases = Releases::new(&rows);
     let template = include_str!("../templates/history.md.j2");
-    let text = environment(&path)?.render_str(template, Serde(&releases));
+    let values = BTreeMap::from([("papers", histories(&rows))]);
+    let text = environment(&path)?.render_str(template, Serde(&values));
     let text = text.map_err(|error| template_error(&path, &error))?;
-    let mut files = vec![("history.md".to_owned(), text)];
-    for (paper, series) in &releases.papers {
-        let mut groups: BTreeMap<&str, Vec<Series<'_>>> = BTreeMap::new();
-        for one in series {
-            let group = one.0.split('/').next().unwrap_or_default();
-            groups.entry(group).or_default().push(one.clone());
-        }
-        let svg = chart::draw(paper, &releases.revisions, &groups)?;
-        files.push((format!("history-{paper}.svg"), svg));
-    }
-    Ok(files)
+    Ok(vec![("history.md".to_owned(), text)])
 }
 
-impl<'a> Releases<'a> {
-    pub(crate) fn new(rows: &'a [Row]) -> Self {
-        let points: Vec<&[Row]> = rows.chunk_by(|a, b| a.revision == b.revision).collect();
-        let mut papers: BTreeMap<&str, Vec<Series<'_>>> = BTreeMap::new();
-        for (row, (paper, name)) in rows.iter().filter_map(|row| Some((row, row.split()?))) {
-            let series = papers.entry(paper).or_default();
-            if series.iter().all(|(known, _)| *known != name) {
-                let find = |point: &&'a [Row]| point.iter().find(|other| other.bench == row.bench);
-                series.push((name, points.iter().map(find).collect()));
-            }
+impl<'a> PaperHistory<'a> {
+    /// Returns the timings at the newest revision, with the names of their benchmarks.
+    pub(crate) fn newest(&self) -> impl Iterator<Item = (&'a str, &Timing<'a>)> {
+        let benchmarks = self.benchmarks.iter();
+        benchmarks.filter_map(|(name, series)| Some((*name, series.last()?.as_ref()?)))
+    }
+
+    fn labels(&self) -> Vec<String> {
+        self.revisions
+            .iter()
+            .map(|row| row.version.clone())
+            .collect()
+    }
+
+    /// Returns the mean ratio at each revision, over the benchmarks whose names are selected.
+    fn line(&self, is_selected: impl Fn(&str) -> bool) -> Vec<ChartPoint> {
+        let at = |index: usize| {
+            let selected = self.benchmarks.iter().filter(|(name, _)| is_selected(name));
+            let ratios = selected.filter_map(|(_, series)| series[index].as_ref()?.ratio);
+            Some((index, geometric_mean(&ratios.collect::<Vec<_>>())?))
+        };
+        (0..self.revisions.len()).filter_map(at).collect()
+    }
+
+    fn chart(&self, stem: String, subject: &str, lines: Vec<(String, Vec<ChartPoint>)>) -> Chart {
+        let revisions = self.labels();
+        let newest = revisions.last().map_or("", String::as_str);
+        Chart {
+            stem,
+            title: format!("Benchmark times of {subject} by revision"),
+            y_label: format!("time relative to {newest} (lower is faster)"),
+            revisions,
+            lines,
         }
-        let revisions = points.iter().map(|point| &point[0]).collect();
-        Self { revisions, papers }
-    }
-
-    /// Returns the versions of the last two revisions, the older first.
-    pub(crate) fn last_versions(&self) -> Option<[String; 2]> {
-        Some(self.revisions.last_chunk()?.map(|row| row.version.clone()))
-    }
-
-    /// Returns `None` if the last two revisions share no benchmark of the paper.
-    pub(crate) fn progress(&self, paper: &str) -> Option<Progress> {
-        let previous = self.revisions.len().checked_sub(2)?;
-        let series = self.papers.get(paper)?.iter();
-        let rows: Vec<&Row> = series.filter_map(|(_, rows)| rows[previous]).collect();
-        (!rows.is_empty()).then(|| Progress {
-            ratio: 1.0 / geometric_mean(&rows, |row| row.ratio),
-            benchmarks: rows.len(),
-            regressions: rows.iter().filter(|row| row.has_regressed_since()).count(),
-        })
-    }
-
-    /// Returns the paper and name of each benchmark that has regressed, with the last version that was faster.
-    pub(crate) fn slowdowns(&self) -> impl Iterator<Item = (&'a str, &'a str, &'a str)> {
-        self.papers.iter().flat_map(|(paper, series)| {
-            series.iter().filter_map(move |(name, rows)| {
-                let faster = rows
-                    .iter()
-                    .copied()
-                    .flatten()
-                    .rfind(|row| row.has_regressed_since())?;
-                Some((*paper, *name, faster.version.as_str()))
-            })
-        })
-    }
-
-    /// Draws one line per paper; `None` without timings.
-    pub(crate) fn overview(&self) -> Result<Option<String>, PerformanceError> {
-        let draw = || chart::draw("Core papers", &self.revisions, &self.papers);
-        (!self.papers.is_empty()).then(draw).transpose()
     }
 }
 
-fn geometric_mean(rows: &[&Row], value: fn(&Row) -> f64) -> f64 {
-    let sum: f64 = rows.iter().map(|row| libm::log(value(row))).sum();
-    libm::exp(sum / rows.len() as f64)
+/// Returns every change that is a regression.
+pub(crate) fn regressions<'a>(papers: &Histories<'a>) -> Vec<Regression<'a>> {
+    let regression = |pair: &[Option<Timing<'a>>]| {
+        let (before, after) = (pair[0].as_ref()?, pair[1].as_ref()?);
+        let change = after.change.filter(|change| change.is_regression())?.0;
+        let (older, newer): (&'a Row, &'a Row) = (before.row, after.row);
+        Some(Regression {
+            bench: &newer.bench,
+            // The older row may come from another machine.
+            before: newer.seconds / change[0],
+            after: newer.seconds,
+            change,
+            commits: [&older.revision, &newer.revision],
+            newest: before.ratio.map(|ratio| 1.0 / ratio.0[0]),
+        })
+    };
+    let benchmarks = papers.values().flat_map(|history| &history.benchmarks);
+    let pairs = benchmarks.flat_map(|(_, series)| series.windows(2));
+    pairs.filter_map(regression).collect()
+}
+
+/// Returns a chart for each paper, with a line for each group of its benchmarks.
+pub(crate) fn paper_charts(papers: &Histories<'_>) -> Vec<Chart> {
+    fn group(name: &str) -> &str {
+        name.split('/').next().unwrap_or_default()
+    }
+    let chart = |(paper, history): (&&str, &PaperHistory<'_>)| {
+        let groups = history.newest().map(|(name, _)| group(name));
+        let line = |own: &str| (own.to_owned(), history.line(|name| group(name) == own));
+        let lines: BTreeMap<_, _> = groups.map(line).collect();
+        history.chart(
+            format!("history-{paper}"),
+            paper,
+            lines.into_iter().collect(),
+        )
+    };
+    papers.iter().map(chart).collect()
+}
+
+/// Returns a chart with a line for each core paper that has the same revisions as the first.
+pub(crate) fn overview(papers: &Histories<'_>, core: &[&str]) -> Option<Chart> {
+    let timed = || core.iter().filter_map(|paper| papers.get_key_value(paper));
+    let (_, first) = timed().next()?;
+    let alike = timed().filter(|(_, history)| history.labels() == first.labels());
+    let lines = alike.map(|(paper, history)| ((*paper).to_owned(), history.line(|_| true)));
+    Some(first.chart("releases".to_owned(), "the core papers", lines.collect()))
+}
+
+/// Returns the geometric means of some ratios and of their intervals' ends; `None` if there are none.
+pub(crate) fn geometric_mean(ratios: &[Ratio]) -> Option<[f64; 3]> {
+    let mean = |index: usize| {
+        let sum: f64 = ratios.iter().map(|ratio| libm::log(ratio.0[index])).sum();
+        libm::exp(sum / ratios.len() as f64)
+    };
+    (!ratios.is_empty()).then(|| std::array::from_fn(mean))
 }

@@ -1,38 +1,50 @@
-//! The top of the front page: a row for each core paper, and the known slowdowns.
+//! The top of the front page: a row for each timed paper, and the known slowdowns.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 
 use serde::{Deserialize, Serialize};
 
 use crate::input::Input;
-use crate::origin::{self, Origin};
 use crate::peers::PeerTime;
-use crate::revisions::{self, Progress, Releases};
+use crate::revisions::{Histories, PaperHistory, Ratio, geometric_mean};
+use crate::timed_code::TimedCode;
 use crate::{PerformanceError, table};
 
 /// The file that lists the slowdowns which no recorded benchmark shows.
 const SLOWDOWNS_FILE: &str = "slowdowns.csv";
 
 #[derive(Default, Serialize)]
-pub(crate) struct Summary {
-    papers: Vec<PaperRow>,
-    /// When their running times were measured.
-    measured: String,
-    /// The versions of the last two timed revisions.
-    versions: Option<[String; 2]>,
+pub(crate) struct Summary<'a> {
+    pub(crate) papers: Vec<PaperRow<'a>>,
     slowdowns: Vec<Slowdown>,
-    /// The chart of all papers by release, as SVG.
-    pub(crate) chart: Option<String>,
 }
 
 #[derive(Serialize)]
-struct PaperRow {
-    paper: String,
+pub(crate) struct PaperRow<'a> {
+    pub(crate) paper: &'a str,
     /// The time of size quick.
     seconds: Option<f64>,
     /// Our time divided by the fastest peer's, in the cell where that ratio is highest.
     peer_ratio: Option<f64>,
-    progress: Option<Progress>,
+    /// The time of the benchmark `forms/fast` divided by that of `forms/plain`.
+    form_ratio: Option<f64>,
+    progress: Option<Progress<'a>>,
+    /// The commits at which these were measured.
+    revisions: BTreeSet<&'a str>,
+    /// The measurements that describe other code, by the names `seconds`, `peers` and `history`.
+    pub(crate) outdated: BTreeSet<&'static str>,
+}
+
+/// The change of a paper's benchmarks between its last two revisions.
+#[derive(Serialize)]
+struct Progress<'a> {
+    /// The label of the older revision.
+    since: &'a str,
+    /// The geometric mean of the new times divided by the old.
+    ratio: f64,
+    benchmarks: usize,
+    regressions: usize,
 }
 
 /// A case in which we are slower than we were, or than an alternative.
@@ -44,53 +56,89 @@ struct Slowdown {
     link: String,
 }
 
-impl Summary {
+impl<'a> Summary<'a> {
+    /// Summarises the `core` papers and those with a history. Without `code`, every timing counts as current.
     pub(crate) fn read(
-        input: &Input<'_>,
+        input: &Input<'a>,
         folder: &Path,
-        core: &[&str],
+        (core, histories): (&[&'a str], &Histories<'a>),
+        code: Option<&TimedCode<'_>>,
     ) -> Result<Self, PerformanceError> {
-        let rows = revisions::read(folder)?;
-        let releases = Releases::new(&rows);
-        let optimised = || input.peers.iter().filter(|row| !row.is_plain());
-        let ratio = |row: &PeerTime| row.seconds / row.peer_seconds;
-        let row = |paper: &&str| {
-            let seconds = input.seconds.iter().filter(|row| row.paper == *paper);
-            let peers = optimised().filter(|row| row.paper == *paper);
-            PaperRow {
-                paper: (*paper).to_owned(),
-                seconds: seconds.map(|row| row.seconds).reduce(|a, b| a + b),
-                peer_ratio: peers.map(ratio).reduce(f64::max),
-                progress: releases.progress(paper),
-            }
-        };
         let mut slowdowns: Vec<Slowdown> = table::read(&folder.join(SLOWDOWNS_FILE))?;
-        slowdowns.extend(releases.slowdowns().map(|(paper, name, version)| Slowdown {
-            what: format!("{paper}'s benchmark `{name}` is slower than in {version}"),
-            link: format!("history.md#{paper}"),
+        let behind = optimised(input).filter(|row| peer_ratio(row) > 1.0);
+        slowdowns.extend(behind.map(|row| Slowdown {
+            what: format!(
+                "{}'s cell `{}` is slower than {}",
+                row.paper, row.experiment, row.peer
+            ),
+            link: "times.md#against-optimised-python".to_owned(),
         }));
-        slowdowns.extend(
-            optimised()
-                .filter(|row| ratio(row) > 1.0)
-                .map(|row| Slowdown {
-                    what: format!(
-                        "{}'s cell `{}` is slower than {}",
-                        row.paper, row.experiment, row.peer
-                    ),
-                    link: "times.md#against-optimised-python".to_owned(),
-                }),
-        );
-        let timed = input
-            .seconds
+        let others = histories.keys().filter(|paper| !core.contains(paper));
+        let row = |paper: &&'a str| PaperRow::new(input, paper, histories.get(paper), code);
+        let papers = core.iter().chain(others).map(row).collect();
+        Ok(Self { papers, slowdowns })
+    }
+}
+
+impl<'a> PaperRow<'a> {
+    fn new(
+        input: &Input<'a>,
+        paper: &'a str,
+        history: Option<&PaperHistory<'a>>,
+        code: Option<&TimedCode<'_>>,
+    ) -> Self {
+        let seconds = || input.seconds.iter().filter(|row| row.paper == paper);
+        let peers = || optimised(input).filter(|row| row.paper == paper);
+        let newest = history.and_then(|history| history.revisions.last().copied());
+        let mut measured = Vec::from_iter(newest.map(|row| ("history", row.revision.as_str())));
+        measured.extend(seconds().map(|row| ("seconds", row.revision.as_str())));
+        measured.extend(peers().map(|row| ("peers", row.revision.as_str())));
+        let is_outdated = |revision| code.is_some_and(|code| !code.is_current(paper, revision));
+        let outdated = measured
             .iter()
-            .filter(|row| core.contains(&row.paper.as_str()));
-        let origins = timed.map(|row| Origin::new(&row.date, &row.revision));
-        Ok(Self {
-            measured: origin::list(&origins.collect()),
-            papers: core.iter().map(row).collect(),
-            versions: releases.last_versions(),
-            slowdowns,
-            chart: releases.overview()?,
+            .filter(|(_, revision)| is_outdated(*revision));
+        let form = |wanted| {
+            Some(
+                history?
+                    .newest()
+                    .find(|(name, _)| *name == wanted)?
+                    .1
+                    .row
+                    .seconds,
+            )
+        };
+        Self {
+            paper,
+            seconds: seconds().map(|row| row.seconds).reduce(|a, b| a + b),
+            peer_ratio: peers().map(peer_ratio).reduce(f64::max),
+            form_ratio: form("forms/fast")
+                .zip(form("forms/plain"))
+                .map(|(fast, plain)| fast / plain),
+            progress: history.and_then(Progress::new),
+            revisions: measured.iter().map(|(_, revision)| *revision).collect(),
+            outdated: outdated.map(|(what, _)| *what).collect(),
+        }
+    }
+}
+
+impl<'a> Progress<'a> {
+    /// Returns `None` if the last two revisions share no benchmark.
+    fn new(history: &PaperHistory<'a>) -> Option<Self> {
+        let changes: Vec<Ratio> = history.newest().filter_map(|(_, it)| it.change).collect();
+        let [previous, _] = *history.revisions.last_chunk()?;
+        Some(Self {
+            since: &previous.version,
+            ratio: geometric_mean(&changes)?[0],
+            benchmarks: changes.len(),
+            regressions: changes.iter().filter(|it| it.is_regression()).count(),
         })
     }
+}
+
+fn optimised<'a>(input: &Input<'a>) -> impl Iterator<Item = &'a PeerTime> + use<'a> {
+    input.peers.iter().filter(|row| !row.is_plain())
+}
+
+fn peer_ratio(row: &PeerTime) -> f64 {
+    row.seconds / row.peer_seconds
 }

@@ -22,6 +22,13 @@ pub(crate) fn environment(path: &Path) -> Result<Environment<'static>, Performan
     environment.add_filter("time", quantity::time);
     environment.add_filter("digits", quantity::digits);
     environment.add_filter("ratio", quantity::ratio);
+    environment.add_filter("interval", |ratio: Vec<f64>| {
+        let [value, low, high] = [0, 1, 2].map(|index| quantity::digits(ratio[index]));
+        format!("{value}× [{low}, {high}]")
+    });
+    environment.add_filter("cell", |text: &str| {
+        text.replace('<', "&lt;").replace('|', "&#124;")
+    });
     Ok(environment)
 }
 

@@ -3,14 +3,14 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use minijinja::value::Serde;
 use serde::{Deserialize, Serialize};
 
 use crate::PerformanceError;
-use crate::instructions::Counts;
+use crate::chart::Chart;
+use crate::instructions::{ALLOWED_GROWTH, Counts};
 use crate::origin::Origin;
+use crate::regression::Regression;
 use crate::table;
-use crate::template::{environment, template_error};
 
 /// The history's file name in the performance report's directory.
 pub const TREND_FILE: &str = "instruction-history.csv";
@@ -123,48 +123,46 @@ impl Trend {
         steps
     }
 
-    /// Draws the index on a logarithmic axis, as SVG. Needs two points.
-    pub(crate) fn chart(&self) -> Result<Option<String>, PerformanceError> {
-        #[derive(Serialize)]
-        struct Chart<'a> {
-            steps: &'a [TrendPoint<'a>],
-            columns: Vec<String>,
-            ticks: Vec<(String, String)>,
-            index: String,
-        }
-
+    /// Returns the chart of the index, if it has two points.
+    pub(crate) fn chart(&self) -> Option<Chart> {
         let steps = self.steps();
-        if steps.len() < 2 {
-            return Ok(None);
-        }
-        let index: Vec<f64> = steps.iter().rev().map(|step| step.index).collect();
-        let logs = index.iter().map(|value| libm::log2(*value));
-        let low = (logs.clone().fold(0.0, f64::min) + 1e-9).floor();
-        let high = (logs.fold(1.0, f64::max) - 1e-9).ceil();
-        let last = steps.len() - 1;
-        let x = |step: usize| format!("{:.1}", 50.0 + 380.0 * step as f64 / last as f64);
-        let y = |log: f64| format!("{:.1}", 280.0 - 230.0 * (log - low) / (high - low));
-        let line = |newest_first: &Vec<f64>| {
-            let points = newest_first.iter().enumerate();
-            let points =
-                points.map(|(age, value)| format!("{},{}", x(last - age), y(libm::log2(*value))));
-            points.collect::<Vec<_>>().join(" ")
-        };
-        let ticks = (low as i32..=high as i32).map(f64::from);
-        let chart = Chart {
-            steps: &steps,
-            columns: (0..=last).map(x).collect(),
-            ticks: ticks
-                .map(|log| (y(log), format!("{}×", libm::exp2(log))))
+        let points = steps.iter().map(|step| [step.index; 3]).enumerate();
+        (steps.len() > 1).then(|| Chart {
+            stem: "trend".to_owned(),
+            title: "Instruction counts by revision".to_owned(),
+            y_label: "instructions relative to the newest revision (geometric mean)".to_owned(),
+            revisions: steps
+                .iter()
+                .map(|step| step.revision.chars().take(7).collect())
                 .collect(),
-            index: line(&index),
-        };
-        let (name, template) = (
-            Path::new("trend chart"),
-            include_str!("../templates/trend.svg.j2"),
-        );
-        let svg = environment(name)?.render_str(template, Serde(&chart));
-        svg.map(Some).map_err(|error| template_error(name, &error))
+            lines: vec![(String::new(), points.collect())],
+        })
+    }
+
+    /// Returns the counts that grew by more than continuous integration allows, newest first.
+    pub(crate) fn regressions(&self) -> Vec<Regression<'_>> {
+        let (points, mut found) = (self.points(), Vec::new());
+        for (index, pair) in points.windows(2).enumerate().rev() {
+            for (bench, ratio) in ratios(pair[0], pair[1]) {
+                let counts =
+                    |point: &&'_ [Row]| point.iter().find(|row| row.bench == bench).cloned();
+                let later: Vec<Row> = points[index + 1..].iter().map_while(counts).collect();
+                let (after, change) = (later[0].instructions as f64, 1.0 / ratio);
+                let is_unchanged = later.iter().all(|row| row.comparable)
+                    && index + 1 + later.len() == points.len();
+                let newest = later.last().filter(|_| is_unchanged);
+                found.extend((change > 1.0 + ALLOWED_GROWTH).then(|| Regression {
+                    bench,
+                    before: (after * ratio).round(),
+                    after,
+                    change: [change; 3],
+                    commits:
+                        [pair[0], pair[1]].map(|point| point[0].revision.trim_end_matches('+')),
+                    newest: newest.map(|row| row.instructions as f64 / (after * ratio)),
+                }));
+            }
+        }
+        found
     }
 }
 
@@ -194,12 +192,18 @@ mod tests {
             ("third", &[("a", 100), ("b", 800), ("c", 9000)]),
         ]);
         near(&indices(&trend), &[1.0, 0.5, 1.0], 1e-12);
-        let chart = trend.chart().expect("a template").expect("three points");
-        // The axis runs from ½ to 2, at 115 pixels per doubling.
-        let index = r#"points="430.0,165.0 240.0,280.0 50.0,165.0""#;
-        assert!(chart.contains(index), "{chart}");
+        let [found] = &trend.regressions()[..] else {
+            panic!("only `b` grew")
+        };
+        assert_eq!((found.bench, found.commits), ("b", ["second", "third"]));
+        near(
+            &[found.before, found.after, found.newest.expect("comparable")],
+            &[100.0, 800.0, 8.0],
+            1e-12,
+        );
         trend.rows[6].comparable = false;
         near(&indices(&trend), &[2.0, 1.0, 1.0], 1e-12);
+        assert!(trend.regressions().is_empty());
     }
 
     #[test]
@@ -211,6 +215,6 @@ mod tests {
         ]);
         assert_eq!(trend.rows.len(), 1);
         assert_eq!(trend.rows[0].instructions, 2);
-        assert_eq!(trend.chart().expect("nothing to draw"), None);
+        assert_eq!(trend.chart(), None);
     }
 }

@@ -37,6 +37,8 @@ pub use export::{
     ExportFormat, Format, RoCrate, export, export_as, latex, write_export, write_parquet,
 };
 pub use figure::LARGEST_SVG;
+#[doc(hidden)]
+pub use figure::history_chart;
 pub use files::{Files, Synced, check_place, is_same_file, write_atomically};
 pub use harness_formats::error::ReportError;
 pub use harness_formats::escape::{code, escape_markdown as prose, escape_outside_code};

@@ -137,8 +137,9 @@ let drawings = 0;
 /** Draws the selected series. Returns the SVG text, and the position and label of each point. */
 function draw(layers, chosen, width) {
   const height = Math.min(420, Math.max(280, width * 0.6));
-  const [left, right, top, bottom] = [68, width - 12, 26, height - 46];
-  const { is_scattered: scattered, x_label, y_label } = layers[0].plot;
+  const [left, right, top, bottom] = [68, width - (layers[0].plot.x_names ? 24 : 12), 26, height - 46];
+  const { is_scattered: scattered, x_label, y_label, x_names } = layers[0].plot;
+  const xText = value => x_names ? x_names[value] : short(value);
   const curves = layers.flatMap(({ plot, size }, layer) => {
     const panel = plot.panels.find(panel => panel.title === chosen.panel) ?? (plot.panels.length === 1 ? plot.panels[0] : { curves: [] });
     return panel.curves.map(({ series, overlay, points }) => ({
@@ -162,8 +163,11 @@ function draw(layers, chosen, width) {
 
   const dots = [];
   const parts = [];
-  for (const value of ticks(xs, chosen.xLog)) {
-    parts.push(`<path class="grid" d="M${x(value).toFixed(1)} ${top}V${bottom}"/><text x="${x(value).toFixed(1)}" y="${bottom + 18}" text-anchor="middle">${short(value)}</text>`);
+  // Named positions are labelled from the last one backwards, as many as fit.
+  const stride = Math.ceil(70 * x_names?.length / (right - left));
+  const named = x_names?.map((_, index) => index).filter(index => (x_names.length - 1 - index) % stride === 0 && index >= xs[0]);
+  for (const value of named ?? ticks(xs, chosen.xLog)) {
+    parts.push(`<path class="grid" d="M${x(value).toFixed(1)} ${top}V${bottom}"/><text x="${x(value).toFixed(1)}" y="${bottom + 18}" text-anchor="middle">${escaped(xText(value))}</text>`);
   }
   for (const value of ticks(ys, chosen.yLog)) {
     parts.push(`<path class="grid" d="M${left} ${y(value).toFixed(1)}H${right}"/><text x="${left - 6}" y="${(y(value) + 5).toFixed(1)}" text-anchor="end">${short(value)}</text>`);
@@ -185,7 +189,7 @@ function draw(layers, chosen, width) {
       for (const [horizontal, vertical, low, high] of curve.points) {
         const at = { x: x(horizontal), y: y(vertical), name: curve.names[0] + curve.size };
         const spread = low === undefined ? "" : ` (${low === null ? "…" : short(low)} to ${high === null ? "…" : short(high)})`;
-        at.words = `${at.name || "value"}: ${short(vertical)}${spread} at ${x_label} ${short(horizontal)}`;
+        at.words = `${at.name || "value"}: ${short(vertical)}${spread} at ${x_label} ${xText(horizontal)}`;
         dots.push(at);
         if (!scattered && Math.abs(at.x - last) < 14) continue;
         last = at.x;
@@ -211,7 +215,7 @@ async function explore(details) {
   const form = document.createElement("form");
   form.innerHTML = `${own.panels.length > 1 ? `<label>Part <select name="panel">${own.panels.map(({ title }) => `<option>${escaped(title)}</option>`).join("")}</select></label>` : ""}
     <fieldset aria-label="Shown">${names.map(({ name, sample }, index) => tick(`line${index}`, `<svg width="16" height="16" aria-hidden="true">${sample}</svg> ${escaped(name)}`, true)).join("")}</fieldset>
-    <fieldset aria-label="View">${tick("xLog", "log x", chosen.xLog)}${tick("yLog", "log y", chosen.yLog)}
+    <fieldset aria-label="View">${own.x_names ? "" : tick("xLog", "log x", chosen.xLog)}${tick("yLog", "log y", chosen.yLog)}
     ${details.dataset.also ? tick("also", `beside size ${details.dataset.size} (pale)`, false) : ""}
     <button type="button">Save this view (SVG)</button></fieldset>`;
   const chart = document.createElement("div");

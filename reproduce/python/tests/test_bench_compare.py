@@ -30,7 +30,7 @@ else:
     folder = pathlib.Path(os.environ["CRITERION_HOME"], "new")
     folder.mkdir()
     (folder / "benchmark.json").write_text('{"throughput": {"Elements": ELEMENTS}}')
-    (folder / "estimates.json").write_text('{"median": {"point_estimate": TIME}}')
+    (folder / "sample.json").write_text('{"iters": [1, 1], "times": [TIME, 1e9]}')
 """
 
 
@@ -74,15 +74,37 @@ def test_a_mistyped_name_is_refused_before_any_build() -> None:
 
 
 @pytest.mark.usefixtures("repository")
-def test_the_history_is_relative_to_the_last_revision_and_needs_a_benchmark() -> None:
-    Path("Cargo.toml").write_text('version = "1.1.0"')
-    commit("400")
-    commit("50")
-    command = [sys.executable, SCRIPT.with_name("history.py"), "HEAD~2", "HEAD~", "HEAD", "--rounds", "5"]
-    assert subprocess.run(command, check=False).returncode == 128
-    Path("papers/p").mkdir(parents=True)
-    Path("papers/p/paper.toml").write_text("[paper]\nfeatured = 1\n")
-    subprocess.run(command, check=True)
-    rows = list(csv.DictReader(Path("reports/performance/revisions.csv").read_text().splitlines()))
-    assert [row["version"] for row in rows] == ["1.0.0", "1.1.0", "1.1.0+"]
-    assert [(row["seconds"], row["ratio"]) for row in rows] == [("1e-07", "2"), ("4e-07", "8"), ("5e-08", "1")]
+def test_a_range_is_narrowed_to_the_commit_that_is_slower():
+    for time in ["101", "100", "115", "116", "115"]:
+        commit(time)
+    command = [sys.executable, SCRIPT, "HEAD~5..HEAD", "--rounds", "5"]
+    done = subprocess.run(command, check=False, capture_output=True, text=True)
+    culprit = subprocess.check_output(["git", "log", "-1", "--format=%h %s", "HEAD~2"], text=True)
+    assert done.returncode == 1 and f"p/kernel became slower at {culprit}" in done.stdout
+
+
+@pytest.mark.usefixtures("repository")
+def test_the_history_follows_a_paper_and_times_only_new_changes():
+    def history():
+        command = [sys.executable, SCRIPT.with_name("history.py"), "--rounds", "5"]
+        done = subprocess.run(command, check=True, capture_output=True, text=True)
+        rows = list(csv.DictReader(Path("reports/performance/revisions.csv").read_text().splitlines()))
+        return done.stdout.count("p at "), [row["change"] for row in rows], [row["version"] for row in rows]
+
+    def edit(time):
+        Path("papers/p/benches/kernels.rs").write_text(time)
+        commit(time)
+
+    assert subprocess.run([sys.executable, SCRIPT.with_name("history.py")], check=False).returncode == 128
+    Path("papers/p/benches").mkdir(parents=True)
+    Path("papers/p/paper.toml").touch()
+    for time in ["200", "400", "50"]:
+        edit(time)
+    timed, changes, labels = history()
+    assert (timed, changes, len(set(labels))) == (3, ["", "2", "0.125"], 3)
+    edit("100")
+    assert history()[:2] == (1, ["", "2", "0.125", "2"])
+    Path(".ci").mkdir()
+    Path(".ci/releases.txt").write_text("HEAD~2 1.0\n")
+    _, changes, labels = history()
+    assert (changes, labels[0]) == (["", "0.25"], "1.0")

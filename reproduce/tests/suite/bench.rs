@@ -280,3 +280,45 @@ fn another_workload_is_not_compared() {
         "{text}"
     );
 }
+
+#[test]
+fn a_strict_check_fails_once_the_timed_code_has_changed() {
+    let folder = Folder::new();
+    folder.succeed(&["run"]);
+    let git = |arguments: &str| {
+        let mut git = Command::new("git");
+        git.args(["-c", "user.name=test", "-c", "user.email=test@localhost"]);
+        let output = git
+            .current_dir(folder.path())
+            .args(arguments.split(' '))
+            .output();
+        String::from_utf8(output.expect("git starts").stdout).expect("text")
+    };
+    for arguments in ["init --quiet", "add .", "commit --quiet --message first"] {
+        git(arguments);
+    }
+    let commit = git("rev-parse HEAD");
+    let table = format!(
+        "bench,date,revision,seconds,change,change_low,change_high,rounds,cpu,version
+halving/step,2026-01-30,0123456789,1,,,,8,Toy,0.1
+halving/step,2026-01-31,{},1,1,0.9,1.1,8,Toy,0.2
+",
+        &commit[..10]
+    );
+    fs::create_dir_all(folder.path().join("reports/performance")).expect("a folder");
+    folder.write("reports/performance/revisions.csv", &table);
+    folder.succeed(&["bench", "--stamp"]);
+    assert!(page(&folder.path(), "README.md").contains("| 1.00× since 0.1 | No |"));
+    assert!(page(&folder.path(), "history-halving.svg").contains("prefers-color-scheme:dark"));
+    folder.succeed(&["check", "--strict"]);
+
+    folder.write("helper.py", "SCALE = 2\n");
+    assert_eq!(folder.run(&["report", "--check"]).0, Some(1));
+    folder.succeed(&["report"]);
+    assert!(page(&folder.path(), "README.md").contains("| not measured |"));
+    let (code, _, errors) = folder.run(&["check", "--strict"]);
+    assert!(
+        code == Some(1) && errors.contains("just bench-history halving"),
+        "{errors}"
+    );
+}

@@ -83,7 +83,7 @@ fn shares_are_of_the_limit_that_applies() {
         "| copy/near | 1.00 µs | 990 ns–1.01 µs | 0.667 ns | 12.0 GB/s | 50 % |",
         "| copy/far | 10.0 ms | 9.90 ms–10.1 ms | 6.67 ns | 1.20 GB/s | 50 % |",
         "| sums | 1.00 µs | 990 ns–1.01 µs | 0.200 ns | 10.0 Gflop/s | 25 % |",
-        "| exponentials | 4.00 µs | 3.96 µs–4.04 µs | 4.00 ns | 250 Mexp/s | 25 % |",
+        "| exponentials | 4.00 µs | 3.96 µs–4.04 µs | 4.00 ns | 250 Mexp/s |  |",
         "| other | 1.00 s | 990 ms–1.01 s |  |  |  |",
     ] {
         assert!(page.contains(row), "{row}\n{page}");

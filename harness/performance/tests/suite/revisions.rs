@@ -1,9 +1,10 @@
 use harness_performance::PerformanceError;
 use harness_performance::history::History;
 use harness_performance::instructions::Counts;
-use harness_performance::page::{Input, render_folder};
+use harness_performance::page::{Input, Report, render_current, render_folder};
 use harness_performance::peers::PeerTime;
 use harness_performance::revisions::{REVISIONS_FILE, render};
+use harness_performance::timed_code::{TIMED_CODE_FILE, TimedCode};
 
 const TABLE: &str = "bench,date,revision,seconds,ratio,low,high,rounds,cpu
 toy/a < b/1,2026-01-30,ffff,0.004,4,2,4,8,Toy
@@ -17,21 +18,82 @@ fn files(table: &str) -> Result<Vec<(String, String)>, PerformanceError> {
     render(folder.path())
 }
 
-#[test]
-fn each_paper_has_a_table_and_a_chart_in_the_order_of_the_revisions() {
-    let files = files(TABLE).expect("a valid table");
-    let [(_, page), (name, chart)] = &files[..] else {
-        panic!("{files:?}")
-    };
-    assert!(page.contains(&format!("]({name})")), "{page}");
-    assert!(
-        page.contains("| 4.00× [2.00, 4.00] | 1.00 ms |\n| new | – | 2.00 s |"),
-        "{page}"
+/// The time doubles and then falls by a fifth. The benchmark `resized` changes its workload in between.
+const CHANGES: &str = "bench,date,revision,seconds,change,change_low,change_high,rounds,cpu,version
+toy/a,2026-01-29,aaaaaaaaaa,7,,,,8,Old,0.1
+toy/resized,2026-01-29,aaaaaaaaaa,1,,,,8,Old,0.1
+toy/a,2026-01-30,bbbbbbbbbb,2,2,1.6,2.5,8,Toy,0.1
+toy/resized,2026-01-30,bbbbbbbbbb,9,,,,8,Toy,0.1
+toy/a,2026-01-31,cccccccccc,1.6,0.8,0.8,0.8,8,Toy,0.2
+toy/resized,2026-01-31,cccccccccc,9,1,1,1,8,Toy,0.2
+toy/forms/fast,2026-01-31,cccccccccc,1,,,,8,Toy,0.2
+toy/forms/plain,2026-01-31,cccccccccc,4,,,,8,Toy,0.2
+";
+
+/// Renders `CHANGES` for a paper whose last commit had the digest `timed`, and whose code now has `current`.
+fn report_of_changes(current: &str) -> Report {
+    let folder = harness_testkit::tempfile::tempdir().expect("a folder");
+    let write = |name, text| std::fs::write(folder.path().join(name), text).expect("a file");
+    write(REVISIONS_FILE, CHANGES);
+    write(
+        TIMED_CODE_FILE,
+        "paper,revision,digest\ntoy,cccccccccc,timed\n",
     );
-    // The axis runs from 0.8 to 4, at 90.4 pixels per doubling.
-    for part in ["80,40 440,221", "M80 130L80 40", "a &lt; b (1 case)"] {
-        assert!(chart.contains(part), "{part}: {chart}");
+    let input = Input {
+        history: &History::default(),
+        instructions: &Counts::new(),
+        notes: &[],
+        seconds: &[],
+        peers: &[],
+        bar: 0.1,
+    };
+    let digests = [("toy".to_owned(), current.to_owned())].into();
+    let code = TimedCode::read(folder.path(), &digests).expect("a valid file");
+    render_current(&input, folder.path(), &[], Some(&code)).expect("valid files")
+}
+
+#[test]
+fn a_table_of_an_earlier_release_keeps_its_intervals() {
+    let page = &files(TABLE).expect("a valid table")[0].1;
+    let rows = "| a &lt; b/1 | 4.00× [2.00, 4.00] | 1.00 ms |\n| new | – | 2.00 s |";
+    assert!(page.contains(rows), "{page}");
+}
+
+#[test]
+fn changes_multiply_into_ratios_until_a_workload_changes() {
+    let page = &files(CHANGES).expect("a valid table")[0].1;
+    for row in [
+        "| a | 0.625× [0.500, 0.781] | 1.25× [1.25, 1.25] | 1.60 s |",
+        "| resized | – | 1.00× [1.00, 1.00] | 9.00 s |",
+    ] {
+        assert!(page.contains(row), "{row}: {page}");
     }
+    let [chart] = &report_of_changes("timed").charts[..] else {
+        panic!("one paper has one chart")
+    };
+    assert_eq!(chart.revisions, ["aaaaaaa", "bbbbbbb", "0.2"]);
+}
+
+#[test]
+fn a_regression_is_listed_with_its_commits() {
+    let files = report_of_changes("timed").files;
+    let (_, page) = files
+        .iter()
+        .find(|(name, _)| *name == "regressions.md")
+        .expect("a page");
+    let row = "| toy/a | 1.00 s | 2.00 s | 2.00× [1.60, 2.50] | `aaaaaaaaaa..bbbbbbbbbb` | 1.60× |";
+    assert!(page.contains(row) && !page.contains("resized"), "{page}");
+}
+
+#[test]
+fn a_row_is_not_measured_once_the_code_has_changed() {
+    let [current, outdated] = ["timed", "edited"].map(report_of_changes);
+    let row = "| 0.25× | 0.89× since bbbbbbb | No | `cccccccccc` |";
+    assert!(current.files[0].1.contains(row), "{}", current.files[0].1);
+    assert!(current.outdated.is_empty());
+    let row = "| not measured | – | not measured | `cccccccccc` (changed since) |";
+    assert!(outdated.files[0].1.contains(row), "{}", outdated.files[0].1);
+    assert_eq!(outdated.outdated, [("toy".to_owned(), true)]);
 }
 
 #[test]
@@ -82,12 +144,10 @@ calm/a,2026-01-31,0000,2,1,1,1,8,Toy,1.1.0
         render_folder(&input, folder.path(), &["toy", "calm", "new"]).expect("valid files");
     let page = &report.files[0].1;
     for part in [
-        "| Time in 1.1.0 ÷ time in 1.0.0 |",
-        "| – | 1.50× | 2.00× | **Yes**, in 1 of 2 benchmarks |",
-        "| – | – | 0.25× | No |",
-        "| new | – | – | – | not measured |",
+        "| – | 1.50× | – | 2.00× since 1.0.0 | [**Yes**](regressions.md), in 1 of 2 benchmarks |",
+        "| – | – | – | 0.25× since 1.0.0 | No |",
+        "| new | – | – | – | – | not measured |",
         "- Slow start ([details](build.md))",
-        "`a` is slower than in 1.0.0 ([details](history.md#toy))",
         "`one` is slower than JAX",
     ] {
         assert!(page.contains(part), "{part}: {page}");

@@ -130,7 +130,11 @@ impl Layout {
         }
         let x_ticks = |index: usize, pixels: (f64, f64)| {
             let scale = scale(&x, index, plot.x_log, pixels);
-            scale.ticks_or(&plot.x_values, ((pixels.1 - pixels.0) / 62.0) as usize)
+            if plot.x_names.is_empty() {
+                scale.ticks_or(&plot.x_values, ((pixels.1 - pixels.0) / 62.0) as usize)
+            } else {
+                scale.named_ticks(&plot.x_names)
+            }
         };
         // The tick labels of neighbouring panels must not touch.
         let needed = (1..grid.count)

@@ -26,6 +26,9 @@ pub(crate) struct Plot {
     /// Preferred tick positions: the values of a numeric axis, or a few steps.
     #[serde(skip)]
     pub(crate) x_values: Vec<f64>,
+    /// If not empty, the labels of the horizontal positions 0, 1, and so on.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) x_names: Vec<String>,
     pub(crate) series: Vec<Series>,
     /// The label of each overlay, by index.
     pub(crate) overlays: Vec<String>,

@@ -86,17 +86,18 @@ impl Scale {
             return given;
         }
         let mut ticks = self.ticks(max_labels);
-        let mut last: Option<(f64, f64)> = None;
-        for tick in &mut ticks {
-            let half = tick.width() / 2.0;
-            let has_space =
-                |(position, other): (f64, f64)| (tick.pixel - position).abs() >= half + other + 8.0;
-            if tick.label.is_some() && last.is_none_or(has_space) {
-                last = Some((tick.pixel, half));
-            } else {
-                tick.label = None;
-            }
-        }
+        thin_labels(ticks.iter_mut());
+        ticks
+    }
+
+    /// Returns a tick for each name, at 0, 1, and so on. The last one always keeps its label.
+    pub(crate) fn named_ticks(&self, names: &[String]) -> Vec<Tick> {
+        let tick = |(index, name): (usize, &String)| {
+            self.tick(index as f64, Some(Label::plain(name.clone())))
+        };
+        let mut ticks: Vec<Tick> = names.iter().enumerate().filter_map(tick).collect();
+        ticks.retain(|tick| self.contains_pixel(tick.pixel));
+        thin_labels(ticks.iter_mut().rev());
         ticks
     }
 
@@ -158,6 +159,21 @@ impl Scale {
     fn tick(&self, value: f64, label: Option<Label>) -> Option<Tick> {
         let pixel = self.pixel_of(value)?;
         Some(Tick { pixel, label })
+    }
+}
+
+/// Removes each label that would touch the previous one.
+fn thin_labels<'a>(ticks: impl Iterator<Item = &'a mut Tick>) {
+    let mut last: Option<(f64, f64)> = None;
+    for tick in ticks {
+        let half = tick.width() / 2.0;
+        let has_space =
+            |(position, other): (f64, f64)| (tick.pixel - position).abs() >= half + other + 8.0;
+        if tick.label.is_some() && last.is_none_or(has_space) {
+            last = Some((tick.pixel, half));
+        } else {
+            tick.label = None;
+        }
     }
 }
 

@@ -27,7 +27,7 @@ pub struct Numbers {
 }
 
 impl Numbers {
-    fn new(plot: &Plot, csv: Vec<u8>, wide: String) -> Result<Self, ReportError> {
+    pub(crate) fn new(plot: &Plot, csv: Vec<u8>, wide: String) -> Result<Self, ReportError> {
         let json = serde_json::to_string(plot)
             .map_err(|error| ReportError::Template(error.to_string()))?;
         Ok(Self { json, csv, wide })

@@ -46,6 +46,27 @@ pub fn outdated(project: &Project, slugs: &[String]) -> Result<Vec<String>> {
     Ok(messages)
 }
 
+/// Returns a problem for each of these papers, or of all, whose row on the front page describes other code.
+pub(in crate::maintenance) fn outdated_rows(
+    project: &Project,
+    slugs: &[String],
+) -> Result<Vec<String>> {
+    let mut rows = page(project)?.outdated;
+    rows.retain(|(paper, _)| slugs.is_empty() || slugs.contains(paper));
+    let problem = |(paper, is_only_history): (String, bool)| {
+        let recipe = if is_only_history {
+            "bench-history"
+        } else {
+            "bench-renew"
+        };
+        format!(
+            "reports/performance/README.md has timings of other code of {paper}; commit your changes, \
+             and run `just {recipe} {paper}` on an idle machine"
+        )
+    };
+    Ok(rows.into_iter().map(problem).collect())
+}
+
 /// Returns the source folder of a paper or crate, given the prefix of its benchmarks.
 fn code_of(root: &Path, subject: &str) -> String {
     let kit = subject.strip_prefix("kit-").unwrap_or(subject);

@@ -6,8 +6,10 @@ use std::path::PathBuf;
 use anyhow::Result;
 use harness_performance::history::{History, Point};
 use harness_performance::notes::Note;
-use harness_performance::page::{Input, Report, render_folder};
+use harness_performance::page::{Input, Report, render_current};
+use harness_performance::timed_code::{Digests, TIMED_CODE_FILE, TimedCode};
 use harness_performance::{instructions, peers, revisions, seconds as recorded};
+use harness_report::{Numbers, history_chart, write_atomically};
 
 use crate::error::usage_error;
 use crate::project::Project;
@@ -51,10 +53,59 @@ pub fn performance_page(project: &Project, check: bool) -> Result<Vec<PathBuf>> 
     if !folder.is_dir() {
         return Ok(Vec::new());
     }
-    let files = page(project)?.files.into_iter();
-    let files = files.map(|(name, text)| (name.to_owned(), text));
-    let files = files.chain(revisions::render(&folder)?);
+    let report = page(project)?;
+    let charts = charts(&report)?.into_iter();
+    let charts = charts.map(|(stem, svg, _)| (format!("{stem}.svg"), svg));
+    let files = report
+        .files
+        .into_iter()
+        .map(|(name, text)| (name.to_owned(), text));
+    let files = files.chain(revisions::render(&folder)?).chain(charts);
     write_or_check(files.map(|(name, text)| (folder.join(name), text)), check)
+}
+
+/// Records that the current commit has the papers' current code, and regenerates the performance pages. Returns
+/// `false` if the working tree is modified, because then no commit has that code.
+#[doc(hidden)]
+pub fn record_code(project: &Project) -> Result<bool> {
+    let (folder, (commit, dirty)) = (project.performance_folder(), revision(&project.root));
+    if !dirty {
+        let digests = digests(project);
+        let rows =
+            TimedCode::read(&folder, &digests)?.with_commit(&short_revision(&commit, dirty))?;
+        write_atomically(&folder.join(TIMED_CODE_FILE), &rows)?;
+    }
+    let check_only = false;
+    performance_page(project, check_only)?;
+    Ok(!dirty)
+}
+
+/// Returns the data of the charts, by their path in the repository.
+pub(crate) fn pictures(project: &Project) -> Result<Vec<(String, Numbers)>> {
+    let charts = charts(&page(project)?)?.into_iter();
+    Ok(charts
+        .map(|(stem, _, numbers)| (format!("reports/performance/{stem}"), numbers))
+        .collect())
+}
+
+/// Returns the file stem, the SVG text and the data of each chart.
+fn charts(report: &Report) -> Result<Vec<(String, String, Numbers)>> {
+    let charts = report.charts.iter().map(|chart| {
+        let (svg, numbers) = history_chart(
+            [&chart.title, &chart.y_label],
+            &chart.revisions,
+            &chart.lines,
+        )?;
+        Ok((chart.stem.clone(), svg, numbers))
+    });
+    charts.collect()
+}
+
+fn digests(project: &Project) -> Digests {
+    let slugs = project.papers().iter().map(|paper| paper.slug);
+    slugs
+        .map(|slug| (slug.to_owned(), project.source_digest(slug)))
+        .collect()
 }
 
 pub(super) fn page(project: &Project) -> Result<Report> {
@@ -67,7 +118,14 @@ pub(super) fn page(project: &Project) -> Result<Report> {
         peers: &peers::read(&folder)?,
         bar: BAR,
     };
-    Ok(render_folder(&input, &folder, &project.core_slugs())?)
+    let digests = digests(project);
+    let code = TimedCode::read(&folder, &digests)?;
+    Ok(render_current(
+        &input,
+        &folder,
+        &project.core_slugs(),
+        Some(&code),
+    )?)
 }
 
 /// Reads the benchmark notes of the engine and of each paper.

@@ -14,6 +14,7 @@ use harness_site::Pictures;
 use self::stamp::{Inputs, SHARED, section, source};
 use crate::error::usage_error;
 use crate::maintenance::overview::entries;
+use crate::maintenance::performance;
 use crate::project::Project;
 use crate::project::layout::COMMITTED;
 use crate::project::writable::unwritable;
@@ -108,6 +109,9 @@ fn build(
     let mut pictures = Pictures::new();
     for paper in par_map(drawn, |entry| pictures_of(project, entry)) {
         pictures.extend(paper?);
+    }
+    if !kept.contains("index.html") {
+        pictures.extend(performance::pictures(project)?);
     }
     let installed = project.installed.as_ref();
     let merged = installed

@@ -1,0 +1,105 @@
+//! Reads the table of `just bench-history`.
+
+use std::path::Path;
+
+use serde::{Deserialize, Serialize};
+
+use super::REVISIONS_FILE;
+use crate::change::Change;
+use crate::{PerformanceError, table};
+
+/// A ratio of two times, followed by the ends of its 95 % confidence interval.
+#[derive(Clone, Copy, Serialize)]
+pub(crate) struct Ratio(pub(crate) [f64; 3]);
+
+impl Ratio {
+    pub(super) const ONE: Self = Self([1.0; 3]);
+
+    /// Divides by an independent ratio. The half widths of the logarithms add in quadrature.
+    pub(super) fn divided_by(self, other: Self) -> Self {
+        let half_width = |Self([_, low, high]): Self| libm::log(high / low) / 2.0;
+        let spread = libm::exp(libm::hypot(half_width(self), half_width(other)));
+        let value = self.0[0] / other.0[0];
+        Self([value, value / spread, value * spread])
+    }
+
+    /// Returns whether the time grew by over 10 % and the interval lies above 1, as in `just bench-compare`.
+    pub(crate) fn is_regression(self) -> bool {
+        let [value, low, high] = self.0.map(|ratio| ratio - 1.0);
+        Change { value, low, high }.is_regression(0.1)
+    }
+}
+
+/// One benchmark at one revision. The file lists each paper's oldest revision first.
+#[derive(Deserialize, Serialize)]
+pub(crate) struct Row {
+    pub(super) bench: String,
+    date: String,
+    pub(crate) revision: String,
+    pub(crate) seconds: f64,
+    /// The time relative to the previous revision's, with its interval. Empty if that lacks the workload.
+    change: Option<f64>,
+    change_low: Option<f64>,
+    change_high: Option<f64>,
+    /// Files up to version 0.4.0 have the time relative to the newest revision's instead.
+    ratio: Option<f64>,
+    low: Option<f64>,
+    high: Option<f64>,
+    rounds: u32,
+    cpu: String,
+    /// The revision's label. Older files lack it.
+    #[serde(default)]
+    pub(crate) version: String,
+}
+
+impl Row {
+    /// Returns the paper and the rest of the name.
+    pub(super) fn split(&self) -> (&str, &str) {
+        self.bench.split_once('/').unwrap_or_default()
+    }
+
+    pub(super) fn change(&self) -> Option<Ratio> {
+        Some(Ratio([self.change?, self.change_low?, self.change_high?]))
+    }
+
+    pub(super) fn ratio(&self) -> Option<Ratio> {
+        Some(Ratio([self.ratio?, self.low?, self.high?]))
+    }
+
+    fn is_valid(&self) -> bool {
+        let paper = self.split().0;
+        let is_slug = paper.chars().all(|c| c.is_ascii_alphanumeric() || c == '-');
+        let is_ordered = |Ratio([value, low, high])| [1e-6, low, value, high, 1e6].is_sorted();
+        !paper.is_empty()
+            && is_slug
+            && self
+                .change()
+                .into_iter()
+                .chain(self.ratio())
+                .all(is_ordered)
+    }
+}
+
+/// Reads and validates the timings in `folder`. A revision without a label of its own gets its commit.
+pub(crate) fn read(folder: &Path) -> Result<Vec<Row>, PerformanceError> {
+    let path = folder.join(REVISIONS_FILE);
+    let mut rows: Vec<Row> = table::read(&path)?;
+    if let Some(index) = rows.iter().position(|row| !row.is_valid()) {
+        let expected = "expected a name PAPER/BENCHMARK and 0 < low ≤ ratio ≤ high";
+        let message = format!("line {}: {expected}; delete that line", index + 2);
+        return Err(PerformanceError::invalid(&path, message));
+    }
+    let labels: Vec<_> = rows
+        .iter()
+        .map(|row| (row.version.clone(), row.revision.clone()))
+        .collect();
+    for row in &mut rows {
+        let is_shared = labels
+            .iter()
+            .any(|(label, other)| *label == row.version && *other != row.revision);
+        if row.version.is_empty() || is_shared {
+            row.version = row.revision.chars().take(7).collect();
+        }
+    }
+    Ok(rows)
+}

@@ -1,0 +1,75 @@
+//! Draws ratios over a sequence of revisions, for the performance report.
+
+use harness_core::axes::Axes;
+use harness_formats::csv;
+use harness_formats::error::ReportError;
+use harness_formats::summaries::Summary;
+
+use super::{Curve, Panel, Plot, Series, WIDE, WIDTH, svg};
+use crate::{Numbers, templates};
+
+/// The index of a revision, and a ratio there with the ends of its confidence interval.
+type Point = (usize, [f64; 3]);
+
+/// Returns the SVG text of a chart with these named lines, and its data for the site.
+///
+/// # Errors
+/// None in practice, since the template is embedded.
+pub fn history_chart(
+    [title, y_label]: [&str; 2],
+    revisions: &[String],
+    lines: &[(String, Vec<Point>)],
+) -> Result<(String, Numbers), ReportError> {
+    let (mut series, mut curves) = (Vec::new(), Vec::new());
+    let mut rows = vec![
+        ["line", "revision", "ratio", "low", "high"]
+            .map(str::to_owned)
+            .to_vec(),
+    ];
+    for (look, (name, points)) in lines.iter().enumerate() {
+        let point = |&(index, [median, low, high]): &Point| {
+            (
+                index as f64,
+                Summary {
+                    low,
+                    high,
+                    ..Summary::of_one(median)
+                },
+            )
+        };
+        series.push(Series {
+            name: name.clone(),
+            look,
+            axes: Axes::new(),
+        });
+        curves.push(Curve {
+            series: Some(look),
+            overlay: None,
+            points: points.iter().map(point).collect(),
+        });
+        for (index, numbers) in points {
+            let labels = [name.clone(), revisions[*index].clone()].into_iter();
+            rows.push(labels.chain(numbers.map(csv::number)).collect());
+        }
+    }
+    let plot = Plot {
+        title: title.to_owned(),
+        x_label: "revision".to_owned(),
+        y_label: y_label.to_owned(),
+        y_log: true,
+        // Otherwise, noise would fill the frame.
+        y_limits: Some((0.8, 1.25)),
+        x_names: revisions.to_vec(),
+        series,
+        panels: vec![Panel {
+            curves,
+            ..Panel::default()
+        }],
+        has_legend_above: true,
+        ..Plot::default()
+    };
+    let templates = templates::environment()?;
+    let wide = svg(templates, &plot, WIDE)?;
+    let numbers = Numbers::new(&plot, csv::write_texts(rows.into_iter()), wide)?;
+    Ok((svg(templates, &plot, WIDTH.midpoint(WIDE))?, numbers))
+}

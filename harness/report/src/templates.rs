@@ -20,6 +20,13 @@ const TEMPLATES: &[(&str, &str)] = &[
             include_str!("../templates/summary.md.j2")
         ),
     ),
+    (
+        "draft.md",
+        concat!(
+            include_str!("../templates/paper-parts.md.j2"),
+            include_str!("../templates/draft.md.j2")
+        ),
+    ),
     ("core.md", include_str!("../templates/core.md.j2")),
     ("study.md", include_str!("../templates/study.md.j2")),
     ("variant.md", include_str!("../templates/variant.md.j2")),

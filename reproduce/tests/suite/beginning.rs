@@ -102,7 +102,15 @@ fn a_workspace_outside_takes_over_packages_and_profile() {
     assert!(!manifest.contains("lints"), "{manifest}");
     assert!(read("reproduce/src/main.rs").is_ok_and(|text| text.contains("&smallest::PAPER,")));
     // A second paper joins the same workspace.
-    world.succeed(&["new", "another", "--outside", "mine"]);
+    world.succeed(&["new", "another", "--draft", "--outside", "mine"]);
+    for file in [
+        "datasets/breast-cancer/breast_cancer.csv",
+        "datasets/mnist/meta.toml",
+        "justfile",
+        "scripts/history.py",
+    ] {
+        assert!(world.path().join("mine").join(file).is_file(), "{file}");
+    }
     let list = read("reproduce/Cargo.toml").expect("a program");
     assert_eq!(lines(&list, "../papers/").len(), 2, "{list}");
     world.succeed(&["new", "my-paper", "--outside", "printed"]);

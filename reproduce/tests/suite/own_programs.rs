@@ -286,3 +286,80 @@ fn worker_errors_are_reported() {
     assert_eq!(code, Some(2));
     assert!(errors.contains("did you mean `command`?"), "{errors}");
 }
+
+#[test]
+fn a_paper_without_claims_shows_its_figures_and_check_names_what_it_lacks() {
+    let folder = Folder::new();
+    let (experiment, _) = MANIFEST.split_once("[[claim]]").expect("a claim");
+    let figure = r#"figures = [{ id = "rest", title = "Rest", x = "step", y = "rest", series = "start",
+        caption = "After {halves/steps} steps." }]"#;
+    folder.write("paper.toml", &format!("{experiment}{figure}"));
+    folder.succeed(&["run"]);
+    let page =
+        fs::read_to_string(folder.path().join("reports/quick/halving/README.md")).expect("a page");
+    for part in [
+        "This is a draft",
+        "figures/halves-rest.svg",
+        "After 10 steps.",
+    ] {
+        assert!(page.contains(part), "{part}: {page}");
+    }
+    let (code, _, warnings) = folder.run(&["check"]);
+    assert_eq!(code, Some(0), "{warnings}");
+    assert!(
+        warnings.contains("publication needs a [[claim]], `answers`"),
+        "{warnings}"
+    );
+
+    let reports = folder.path().join("reports/quick");
+    fs::create_dir(reports.join("gone")).expect("a folder");
+    fs::copy(
+        reports.join("halving/cells.csv"),
+        reports.join("gone/cells.csv"),
+    )
+    .expect("a copy");
+    let (code, _, errors) = folder.run(&["check"]);
+    assert!(
+        code == Some(1) && errors.contains("reports/quick/gone belongs to no paper"),
+        "{errors}"
+    );
+}
+
+#[test]
+fn a_reference_to_an_axis_must_select_one_value() {
+    let folder = Folder::new();
+    let with_limit = |text: &str| {
+        let limits = format!("limits = \"{text}\"\n\n[worker]");
+        folder.write("paper.toml", &MANIFEST.replace("[worker]", &limits));
+        folder.run(&["run"])
+    };
+    let (code, _, errors) = with_limit("It starts at {halves/start}.");
+    assert!(
+        code == Some(2) && errors.contains("has several values"),
+        "{errors}"
+    );
+    assert_eq!(with_limit("It takes {halves/steps} steps.").0, Some(0));
+    let page =
+        fs::read_to_string(folder.path().join("reports/quick/halving/README.md")).expect("a page");
+    assert!(page.contains("It takes 10 steps."), "{page}");
+}
+
+#[test]
+fn other_seeds_do_not_pass_identical_replicates() {
+    let folder = Folder::new();
+    let random = MANIFEST.replace("\"deterministic\"", "\"mean\"");
+    folder.write(
+        "paper.toml",
+        random.split_once("controls").expect("a control").0,
+    );
+    let (_, printed, _) = folder.run(&["run"]);
+    assert!(printed.contains("inconclusive"), "{printed}");
+    let (_, printed, errors) = folder.run(&["stability", "--seeds", "2"]);
+    assert!(!printed.contains("2 reproduced"), "{printed}{errors}");
+    let table = folder.path().join("reports/stability/quick/halving.csv");
+    assert!(
+        fs::read_to_string(table)
+            .expect("a table")
+            .contains(",identical replicates")
+    );
+}

@@ -36,6 +36,20 @@ const EXAMPLE: [(&str, &str); 6] = [
     ("SHEET.md", include_str!("../../written/paper/sheet.md")),
 ];
 
+/// The template of `--draft`.
+const DRAFT_MANIFEST: &str = include_str!("../../written/draft/paper.toml");
+const DRAFT: [(&str, &str); 3] = [
+    (
+        "Cargo.toml",
+        include_str!("../../written/draft/package.toml"),
+    ),
+    ("src/lib.rs", include_str!("../../written/draft/lib.rs")),
+    (
+        "benches/kernels.rs",
+        include_str!("../../written/draft/kernels.rs"),
+    ),
+];
+
 const LINTS: &str = "[lints]\nworkspace = true\n\n";
 
 /// Creates a paper in the current project, or in the workspace given by `--outside`.
@@ -84,14 +98,25 @@ pub(crate) fn new(session: &Session, arguments: &NewArguments) -> Result<Status>
     let has_lints = read(&root.join("Cargo.toml"))?.contains("[workspace.lints");
     changes.write(&folder.join("paper.toml"), &manifest_text)?;
     let crate_name = slug.replace('-', "_");
-    for (name, text) in EXAMPLE {
-        let placeholder = if name == "Cargo.toml" {
-            "example-paper"
-        } else {
-            "my-paper"
-        };
-        let text = text.replace(placeholder, slug);
-        let mut text = text.replace("example_paper", &crate_name);
+    let (files, package, contents) = if arguments.draft {
+        (
+            &DRAFT[..],
+            "example-draft",
+            "a draft with an experiment, a figure and a benchmark",
+        )
+    } else {
+        (
+            &EXAMPLE[..],
+            "example-paper",
+            "an example with its algorithm, test, benchmark, claims and page",
+        )
+    };
+    for (name, text) in files {
+        let text = text
+            .replace("my-paper", "example-slug")
+            .replace(package, "example-slug");
+        let text = text.replace(&package.replace('-', "_"), &crate_name);
+        let mut text = text.replace("example-slug", slug);
         if !has_lints {
             text = text.replace(LINTS, "");
         }
@@ -116,8 +141,7 @@ pub(crate) fn new(session: &Session, arguments: &NewArguments) -> Result<Status>
     let change_directory =
         outside.map_or_else(String::new, |folder| format!("cd {}\n", folder.display()));
     let message = format!(
-        "wrote {}: an example with its algorithm, test, benchmark, claims and page\n\
-         {change_directory}cargo reproduce run {slug}",
+        "wrote {}: {contents}\n{change_directory}cargo reproduce run {slug}",
         folder.display()
     );
     session.print_result(&value, &message)?;
@@ -127,11 +151,16 @@ pub(crate) fn new(session: &Session, arguments: &NewArguments) -> Result<Status>
 /// Returns the template's manifest with the given title and arXiv link.
 fn manifest_text(arguments: &NewArguments) -> Result<String> {
     let folder = format!("\"papers/{}/", arguments.slug);
-    let mut text = MANIFEST.replacen("\"papers/my-paper/", &folder, 1);
+    let (template, old_title) = if arguments.draft {
+        (DRAFT_MANIFEST, "\"Step sizes of SGD\"")
+    } else {
+        (MANIFEST, "\"Acceleration by averaging\"")
+    };
+    let mut text = template.replacen("\"papers/my-paper/", &folder, 1);
     if let Some(title) = &arguments.title {
         // A JSON string is also a valid TOML string.
         let title = json!(title).to_string();
-        text = text.replacen("\"Acceleration by averaging\"", &title, 1);
+        text = text.replacen(old_title, &title, 1);
     }
     if let Some(number) = arxiv(arguments)? {
         let links = format!("\nlinks = {{ arxiv = \"{number}\" }}\nbasis = ");

@@ -116,7 +116,7 @@ pub(super) fn draft<'a>(
         draft.manifest.worker = Some(worker);
         draft.experiments.push(experiment);
     } else {
-        file.demand(&["experiment", "claim"]);
+        file.demand(&["experiment"]);
     }
     if let Some(imported) = imported {
         draft.manifest.set_imported(imported);
@@ -171,11 +171,9 @@ pub(super) fn draft<'a>(
     draft.annotations = notes;
     let deviations = file.tables("deviation", &DEVIATION).into_iter();
     draft.deviations = deviations.map(|table| claim::deviation(&table)).collect();
-    for key in ["experiment", "claim"] {
-        let given = node.child(key);
-        if node.has(key) && given.value.as_array().is_some_and(|array| array.is_empty()) {
-            node.problem(format!("the manifest needs an [[{key}]]"));
-        }
+    let experiments = node.child("experiment").value.as_array();
+    if node.has("experiment") && experiments.is_some_and(|array| array.is_empty()) {
+        node.problem("the manifest needs an [[experiment]]");
     }
     draft
 }

@@ -60,6 +60,12 @@ impl Model<'_> {
         }
     }
 
+    /// Returns whether this is a paper without claims. A study or a race has a page of its own even then.
+    #[doc(hidden)]
+    pub fn is_draft(&self) -> bool {
+        self.claims.is_empty() && self.study().is_none() && self.race().is_none()
+    }
+
     /// Returns the `[study]`, if there is one.
     pub fn study(&self) -> Option<&Study> {
         match &self.kind {

@@ -5,6 +5,7 @@ use harness_core::{Size, grid, manifest};
 use harness_report::{Context, Provenance, Report, Results};
 
 use crate::maintenance::confirm;
+use crate::maintenance::performance::outdated_rows;
 use crate::maintenance::requirements;
 use crate::maintenance::smoke::{SmokeDigests, listed};
 use crate::maintenance::stability::{self, TableState};
@@ -41,7 +42,8 @@ impl Project {
         check(self, slugs, Staleness::Results)
     }
 
-    /// Like [`Self::check`], but every full-size report must have been run or stamped with the current sources.
+    /// Like [`Self::check`], but every full-size report must have been run or stamped with the current sources, and
+    /// the first table of the performance report must have timed them.
     pub fn check_strictly(&self, slugs: &[String]) -> Result<Checked> {
         let _files = self.enter_file_scope();
         check(self, slugs, Staleness::Sources)
@@ -74,10 +76,26 @@ fn check(project: &Project, slugs: &[String], rule: Staleness) -> Result<Checked
     if has_requirements {
         problems.extend(requirements::unregistered(project));
     }
+    if slugs.is_empty() {
+        problems.extend(requirements::orphaned_reports(project));
+    }
+    if rule == Staleness::Sources {
+        problems.extend(outdated_rows(project, slugs)?);
+    }
     for loaded in &papers {
         let slug = loaded.paper.slug;
         let file = project.manifest_name(slug);
-        if has_requirements && loaded.model.race().is_none() {
+        if loaded.model.is_draft() {
+            let needs = requirements::missing_keys(&loaded.model).join(", ");
+            let found = if has_requirements {
+                &mut problems
+            } else {
+                &mut warnings
+            };
+            found.push(format!(
+                "{file} is a draft; publication needs a [[claim]], {needs}; see docs/manifest.md"
+            ));
+        } else if has_requirements && loaded.model.race().is_none() {
             problems.extend(requirements::unmet(project, loaded));
         } else if let Err(found) = manifest::evidence(&loaded.paper, &file) {
             let found = found.0.iter().map(ToString::to_string);
@@ -92,7 +110,11 @@ fn check(project: &Project, slugs: &[String], rule: Staleness) -> Result<Checked
             problems.extend(crate::maintenance::recorded::problem(project, loaded, size));
             match stability::table_state(project, loaded, size)? {
                 TableState::OutOfDate(problem) => problems.push(problem),
-                TableState::Missing if size == Size::Quick && loaded.model.race().is_none() => {
+                TableState::Missing
+                    if size == Size::Quick
+                        && loaded.model.race().is_none()
+                        && !loaded.model.is_draft() =>
+                {
                     without_stability.push(slug);
                 }
                 TableState::Missing | TableState::Current => {}

@@ -91,6 +91,35 @@ pub(crate) fn unregistered(project: &Project) -> Vec<String> {
     problems
 }
 
+/// Returns a message for each committed report whose paper no longer exists.
+pub(super) fn orphaned_reports(project: &Project) -> Vec<String> {
+    let has_folder = |slug: &str| {
+        ["papers", "races"]
+            .iter()
+            .any(|parent| project.root.join(parent).join(slug).is_dir())
+    };
+    let mut problems = Vec::new();
+    for size in COMMITTED {
+        for entry in fs::read_dir(project.own_reports(size))
+            .into_iter()
+            .flatten()
+            .flatten()
+        {
+            let slug = entry.file_name().to_string_lossy().into_owned();
+            if entry.path().join("cells.csv").is_file()
+                && !project.has_paper(&slug)
+                && !has_folder(&slug)
+            {
+                problems.push(format!(
+                    "reports/{size}/{slug} belongs to no paper; delete or rename it"
+                ));
+            }
+        }
+    }
+    problems.sort();
+    problems
+}
+
 /// Returns why a paper's use of faer would give other results on another machine, if it would.
 pub(crate) fn arithmetic(project: &Project, loaded: &ParsedPaper) -> Option<String> {
     let slug = loaded.paper.slug;
@@ -159,7 +188,7 @@ fn package(project: &Project, slug: &str) -> Option<Table> {
 }
 
 /// Lists what the manifest lacks for a complete page.
-fn missing_keys(manifest: &Model<'_>) -> Vec<&'static str> {
+pub(super) fn missing_keys(manifest: &Model<'_>) -> Vec<&'static str> {
     let (paper, annotations) = (&manifest.paper, manifest.annotations());
     let explanation = &annotations.explanation;
     let statements = annotations.statements.len();

@@ -115,7 +115,6 @@ fn render_plots(
         .iter()
         .map(|experiment| experiment_view(results, experiment))
         .collect();
-    let annotations = manifest.annotations();
     let has_statements = !results.conclusion().statements.is_empty();
     let command = Command::parse(&origin.command);
     // The data that all pages of the paper share.
@@ -142,9 +141,11 @@ fn render_plots(
         text.map(|text| if has_statements { typeset(&text) } else { text })
     };
     let mut figures = Vec::new();
-    let lead = lead(manifest);
-    let names = lead.iter().chain(&annotations.explanation.figures);
-    for (experiment, figure) in names.filter_map(|name| named_figure(manifest, Some(name))) {
+    let names = front_figures(manifest);
+    for (experiment, figure) in names
+        .iter()
+        .filter_map(|name| named_figure(manifest, Some(name)))
+    {
         let stem = file_stem(&experiment.name, &figure.id);
         if let Some(plot) = plots.get(&stem) {
             let svg = figure::svg(environment, plot, WIDE)?;
@@ -162,6 +163,11 @@ fn render_plots(
         let study = draw_study(results, &study, &mut add_file)?;
         let text = page("study.md", context! { study })?;
         add_file("README.md".to_owned(), text);
+    } else if manifest.is_draft() {
+        add_file(
+            "README.md".to_owned(),
+            page("draft.md", context! { figures })?,
+        );
     } else if has_statements && paper::answers(results).is_some() {
         let text = page("summary.md", context! { figures })?;
         add_file("README.md".to_owned(), text);
@@ -264,22 +270,26 @@ fn draw_claim(
     Ok(context! { figure => shown, is_drawn => scene.is_some() })
 }
 
-/// Returns the figure of the front page. A paper with a worker shows its first by default.
-fn lead(manifest: &Model<'_>) -> Option<(String, String)> {
-    let first = |spec: &ExperimentSpec| Some((spec.name.clone(), spec.figures.first()?.id.clone()));
-    let default = || {
-        manifest
-            .worker
-            .as_ref()
-            .and_then(|_| manifest.experiments.iter().find_map(first))
-    };
-    // A study's page shows all of its figures.
-    manifest
+/// Returns the figures of the front page. A draft shows all, and a paper with a worker its first by default.
+fn front_figures(manifest: &Model<'_>) -> Vec<(String, String)> {
+    let mut all = manifest.experiments.iter().flat_map(|spec| {
+        spec.figures
+            .iter()
+            .map(|figure| (spec.name.clone(), figure.id.clone()))
+    });
+    if manifest.is_draft() {
+        return all.collect();
+    }
+    let default = all.next().filter(|_| manifest.worker.is_some());
+    // A study's page shows its figures by itself.
+    let lead = manifest
         .paper
         .lead
         .clone()
-        .or_else(default)
-        .filter(|_| manifest.study().is_none())
+        .or(default)
+        .filter(|_| manifest.study().is_none());
+    let further = manifest.annotations().explanation.figures.iter().cloned();
+    lead.into_iter().chain(further).collect()
 }
 
 /// Finds a figure by experiment and id.

@@ -24,7 +24,11 @@ pub(crate) struct Changes {
 }
 
 impl Changes {
-    pub(crate) fn write(&mut self, path: &Path, text: &str) -> Result<()> {
+    pub(crate) fn write(
+        &mut self,
+        path: &Path,
+        content: &(impl AsRef<[u8]> + ?Sized),
+    ) -> Result<()> {
         if let Ok(previous) = fs::read(path) {
             self.replaced.push((path.to_owned(), previous));
         }
@@ -32,7 +36,7 @@ impl Changes {
         let new = ancestors.take_while(|path| path.symlink_metadata().is_err());
         let new: Vec<PathBuf> = new.map(Path::to_owned).collect();
         self.created.extend(new.into_iter().rev());
-        write_atomically(path, text.as_bytes())?;
+        write_atomically(path, content.as_ref())?;
         Ok(())
     }
 

@@ -5,12 +5,33 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Result;
 use harness_core::manifest;
+use harness_engine::Datasets;
 use harness_project::{Config, FRONT_PAGE, Installation, usage_error};
 
 use super::files::{ATTRIBUTES, Changes, read};
 
 /// The dependencies copied from the repository's `Cargo.toml`, besides the harness.
 const PACKAGES: [&str; 5] = ["faer", "libm", "rand", "rand_chacha", "serde"];
+
+/// The justfile, and the scripts that its recipes call.
+const RECIPES: [(&str, &str); 4] = [
+    (
+        "justfile",
+        include_str!("../../../written/program/justfile"),
+    ),
+    (
+        "scripts/bench",
+        include_str!("../../../written/scripts/bench"),
+    ),
+    (
+        "scripts/compare.py",
+        include_str!("../../../written/scripts/compare.py"),
+    ),
+    (
+        "scripts/history.py",
+        include_str!("../../../written/scripts/history.py"),
+    ),
+];
 
 /// The location of the harness that a workspace depends on.
 pub(super) struct HarnessSource {
@@ -73,7 +94,10 @@ pub(super) fn workspace(
         ),
         ("Cargo.lock", read_source("Cargo.lock")?),
         ("rust-toolchain.toml", read_source("rust-toolchain.toml")?),
-        (".gitignore", "/target\n/runs\n/scratch\n".to_owned()),
+        (
+            ".gitignore",
+            "/target\n/runs\n/scratch\n__pycache__\n".to_owned(),
+        ),
         (".gitattributes", ATTRIBUTES.to_owned()),
         (".cargo/config.toml", ALIAS.to_owned() + &shared),
         ("manifest.schema.json", manifest::schema()),
@@ -93,6 +117,29 @@ pub(super) fn workspace(
     ];
     for (name, text) in files {
         changes.write(&folder.join(name), &text)?;
+    }
+    for (name, text) in RECIPES {
+        changes.write(&folder.join(name), text)?;
+    }
+    copy_datasets(
+        changes,
+        &sources.folder.join("datasets"),
+        &folder.join("datasets"),
+    )
+}
+
+/// Copies the shipped datasets, and only the descriptions of those that must be fetched.
+fn copy_datasets(changes: &mut Changes, from: &Path, to: &Path) -> Result<()> {
+    let datasets = Datasets::new(from);
+    let mut files = vec![PathBuf::from("LICENSE-scikit-learn")];
+    for name in datasets.names() {
+        let (meta, folder) = (datasets.meta(&name)?, Path::new(&name));
+        let shipped = meta.files.iter().filter(|_| !meta.optional);
+        files.extend(shipped.map(|file| folder.join(&file.path)));
+        files.push(folder.join("meta.toml"));
+    }
+    for file in files {
+        changes.write(&to.join(&file), &fs::read(from.join(&file))?)?;
     }
     Ok(())
 }

@@ -44,8 +44,8 @@ pub(in crate::manifest) static FILE: Form = Form {
             "[{ sentence = \"…\", claims = \"C1\" }]"),
         required("experiment", List(&Table(&EXPERIMENT)), "What is run; at least one.",
             "[{ name = \"rates\" }]").unless("there is a `[study]`"),
-        required("claim", List(&Table(&CLAIM)), "What is claimed; at least one.",
-            "[{ id = \"C1\" }]").unless("there is a `[study]`"),
+        optional("claim", List(&Table(&CLAIM)), "What is claimed. Without any, the paper is a draft, and its page \
+             shows the figures.", "[{ id = \"C1\" }]"),
         optional("details", Map(&Table(&DETAILS)), "Further keys of claims, by claim id.", "{ C1 = { tolerance = \"…\" } }"),
         optional("revised", Map(&OneOrMore(&Table(&REVISION))), "Revisions by claim id, as `[[revised.C1]]`. They follow \
              those in the claim itself.", "{ C1 = { change = \"…\" } }"),
@@ -71,7 +71,7 @@ pub(in crate::manifest) static PAPER: Form = Form {
         optional("basis", BASIS, "The sources that were read.", "[\"abstract\", \"authors-code\"]"),
         optional("says", Text, "Its result in about ten words, for lists of papers.",
             "\"Top-k SGD with error feedback converges.\"")
-            .or("the first headline claim"),
+            .or("the first main claim"),
         optional("summary", Text, "A summary in one or two Markdown paragraphs.",
             "\"…\""),
         optional("topic", Line, "Its heading in lists of papers.",

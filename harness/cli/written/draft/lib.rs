@@ -1,0 +1,1 @@
+../../../../examples/my-draft/src/lib.rs

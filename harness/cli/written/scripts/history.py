@@ -1,0 +1,1 @@
+../../../performance/history.py

@@ -106,7 +106,7 @@ fn a_table_replaces_a_dataset() {
 }
 
 #[test]
-fn a_plan_says_how_long_own_data_take() {
+fn a_large_table_is_timed_instead_of_estimated() {
     let world = World::new();
     let folder = world.path().join("reports/paper/sgd-max-margin");
     fs::create_dir_all(&folder).expect("made");
@@ -114,18 +114,21 @@ fn a_plan_says_how_long_own_data_take() {
         "revision": "", "dirty": false, "source_digest": "", "toolchain": "", "target": "", "cpu": "",
         "jobs": 1, "cells": 1, "experiment_seconds": {"real-data": 100000}}"#;
     fs::write(folder.join("provenance.json"), committed).expect("written");
-    let planned = |rows: usize| {
+    let output = |rows: usize, flags: &[&str]| {
         let table = table(3.0);
         let (names, lines) = table.split_once('\n').expect("lines");
         let text = format!("{names}\n{}", lines.repeat(rows / 60));
         fs::write(world.path().join("mine.csv"), text).expect("written");
-        let arguments = [&RUN[..], &["--data", "iris=mine.csv", "--plan"]].concat();
-        let printed = world.succeed(&arguments);
-        let (_, time) = printed.split_once("to run, about ").expect("a time");
-        assert!(time.contains("recorded runs"), "{printed}");
-        time.to_owned()
+        let output = world.run(&[&RUN[..], &["--data", "iris=mine.csv"], flags].concat());
+        String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned()
     };
-    assert_ne!(planned(600), planned(60_000), "a hundred times the rows");
+    assert!(output(120, &["--plan"]).contains("recorded runs"));
+    assert!(output(3000, &["--plan"]).contains("no time estimate"));
+    let printed = output(3000, &[]);
+    assert!(
+        printed.contains("timing a sample") && printed.contains("to run, about "),
+        "{printed}"
+    );
 }
 
 #[test]

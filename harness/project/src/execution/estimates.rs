@@ -14,22 +14,25 @@ use harness_report::Provenance;
 
 use crate::project::Project;
 
-/// Fills in missing estimates, scaled by each cell's number of steps and by the size of the user's data.
-pub(crate) fn estimate(
-    project: &Project,
-    datasets: &Path,
-    size: Size,
-    plan: &mut Plan<'_>,
-) -> Result<()> {
+/// The recorded times say nothing about a user's table that has this many times the entries of the shipped one.
+const LARGE_TABLE_FACTOR: usize = 4;
+
+/// Returns whether the user's `datasets` replace a shipped one by a much larger table.
+pub(crate) fn has_large_table(project: &Project, datasets: &Path) -> bool {
+    let [shipped, own] = [&project.datasets(), datasets].map(Datasets::new);
+    let is_large = |name: &String| {
+        let entries =
+            |datasets: &Datasets| datasets.meta(name).map(|meta| meta.rows() * meta.columns());
+        matches!((entries(&own), entries(&shipped)), (Ok(own), Ok(shipped)) if own > LARGE_TABLE_FACTOR * shipped)
+    };
+    datasets != project.datasets() && own.names().iter().any(is_large)
+}
+
+/// Fills in missing estimates, scaled by each cell's number of steps.
+pub(crate) fn estimate(project: &Project, size: Size, plan: &mut Plan<'_>) -> Result<()> {
     plan.discount_saved_runs();
     let unknown = plan.misses().filter(|job| job.estimate.is_none());
     let slugs: BTreeSet<String> = unknown.map(|job| job.cell.paper.to_string()).collect();
-    let [shipped, own] = [&project.datasets(), datasets].map(Datasets::new);
-    let entries = |datasets: &Datasets, name: &str| {
-        let meta = datasets.meta(name).ok();
-        meta.map(|meta| (meta.rows() * meta.columns()) as f64)
-    };
-    let size_ratio = |name: &String| Some(entries(&own, name)? / entries(&shipped, name)?);
     // A missing estimate must not fail the run.
     let recorded = seconds::read(&project.performance_folder()).unwrap_or_default();
     let mut papers: BTreeMap<String, (Manifest, BTreeMap<String, f64>)> = BTreeMap::new();
@@ -47,16 +50,6 @@ pub(crate) fn estimate(
         let mut rates = BTreeMap::new();
         for (size, seconds) in timings {
             rates.extend(per_step(&manifest, size, &seconds));
-        }
-        for spec in &manifest.experiments {
-            let size_ratio = spec
-                .datasets
-                .iter()
-                .filter_map(size_ratio)
-                .fold(1.0, f64::max);
-            rates
-                .entry(spec.name.clone())
-                .and_modify(|rate| *rate *= size_ratio);
         }
         papers.insert(slug, (manifest, rates));
     }

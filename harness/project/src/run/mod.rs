@@ -19,7 +19,7 @@ use self::conclude::conclude;
 use self::destination::Destination;
 pub use self::outcome::{PaperRun, RunOutcome, RunPlan};
 use crate::error::usage_error;
-use crate::execution::estimates::estimate;
+use crate::execution::estimates::{estimate, has_large_table};
 use crate::execution::{Executed, execute, threads};
 use crate::maintenance::recorded;
 use crate::maintenance::smoke::SmokeDigests;
@@ -27,7 +27,7 @@ use crate::project::Project;
 use crate::project::observer::Purpose;
 use crate::race::entries;
 use crate::request::RunRequest;
-use crate::request::selection::{Selection, planned, recheck_workers, select};
+use crate::request::selection::{Selection, planned, recheck_workers, select, work};
 use crate::{own_data, variant};
 
 impl Project {
@@ -45,6 +45,9 @@ impl Project {
         let is_intact = runner.report_store();
         recheck_workers(self, &mut runner.engine, &selection, request)?;
         let cells = selection.take_cells();
+        if has_large_table(self, &runner.datasets) {
+            runner.time_a_sample(&selection, &cells)?;
+        }
         let plan = runner.plan(&selection, cells)?;
         destination.note_mixed(&plan);
         let mut executed = runner.execute(&plan, Some(&destination))?;
@@ -184,8 +187,42 @@ impl<'a> RequestRunner<'a> {
         if let (Some(entrants), [race]) = (&self.request.entries, selection.papers.as_slice()) {
             entries::cost::estimate(entrants, &self.project.model_of(&race.manifest), &mut plan);
         }
-        estimate(self.project, &self.datasets, self.request.size, &mut plan)?;
+        if !has_large_table(self.project, &self.datasets) {
+            estimate(self.project, self.request.size, &mut plan)?;
+        }
         Ok(plan)
+    }
+
+    /// Runs a few cells of each experiment on a large table, so that the plan of the others has an estimate. Some
+    /// experiments read every row and others a sample, so the table's size does not predict their time.
+    fn time_a_sample(&self, selection: &Selection, cells: &[Vec<Cell>]) -> Result<()> {
+        // A prime, so that the sample does not always meet the same values of the grid's axes.
+        const STRIDE: usize = 23;
+        let sample = |cells: &Vec<Cell>| {
+            let experiments = cells.chunk_by(|a, b| a.experiment == b.experiment);
+            experiments
+                .flat_map(|cells| cells.iter().step_by(STRIDE))
+                .cloned()
+                .collect()
+        };
+        let plan = self
+            .engine
+            .plan(work(selection, cells.iter().map(sample).collect()));
+        // The whole plan reports an error, with its remedy.
+        if let Some(plan) = plan.ok().filter(|plan| plan.misses().next().is_some()) {
+            self.project
+                .notice("timing a sample of the cells on your table");
+            self.engine.store().prepare_to_write()?;
+            execute(
+                self.project,
+                &self.engine,
+                &plan,
+                threads(self.request.jobs),
+                Purpose::Smoke,
+                &[],
+            )?;
+        }
+        Ok(())
     }
 
     /// Runs further looks while a claim is inconclusive and no cell has failed.

@@ -140,7 +140,7 @@ fn verify(
     let engine = project.engine(scratch.path().join("store"), project.datasets())?;
     let engine = engine.with_recorded(Vec::new());
     let mut plan = engine.plan(work)?;
-    estimate(project, &project.datasets(), size, &mut plan)?;
+    estimate(project, size, &mut plan)?;
     if plan.jobs().is_empty() {
         return match request.minutes {
             Some(minutes) => usage_error(format!(

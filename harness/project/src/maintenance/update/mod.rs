@@ -221,7 +221,7 @@ impl Update {
             cells: self.reuse.needed.iter().cloned().collect(),
             root_seed: ROOT_SEED,
         }])?;
-        estimate(project, &project.datasets(), SIZE, &mut plan)?;
+        estimate(project, SIZE, &mut plan)?;
         Ok(plan)
     }
 

@@ -128,8 +128,9 @@ fn measured(manifest: &Model<'_>, test: &Test, part: &Part) -> String {
             .unwrap_or_else(|| "no finite value".to_owned())
     };
     if let Some(sentence) = &test.measured {
-        // The phrase is written for a number, and would be false or garbled without one.
-        return escape_markdown(&if part.estimate.is_finite() {
+        // Without a number, a phrase such as "needs {} calls" would be garbled.
+        let ends_in_number = matches!(&sentence.0[..], [Piece::Words(words), Piece::Number(_)] if words.ends_with(' '));
+        return escape_markdown(&if part.estimate.is_finite() || ends_in_number {
             with_number(sentence, number)
         } else {
             format!("{}: no finite value", test.name)
@@ -403,6 +404,11 @@ pub(crate) fn fill_in_numbers(results: &Results<'_>, sentence: &Sentence) -> Opt
 /// Formats a measured number to the digits that its interval allows, and a setting in full.
 fn shown_text(results: &Results<'_>, shown: &Shown) -> Option<String> {
     match setting(results, &shown.quantity).filter(|_| shown.over.is_none()) {
+        Some(MeasuredNumber { value, .. })
+            if shown.format == Format::Plain && (1e-4..1e6).contains(&value) =>
+        {
+            Some(value.to_string())
+        }
         Some(number) => formatted(&shown.format, number, |number| {
             significant(number.value, WRITTEN_DIGITS)
         }),

@@ -129,7 +129,7 @@ impl<'a> Group<'a> {
         self.methods.iter().chain(&self.baselines)
     }
 
-    /// Decides whether the first method is better than the best baseline, or else meets the criterion.
+    /// Decides whether the first method is better than every baseline, or else meets the criterion.
     pub(crate) fn answer(&self, own: &OwnData) -> Answer {
         let method = &self.methods[0];
         let (is_yes, is_no) = match (own.criterion(), self.best_baseline()) {
@@ -138,13 +138,20 @@ impl<'a> Group<'a> {
                 let is_inside = range.contains(&low) && range.contains(&high);
                 (is_inside, high < *range.start() || low > *range.end())
             }
-            (None, Some(baseline)) => {
-                // Two runs without a finite value are a tie.
-                let difference = |(a, b): (f64, f64)| Some(a - b).filter(|gap| !gap.is_nan());
-                let pairs = method.pairs(baseline).into_iter();
-                let gaps: Vec<f64> = pairs.map(|pair| difference(pair).unwrap_or(0.0)).collect();
-                let Interval { low, high, .. } = median_interval(&gaps, LEVEL);
-                (high < 0.0, low >= 0.0)
+            (None, Some(best)) => {
+                let gap = |baseline: &Entry<'_>| {
+                    // Two runs without a finite value are a tie.
+                    let difference = |(a, b): (f64, f64)| Some(a - b).filter(|gap| !gap.is_nan());
+                    let pairs = method.pairs(baseline).into_iter();
+                    let gaps: Vec<f64> =
+                        pairs.map(|pair| difference(pair).unwrap_or(0.0)).collect();
+                    median_interval(&gaps, LEVEL)
+                };
+                // The baseline with the best median need not be the hardest one to beat run by run.
+                (
+                    self.baselines.iter().all(|it| gap(it).high < 0.0),
+                    gap(best).low >= 0.0,
+                )
             }
             _ => (false, false),
         };

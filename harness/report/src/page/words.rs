@@ -128,12 +128,14 @@ fn measured(manifest: &Model<'_>, test: &Test, part: &Part) -> String {
             .unwrap_or_else(|| "no finite value".to_owned())
     };
     if let Some(sentence) = &test.measured {
-        // Without a number, a phrase such as "needs {} calls" would be garbled.
+        // Without a suitable number, a phrase such as "needs {:more|fewer} calls" would be garbled.
+        let has_number =
+            MeasuredNumber::of(part).and_then(|it| format_number(format_of(sentence), it));
         let ends_in_number = matches!(&sentence.0[..], [Piece::Words(words), Piece::Number(_)] if words.ends_with(' '));
-        return escape_markdown(&if part.estimate.is_finite() || ends_in_number {
+        return escape_markdown(&if has_number.is_some() || ends_in_number {
             with_number(sentence, number)
         } else {
-            format!("{}: no finite value", test.name)
+            format!("{}: {}", test.name, number(&Format::Plain))
         });
     }
     in_words(&test.statistic, part).unwrap_or_else(|| {

@@ -86,7 +86,10 @@ impl Wording<'_> {
             Some(best) if best.value().is_finite() => {
                 let result = self.predicate(best);
                 sentences.push(format!("The best baseline, {}, {result}.", best.name));
-                sentences.extend(ratio(method, best).map(|it| format!("The ratio is {it}.")));
+                sentences.extend(
+                    ratio(method, best)
+                        .map(|it| format!("Within a run, the median ratio is {it}.")),
+                );
             }
             Some(_) => sentences.push(format!("Every baseline {}.", own.never)),
             None if own.criterion().is_none() => sentences.push("No baseline was run.".to_owned()),

@@ -51,6 +51,8 @@ enum Method {
     StepFirstDescent,
     /// Descent with plain gossip after the local steps, heavy-ball momentum, and the same search.
     MomentumDescent,
+    /// The same with over-relaxed gossip, which the momentum makes stable.
+    RelaxedDescent,
 }
 
 /// The factors on the theorem's η over which MSPD is tuned.
@@ -89,6 +91,7 @@ impl<P: LocalFunctions, S: Shared<Made = (Graph, P)>> Experiment for EqualTime<S
                 return budget.search_step_first(graph)?.record(problem, cell);
             }
             Method::MomentumDescent => return budget.search_momentum(graph)?.record(problem, cell),
+            Method::RelaxedDescent => return budget.search_relaxed(graph)?.record(problem, cell),
         };
         if self.with_settings {
             return Trial::with_error(error).record(problem, cell);

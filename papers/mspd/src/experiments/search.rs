@@ -1,4 +1,4 @@
-//! Tunes MSPD and two stronger forms of subgradient descent with the same step-size search.
+//! Tunes MSPD and three stronger forms of subgradient descent with the same step-size search.
 
 use std::f64::consts::SQRT_2;
 
@@ -21,6 +21,8 @@ const LOCAL_STEPS: [u64; 3] = [1, 4, 16];
 /// The powers p in the step-size schedule (1 − t/T)ᵖ.
 const DECAYS: [u8; 2] = [1, 2];
 const MOMENTA: [f64; 4] = [0.5, 0.8, 0.9, 0.95];
+/// The over-relaxation of the gossip, as a fraction of its limit of stability.
+const RELAXATION: f64 = 0.975;
 
 /// A setting and its result. Values that the method does not have are NaN.
 #[derive(Clone, Copy, Debug)]
@@ -169,6 +171,21 @@ impl<P: LocalFunctions> Budget<'_, '_, P> {
         let best = self.search_descent(&averaging, shorter, &MOMENTA, &DECAYS)?;
         let (momenta, decays) = ([best.momentum], [best.decay as u8]);
         Ok(best.or_better(self.search_descent(&averaging, longest, &momenta, &decays)?))
+    }
+
+    /// Like [`Self::search_momentum`], with gossip that is over-relaxed nearly as far as each momentum allows.
+    pub(super) fn search_relaxed(&self, graph: &Graph) -> Result<Trial, CellError> {
+        let search = |momentum: f64, locals: &[u64], decays: &[u8]| {
+            let averaging = Gossip::plain(graph).averaging();
+            let relaxed = averaging.over_relaxed(RELAXATION * (1.0 + momentum));
+            self.search_descent(&relaxed, locals, &[momentum], decays)
+        };
+        let (shorter, longest) = LOCAL_STEPS.split_at(2);
+        let mut best = Trial::NONE;
+        for momentum in MOMENTA {
+            best = best.or_better(search(momentum, shorter, &DECAYS)?);
+        }
+        Ok(best.or_better(search(best.momentum, longest, &[best.decay as u8])?))
     }
 
     fn search_descent(

@@ -80,6 +80,12 @@ impl Gossip {
         self.affine(1.0, weight)
     }
 
+    /// Returns `I + ω (Q − I)` for an averaging matrix Q. Heavy-ball momentum β keeps it stable for ω < 1 + β.
+    #[must_use]
+    pub(crate) fn over_relaxed(self, omega: f64) -> Self {
+        self.affine(1.0 - omega, omega)
+    }
+
     /// Returns the exact averaging matrix. It costs a reduction and a broadcast along a path
     /// through all nodes.
     pub fn exact(nodes: usize) -> Self {

@@ -104,6 +104,15 @@ mod tests {
     }
 
     #[test]
+    fn over_relaxation_keeps_the_mean_and_overshoots_it() {
+        let mut relaxed = [0.0; 2];
+        Gossip::exact(2)
+            .over_relaxed(1.5)
+            .apply(&[0.0, 4.0], &mut relaxed);
+        harness_testkit::near(&relaxed, &[3.0, 1.0], 1e-15);
+    }
+
+    #[test]
     fn exact_averaging_gives_the_heavy_ball_method_on_the_mean() {
         let averaging = Gossip::exact(2);
         let mut method = HeavyBall::new(&Linear, &averaging, 2, 0.5);

@@ -194,7 +194,7 @@ mod tests {
     fn constructed_brownian_weights_meet_the_criteria_of_a_stochastic_limit() {
         let [shallow, deep] = [512, 8192].map(|depth| {
             let mut rng = ChaCha8Rng::seed_from_u64(2);
-            let mut network = Network::draw(Delta::Layered, depth, &mut rng);
+            let mut network = Network::<f64, 10>::draw(Delta::Layered, depth, &mut rng);
             // The initial weights are of order 1/L. Brownian increments are of order 1/√L.
             let factor = 100.0 * (depth as f64).sqrt();
             network

@@ -118,7 +118,7 @@ fn forms(criterion: &mut Criterion) {
             )
         });
     });
-    let parts = cut(&Vec::from_iter(0..nodes as u32), nodes);
+    let parts = cut(&(0..nodes as u32).collect::<Vec<_>>(), nodes);
     group.bench_function("fast", |bencher| {
         bencher.iter(|| {
             let cluster = Cluster::new(

@@ -59,17 +59,7 @@ enum Staleness {
 
 fn check(project: &Project, slugs: &[String], rule: Staleness) -> Result<Checked> {
     let papers = project.parsed(slugs)?;
-    let mut problems = Vec::new();
-    let datasets = harness_engine::Datasets::new(project.datasets());
-    for name in datasets.names() {
-        match datasets
-            .check_size(&name)
-            .and_then(|()| datasets.load(&name))
-        {
-            Ok(_) | Err(harness_core::dataset::DatasetError::Absent { .. }) => {}
-            Err(error) => problems.push(error.to_string()),
-        }
-    }
+    let mut problems = dataset_problems(project);
     let (mut without_stability, mut warnings) = (Vec::new(), Vec::new());
     let mut unstamped = 0;
     let has_requirements = requirements::apply_to(project);
@@ -159,6 +149,19 @@ fn check(project: &Project, slugs: &[String], rule: Staleness) -> Result<Checked
         warnings,
         without_stability,
     })
+}
+
+/// Checks each dataset that is present.
+fn dataset_problems(project: &Project) -> Vec<String> {
+    let datasets = harness_engine::Datasets::new(project.datasets());
+    let problem = |name: String| match datasets
+        .check_size(&name)
+        .and_then(|()| datasets.load(&name))
+    {
+        Ok(_) | Err(harness_core::dataset::DatasetError::Absent { .. }) => None,
+        Err(error) => Some(error.to_string()),
+    };
+    datasets.names().into_iter().filter_map(problem).collect()
 }
 
 /// Checks that a committed report matches the manifest's cells, and that its

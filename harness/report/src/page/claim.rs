@@ -22,6 +22,17 @@ use crate::templates::{escape_literal, escape_markdown};
 /// The number of parts in the table on a claim's page.
 const MAX_PARTS_SHOWN: usize = 6;
 
+/// Formats a part's estimate. That of a bound says on which side the worst run lies.
+fn measured_part(claim: &Claim, part: &Part) -> String {
+    let test = claim.tests.iter().find(|test| test.name == part.test);
+    match test.and_then(|test| distance_from_bound(&test.statistic, part)) {
+        Some(words) if part.estimand == Estimand::Surely => {
+            format!("{words} in the worst run, n = {}", part.n)
+        }
+        _ => text::measured(part),
+    }
+}
+
 /// Returns the template data of a claim; every text is Markdown.
 pub(crate) fn claim_view(
     manifest: &Model<'_>,
@@ -34,20 +45,10 @@ pub(crate) fn claim_view(
     let (departing, agreeing) = other_seeds(manifest, finding, seeds);
     let tests = finding.tests(claim, size);
     let all = worst_parts(claim, finding);
-    let measured = |part: &Part| {
-        let test = claim.tests.iter().find(|test| test.name == part.test);
-        let words = test.and_then(|test| distance_from_bound(&test.statistic, part));
-        words
-            .filter(|_| part.estimand == Estimand::Surely)
-            .map_or_else(
-                || text::measured(part),
-                |words| format!("{words} in the worst run, n = {}", part.n),
-            )
-    };
     let parts = all.iter().take(MAX_PARTS_SHOWN).map(|part| {
         context! {
             name => text::part_name(manifest, part, escape_literal),
-            measured => measured(part),
+            measured => measured_part(claim, part),
             criterion => text::criterion(part),
             state => text::state(part),
         }
@@ -62,7 +63,7 @@ pub(crate) fn claim_view(
                 ..part.clone()
             };
             let name = text::part_name(manifest, &part, escape_literal);
-            format!("{name}: {}", measured(&part))
+            format!("{name}: {}", measured_part(claim, &part))
         });
         Some(context! {
             name => escape_markdown(&declared.name),

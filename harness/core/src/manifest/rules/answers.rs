@@ -173,7 +173,7 @@ fn setting(subject: Subject<'_>, name: &str, point: &Axes, location: Node<'_>) {
         .map(|(size, points)| (size, distinct(points)));
     let description = format!("axis `{name}` of experiment `{}`", subject.draft.spec.name);
     check_unique_match(
-        &Vec::from_iter(all),
+        &all.collect::<Vec<_>>(),
         point,
         &description,
         "values",

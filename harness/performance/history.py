@@ -54,13 +54,16 @@ def measure(old: dict[str, Benchmark], new: dict[str, Benchmark], rounds: int, d
         else:
             times, ratios = [benchmark.seconds(duration) for _ in range(rounds)], ["", "", ""]
         seconds = f"{statistics.geometric_mean(times):.4g}"
-        print(f"  {name}: {seconds} s" + (f", {ratios[0]}× [{ratios[1]}, {ratios[2]}]" if ratios[0] else ""), flush=True)
+        interval = f", {ratios[0]}× [{ratios[1]}, {ratios[2]}]" if ratios[0] else ""
+        print(f"  {name}: {seconds} s{interval}", flush=True)
         measured = {"bench": name, "seconds": seconds, "rounds": str(len(times)), "cpu": cpu()}
         rows.append({**measured, **dict(zip(COLUMNS[4:], ratios))})
     return rows
 
 
-def paper_rows(root: Path, paper: str, commits: list[str], known: list[Row], arguments: argparse.Namespace) -> list[Row]:
+def paper_rows(
+    root: Path, paper: str, commits: list[str], known: list[Row], arguments: argparse.Namespace
+) -> list[Row]:
     """Returns a paper's rows at these commits. Its `known` rows are kept where the previous commit is the same."""
     order = list(dict.fromkeys(row["revision"] for row in known if "change" in row and not row.get("ratio")))
     rows = []

@@ -348,6 +348,7 @@ fn a_reference_to_an_axis_must_select_one_value() {
 fn other_seeds_do_not_pass_identical_replicates() {
     let folder = Folder::new();
     let random = MANIFEST.replace("\"deterministic\"", "\"mean\"");
+    let random = random.replace("smoke = 2", "smoke = 3");
     folder.write(
         "paper.toml",
         random.split_once("controls").expect("a control").0,

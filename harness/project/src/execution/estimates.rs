@@ -28,6 +28,18 @@ pub(crate) fn has_large_table(project: &Project, datasets: &Path) -> bool {
     datasets != project.datasets() && own.names().iter().any(is_large)
 }
 
+/// Fills in missing estimates with the mean time of the same experiment's cached cells.
+pub(crate) fn estimate_from_hits(plan: &mut Plan<'_>) {
+    let key = |cell: &Cell| (cell.paper.clone(), cell.experiment.clone());
+    let mut sums = BTreeMap::<_, (Duration, u32)>::new();
+    for job in plan.hits() {
+        let (time, count) = sums.entry(key(&job.cell)).or_default();
+        *time += job.estimate.unwrap_or_default();
+        *count += 1;
+    }
+    plan.assume(|cell| sums.get(&key(cell)).map(|(time, count)| *time / *count));
+}
+
 /// Fills in missing estimates, scaled by each cell's number of steps.
 pub(crate) fn estimate(project: &Project, size: Size, plan: &mut Plan<'_>) -> Result<()> {
     plan.discount_saved_runs();

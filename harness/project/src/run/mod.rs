@@ -19,7 +19,7 @@ use self::conclude::conclude;
 use self::destination::Destination;
 pub use self::outcome::{PaperRun, RunOutcome, RunPlan};
 use crate::error::usage_error;
-use crate::execution::estimates::{estimate, has_large_table};
+use crate::execution::estimates::{estimate, estimate_from_hits, has_large_table};
 use crate::execution::{Executed, execute, threads};
 use crate::maintenance::recorded;
 use crate::maintenance::smoke::SmokeDigests;
@@ -187,7 +187,9 @@ impl<'a> RequestRunner<'a> {
         if let (Some(entrants), [race]) = (&self.request.entries, selection.papers.as_slice()) {
             entries::cost::estimate(entrants, &self.project.model_of(&race.manifest), &mut plan);
         }
-        if !has_large_table(self.project, &self.datasets) {
+        if has_large_table(self.project, &self.datasets) {
+            estimate_from_hits(&mut plan);
+        } else {
             estimate(self.project, self.request.size, &mut plan)?;
         }
         Ok(plan)

@@ -28,6 +28,7 @@ from pathlib import Path
 from typing import Any, NoReturn
 
 REGRESSION, SKIP, ABORT = 1, 125, 128
+UNDECIDED = "too noisy to tell"
 TARGETS = {"kernels", "overhead", "reading"}
 """The criterion targets that measure our code and need nothing but Rust."""
 WORK = re.compile(r" \[[^\]]*\]")
@@ -216,16 +217,21 @@ def verdict(value: float, low: float, high: float, bar: float) -> str:
         return "SLOWER"
     if value < 1 / (1 + bar) - 1 and high < 0:
         return "faster"
-    return "too noisy to tell" if high > bar and low <= 0 else ""
+    return UNDECIDED if high > bar else ""
 
 
 def paired_times(before: Benchmark, after: Benchmark, rounds: int, duration: float, bar: float) -> Pairs:
     """Times both versions in the order AB, BA, AB, …, so that a drift of the machine cancels.
 
-    While a slowdown beyond the bar is not excluded, up to three times as many rounds run, so that noise raises no alarm.
+    A slowdown beyond the bar must last for three times the rounds. An interval that contains the bar gets six times.
     """
+
+    def needed(pairs: Pairs) -> int:
+        _, low, high = change(pairs)
+        return rounds * (1 if high <= bar else 3 if low > bar else 6)
+
     pairs: Pairs = []
-    while not pairs or (len(pairs) < 3 * rounds and change(pairs)[2] > bar):
+    while not pairs or len(pairs) < needed(pairs):
         for _ in range(rounds):
             order = (before, after) if len(pairs) % 2 == 0 else (after, before)
             seconds = {benchmark: benchmark.seconds(duration) for benchmark in order}
@@ -252,9 +258,10 @@ def bisect(root: Path, commits: list[str], name: str, slowdown: float, arguments
     fast, slow = 0, len(commits) - 1
     while slow - fast > 1:
         middle = (fast + slow) // 2
-        value = change(timed(0, middle))[0]
-        print(f"{commits[middle][:10]}: {100 * value:+.1f} %", flush=True)
-        fast, slow = (fast, middle) if value > slowdown / 2 else (middle, slow)
+        pairs = timed(0, middle)
+        is_slow = change(pairs)[0] > slowdown / 2
+        print(f"{commits[middle][:10]}  {describe(pairs)}  {'slow' if is_slow else 'fast'}", flush=True)
+        fast, slow = (fast, middle) if is_slow else (middle, slow)
     pairs = timed(fast, slow)
     where = "at" if change(pairs)[1] > 0 else "in several commits, or by noise; the largest step may be"
     print(f"{name} became slower {where} {git(root, 'log', '-1', '--format=%h %s', commits[slow])}\n{describe(pairs)}")
@@ -267,7 +274,9 @@ def write_html(old: dict[str, Benchmark], new: dict[str, Benchmark], names: list
     for name in names:
         old[name].run(home, 1, "--noplot", "--save-baseline", "before")
         new[name].run(home, 1, "--baseline", "before")
-    print(f"criterion's report, from one more run of each version: {home / 'report/index.html'}")
+    print(
+        f"criterion's report, from one more run of each version, whose ratio load can distort: {home / 'report/index.html'}"
+    )
 
 
 class Parser(argparse.ArgumentParser):
@@ -320,15 +329,18 @@ def main() -> int:
             names.remove(name)
         if not names:
             fail("no benchmark has the same workload in both revisions", SKIP)
-        width, bar, slower = max(map(len, names)), arguments.bar / 100, {}
+        width, bar, slower, undecided = max(map(len, names)), arguments.bar / 100, {}, 0
         print(f"{'benchmark':{width}}  {'before':>12}  {'after':>12}  {'change':>8}  95 % confidence interval")
         for name in names:
             pairs = paired_times(old[name], new[name], arguments.rounds, arguments.seconds, bar)
             word = verdict(*change(pairs), bar)
+            undecided += word == UNDECIDED
             if word == "SLOWER":
                 slower[name] = change(pairs)[0]
             print(f"{name:{width}}  {describe(pairs)}  {word}".rstrip(), flush=True)
         print(f"{len(slower)} of {len(names)} slower than {first} by more than {arguments.bar:g} %")
+        if undecided:
+            print(f"{undecided} may be slower too; run it again on an idle machine, or with more --rounds")
         if arguments.html:
             write_html(old, new, names, target / "bench-report")
     if is_range and slower:

@@ -71,5 +71,5 @@ pub fn history_chart(
     let templates = templates::environment()?;
     let wide = svg(templates, &plot, WIDE)?;
     let numbers = Numbers::new(&plot, csv::write_texts(rows.into_iter()), wide)?;
-    Ok((svg(templates, &plot, WIDTH.midpoint(WIDE))?, numbers))
+    Ok((svg(templates, &plot, WIDTH)?, numbers))
 }

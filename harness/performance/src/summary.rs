@@ -45,6 +45,8 @@ struct Progress<'a> {
     ratio: f64,
     benchmarks: usize,
     regressions: usize,
+    /// The number of benchmarks whose confidence interval admits a regression.
+    undecided: usize,
 }
 
 /// A case in which we are slower than we were, or than an alternative.
@@ -131,6 +133,7 @@ impl<'a> Progress<'a> {
             ratio: geometric_mean(&changes)?[0],
             benchmarks: changes.len(),
             regressions: changes.iter().filter(|it| it.is_regression()).count(),
+            undecided: changes.iter().filter(|it| it.admits_regression()).count(),
         })
     }
 }

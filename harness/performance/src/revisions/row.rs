@@ -8,6 +8,9 @@ use super::REVISIONS_FILE;
 use crate::change::Change;
 use crate::{PerformanceError, table};
 
+/// The fraction by which a time may grow without a regression.
+const THRESHOLD: f64 = 0.1;
+
 /// A ratio of two times, followed by the ends of its 95 % confidence interval.
 #[derive(Clone, Copy, Serialize)]
 pub(crate) struct Ratio(pub(crate) [f64; 3]);
@@ -26,7 +29,12 @@ impl Ratio {
     /// Returns whether the time grew by over 10 % and the interval lies above 1, as in `just bench-compare`.
     pub(crate) fn is_regression(self) -> bool {
         let [value, low, high] = self.0.map(|ratio| ratio - 1.0);
-        Change { value, low, high }.is_regression(0.1)
+        Change { value, low, high }.is_regression(THRESHOLD)
+    }
+
+    /// Returns whether the interval reaches beyond that threshold.
+    pub(crate) fn admits_regression(self) -> bool {
+        self.0[2] > 1.0 + THRESHOLD
     }
 }
 

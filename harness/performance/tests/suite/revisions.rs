@@ -117,6 +117,8 @@ calm/a,2026-01-30,ffff,1,4,3,5,8,Toy,1.0.0
 toy/a,2026-01-31,0000,2,1,1,1,8,Toy,1.1.0
 toy/noisy,2026-01-31,0000,2,1,1,1,8,Toy,1.1.0
 calm/a,2026-01-31,0000,2,1,1,1,8,Toy,1.1.0
+vague/a,2026-01-30,ffff,1,1,0.5,2,8,Toy,1.0.0
+vague/a,2026-01-31,0000,1,1,1,1,8,Toy,1.1.0
 ";
     let folder = harness_testkit::tempfile::tempdir().expect("a folder");
     let write = |name, text| std::fs::write(folder.path().join(name), text).expect("a file");
@@ -147,13 +149,14 @@ calm/a,2026-01-31,0000,2,1,1,1,8,Toy,1.1.0
         "| – | 1.50× | – | 2.00× since 1.0.0 | [**Yes**](regressions.md), in 1 of 2 benchmarks |",
         "| – | – | – | 0.25× since 1.0.0 | No |",
         "| new | – | – | – | – | not measured |",
+        "| None found; 1 of 1 too noisy to exclude one |",
         "- Slow start ([details](build.md))",
         "`one` is slower than JAX",
     ] {
         assert!(page.contains(part), "{part}: {page}");
     }
     assert!(
-        !page.contains("noisy") && !page.contains("than numba"),
+        !page.contains("toy/noisy") && !page.contains("than numba"),
         "{page}"
     );
 }

@@ -210,7 +210,7 @@ fn two_processes_do_not_fetch_the_same_data() {
     lock.lock().expect("nobody else has it");
     assert_says(&remote.refused(), &["being fetched by another process"]);
     drop(lock);
-    remote.fetch().expect("nobody else fetches now");
+    remote.fetch().expect("no other fetch runs");
 }
 
 #[test]

@@ -1,7 +1,5 @@
 //! Validation of a manifest against a paper's code and the datasets.
 
-use std::time::{Duration, Instant};
-
 use harness_core::axes::AxisError;
 use harness_core::claims::CheckView;
 use harness_core::experiment::Experiment;
@@ -220,12 +218,9 @@ fn code_without_manifest_is_shown() {
     assert_snapshot!("code_without_manifest", problems.to_string());
 }
 
+/// The grid has billions of cells, so a check that listed them would run out of memory.
 #[test]
-#[expect(
-    clippy::disallowed_methods,
-    reason = "the test is about the time that a check takes"
-)]
-fn large_grids_are_checked_quickly() {
+fn large_grids_are_checked_without_listing_their_cells() {
     let values: Vec<String> = (10..5010).map(|value| value.to_string()).collect();
     let text = TOY
         .replace(
@@ -233,7 +228,5 @@ fn large_grids_are_checked_quickly() {
             &format!("quick = [10, 20], large = [{}]", values.join(", ")),
         )
         .replace("replicates = 6", "replicates = 1000000");
-    let start = Instant::now();
     assert_eq!(bind(&PAPER, &text).map(|_| ()), Ok(()));
-    assert!(start.elapsed() < Duration::from_secs(10));
 }

@@ -4,6 +4,7 @@
 pub mod exact_admm;
 pub mod layer;
 pub mod photographs;
+mod script;
 pub mod simplex;
 mod sparse;
 pub mod training;

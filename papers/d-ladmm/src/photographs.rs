@@ -11,6 +11,7 @@ use serde::Deserialize;
 
 use crate::exact_admm;
 use crate::layer::{Problem, State, grid, states, tuned_ladmm};
+use crate::script;
 use crate::training::{Family, Loss, train};
 
 /// The width of a photograph in pixels.
@@ -34,6 +35,18 @@ pub(crate) struct Photographs {
     /// The number of patches in each of the tuning and test sets.
     patches: BoundedInt<1, 100_000>,
     method: Method,
+    /// The dictionary for the setting of the authors' script. Without it, the atoms are cosines of
+    /// unit norm, and α is [`WEIGHT`].
+    dictionary: Option<Atoms>,
+}
+
+/// A stand-in for the authors' learned dictionary.
+#[derive(Clone, Copy, Debug, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+enum Atoms {
+    Cosines,
+    /// Clean patches from the training halves of the photographs.
+    Patches,
 }
 
 /// The denoising method. Centred methods subtract each patch's median and add it back afterwards.
@@ -50,6 +63,10 @@ enum Method {
     /// A network with all parameters trainable.
     Free,
     CentredFree,
+    /// The initialisation of the authors' script.
+    ReleasedStart,
+    /// The initialisation and training of the authors' script.
+    ReleasedScript,
     /// A 3 × 3 median filter.
     MedianFilter,
 }
@@ -106,6 +123,28 @@ impl Photographs {
         }
         patches
     }
+
+    fn problem(
+        &self,
+        cell: &CellContext<'_>,
+        photographs: [&Dataset; 2],
+    ) -> Result<Problem<f32>, CellError> {
+        let (side, frequencies) = (self.side.size(), self.frequencies.size());
+        let (area, cosines) = (side * side, || dictionary(side, frequencies));
+        Ok(match self.dictionary {
+            None => Problem::new(area, &cosines(), WEIGHT),
+            Some(Atoms::Cosines) => script::problem(area, cosines()),
+            Some(Atoms::Patches) => {
+                let rng = &mut cell.substream("patches", "dictionary")?;
+                let clean = self
+                    .draw(photographs, 0, frequencies * frequencies, rng)
+                    .clean;
+                let mut atoms: Vec<f64> = clean.into_iter().map(f64::from).collect();
+                unit_rows(&mut atoms, area);
+                script::problem(area, atoms)
+            }
+        })
+    }
 }
 
 fn median(mut values: Vec<f32>) -> f32 {
@@ -153,18 +192,22 @@ impl Experiment for Photographs {
     }
 
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let (side, depth) = (self.side.size(), cell.last_step() as usize);
+        let depth = cell.last_step() as usize;
         let photographs = [cell.dataset("china")?, cell.dataset("flower")?];
         let sample = |name, first_column| {
             let rng = &mut cell.substream("patches", name)?;
             Ok::<_, CellError>(self.draw(photographs, first_column, self.patches.size(), rng))
         };
         let (tuning, test) = (sample("tuning", 0)?, sample("test", WIDTH / 2)?);
-        let dictionary = dictionary(side, self.frequencies.size());
-        let problem = Problem::new(side * side, &dictionary, WEIGHT);
+        let problem = self.problem(cell, photographs)?;
+        // The shorter atoms of the script's setting need a larger penalty.
+        let largest = if self.dictionary.is_some() { 10.0 } else { 5.5 };
+        let rng = &mut cell.substream("patches", "training")?;
+        let batch = |_| self.draw(photographs, 0, self.batch.size(), rng).x;
+        let batches = (0..self.training_steps.size()).map(batch);
         let quality = |state: &State<f32>| -tuning.psnr(&state.r);
         let ladmm = |e: &[f64], score: &dyn Fn(&State<f32>) -> f64| {
-            tuned_ladmm(&problem, &tuning.x, depth, grid(-2.0, 5.5, e), score)
+            tuned_ladmm(&problem, &tuning.x, depth, grid(-2.0, largest, e), score)
         };
         let start = || ladmm(&[1.0], &|state| state.objective(&problem));
         let solve = |layers: &[_]| states(&problem, &test.x, layers);
@@ -174,12 +217,16 @@ impl Experiment for Photographs {
             }
             Method::Untrained => solve(&vec![start(); depth]),
             Method::Free | Method::CentredFree => {
-                let rng = &mut cell.substream("patches", "training")?;
-                let batch = |_| self.draw(photographs, 0, self.batch.size(), rng).x;
-                let batches = (0..self.training_steps.size()).map(batch);
                 let kind = (Family::Free, Loss::Objective);
                 solve(&train(&problem, &start(), depth, kind, 0.005, batches))
             }
+            Method::ReleasedStart => solve(&vec![script::start(&problem); depth]),
+            Method::ReleasedScript => solve(&script::train(
+                &problem,
+                &script::start(&problem),
+                depth,
+                batches,
+            )),
             Method::ExactAdmm => {
                 let parameters = exact_admm::tuned(&problem, &tuning.x, depth, quality);
                 exact_admm::states(&problem, &test.x, depth, parameters)

@@ -16,6 +16,7 @@ use crate::exact_admm;
 use crate::layer::{
     Layer, Problem, State, grid, grid_search, size as l1_norm, states, tuned_ladmm,
 };
+use crate::script;
 use crate::simplex::optimum;
 use crate::training::{Family, Loss, train};
 
@@ -46,8 +47,10 @@ enum Method {
     Matched,
     FixedMatrices,
     FixedThresholds,
-    /// Fixed thresholds, and the loss of the authors' script.
+    /// Fixed thresholds, and the terms of the authors' loss with our weights and step size.
     ReleasedLoss,
+    /// The loss, batch size and optimiser of the authors' script.
+    ReleasedScript,
     /// Like `Free`, with half as many layers.
     HalfDepth,
     /// Like `HalfDepth`, with twice as many training steps.
@@ -137,10 +140,21 @@ impl Shared for SparseSetup {
         let tuned = |e| tuned_ladmm(&problem, &tuning, depth, grid(-1.0, 2.5, e), score);
         let (ladmm, start) = (tuned(&[1.0, 0.75]), tuned(&[1.0]));
         let rng = &mut setup.stream("training")?;
-        let batches =
-            (0..steps).map(|_| ProblemDistribution::LikeTraining.draw(&problem, BATCH, rng));
-        let train = |family, loss, step_size| {
-            train(&problem, &start, depth, (family, loss), step_size, batches)
+        let batch_size = match self.method {
+            Method::ReleasedScript => script::BATCH,
+            _ => BATCH,
+        };
+        let mut batches =
+            (0..steps).map(|_| ProblemDistribution::LikeTraining.draw(&problem, batch_size, rng));
+        let mut train = |family, loss, step_size| {
+            train(
+                &problem,
+                &start,
+                depth,
+                (family, loss),
+                step_size,
+                &mut batches,
+            )
         };
         let layers = match self.method {
             Method::ExactAdmm => Vec::new(),
@@ -150,6 +164,7 @@ impl Shared for SparseSetup {
             Method::FixedMatrices => train(Family::FixedMatrices, Loss::Objective, 0.02),
             Method::FixedThresholds => train(Family::FixedThresholds, Loss::Objective, 0.01),
             Method::ReleasedLoss => train(Family::FixedThresholds, Loss::Released, 0.01),
+            Method::ReleasedScript => script::train(&problem, &start, depth, batches),
             _ => train(Family::Free, Loss::Objective, 0.01),
         };
         Ok(UnrolledNetwork {

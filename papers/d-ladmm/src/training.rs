@@ -34,7 +34,7 @@ pub enum Family {
 pub enum Loss {
     /// F(Z) = α‖Z‖₁ + ‖X − AZ‖₁.
     Objective,
-    /// The loss of the authors' script: α‖Z‖₁ + ‖E‖₁ + ⟨L, X⟩ + Σ ln(1 + exp(±AᵀL − α)) + Σ ln(1 +
+    /// The terms of the authors' loss, summed: α‖Z‖₁ + ‖E‖₁ + ⟨L, X⟩ + Σ ln(1 + exp(±AᵀL − α)) + Σ ln(1 +
     /// exp(±L − 1)). It does not penalise violations of AZ + E = X.
     Released,
 }
@@ -144,6 +144,8 @@ pub struct Gradients<T> {
     transposed: Vec<T>,
     /// `AᵀL`, for the released loss.
     products: Vec<T>,
+    /// The weight in the loss of the terms with one entry per column of A, relative to the others.
+    pub(crate) column_weight: T,
 }
 
 /// Returns −1, 0 or 1.
@@ -163,6 +165,7 @@ impl<T: Real> Gradients<T> {
             transposed: problem.matrix.clone(),
             products: state.z.clone(),
             g: state,
+            column_weight: T::ONE,
         }
     }
 
@@ -234,7 +237,7 @@ impl<T: Real> Gradients<T> {
 
         // R = X − AZ, Z = S(P)
         add_product(View::rows(&g.r, m), &problem.matrix, m, d, &mut g.z);
-        let on_z = factor * problem.weight;
+        let on_z = factor * problem.weight * self.column_weight;
         for (g_z, z) in g.z.chunks_exact_mut(d).zip(new.z.chunks_exact(d)) {
             for ((g_z, z), g_theta1) in g_z.iter_mut().zip(z).zip(&mut *g_theta1) {
                 let sign = sign(*z);
@@ -274,7 +277,7 @@ impl<T: Real> Gradients<T> {
         self.products.fill(T::ZERO);
         add_product(View::rows(l, m), &problem.matrix, m, d, &mut self.products);
         for product in &mut self.products {
-            *product = -derivative(*product, problem.weight.to_f64());
+            *product = -derivative(*product, problem.weight.to_f64()) * self.column_weight;
         }
         let minus_gradient = View::rows(&self.products, d);
         add_product(

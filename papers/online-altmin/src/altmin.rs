@@ -65,7 +65,7 @@ impl CodeSteps {
 }
 
 /// The momentum of the code updates.
-const MOMENTUM: f64 = 0.9;
+pub(crate) const MOMENTUM: f64 = 0.9;
 
 impl<T: Real> Pass<T> {
     /// Computes the codes for a batch, and the gradient of each layer's local loss with respect to

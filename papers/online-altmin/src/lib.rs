@@ -7,6 +7,7 @@ mod first_batches;
 pub mod memory;
 mod mnist;
 pub mod network;
+mod normalised;
 pub mod rank_one;
 mod statistics;
 mod trainer;
@@ -17,6 +18,7 @@ use harness_cell::{Paper, Runner};
 use crate::experiments::{AccuracyByEpoch, ConvergenceRates, DigitsSetup, UpdateDirection};
 use crate::first_batches::FirstBatches;
 use crate::mnist::MnistEpochs;
+use crate::normalised::NormalisedStart;
 
 /// The paper's manifest and experiments.
 pub static PAPER: Paper = Paper {
@@ -27,6 +29,7 @@ pub static PAPER: Paper = Paper {
         Runner::with_setup::<DigitsSetup, UpdateDirection>("direction"),
         Runner::of::<FirstBatches>("first-batches"),
         Runner::of::<MnistEpochs>("mnist-epochs"),
+        Runner::of::<NormalisedStart>("normalised-start"),
         Runner::of::<ConvergenceRates>("rates"),
     ],
     checks: statistics::CUSTOM_STATISTICS,

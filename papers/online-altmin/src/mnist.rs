@@ -1,7 +1,7 @@
 //! The paper's Figure 2: epochs of MNIST with two hidden ReLU layers, online and offline.
 
 use harness_cell::ranges::{AtLeastOne, BoundedInt, Positive};
-use harness_cell::{CellContext, CellResult, Experiment, Outcome};
+use harness_cell::{CellContext, CellResult, Dataset, Experiment, Outcome};
 use harness_numerics::random::shuffle;
 use kit_nets::Targets;
 use kit_nets::loss::count_correct;
@@ -15,7 +15,7 @@ use crate::network::{Network, Start, Units};
 use crate::trainer::{Rule, Trainer};
 
 /// The paper's batch size.
-const BATCH_SIZE: usize = 200;
+pub(crate) const BATCH_SIZE: usize = 200;
 
 #[derive(Clone, Copy, Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
@@ -55,10 +55,23 @@ impl Method {
 /// The images on which accuracy and loss are measured.
 #[derive(Clone, Copy, Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-enum HeldOut {
+pub(crate) enum HeldOut {
     Test,
     /// The last sixth of MNIST's training set, which is never trained on.
     Validation,
+}
+
+impl HeldOut {
+    /// Returns the standardised training images and held-out images.
+    pub(crate) fn split(self, mnist: &Dataset) -> Result<[Images<'_>; 2], String> {
+        let [images, test] = Images::of(mnist)?.normalised(0.1307, 0.3081).split();
+        let count = images.rows() - images.rows() / 6;
+        let held_out = match self {
+            Self::Test => test,
+            Self::Validation => images.slice(count..images.rows()),
+        };
+        Ok([images.slice(0..count), held_out])
+    }
 }
 
 /// Measures a method's accuracy after each epoch.
@@ -81,17 +94,12 @@ impl Experiment for MnistEpochs {
     }
 
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let [images, test] = match Images::of(cell.dataset("mnist")?) {
-            Ok(images) => images.normalised(0.1307, 0.3081).split(),
+        let [images, held_out] = match self.held_out.split(cell.dataset("mnist")?) {
+            Ok(parts) => parts,
             Err(reason) => return Ok(Outcome::Skipped { reason }),
         };
-        let count = images.rows() - images.rows() / 6;
-        let held_out = match self.held_out {
-            HeldOut::Test => test,
-            HeldOut::Validation => images.slice(count..images.rows()),
-        };
         let rng = &mut cell.stream("order")?;
-        let mut order = shuffled(count, rng);
+        let mut order = shuffled(images.rows(), rng);
         order.truncate(self.examples.size());
 
         let width = self.width.size();
@@ -117,17 +125,21 @@ impl Experiment for MnistEpochs {
                     trainer.step(step_size);
                 }
             },
-            |trainer, _epoch| evaluate(trainer, &held_out),
+            |trainer, _epoch| evaluate(trainer, Trainer::outputs, &held_out),
         )
     }
 }
 
 /// Returns the accuracy and the mean cross-entropy.
-fn evaluate(trainer: &mut Trainer, images: &Images<'_>) -> [(&'static str, f64); 2] {
+pub(crate) fn evaluate<M>(
+    model: &mut M,
+    logits: for<'m> fn(&'m mut M, &[f32]) -> &'m mut [f32],
+    images: &Images<'_>,
+) -> [(&'static str, f64); 2] {
     let (mut chunk, mut correct, mut loss) = (Chunk::default(), 0, 0.0);
     let rows: Vec<u32> = (0..images.rows() as u32).collect();
     for rows in rows.chunks(BATCH_SIZE) {
-        let outputs = trainer.outputs(chunk.gather(images, rows).inputs);
+        let outputs = logits(model, chunk.gather(images, rows).inputs);
         correct += count_correct(outputs, images.classes(), &chunk.classes);
         loss += f64::from(Targets::Classes(&chunk.classes).total(outputs, images.classes()));
     }
@@ -143,13 +155,13 @@ fn evaluate(trainer: &mut Trainer, images: &Images<'_>) -> [(&'static str, f64);
 
 /// Buffers for some images, with one row each.
 #[derive(Default)]
-struct Chunk {
+pub(crate) struct Chunk {
     inputs: Vec<f32>,
     classes: Vec<u32>,
 }
 
 impl Chunk {
-    fn gather(&mut self, images: &Images<'_>, rows: &[u32]) -> Examples<'_, f32> {
+    pub(crate) fn gather(&mut self, images: &Images<'_>, rows: &[u32]) -> Examples<'_, f32> {
         self.inputs.clear();
         self.classes.clear();
         for row in rows.iter().map(|row| *row as usize) {

@@ -9,8 +9,8 @@ use rand::Rng;
 use serde::Deserialize;
 
 use crate::arrangements::{Arrangement, Examples};
-use crate::associations::Instance;
 use crate::experiments::AssociationSetup;
+use crate::task::Task;
 use crate::word2vec::{JOB, Word2Vec, decayed};
 
 /// Records the final quality against the budget, and the budget that reaches a target quality.
@@ -32,12 +32,17 @@ pub(crate) struct BudgetSweep {
 
 impl Experiment for BudgetSweep {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let instance = cell.shared::<AssociationSetup>()?;
+        self.run_on(cell, &*cell.shared::<AssociationSetup>()?)
+    }
+}
+
+impl BudgetSweep {
+    pub(crate) fn run_on(&self, cell: &CellContext<'_>, task: &dyn Task) -> CellResult {
         let mut curve = Vec::new();
         for index in 0..*self.budgets {
             let doublings = index as f64 / *self.per_doubling as f64;
             let budget = (*self.shortest / *self.rate * exp2(doublings)).round();
-            let quality = self.train(cell, &instance, budget as u64)?;
+            let quality = self.train(cell, task, budget as u64)?;
             cell.at(index + 1, &[("budget", budget), ("quality", quality)])?;
             curve.push([budget, quality]);
         }
@@ -48,17 +53,15 @@ impl Experiment for BudgetSweep {
         ])?;
         Ok(Outcome::Done)
     }
-}
 
-impl BudgetSweep {
     /// Returns the quality after a training on `budget` examples.
     fn train(
         &self,
         cell: &CellContext<'_>,
-        instance: &Instance,
+        task: &dyn Task,
         budget: u64,
     ) -> Result<f64, CellError> {
-        let (associations, length) = (&instance.associations, budget as usize);
+        let (associations, length) = (task.associations(), budget as usize);
         let (starts, mut seeds) = (&mut cell.stream("starts")?, cell.stream("negatives")?);
         let mut model = Word2Vec::new(associations, || uniform(starts, -1.0, 1.0));
         let examples = Examples::new(
@@ -77,7 +80,7 @@ impl BudgetSweep {
                 seeds.next_u64() >> 16,
             );
         }
-        Ok(model.embeddings().quality(&instance.classes))
+        Ok(task.word2vec_quality(&model))
     }
 }
 

@@ -12,6 +12,7 @@ use serde::Deserialize;
 use crate::arrangements::{Arrangement, Examples};
 use crate::associations::{Counts, Instance};
 use crate::embeddings::{Embeddings, Update};
+use crate::task::Task;
 
 // ── Data ─────────────────────────────────────────────────────────────────────────────────────────
 
@@ -181,7 +182,7 @@ enum UpdatedSides {
 
 /// Several runs on the same associations, each with its own initialisation and examples.
 struct RunGroup<'a> {
-    instance: &'a Instance,
+    task: &'a dyn Task,
     rate: f64,
     moves: UpdatedSides,
     trainings: Vec<(Embeddings, Examples<'a, ChaCha8Rng>, ChaCha8Rng)>,
@@ -191,22 +192,25 @@ struct RunGroup<'a> {
 impl<'a> RunGroup<'a> {
     fn new(
         cell: &CellContext<'_>,
-        instance: &'a Instance,
+        task: &'a dyn Task,
         arrangement: Arrangement,
         (rate, moves): (f64, UpdatedSides),
         [trainings, dimension, length]: [u64; 3],
     ) -> Result<Self, CellError> {
-        let sizes = instance.classes.each_ref().map(Vec::len);
+        let associations = task.associations();
+        let sizes = associations
+            .sides
+            .each_ref()
+            .map(|side| side.partners.len());
         let start_run = |training| {
             let rng = |label| cell.substream(label, &format!("training={training}"));
             let start = Embeddings::random(sizes, dimension as usize, &mut rng("starts")?);
-            let associations = &instance.associations;
             let order = rng("examples")?;
             let examples = Examples::new(associations, arrangement, length as usize, order);
             Ok((start, examples, rng("negatives")?))
         };
         Ok(Self {
-            instance,
+            task,
             rate,
             moves,
             trainings: (0..trainings)
@@ -220,7 +224,7 @@ impl<'a> RunGroup<'a> {
     fn learn(&mut self, count: u64) {
         for (embeddings, examples, negatives) in &mut self.trainings {
             let examples = examples.take(count as usize);
-            let update = |example| Update::new(example, &self.instance.associations, negatives);
+            let update = |example| Update::new(example, self.task.associations(), negatives);
             self.updates.clear();
             self.updates.extend(examples.map(update));
             let both_sided = self.moves == UpdatedSides::Two;
@@ -230,8 +234,7 @@ impl<'a> RunGroup<'a> {
 
     /// Returns the mean quality over the runs.
     fn quality(&self) -> f64 {
-        let run_quality =
-            |(embeddings, ..): &(Embeddings, _, _)| embeddings.quality(&self.instance.classes);
+        let run_quality = |(embeddings, ..): &(Embeddings, _, _)| self.task.quality(embeddings);
         mean(self.trainings.iter().map(run_quality))
     }
 }
@@ -257,10 +260,15 @@ pub(crate) struct ExamplesToTarget {
 
 impl Experiment for ExamplesToTarget {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let instance = cell.shared::<AssociationSetup>()?;
+        self.run_on(cell, &*cell.shared::<AssociationSetup>()?)
+    }
+}
+
+impl ExamplesToTarget {
+    pub(crate) fn run_on(&self, cell: &CellContext<'_>, task: &dyn Task) -> CellResult {
         let sizes = [*self.trainings, *self.dimension, *self.examples];
         let step = (*self.rate, self.moves);
-        let mut group = RunGroup::new(cell, &instance, self.arrangement, step, sizes)?;
+        let mut group = RunGroup::new(cell, task, self.arrangement, step, sizes)?;
         let levels = [*self.level * 2.0 / 3.0, *self.level];
         let mut examples_needed = [*self.examples as f64; 2];
         let (mut examples_seen, mut previous_quality) = (0, group.quality());
@@ -305,7 +313,7 @@ impl Experiment for QualityCurve {
         let instance = cell.shared::<AssociationSetup>()?;
         let sizes = [*self.trainings, *self.dimension, cell.last_step()];
         let step = (*self.rate, self.moves);
-        let mut group = RunGroup::new(cell, &instance, self.arrangement, step, sizes)?;
+        let mut group = RunGroup::new(cell, &*instance, self.arrangement, step, sizes)?;
         let mut examples_seen = 0;
         for examples in cell.checkpoints() {
             group.learn(*examples - examples_seen);

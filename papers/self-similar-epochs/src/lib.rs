@@ -6,7 +6,9 @@ pub mod associations;
 mod budgets;
 pub mod embeddings;
 mod experiments;
+mod movielens;
 mod statistics;
+mod task;
 pub mod weighted;
 mod word2vec;
 
@@ -14,6 +16,7 @@ use harness_cell::{Paper, Runner};
 
 use crate::budgets::BudgetSweep;
 use crate::experiments::{AssociationSetup, ExamplesToTarget, QualityCurve, Similarity};
+use crate::movielens::OnRatings;
 
 /// The paper's manifest and experiments.
 pub static PAPER: Paper = Paper {
@@ -24,6 +27,8 @@ pub static PAPER: Paper = Paper {
         Runner::with_setup::<AssociationSetup, ExamplesToTarget>("training"),
         Runner::with_setup::<AssociationSetup, QualityCurve>("curve"),
         Runner::with_setup::<AssociationSetup, BudgetSweep>("word2vec"),
+        Runner::of::<OnRatings<ExamplesToTarget>>("movielens"),
+        Runner::of::<OnRatings<BudgetSweep>>("word2vec-movielens"),
     ],
     checks: statistics::CUSTOM_STATISTICS,
 };

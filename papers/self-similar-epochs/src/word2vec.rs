@@ -161,6 +161,16 @@ impl Word2Vec {
             sides: sides.map(|side| side.as_flattened().to_vec()),
         }
     }
+
+    /// Returns the vectors whose dot products predict a column from a row, and those that predict a row from a column.
+    pub(crate) fn predictors(&self) -> [Embeddings; 2] {
+        let [inputs, outputs] =
+            [&self.inputs, &self.outputs].map(|words| words.split_at(self.rows));
+        [[inputs.0, outputs.1], [outputs.0, inputs.1]].map(|sides| Embeddings {
+            width: WIDTH,
+            sides: sides.map(|side| side.as_flattened().to_vec()),
+        })
+    }
 }
 
 #[cfg(test)]

@@ -1,0 +1,169 @@
+//! Real ratings, on which the quality of embeddings is measured with held-out pairs.
+
+use harness_cell::{CellContext, CellResult, Dataset, Experiment, Outcome};
+use harness_numerics::random::{shuffle, uniform_below};
+use rand::Rng;
+use serde::Deserialize;
+
+use crate::associations::{Associations, COLUMNS, ROWS};
+use crate::budgets::BudgetSweep;
+use crate::embeddings::{Embeddings, dot};
+use crate::experiments::ExamplesToTarget;
+use crate::task::Task;
+use crate::word2vec::Word2Vec;
+
+const DATASET: &str = "movielens-100k";
+
+/// The lowest rating that counts as an association.
+const LIKED: f64 = 3.0;
+
+/// The associations of users and films, split for training and testing.
+struct Ratings {
+    training: Associations,
+    /// The held-out associations.
+    positives: Vec<[u32; 2]>,
+    /// Random pairs without an association.
+    negatives: Vec<[u32; 2]>,
+}
+
+impl Ratings {
+    /// Holds out a random fifth of the associations in rows of (user, film, rating, …). Users and
+    /// films without a training pair are dropped. Returns `None` if no pairs remain to compare.
+    fn split(table: &Dataset, rng: &mut impl Rng) -> Option<Self> {
+        let rows = (0..table.rows).map(|row| table.row(row));
+        let liked = rows.filter(|row| row.get(2).is_some_and(|rating| *rating >= LIKED));
+        let mut pairs: Vec<_> = liked.map(|row| [row[0] as u32, row[1] as u32]).collect();
+        shuffle(rng, &mut pairs);
+        let (test, training) = pairs.split_at(pairs.len() / 5);
+        let ids = [ROWS, COLUMNS].map(|side| {
+            let mut ids: Vec<u32> = training.iter().map(|pair| pair[side]).collect();
+            ids.sort_unstable();
+            ids.dedup();
+            ids
+        });
+        let renumbered = |pairs: &[[u32; 2]]| -> Vec<[u32; 2]> {
+            let index = |side: usize, id| Some(ids[side].binary_search(id).ok()? as u32);
+            let pairs = pairs.iter();
+            pairs
+                .filter_map(|[user, film]| Some([index(ROWS, user)?, index(COLUMNS, film)?]))
+                .collect()
+        };
+        let (positives, mut all) = (renumbered(test), renumbered(&pairs));
+        all.sort_unstable();
+        let sizes = ids.each_ref().map(Vec::len);
+        let draws = (0..positives.len()).map(|_| sizes.map(|n| uniform_below(rng, n as u32)));
+        let negatives: Vec<_> = draws
+            .filter(|pair| all.binary_search(pair).is_err())
+            .collect();
+        (!negatives.is_empty()).then(|| Self {
+            training: Associations::new(renumbered(training), sizes),
+            positives,
+            negatives,
+        })
+    }
+}
+
+impl Task for Ratings {
+    fn associations(&self) -> &Associations {
+        &self.training
+    }
+
+    /// Returns the cosine gap: the mean cosine of the positive pairs minus that of the negative ones.
+    fn quality(&self, embeddings: &Embeddings) -> f64 {
+        let width = embeddings.width;
+        let cosine = |pair: &[u32; 2]| {
+            let [user, film] = [ROWS, COLUMNS]
+                .map(|side| &embeddings.sides[side][pair[side] as usize * width..][..width]);
+            let norms = (dot(user, user) * dot(film, film)).sqrt();
+            // An output vector of word2vec is zero until its word is first drawn.
+            f64::from(dot(user, film) / norms.max(f32::MIN_POSITIVE))
+        };
+        let mean = |pairs: &[[u32; 2]]| pairs.iter().map(cosine).sum::<f64>() / pairs.len() as f64;
+        mean(&self.positives) - mean(&self.negatives)
+    }
+
+    fn word2vec_quality(&self, model: &Word2Vec) -> f64 {
+        let [films_from_users, users_from_films] = model.predictors();
+        0.5 * (self.quality(&films_from_users) + self.quality(&users_from_films))
+    }
+}
+
+/// An experiment with the ratings in place of synthetic data.
+#[derive(Debug, Deserialize)]
+#[serde(transparent)]
+pub(crate) struct OnRatings<E>(E);
+
+fn on_ratings(cell: &CellContext<'_>, run: impl FnOnce(&Ratings) -> CellResult) -> CellResult {
+    let ratings = Ratings::split(cell.dataset(DATASET)?, &mut cell.stream("data")?);
+    let reason = format!(
+        "`{DATASET}` needs sparse rows of (user, film, rating), with ratings of {LIKED} or more"
+    );
+    ratings.map_or(Ok(Outcome::Skipped { reason }), |ratings| run(&ratings))
+}
+
+impl Experiment for OnRatings<ExamplesToTarget> {
+    fn datasets(&self) -> Vec<&'static str> {
+        vec![DATASET]
+    }
+
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
+        on_ratings(cell, |ratings| self.0.run_on(cell, ratings))
+    }
+}
+
+impl Experiment for OnRatings<BudgetSweep> {
+    fn datasets(&self) -> Vec<&'static str> {
+        vec![DATASET]
+    }
+
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
+        on_ratings(cell, |ratings| self.0.run_on(cell, ratings))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use rand::SeedableRng;
+    use rand_chacha::ChaCha8Rng;
+
+    use super::*;
+
+    /// Splits ratings in which each of 40 users likes the 20 films of their own parity.
+    fn two_blocks() -> Ratings {
+        let row = |index: u32| {
+            let (user, film) = (index / 40, index % 40);
+            [
+                user + 7,
+                film + 1,
+                if user % 2 == film % 2 { 3 } else { 2 },
+                0,
+            ]
+        };
+        let table = Dataset {
+            name: DATASET.to_owned(),
+            rows: 1600,
+            columns: 4,
+            values: (0..1600).flat_map(row).map(f64::from).collect(),
+        };
+        Ratings::split(&table, &mut ChaCha8Rng::seed_from_u64(1))
+            .expect("half of the pairs are liked")
+    }
+
+    #[test]
+    fn held_out_pairs_are_never_trained_on() {
+        let ratings = two_blocks();
+        assert_eq!(
+            [ratings.training.pairs.len(), ratings.positives.len()],
+            [640, 160]
+        );
+        let mut held_out = ratings.positives.iter().chain(&ratings.negatives);
+        assert!(held_out.all(|pair| !ratings.training.pairs.contains(pair)));
+    }
+
+    #[test]
+    fn orthogonal_blocks_have_a_cosine_gap_of_one() {
+        let side = |length: f64| [length, 0.0, 0.0, length].repeat(20);
+        let embeddings = Embeddings::new(2, [side(2.0), side(0.5)]);
+        assert!((two_blocks().quality(&embeddings) - 1.0).abs() < 1e-12);
+    }
+}

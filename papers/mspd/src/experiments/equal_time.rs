@@ -53,6 +53,8 @@ enum Method {
     MomentumDescent,
     /// The same with over-relaxed gossip, which the momentum makes stable.
     RelaxedDescent,
+    /// The better of the previous two, followed by a finer search over all its settings.
+    RefinedDescent,
 }
 
 /// The factors on the theorem's η over which MSPD is tuned.
@@ -92,6 +94,7 @@ impl<P: LocalFunctions, S: Shared<Made = (Graph, P)>> Experiment for EqualTime<S
             }
             Method::MomentumDescent => return budget.search_momentum(graph)?.record(problem, cell),
             Method::RelaxedDescent => return budget.search_relaxed(graph)?.record(problem, cell),
+            Method::RefinedDescent => return budget.search_refined(graph)?.record(problem, cell),
         };
         if self.with_settings {
             return Trial::with_error(error).record(problem, cell);

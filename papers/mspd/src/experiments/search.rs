@@ -1,4 +1,6 @@
-//! Tunes MSPD and three stronger forms of subgradient descent with the same step-size search.
+//! Tunes MSPD and stronger forms of subgradient descent with the same step-size search.
+
+mod compass;
 
 use std::f64::consts::SQRT_2;
 
@@ -14,6 +16,9 @@ use crate::problems::network::Graph;
 /// The search starts at this step size divided by `L_ℓ`. It does not depend on the radius, which can
 /// be far larger than any iterate.
 const FIRST_STEP: f64 = 8.0;
+/// The search scans up to this step size times `R/L_ℓ`, because the error can have a second minimum at steps that
+/// cross a plateau of the loss.
+const LARGEST_STEP: f64 = 16.0;
 /// The limit on the doublings or halvings beyond the first five step sizes.
 const MAX_EXTENSIONS: usize = 24;
 /// The numbers of subgradients per iteration.
@@ -34,6 +39,8 @@ pub(super) struct Trial {
     local_steps: f64,
     momentum: f64,
     decay: f64,
+    /// The factor ω on the change of one averaging round.
+    relaxation: f64,
 }
 
 impl Trial {
@@ -44,6 +51,7 @@ impl Trial {
         local_steps: f64::NAN,
         momentum: f64::NAN,
         decay: f64::NAN,
+        relaxation: f64::NAN,
     };
 
     /// Creates the result of a method that chose nothing by this search.
@@ -84,6 +92,7 @@ impl Trial {
             ("local-steps", self.local_steps),
             ("momentum", self.momentum),
             ("decay", self.decay),
+            ("relaxation", self.relaxation),
             ("minimum", problem.optimum()),
             ("radius", problem.radius()),
         ])?;
@@ -92,9 +101,11 @@ impl Trial {
 }
 
 /// Returns the best trial, and moves `centre` to its argument. It tries five powers of 2 around
-/// `centre`, continues while the best one is at an end, and then tries a factor of √2 to each side.
+/// `centre`, and continues while the best one is at an end. It then tries the remaining powers up to
+/// `largest`, and a factor of √2 to each side of the best.
 fn search(
     centre: &mut f64,
+    largest: f64,
     mut run: impl FnMut(f64) -> Result<Trial, CellError>,
 ) -> Result<Trial, CellError> {
     let (mut best, start) = (Trial::NONE, *centre);
@@ -118,6 +129,14 @@ fn search(
             }
         }
     }
+    let first_untried = f64::max(8.0 * start, 4.0 * *centre);
+    let doublings = std::iter::successors(Some(first_untried), |step| Some(2.0 * step));
+    for step in doublings
+        .take(MAX_EXTENSIONS)
+        .take_while(|step| *step <= largest)
+    {
+        improves(step, centre)?;
+    }
     for step in [*centre / SQRT_2, *centre * SQRT_2] {
         improves(step, centre)?;
     }
@@ -125,6 +144,10 @@ fn search(
 }
 
 impl<P: LocalFunctions> Budget<'_, '_, P> {
+    fn largest_step(&self) -> f64 {
+        LARGEST_STEP * self.problem.radius() / self.problem.local_lipschitz()
+    }
+
     /// Returns the best setting of the journal's MSPD.
     pub(super) fn search_mspd(&self, graph: &Graph) -> Result<Trial, CellError> {
         let (problem, gossip) = (self.problem, Gossip::plain(graph));
@@ -135,7 +158,7 @@ impl<P: LocalFunctions> Budget<'_, '_, P> {
             if count == 0 {
                 continue;
             }
-            best = best.or_better(search(&mut centre, |step_size| {
+            best = best.or_better(search(&mut centre, self.largest_step(), |step_size| {
                 let factor = step_size / theoretical;
                 let mut method = PrimalDual::with_steps(problem, &gossip, inner, factor);
                 for _ in 0..count {
@@ -177,8 +200,10 @@ impl<P: LocalFunctions> Budget<'_, '_, P> {
     pub(super) fn search_relaxed(&self, graph: &Graph) -> Result<Trial, CellError> {
         let search = |momentum: f64, locals: &[u64], decays: &[u8]| {
             let averaging = Gossip::plain(graph).averaging();
-            let relaxed = averaging.over_relaxed(RELAXATION * (1.0 + momentum));
-            self.search_descent(&relaxed, locals, &[momentum], decays)
+            let relaxation = RELAXATION * (1.0 + momentum);
+            let relaxed = averaging.over_relaxed(relaxation);
+            let best = self.search_descent(&relaxed, locals, &[momentum], decays);
+            best.map(|best| Trial { relaxation, ..best })
         };
         let (shorter, longest) = LOCAL_STEPS.split_at(2);
         let mut best = Trial::NONE;
@@ -207,7 +232,7 @@ impl<P: LocalFunctions> Budget<'_, '_, P> {
                 .flat_map(|m| decays.iter().map(move |decay| (*m, *decay)));
             for (momentum, decay) in settings {
                 // The search is over an iteration's total step, which changes little between settings.
-                best = best.or_better(search(&mut centre, |total| {
+                best = best.or_better(search(&mut centre, self.largest_step(), |total| {
                     let step_size = total * (1.0 - momentum) / local as f64;
                     let mut method = HeavyBall::new(problem, averaging, local, momentum);
                     for iteration in 0..count {
@@ -223,6 +248,7 @@ impl<P: LocalFunctions> Budget<'_, '_, P> {
                         local_steps: local as f64,
                         momentum,
                         decay: decay.into(),
+                        relaxation: 1.0,
                     })
                 })?);
             }
@@ -240,10 +266,22 @@ mod tests {
         for optimum in [3e-5, 0.3, 1.0, 5.0, 7e4] {
             let mut centre = 1.0;
             let distance = |step: f64| (step / optimum).max(optimum / step);
-            let best = search(&mut centre, |step| Ok(Trial::with_error(distance(step))));
+            let best = search(&mut centre, 1.0, |step| {
+                Ok(Trial::with_error(distance(step)))
+            });
             let error = best.expect("no interruption").error;
             assert!(error <= SQRT_2.sqrt(), "{optimum}: {error}");
             assert_eq!(error.to_bits(), distance(centre).to_bits());
         }
+    }
+
+    #[test]
+    fn the_search_passes_a_local_minimum() {
+        let distance = |step: f64, optimum: f64| (step / optimum).max(optimum / step);
+        let error = |step| f64::min(distance(step, 1.0) + 1.0, distance(step, 256.0));
+        let mut centre = 1.0;
+        search(&mut centre, 1e3, |step| Ok(Trial::with_error(error(step))))
+            .expect("no interruption");
+        assert_eq!(centre.to_bits(), 256.0_f64.to_bits());
     }
 }

@@ -4,10 +4,15 @@
 //! A dense matrix is stored as panels × rows × [`PANEL`] columns, padded with zeros, so that one
 //! panel stays in the cache and one of its rows fits in the registers.
 
+use std::ops::Range;
+
 use harness_numerics::kernels::vectorised_call;
 
 /// The number of columns in a panel.
 pub(super) const PANEL: usize = 64;
+
+/// The number of a panel's rows that fit in the first-level cache.
+const BLOCK: usize = 128;
 
 /// Smaller entries of a product become zero, so that their squares are never subnormal. Adam's ε
 /// is 1e-8.
@@ -47,6 +52,8 @@ pub(super) struct Sparse {
     offsets: Vec<usize>,
     /// The end of the unfinished row.
     end: usize,
+    /// The range of each row's entries within each [`BLOCK`] of columns, block by block.
+    blocks: Vec<Range<usize>>,
 }
 
 impl Sparse {
@@ -56,6 +63,7 @@ impl Sparse {
             entries: vec![(0, 0.0); capacity],
             offsets: vec![0],
             end: 0,
+            blocks: Vec::new(),
         }
     }
 
@@ -113,24 +121,44 @@ impl Sparse {
         out.end = self.end;
     }
 
-    /// Computes out ← self · right, where `right` has `inner` rows.
-    pub(super) fn multiply(&self, right: &[f32], inner: usize, out: &mut [f32]) {
-        let (right, out) = (right.as_chunks::<PANEL>().0, out.as_chunks_mut::<PANEL>().0);
+    fn find_blocks(&mut self, columns: usize) {
         let rows = self.offsets.len() - 1;
+        self.blocks.clear();
+        for block in 0..columns.div_ceil(BLOCK) {
+            for row in 0..rows {
+                let start = match block {
+                    0 => self.offsets[row],
+                    _ => self.blocks[(block - 1) * rows + row].end,
+                };
+                let rest = &self.entries[start..self.offsets[row + 1]];
+                let count = rest.partition_point(|entry| (entry.0 as usize) < (block + 1) * BLOCK);
+                self.blocks.push(start..start + count);
+            }
+        }
+    }
+
+    /// Computes out ← self · right, where `right` has `inner` rows. Each sum runs in column order.
+    pub(super) fn multiply(&mut self, right: &[f32], inner: usize, out: &mut [f32]) {
+        let (right, out) = (right.as_chunks::<PANEL>().0, out.as_chunks_mut::<PANEL>().0);
+        let (rows, blocks) = (self.offsets.len() - 1, inner.div_ceil(BLOCK));
+        self.find_blocks(inner);
         vectorised_call(
             #[inline(always)]
             || {
                 for (panel, out) in right.chunks_exact(inner).zip(out.chunks_exact_mut(rows)) {
-                    for (entries, out) in self.rows().zip(out) {
-                        let mut sums = [0.0; PANEL];
-                        for (column, value) in entries {
-                            let right = &panel[*column as usize];
-                            for lane in 0..PANEL {
-                                sums[lane] += value * right[lane];
+                    for (block, ranges) in self.blocks.chunks_exact(rows).enumerate() {
+                        let limit = if block + 1 == blocks { NEGLIGIBLE } else { 0.0 };
+                        for (range, out) in ranges.iter().zip(&mut *out) {
+                            let mut sums = if block == 0 { [0.0; PANEL] } else { *out };
+                            for (column, value) in &self.entries[range.clone()] {
+                                let right = &panel[*column as usize];
+                                for lane in 0..PANEL {
+                                    sums[lane] += value * right[lane];
+                                }
                             }
-                        }
-                        for lane in 0..PANEL {
-                            out[lane] = flushed(sums[lane], NEGLIGIBLE);
+                            for lane in 0..PANEL {
+                                out[lane] = flushed(sums[lane], limit);
+                            }
                         }
                     }
                 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use harness_core::Size;
-use harness_core::manifest::{Claim, ExperimentSpec, Manifest, ManifestKind, Piece};
+use harness_core::manifest::{Claim, ExperimentSpec, Manifest, ManifestKind};
 use harness_report::code;
 
 use super::record::command;
@@ -110,7 +110,6 @@ fn clear_claim(claim: &mut Claim, original: Option<&Claim>) {
 /// Displays the axis value that selects a replaced dataset, such as `cancer` for `breast-cancer`, as the file's name.
 fn name_files(manifest: &mut Manifest, size: Size, data: &[DataArgument]) {
     for given in data {
-        rename_in_measurements(manifest, given);
         let specs = manifest.experiments.iter();
         for spec in specs.filter(|spec| spec.datasets.contains(&given.name)) {
             let axes = spec.axis_names().into_iter();
@@ -121,34 +120,6 @@ fn name_files(manifest: &mut Manifest, size: Size, data: &[DataArgument]) {
                 if let Some(word) = value.as_text().filter(is_name) {
                     manifest.names.insert(word.to_owned(), given.file_name());
                 }
-            }
-        }
-    }
-}
-
-/// Names the file in the phrases that name a replaced dataset, such as `{:%} of the maximum margin on iris`.
-fn rename_in_measurements(manifest: &mut Manifest, given: &DataArgument) {
-    let (old, new) = (
-        format!(" {}", given.name),
-        format!(" {}", given.file_name()),
-    );
-    let specs = &manifest.experiments;
-    for test in manifest
-        .claims
-        .iter_mut()
-        .flat_map(|claim| &mut claim.tests)
-    {
-        let mut readers = specs
-            .iter()
-            .filter(|spec| spec.datasets.contains(&given.name));
-        if !readers.any(|spec| spec.name == test.experiment) {
-            continue;
-        }
-        for piece in test.measured.iter_mut().flat_map(|phrase| &mut phrase.0) {
-            if let Piece::Words(words) = piece {
-                *words = words
-                    .replace(&format!(" the{old}"), &old)
-                    .replace(&old, &new);
             }
         }
     }

@@ -1,6 +1,6 @@
 //! SGD and normalised gradient descent on real data.
 
-use harness_cell::ranges::{AtLeastOne, Positive};
+use harness_cell::ranges::{AtLeastOne, Fraction, Positive};
 use harness_cell::{AxisError, CellContext, CellResult, End, Experiment};
 use harness_numerics::kernels::squared_norm;
 use serde::Deserialize;
@@ -28,6 +28,8 @@ pub(crate) struct RealData {
     /// divided by that loss.
     #[serde(default)]
     divided: bool,
+    /// Nesterov momentum between epochs; none by default.
+    momentum: Option<Fraction>,
 }
 
 impl Experiment for RealData {
@@ -55,12 +57,23 @@ impl Experiment for RealData {
         let step = self.step_factor.map_or(1.0, Positive::get) * unit;
         let mut scratch = vec![0.0; rows.count()];
         let sampler = Sampler::new(self.sampler, rows.count(), batch, cell.stream("order")?);
-        let mut state = (vec![0.0; rows.dimension], sampler, 0);
+        let momentum = self.momentum.map_or(0.0, |momentum| *momentum);
+        let mut state = (
+            vec![0.0; rows.dimension],
+            vec![0.0; rows.dimension],
+            sampler,
+            0,
+        );
         let outcome = cell.run_steps_resumable(
             &mut state,
-            |(weights, sampler, epochs)| {
+            |(weights, previous, sampler, epochs)| {
                 let step = self.schedule.step(step, *epochs);
                 *epochs += 1;
+                if momentum > 0.0 {
+                    for (w, previous) in weights.iter_mut().zip(previous) {
+                        (*w, *previous) = (*w + momentum * (*w - *previous), *w);
+                    }
+                }
                 if self.divided {
                     divided_step(rows, step, &mut scratch, weights);
                 } else {

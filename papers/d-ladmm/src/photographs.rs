@@ -35,12 +35,12 @@ pub(crate) struct Photographs {
     /// The number of patches in each of the tuning and test sets.
     patches: BoundedInt<1, 100_000>,
     method: Method,
-    /// The dictionary for the setting of the authors' script. Without it, the atoms are cosines of
-    /// unit norm, and α is [`WEIGHT`].
+    /// The dictionary for the setting of the authors' script. Without it, the atoms are
+    /// cosines, and α is [`WEIGHT`].
     dictionary: Option<Atoms>,
 }
 
-/// A stand-in for the authors' learned dictionary.
+/// A stand-in for the authors' learned dictionary, with atoms of unit norm.
 #[derive(Clone, Copy, Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum Atoms {
@@ -133,7 +133,7 @@ impl Photographs {
         let (area, cosines) = (side * side, || dictionary(side, frequencies));
         Ok(match self.dictionary {
             None => Problem::new(area, &cosines(), WEIGHT),
-            Some(Atoms::Cosines) => script::problem(area, cosines()),
+            Some(Atoms::Cosines) => Problem::new(area, &cosines(), script::WEIGHT),
             Some(Atoms::Patches) => {
                 let rng = &mut cell.substream("patches", "dictionary")?;
                 let clean = self
@@ -141,7 +141,7 @@ impl Photographs {
                     .clean;
                 let mut atoms: Vec<f64> = clean.into_iter().map(f64::from).collect();
                 unit_rows(&mut atoms, area);
-                script::problem(area, atoms)
+                Problem::new(area, &atoms, script::WEIGHT)
             }
         })
     }
@@ -200,7 +200,7 @@ impl Experiment for Photographs {
         };
         let (tuning, test) = (sample("tuning", 0)?, sample("test", WIDTH / 2)?);
         let problem = self.problem(cell, photographs)?;
-        // The shorter atoms of the script's setting need a larger penalty.
+        // The best penalty depends on the dictionary, so other dictionaries get a wider grid.
         let largest = if self.dictionary.is_some() { 10.0 } else { 5.5 };
         let rng = &mut cell.substream("patches", "training")?;
         let batch = |_| self.draw(photographs, 0, self.batch.size(), rng).x;
@@ -239,6 +239,10 @@ impl Experiment for Photographs {
         };
         for (step, state) in states.iter().enumerate() {
             cell.at(step as u64, &[("psnr", test.psnr(&state.r))])?;
+        }
+        if self.dictionary.is_some() {
+            let loss = script::loss(&problem, &test.x, &states[depth]);
+            cell.scalar("script-loss", loss)?;
         }
         Ok(Outcome::Done)
     }

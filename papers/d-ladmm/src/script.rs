@@ -1,30 +1,23 @@
 //! The initialisation and training of the authors' script, `main_lena.py`.
 
 use harness_numerics::kernels::vectorised_call;
+use harness_numerics::products::{View, add_product};
 use harness_numerics::real::Real;
 use kit_optimisers::{Adam, Betas};
+use libm::{exp, log1p};
 
-use crate::layer::{Layer, Problem};
+use crate::layer::{Layer, Problem, State, size};
 use crate::training::{Gradients, Loss};
 
 /// The number of problems per training step.
 pub(crate) const BATCH: usize = 20;
 
 /// The regularisation weight α.
-const WEIGHT: f64 = 0.45;
+pub(crate) const WEIGHT: f64 = 0.45;
 const STEP_SIZE: f64 = 2e-4;
 
 /// The number of steps in an epoch. The script creates a new optimiser for each.
 const EPOCH: usize = 500;
-
-/// Creates the problem with the dictionary scaled to ‖A‖ = 1, for which [`start`] converges.
-pub(crate) fn problem(rows: usize, mut atoms: Vec<f64>) -> Problem<f32> {
-    let norm = Problem::<f32>::new(rows, &atoms, WEIGHT)
-        .squared_norm
-        .sqrt();
-    atoms.iter_mut().for_each(|entry| *entry /= norm);
-    Problem::new(rows, &atoms, WEIGHT)
-}
 
 /// Returns the initial layer: W = Aᵀ, unit penalties, and the thresholds that are never trained.
 pub(crate) fn start<T: Real>(problem: &Problem<T>) -> Layer<T> {
@@ -35,6 +28,31 @@ pub(crate) fn start<T: Real>(problem: &Problem<T>) -> Layer<T> {
         b1: vec![T::ONE; problem.rows],
         b2: vec![T::ONE; problem.rows],
     }
+}
+
+/// Returns the loss that the script prints for a layer's state: the duality gap, with each term averaged over its
+/// entries.
+pub(crate) fn loss<T: Real>(problem: &Problem<T>, x: &[T], state: &State<T>) -> f64 {
+    let (m, d, weight) = (problem.rows, problem.columns, problem.weight.to_f64());
+    let mut products = vec![T::ZERO; state.z.len()];
+    add_product(
+        View::rows(&state.l, m),
+        &problem.matrix,
+        m,
+        d,
+        &mut products,
+    );
+    let softplus = |y: f64| y.max(0.0) + log1p(exp(-y.abs()));
+    let barrier = |values: &[T], limit: f64| -> f64 {
+        let values = values.iter().map(|y| y.to_f64());
+        values
+            .map(|y| softplus(y - limit) + softplus(-y - limit))
+            .sum()
+    };
+    let dual: f64 = state.l.iter().zip(x).map(|(l, x)| (*l * *x).to_f64()).sum();
+    let of_columns = weight * size(&state.z) + barrier(&products, weight);
+    let of_rows = size(&state.e) + barrier(&state.l, 1.0) + dual;
+    of_columns / products.len() as f64 + of_rows / x.len() as f64
 }
 
 /// Trains the matrices and penalties of `depth` layers with Adam, on the duality gap with each term
@@ -86,8 +104,8 @@ pub(crate) fn train<T: Real>(
 mod tests {
     use harness_testkit::near;
 
-    use super::{WEIGHT, start, train};
-    use crate::layer::Problem;
+    use super::{WEIGHT, loss, start, train};
+    use crate::layer::{Problem, states};
 
     /// The values are from the network and loss of `zzs1994/D-LADMM` at 4e83a63, with `PyTorch` 2.13 in double
     /// precision, Z₀ = 0 and W = Aᵀ. With batches of one problem, its penalties have the same shape as ours.
@@ -123,5 +141,7 @@ mod tests {
             ],
             1e-9,
         );
+        let last = &states(&problem, &x(600), &layers)[3];
+        near(&[loss(&problem, &x(600), last)], &[1.787_499_612_525], 1e-9);
     }
 }

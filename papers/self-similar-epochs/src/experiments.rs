@@ -260,12 +260,14 @@ pub(crate) struct ExamplesToTarget {
 
 impl Experiment for ExamplesToTarget {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        self.run_on(cell, &*cell.shared::<AssociationSetup>()?)
+        self.run_on(cell, &*cell.shared::<AssociationSetup>()?)?;
+        Ok(Outcome::Done)
     }
 }
 
 impl ExamplesToTarget {
-    pub(crate) fn run_on(&self, cell: &CellContext<'_>, task: &dyn Task) -> CellResult {
+    /// Records the examples needed, and returns the quality at which training stopped.
+    pub(crate) fn run_on(&self, cell: &CellContext<'_>, task: &dyn Task) -> Result<f64, CellError> {
         let sizes = [*self.trainings, *self.dimension, *self.examples];
         let step = (*self.rate, self.moves);
         let mut group = RunGroup::new(cell, task, self.arrangement, step, sizes)?;
@@ -293,7 +295,7 @@ impl ExamplesToTarget {
             ("needed-early", examples_needed[0]),
             ("needed", examples_needed[1]),
         ])?;
-        Ok(Outcome::Done)
+        Ok(previous_quality)
     }
 }
 

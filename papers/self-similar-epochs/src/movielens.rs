@@ -17,6 +17,9 @@ const DATASET: &str = "movielens-100k";
 /// The lowest rating that counts as an association.
 const LIKED: f64 = 3.0;
 
+/// The smallest number of users, and of films, in a table that replaces the ratings.
+const MIN_ENTITIES: usize = 20;
+
 /// The associations of users and films, split for training and testing.
 struct Ratings {
     training: Associations,
@@ -26,21 +29,45 @@ struct Ratings {
     negatives: Vec<[u32; 2]>,
 }
 
+/// Returns the associations in rows of (user, film, rating, time), from the oldest to the newest.
+fn liked_pairs(table: &Dataset) -> Vec<[u32; 2]> {
+    let rows = (0..table.rows).map(|row| table.row(row));
+    let mut liked: Vec<_> = rows
+        .filter(|row| row.len() >= 4 && row[2] >= LIKED)
+        .collect();
+    liked.sort_by(|a, b| a[a.len() - 1].total_cmp(&b[b.len() - 1]));
+    liked
+        .iter()
+        .map(|row| [row[0] as u32, row[1] as u32])
+        .collect()
+}
+
+/// Returns the distinct users and films, sorted.
+fn entities(pairs: &[[u32; 2]]) -> [Vec<u32>; 2] {
+    [ROWS, COLUMNS].map(|side| {
+        let mut ids: Vec<u32> = pairs.iter().map(|pair| pair[side]).collect();
+        ids.sort_unstable();
+        ids.dedup();
+        ids
+    })
+}
+
+fn refusal() -> Outcome {
+    let reason = format!(
+        "`{DATASET}` needs rows of (user, film, rating, time), in which {MIN_ENTITIES} or more users and \
+         films have a rating of at least {LIKED}, and some pairs have none"
+    );
+    Outcome::Skipped { reason }
+}
+
 impl Ratings {
-    /// Holds out a random fifth of the associations in rows of (user, film, rating, …). Users and
-    /// films without a training pair are dropped. Returns `None` if no pairs remain to compare.
+    /// Holds out a random fifth of the associations. Users and films without a training pair are
+    /// dropped. Returns `None` if no pairs remain to compare.
     fn split(table: &Dataset, rng: &mut impl Rng) -> Option<Self> {
-        let rows = (0..table.rows).map(|row| table.row(row));
-        let liked = rows.filter(|row| row.get(2).is_some_and(|rating| *rating >= LIKED));
-        let mut pairs: Vec<_> = liked.map(|row| [row[0] as u32, row[1] as u32]).collect();
+        let mut pairs = liked_pairs(table);
         shuffle(rng, &mut pairs);
         let (test, training) = pairs.split_at(pairs.len() / 5);
-        let ids = [ROWS, COLUMNS].map(|side| {
-            let mut ids: Vec<u32> = training.iter().map(|pair| pair[side]).collect();
-            ids.sort_unstable();
-            ids.dedup();
-            ids
-        });
+        let ids = entities(training);
         let renumbered = |pairs: &[[u32; 2]]| -> Vec<[u32; 2]> {
             let index = |side: usize, id| Some(ids[side].binary_search(id).ok()? as u32);
             let pairs = pairs.iter();
@@ -95,10 +122,7 @@ pub(crate) struct OnRatings<E>(E);
 
 fn on_ratings(cell: &CellContext<'_>, run: impl FnOnce(&Ratings) -> CellResult) -> CellResult {
     let ratings = Ratings::split(cell.dataset(DATASET)?, &mut cell.stream("data")?);
-    let reason = format!(
-        "`{DATASET}` needs sparse rows of (user, film, rating), with ratings of {LIKED} or more"
-    );
-    ratings.map_or(Ok(Outcome::Skipped { reason }), |ratings| run(&ratings))
+    ratings.map_or_else(|| Ok(refusal()), |ratings| run(&ratings))
 }
 
 impl Experiment for OnRatings<ExamplesToTarget> {
@@ -107,7 +131,10 @@ impl Experiment for OnRatings<ExamplesToTarget> {
     }
 
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        on_ratings(cell, |ratings| self.0.run_on(cell, ratings))
+        on_ratings(cell, |ratings| {
+            cell.scalar("quality", self.0.run_on(cell, ratings)?)?;
+            Ok(Outcome::Done)
+        })
     }
 }
 
@@ -118,6 +145,18 @@ impl Experiment for OnRatings<BudgetSweep> {
 
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         on_ratings(cell, |ratings| self.0.run_on(cell, ratings))
+    }
+}
+
+/// Rejects a user's table that does not hold enough ratings.
+#[derive(Debug, Deserialize)]
+pub(crate) struct DataCheck {}
+
+impl Experiment for DataCheck {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
+        let ids = entities(&liked_pairs(cell.dataset(DATASET)?));
+        let is_large = ids.iter().all(|ids| ids.len() >= MIN_ENTITIES);
+        Ok(if is_large { Outcome::Done } else { refusal() })
     }
 }
 

@@ -36,6 +36,8 @@ pub(super) fn write(source: &Path, manifest: &Manifest, folder: &Path) -> Result
         let rows = match meta.files.first().map(|file| file.format) {
             Some(Format::Documents | Format::Texts) => word_counts(),
             _ if library.is_idx(name) => images(IDX_IMAGES, width),
+            // Too narrow for images, such as rows of a user, an item and a rating.
+            Some(Format::Table) if width < 4 => integers(OTHER_IMAGES, width),
             _ => images(OTHER_IMAGES, width),
         };
         write_dataset(&target, name, &rows).with_context(context)?;
@@ -70,6 +72,16 @@ fn noise(label: &str, index: usize, length: usize) -> Vec<u8> {
     hasher.update(format!("{label} {index}").as_bytes());
     hasher.finalize_xof().fill(&mut bytes);
     bytes
+}
+
+/// Returns rows of integers below 64, followed by one of ten classes.
+fn integers(count: usize, width: usize) -> Vec<String> {
+    let line = |row: usize| {
+        let bytes = noise("integers", row, width).into_iter();
+        let entries: String = bytes.map(|byte| (byte % 64).to_string() + ",").collect();
+        format!("{entries}{}\n", row % 10)
+    };
+    (0..count).map(line).collect()
 }
 
 /// Returns noisy copies of ten patterns, as pixels in [0, 1] followed by the class.

@@ -13,7 +13,7 @@ pub mod training;
 use harness_cell::{Paper, Runner};
 
 use crate::experiments::{PruningResults, RemovalCurve, TrainingSetup};
-use crate::mnist::DenseMnist;
+use crate::mnist::{DenseMnist, Pretraining};
 
 /// The paper's manifest and experiments.
 pub static PAPER: Paper = Paper {
@@ -22,7 +22,7 @@ pub static PAPER: Paper = Paper {
     experiments: &[
         Runner::with_setup::<TrainingSetup, PruningResults>("results"),
         Runner::with_setup::<TrainingSetup, RemovalCurve>("removal"),
-        Runner::of::<DenseMnist>("mnist"),
+        Runner::of::<DenseMnist>("mnist").sharing::<Pretraining>(),
     ],
     checks: statistics::CUSTOM_STATISTICS,
 };

@@ -1,7 +1,10 @@
 //! The paper's dense network on MNIST: pretraining, then training with noise or group lasso.
 
+mod batch;
 mod group_lasso;
+mod layer;
 mod network;
+mod pretraining;
 mod sparse;
 #[cfg(test)]
 #[path = "../tests/unit/mnist.rs"]
@@ -9,19 +12,24 @@ mod tests;
 mod training;
 
 use std::cell::RefCell;
-use std::mem::take;
 
 use harness_cell::ranges::{BoundedInt, NonNegative};
 use harness_cell::{AxisError, CellContext, CellResult, Experiment, Outcome};
-use kit_vision::{Images, Score, Sequential};
+use kit_vision::{Images, Score};
 use serde::{Deserialize, Serialize};
 
+use self::batch::Batch;
+use self::layer::Penalty;
 use self::network::Network;
+pub(crate) use self::pretraining::Pretraining;
 use self::training::{Regulariser, Trained, initial_noise, posteriors, schedule, train_epoch};
 use crate::posterior::Posterior;
 use crate::pruning::{count, multiply_adds};
 
-const HIDDEN_WIDTHS: [usize; 2] = [500, 300];
+/// Returns the widths of the published network, from the pixels to the classes.
+fn widths(images: &Images<'_>) -> [usize; 4] {
+    [images.pixels(), 500, 300, images.classes()]
+}
 
 /// Group lasso removes a unit whose outgoing weights have at most this norm. Adam leaves an unused
 /// group oscillating around zero by less.
@@ -58,8 +66,6 @@ struct State {
     epoch: u64,
     weights: Trained<f32>,
     noise: Trained<f64>,
-    /// The test error at the end of pretraining, once that is reached.
-    pretrained_error: Option<f64>,
 }
 
 impl Experiment for DenseMnist {
@@ -78,70 +84,58 @@ impl Experiment for DenseMnist {
             Ok(images) => images.split(),
             Err(reason) => return Ok(Outcome::Skipped { reason }),
         };
-        let widths = [
-            images.pixels(),
-            HIDDEN_WIDTHS[0],
-            HIDDEN_WIDTHS[1],
-            images.classes(),
-        ];
-        let units = widths[..3].iter().sum();
+        let (widths, batches) = (widths(&images), Batch::all(&images));
         let network = RefCell::new(Network::new(&widths));
-        let score = |weights: &[f32], factors: &[f64]| {
-            let parameters = network.borrow().folded(weights, factors);
-            Sequential::dense(&widths).evaluate(&parameters, &test_images)
-        };
+        let pretrained = cell.shared::<Pretraining>()?;
         let mut state = State {
             epoch: 0,
-            weights: Trained::new(network.borrow().initial(&mut cell.stream("start")?)),
-            noise: initial_noise(units),
-            pretrained_error: None,
+            weights: Trained::new(pretrained.weights.clone()),
+            noise: initial_noise(network.borrow().units()),
         };
         let (noise_stream, pretraining) = (cell.stream("noise")?, self.pretraining_epochs.get());
         let step = |state: &mut State| {
-            let rate_factor = match state.epoch.checked_sub(pretraining) {
-                None => schedule(state.epoch, pretraining),
-                Some(epoch) => schedule(epoch, self.epochs.get() - pretraining),
-            };
-            let squares = *self.pretraining_penalty as f32;
-            let regulariser = if state.epoch < pretraining {
-                Regulariser::Squares(squares)
-            } else if self.method == Method::GroupLasso {
-                let groups = self.group_penalty.map_or(1.0, |penalty| *penalty as f32);
-                Regulariser::Groups { squares, groups }
-            } else {
-                // A stream for each epoch keeps the generator out of the snapshots.
-                let mut rng = noise_stream.clone();
-                rng.set_stream(state.epoch);
-                let (weight, noise) = (*self.divergence_weight, &mut state.noise);
-                Regulariser::Divergence { weight, noise, rng }
-            };
-            train_epoch(
-                &mut network.borrow_mut(),
-                &images,
-                &mut state.weights,
-                regulariser,
-                rate_factor,
-            );
-            state.epoch += 1;
-            if state.epoch == pretraining {
-                state.weights = Trained::new(take(&mut state.weights.values));
-                let pretrained = score(&state.weights.values, &vec![1.0; units]);
-                state.pretrained_error = Some(1.0 - pretrained.accuracy);
+            if let Some(epoch) = state.epoch.checked_sub(pretraining) {
+                let regulariser = if self.method == Method::GroupLasso {
+                    let squares = *self.pretraining_penalty as f32;
+                    let groups = self.group_penalty.map_or(1.0, |penalty| *penalty as f32);
+                    Regulariser::Weights(Penalty::Groups { squares, groups })
+                } else {
+                    // A stream for each epoch keeps the generator out of the snapshots.
+                    let mut rng = noise_stream.clone();
+                    rng.set_stream(state.epoch);
+                    let (weight, noise) = (*self.divergence_weight, &mut state.noise);
+                    Regulariser::Divergence { weight, noise, rng }
+                };
+                let rate_factor = schedule(epoch, self.epochs.get() - pretraining);
+                let network = &mut network.borrow_mut();
+                train_epoch(
+                    network,
+                    &batches,
+                    &mut state.weights,
+                    regulariser,
+                    rate_factor,
+                );
             }
+            state.epoch += 1;
         };
         let measure = |state: &mut State, _| {
-            let strengths: Vec<f64> =
-                if self.method == Method::GroupLasso && state.epoch > pretraining {
-                    let norms = network.borrow_mut().outgoing_norms(&state.weights.values);
-                    norms.iter().map(|norm| norm / NEGLIGIBLE_NORM).collect()
+            let (weights, is_pretraining) = (&state.weights.values, state.epoch <= pretraining);
+            let strengths: Vec<f64> = if self.method == Method::GroupLasso && !is_pretraining {
+                let norms = network.borrow_mut().outgoing_norms(weights);
+                norms.iter().map(|norm| norm / NEGLIGIBLE_NORM).collect()
+            } else {
+                let posteriors = posteriors(&state.noise.values);
+                posteriors.map(Posterior::signal_to_noise).collect()
+            };
+            let before = pretrained.scores[state.epoch.min(pretraining) as usize];
+            let score = |factors: &[f64]| {
+                if is_pretraining {
+                    before
                 } else {
-                    posteriors(&state.noise.values)
-                        .map(Posterior::signal_to_noise)
-                        .collect()
-                };
-            measure(state, &widths, &strengths, |factors| {
-                score(&state.weights.values, factors)
-            })
+                    network.borrow().score(weights, factors, &test_images)
+                }
+            };
+            measure(state, &widths, &strengths, 1.0 - before.accuracy, score)
         };
         cell.run_steps_resumable(&mut state, step, measure)
     }
@@ -153,6 +147,7 @@ fn measure(
     state: &State,
     widths: &[usize; 4],
     ratios: &[f64],
+    pretrained_error: f64,
     score: impl Fn(&[f64]) -> Score,
 ) -> [(&'static str, f64); 11] {
     let is_kept: Vec<bool> = ratios.iter().map(|ratio| *ratio > 1.0).collect();
@@ -179,7 +174,6 @@ fn measure(
     let kept = [count(pixels), count(first), count(second), widths[3]];
     let count_above = |min: f64| ratios.iter().filter(|ratio| **ratio > min).count().max(1) as f64;
     let error = 1.0 - pruned.accuracy;
-    let pretrained_error = state.pretrained_error.unwrap_or(error);
     [
         ("error", error),
         ("loss", pruned.loss),

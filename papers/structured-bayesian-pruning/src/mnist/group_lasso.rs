@@ -1,9 +1,9 @@
 //! Group lasso on the rows and columns of a weight matrix (Wen et al. 2016), the paper's main baseline.
 
 use harness_numerics::kernels::vectorised_call;
-use kit_layers::lanes::{LANES, Lanes, ZERO, total};
+use kit_layers::lanes::{Lanes, ZERO, total};
 
-use super::sparse::{NEGLIGIBLE, PANEL, flushed};
+use super::sparse::{NEGLIGIBLE, PANEL, Row, add_products, flushed};
 
 /// The authors add this under the square root, so that a zero group has a gradient.
 const SMOOTHING: f32 = 1e-16;
@@ -13,9 +13,10 @@ const SMOOTHING: f32 = 1e-16;
 pub(super) struct GroupNorms {
     /// Partial sums for each row.
     rows: Vec<Lanes>,
-    columns: Vec<[f32; PANEL]>,
-    /// Each row's coefficient of its weights in the gradient.
+    columns: Vec<Row>,
+    /// A weight's gradient is the weight times the sum of its row's and its column's factor.
     row_factors: Vec<f32>,
+    column_factors: Vec<Row>,
 }
 
 impl GroupNorms {
@@ -24,6 +25,7 @@ impl GroupNorms {
             rows: vec![ZERO; inputs],
             columns: vec![[0.0; PANEL]; outputs.div_ceil(PANEL)],
             row_factors: vec![0.0; inputs],
+            column_factors: vec![[0.0; PANEL]; outputs.div_ceil(PANEL)],
         }
     }
 
@@ -36,13 +38,10 @@ impl GroupNorms {
                 for (panel, columns) in panels.clone().zip(&mut self.columns) {
                     let mut sums = [0.0; PANEL];
                     for (weights, row) in panel.iter().zip(&mut self.rows) {
-                        let mut row_sums = *row;
-                        for index in 0..PANEL {
-                            let square = weights[index] * weights[index];
-                            sums[index] += square;
-                            row_sums[index % LANES] += square;
+                        add_products(row, weights, weights);
+                        for lane in 0..PANEL {
+                            sums[lane] += weights[lane] * weights[lane];
                         }
-                        *row = row_sums;
                     }
                     *columns = sums;
                 }
@@ -55,34 +54,36 @@ impl GroupNorms {
         self.rows.iter().map(|sums| total(*sums).sqrt())
     }
 
-    /// Adds the gradient of ½ `squares` ‖W‖² + `groups` (Σ ‖row‖ + Σ ‖column‖).
-    pub(super) fn add_gradient(
-        &mut self,
-        [squares, groups]: [f32; 2],
-        weights: &[f32],
-        gradient: &mut [f32],
-    ) {
+    /// Prepares the gradient of ½ `squares` ‖W‖² + `groups` (Σ ‖row‖ + Σ ‖column‖).
+    pub(super) fn prepare(&mut self, [squares, groups]: [f32; 2], weights: &[f32]) {
         self.measure(weights);
         let factor = |squared_norm: f32| groups / (squared_norm + SMOOTHING).sqrt();
         for (out, sums) in self.row_factors.iter_mut().zip(&self.rows) {
             *out = squares + factor(total(*sums));
         }
-        let rows = self.rows.len() + 1;
-        let weights = weights.as_chunks::<PANEL>().0.chunks(rows);
-        let mut panels = weights.zip(gradient.as_chunks_mut::<PANEL>().0.chunks_mut(rows));
-        vectorised_call(
-            #[inline(always)]
-            || {
-                for ((weights, gradient), columns) in panels.by_ref().zip(&self.columns) {
-                    let columns = columns.map(factor);
-                    for ((w, g), row) in weights.iter().zip(gradient).zip(&self.row_factors) {
-                        for lane in 0..PANEL {
-                            g[lane] =
-                                flushed(g[lane] + (row + columns[lane]) * w[lane], NEGLIGIBLE);
-                        }
-                    }
-                }
-            },
-        );
+        for (out, sums) in self.column_factors.iter_mut().zip(&self.columns) {
+            *out = sums.map(factor);
+        }
+    }
+
+    /// Adds the prepared gradient to one row of a panel.
+    #[expect(
+        clippy::inline_always,
+        reason = "must be inlined into loops that are compiled for wider vectors"
+    )]
+    #[inline(always)]
+    pub(super) fn add_gradient(
+        &self,
+        (panel, row): (usize, usize),
+        weights: &Row,
+        gradient: &mut Row,
+    ) {
+        let (row, columns) = (self.row_factors[row], &self.column_factors[panel]);
+        for lane in 0..PANEL {
+            gradient[lane] = flushed(
+                gradient[lane] + (row + columns[lane]) * weights[lane],
+                NEGLIGIBLE,
+            );
+        }
     }
 }

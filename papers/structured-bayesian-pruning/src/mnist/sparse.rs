@@ -4,12 +4,21 @@
 //! A dense matrix is stored as panels × rows × [`PANEL`] columns, padded with zeros, so that one
 //! panel stays in the cache and one of its rows fits in the registers.
 
+#![expect(
+    clippy::inline_always,
+    reason = "must be inlined into loops that are compiled for wider vectors"
+)]
+
 use std::ops::Range;
 
 use harness_numerics::kernels::vectorised_call;
+use kit_layers::lanes::{LANES, Lanes};
 
 /// The number of columns in a panel.
 pub(super) const PANEL: usize = 64;
+
+/// One row of a panel.
+pub(super) type Row = [f32; PANEL];
 
 /// The number of a panel's rows that fit in the first-level cache.
 const BLOCK: usize = 128;
@@ -29,11 +38,7 @@ pub(super) const fn index(rows: usize, row: usize, column: usize) -> usize {
 }
 
 /// Iterates over the pieces of one row of a dense matrix.
-pub(super) fn pieces(
-    matrix: &[f32],
-    rows: usize,
-    row: usize,
-) -> impl Iterator<Item = &[f32; PANEL]> {
+pub(super) fn pieces(matrix: &[f32], rows: usize, row: usize) -> impl Iterator<Item = &Row> {
     matrix.as_chunks().0[row..].iter().step_by(rows)
 }
 
@@ -88,9 +93,26 @@ impl Sparse {
         self.offsets.push(self.end);
     }
 
+    /// Frees the spare capacity.
+    pub(super) fn shrink(&mut self) {
+        self.entries = self.entries[..self.end].to_vec();
+    }
+
     pub(super) fn rows(&self) -> impl Iterator<Item = &[(u32, f32)]> {
         let ranges = self.offsets.windows(2);
         ranges.map(|range| &self.entries[range[0]..range[1]])
+    }
+
+    /// Copies `source`, and multiplies each entry by `factor(row, column)`.
+    #[inline]
+    pub(super) fn copy_scaled(&mut self, source: &Self, factor: impl Fn(usize, usize) -> f32) {
+        self.offsets.clone_from(&source.offsets);
+        self.end = source.end;
+        for (row, (entries, start)) in source.rows().zip(&source.offsets).enumerate() {
+            for (out, (column, value)) in self.entries[*start..].iter_mut().zip(entries) {
+                *out = (*column, value * factor(row, *column as usize));
+            }
+        }
     }
 
     /// Multiplies each column by its factor.
@@ -149,20 +171,44 @@ impl Sparse {
                     for (block, ranges) in self.blocks.chunks_exact(rows).enumerate() {
                         let limit = if block + 1 == blocks { NEGLIGIBLE } else { 0.0 };
                         for (range, out) in ranges.iter().zip(&mut *out) {
-                            let mut sums = if block == 0 { [0.0; PANEL] } else { *out };
-                            for (column, value) in &self.entries[range.clone()] {
-                                let right = &panel[*column as usize];
-                                for lane in 0..PANEL {
-                                    sums[lane] += value * right[lane];
-                                }
-                            }
-                            for lane in 0..PANEL {
-                                out[lane] = flushed(sums[lane], limit);
-                            }
+                            let sums = if block == 0 { [0.0; PANEL] } else { *out };
+                            *out = add_rows(sums, &self.entries[range.clone()], panel, limit);
                         }
                     }
                 }
             },
         );
     }
+}
+
+/// Adds the rows of `panel` that the entries select, times their values, and flushes the sums below `limit`.
+#[inline(always)]
+pub(super) fn add_rows(mut sums: Row, entries: &[(u32, f32)], panel: &[Row], limit: f32) -> Row {
+    for (column, value) in entries {
+        let right = &panel[*column as usize];
+        for lane in 0..PANEL {
+            sums[lane] += value * right[lane];
+        }
+    }
+    for sum in &mut sums {
+        *sum = flushed(*sum, limit);
+    }
+    sums
+}
+
+/// Adds the terms of a dot product to partial sums, one for each lane.
+#[inline(always)]
+pub(super) fn add_products(sums: &mut Lanes, a: &Row, b: &Row) {
+    let mut lanes = *sums;
+    for (a, b) in a
+        .as_chunks::<LANES>()
+        .0
+        .iter()
+        .zip(b.as_chunks::<LANES>().0)
+    {
+        for lane in 0..LANES {
+            lanes[lane] += a[lane] * b[lane];
+        }
+    }
+    *sums = lanes;
 }

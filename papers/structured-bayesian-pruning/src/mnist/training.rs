@@ -6,11 +6,12 @@ use harness_numerics::kernels::vectorised_call;
 use harness_numerics::random::unit;
 use harness_numerics::real::Real;
 use kit_optimisers::{Adam, Betas};
-use kit_vision::Images;
 use rand::Rng;
 use serde::{Deserialize, Serialize};
 
-use super::network::{BATCH, Network, zeros};
+use super::batch::Batch;
+use super::layer::{Penalty, zeros};
+use super::network::Network;
 use super::sparse::{NEGLIGIBLE, flushed};
 use crate::posterior::Posterior;
 
@@ -122,33 +123,16 @@ fn draw(noise: &[f64], factors: &mut [f64], of_factor: &mut [f64], of_divergence
     );
 }
 
-fn step<T: Real>(adam: &mut Adam<T>, parameters: &mut [T], gradient: &[T]) {
-    adam.begin();
-    vectorised_call(
-        #[inline(always)]
-        || adam.update(0, parameters, gradient),
-    );
-}
-
 /// Returns the factor on the learning rate in `epoch`, counted from 0: constant for half of the
 /// `epochs`, then falling linearly.
 pub(super) fn schedule(epoch: u64, epochs: u64) -> f64 {
     ((epochs - epoch) as f64 / (epochs - epochs / 2) as f64).min(1.0)
 }
 
-/// Iterates over the batches in the stored order, because the authors do not shuffle.
-fn batches<'a>(images: &Images<'a>) -> impl Iterator<Item = Images<'a>> {
-    let starts = (0..images.rows()).step_by(BATCH);
-    starts.map(|start| images.slice(start..images.rows().min(start + BATCH)))
-}
-
 /// The term that is added to N times the mean cross-entropy.
 pub(super) enum Regulariser<'a, R> {
-    /// ½ λ ‖W‖², for pretraining without noise.
-    Squares(f32),
-    /// Group lasso: the same with coefficient `squares`, plus `groups` times the norms of all rows
-    /// and columns.
-    Groups { squares: f32, groups: f32 },
+    /// A penalty on the weights, without noise.
+    Weights(Penalty),
     /// The weighted KL divergence of the noise, which is drawn once per batch.
     Divergence {
         weight: f64,
@@ -160,33 +144,33 @@ pub(super) enum Regulariser<'a, R> {
 /// Trains for one epoch, with `rate_factor` times the authors' learning rate.
 pub(super) fn train_epoch(
     network: &mut Network,
-    images: &Images<'_>,
+    batches: &[Batch],
     weights: &mut Trained<f32>,
     regulariser: Regulariser<'_, impl Rng>,
     rate_factor: f64,
 ) {
-    let (count, scale) = (weights.values.len(), images.rows() as f32);
-    let (mut aligned, mut gradient) = (zeros(count), zeros(count));
-    let (parameters, gradient) = (aligned.as_flattened_mut(), gradient.as_flattened_mut());
+    let images: usize = batches.iter().map(|batch| batch.labels.len()).sum();
+    let mut aligned = zeros(weights.values.len());
+    let parameters = aligned.as_flattened_mut();
     parameters.copy_from_slice(&weights.values);
     let units = network.units();
     let mut factors = vec![1.0; units];
     let mut adam = weights.take_optimiser(rate_factor * LEARNING_RATE);
+    let mut step = |network: &mut Network, factors: &[f64], batch, penalty| {
+        adam.begin();
+        network.gradient(
+            parameters,
+            factors,
+            (batch, images as f32),
+            penalty,
+            #[inline(always)]
+            |offset, parameters, gradient| adam.update(offset, parameters, gradient),
+        );
+    };
     match regulariser {
-        Regulariser::Squares(penalty) => {
-            for batch in batches(images) {
-                network.gradient(parameters, &factors, &batch, scale, gradient);
-                if penalty > 0.0 {
-                    network.add_penalty(penalty, parameters, gradient);
-                }
-                step(&mut adam, parameters, gradient);
-            }
-        }
-        Regulariser::Groups { squares, groups } => {
-            for batch in batches(images) {
-                network.gradient(parameters, &factors, &batch, scale, gradient);
-                network.add_group_penalty([squares, groups], parameters, gradient);
-                step(&mut adam, parameters, gradient);
+        Regulariser::Weights(penalty) => {
+            for batch in batches {
+                step(network, &factors, batch, penalty);
             }
         }
         Regulariser::Divergence {
@@ -198,7 +182,7 @@ pub(super) fn train_epoch(
             let (mut derivatives, mut noise_gradient) =
                 (vec![0.0; 2 * units], vec![0.0; 2 * units]);
             let mut factor_gradient = vec![0.0; units];
-            for batch in batches(images) {
+            for batch in batches {
                 factors.fill_with(|| unit(&mut rng));
                 draw(
                     &noise.values,
@@ -206,15 +190,18 @@ pub(super) fn train_epoch(
                     &mut derivatives,
                     &mut noise_gradient,
                 );
-                network.gradient(parameters, &factors, &batch, scale, gradient);
-                network.factor_gradient(parameters, gradient, &mut factor_gradient);
+                step(network, &factors, batch, Penalty::None);
+                network.factor_gradient(&mut factor_gradient);
                 for (index, outer) in factor_gradient.iter().chain(&factor_gradient).enumerate() {
                     let sum = outer * derivatives[index] + weight * noise_gradient[index];
                     let is_free = (LIMITS[0]..=LIMITS[1]).contains(&noise.values[index]);
                     noise_gradient[index] = if is_free { sum } else { 0.0 };
                 }
-                step(&mut adam, parameters, gradient);
-                step(&mut noise_adam, &mut noise.values, &noise_gradient);
+                noise_adam.begin();
+                vectorised_call(
+                    #[inline(always)]
+                    || noise_adam.update(0, &mut noise.values, &noise_gradient),
+                );
             }
             noise.store_optimiser(noise_adam);
         }

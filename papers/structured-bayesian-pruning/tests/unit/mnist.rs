@@ -3,9 +3,11 @@
 use std::convert::Infallible;
 
 use harness_cell::Dataset;
-use kit_vision::{Batch, Images, Sequential};
+use kit_vision::{Images, Sequential};
 use rand::TryRng;
 
+use super::batch::Batch;
+use super::layer::Penalty;
 use super::network::Network;
 use super::sparse::{index, length};
 use super::training::{Regulariser, Trained, initial_noise, schedule, train_epoch};
@@ -66,23 +68,30 @@ fn start() -> Vec<f32> {
     layers.collect()
 }
 
+/// Collects the gradient. Each parameter is spoilt after its update, so nothing may read it later.
+fn gradient(factors: &[f64], batch: (&Batch, f32), penalty: Penalty) -> Vec<f32> {
+    let mut parameters = start();
+    let mut gradient = vec![f32::NAN; parameters.len()];
+    let update = |offset: usize, parameters: &mut [f32], piece: &[f32]| {
+        gradient[offset..][..piece.len()].copy_from_slice(piece);
+        parameters.fill(f32::NAN);
+    };
+    Network::new(&WIDTHS).gradient(&mut parameters, factors, batch, penalty, update);
+    gradient
+}
+
 #[test]
 fn the_sparse_gradient_equals_the_dense_one() {
     let (data, parameters) = (dataset(), start());
     let images = Images::of(&data).unwrap();
-    let (mut network, mut dense) = (Network::new(&WIDTHS), Sequential::dense(&WIDTHS));
+    let (network, mut dense) = (Network::new(&WIDTHS), Sequential::dense(&WIDTHS));
     let factors: Vec<f64> = (0..UNITS).map(|unit| term(unit, 5)).collect();
     let inverses: Vec<f64> = factors.iter().map(|factor| 1.0 / factor).collect();
     for rows in [128, 22, 1] {
-        let mut gradient = vec![f32::NAN; parameters.len()];
-        network.gradient(
-            &parameters,
-            &factors,
-            &images.slice(0..rows),
-            1.0,
-            &mut gradient,
-        );
-        let (mut batch, mut expected) = (Batch::default(), vec![0.0; dense.parameters()]);
+        let batch = Batch::new(&images.slice(0..rows));
+        let gradient = gradient(&factors, (&batch, 1.0), Penalty::None);
+        let (mut batch, mut expected) =
+            (kit_vision::Batch::default(), vec![0.0; dense.parameters()]);
         images.gather(&(0..rows as u32).collect::<Vec<_>>(), &mut batch);
         dense.gradient(
             &network.folded(&parameters, &factors),
@@ -100,8 +109,16 @@ fn the_sparse_gradient_equals_the_dense_one() {
 #[test]
 fn the_group_penalty_has_the_gradient_of_its_definition() {
     let (mut network, parameters) = (Network::new(&WIDTHS), start());
-    let mut gradient = vec![0.25; parameters.len()];
-    network.add_group_penalty([0.5, 3.0], &parameters, &mut gradient);
+    let (data, penalty) = (
+        dataset(),
+        Penalty::Groups {
+            squares: 0.5,
+            groups: 3.0,
+        },
+    );
+    let batch = Batch::new(&Images::of(&data).unwrap().slice(0..22));
+    let [loss, gradient] =
+        [Penalty::None, penalty].map(|penalty| gradient(&[1.0; UNITS], (&batch, 1.0), penalty));
     let mut norms = network.outgoing_norms(&parameters).into_iter();
     let mut offset = 0;
     for pair in WIDTHS.windows(2) {
@@ -114,11 +131,12 @@ fn the_group_penalty_has_the_gradient_of_its_definition() {
             for column in 0..pair[1] {
                 let column_norm = norm((0..pair[0]).map(|row| weight(row, column)).collect());
                 let factor = 0.5 + 3.0 / row_norm + 3.0 / column_norm;
-                let expected = 0.25 + factor * weight(row, column);
+                let expected = f64::from(loss[at(row, column)]) + factor * weight(row, column);
                 assert!((f64::from(gradient[at(row, column)]) - expected).abs() < 1e-5);
             }
         }
-        assert!((0..pair[1]).all(|column| (gradient[at(pair[0], column)] - 0.25).abs() < 1e-9));
+        let mut biases = (0..pair[1]).map(|column| at(pair[0], column));
+        assert!(biases.all(|bias| gradient[bias].to_bits() == loss[bias].to_bits()));
         offset += length(pair[0] + 1, pair[1]);
     }
     assert_eq!(norms.next(), None);
@@ -132,16 +150,16 @@ fn training_matches_pytorch() {
     let images = Images::of(&data).unwrap();
     let (mut network, mut weights) = (Network::new(&WIDTHS), Trained::new(start()));
     let loss = |weights: &[f32]| {
-        let parameters = Network::new(&WIDTHS).folded(weights, &[1.0; UNITS]);
-        Sequential::dense(&WIDTHS)
-            .evaluate(&parameters, &images)
+        Network::new(&WIDTHS)
+            .score(weights, &[1.0; UNITS], &images)
             .loss
     };
+    let batches = Batch::all(&images);
     for epoch in 0..4 {
-        let penalty = Regulariser::<Terms>::Squares(1.0);
+        let penalty = Regulariser::<Terms>::Weights(Penalty::Squares(1.0));
         train_epoch(
             &mut network,
-            &images,
+            &batches,
             &mut weights,
             penalty,
             schedule(epoch, 4),
@@ -158,7 +176,7 @@ fn training_matches_pytorch() {
         };
         train_epoch(
             &mut network,
-            &images,
+            &batches,
             &mut weights,
             divergence,
             schedule(epoch, 40),

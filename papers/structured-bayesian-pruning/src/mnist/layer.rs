@@ -131,7 +131,7 @@ impl Layer {
                                 Penalty::None => add_products(&mut self.products[input], w, &g),
                                 Penalty::Squares(squares) => add_decay(squares, w, &mut g),
                                 Penalty::Groups { .. } => {
-                                    self.norms.add_gradient((panel, input), w, &mut g)
+                                    self.norms.add_gradient((panel, input), w, &mut g);
                                 }
                             }
                             *out = g;

@@ -107,6 +107,31 @@ fn the_sparse_gradient_equals_the_dense_one() {
 }
 
 #[test]
+fn without_active_neurons_only_the_last_biases_have_a_gradient() {
+    let (data, mut parameters) = (dataset(), vec![0.0; start().len()]);
+    let batch = Batch::new(&Images::of(&data).unwrap().slice(0..1));
+    let mut entries = Vec::new();
+    let update = |_, _: &mut [f32], piece: &[f32]| {
+        entries.extend(
+            piece
+                .iter()
+                .filter(|entry| entry.abs() > 0.0)
+                .map(|entry| f64::from(*entry)),
+        );
+    };
+    let mut network = Network::new(&WIDTHS);
+    network.gradient(
+        &mut parameters,
+        &[1.0; UNITS],
+        (&batch, 1.0),
+        Penalty::None,
+        update,
+    );
+    // The softmax is uniform, and the label is 0.
+    harness_testkit::near(&entries, &[-2.0 / 3.0, 1.0 / 3.0, 1.0 / 3.0], 1e-6);
+}
+
+#[test]
 fn the_group_penalty_has_the_gradient_of_its_definition() {
     let (mut network, parameters) = (Network::new(&WIDTHS), start());
     let (data, penalty) = (

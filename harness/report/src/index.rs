@@ -342,6 +342,7 @@ fn confirmed(conclusion: &Conclusion) -> String {
     let runs: Vec<_> = tested.map(|one| one.runs).collect();
     let same = runs.iter().flatten().filter(|[one, two]| one == two);
     match same.count() {
+        _ if runs.is_empty() => "no tested statement".to_owned(),
         _ if runs.iter().all(Option::is_none) => "not yet".to_owned(),
         count if count == runs.len() => "yes".to_owned(),
         count => format!("{count} of {} statements", runs.len()),

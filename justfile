@@ -83,33 +83,33 @@ bench-renew *PAPERS:
 
 # Time papers against their Python peers
 bench-peers *ARGS: _build
-    python3 harness/performance/peers/run.py --program {{program}} "$@"
+    python3 reproduce/benchmarks/peers/run.py --program {{program}} "$@"
     {{launch}} bench --stamp
 
 # Time kit-layers against PyTorch and JAX
 bench-networks *ARGS:
-    python3 harness/performance/peers/networks/run.py "$@"
+    python3 reproduce/benchmarks/peers/networks/run.py "$@"
 
 # Measure the speed and error rates of studies
 bench-studies *ARGS: _build
-    python3 harness/performance/studies.py {{program}} "$@"
+    python3 reproduce/benchmarks/studies.py {{program}} "$@"
 
 # Compare the search with a dense grid and TPE
 bench-search *ARGS:
-    python3 harness/performance/search/run.py "$@"
+    python3 reproduce/benchmarks/search/run.py "$@"
 
 # Time the Python methods against their peers
 bench-methods:
-    PYTHONPATH=reproduce/python python3 harness/performance/methods/run.py
+    PYTHONPATH=reproduce/python python3 reproduce/benchmarks/methods/run.py
 
 # Measure what the top-k hook costs in quality
 bench-hook:
-    PYTHONPATH=reproduce/python python3 harness/performance/hook/run.py
+    PYTHONPATH=reproduce/python python3 reproduce/benchmarks/hook/run.py
 
 # Time a race, its rerun and one oracle call
 bench-races: _build
     cargo bench -p kit-race --bench entry -- --noplot
-    bash harness/performance/time-race {{program}}
+    bash reproduce/benchmarks/time-race {{program}}
 
 # Check instruction counts against their limits
 instructions *ARGS:

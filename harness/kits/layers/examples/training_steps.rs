@@ -1,5 +1,5 @@
 //! Trains a benchmark workload: `training_steps WORKLOAD STEPS`. Prints the nominal floating-point
-//! operations of a step and the last loss. `harness/performance/peers/networks` times this program.
+//! operations of a step and the last loss. `reproduce/benchmarks/peers/networks` times this program.
 
 #[path = "../benches/workloads/mod.rs"]
 mod workloads;

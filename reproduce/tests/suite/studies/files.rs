@@ -104,7 +104,7 @@ fn event_files_are_read_and_their_damage_is_named() {
     );
 }
 
-/// `harness/performance/tasks/events.py` compares random restarts with `TensorBoard`'s own readers.
+/// `reproduce/benchmarks/tasks/events.py` compares random restarts with `TensorBoard`'s own readers.
 #[test]
 fn a_restart_discards_the_earlier_attempt() {
     let folder = empty_folder();

@@ -1,4 +1,4 @@
-//! Models with parameters and a batch that `harness/performance/peers/networks` can reproduce.
+//! Models with parameters and a batch that `reproduce/benchmarks/peers/networks` can reproduce.
 
 #![allow(
     dead_code,

@@ -15,7 +15,7 @@ fn bits(values: &[f32]) -> Vec<u32> {
     values.iter().map(|x| x.to_bits()).collect()
 }
 
-/// `harness/performance/peers/networks/reference.py` prints the table.
+/// `reproduce/benchmarks/peers/networks/reference.py` prints the table.
 #[test]
 fn losses_and_gradients_match_pytorch() {
     for name in RACE.into_iter().chain(ODD) {

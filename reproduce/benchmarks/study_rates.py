@@ -246,7 +246,7 @@ def ordinary(program: str, folder: Path, add: Callable[[str], None]) -> bool:
     add(
         f"\n## Ordinary studies\n\nEach method has {SEEDS} seeds, and the claim has no key beyond `test`. A table has"
         f" {ORDINARY_TABLE_TRIALS} trials and a script {ORDINARY_SCRIPT_TRIALS};\n"
-        "[study_ordinary.py](../../harness/performance/study_ordinary.py) defines them.\n"
+        "[study_ordinary.py](../../reproduce/benchmarks/study_ordinary.py) defines them.\n"
         f"With a lead of {LEAD} standard deviations, at least {100 * MIN_DECIDED:.0f} % must be decided. A trial is *blocked* if"
         " its confidence interval\nmeets the claim, but the audit leaves it inconclusive. Without a lead, every"
         " reproduced trial is a false verdict.\n\n| Study | Decided | Blocked | False verdicts |\n|---|--:|--:|--:|"
@@ -278,7 +278,7 @@ def rates(program: str, folder: Path) -> bool:
         "# Error rates and power of studies\n",
         'Each rate is the fraction of simulated trials in which the program met `test = "a beats b"`. A table has',
         f"{TABLE_TRIALS} trials and a script {SCRIPT_TRIALS}, so a rate near 2.5 % has a standard error of about one point.",
-        "[study_rates.py](../../harness/performance/study_rates.py) defines the situations.",
+        "[study_rates.py](../../reproduce/benchmarks/study_rates.py) defines the situations.",
     ]
 
     def add(*new: str) -> None:

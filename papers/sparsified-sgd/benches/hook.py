@@ -1,4 +1,4 @@
-"""Times `top_k_hook` against plain DDP and PyTorch's hooks, and prints the numbers in reports/performance/top-k-hook.md.
+"""Times `top_k_hook` against plain DDP and PyTorch's hooks, and prints the numbers in reports/performance/measurements.md.
 
 Two processes train a character-level language model on the text of Python's built-in help. Each moves into a network
 namespace of its own, which ends with it, so the host's network is never changed. Needs Linux, iproute2 and root.

@@ -1,4 +1,4 @@
-"""Writes the finished runs as the tables of reports/performance/top-k-quality.md and docs/top-k-hook.md."""
+"""Writes the finished runs as the tables of reports/performance/measurements.md and docs/top-k-hook.md."""
 
 from __future__ import annotations
 
@@ -71,8 +71,10 @@ def summary(runs: Runs) -> str:
 
 def write(runs: Runs) -> None:
     tables = {name: details(runs, name) for name in EXPERIMENTS}
-    page = (FOLDER / "page.txt").read_text(encoding="utf-8").format(**tables)
-    (ROOT / "reports/performance/top-k-quality.md").write_text(page, encoding="utf-8")
+    section = (FOLDER / "page.txt").read_text(encoding="utf-8").format(**tables)
+    page = ROOT / "reports/performance/measurements.md"
+    old = r"(?s)## What the \[top-k hook.*?\n(?=\n## |\Z)"
+    page.write_text(re.sub(old, lambda _: section, page.read_text(encoding="utf-8")), encoding="utf-8")
     manual = ROOT / "docs/top-k-hook.md"
     text = re.sub(r"(?m)^\| Method \|.*(\n\|.*)*", summary(runs), manual.read_text(encoding="utf-8"))
     manual.write_text(text, encoding="utf-8")

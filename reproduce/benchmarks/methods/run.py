@@ -1,4 +1,4 @@
-"""Times `reproduce.methods` against the alternatives, and writes reports/performance/methods.md."""
+"""Times `reproduce.methods` against the alternatives, for reports/performance/measurements.md."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ import margin
 from threadpoolctl import threadpool_limits
 
 FOLDER = Path(__file__).resolve().parent
-PAGE = FOLDER.parents[2] / "reports/performance/methods.md"
+PAGE = FOLDER.parents[2] / "reports/performance/measurements.md"
 
 
 def machine() -> str:
@@ -34,7 +34,9 @@ def main() -> None:
             for name, table in tables().items():
                 print(table, end="\n\n", flush=True)
                 parts[name] = table
-    PAGE.write_text((FOLDER / "page.txt").read_text(encoding="utf-8").format(**parts), encoding="utf-8")
+    section = (FOLDER / "page.txt").read_text(encoding="utf-8").format(**parts)
+    old = r"(?s)## The Python methods against.*?\n(?=\n## |\Z)"
+    PAGE.write_text(re.sub(old, lambda _: section, PAGE.read_text(encoding="utf-8")), encoding="utf-8")
 
 
 if __name__ == "__main__":

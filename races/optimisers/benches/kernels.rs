@@ -1,14 +1,23 @@
 //! The time of one leaderboard cell, for two baselines.
 
-mod shared;
-
 use harness_tools::criterion::{Criterion, criterion_group, criterion_main};
+
+/// Runs one cell of the leaderboard: the set-up, the tuning trials and the final run.
+fn cell(method: &str) {
+    let axes = [
+        ("method", method),
+        ("problem", "network"),
+        ("budget", "256"),
+    ];
+    let run = harness_testkit::run(&optimisers::RACE, "leaderboard", &axes);
+    assert_eq!(run.outcome, harness_cell::Outcome::Done);
+}
 
 fn cells(criterion: &mut Criterion) {
     let mut group = criterion.benchmark_group("optimisers/cell");
     group.sample_size(10);
     for method in ["adam", "muon"] {
-        group.bench_function(method, |bencher| bencher.iter(|| shared::cell(method)));
+        group.bench_function(method, |bencher| bencher.iter(|| cell(method)));
     }
     group.finish();
 }

@@ -1,4 +1,14 @@
 //! Computes the confidence interval and state of one part of a claim.
+//!
+//! All parts must be met, so their number needs no correction (the intersection–union test of Berger, 1982). One missed
+//! part refutes a claim, so the intervals that decide this have Bonferroni's correction (Dunn, 1961).
+//!
+//! The worst value is a miss for a proportion, and infinite for a mean. For a median, it is −∞ if the criterion is a
+//! lower limit, and +∞ if it is an upper limit. With both limits, the less favourable result counts. Each of the two
+//! evaluations can be wrong in only one direction, so the error rate stays that of one interval.
+//!
+//! Replicates that differ never meet a deterministic test. They are an error, except under a control, which may introduce
+//! randomness.
 
 use super::finding::{Measured, Measurement, Part, PartState};
 use crate::axes::Axes;

@@ -1,4 +1,13 @@
 //! Findings that make a run fail.
+//!
+//! Apart from failed cells, these are:
+//!
+//! - a claim that holds under a control without an explanation, or an explanation for a control under which it fails;
+//! - at full size, a control that is inconclusive or untested;
+//! - in a main claim with controls, a test that no control makes fail and that gives no reason in `uncontrolled`;
+//! - a main claim whose tests of curves would all be met by a method that does nothing.
+//!
+//! A report from an earlier version may lack a newer control or measurement, which is neither an error nor a pass.
 
 use std::borrow::Borrow;
 

@@ -1,4 +1,11 @@
 //! Reduces the usable runs of one replicate to one number.
+//!
+//! - A step that is given as a fraction of the last one means the nearest recorded step, and the earlier one on a tie.
+//! - A fit in ln(step) omits step 0 and nothing else. A non-positive value on a logarithmic axis, an infinite value or a
+//!   constant x makes the slope NaN, and NaN propagates through maxima and minima.
+//! - A metric that equals its bound has an excess of 0, even if the bound is 0.
+//! - A window with fewer than two points, an unrecorded step or a missing metric is an error.
+//! - The `spread` of several cells is max/min − 1.
 
 use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};

@@ -4,6 +4,9 @@
 //! minimum. The choice among k settings is paid for by Bonferroni's correction; the minimum needs none, because it
 //! includes the second method's true best. The upper limit is symmetric. With one setting each, this is the paired or
 //! Welch's t interval.
+//!
+//! A setting whose every run is worse than every run of its method's best is left out of the minimum, but still counts
+//! in k. Only simulations support this shortcut.
 
 mod sample;
 

@@ -1,7 +1,8 @@
 //! The statistics behind every verdict, bit-identical across platforms.
 //!
-//! `docs/methodology.md` gives the use and source of each formula. Sums follow the order of the slice. NaN
-//! propagates, and infinities are valid inputs.
+//! `docs/methodology.md` says where each formula is used. Sums follow the order of the slice. NaN propagates, and
+//! infinities are valid inputs. The routines are tested against known values and `statrs`, and simulations check their
+//! coverage and the rates of false verdicts.
 
 pub(crate) mod best;
 mod intervals;

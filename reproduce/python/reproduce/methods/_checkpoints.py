@@ -22,6 +22,8 @@ INDEX = "model.safetensors.index.json"
 def read_layers(model: Any, pattern: str | None = None) -> list[Array]:
     """Returns one tensor per layer, in float64 and in numerical order. Warns if layers seem to be missing.
 
+    No code in a checkpoint is executed, so a `torch.save` file needs PyTorch 2.6 or later.
+
     Args:
         model: A PyTorch module, a state dictionary, or the path of a safetensors file, a folder of safetensors
             shards, an .npz file or a `torch.save` file. Without a pattern, a sequence of arrays.

@@ -25,6 +25,16 @@ class TopKState:
 
     Register it before the first backward pass. It is tested with gloo on CPUs; GPUs and NCCL are untested.
 
+    - It needs up to four vectors of the model's size, in at least single precision.
+    - `bytes_sent` counts this rank's upload, and `dense_bytes` what plain DDP would have uploaded.
+    - Density 1 is plain DDP, and also sends any remaining residual.
+    - `no_sync()` and `join()` work as usual. After a non-finite gradient, all ranks keep their old residuals.
+    - A parameter's residual is not sent while its gradient is `None`, so keep the default of `zero_grad()`.
+    - DDP averages `delay_all_reduce_named_params` itself, without compression. With or without the hook, their
+      gradients are wrong unless they are computed before that of `param_to_hook_all_reduce`.
+    - `skip_all_reduce_unused_params`, and sparse or complex gradients, are refused.
+    - A pickle omits `scaler` and `process_group`, so set them again.
+
     Args:
         density: The fraction of the model's gradient entries that each rank sends in a step.
         process_group: The ranks that average their gradients; by default those of the model.

@@ -59,7 +59,8 @@ def lpi_gd(
             row, up to an eighth of each column's range beyond the data.
         start: The initial θ.
         accuracy: The excess loss to reach. If no grid reaches it at less cost than the data, they are used instead.
-        accelerated: The acceleration: `True` for Nesterov's momentum, `False` for none, or its name.
+        accelerated: The acceleration: `True` for Nesterov's momentum, `False` for none, or "catalyst" or
+            "similar-triangles".
         smoothness: The smoothness L of F; by default estimated from the Hessian.
         convexity: The strong convexity μ of F; by default estimated from the Hessian. If both constants are
             estimated and L/μ exceeds 2, the Hessian also preconditions the steps. Pass either to prevent that.

@@ -68,7 +68,7 @@ def mspd(
 
     Args:
         subgradients: For each node, a function from x to a subgradient: in the graph's order, or keyed by node.
-        graph: A connected, undirected networkx graph or adjacency matrix.
+        graph: A connected, undirected networkx graph or adjacency matrix, of at most 4,096 nodes. Weights are ignored.
         dimension: The length of x.
         radius: The radius R of the ball.
         lipschitz: A bound L on the root mean square of the functions' Lipschitz constants.

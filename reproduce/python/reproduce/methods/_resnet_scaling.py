@@ -24,10 +24,24 @@ ZERO_BETA = 0.1
 
 @dataclass(frozen=True, eq=False)
 class Scaling:
-    """The exponents of power laws in the depth. All norms are Frobenius norms."""
+    """The exponents of power laws in the depth. All norms are Frobenius norms.
+
+    The weights are *smooth* if `increment_slope` is below −0.2, and *rough* if it is above. A condition counts only if
+    it holds for the whole confidence interval. The thresholds are ours, not the paper's. `regime` is one of these:
+
+    - "neural ODE": smooth, α + β = 1 ± 0.2 and β = 0 ± 0.1.
+    - "linear ODE": smooth, α + β = 1 ± 0.2 and β > 0.1. With ReLU, the limit stays non-linear.
+    - "ODE": smooth and α + β = 1 ± 0.2, but β meets neither condition, or δ differs between layers.
+    - "identity": smooth, and α + β > 1.2.
+    - "unbounded": smooth, and α + β < 0.8.
+    - "diffusive": rough, and δ (Σ ‖Aₖ‖²)^½ has the exponent 0 ± 0.2. A stochastic limit needs this scaling, but does
+      not follow from it.
+    - "smooth" or "rough": no other condition is met.
+    - "inconclusive": the interval of `increment_slope` contains −0.2. Add depths or seeds.
+    """
 
     regime: str
-    """The limit that the confidence intervals support, or "inconclusive". docs/methods.md lists the regimes."""
+    """The limit that the confidence intervals support, or "inconclusive"."""
     alpha: Exponent
     """α in δ ∝ L^−α."""
     beta: Exponent

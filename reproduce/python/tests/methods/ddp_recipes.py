@@ -1,4 +1,4 @@
-"""Runs the manual's recipes on two ranks and on one. Each must train like a plain loop, from any checkpoint."""
+"""Runs examples/top-k on two ranks and on one. Each must train like a plain loop, from any checkpoint."""
 
 import datetime
 import faulthandler
@@ -17,7 +17,7 @@ from torch.utils.data import DataLoader
 
 from reproduce.methods import TopKState
 
-PAGE = Path(__file__).parents[4] / "docs/top-k-hook.md"
+ROOT = Path(__file__).parents[4]
 RATE, EPOCHS = 0.1, 4
 # The folder, whether to resume its second step, the recipe's density if it is used, and the densities of all steps.
 ON_TWO_RANKS = [
@@ -29,8 +29,11 @@ ON_TWO_RANKS = [
 ]
 
 
-def recipe(word, density, **variables):
-    (code,) = (it for it in re.findall(r"(?s)```python\n(.*?)```", PAGE.read_text(encoding="utf-8")) if word in it)
+def recipe(path, density, **variables):
+    """Runs a Python file, or the first example of a page, with another density."""
+    code = (ROOT / path).read_text(encoding="utf-8")
+    if path.endswith(".md"):
+        code = re.search(r"(?s)```python\n(.*?)```", code)[1]
     assert "density=0.1" in code
     exec(code.replace("density=0.1", f"density={density}"), variables)  # noqa: S102
     return variables
@@ -63,7 +66,7 @@ def plain_loop(densities, model=None):
     optimiser = model.configure_optimizers()
     if dist.is_initialized():
         model = torch.nn.parallel.DistributedDataParallel(model)
-        state = recipe("state = TopKState", 1, model=model)["state"]
+        state = recipe("docs/top-k-hook.md", 1, model=model)["state"]
     for state.density in densities:
         optimiser.zero_grad()
         model(0)["loss"].backward()
@@ -74,7 +77,7 @@ def plain_loop(densities, model=None):
 def with_lightning(folder, resumes, density):
     folder, ranks, model = f"lightning/{folder}", 2 if dist.is_initialized() else 1, Network()
     callbacks = [lightning.pytorch.callbacks.ModelCheckpoint(folder, "{step}", save_top_k=-1)]
-    callbacks += [recipe("lightning", density)["TopK"]()] if density else []
+    callbacks += [recipe("examples/top-k/with_lightning.py", density)["TopK"]()] if density else []
     quiet = {"logger": False, "enable_progress_bar": False, "enable_model_summary": False}
     devices = {"accelerator": "cpu", "devices": ranks, "strategy": "ddp" if ranks > 1 else "auto"}
     trainer = lightning.Trainer(max_epochs=EPOCHS, callbacks=callbacks, **devices, **quiet)
@@ -88,7 +91,7 @@ def with_accelerate(folder, resumes, density):
     accelerator, model = accelerate.Accelerator(cpu=True), Network()
     model, optimiser = accelerator.prepare(model, model.configure_optimizers())
     if density:
-        recipe("register_save_state_pre_hook", density, accelerator=accelerator, model=model)
+        recipe("examples/top-k/with_accelerate.py", density)["use_top_k"](accelerator, model)
     if resumes:
         accelerator.load_state(f"accelerate/{folder}/2")
     for step in range(2 if resumes else 0, EPOCHS):
@@ -107,7 +110,7 @@ def with_trainer(folder, resumes, density):
     )
     trainer = transformers.Trainer(Network(), arguments, train_dataset=[{"row": 0}] * 16)
     if density:
-        recipe("transformers", density, trainer=trainer)
+        recipe("examples/top-k/with_trainer.py", density)["use_top_k"](trainer)
     trainer.train(f"{folder}/checkpoint-2" if resumes else None)
     if (folder, resumes) == ("trainer/top-k", False) and dist.is_initialized():
         uninterrupted = weights(trainer.model)

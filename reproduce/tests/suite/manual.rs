@@ -116,6 +116,7 @@ fn span_command(span: &str) -> Option<String> {
     let span = span.replace('\n', " ");
     let arguments = span
         .trim_start_matches("cargo ")
+        .trim_start_matches("just ")
         .strip_prefix("reproduce ")?;
     let words: Vec<&str> = arguments.split_whitespace().collect();
     let is_placeholder = |word: &&str| {

@@ -100,6 +100,7 @@ fn printed_commands_work() {
     let of_verbs = verbs(&help).map(|verb| world.succeed(&[verb, "--help"]));
     let mut tried = 0;
     for text in pages.into_iter().chain(of_verbs).chain([help.clone()]) {
+        let text = text.replace("just reproduce", "cargo reproduce");
         for rest in text.split("cargo reproduce").skip(1) {
             let command = rest
                 .split(['`', '#', '\n', ')', '>', '\''])

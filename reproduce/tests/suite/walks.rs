@@ -136,7 +136,7 @@ fn a_reviewer_in_a_project_that_they_do_not_know() {
     let commands = rows.filter_map(|rest| rest.split_once("` |"));
     let commands: Vec<&str> = commands
         .map(|(command, _)| command)
-        .filter(|command| command.starts_with("cargo reproduce") || command.starts_with("git"))
+        .filter(|command| command.starts_with("just reproduce") || command.starts_with("git"))
         .collect();
     assert!(commands.len() > 4, "{commands:?}");
     let committed = [

@@ -93,6 +93,8 @@ class TopKState:
     def load_state_dict(self, saved: Mapping[str, Any], *, density: float | None = None) -> None:
         """Restores what `state_dict` returned on the same rank.
 
+        A state from version 0.4 or earlier needs a model in the memory format that saved it.
+
         Training continues with `density`. By default that is the saved one, with a warning if it replaces another.
         """
         if missing := sorted(set(_SAVED_KEYS) - set(saved)):

@@ -25,6 +25,7 @@ mod installed;
 mod kill;
 mod launching;
 mod manual;
+mod on_request;
 mod own_data;
 mod own_pages;
 mod own_programs;

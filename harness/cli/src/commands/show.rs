@@ -27,7 +27,12 @@ pub(crate) fn show(
 ) -> Result<Status> {
     let project = session.project()?;
     let mut parts = target.splitn(3, '/');
-    let loaded = project.load_one(parts.next().unwrap_or_default())?;
+    let paper = parts.next().unwrap_or_default();
+    let loaded = if target.contains('/') {
+        project.load_whole(paper)?
+    } else {
+        project.load_one(paper)?
+    };
     let manifest = &loaded.manifest;
     let slug = &manifest.paper.slug;
     let Some(name) = parts.next() else {
@@ -229,8 +234,9 @@ fn draw(project: &Project, loaded: &LoadedPaper, cell: &Cell, size: Size) -> Res
 
 fn rerun_command(project: &Project, slug: &str, cell: &Cell, size: Size) -> String {
     format!(
-        "{} run {slug} --size {word} --cell {}",
+        "{} run {slug}/{} --size {word} --cell {}",
         project.call(),
+        cell.experiment,
         cell.id().short(),
         word = size.word()
     )

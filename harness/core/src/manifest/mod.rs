@@ -222,6 +222,9 @@ fn validate_with(
         found = problems.take();
     }
     if found.is_empty() {
+        found = rules::on_request(&mut draft, &grids);
+    }
+    if found.is_empty() {
         Ok(model)
     } else {
         Err(Diagnostics::new(&sources, found))

@@ -124,7 +124,11 @@ pub(super) fn draft<'a>(
     let shared = Shared::read(&file);
     for table in file.tables("experiment", &super::keys::EXPERIMENT) {
         let source = table.node;
+        let is_on_request = table.get("on-request").and_then(Node::flag) == Some(true);
         let next = experiment::experiment(table, &shared, &draft.experiments);
+        if is_on_request {
+            draft.manifest.set_on_request(&next.spec.name);
+        }
         annotations::experiment(source, &next.spec, &mut notes);
         let looks = next.looks.map(|looks| (next.spec.name.clone(), looks));
         notes.looks.extend(looks);

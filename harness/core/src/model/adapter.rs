@@ -24,6 +24,8 @@ const ANNOTATIONS: &str = "\0annotations";
 const RUNS: &str = "\0runs";
 /// An empty entry that marks native arithmetic, which is all that the scheduler needs of the annotations.
 const NATIVE: &str = "\0native";
+/// The names of the experiments that are `on-request`, separated by spaces.
+const ON_REQUEST: &str = "\0on-request";
 
 /// The number of entries that this process has decoded, for tests.
 static DECODED: AtomicUsize = AtomicUsize::new(0);
@@ -163,6 +165,24 @@ impl Manifest {
     #[doc(hidden)]
     pub fn has_native_arithmetic(&self) -> bool {
         self.units.contains_key(NATIVE)
+    }
+
+    /// Returns the names of the experiments that run only when they are named, even if they have been left out.
+    #[doc(hidden)]
+    pub fn on_request(&self) -> impl Iterator<Item = &str> {
+        let names = self.units.get(ON_REQUEST).into_iter();
+        names.flat_map(|names| names.split_whitespace())
+    }
+
+    /// Returns whether an experiment runs only when it is named.
+    #[doc(hidden)]
+    pub fn is_on_request(&self, experiment: &str) -> bool {
+        self.on_request().any(|name| name == experiment)
+    }
+
+    pub(crate) fn set_on_request(&mut self, experiment: &str) {
+        let names = self.units.entry(ON_REQUEST.to_owned()).or_default();
+        names.extend([experiment, " "]);
     }
 
     /// Changes the optional data, together with the plain fields.

@@ -54,6 +54,10 @@ pub struct Annotations {
     #[doc(hidden)]
     #[serde(default)]
     pub second_numbers: (BTreeMap<String, String>, Vec<String>),
+    /// The recorded full-size results of claims that run only on request: id, statement, verdict and numbers.
+    #[doc(hidden)]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub recorded: Vec<(String, String, Verdict, String)>,
     /// The id of each superseded claim's successor, by claim id.
     #[serde(default)]
     pub superseded: BTreeMap<String, String>,

@@ -7,6 +7,7 @@ mod arithmetic;
 mod claim;
 mod experiment;
 mod figure;
+mod on_request;
 mod own_data;
 mod race;
 mod selection;

@@ -190,7 +190,12 @@ fn report_problems(project: &Project, loaded: &ParsedPaper, size: Size) -> Resul
     let report = &results.report;
     let cells: Vec<_> = report.cells.iter().map(|row| row.cell(slug)).collect();
     let mut problems = Vec::new();
-    if cells != expected_cells(&loaded.model, size, &report.measurements) {
+    if (cells.iter()).any(|cell| loaded.model.is_on_request(&cell.experiment)) {
+        problems.push(format!(
+            "reports/{size}/{slug} holds an experiment that is `on-request`; `{} report {slug}` takes it out",
+            project.call()
+        ));
+    } else if cells != expected_cells(&loaded.model, size, &report.measurements) {
         problems.push(format!(
             "reports/{size}/{slug} has different cells than the manifest; {command}"
         ));

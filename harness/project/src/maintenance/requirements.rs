@@ -140,7 +140,10 @@ pub(crate) fn arithmetic(project: &Project, loaded: &ParsedPaper) -> Option<Stri
         ));
     }
     let sources = project.manifest_file(slug).with_file_name("src");
-    let references = [sources.join("method"), sources.join("compat.rs")];
+    let mut references = vec![sources.join("method"), sources.join("compat.rs")];
+    if loaded.model.is_on_request("demo") {
+        references.push(sources.join("experiments/demo.rs"));
+    }
     if limits_faer_to_references(&package) && !calls_faer(&sources, &references) {
         return None;
     }
@@ -157,7 +160,7 @@ pub(crate) fn arithmetic(project: &Project, loaded: &ParsedPaper) -> Option<Stri
         })
 }
 
-/// Returns whether a `Cargo.toml` declares that faer serves only forms that no experiment runs.
+/// Returns whether a `Cargo.toml` declares that faer serves only forms that enter no committed report.
 fn limits_faer_to_references(package: &Table) -> bool {
     let declared = || {
         package

@@ -243,6 +243,24 @@ pub(crate) fn refresh(project: &Project, loaded: &ParsedPaper, size: Size) -> Re
     Ok(())
 }
 
+/// Keeps a table current when claims leave its report. `before` is the manifest and measurements with those claims.
+pub(super) fn narrow(
+    project: &Project,
+    (loaded, size): (&ParsedPaper, Size),
+    before: (&Manifest, &[claims::Measurement]),
+    kept: &[claims::Measurement],
+) -> Result<()> {
+    let table = Stability::read(&stability_table(project, size, loaded.paper.slug))?;
+    let Some(mut table) = table.filter(|it| is_current(&it.cells, before.0, size, before.1)) else {
+        return Ok(());
+    };
+    table.cells = digest(&without_controls(&loaded.model), size, kept);
+    for rows in &mut table.seeds {
+        rows.retain(|row| loaded.model.claims.iter().any(|it| it.id == row.claim));
+    }
+    write_table(project, loaded, size, &table)
+}
+
 /// Writes a table and discards the cached verdicts of the previous one.
 fn write_table(
     project: &Project,

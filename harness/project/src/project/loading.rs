@@ -10,7 +10,7 @@ use harness_engine::{Datasets, par_map};
 
 use super::manifest_text::whole_manifest;
 use super::outline::Outline;
-use super::{LoadedPaper, ParsedPaper, Project, confirmation};
+use super::{LoadedPaper, ParsedPaper, Project, confirmation, on_request};
 use crate::error::{UsageError, unknown, usage_error};
 
 impl Project {
@@ -32,7 +32,7 @@ impl Project {
         Ok(outlines)
     }
 
-    /// Loads and validates the named papers, or all, sorted by slug.
+    /// Loads and validates the named papers, or all, sorted by slug. Experiments that are `on-request` are left out.
     pub fn load(&self, slugs: &[String]) -> Result<Vec<LoadedPaper>> {
         let papers = self.parsed(slugs)?.into_iter();
         Ok(papers.map(ParsedPaper::into_loaded).collect())
@@ -70,8 +70,16 @@ impl Project {
         {
             model = model.annotate(|annotations| annotations.example = example);
         }
-        let model = Arc::new(confirmation::attach(&self.root, model));
-        let parsed = ParsedPaper { paper, model };
+        let whole = Arc::new(confirmation::attach(&self.root, model));
+        let model = match whole.on_request().next() {
+            Some(_) => Arc::new(on_request::own_model(&self.root, &whole)),
+            None => Arc::clone(&whole),
+        };
+        let parsed = ParsedPaper {
+            paper,
+            model,
+            whole,
+        };
         let mut known = self.loaded.lock().unwrap_or_else(PoisonError::into_inner);
         known.insert(paper.slug, parsed.clone());
         Ok(parsed)
@@ -100,6 +108,14 @@ impl Project {
     /// Loads and validates one paper.
     pub fn load_one(&self, slug: &str) -> Result<LoadedPaper> {
         self.parsed_one(slug).map(ParsedPaper::into_loaded)
+    }
+
+    /// Like [`Self::load_one`], but includes the experiments that run only on request.
+    #[doc(hidden)]
+    pub fn load_whole(&self, slug: &str) -> Result<LoadedPaper> {
+        let ParsedPaper { paper, whole, .. } = self.parsed_one(slug)?;
+        let manifest = Manifest::clone(&whole);
+        Ok(LoadedPaper { paper, manifest })
     }
 
     /// Returns the model of one paper.

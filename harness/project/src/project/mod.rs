@@ -10,6 +10,7 @@ pub mod layout;
 mod loading;
 mod manifest_text;
 pub(crate) mod observer;
+pub(crate) mod on_request;
 pub mod outline;
 mod papers;
 mod paths;
@@ -73,7 +74,10 @@ pub struct LoadedPaper {
 #[derive(Clone, Debug)]
 pub(crate) struct ParsedPaper {
     pub(crate) paper: Paper,
+    /// The model of the paper's own run and pages.
     pub(crate) model: Arc<Model<'static>>,
+    /// The model that also has the experiments that run only on request.
+    pub(crate) whole: Arc<Model<'static>>,
 }
 
 impl ParsedPaper {

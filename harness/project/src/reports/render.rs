@@ -9,7 +9,7 @@ use harness_engine::par_map;
 use crate::error::usage_error;
 use crate::maintenance::overview::overview;
 use crate::maintenance::performance::performance_page;
-use crate::maintenance::stability;
+use crate::maintenance::{on_request, stability};
 use crate::project::layout::COMMITTED;
 use crate::project::{ParsedPaper, Project};
 use crate::reports::committed::{
@@ -38,6 +38,11 @@ impl Project {
             }
         };
         self.require_own("report")?;
+        for loaded in self.parsed(slugs)?.iter().filter(|_| !check) {
+            for size in &sizes {
+                on_request::take_out(self, loaded, *size)?;
+            }
+        }
         let render_paper = |loaded: ParsedPaper| {
             let exists = |size: &&Size| committed_folder(self, **size, loaded.paper.slug).is_dir();
             let reports = sizes.iter().filter(exists);

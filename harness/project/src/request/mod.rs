@@ -10,6 +10,7 @@ use std::path::PathBuf;
 
 use anyhow::Result;
 use harness_core::Size;
+use harness_core::manifest::Manifest;
 use harness_core::seeds::ROOT_SEED;
 
 use self::extension::Extension;
@@ -124,6 +125,26 @@ impl RunRequest {
     /// Returns whether the cells differ from the papers' own.
     pub fn is_variant(&self) -> bool {
         !self.flags().is_empty()
+    }
+
+    /// Returns the experiments that the request names, directly or through a claim.
+    pub(crate) fn named_experiments<'a>(&self, manifest: &'a Manifest) -> Vec<&'a str> {
+        let with = self.with.iter();
+        let mut named: Vec<String> = with
+            .flat_map(|it| it.affected_experiments(manifest))
+            .collect();
+        named.extend(self.experiment.clone());
+        let claims = manifest.claims.iter();
+        let claims = claims.filter(|claim| self.claim.as_ref() == Some(&claim.id));
+        let tests = claims.flat_map(|claim| &claim.tests);
+        named.extend(tests.map(|test| test.experiment.clone()));
+        let axes = self.set.iter().chain(&self.case);
+        let axes = axes.filter_map(|text| text.split('=').next()?.split_once('.'));
+        named.extend(axes.map(|(experiment, _)| experiment.to_owned()));
+        let names = manifest.experiments.iter().map(|spec| spec.name.as_str());
+        names
+            .filter(|name| named.iter().any(|it| it == name))
+            .collect()
     }
 
     /// Returns the command of a request that brings its own claims, which describe this very run.

@@ -116,6 +116,9 @@ pub fn select(project: &Project, request: &RunRequest) -> Result<Selection> {
         (Some(generated), [slug]) => vec![project.load_generated(slug, &generated.text)?],
         (Some(_), _) => return usage_error("a generated manifest needs exactly one paper"),
     };
+    for loaded in &mut papers {
+        add_requested(project, loaded, request)?;
+    }
     if let Some(entries) = &request.entries {
         for race in &mut papers {
             entries.enter(race, size, &request.data)?;
@@ -184,6 +187,18 @@ pub fn select(project: &Project, request: &RunRequest) -> Result<Selection> {
         root_seed,
         is_whole: !request.is_variant(),
     })
+}
+
+/// Gives a paper the on-request experiments that the request names, and no others.
+fn add_requested(project: &Project, loaded: &mut LoadedPaper, request: &RunRequest) -> Result<()> {
+    if request.is_variant() && loaded.manifest.on_request().next().is_some() {
+        if request.generated.is_none() {
+            *loaded = project.load_whole(loaded.paper.slug)?;
+        }
+        let manifest = &loaded.manifest;
+        loaded.manifest = manifest.requested(&request.named_experiments(manifest));
+    }
+    Ok(())
 }
 
 /// Returns the smallest size at which a requested experiment has cells.

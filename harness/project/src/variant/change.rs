@@ -227,7 +227,10 @@ pub(crate) fn apply_changes(
     }
     let (size, paper) = (request.size, &original.paper);
     let mut base = match &request.with {
-        Some(with) => with.apply_to(project, paper)?,
+        Some(with) => {
+            let whole = with.apply_to(project, paper)?;
+            whole.requested(&request.named_experiments(&whole))
+        }
         None => original.manifest.clone(),
     };
     // A race keeps its other problems, and a study has no datasets.

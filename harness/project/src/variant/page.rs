@@ -30,7 +30,7 @@ pub(crate) fn describe(
         return Ok(None);
     }
     let mut variant = Variant::default();
-    variant.changes = changes(&project.load_one(paper.slug)?.manifest, request);
+    variant.changes = changes(&project.load_whole(paper.slug)?.manifest, request);
     if variant.changes.is_empty() && files.is_empty() {
         return Ok(None);
     }

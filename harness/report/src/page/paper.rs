@@ -73,6 +73,11 @@ pub(super) fn paper_view(results: &TypedResults<'_>, seeds: Option<&JudgedSeeds>
             says => escape_markdown(deviation.says.trim()),
         }
     });
+    let recorded = annotations.recorded.iter();
+    let recorded = recorded.map(|(id, says, verdict, measured)| {
+        let (says, measured) = (escape_markdown(says), escape_markdown(measured));
+        context! { id, says, measured, verdict => text::verdict_word(Kind::Finding, *verdict) }
+    });
     let formula = paper.formula.as_ref();
     let program = manifest.worker.as_ref();
     context! {
@@ -94,6 +99,7 @@ pub(super) fn paper_view(results: &TypedResults<'_>, seeds: Option<&JudgedSeeds>
         counts => (main.total() > 0).then(|| main.to_string()),
         other_seeds,
         formula => formula.map(|main| context! { latex => &main.latex, says => escape_markdown(&main.says) }),
+        recorded => recorded.collect::<Value>(),
         published => published.collect::<Value>(),
         validated => annotations.validated.iter().map(|text| escape_markdown(text.trim())).collect::<Value>(),
         example => example(&annotations.example),

@@ -104,8 +104,7 @@ pub(super) struct PointBuilder<'a, 'b> {
     manifest: &'a Manifest,
     root_seed: u64,
     facts: &'b BuildFacts,
-    /// The processor, if the paper has native arithmetic.
-    processor: Option<Digest>,
+    processor: Digest,
     store: Arc<Path>,
     program: Option<Arc<Program>>,
     datasets: &'b Datasets,
@@ -121,13 +120,12 @@ impl<'a, 'b> PointBuilder<'a, 'b> {
         build: BuildInfo<'b>,
         datasets: &'b Datasets,
     ) -> Result<Self, PlanError> {
-        let native = work.manifest.has_native_arithmetic();
         Ok(Self {
             paper: work.paper,
             manifest: work.manifest,
             root_seed: work.root_seed,
             facts: build.facts,
-            processor: native.then(|| digest([build.processor])),
+            processor: digest([build.processor]),
             store: build.store.into(),
             program: Program::of(work, build.programs)?,
             datasets,
@@ -251,7 +249,10 @@ impl<'a, 'b> PointBuilder<'a, 'b> {
             }
         };
         let mut shared = KeyDigests::of_build(self.facts, &facts);
-        shared.processor = self.processor;
+        // An experiment that enters no committed report may call faer in any paper.
+        let may_call_faer = self.program.is_none() && self.manifest.is_on_request(name);
+        let is_native = self.manifest.has_native_arithmetic() || may_call_faer;
+        shared.processor = is_native.then_some(self.processor);
         self.schedules.clear();
         let current = (runner, experiment, shared);
         self.current = Some(current);

@@ -64,8 +64,8 @@ pub(in crate::manifest) static EXPERIMENT: Form = Form {
         required("name", Name, "Unique in the paper.", "\"rates\""),
         optional("runs", Name, "The code that it runs.", "\"study\"")
             .or("its own name"),
-        optional("like", Name, "Inherits an earlier experiment's keys except `name`, `question` and `analysis`; \
-             `axes` and `defaults` are merged per axis.", "\"tanh\""),
+        optional("like", Name, "Inherits an earlier experiment's keys except `name`, `question`, `analysis` and \
+             `on-request`; `axes` and `defaults` are merged per axis.", "\"tanh\""),
         optional("question", Text, "The question that it answers.", "\"How fast does the loss fall?\""),
         optional("analysis", Text, "A paragraph written after seeing the results.",
             "\"As fast as it should.\""),
@@ -94,6 +94,10 @@ pub(in crate::manifest) static EXPERIMENT: Form = Form {
             "The datasets that its cells may read.", "\"digits\""),
         optional("from", Words(&["quick", "paper", "large"]), "The smallest size at which it runs. Below \
              it, its claims are untested.", "\"paper\"").or("every size"),
+        optional("on-request", Flag, "Whether it runs only when named, as `PAPER/EXPERIMENT`. It and its claims, \
+             which cannot decide the answer, then enter no committed report. After marking an existing experiment, \
+             run `report`: it moves the claims' full-size results to `reports/on-request/`, and the evidence page \
+             lists those that are not superseded.", "false").or("false"),
         optional("metrics", METRICS, "What it records over steps: descriptions by name, or a list \
              of such tables and names from `[metrics]`.",
             "[\"loss\", { distance = \"‖w − w*‖\" }]"),

@@ -1,0 +1,53 @@
+//! Checks that the paper's own run and page need nothing from an experiment that is `on-request`.
+
+use super::answers;
+use super::grids::Grids;
+use crate::diagnostics::Problem;
+use crate::manifest::claim::ClaimDraft;
+use crate::manifest::paper::Draft;
+use crate::model::Kind;
+
+const REMEDY: &str = "remove this reference, or `on-request` from the experiment";
+
+/// Removes the on-request experiments and their claims from a valid draft, and returns the references to them.
+pub(in crate::manifest) fn on_request(draft: &mut Draft<'_>, grids: &Grids) -> Vec<Problem> {
+    let manifest = &draft.manifest;
+    if manifest.on_request().next().is_none() {
+        return Vec::new();
+    }
+    let reads_one = |claim: &ClaimDraft<'_>| {
+        let mut tests = claim.tests.iter();
+        tests.any(|test| manifest.is_on_request(&test.test.experiment))
+    };
+    let deciding = draft.annotations.deciding_claims();
+    for claim in &draft.claims {
+        let (id, mut figure) = (&claim.claim.id, claim.claim.figure.iter());
+        if !reads_one(claim) {
+            if figure.any(|(name, _)| manifest.is_on_request(name)) {
+                let message = format!("claim `{id}` shows a figure that is drawn only on request");
+                claim.node.child("figure").problem(message);
+            }
+        } else if claim.claim.kind == Kind::Headline || deciding.contains(id.as_str()) {
+            let message = format!("claim `{id}` decides the answer, but runs only on request");
+            claim.node.child("id").problem(message);
+        }
+    }
+    draft.claims.retain(|claim| !reads_one(claim));
+    let experiments = &mut draft.experiments;
+    experiments.retain(|experiment| !manifest.is_on_request(&experiment.spec.name));
+    for experiment in &draft.experiments {
+        let figures = experiment.spec.figures.iter();
+        let others = figures.flat_map(|figure| &figure.with);
+        for name in others.filter(|name| manifest.is_on_request(name)) {
+            let message = format!("a figure draws `{name}`, which runs only on request");
+            experiment.locate("figures").problem(message);
+        }
+    }
+    if draft.experiments.is_empty() {
+        let location = draft.node.child("experiment");
+        location.problem("every experiment runs only on request");
+    }
+    answers::check(draft, grids);
+    let found = draft.node.problems.take().into_iter();
+    found.map(|problem| problem.note(REMEDY)).collect()
+}

@@ -1,6 +1,6 @@
 //! Temporary folders.
 
-use std::fs::{self, File};
+use std::fs::{self, File, TryLockError};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result};
@@ -13,7 +13,7 @@ const ENTRIES: [&str; 3] = ["store", "reports", "datasets"];
 /// A temporary folder, locked while it exists and removed on drop.
 pub(crate) struct Scratch {
     path: PathBuf,
-    /// `None` if the file system has no locks.
+    /// Holds the lock, unless the file system has none.
     _lock: Option<File>,
 }
 
@@ -43,11 +43,10 @@ impl Scratch {
                 Err(_) if path.exists() => continue,
                 Err(error) => return Err(error).with_context(|| creation_error(&path)),
             }
-            let lock = File::open(&path)
-                .ok()
-                .filter(|folder| folder.try_lock().is_ok());
-            // Another process may have removed it as stale before it was locked.
-            if path.is_dir() {
+            let lock = File::open(&path).ok();
+            let locked = lock.as_ref().map(File::try_lock);
+            // Until it is locked, another process may take it for stale and remove it.
+            if !matches!(locked, Some(Err(TryLockError::WouldBlock))) && path.is_dir() {
                 return Ok(Self { path, _lock: lock });
             }
         }

@@ -5,6 +5,7 @@ use std::fs::{File, OpenOptions, TryLockError};
 use std::io::{ErrorKind, Seek};
 use std::path::{Path, PathBuf};
 
+use super::lock::Unlocking;
 use super::payload::{Identity, Stored};
 use super::record::{HEADER_LENGTH, ORIGIN, SCHEMA, origin_text};
 use super::scan::{SEGMENT_HEADER, has_segment_header, scan};
@@ -108,7 +109,7 @@ impl Store {
                     .and_then(|writer| writer.append(&origin, record))
                     .err();
             };
-            scan(path, file, keep).map_err(|error| StoreError::read(path, &error))?;
+            scan(path, &file.0, keep).map_err(|error| StoreError::read(path, &error))?;
         }
         let finished = match (failure, &rewritten) {
             (Some(error), _) => Err(error),
@@ -149,7 +150,7 @@ fn is_ours(path: &Path, mut file: &File) -> Result<bool, StoreError> {
 }
 
 enum Lock {
-    Held(File),
+    Held(Unlocking),
     InUse,
     /// The segment belongs to another user.
     Refused,
@@ -160,7 +161,7 @@ enum Lock {
 /// Locks a segment so that no other process appends to it or cleans it.
 fn lock(path: &PathBuf) -> Result<Lock, StoreError> {
     let file = match OpenOptions::new().read(true).append(true).open(path) {
-        Ok(file) => file,
+        Ok(file) => Unlocking(file),
         Err(error) if error.kind() == ErrorKind::PermissionDenied => return Ok(Lock::Refused),
         Err(error) => return Err(StoreError::write(path, &error)),
     };

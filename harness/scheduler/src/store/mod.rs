@@ -5,6 +5,7 @@
 
 mod clean;
 mod index;
+mod lock;
 mod merge;
 mod payload;
 mod record;

@@ -9,6 +9,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::thread::JoinHandle;
 use std::time::Duration;
 
+use super::lock::Unlocking;
 use super::record;
 use super::scan::{SEGMENT_HEADER, has_segment_header};
 use crate::error::StoreError;
@@ -30,7 +31,7 @@ const NUMBERS_PER_MACHINE: u32 = 1_000;
 #[derive(Debug)]
 pub(crate) struct Writer {
     path: PathBuf,
-    file: Arc<File>,
+    file: Arc<Unlocking>,
     length: u64,
     /// The origin of the last record.
     origin: String,
@@ -78,7 +79,7 @@ impl Writer {
             match options.open(&path) {
                 // If a clean-up holds the lock, move on to the next number.
                 Ok(file) if !matches!(file.try_lock(), Err(TryLockError::WouldBlock)) => {
-                    return Self::start(path, file);
+                    return Self::start(path, Unlocking(file));
                 }
                 Ok(_) => {}
                 Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {}
@@ -88,8 +89,8 @@ impl Writer {
         }
     }
 
-    fn start(path: PathBuf, file: File) -> Result<Self, StoreError> {
-        (&file)
+    fn start(path: PathBuf, file: Unlocking) -> Result<Self, StoreError> {
+        (&file.0)
             .write_all(&SEGMENT_HEADER)
             .map_err(|error| StoreError::write(&path, &error))?;
         let file = Arc::new(file);
@@ -122,7 +123,7 @@ impl Writer {
             let error = io::Error::other("an earlier write failed");
             return Err(StoreError::write(&self.path, &error));
         }
-        if let Err(error) = (&*self.file).write_all(record) {
+        if let Err(error) = (&self.file.0).write_all(record) {
             self.broken = true;
             // Truncate the partial record if possible. A reader would skip it anyway.
             let _ = self.file.set_len(self.length);
@@ -182,11 +183,11 @@ pub fn dead_link(path: &Path) -> Option<&Path> {
 
 /// Opens and locks an empty segment. Returns `None` if it has records, is in use, or is not in our
 /// format.
-fn take(path: &Path) -> Result<Option<File>, StoreError> {
+fn take(path: &Path) -> Result<Option<Unlocking>, StoreError> {
     let fail = |error| StoreError::write(path, &error);
     let mut options = OpenOptions::new();
     options.read(true).append(true).create(true);
-    let file = options.open(path).map_err(fail)?;
+    let file = Unlocking(options.open(path).map_err(fail)?);
     match file.try_lock() {
         Ok(()) => {}
         Err(TryLockError::WouldBlock) => return Ok(None),
@@ -212,7 +213,7 @@ struct Syncer {
 }
 
 impl Syncer {
-    fn start(file: Arc<File>) -> Self {
+    fn start(file: Arc<Unlocking>) -> Self {
         let dirty = Arc::new(AtomicBool::new(true));
         let failure = Arc::new(Mutex::new(None));
         let (sender, receiver) = mpsc::channel();
@@ -270,7 +271,8 @@ mod tests {
         let mut writer = Writer::claim(folder.path()).expect("it can be written");
         assert_eq!(writer.append("", b"first").expect("there is space"), 16);
         let full = OpenOptions::new().append(true).open("/dev/full");
-        let file = std::mem::replace(&mut writer.file, Arc::new(full.expect("it is there")));
+        let full = Arc::new(Unlocking(full.expect("it is there")));
+        let file = std::mem::replace(&mut writer.file, full);
         let error = writer.append("", b"second").expect_err("there is no space");
         assert!(matches!(error, StoreError::Full(_)), "{error}");
         writer.file = file;
@@ -291,6 +293,16 @@ mod tests {
         let third = Writer::claim(folder.path()).expect("it can be written");
         let fourth = Writer::claim(folder.path()).expect("it can be written");
         assert_eq!((third.path(), fourth.path()), (&*path(1), &*path(3)));
+    }
+
+    #[test]
+    fn a_descriptor_that_a_child_process_inherited_does_not_keep_the_lock() {
+        let folder = tempdir().expect("a folder");
+        let writer = Writer::claim(folder.path()).expect("it can be written");
+        let _inherited = writer.file.try_clone().expect("a descriptor");
+        drop(writer);
+        let next = Writer::claim(folder.path()).expect("it can be written");
+        assert_eq!(next.path(), segment_path(folder.path(), 1));
     }
 
     #[test]

@@ -13,6 +13,7 @@ mod args;
 mod changes;
 mod commands;
 mod exit;
+mod handover;
 mod interrupt;
 mod output;
 mod plot;
@@ -51,7 +52,16 @@ macro_rules! facts {
 
 /// Runs the command line with these papers, which must be sorted by slug.
 pub fn main(papers: &'static [&'static Paper], facts: BuildFacts) -> ExitCode {
-    run(Config::new(papers, facts))
+    run(Config::new(papers, facts), |_, _| Ok(()))
+}
+
+/// Like [`main`], for this repository's program with only the core papers.
+#[doc(hidden)]
+pub fn main_core(papers: &'static [&'static Paper], facts: BuildFacts) -> ExitCode {
+    run(
+        Config::new(papers, facts),
+        handover::hand_over_if_incomplete,
+    )
 }
 
 /// Like [`main`], but falls back to the embedded `release` where there is no project.
@@ -62,10 +72,11 @@ pub fn main_anywhere(
 ) -> ExitCode {
     let mut config = Config::new(papers, facts);
     config.release = Some(release);
-    run(config)
+    run(config, |_, _| Ok(()))
 }
 
-fn run(config: Config) -> ExitCode {
+/// Parses the command line, calls `prepare`, and runs the command.
+fn run(config: Config, prepare: fn(&Session, Option<&Command>) -> Result<()>) -> ExitCode {
     output::respect_unforced_colours();
     // All steps of one command see the same contents of a user's file.
     let _files = harness_core::user_file::FileScope::new(output::error_line).enter();
@@ -83,7 +94,8 @@ fn run(config: Config) -> ExitCode {
         _ => interrupt::listen(),
     };
     let session = Session::new(arguments.common, config);
-    let checked = listening.and_then(|()| match &shorthand_word {
+    let prepared = listening.and_then(|()| prepare(&session, arguments.command.as_ref()));
+    let checked = prepared.and_then(|()| match &shorthand_word {
         Some(word) => shorthand::check(&session, word),
         None => Ok(()),
     });

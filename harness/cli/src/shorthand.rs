@@ -50,6 +50,7 @@ pub(crate) fn check(session: &Session, word: &str) -> Result<()> {
         && let Ok(project) = session.project()
     {
         papers = project.papers().iter().map(|paper| paper.slug).collect();
+        papers.extend(project.uncompiled_slugs().filter(|other| *other != slug));
     }
     papers.extend([CORE, "all"]);
     if papers.contains(&slug) {

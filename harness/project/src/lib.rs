@@ -48,6 +48,7 @@ mod request;
 mod run;
 mod study;
 pub mod text;
+mod uncompiled;
 pub mod variant;
 mod verify;
 

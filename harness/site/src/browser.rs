@@ -36,6 +36,8 @@ struct BrowserView<'a> {
     races: Vec<(String, String)>,
     has_claims_page: bool,
     has_overview: bool,
+    /// The number of papers that have a report, but that the program was built without.
+    omitted: usize,
     /// The normalisation rules of the search, as `from=to` separated by spaces.
     replacements: String,
     rows: Vec<ClaimRow<'a>>,
@@ -143,6 +145,7 @@ pub(crate) fn list(
         .map(|(from, to)| format!("{from}={to}"));
     let view = BrowserView {
         groups: groups(root, papers),
+        omitted: omitted(root, papers),
         races: races(root)
             .into_iter()
             .map(|(name, page)| (name, links::html(&page)))
@@ -158,6 +161,16 @@ pub(crate) fn list(
         rows,
     };
     Ok(templates.get_template("claims.html")?.render(Serde(view))?)
+}
+
+/// Counts the folders under `papers/` that have a report and are missing from `listed`.
+fn omitted(root: &Path, listed: &[IndexEntry<'_>]) -> usize {
+    let folders = std::fs::read_dir(root.join("papers")).into_iter().flatten();
+    let slugs = folders.flatten().map(|folder| folder.file_name());
+    slugs
+        .filter(|slug| root.join("reports/quick").join(slug).is_dir())
+        .filter(|slug| listed.iter().all(|it| *slug != *it.manifest.paper.slug))
+        .count()
 }
 
 /// Returns the papers that have reports, grouped by topic.

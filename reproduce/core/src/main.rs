@@ -1,5 +1,6 @@
-//! The program behind `just reproduce core`. It has only the five core papers, so a first result does not wait for the
-//! others to compile. It shares most compiled crates and its cached results with `reproduce`.
+//! The program that `just reproduce` starts. It has only the five core papers, so a first result does not wait for the
+//! others to compile. It hands commands that need those over to `reproduce`, with which it shares all compiled crates
+//! and cached results.
 
 use std::process::ExitCode;
 
@@ -17,5 +18,5 @@ const PAPERS: &[&Paper] = &[
 ];
 
 fn main() -> ExitCode {
-    harness_cli::main(PAPERS, harness_cli::facts!())
+    harness_cli::main_core(PAPERS, harness_cli::facts!())
 }

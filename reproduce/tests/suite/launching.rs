@@ -77,7 +77,7 @@ impl Checkout {
 fn only_an_edit_of_manifests_skips_the_build() {
     let clone = Checkout::new();
     clone.date(INPUTS[0], true);
-    let printed = || "reproduce|one|a b|".to_owned();
+    let printed = || "reproduce-core|one|a b|".to_owned();
     assert_eq!(clone.launch("launch one 'a b'"), (true, printed()));
     assert_eq!(clone.launch("launch one 'a b'"), (false, printed()));
     for (name, builds) in INPUTS[1..]
@@ -94,7 +94,7 @@ fn only_an_edit_of_manifests_skips_the_build() {
         "COMPILER=2",
         "mkdir ../.cargo; echo '[build]' >../.cargo/config.toml;",
         "touch papers/one/build.rs;",
-        "touch -t 200001010000 target/reproduce;",
+        "touch -t 200001010000 target/reproduce-core;",
     ] {
         assert!(clone.launch(&format!("{change} launch one")).0, "{change}");
         clone.launch("launch one");
@@ -108,17 +108,22 @@ fn only_an_edit_of_manifests_skips_the_build() {
 }
 
 #[test]
-fn core_alone_builds_the_smaller_program() {
+fn the_whole_program_is_built_only_on_request_and_after_a_notice() {
     let clone = Checkout::new();
-    for (arguments, program) in [
-        ("core", "reproduce-core|"),
-        ("core --size full", "reproduce-core|"),
-        ("run core --plan", "reproduce-core|"),
-        ("core --size full one", "reproduce|"),
-        ("check core", "reproduce|"),
-        ("", "reproduce|"),
-    ] {
-        let (_, printed) = clone.launch(&format!("launch {arguments}"));
-        assert!(printed.starts_with(program), "{arguments}: {printed}");
-    }
+    assert_eq!(clone.launch("launch core").1, "reproduce-core|core|");
+    let notice = "this command needs the other papers";
+    let whole = || clone.launch("launch --all-papers one 2>&1").1;
+    let first = whole();
+    assert!(first.starts_with(notice), "{first}");
+    assert!(first.ends_with("Compiling\nreproduce|one|"), "{first}");
+    assert!(!whole().contains(notice));
+}
+
+#[test]
+fn a_path_is_unescaped_from_cargos_json() {
+    let clone = Checkout::new();
+    let cargo = r#"printf '#!/bin/sh\necho started\n' >'a"b\c'; chmod +x 'a"b\c'
+printf '%s\n' '{"executable":"./a\"b\\c","fresh":true}'"#;
+    script(clone.0.path(), "cargo", cargo);
+    assert_eq!(clone.launch("launch core").1, "started\n");
 }

@@ -21,6 +21,13 @@ use crate::reports::committed::{
 
 /// Writes those pages or, with `check`, only compares them. Returns the files that differ.
 pub(crate) fn overview(project: &Project, check: bool) -> Result<Vec<PathBuf>> {
+    if project.has_uncompiled_report() {
+        project.warn(
+            "the index was left as it is, because this program lacks some of its papers; \
+             `cargo reproduce report` updates it",
+        );
+        return Ok(Vec::new());
+    }
     if !check {
         documents(project)?;
     }
@@ -86,6 +93,13 @@ fn other_reports(project: &Project, papers: &[ParsedPaper]) -> OtherReports {
     }
 }
 
+const METHODOLOGY: &str = include_str!("../../written/methodology.md");
+// Several embedded files are symbolic links, which Git can be told to check out as their targets' paths.
+const _: () = assert!(
+    METHODOLOGY.len() > 100,
+    "this clone has no symbolic links; clone it again with `git clone -c core.symlinks=true`"
+);
+
 /// The front page of a new project.
 pub const FRONT_PAGE: &str = "# Papers, run again
 
@@ -97,10 +111,7 @@ pub const FRONT_PAGE: &str = "# Papers, run again
 fn documents(project: &Project) -> Result<()> {
     for (name, text) in [
         ("README.md", FRONT_PAGE),
-        (
-            "docs/methodology.md",
-            include_str!("../../written/methodology.md"),
-        ),
+        ("docs/methodology.md", METHODOLOGY),
         (
             "docs/glossary.md",
             include_str!("../../written/glossary.md"),

@@ -6,6 +6,7 @@ use harness_core::Size;
 use super::overview::overview;
 use crate::error::error_text;
 use crate::project::Project;
+use crate::reports::changes::Changes;
 use crate::reports::committed::committed_origin;
 use crate::reports::render::render_report;
 use crate::run::outcome::PaperRun;
@@ -30,9 +31,10 @@ pub(crate) fn update_other_pages(
             render_report(project, &project.parsed_one(slug)?, other, check_only)?;
         }
     }
-    // The overview would lose the papers that this program was built without.
-    if project.has_uncompiled_report() {
-        return Ok(false);
+    // A program that cannot update the index warns only if there is something to update.
+    let is_same = |paper: &PaperRun| paper.changes.as_ref().is_some_and(Changes::is_empty);
+    if project.has_uncompiled_report() && papers.iter().all(is_same) {
+        return Ok(true);
     }
     let check_only = false;
     let renewed = overview(project, check_only);

@@ -196,7 +196,9 @@ impl Project {
     }
 
     fn unknown_paper(&self, slug: &str) -> String {
-        let known: Vec<&str> = self.papers().iter().map(|paper| paper.slug).collect();
+        let compiled = self.papers().iter().map(|paper| paper.slug);
+        let others = self.uncompiled_slugs().filter(|other| *other != slug);
+        let known: Vec<&str> = compiled.chain(others).collect();
         let text = unknown("paper", slug, &known);
         // Slugs are lower case, while claim ids start with a capital.
         if slug.starts_with(|c: char| c.is_ascii_uppercase()) {

@@ -161,15 +161,18 @@ impl Project {
         self.papers().iter().any(|paper| paper.slug == slug)
     }
 
+    /// Returns the slugs of the project's papers that this program was built without.
+    #[doc(hidden)]
+    pub fn uncompiled_slugs(&self) -> impl Iterator<Item = &str> {
+        let folders = self.papers.uncompiled.iter();
+        folders.filter_map(|folder| folder.file_name()?.to_str())
+    }
+
     /// Returns whether a paper has a committed report, but is not compiled into this program.
     pub(crate) fn has_uncompiled_report(&self) -> bool {
         let reports = self.root.join("reports/quick");
-        let mut slugs = self
-            .papers
-            .uncompiled
-            .iter()
-            .filter_map(|folder| folder.file_name());
-        slugs.any(|slug| reports.join(slug).is_dir())
+        self.uncompiled_slugs()
+            .any(|slug| reports.join(slug).is_dir())
     }
 
     /// Returns the command that starts the program in this project, for messages.

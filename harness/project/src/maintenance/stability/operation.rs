@@ -33,9 +33,5 @@ pub(in crate::maintenance) fn render_again(project: &Project, slugs: &[String]) 
             }
         }
     }
-    // The overview would lose the papers that this program was built without.
-    if !project.has_uncompiled_report() {
-        overview(project, check_only)?;
-    }
-    Ok(())
+    overview(project, check_only).map(drop)
 }

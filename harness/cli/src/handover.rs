@@ -1,0 +1,60 @@
+//! Hands a command from the program with only the core papers over to the whole one, if it needs the others.
+
+use std::os::unix::process::CommandExt as _;
+use std::{env, process};
+
+use anyhow::{Context as _, Result};
+use harness_core::manifest;
+use harness_project::{Project, usage_error};
+
+use crate::args::Command;
+use crate::output;
+use crate::session::Session;
+
+/// Returns if this program gives the same answer as the whole one. Otherwise the launcher replaces this process.
+pub(crate) fn hand_over_if_incomplete(session: &Session, command: Option<&Command>) -> Result<()> {
+    if is_complete(session.project()?, command) {
+        return Ok(());
+    }
+    let arguments = env::args_os().skip(1);
+    if output::launcher().is_none() {
+        let words: Vec<_> = arguments.map(|word| word.display().to_string()).collect();
+        return usage_error(format!(
+            "this program has only the core papers; run `just reproduce {}`",
+            shlex::try_join(words.iter().map(String::as_str))?
+        ));
+    }
+    let mut launcher = process::Command::new("bash");
+    launcher.args(["reproduce/launch", "--all-papers"]);
+    Err(launcher.args(arguments).exec()).context("cannot start reproduce/launch")
+}
+
+/// Returns whether a command needs neither another paper nor the files that the whole program embeds.
+fn is_complete(project: &Project, command: Option<&Command>) -> bool {
+    let mut papers = project.papers().iter();
+    let is_study = papers.all(|paper| manifest::study(paper.manifest).is_some());
+    let has = |name: &String| name != "all" && !project.needs_uncompiled(name);
+    // An empty list selects every paper.
+    let has_all = |names: &[String]| !names.is_empty() && names.iter().all(has);
+    match command {
+        Some(Command::New(new)) => new.command.is_some() || new.results.is_some(),
+        Some(Command::Completions { .. } | Command::Submit(_)) => false,
+        _ if is_study && project.uncompiled_slugs().next().is_none() => true,
+        // A paper in another language may read the embedded datasets.
+        _ if project.core_slugs().is_empty() => false,
+        Some(Command::Run(run)) => has_all(&run.papers),
+        Some(Command::Verify(verify)) => has_all(&verify.papers),
+        Some(Command::List { papers: names } | Command::Compare { reports: names, .. }) => {
+            has_all(names)
+        }
+        Some(Command::Show { what, .. }) => has(what),
+        Some(Command::Open { what } | Command::Explain { what, .. }) => {
+            what.as_ref().is_some_and(has)
+        }
+        Some(Command::Export(export)) => has(&export.paper),
+        Some(Command::Status { .. } | Command::Data { .. } | Command::Clean { stale: false }) => {
+            true
+        }
+        _ => false,
+    }
+}

@@ -1,0 +1,89 @@
+//! Tests that this program answers only where the whole one would give the same answer.
+
+use harness_project::{BuildFacts, Config, Project};
+
+use crate::PAPERS;
+use crate::workspace::Workspace;
+
+/// Returns what the program prints if the launcher started it. The stand-in for the launcher prints its arguments.
+fn launched(workspace: &Workspace, line: &str) -> String {
+    workspace.write("reproduce/launch", "echo \"launch $*\"");
+    let mut command = workspace.command(line);
+    let output = command.env("REPRODUCE_CALL", "just reproduce").output();
+    let output = output.expect("the program starts");
+    String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned()
+}
+
+#[test]
+fn commands_that_need_other_papers_go_to_the_whole_program() {
+    let workspace = Workspace::new();
+    workspace.write("scratch/smoke/variant-other/swalp/README.md", "");
+    for line in [
+        "run",
+        "all",
+        "swalp",
+        "core swalp --size smoke",
+        "show swalp/linear",
+        "open other",
+        "compare quick other",
+        "export other tables",
+        "list",
+        "search momentum",
+        "open",
+        "site",
+        "report mspd",
+        "update mspd",
+        "check",
+        "clean --stale",
+        "race",
+        "new my-paper",
+    ] {
+        let expected = format!("launch --all-papers {line}\n");
+        assert_eq!(launched(&workspace, line), expected);
+    }
+    let (_, errors) = workspace.run(2, "report mspd");
+    assert!(errors.contains("`just reproduce report mspd`"), "{errors}");
+}
+
+#[test]
+fn commands_on_the_core_papers_and_on_studies_stay() {
+    let workspace = Workspace::new();
+    workspace.write("runs.csv", "method,seed,loss\na,0,1\na,1,2\nb,0,3\nb,1,5\n");
+    for (line, expected) in [
+        ("core --plan", "to run"),
+        ("list core", "sparsified-sgd"),
+        ("show mspd", "mspd"),
+        ("sgd-max-margin/rates --size smoke --name mine", "mine"),
+        ("compare mine mine", "mine"),
+        ("export mine tables", "wrote"),
+        ("new study --results runs.csv", "study"),
+        ("--root study", "loss"),
+        // A mistake is reported at once, with every paper as a candidate.
+        ("swlap", "did you mean `swalp`?"),
+        ("show swlap", "did you mean `swalp`?"),
+    ] {
+        let printed = launched(&workspace, line);
+        let stayed = !printed.starts_with("launch");
+        assert!(stayed && printed.contains(expected), "{line}: {printed}");
+    }
+}
+
+#[test]
+fn no_list_silently_omits_the_other_papers() {
+    let workspace = Workspace::new();
+    let front = "# Papers\n\n<!-- begin papers (generated) -->\nall of them\n<!-- end papers -->\n";
+    workspace.write("README.md", front);
+    workspace.write("reports/README.md", "all of them");
+    workspace.write("reports/quick/swalp/README.md", "");
+
+    let config = Config::new(PAPERS, BuildFacts::UNSTATED);
+    let project = Project::open(workspace.path(""), config).expect("a project");
+    project.render(&[], None, false).expect("nothing to render");
+    assert_eq!(workspace.read("README.md"), front);
+    assert_eq!(workspace.read("reports/README.md"), "all of them");
+
+    workspace.run(0, "sgd-max-margin/rates --size smoke --name mine");
+    workspace.run(0, "open mine");
+    let start_page = workspace.read("scratch/site/index.html");
+    assert!(start_page.contains("omit 1 more paper."), "{start_page}");
+}

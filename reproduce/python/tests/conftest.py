@@ -25,19 +25,17 @@ INTERPRETER = sys.executable
 
 def pytest_configure(config: pytest.Config) -> None:
     config.addinivalue_line("markers", "fresh_python: tests imports, signals or processes, so `fast_start` is off")
+    config.addinivalue_line("markers", "download: downloads pretrained models")
     # PyTorch adds a million lasting objects, which frequent collections would scan again and again.
     gc.set_threshold(100_000)
 
 
 def pytest_sessionfinish(session: pytest.Session) -> None:
-    """Fails the run if `FAIL_ON_SKIP` is set and a test or a module was skipped."""
+    """Fails the run if `REQUIRE_ALL` is set and a test or a module was skipped."""
     reporter = session.config.pluginmanager.get_plugin("terminalreporter")
     is_worker = hasattr(session.config, "workerinput")
-    # No installation helps a test that needs another version of Python, which only continuous integration must have.
-    reasons = [str(report.longrepr) for report in reporter.stats.get("skipped", [])]
-    skipped = [reason for reason in reasons if os.environ.get("CI") or "pickled by" not in reason]
-    if os.environ.get("FAIL_ON_SKIP") and not is_worker and skipped:
-        reporter.write_line("\nSkipped tests count as failures; `ALLOW_SKIP=1 just test` accepts them", red=True)
+    if os.environ.get("REQUIRE_ALL") and not is_worker and reporter.stats.get("skipped"):
+        reporter.write_line("\nREQUIRE_ALL is set, so skipped tests count as failures", red=True)
         session.exitstatus = pytest.ExitCode.TESTS_FAILED
 
 
@@ -85,8 +83,8 @@ def project(tmp_path: Path) -> Path:
 
 @pytest.fixture(scope="session")
 def torch() -> Any:
-    """Returns PyTorch. Without it a test is skipped, or fails if `REQUIRE_TORCH` is set."""
-    return importlib.import_module("torch") if os.environ.get("REQUIRE_TORCH") else pytest.importorskip("torch")
+    """Returns PyTorch. Without it a test is skipped."""
+    return pytest.importorskip("torch")
 
 
 @contextlib.contextmanager

@@ -5,6 +5,7 @@ import functools
 import json
 import os
 import re
+import shlex
 import shutil
 import subprocess
 from pathlib import Path
@@ -38,7 +39,7 @@ def enter_copy(revision, tmp_path, monkeypatch):
 
 
 def succeed(line: str, code: int = 0) -> str:
-    done = subprocess.run([PROGRAM, *line.split()], capture_output=True, text=True, check=False)
+    done = subprocess.run([PROGRAM, *shlex.split(line)], capture_output=True, text=True, check=False)
     assert done.returncode == code, f"{line}: {done.stderr}"
     return done.stdout
 

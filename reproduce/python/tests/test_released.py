@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import shlex
 import subprocess
 import sys
 from pathlib import Path
@@ -52,7 +53,8 @@ def test_exports_keep_their_scores_columns_files_labels_and_styles() -> None:
 )
 def test_each_command_runs_again_and_its_json_keeps_its_keys(stored: str, line: str) -> None:
     old = json.loads(Path(f"json/{stored}.json").read_text(encoding="utf-8"))
-    assert_has_keys(old, json.loads(succeed(f"{line.replace('PYTHON', sys.executable)} --json")), stored)
+    line = line.replace("PYTHON", shlex.quote(sys.executable))
+    assert_has_keys(old, json.loads(succeed(f"{line} --json")), stored)
 
 
 def test_a_script_that_uses_every_public_name_still_runs() -> None:
@@ -63,4 +65,5 @@ def test_a_script_that_uses_every_public_name_still_runs() -> None:
 @pytest.mark.skipif(sys.version_info[:2] != (3, 11), reason="the entry was pickled by Python 3.11")
 def test_the_pickled_entry_still_runs() -> None:
     (entry,) = Path(".reproduce-entries").glob("*/heavy-ball.py")
-    assert "Does heavy-ball beat" in succeed(f"race {entry} --size smoke --python {sys.executable}")
+    python = shlex.quote(sys.executable)
+    assert "Does heavy-ball beat" in succeed(f"race {entry} --size smoke --python {python}")

@@ -2,6 +2,7 @@
 
 import importlib.util
 import json
+import shlex
 import subprocess
 import sys
 from pathlib import Path
@@ -26,7 +27,7 @@ def shared_disk(disk, tmp_path_factory, monkeypatch):
 
 
 def smoke():
-    return f"--size smoke --python {sys.executable}"
+    return f"--size smoke --python {shlex.quote(sys.executable)}"
 
 
 def assert_keeps_json(stored, line, code=0):

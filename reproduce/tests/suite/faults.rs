@@ -29,6 +29,7 @@ fn run_with(world: &World, faults: &str) -> (Option<i32>, String) {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn a_file_system_without_locks_is_refused_with_the_remedy() {
     let world = World::new();
     // ENOSYS, ENOLCK, EOPNOTSUPP
@@ -41,6 +42,7 @@ fn a_file_system_without_locks_is_refused_with_the_remedy() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn a_file_system_that_syncs_nothing_loses_nothing_that_was_finished() {
     let world = World::new();
     let (code, errors) = run_with(&world, "fdatasync:22 fsync:22");
@@ -55,6 +57,7 @@ fn a_file_system_that_syncs_nothing_loses_nothing_that_was_finished() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn with_few_threads_or_none_the_work_is_done_all_the_same() {
     let world = World::new();
     let folder = world.path().join("scratch/smoke");

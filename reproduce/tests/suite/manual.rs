@@ -40,21 +40,6 @@ const SKIPPED: &[(&str, &str)] = &[
     ),
 ];
 
-/// The pages and commands that need NumPy, which a clone's tests must not require.
-const NEEDS_NUMPY: [&str; 4] = ["workers.md", "race-results.md", "lion", "regression.py"];
-
-fn has_numpy() -> bool {
-    let output = Command::new("python3")
-        .args(["-c", "import numpy"])
-        .output();
-    let found = output.is_ok_and(|output| output.status.success());
-    assert!(
-        found || std::env::var_os("REQUIRE_NUMPY").is_none(),
-        "NumPy is missing"
-    );
-    found
-}
-
 /// A wrapper for `reproduce` that reduces the size of runs. A plan runs nothing, and a paper from `new` is small
 /// already.
 const SMALL: &str = r#"
@@ -209,7 +194,7 @@ fn reset(home: &Path) {
 }
 
 /// Runs the commands of a page. Returns how many ran, and appends those that failed.
-fn run_page(path: &Path, home: &Path, has_numpy: bool, failures: &mut String) -> usize {
+fn run_page(path: &Path, home: &Path, failures: &mut String) -> usize {
     let page = fs::read_to_string(path).expect("a page");
     reset(home);
     let (tools, mut folder) = (home.join("tools"), home.join("work"));
@@ -221,14 +206,6 @@ fn run_page(path: &Path, home: &Path, has_numpy: bool, failures: &mut String) ->
     script(&tools, "cargo", "[ \"$1\" = reproduce ] && exec \"$@\"");
     let mut count = 0;
     for command in commands(&page) {
-        let line = format!(
-            "{} {command}",
-            path.file_name().unwrap_or_default().display()
-        );
-        if !has_numpy && NEEDS_NUMPY.iter().any(|text| line.contains(text)) {
-            eprintln!("skipped without NumPy: {command}");
-            continue;
-        }
         if SKIPPED.iter().any(|(text, _)| command.contains(text)) {
             continue;
         }
@@ -261,6 +238,7 @@ fn run_page(path: &Path, home: &Path, has_numpy: bool, failures: &mut String) ->
 }
 
 #[test]
+#[ignore = "needs Python with NumPy"]
 fn every_printed_command_runs() {
     let docs = fs::read_dir(repository().join("docs")).expect("the manual");
     let docs = docs.map(|entry| entry.expect("a page").path());
@@ -269,8 +247,7 @@ fn every_printed_command_runs() {
     let pages = pages.filter(|path| !path.ends_with("benchmarking.md"));
     let mut failures = String::new();
     let home = tempdir().expect("a temporary folder");
-    let has_numpy = has_numpy();
-    let mut run = |page: &Path| run_page(page, home.path(), has_numpy, &mut failures);
+    let mut run = |page: &Path| run_page(page, home.path(), &mut failures);
     // The README comes first, so it meets an empty home.
     let in_readme = run(&repository().join("README.md"));
     let in_docs: usize = pages.map(|page| run(&page)).sum();

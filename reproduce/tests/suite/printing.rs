@@ -36,7 +36,7 @@ fn a_closed_pipe_does_not_panic() {
 }
 
 #[test]
-#[cfg_attr(not(target_os = "linux"), ignore = "needs /dev/full")]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn an_output_error_is_reported() {
     let world = World::new();
     let full = fs::File::options().write(true).open("/dev/full");

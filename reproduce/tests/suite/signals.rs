@@ -55,7 +55,7 @@ pub(crate) fn start(
 }
 
 #[test]
-#[cfg_attr(not(target_os = "linux"), ignore = "needs GNU env")]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn the_exit_code_names_the_signal_and_the_cells_left_are_told() {
     let world = World::new();
     for (signal, code) in [("-INT", 130), ("-TERM", 143), ("-HUP", 129)] {
@@ -75,7 +75,7 @@ fn the_exit_code_names_the_signal_and_the_cells_left_are_told() {
 
 /// Both signals arrive while the process is suspended, so no cell reaches a checkpoint between them.
 #[test]
-#[cfg_attr(not(target_os = "linux"), ignore = "needs GNU env")]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn a_second_signal_ends_the_process_at_once_and_leaves_no_scratch() {
     let world = World::new();
     fs::create_dir_all(world.path().join("reports/quick/sgd-max-margin")).expect("a folder");
@@ -99,17 +99,16 @@ fn a_second_signal_ends_the_process_at_once_and_leaves_no_scratch() {
 
 /// Returns a run on a pseudo-terminal created by `script`.
 fn on_a_terminal(world: &World, run: &[&str]) -> Command {
-    let hears = "env --default-signal=HUP,INT,TERM";
-    let words = [hears, env!("CARGO_BIN_EXE_reproduce")].into_iter();
-    let words: Vec<&str> = words.chain(run.iter().copied()).collect();
+    let hears = "env --default-signal=HUP,INT,TERM \"$PROGRAM\"";
     let mut command = Command::new("script");
-    command.args(["-qefc", &words.join(" "), "/dev/null"]);
+    command.args(["-qefc", &format!("{hears} {}", run.join(" ")), "/dev/null"]);
+    command.env("PROGRAM", env!("CARGO_BIN_EXE_reproduce"));
     command.current_dir(world.path());
     command
 }
 
 #[test]
-#[cfg_attr(not(target_os = "linux"), ignore = "needs util-linux's script")]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn ctrl_c_on_a_terminal_tells_the_cells_left() {
     let world = World::new();
     let mut command = on_a_terminal(&world, &LONG);
@@ -132,7 +131,7 @@ fn ctrl_c_on_a_terminal_tells_the_cells_left() {
 }
 
 #[test]
-#[cfg_attr(not(target_os = "linux"), ignore = "needs util-linux's script")]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn a_terminal_that_draws_nothing_gets_lines() {
     let world = World::new();
     let run = ["run", "sgd-max-margin/rates", "--size", "smoke"];
@@ -150,12 +149,10 @@ fn a_terminal_that_draws_nothing_gets_lines() {
 fn an_ignored_signal_stays_ignored() {
     let world = World::new();
     let binary = env!("CARGO_BIN_EXE_reproduce");
-    let script = format!(
-        "trap '' HUP INT; exec {binary} run sgd-max-margin --size smoke --jobs 1 --out=out"
-    );
+    let script = "trap '' HUP INT; exec \"$0\" run sgd-max-margin --size smoke --jobs 1 --out=out";
     let mut shell = Command::new("sh");
     let (mut child, mut errors) = start(
-        shell.args(["-c", &script]).current_dir(world.path()),
+        shell.args(["-c", script, binary]).current_dir(world.path()),
         " to run",
     );
     send("-HUP", &child);
@@ -172,7 +169,7 @@ fn an_ignored_signal_stays_ignored() {
 
 /// Uses a hanging `git` to send a signal while nothing polls the stop flag.
 #[test]
-#[cfg_attr(not(target_os = "linux"), ignore = "needs GNU env")]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn a_signal_outside_the_cells_ends_the_process_at_once() {
     let world = World::new();
     let run = ["run", "sgd-max-margin", "--size", "smoke"];
@@ -207,10 +204,10 @@ fn a_signal_outside_the_cells_ends_the_process_at_once() {
 fn the_file_size_limit_gives_an_error_instead_of_a_signal() {
     let world = World::new();
     let binary = env!("CARGO_BIN_EXE_reproduce");
-    let script = format!("ulimit -f 1; exec {binary} run sgd-max-margin --size smoke --quiet");
+    let script = "ulimit -f 1; exec \"$0\" run sgd-max-margin --size smoke --quiet";
     let mut shell = Command::new("sh");
     let output = shell
-        .args(["-c", &script])
+        .args(["-c", script, binary])
         .current_dir(world.path())
         .output();
     let output = output.expect("sh runs");
@@ -220,7 +217,7 @@ fn the_file_size_limit_gives_an_error_instead_of_a_signal() {
 }
 
 #[test]
-#[cfg_attr(not(target_os = "linux"), ignore = "needs GNU env")]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn status_shows_progress_in_another_terminal() {
     let world = World::new();
     let nothing = world.succeed(&["status"]);

@@ -5,7 +5,7 @@ use std::fs;
 use std::path::PathBuf;
 use std::process::{Command, Output};
 
-use crate::world::{World, script};
+use crate::world::{World, copy_program, script};
 
 const SUBMIT: [&str; 7] = [
     "submit",
@@ -247,7 +247,7 @@ fn slurm_replaces_nothing_in_the_path_of_a_log() {
 fn a_program_that_is_built_anew_meanwhile_is_called_by_its_name() {
     let world = World::new();
     let program = world.path().join("program");
-    let put = || fs::copy(env!("CARGO_BIN_EXE_reproduce"), &program).expect("a copy");
+    let put = || copy_program(&program);
     put();
     let mut command = Command::new(&program);
     command.args(SUBMIT).arg("--plan").current_dir(world.path());

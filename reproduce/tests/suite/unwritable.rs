@@ -4,10 +4,10 @@ use std::fs;
 use std::os::unix::fs::{PermissionsExt as _, symlink};
 use std::process::{Command, Output};
 
-use crate::world::{World, assert_same_files, files};
+use crate::world::{World, assert_same_files, copy_program, files};
 
 #[test]
-#[cfg_attr(not(target_os = "linux"), ignore = "needs /dev/full")]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn a_full_disk_is_one_message_and_harms_nothing() {
     let world = World::new();
     let run = ["run", "sgd-max-margin", "--size", "smoke", "--quiet"];
@@ -34,7 +34,7 @@ fn as_another_user(world: &World, arguments: &[&str]) -> Output {
     let folder = world.path();
     fs::set_permissions(folder, fs::Permissions::from_mode(0o755)).expect("own folder");
     let binary = folder.join("reproduce");
-    fs::copy(env!("CARGO_BIN_EXE_reproduce"), &binary).expect("a copy that every user may run");
+    copy_program(&binary);
     // Only root may change the user. Any other owner takes the permissions of others for a while.
     let script = r#"[ "$(id -u)" = 0 ] && exec setpriv --reuid=65534 --regid=65534 --clear-groups "$@"
         chmod -R u=o .; "$@"; code=$?; chmod -R u+rwX .; exit $code"#;
@@ -132,10 +132,10 @@ fn cells_that_end_when_the_store_is_full_are_kept_elsewhere() {
     let world = World::new();
     let binary = env!("CARGO_BIN_EXE_reproduce");
     let run = "run adagrad-norm --size smoke --replicates 24 --jobs 2 --quiet";
-    let script = format!("ulimit -f 200; TMPDIR=. exec {binary} {run}");
+    let script = format!("ulimit -f 200; TMPDIR=. exec \"$0\" {run}");
     let mut shell = Command::new("sh");
     let output = shell
-        .args(["-c", &script])
+        .args(["-c", &script, binary])
         .current_dir(world.path())
         .output();
     let output = output.expect("sh runs");

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 use std::fs;
-use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 
@@ -170,9 +169,22 @@ pub(crate) fn verbs(help: &str) -> impl Iterator<Item = &str> {
 
 /// Writes an executable shell script into a folder.
 pub(crate) fn script(folder: &Path, program: &str, deed: &str) {
-    let path = folder.join(program);
-    fs::write(&path, format!("#!/bin/sh\n{deed}\n")).expect("written");
-    fs::set_permissions(&path, fs::Permissions::from_mode(0o755)).expect("own file");
+    let write = "printf '#!/bin/sh\\n%s\\n' \"$1\"";
+    write_executable(&folder.join(program), write, deed);
+}
+
+/// Writes a copy of the program that every user may run.
+pub(crate) fn copy_program(to: &Path) {
+    write_executable(to, "cat \"$1\"", env!("CARGO_BIN_EXE_reproduce"));
+}
+
+/// Saves the output of a shell command. If this process opened the file, the child of another test could inherit the
+/// descriptor, and starting the file would fail with "text file busy".
+fn write_executable(path: &Path, command: &str, argument: &str) {
+    let script = format!("{command} >\"$0\" && chmod 755 \"$0\"");
+    let mut shell = Command::new("sh");
+    let status = shell.args(["-c", &script]).arg(path).arg(argument).status();
+    assert!(status.expect("a shell starts").success());
 }
 
 /// Parses the JSON that a command printed.

@@ -471,7 +471,7 @@ fn ten_thousand_damaged_tables() {
 }
 
 #[test]
-#[ignore = "takes a minute"]
+#[ignore = "slow"]
 fn a_million_damaged_tables() {
     damaged_tables(1_000_000);
 }

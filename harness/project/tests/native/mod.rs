@@ -98,7 +98,7 @@ fn a_tolerance_that_accepts_nothing_or_anything_is_refused() {
 
 /// Writes both reports in the current folder, if [`on_an_old_processor`] has started this test there.
 #[test]
-#[ignore = "runs under the emulator"]
+#[ignore = "run by another test, under the emulator"]
 fn child() {
     let project = Project::open(".", config()).expect("a project");
     for size in [Size::Quick, Size::Paper] {
@@ -106,16 +106,8 @@ fn child() {
     }
 }
 
-/// Returns whether the emulator has written the reports. It is required where tests may not be skipped.
-fn on_an_old_processor(folder: &Path) -> bool {
-    #[cfg(all(target_arch = "x86_64", target_os = "linux"))]
-    let can_differ = is_x86_feature_detected!("fma");
-    #[cfg(not(all(target_arch = "x86_64", target_os = "linux")))]
-    let can_differ = false;
-    if !can_differ {
-        eprintln!("not run: it needs x86-64 Linux with fused multiply-add");
-        return false;
-    }
+/// Writes the reports under the emulator, whose processor has no fused multiply-add.
+fn on_an_old_processor(folder: &Path) {
     let mut command = Command::new(EMULATOR);
     command
         .args(["-cpu", "Nehalem"])
@@ -123,26 +115,19 @@ fn on_an_old_processor(folder: &Path) -> bool {
     command
         .args(["--ignored", "--exact", "native::child"])
         .current_dir(folder);
-    let Ok(output) = command.output() else {
-        let must = std::env::var_os("CI").is_some_and(|value| value == "true");
-        assert!(!must, "{EMULATOR} is missing (Debian package qemu-user)");
-        eprintln!("not run: {EMULATOR} is missing (Debian package qemu-user)");
-        return false;
-    };
+    let output = command.output().expect("the emulator starts");
     assert!(
         output.status.success(),
         "{}",
         String::from_utf8_lossy(&output.stdout)
     );
-    true
 }
 
 #[test]
+#[ignore = "needs the emulator qemu-x86_64"]
 fn an_older_processor_agrees_within_the_tolerance() {
     let folder = folder();
-    if !on_an_old_processor(folder.path()) {
-        return;
-    }
+    on_an_old_processor(folder.path());
     for command in ["init -q", "add papers reports", "commit -qm reports"] {
         git(&folder, command);
     }

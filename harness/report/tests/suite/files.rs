@@ -305,7 +305,7 @@ fn versions() -> [Made; 2] {
 }
 
 #[test]
-#[ignore = "the process that `killed_while_writing_…` kills"]
+#[ignore = "run by another test, which kills it"]
 fn write_for_ever() {
     let Some(folder) = std::env::var_os(FOLDER) else {
         return;

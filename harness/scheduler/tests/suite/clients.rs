@@ -56,12 +56,14 @@ fn without_curl_the_file_can_be_imported() {
 #[cfg(unix)]
 #[test]
 fn a_client_is_asked_for_exactly_the_package() {
-    use std::os::unix::fs::PermissionsExt as _;
     let scratch = tempdir().expect("a folder");
     let script = |name: &str, text: &str| {
         let path = scratch.path().join(name);
-        fs::write(&path, format!("#!/bin/sh\n{text}\n")).expect("a writable folder");
-        fs::set_permissions(&path, fs::Permissions::from_mode(0o755)).expect("it is ours");
+        // A descriptor of this process could be inherited by another test's child, which makes the file "busy".
+        let write = "printf '#!/bin/sh\\n%s\\n' \"$1\" >\"$0\" && chmod 755 \"$0\"";
+        let mut shell = std::process::Command::new("sh");
+        let status = shell.args(["-c", write]).arg(&path).arg(text).status();
+        assert!(status.expect("a shell starts").success());
         path
     };
     let packed = gz(TABLE.as_bytes());

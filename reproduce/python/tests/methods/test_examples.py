@@ -50,6 +50,7 @@ def test_sgd_max_margin():
     assert result.angles[-1] < result.angles[9] and result.margins[9] < result.margins[-1] < result.margin
 
 
+@pytest.mark.download
 def test_resnet_scaling(capsys):
     hub = pytest.importorskip("huggingface_hub")
     try:

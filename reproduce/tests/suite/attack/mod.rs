@@ -103,7 +103,7 @@ fn setting(name: &str, usual: u64) -> u64 {
 }
 
 #[test]
-#[ignore = "takes a minute; `just attack` runs it and writes its page"]
+#[ignore = "slow, and needs Linux and Python"]
 fn attack() {
     let (texts, rounds) = (setting("ATTACK_TEXTS", 10_000), setting("ATTACK_ROUNDS", 1));
     let seed = setting("ATTACK_SEED", 1);

@@ -1,0 +1,128 @@
+"""Fails if a released flag, recipe, experiment, axis or claim id no longer works: `commands.py PROGRAM`.
+
+Recipes and manifests are read from each revision of releases.txt. Flags would need a build of the release, so they are
+kept in released-flags.txt, to which `commands.py PROGRAM --record` adds the current ones.
+"""
+
+from __future__ import annotations
+
+import json
+import re
+import subprocess
+import sys
+from collections.abc import Iterator
+from functools import cache
+from pathlib import Path
+from typing import Any
+
+import tomllib
+
+ROOT = Path(__file__).resolve().parents[1]
+FLAGS = ROOT / ".ci/released-flags.txt"
+
+
+def run(*command: str) -> subprocess.CompletedProcess[str]:
+    return subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False)
+
+
+def git(*arguments: str) -> str:
+    done = run("git", *arguments)
+    if done.returncode != 0:
+        sys.exit(f"error: {done.stderr.strip()}; a shallow clone needs `git fetch --unshallow`")
+    return done.stdout
+
+
+@cache
+def answer(program: str, *arguments: str) -> dict[str, Any]:
+    """Returns the JSON that a command prints, or nothing if it fails."""
+    done = run(program, *arguments, "--json")
+    return dict(json.loads(done.stdout)) if done.returncode == 0 else {}
+
+
+def current_flags(program: str, *command: str) -> Iterator[str]:
+    """Yields a line with the flags of a command, and one for each of its subcommands."""
+    text = run(program, *command, "--help").stdout
+    options = re.findall(r"(?m)^ +(?:(-\w), )?(--[\w-]+)", text.partition("Options:")[2])
+    yield " ".join([*command, *sorted(flag for pair in options for flag in pair if flag)])
+    listing = text.partition("Commands:")[2].partition("Options:")[0]
+    for subcommand in re.findall(r"(?m)^  ([a-z]+)  ", listing):
+        if subcommand != "help":
+            yield from current_flags(program, *command, subcommand)
+
+
+def missing_flags(program: str) -> Iterator[str]:
+    for line in FLAGS.read_text(encoding="utf-8").splitlines():
+        command = [word for word in line.split() if not word.startswith("-")]
+        for flag in line.split()[len(command) :]:
+            # `--help` ends the command, or is refused as the flag's value, before anything runs.
+            done = run(program, *command, flag, "--help")
+            if done.returncode != 0 and "a value is required" not in done.stderr:
+                yield f"the flag `{' '.join([*command, flag])}`"
+
+
+def recipes(justfile: str) -> set[str]:
+    return set(re.findall(r"(?m)^(?:alias )?([a-z][\w-]*)(?: [^:\n]*)?:(?!= *[\"'])", justfile))
+
+
+def manifests(revision: str) -> Iterator[tuple[str, list[dict[str, Any]]]]:
+    """Yields the slug of each paper and race of a revision, with the files of its manifest."""
+    for path in git("ls-tree", "-r", "--name-only", revision, "papers", "races").splitlines():
+        if re.fullmatch(r"[^/]+/[^/]+/paper\.toml", path):
+            folder = Path(path).parent
+            main = tomllib.loads(git("show", f"{revision}:{path}"))
+            included = [git("show", f"{revision}:{folder / name}") for name in main.get("include", [])]
+            yield folder.name, [main, *map(tomllib.loads, included)]
+
+
+def axes(experiment: dict[str, Any], earlier: dict[str, set[str]]) -> set[str]:
+    """Returns the axes of an experiment's grid and cases, with those that it inherits."""
+    grid = experiment.get("axes", [])
+    names = set(earlier.get(experiment.get("like", ""), set()))
+    for part in [*(grid if isinstance(grid, list) else [grid]), *experiment.get("cases", [])]:
+        names |= {part} if isinstance(part, str) else set(part)
+    return names
+
+
+def missing_names(program: str, slug: str, files: list[dict[str, Any]]) -> Iterator[str]:
+    listed = answer(program, "list", slug).get("papers", [{}])[0]
+    claims = {claim["id"] for claim in listed.get("claims", [])}
+    released: dict[str, set[str]] = {}
+    for file in files:
+        for claim in file.get("claim", []):
+            if "id" in claim and claim["id"] not in claims:
+                yield f"the claim {claim['id']} of {slug}"
+        for experiment in file.get("experiment", []):
+            released[experiment["name"]] = axes(experiment, released)
+    for name, names in released.items():
+        shown = answer(program, "show", f"{slug}/{name}")
+        if not shown:
+            yield f"the experiment {slug}/{name}"
+            continue
+        for axis in sorted(names - {axis["axis"] for axis in shown["axes"]}):
+            yield f"the axis `{axis}` of {slug}/{name}"
+
+
+def main(program: str, *options: str) -> None:
+    if options == ("--record",):
+        lines = {*current_flags(program), *FLAGS.read_text(encoding="utf-8").splitlines()}
+        FLAGS.write_text("".join(f"{line}\n" for line in sorted(lines)), encoding="utf-8")
+        return
+    missing = dict.fromkeys(missing_flags(program), "a release")
+    current = recipes((ROOT / "justfile").read_text(encoding="utf-8"))
+    papers = 0
+    for line in (ROOT / ".ci/releases.txt").read_text(encoding="utf-8").splitlines():
+        revision, label = line.split()
+        gone = [f"the recipe `{name}`" for name in recipes(git("show", f"{revision}:justfile")) - current]
+        for slug, files in manifests(revision):
+            gone += missing_names(program, slug, files)
+            papers += 1
+        missing |= dict.fromkeys(gone, f"release {label}")
+    if papers == 0 or not FLAGS.stat().st_size:
+        sys.exit("error: no released manifest or flag was found, so nothing was checked")
+    if missing:
+        sys.exit("\n".join(f"error: {name}, which {release} had, is gone" for name, release in missing.items()))
+    print("Every released flag, recipe, experiment, axis and claim id works.")
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:])

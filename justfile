@@ -1,10 +1,10 @@
-# `just` lists these recipes in this order. They must work with just 1.10, which `.ci/recipes` tests.
+# `just` lists the first recipes in this order. All must work with just 1.10, which `.ci/recipes` tests.
 
 # Recipes read their arguments as "$@", which keeps quoted ones intact.
 set positional-arguments
 
 launch := "REPRODUCE_CALL='just reproduce' bash reproduce/launch"
-program := '"${CARGO_TARGET_DIR:-$PWD/target}/release/reproduce"'
+program := '"$(bash reproduce/build-program reproduce)"'
 
 _default:
     @"{{just_executable()}}" --list --unsorted
@@ -12,6 +12,14 @@ _default:
 # Run `core`, `all` or a paper such as `mspd`
 reproduce *ARGS:
     @{{launch}} "$@"
+
+# Test the core papers, or a crate: `-p swalp`
+test *ARGS:
+    @bash .ci/test "$@"
+
+# Run every test; installs Python packages
+test-all *ARGS:
+    @bash .ci/test-all "$@"
 
 # Race an optimiser against tuned baselines
 race *ARGS:
@@ -21,13 +29,18 @@ race *ARGS:
 site:
     @{{launch}} open
 
-# Run all tests, or some: `just test -p mspd`
-test *ARGS:
-    @bash .ci/test "$@"
-
 # Time all benchmarks, or `mspd` or `mspd/outer`
 bench *ARGS:
     @bash harness/performance/bench "$@"
+
+# Compare speed: `main mspd`, or `A..B mspd`
+bench-compare *ARGS:
+    @python3 harness/performance/compare.py "$@"
+
+# Time the core papers or others, by revision
+bench-history *ARGS:
+    python3 harness/performance/history.py "$@"
+    {{launch}} bench --stamp
 
 # Find invalid manifests and stale reports
 check *PAPERS:
@@ -41,83 +54,84 @@ refresh *PAPERS:
     {{launch}} check --fix "$@"
     {{launch}} report "$@"
 
-# Check formatting, lints and Python types
+# Run the linters and type checkers
 lint:
-    cargo fmt --all --check
-    cargo clippy --release --workspace --all-targets -- -D warnings
-    bash .ci/python lint
+    @bash .ci/run lint
 
 # Install the program for use in any folder
+[private]
 install:
     cargo install --locked --path reproduce
 
 # Run the Python tests, with pytest's options
+[private]
 test-python *ARGS:
     @bash .ci/python clone "$@"
 
 # Run everything that CI runs
+[private]
 ci:
-    bash .ci/run all
+    bash .ci/run
 
 # Compare public interfaces with the last release
+[private]
 interfaces *ARGS:
     @bash .ci/interfaces "$@"
 
 # Run random fault tests: [TEXTS [ROUNDS [SEED]]]
+[private]
 attack *ARGS:
     ATTACK_TEXTS="${1:-100000}" ATTACK_ROUNDS="${2:-5}" ATTACK_SEED="${3:-1}" ATTACK_PAGE=1 \
       cargo test --release -p reproduce --test suite -- --ignored --exact attack::attack --nocapture
 
-# Compare speed: `main mspd`, or `A..B mspd`
-bench-compare *ARGS:
-    @python3 harness/performance/compare.py "$@"
-
-# Time the core papers or others, by revision
-bench-history *ARGS:
-    python3 harness/performance/history.py "$@"
-    {{launch}} bench --stamp
-
 # Renew the performance page's first table
+[private]
 bench-renew *PAPERS:
     bash harness/performance/renew "$@"
 
 # Time papers against their Python peers
-bench-peers *ARGS: _build
+[private]
+bench-peers *ARGS:
     python3 reproduce/benchmarks/peers/run.py --program {{program}} "$@"
     {{launch}} bench --stamp
 
 # Time kit-layers against PyTorch and JAX
+[private]
 bench-networks *ARGS:
     python3 reproduce/benchmarks/peers/networks/run.py "$@"
 
 # Measure the speed and error rates of studies
-bench-studies *ARGS: _build
+[private]
+bench-studies *ARGS:
     python3 reproduce/benchmarks/studies.py {{program}} "$@"
 
 # Compare the search with a dense grid and TPE
+[private]
 bench-search *ARGS:
     python3 reproduce/benchmarks/search/run.py "$@"
 
 # Time the Python methods against their peers
+[private]
 bench-methods:
     PYTHONPATH=reproduce/python python3 reproduce/benchmarks/methods/run.py
 
 # Measure what the top-k hook costs in quality
+[private]
 bench-hook:
     PYTHONPATH=reproduce/python python3 reproduce/benchmarks/hook/run.py
 
 # Time a race, its rerun and one oracle call
-bench-races: _build
+[private]
+bench-races:
     cargo bench -p kit-race --bench entry -- --noplot
     bash reproduce/benchmarks/time-race {{program}}
 
 # Check instruction counts against their limits
+[private]
 instructions *ARGS:
     bash .ci/instructions "$@"
 
 # Race the published PyTorch optimisers again
-published *ARGS: _build
+[private]
+published *ARGS:
     REPRODUCE_PROGRAM={{program}} python3 races/networks/published/renew.py "$@"
-
-_build:
-    cargo build --release --bin reproduce

@@ -27,8 +27,6 @@ jobs:
       - run: bash .ci/run rest
         env:
           CI: "true"
-          # Instructions are counted for papers that have changed since.
-          SINCE: ${{ github.event.pull_request.base.sha || github.event.before }}
       - name: the site
         if: github.event_name == 'push'
         run: target/release/reproduce site --out "$RUNNER_TEMP/site"
@@ -57,10 +55,15 @@ jobs:
       matrix:
         runner: [ubuntu-24.04-arm, macos-15]
     runs-on: ${{ matrix.runner }}
-    timeout-minutes: 90
+    timeout-minutes: 120
     steps:
       - uses: actions/checkout@v6
       - run: rustup show
+      - run: cargo install --locked just
+      - name: the README's two commands
+        run: |
+          just reproduce core
+          just test
       - run: bash .ci/platform
 
   lint:

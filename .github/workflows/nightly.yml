@@ -34,9 +34,10 @@ jobs:
     steps:
       - uses: actions/checkout@v6
       - run: rustup show
-      - run: sudo apt-get update -qq && sudo apt-get install -y -qq qemu-user python3-numpy
       - name: the harness's tests with overflow checks
-        run: cargo test --release --config .cargo/overflow.toml -p 'harness-*' -p reproduce
+        run: |
+          cat .cargo/overflow.toml >>.cargo/config.toml
+          bash .ci/test-all --skip slow -p 'harness-*' -p reproduce
 
   outside:
     runs-on: ubuntu-24.04
@@ -124,17 +125,8 @@ jobs:
             (cd examples/races && cargo reproduce race $files --size smoke --python /tmp/env/bin/python)
           done
 
-  # The crates and the Python package must keep the public interfaces of the last release.
-  interfaces:
-    runs-on: ubuntu-24.04
-    timeout-minutes: 60
-    steps:
-      - uses: actions/checkout@v6
-        with:
-          fetch-depth: 0
-      - run: rustup show
-      - run: cargo install --locked cargo-semver-checks@0.51.0
-      - run: bash .ci/interfaces
+  checks:
+    uses: ./.github/workflows/checks.yml
 
   # Advisories appear without a change of ours.
   advisories:

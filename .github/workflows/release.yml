@@ -7,6 +7,9 @@ permissions:
   contents: read
 
 jobs:
+  checks:
+    uses: ./.github/workflows/checks.yml
+
   build:
     strategy:
       fail-fast: false
@@ -20,8 +23,6 @@ jobs:
     steps:
       - uses: actions/checkout@v6
       - run: rustup show
-      - run: cargo reproduce check --strict
-        if: matrix.runner == 'ubuntu-24.04'
       - run: bash .ci/platform packages
       - name: the same program without Python
         run: |
@@ -41,7 +42,7 @@ jobs:
           if-no-files-found: error
 
   publish:
-    needs: build
+    needs: [checks, build]
     runs-on: ubuntu-24.04
     permissions:
       contents: write

@@ -1,0 +1,24 @@
+# The checks that precede a release. They also run every night.
+name: checks
+on:
+  workflow_call:
+
+permissions:
+  contents: read
+
+jobs:
+  release:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 180
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          fetch-depth: 0
+      - run: rustup show
+      - uses: actions/setup-python@v6
+        with:
+          python-version: "3.11"
+      - run: cargo install --locked cargo-semver-checks@0.51.0
+      - run: bash .ci/release
+        env:
+          CI: "true"

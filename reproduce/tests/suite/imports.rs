@@ -154,21 +154,38 @@ fn crossings(name: &str) -> BTreeSet<String> {
     found.map(|(module, _)| module.join("/")).collect()
 }
 
+/// The modules that may import the code of those features, by crate. So may the feature's parent module.
+const CROSSINGS: &[(&str, &str)] = &[
+    // Read `[study]`, `[race]`, `[own-data]` and one-line claims.
+    (
+        "core",
+        "manifest/paper manifest/claim manifest/worker manifest/keys/file",
+    ),
+    // Check a study's runs for fairness (the audit), and repeat its tuned settings on new seeds.
+    ("core", "claims/judge claims/looks"),
+    // Add a race's entries and the user's data to a request.
+    ("project", "request request/selection"),
+    // Gives the executor the `Hooks` of a race's entries: their saved trials, failure rule and scores.
+    ("project", "execution"),
+    // Prepare the user's data, estimate a race's time and list a script's runs.
+    ("project", "run run/conclude run/writing"),
+    // Collect, store and compare their tables.
+    ("report", "collect results files differences"),
+    // Choose their front page and figures.
+    ("report", "page page/experiment page/numbers page/plots"),
+    // Print their results, create them and submit races.
+    ("cli", "summary verdicts commands/new args/cluster"),
+];
+
 #[test]
 fn the_path_of_a_paper_meets_other_features_only_where_listed() {
-    let text = std::fs::read_to_string(repository().join("ARCHITECTURE.md")).expect("a document");
-    let mut sections = text.split("\n## ");
-    let section = sections.find(|section| section.starts_with("Studies, races and own data"));
-    let section = section.expect("a section with the list");
     for name in ["cli", "core", "project", "report"] {
-        let start = format!("| `{name}` |");
-        let rows = section.lines().filter_map(|row| row.strip_prefix(&start));
-        let cells = rows.filter_map(|row| row.split('|').next());
-        let listed = cells.flat_map(|cell| cell.split('`').skip(1).step_by(2));
+        let rows = CROSSINGS.iter().filter(|row| row.0 == name);
+        let listed = rows.flat_map(|row| row.1.split(' '));
         assert_eq!(
             crossings(name),
             listed.map(str::to_owned).collect(),
-            "the modules of harness/{name} that ARCHITECTURE.md must list"
+            "the modules of harness/{name} that CROSSINGS must list"
         );
     }
 }

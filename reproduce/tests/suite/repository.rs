@@ -37,6 +37,7 @@ fn links_in_written_pages_lead_somewhere() {
         "CONTRIBUTING.md",
         "harness/README.md",
         "datasets/README.md",
+        "races/README.md",
         "examples/README.md",
         "examples/races/README.md",
         "examples/python-paper/README.md",
@@ -100,6 +101,7 @@ fn printed_commands_work() {
     let of_verbs = verbs(&help).map(|verb| world.succeed(&[verb, "--help"]));
     let mut tried = 0;
     for text in pages.into_iter().chain(of_verbs).chain([help.clone()]) {
+        let text = text.replace("just reproduce", "cargo reproduce");
         let text = text.replace("just reproduce", "cargo reproduce");
         for rest in text.split("cargo reproduce").skip(1) {
             let command = rest

@@ -173,10 +173,10 @@ fn a_maintainer_with_a_new_paper() {
         "git init --quiet --initial-branch main",
         "git add reports",
         "git -c user.name=test -c user.email=test@localhost commit --quiet --message reports",
-        "sed --in-place 's/at-most = 0.01/at-most = 0.0001/' paper.toml",
+        "sed -i.bak 's/at-most = 0.01/at-most = 0.0001/' paper.toml",
     ];
     ended(&walk(&folder.path(), committed), &[0; 4]);
-    let changed = ["cargo reproduce", "cargo reproduce compare main"];
+    let changed = ["just reproduce", "just reproduce compare main"];
     assert!(page.contains(changed[1]));
     let steps = walk(&folder.path(), changed);
     ended(&steps, &[1, 1]);

@@ -54,8 +54,11 @@ impl Project {
             changed.extend(paper?.concat());
         }
         changed.extend(overview(self, check)?);
-        changed.extend(performance_page(self, check)?);
-        changed.extend(stability::pages(self, check)?);
+        // These pages list every paper too.
+        if !self.has_uncompiled_report() {
+            changed.extend(performance_page(self, check)?);
+            changed.extend(stability::pages(self, check)?);
+        }
         let relative = |path: &PathBuf| path.strip_prefix(&self.root).unwrap_or(path).to_owned();
         Ok(changed.iter().map(relative).collect())
     }

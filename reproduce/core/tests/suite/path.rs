@@ -43,7 +43,7 @@ fn a_criterion_in_the_manifest_decides_the_verdict_from_cached_runs() {
     workspace.write(file, &workspace.read(file).replace(criterion, &stricter));
     let (plan, _) = workspace.run(0, &format!("{CLAIM} --plan"));
     assert!(plan.contains(" 0 to run"), "{plan}");
-    assert_eq!(verdict("second"), "not-reproduced; # ❌ C1: not reproduced");
+    assert_eq!(verdict("second"), "not reproduced; # ❌ C1: not reproduced");
 }
 
 #[test]

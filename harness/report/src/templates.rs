@@ -93,14 +93,18 @@ fn compile() -> Result<Environment<'static>, minijinja::Error> {
     Ok(environment)
 }
 
-/// Fills a template.
+/// Fills a template. Pages spell the command of a clone as the manual does, although stored files name Cargo's alias.
 pub(crate) fn render(
     environment: &Environment<'_>,
     name: &str,
     values: impl Into<Value>,
 ) -> Result<String, ReportError> {
     let template = environment.get_template(name).map_err(error)?;
-    template.render(values).map_err(error)
+    let text = template.render(values).map_err(error)?;
+    Ok(match name.rsplit_once('.') {
+        Some((_, "md")) => text.replace("cargo reproduce", "just reproduce"),
+        _ => text,
+    })
 }
 
 fn error(error: impl Display) -> ReportError {

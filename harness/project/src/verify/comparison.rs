@@ -190,7 +190,7 @@ impl DifferenceLog {
             for (name, bytes) in &mut fresh {
                 if Path::new(name).extension().is_some_and(|own| own == "md") {
                     let page =
-                        String::from_utf8_lossy(bytes).replace("cargo reproduce", "reproduce");
+                        String::from_utf8_lossy(bytes).replace("just reproduce", "reproduce");
                     *bytes = page.into_bytes();
                 }
             }

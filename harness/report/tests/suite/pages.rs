@@ -209,6 +209,6 @@ fn another_origin_changes_what_the_page_says_of_itself() {
     };
     let files = rendered_by(&made.manifest, SIZE, &origin, &made.report, &made.findings);
     let page = text(&files["README.md"]);
-    assert!(page.contains("```sh\ncargo reproduce run descent --seed 5\n"));
+    assert!(page.contains("```sh\njust reproduce run descent --seed 5\n"));
     assert!(page.contains("Root seed 5."));
 }

@@ -457,8 +457,7 @@ fn paper(
         title => escape_markdown(&manifest.paper.title),
         has_statements => !annotations.statements.is_empty(),
         year => manifest.paper.year,
-        figure => lead_figure(manifest),
-        numbers => last.filter(|_| which == Overview::Papers).map(|results| lead_numbers(&results.typed(manifest))),
+        numbers => last.filter(|_| which != Overview::Claims).map(|results| lead_numbers(&results.typed(manifest))),
         says => summary_sentence(manifest),
         // At the largest size.
         claims => last.map(views),

@@ -152,6 +152,44 @@ fn a_criterion_that_was_fitted_to_the_first_seed_becomes_inconclusive() {
 }
 
 #[test]
+fn a_row_names_its_criterion_and_the_second_run_has_numbers() {
+    let folder = uniform();
+    let table = r#"tables = [{ id = "ends", title = "Values", metrics = "noise" }]"#;
+    let manifest = MANIFEST
+        .replace("smoke = 1 }", &format!("smoke = 7 }}\n{table}"))
+        .replace("\"surely\"", "\"median\"")
+        .replace("within = [0, 1]", "within = [0.0001, 2]")
+        .replace("central = true", "central = true\nmeasured = \"{values/noise}\"")
+        .replace(
+            "one value.\"",
+            "one value.\"\npublished = \"2\"\nmeasured = [\"{C2.noise}\", \"{1 / C2.noise}\", \"{C1.noise} too\"]",
+        );
+    folder.write("paper.toml", &manifest);
+    folder.succeed(&["run", "--size", "full"]);
+    folder.succeed(&["stability", "--confirm"]);
+    let page = report(&folder, "paper", "README.md");
+    // C1 does not decide the second statement, so its criterion is not shown there.
+    for words in [
+        "] (criterion: between 0.0001 and 2); ",
+        "] (criterion: between 0.5 and 10",
+        "] too |",
+    ] {
+        assert!(page.contains(words), "{words}: {page}");
+    }
+    // The first statement quotes a table, which the second run does not have.
+    let row = page
+        .lines()
+        .find(|line| line.starts_with("| It is not negative"));
+    let cells: Vec<&str> = row.expect("the second run").split('|').collect();
+    let start = " ✅ [C1](claims/C1.md): noise: 0.";
+    assert!(
+        cells[2..4].iter().all(|cell| cell.starts_with(start)),
+        "{page}"
+    );
+    assert_ne!(cells[2], cells[3]);
+}
+
+#[test]
 fn a_confirmation_needs_a_new_seed() {
     let folder = uniform();
     for (line, message) in [

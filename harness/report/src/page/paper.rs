@@ -158,8 +158,6 @@ fn statements_view(
         } else {
             row.measured.clone()
         };
-        let runs = row.judged.runs.filter(|_| results.size == Size::Paper);
-        let second = runs.zip(annotations.second_numbers.1.get(index));
         let mut ids = statement.claims.clone();
         for id in statement
             .claims
@@ -170,6 +168,8 @@ fn statements_view(
                 ids.push(id.to_owned());
             }
         }
+        let runs = row.judged.runs.filter(|_| results.size == Size::Paper);
+        let second = runs.and_then(|runs| Some((runs, results.both_runs(index, &row, &ids)?)));
         context! {
             says => escape_markdown(statement.says.trim_end_matches('.')),
             is_central => statement.is_central,
@@ -180,7 +180,7 @@ fn statements_view(
             is_retest_open => row.judged.is_retest_open,
             second => second.map(|(runs, numbers)| context! {
                 signs => Value::from_iter(runs.map(|verdict| symbol(Kind::Headline, verdict))),
-                measured => escape_markdown(numbers),
+                measured => Value::from_iter(numbers),
             }),
             sign => symbol(Kind::Headline, row.judged.verdict),
             has_failed => row.judged.verdict == Verdict::NotReproduced,

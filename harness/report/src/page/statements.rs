@@ -7,8 +7,11 @@ use harness_core::claims::{JudgedStatement, Verdict};
 use harness_core::manifest::{Annotations, Model, Published, Statement};
 
 use super::text;
-use super::words::{fill_in_intervals, fill_in_numbers, first_number, measured_and_criterion};
+use super::words::{
+    criteria_note, fill_in_intervals, fill_in_numbers, first_number, measured_and_criterion,
+};
 use crate::results::{Results, TypedResults};
+use crate::templates::escape_markdown;
 
 /// One row of the table of statements, as plain text.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -107,6 +110,39 @@ impl TypedResults<'_> {
         (claims.collect(), statements.collect())
     }
 
+    /// Returns a statement's numbers in the first run and in the confirmation, in Markdown. `ids` are its claims.
+    pub(super) fn both_runs(
+        &self,
+        index: usize,
+        row: &StatementRow,
+        ids: &[String],
+    ) -> Option<[String; 2]> {
+        let annotations = self.manifest.annotations();
+        let (of_claims, of_statements) = &annotations.second_numbers;
+        let second = of_statements.get(index)?;
+        if !second.is_empty() {
+            return Some([&row.measured, second].map(|text| escape_markdown(text)));
+        }
+        // The statement quotes tables, but a confirmation repeats only the measurements of claims.
+        let is_current = |id: &String| {
+            ids.contains(id)
+                && !annotations.superseded.contains_key(id)
+                && !annotations.withdrawn.contains_key(id)
+        };
+        let claims = self.judged().filter(|(claim, _)| is_current(&claim.id));
+        let pairs = claims.filter_map(|(claim, finding)| {
+            let (id, (first, _)) = (
+                &claim.id,
+                measured_and_criterion(self.manifest, claim, finding),
+            );
+            let [first, second] =
+                [&first, of_claims.get(id)?].map(|text| format!("[{id}](claims/{id}.md): {text}"));
+            Some((first, second))
+        });
+        let (first, second): (Vec<String>, Vec<String>) = pairs.unzip();
+        Some([first.join("; "), second.join("; ")])
+    }
+
     /// See [`Results::caveats`].
     pub fn caveats(&self) -> Vec<String> {
         let mut sentences = self.limitations();
@@ -175,15 +211,21 @@ fn compare_claims(results: &Results<'_>, annotations: &Annotations) -> String {
 }
 
 /// Returns those of a statement's phrases whose numbers were measured.
-fn phrases(results: &Results<'_>, statement: &Statement) -> Vec<String> {
+///
+/// Beside a published value they name their criteria, because an interval can exclude that value and still pass.
+fn phrases(results: &TypedResults<'_>, statement: &Statement) -> Vec<String> {
     let sentences = statement.measured();
     if sentences.is_empty() {
         return deciding_numbers(results, &statement.claims);
     }
-    let filled = sentences
-        .iter()
-        .map(|phrase| fill_in_intervals(results, phrase));
-    filled.flatten().collect()
+    let annotations = results.manifest.annotations();
+    let claims = statement.claims.iter();
+    let mut claims: Vec<&str> = claims.flat_map(|id| annotations.lineage(id)).collect();
+    claims.retain(|id| !statement.published.is_empty() && !annotations.withdrawn.contains_key(*id));
+    let fill = |phrase| {
+        Some(fill_in_intervals(results, phrase)? + &criteria_note(results, phrase, &claims))
+    };
+    sentences.iter().filter_map(fill).collect()
 }
 
 /// Joins a statement's phrases, or says why there are none.

@@ -9,8 +9,8 @@ use harness_core::claims::{
 };
 use harness_core::manifest::{Format, Model, Piece, Sentence};
 
+pub(super) use self::references::{criteria_note, fill_in_intervals, first_number};
 pub(crate) use self::references::{fill_in_caption, fill_in_numbers};
-pub(super) use self::references::{fill_in_intervals, first_number};
 use super::text;
 use crate::figure::axes_label;
 use crate::number::{magnitude, round_to_precision, rounded, significant, with_limits};

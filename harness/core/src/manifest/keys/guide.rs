@@ -92,7 +92,7 @@ pub(in crate::manifest) const NOTATION: [(&str, &str, &str); 9] = [
     ("{C2.accuracy:%}", "a fraction as a percentage", "96.7 %"),
     (
         "{C4.bits sent:more|fewer}",
-        "a ratio, with your words for above and below 1",
+        "a ratio, with your words for above and below 1; a statistic named `log-ratio…` is exponentiated first",
         "69 % more; 2.1× more; 600× fewer",
     ),
     (

@@ -4,13 +4,18 @@ use std::collections::BTreeSet;
 use std::mem::take;
 
 use harness_core::axes::Axes;
-use harness_core::claims::{Estimand, Part};
+use harness_core::claims::{Criterion, Estimand, Part, Statistic};
 use harness_core::grid;
 use harness_core::manifest::{Format, Piece, Quantity, Sentence, Shown};
 
-use super::{MeasuredNumber, WRITTEN_DIGITS, format_number, formatted, with_interval};
+use super::{
+    MeasuredNumber, WRITTEN_DIGITS, format_criterion, format_number, formatted, with_interval,
+};
 use crate::number::significant;
 use crate::results::{Results, file_stem};
+
+/// The prefix of the custom statistics whose estimates are shown as ratios under a format such as `more|fewer`.
+const LOG_RATIO: &str = "log-ratio";
 
 /// Fills in a sentence's numbers; `None` if one of them was not measured.
 pub(crate) fn fill_in_numbers(results: &Results<'_>, sentence: &Sentence) -> Option<String> {
@@ -90,31 +95,123 @@ pub(in crate::page) fn fill_in_intervals(
     Some(text + &pending)
 }
 
-/// Formats the estimate of a claim, or its reciprocal, with its interval. A table's band and a quotient have none.
-fn interval(results: &Results<'_>, shown: &Shown) -> Option<String> {
-    let limits = |quantity| {
-        let part = part_of(results, quantity)?;
-        let has_interval = matches!(part.estimand, Estimand::Mean | Estimand::Median);
-        has_interval.then_some([part.estimate, part.low, part.high])
-    };
-    let numbers = match (&shown.quantity, &shown.over) {
-        (quantity, None) => limits(quantity)?,
-        (Quantity::One, Some(over)) => {
-            let [value, low, high] = limits(over).filter(|[_, low, _]| *low > 0.0)?;
-            [value, high, low].map(f64::recip)
-        }
-        _ => return None,
-    };
-    with_interval(&shown.format, numbers)
+/// An estimate of a claim that has a confidence interval, on the scale on which a sentence shows it.
+struct Estimate<'a> {
+    claim: &'a str,
+    /// The estimate and the ends of its interval.
+    numbers: [f64; 3],
+    criterion: Criterion,
 }
 
-/// Returns the part of a claim to which a quantity refers.
-fn part_of<'r>(results: &'r Results<'_>, quantity: &Quantity) -> Option<&'r Part> {
+impl<'a> Estimate<'a> {
+    /// Looks up an estimate or its reciprocal. A table's band and a quotient have no interval.
+    fn of(results: &Results<'_>, shown: &'a Shown) -> Option<Self> {
+        let direct = |quantity: &'a Quantity| {
+            let (Quantity::Estimate { claim, .. }, part) =
+                (quantity, part_of(results, quantity, &shown.format)?)
+            else {
+                return None;
+            };
+            matches!(part.estimand, Estimand::Mean | Estimand::Median).then_some(Self {
+                claim,
+                numbers: [part.estimate, part.low, part.high],
+                criterion: part.criterion,
+            })
+        };
+        match (&shown.quantity, &shown.over) {
+            (quantity, None) => direct(quantity),
+            (Quantity::One, Some(over)) => direct(over)?.reciprocal(),
+            _ => None,
+        }
+    }
+
+    /// Returns `None` unless the whole interval is positive.
+    fn reciprocal(self) -> Option<Self> {
+        let [value, low, high] = self.numbers;
+        let invert = |limit: f64| match limit {
+            f64::INFINITY => f64::NEG_INFINITY,
+            _ if limit > 0.0 => limit.recip(),
+            _ => f64::INFINITY,
+        };
+        (low > 0.0).then(|| Self {
+            claim: self.claim,
+            numbers: [value, high, low].map(f64::recip),
+            criterion: Criterion {
+                low: invert(self.criterion.high),
+                high: invert(self.criterion.low),
+                open: self.criterion.open,
+            },
+        })
+    }
+}
+
+fn interval(results: &Results<'_>, shown: &Shown) -> Option<String> {
+    with_interval(&shown.format, Estimate::of(results, shown)?.numbers)
+}
+
+/// Returns the criteria that these claims apply to a sentence's estimates, such as ` (criterion: at most 2.3)`;
+/// empty if they judge none of them.
+pub(in crate::page) fn criteria_note(
+    results: &Results<'_>,
+    sentence: &Sentence,
+    claims: &[&str],
+) -> String {
+    let criteria = sentence.0.iter().filter_map(|piece| {
+        let Piece::Number(shown) = piece else {
+            return None;
+        };
+        let estimate = Estimate::of(results, shown).filter(|it| claims.contains(&it.claim))?;
+        Some(match (&shown.format, estimate.criterion) {
+            // Only the direction is tested.
+            (
+                Format::Compared { more, .. },
+                Criterion {
+                    low: 1.0,
+                    high: f64::INFINITY,
+                    open: true,
+                },
+            ) => more.clone(),
+            (
+                Format::Compared { less, .. },
+                Criterion {
+                    low: f64::NEG_INFINITY,
+                    high: 1.0,
+                    open: true,
+                },
+            ) => less.clone(),
+            (format, criterion) => format_criterion(format, &criterion),
+        })
+    });
+    let mut criteria: Vec<String> = criteria.collect();
+    criteria.dedup();
+    match criteria.as_slice() {
+        [] => String::new(),
+        [only] => format!(" (criterion: {only})"),
+        several => format!(" (criteria: {})", several.join(", and ")),
+    }
+}
+
+/// Returns the part of a claim to which a quantity refers, on the scale of the format.
+fn part_of(results: &Results<'_>, quantity: &Quantity, format: &Format) -> Option<Part> {
     let Quantity::Estimate { claim, test, group } = quantity else {
         return None;
     };
     let parts = results.finding(claim)?.parts.iter();
-    only(parts.filter(|part| part.test == *test && has_values(&part.group, group)))
+    let mut part =
+        only(parts.filter(|part| part.test == *test && has_values(&part.group, group)))?.clone();
+    let claims = results.manifest.claims.iter().filter(|it| it.id == *claim);
+    let is_log_ratio = claims.flat_map(|claim| &claim.tests).any(|it| {
+        it.name == *test
+            && matches!(&it.statistic, Statistic::Custom { check } if check.starts_with(LOG_RATIO))
+    });
+    if is_log_ratio && matches!(format, Format::Compared { .. }) {
+        let Criterion { low, high, .. } = &mut part.criterion;
+        let numbers = [&mut part.estimate, &mut part.low, &mut part.high, low, high];
+        for number in numbers.into_iter().filter(|number| number.is_finite()) {
+            *number = libm::exp(*number);
+        }
+    }
+    Some(part)
 }
 
 /// Returns the first number of a sentence, unrounded.
@@ -127,19 +224,19 @@ pub(in crate::page) fn first_number(results: &Results<'_>, sentence: &Sentence) 
 }
 
 fn evaluate(results: &Results<'_>, shown: &Shown) -> Option<MeasuredNumber> {
-    let number = look_up(results, &shown.quantity)?;
+    let number = look_up(results, &shown.quantity, &shown.format)?;
     match &shown.over {
-        Some(over) => number.divided_by(look_up(results, over)?),
+        Some(over) => number.divided_by(look_up(results, over, &shown.format)?),
         None => Some(number),
     }
 }
 
 /// Looks up a measured number.
-fn look_up(results: &Results<'_>, quantity: &Quantity) -> Option<MeasuredNumber> {
+fn look_up(results: &Results<'_>, quantity: &Quantity, format: &Format) -> Option<MeasuredNumber> {
     match quantity {
         Quantity::One => MeasuredNumber::new(1.0, 1.0, 1.0),
         Quantity::Own => None,
-        Quantity::Estimate { .. } => part_of(results, quantity).and_then(MeasuredNumber::of),
+        Quantity::Estimate { .. } => MeasuredNumber::of(&part_of(results, quantity, format)?),
         Quantity::Last {
             experiment,
             metric,

@@ -16,8 +16,17 @@ const fn baseline(project: &Project, paper: &PaperRun) -> &'static str {
     }
 }
 
+/// Describes the changed verdicts of each paper. Those on a user's data are no change, unless they fail the run.
+pub(crate) fn differences(project: &Project, outcome: &RunOutcome) -> Vec<String> {
+    let papers = outcome.papers.iter();
+    let papers = papers.filter(|paper| paper.replaced.is_empty() || outcome.request.fail_on_change);
+    papers
+        .filter_map(|paper| difference(project, paper))
+        .collect()
+}
+
 /// Describes the changed verdicts in groups, such as `reproduced → inconclusive: C2, C4`; `None` if there are none.
-pub(crate) fn difference(project: &Project, paper: &PaperRun) -> Option<String> {
+fn difference(project: &Project, paper: &PaperRun) -> Option<String> {
     let mut groups: BTreeMap<(&str, &str), Vec<&str>> = BTreeMap::new();
     for (claim, before, after) in paper.changed_verdicts() {
         groups.entry((before, after)).or_default().push(claim);
@@ -34,8 +43,10 @@ pub(crate) fn difference(project: &Project, paper: &PaperRun) -> Option<String> 
 pub(crate) fn lines(project: &Project, outcome: &RunOutcome) -> Vec<String> {
     let papers = &outcome.papers;
     let paint = |text: String| output::paint(Colour::Yellow, &output::wrapped(&text));
-    let differences = papers.iter().filter_map(|paper| difference(project, paper));
-    let mut lines: Vec<String> = differences.map(paint).collect();
+    let mut lines: Vec<String> = differences(project, outcome)
+        .into_iter()
+        .map(paint)
+        .collect();
     let compared = papers
         .iter()
         .filter_map(|paper| Some((paper, paper.changes.as_ref()?)));

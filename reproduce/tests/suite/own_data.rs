@@ -106,7 +106,7 @@ fn a_table_replaces_a_dataset() {
 }
 
 #[test]
-fn a_large_table_is_timed_instead_of_estimated() {
+fn a_table_of_any_size_is_timed_instead_of_estimated() {
     let world = World::new();
     let folder = world.path().join("reports/paper/sgd-max-margin");
     fs::create_dir_all(&folder).expect("made");
@@ -122,13 +122,14 @@ fn a_large_table_is_timed_instead_of_estimated() {
         let output = world.run(&[&RUN[..], &["--data", "iris=mine.csv"], flags].concat());
         String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned()
     };
-    assert!(output(120, &["--plan"]).contains("recorded runs"));
-    assert!(output(3000, &["--plan"]).contains("no time estimate"));
-    let printed = output(3000, &[]);
-    assert!(
-        printed.contains("timing a sample") && printed.contains("to run, about "),
-        "{printed}"
-    );
+    for rows in [120, 3000] {
+        assert!(output(rows, &["--plan"]).contains("no time estimate"));
+        let printed = output(rows, &[]);
+        assert!(
+            printed.contains("timing a sample") && printed.contains("to run, about "),
+            "{printed}"
+        );
+    }
 }
 
 #[test]

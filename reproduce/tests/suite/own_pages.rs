@@ -228,6 +228,29 @@ fn the_minimum_of_mspd_is_the_unconstrained_one() {
 }
 
 #[test]
+fn no_claim_gives_a_second_answer_to_the_question_of_mspd() {
+    let world = World::new();
+    write_csv(&world, "mine.csv", &rows(1, 60, 2, 0.25));
+    let page = page(&run(&world, "mspd", &["--data", "mine.csv"]).1);
+    let mut claims = page.lines().filter(|line| line.contains("](claims/"));
+    assert!(page.contains("on your table"), "{page}");
+    assert!(!claims.any(|claim| claim.contains("descent")), "{page}");
+}
+
+#[test]
+fn a_constant_column_changes_nothing_by_its_value() {
+    let world = World::new();
+    let [integer, decimal] = [100.0, 14.62].map(|constant| {
+        let mut rows = rows(1, 60, 2, 1.2);
+        rows.iter_mut().for_each(|(row, _)| row.push(constant));
+        write_csv(&world, "mine.csv", &rows);
+        let report = run(&world, "sgd-max-margin/your-table", &["--data", "mine.csv"]).1;
+        report["cells.csv"].clone()
+    });
+    assert_eq!(integer, decimal);
+}
+
+#[test]
 fn a_method_that_does_not_apply_or_misses_its_target_says_so() {
     let world = World::new();
     write_csv(&world, "wide.csv", &rows(1, 200, 5, 0.0));

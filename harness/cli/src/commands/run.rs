@@ -7,7 +7,7 @@ use harness_project::RunRequest;
 use super::cell::print_cells;
 use super::plan::print_plan;
 use crate::args::RunArguments;
-use crate::changes::difference;
+use crate::changes::differences;
 use crate::exit::Status;
 use crate::output;
 use crate::session::Session;
@@ -52,8 +52,7 @@ pub(crate) fn run_request(session: &Session, request: &RunRequest) -> Result<Sta
     let outcome = project.run(request)?;
     // The text summary includes these.
     if session.quiet || session.json {
-        let papers = outcome.papers.iter();
-        for line in papers.filter_map(|paper| difference(project, paper)) {
+        for line in differences(project, &outcome) {
             output::error_line(&line);
         }
     }

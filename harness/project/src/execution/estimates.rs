@@ -2,31 +2,16 @@
 //! `reports/performance` (quick) and in the committed reports (full).
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::Path;
 use std::time::Duration;
 
 use anyhow::Result;
 use harness_core::manifest::Manifest;
 use harness_core::{Cell, Size, Value, grid};
-use harness_engine::{Datasets, Plan};
+use harness_engine::Plan;
 use harness_performance::seconds;
 use harness_report::Provenance;
 
 use crate::project::Project;
-
-/// The recorded times say nothing about a user's table that has this many times the entries of the shipped one.
-const LARGE_TABLE_FACTOR: usize = 4;
-
-/// Returns whether the user's `datasets` replace a shipped one by a much larger table.
-pub(crate) fn has_large_table(project: &Project, datasets: &Path) -> bool {
-    let [shipped, own] = [&project.datasets(), datasets].map(Datasets::new);
-    let is_large = |name: &String| {
-        let entries =
-            |datasets: &Datasets| datasets.meta(name).map(|meta| meta.rows() * meta.columns());
-        matches!((entries(&own), entries(&shipped)), (Ok(own), Ok(shipped)) if own > LARGE_TABLE_FACTOR * shipped)
-    };
-    datasets != project.datasets() && own.names().iter().any(is_large)
-}
 
 /// Fills in missing estimates with the mean time of the same experiment's cached cells.
 pub(crate) fn estimate_from_hits(plan: &mut Plan<'_>) {

@@ -109,6 +109,17 @@ fn the_width_of_a_table_depends_neither_on_its_format_nor_on_the_replaced_datase
 }
 
 #[test]
+fn a_constant_column_is_standardised_to_zero_whatever_its_value() {
+    for constant in ["100", "14.62", "0.1", "-3.3e-7", "1e300"] {
+        let pair = format!("{constant},1,0\n{constant},-1,1\n");
+        let text = "dose,a,label\n".to_owned() + &pair.repeat(37);
+        let (csv, _) = fitted(",standardise=yes", &text).expect("a table");
+        let expected = "x1,x2,label\n".to_owned() + &"0,1,0\n0,-1,1\n".repeat(37);
+        assert_eq!(csv, expected, "{constant}");
+    }
+}
+
+#[test]
 fn an_error_names_the_location_and_the_allowed_values() {
     let good = "1,2,0\n1,2,1\n".repeat(4);
     for (option, text, says) in [

@@ -19,7 +19,7 @@ use self::conclude::conclude;
 use self::destination::Destination;
 pub use self::outcome::{PaperRun, RunOutcome, RunPlan};
 use crate::error::usage_error;
-use crate::execution::estimates::{estimate, estimate_from_hits, has_large_table};
+use crate::execution::estimates::{estimate, estimate_from_hits};
 use crate::execution::{Executed, execute, threads};
 use crate::maintenance::recorded;
 use crate::maintenance::smoke::SmokeDigests;
@@ -45,13 +45,12 @@ impl Project {
         let is_intact = runner.report_store();
         recheck_workers(self, &mut runner.engine, &selection, request)?;
         let cells = selection.take_cells();
-        if has_large_table(self, &runner.datasets) {
-            runner.time_a_sample(&selection, &cells)?;
-        }
+        let sampled = runner.time_a_sample(&selection, &cells, &destination)?;
         let plan = runner.plan(&selection, cells)?;
         destination.note_mixed(&plan);
         let mut executed = runner.execute(&plan, Some(&destination))?;
         drop(plan);
+        count_as_run(&mut executed, sampled);
         if request.until_decided {
             executed = runner.more_looks(&mut selection, executed)?;
         } else {
@@ -125,6 +124,14 @@ impl Project {
     }
 }
 
+/// Counts the cells that this run computed earlier, although its last plan found them cached.
+fn count_as_run(executed: &mut Executed, earlier: usize) {
+    let summary = &mut executed.execution.summary;
+    let earlier = earlier.min(summary.cached);
+    summary.cached -= earlier;
+    summary.ran += earlier;
+}
+
 /// An engine that is set up for one request.
 struct RequestRunner<'a> {
     project: &'a Project,
@@ -187,19 +194,27 @@ impl<'a> RequestRunner<'a> {
         if let (Some(entrants), [race]) = (&self.request.entries, selection.papers.as_slice()) {
             entries::cost::estimate(entrants, &self.project.model_of(&race.manifest), &mut plan);
         }
-        if has_large_table(self.project, &self.datasets) {
-            estimate_from_hits(&mut plan);
-        } else {
+        if self.request.data.is_empty() {
             estimate(self.project, self.request.size, &mut plan)?;
+        } else {
+            estimate_from_hits(&mut plan);
         }
         Ok(plan)
     }
 
-    /// Runs a few cells of each experiment on a large table, so that the plan of the others has an estimate. Some
-    /// experiments read every row and others a sample, so the table's size does not predict their time.
-    fn time_a_sample(&self, selection: &Selection, cells: &[Vec<Cell>]) -> Result<()> {
+    /// Runs a few cells of each experiment on a user's table, so that the plan of the others has an estimate. Neither
+    /// the table's size nor the times on the shipped data predict theirs. Returns the number of new results.
+    fn time_a_sample(
+        &self,
+        selection: &Selection,
+        cells: &[Vec<Cell>],
+        destination: &Destination<'_>,
+    ) -> Result<usize> {
         // A prime, so that the sample does not always meet the same values of the grid's axes.
         const STRIDE: usize = 23;
+        if self.request.data.is_empty() {
+            return Ok(0);
+        }
         let sample = |cells: &Vec<Cell>| {
             let experiments = cells.chunk_by(|a, b| a.experiment == b.experiment);
             experiments
@@ -211,20 +226,18 @@ impl<'a> RequestRunner<'a> {
             .engine
             .plan(work(selection, cells.iter().map(sample).collect()));
         // The whole plan reports an error, with its remedy.
-        if let Some(plan) = plan.ok().filter(|plan| plan.misses().next().is_some()) {
-            self.project
-                .notice("timing a sample of the cells on your table");
-            self.engine.store().prepare_to_write()?;
-            execute(
-                self.project,
-                &self.engine,
-                &plan,
-                threads(self.request.jobs),
-                Purpose::Smoke,
-                &[],
-            )?;
-        }
-        Ok(())
+        let Some(plan) = plan.ok().filter(|plan| plan.misses().next().is_some()) else {
+            return Ok(0);
+        };
+        self.prepare_to_write()?;
+        destination.check_writable()?;
+        self.project
+            .notice("timing a sample of the cells on your table");
+        let jobs = threads(self.request.jobs);
+        let executed = execute(self.project, &self.engine, &plan, jobs, Purpose::Smoke, &[])?;
+        // Failed and skipped cells are not cached, so the whole plan runs them again.
+        let summary = executed.execution.summary;
+        Ok(summary.ran.saturating_sub(summary.failed + summary.skipped))
     }
 
     /// Runs further looks while a claim is inconclusive and no cell has failed.
@@ -281,22 +294,22 @@ impl<'a> RequestRunner<'a> {
         self.project.notice(notice);
         let cells = selection.take_cells();
         let mut executed = self.execute(&self.plan(selection, cells)?, None)?;
-        // Earlier cells were computed by this run, although the last plan found them cached.
-        let summary = &mut executed.execution.summary;
-        let earlier = ran.min(summary.cached);
-        summary.cached -= earlier;
-        summary.ran += earlier;
+        count_as_run(&mut executed, ran);
         Ok(executed)
+    }
+
+    fn prepare_to_write(&self) -> Result<()> {
+        if let (Some(installed), None) = (&self.project.installed, &self.project.config.store) {
+            installed.require_writable()?;
+        }
+        Ok(self.engine.store().prepare_to_write()?)
     }
 
     /// Checks that results and reports can be written, then executes the plan.
     fn execute(&self, plan: &Plan<'_>, destination: Option<&Destination<'_>>) -> Result<Executed> {
         let has_misses = plan.misses().next().is_some();
         if has_misses {
-            if let (Some(installed), None) = (&self.project.installed, &self.project.config.store) {
-                installed.require_writable()?;
-            }
-            self.engine.store().prepare_to_write()?;
+            self.prepare_to_write()?;
         }
         if let Some(destination) = destination {
             destination.check_writable()?;

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use anyhow::Result;
+use harness_core::claims::{Kind, Statistic, Test};
 use harness_core::manifest::{
     ExperimentSpec, Manifest, ManifestKind, add_case, drop_controls, judge_apart, keep_readers,
     leave_untested, override_axis, own_experiment,
@@ -237,6 +238,7 @@ pub(crate) fn apply_changes(
     let is_paper = *project.model_of(&base).kind() == ManifestKind::Paper;
     let datasets = changes.iter().filter_map(ManifestChange::dataset);
     let datasets: Vec<String> = datasets.filter(|_| is_paper).collect();
+    let paper_experiments = base.experiments.len();
     add_own_experiment(&mut base, paper, request, &datasets);
     check_experiment(&base, request)?;
     let is_reader = |name: &String| {
@@ -247,6 +249,12 @@ pub(crate) fn apply_changes(
     if let Some(with) = &request.with {
         touched.extend(with.affected_experiments(&base));
     }
+    // The experiments that the user's file or values are meant for.
+    let mut chosen = touched.clone();
+    let question = base
+        .experiments
+        .get(paper_experiments)
+        .map(|spec| &spec.name);
     let mut manifest = base.clone();
     let mut is_touched = changes.is_empty();
     for (change, used) in changes.iter().zip(used) {
@@ -254,6 +262,9 @@ pub(crate) fn apply_changes(
         // Beside `--data`, other values are meant for the experiments on those data.
         if change.experiment.is_none() && names.iter().any(is_reader) {
             names.retain(is_reader);
+        }
+        if question.is_none_or(|question| !names.contains(question)) {
+            chosen.extend(names.iter().cloned());
         }
         for name in names {
             change.apply(&mut manifest, size, &name)?;
@@ -277,6 +288,11 @@ pub(crate) fn apply_changes(
             (&kept, &users_claims),
         );
     }
+    if let Some(question) = question {
+        touched.retain(|name| {
+            name == question || chosen.contains(name) || !is_own_comparison(&base, name)
+        });
+    }
     judge_apart(&base, &mut manifest, size);
     restrict(&mut manifest, |name| {
         let is_touched = touched.is_empty() || touched.contains(name);
@@ -285,6 +301,20 @@ pub(crate) fn apply_changes(
     leave_untested(&mut manifest, size);
     drop_controls(&mut manifest, paper, size);
     Ok(Some(manifest))
+}
+
+/// Returns whether an experiment serves only findings that compare methods. Beside the question of `[own-data]`, they
+/// would give a second answer, against other baselines.
+fn is_own_comparison(manifest: &Manifest, experiment: &str) -> bool {
+    let is_here = |test: &Test| test.experiment == experiment;
+    let compares =
+        |test: &Test| is_here(test) && matches!(test.statistic, Statistic::Compare { .. });
+    let mut claims = manifest
+        .claims
+        .iter()
+        .filter(|claim| claim.tests.iter().any(is_here));
+    claims.clone().all(|claim| claim.kind == Kind::Finding)
+        && claims.any(|claim| claim.tests.iter().any(compares))
 }
 
 /// Adds the experiment of `[own-data]`, if the request replaces its dataset and selects it.

@@ -222,8 +222,16 @@ fn phrases(results: &TypedResults<'_>, statement: &Statement) -> Vec<String> {
     let claims = statement.claims.iter();
     let mut claims: Vec<&str> = claims.flat_map(|id| annotations.lineage(id)).collect();
     claims.retain(|id| !statement.published.is_empty() && !annotations.withdrawn.contains_key(*id));
+    let mut previous = String::new();
     let fill = |phrase| {
-        Some(fill_in_intervals(results, phrase)? + &criteria_note(results, phrase, &claims))
+        let mut text = fill_in_intervals(results, phrase)?;
+        let note = criteria_note(results, phrase, &claims);
+        // Consecutive phrases with the same criterion name it once.
+        if note != previous {
+            text.push_str(&note);
+        }
+        previous = note;
+        Some(text)
     };
     sentences.iter().filter_map(fill).collect()
 }

@@ -156,30 +156,24 @@ pub(in crate::page) fn criteria_note(
     sentence: &Sentence,
     claims: &[&str],
 ) -> String {
-    let criteria = sentence.0.iter().filter_map(|piece| {
+    let pieces = &sentence.0;
+    let criteria = pieces.iter().enumerate().filter_map(|(index, piece)| {
         let Piece::Number(shown) = piece else {
             return None;
         };
         let estimate = Estimate::of(results, shown).filter(|it| claims.contains(&it.claim))?;
-        Some(match (&shown.format, estimate.criterion) {
-            // Only the direction is tested.
-            (
-                Format::Compared { more, .. },
-                Criterion {
-                    low: 1.0,
-                    high: f64::INFINITY,
-                    open: true,
-                },
-            ) => more.clone(),
-            (
-                Format::Compared { less, .. },
-                Criterion {
-                    low: f64::NEG_INFINITY,
-                    high: 1.0,
-                    open: true,
-                },
-            ) => less.clone(),
-            (format, criterion) => format_criterion(format, &criterion),
+        let is_factor =
+            matches!(pieces.get(index + 1), Some(Piece::Words(words)) if words.starts_with('×'));
+        let unit = if is_factor { "×" } else { "" };
+        let Criterion { low, high, open } = estimate.criterion;
+        Some(match (&shown.format, [low, high]) {
+            (Format::Compared { more, .. }, [1.0, f64::INFINITY]) if open => {
+                format!("{more} by any margin")
+            }
+            (Format::Compared { less, .. }, [f64::NEG_INFINITY, 1.0]) if open => {
+                format!("{less} by any margin")
+            }
+            (format, _) => format_criterion(format, &estimate.criterion) + unit,
         })
     });
     let mut criteria: Vec<String> = criteria.collect();

@@ -238,6 +238,25 @@ fn no_claim_gives_a_second_answer_to_the_question_of_mspd() {
 }
 
 #[test]
+fn the_answer_says_how_much_of_a_rare_class_a_sample_keeps() {
+    let world = World::new();
+    let mut rows = rows(1, 300, 2, 0.25);
+    for (index, (_, label)) in rows.iter_mut().enumerate() {
+        *label = usize::from(index < 20);
+    }
+    write_csv(&world, "mine.csv", &rows);
+    let note = "samples 30 of your 300 rows, and so about 2 of the 20 in the smallest class";
+    let options = ["--data", "mine.csv", "--set", "rows=30"];
+    let (printed, report) = run(&world, "mspd/your-table", &options);
+    assert!(
+        printed.contains(note) && page(&report).contains(note),
+        "{printed}"
+    );
+    let (printed, _) = run(&world, "mspd/your-table", &options[..2]);
+    assert!(!printed.contains("samples"), "{printed}");
+}
+
+#[test]
 fn a_constant_column_changes_nothing_by_its_value() {
     let world = World::new();
     let [integer, decimal] = [100.0, 14.62].map(|constant| {

@@ -7,6 +7,7 @@
 mod copy;
 mod given;
 mod numpy;
+mod sample;
 mod table;
 mod target;
 #[cfg(test)]
@@ -27,6 +28,7 @@ use kit_files::memory::check_memory;
 
 use self::copy::{Csv, StagedCsv};
 pub(crate) use self::given::DataArgument;
+pub(crate) use self::sample::sample_note;
 use self::table::{ReplacedDataset, RowKind, Table};
 pub(crate) use self::target::{arguments, own_dataset, reads, reads_any};
 use crate::error::usage_error;

@@ -161,6 +161,8 @@ impl<'a> RequestRunner<'a> {
             {
                 variant.refused =
                     variant::refusal::leave_out_refused(selected, request, &datasets)?;
+                let model = project.model_of(&selected.manifest);
+                variant.sample = own_data::sample_note(&model, request.size, &datasets)?;
                 variants.insert(selected.paper.slug, variant);
             }
         }

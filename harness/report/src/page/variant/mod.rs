@@ -43,6 +43,9 @@ pub struct Variant {
     pub refused: BTreeMap<String, String>,
     /// The experiments that ran without reading the user's data.
     pub on_other_data: BTreeSet<String>,
+    /// A sentence for the answer, if the paper's question uses only a sample of the user's table.
+    #[doc(hidden)]
+    pub sample: Option<String>,
 }
 
 /// A table of plain text.
@@ -141,7 +144,7 @@ impl<'a> Page<'a> {
         };
         let refusal = self.variant.refused.get(&own.experiment);
         let paragraphs = match (self.wording(), refusal) {
-            (Some(wording), _) => wording.paragraphs(),
+            (Some(wording), _) => wording.paragraphs(self.variant.sample.as_deref()),
             (None, Some(reason)) => vec![Paragraph {
                 verdict: "The method does not apply",
                 text: capitalised(reason.trim_end_matches('.')) + ".",

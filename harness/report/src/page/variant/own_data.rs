@@ -64,10 +64,15 @@ fn ratio(entry: &Entry<'_>, baseline: &Entry<'_>) -> Option<String> {
 
 impl Wording<'_> {
     /// Returns the answer for each leading group, which is one unless the user has set several values.
-    pub(super) fn paragraphs(&self) -> Vec<Paragraph> {
-        let paragraph = |group| Paragraph {
-            verdict: word(Group::answer(group, self.comparison.own)),
-            text: self.sentences(group).join(" "),
+    /// Each ends with the sentence on the `sample`, if there is one.
+    pub(super) fn paragraphs(&self, sample: Option<&str>) -> Vec<Paragraph> {
+        let paragraph = |group| {
+            let mut sentences = self.sentences(group);
+            sentences.extend(sample.map(str::to_owned));
+            Paragraph {
+                verdict: word(Group::answer(group, self.comparison.own)),
+                text: sentences.join(" "),
+            }
         };
         self.comparison.leading().map(paragraph).collect()
     }

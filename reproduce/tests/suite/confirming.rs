@@ -170,7 +170,7 @@ fn a_row_names_its_criterion_and_the_second_run_has_numbers() {
     let page = report(&folder, "paper", "README.md");
     // C1 does not decide the second statement, so its criterion is not shown there.
     for words in [
-        "] (criterion: between 0.0001 and 2); ",
+        "] (criterion: between 10⁻⁴ and 2); ",
         "] (criterion: between 0.5 and 10",
         "] too |",
     ] {

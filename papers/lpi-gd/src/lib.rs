@@ -41,8 +41,11 @@ pub static PAPER: Paper = Paper {
         include_str!("../sources.toml"),
         "\n#:file revisions.toml\n",
         include_str!("../revisions.toml"),
+        "\n#:file demo.toml\n",
+        include_str!("../demo.toml"),
     ),
     experiments: &[
+        Runner::of::<experiments::demo::Demo>("demo"),
         Runner::with_setup::<Setting, race::Race>("race").sharing::<weights::FixedData>(),
         Runner::with_setup::<Setting, race::Stochastic>("stochastic"),
         Runner::with_setup::<Setting, Floors<Setting>>("labels"),

@@ -52,8 +52,11 @@ pub static PAPER: Paper = Paper {
         include_str!("../sources.toml"),
         "\n#:file revisions.toml\n",
         include_str!("../revisions.toml"),
+        "\n#:file demo.toml\n",
+        include_str!("../demo.toml"),
     ),
     experiments: &[
+        Runner::of::<experiments::demo::Demo>("demo"),
         Runner::with_setup::<Hard, reaching::Reach>("reach").sharing::<reaching::Run>(),
         Runner::with_setup::<frontier::IterationCounts, frontier::Frontier>("frontier"),
         Runner::with_setup::<Hard, schedules::Scheduled>("schedule"),

@@ -143,6 +143,7 @@ pub(crate) mod plain {
                 delta: self.delta,
                 a: self.a.iter().map(square).collect(),
                 b: self.b.iter().map(|b| b.iter().copied().collect()).collect(),
+                ..ResNet::new(0, d, || 0.0)
             }
         }
     }

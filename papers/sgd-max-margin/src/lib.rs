@@ -37,8 +37,11 @@ pub static PAPER: Paper = Paper {
         include_str!("../sources.toml"),
         "\n#:file revisions.toml\n",
         include_str!("../revisions.toml"),
+        "\n#:file demo.toml\n",
+        include_str!("../demo.toml"),
     ),
     experiments: &[
+        Runner::of::<experiments::demo::Demo>("demo"),
         Runner::with_setup::<Sets, stochastic::Stochastic<false>>("stochastic"),
         Runner::with_setup::<Sets, stochastic::Stochastic<true>>("beside-gradient-descent"),
         Runner::with_setup::<Sets, noise_floor::NoiseFloor>("noise-floor"),

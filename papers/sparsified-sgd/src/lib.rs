@@ -34,6 +34,8 @@ pub static PAPER: Paper = Paper {
         include_str!("../sources.toml"),
         "\n#:file revisions.toml\n",
         include_str!("../revisions.toml"),
+        "\n#:file demo.toml\n",
+        include_str!("../demo.toml"),
     ),
     experiments: experiments::RUNNERS,
     checks: &[],

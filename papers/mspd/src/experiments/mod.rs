@@ -1,5 +1,6 @@
 //! The experiments that `paper.toml` runs.
 
+pub(crate) mod demo;
 pub(crate) mod equal_time;
 pub(crate) mod frontier;
 pub(crate) mod journal;

@@ -72,7 +72,7 @@ pub fn minimise(
 
 /// Projects x onto the ball of the given radius around 0.
 #[inline]
-pub(super) fn project(mut x: RowMut<'_, f64>, radius: f64) {
+pub(crate) fn project(mut x: RowMut<'_, f64>, radius: f64) {
     let norm = x.norm_l2();
     x *= radius / norm.max(radius);
 }

@@ -1,5 +1,6 @@
 //! The experiments of `paper.toml`, one file per subject.
 
+pub(crate) mod demo;
 pub(crate) mod depths;
 pub(crate) mod exponents;
 pub(crate) mod hidden_path;
@@ -18,6 +19,7 @@ use crate::problems::embedding::EmbeddedMnist;
 
 /// The code of each experiment, by the name that the manifest gives in `runs`.
 pub(crate) const RUNNERS: &[Runner] = &[
+    Runner::of::<demo::Demo>("demo"),
     Runner::with_setup::<study::Study, exponents::Exponents>("study"),
     Runner::with_setup::<study::Study, power_laws::PowerLaws>("power-laws"),
     Runner::of::<weights::Weights>("weights"),

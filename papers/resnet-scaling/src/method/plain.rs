@@ -16,7 +16,7 @@ pub use crate::compat::plain::{Network, Sample, exponents};
 /// Inputs x and their targets y, with one sample per row.
 pub type Batch = [Mat<f64>; 2];
 
-/// A residual network with the activation tanh and one residual step for all layers.
+/// A residual network with one residual step for all layers.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct ResNet {
@@ -26,6 +26,16 @@ pub struct ResNet {
     pub a: Vec<Mat<f64>>,
     /// The bias of each layer.
     pub b: Vec<Row<f64>>,
+    /// The activation, which returns its value and its derivative. The default is tanh.
+    pub activation: fn(f64) -> [f64; 2],
+    /// Adam's learning rate. The default is 0.01.
+    pub learning_rate: f64,
+}
+
+/// Returns tanh(z) and its derivative.
+pub(crate) fn tanh_and_derivative(z: f64) -> [f64; 2] {
+    let value = tanh(z);
+    [value, 1.0 - value * value]
 }
 
 /// Trains one network per depth, as [`ResNet::train`] does, and returns α, β(sum) and β(max).
@@ -74,7 +84,13 @@ impl ResNet {
             a.push(0.01 / (l * width) * Mat::from_fn(d, d, |_, _| normal()).transpose());
             b.push(0.01 / (l * width.sqrt()) * Row::from_fn(d, |_| normal()));
         }
-        Self { delta, a, b }
+        Self {
+            delta,
+            a,
+            b,
+            activation: tanh_and_derivative,
+            learning_rate: 0.01,
+        }
     }
 
     /// Returns the hidden states of the rows x, from the input to the output.
@@ -86,36 +102,39 @@ impl ResNet {
         // 3: for k = 1, …, L:
         for k in 0..self.a.len() {
             // 4: h ← h + |δ|·tanh(h A[k] + b[k])
-            h.push(&h[k] + self.delta.abs() * self.branch(k, &h[k]));
+            let [s, _] = self.branch(k, &h[k]);
+            h.push(&h[k] + self.delta.abs() * s);
         }
         // 5: return h
         h
     }
 
-    /// Returns tanh(h A + b) in layer k.
+    /// Returns the activation of h A + b in layer k, and its derivative.
     #[inline]
-    fn branch(&self, k: usize, h: &Mat<f64>) -> Mat<f64> {
+    fn branch(&self, k: usize, h: &Mat<f64>) -> [Mat<f64>; 2] {
         let ones = Col::<f64>::ones(h.nrows());
-        (h * &self.a[k] + ones * &self.b[k]).map(|&z| tanh(z))
+        let pairs = (h * &self.a[k] + ones * &self.b[k]).map(|&z| (self.activation)(z));
+        [0, 1].map(|part| pairs.map(|pair| pair[part]))
     }
 
-    /// Trains with Adam at a learning rate of 0.01, until an epoch's mean loss is below 0.01. The
-    /// experiments also reshuffle the samples in every epoch.
+    /// Trains with Adam until an epoch's mean loss is below 0.01. The other experiments also
+    /// reshuffle the samples in every epoch.
     #[inline]
     pub fn train(&mut self, batches: &[Batch], epochs: usize) {
         let mut moments = vec![(0.0, 0.0); self.parameters().count()];
-        let mut t = 0.0;
+        let (learning_rate, mut t) = (self.learning_rate, 0.0);
         for _ in 0..epochs {
             let mut mean_loss = 0.0;
             for batch in batches {
                 let (loss, mut gradient) = self.loss_and_gradient(batch);
                 mean_loss += loss / batches.len() as f64;
                 t += 1.0;
+                let corrections = (1.0 - pow(0.9, t), 1.0 - pow(0.999, t));
                 let pairs = self.parameters().zip(gradient.parameters());
                 for ((parameter, &mut g), (m, v)) in pairs.zip(&mut moments) {
                     (*m, *v) = (0.9 * *m + 0.1 * g, 0.999 * *v + 0.001 * g * g);
-                    let (m, v) = (*m / (1.0 - pow(0.9, t)), *v / (1.0 - pow(0.999, t)));
-                    *parameter -= 0.01 * m / (v.sqrt() + 1e-8);
+                    let (m, v) = (*m / corrections.0, *v / corrections.1);
+                    *parameter -= learning_rate * m / (v.sqrt() + 1e-8);
                 }
             }
             if mean_loss < 0.01 {
@@ -136,8 +155,8 @@ impl ResNet {
         // g is the gradient with respect to h, and u with respect to h A + b.
         let mut g = 2.0 / count * &error;
         for k in (0..depth).rev() {
-            let s = self.branch(k, &h[k]);
-            let u = self.delta.abs() * elementwise_product(&g, &s.map(|s| 1.0 - s * s));
+            let [s, derivative] = self.branch(k, &h[k]);
+            let u = self.delta.abs() * elementwise_product(&g, &derivative);
             gradient.delta += self.delta.signum() * elementwise_product(&g, &s).sum();
             gradient.a[k] = h[k].transpose() * &u;
             gradient.b[k] = Row::<f64>::ones(u.nrows()) * &u;

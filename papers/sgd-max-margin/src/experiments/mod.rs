@@ -1,6 +1,7 @@
 //! The experiments that `paper.toml` runs.
 
 pub(crate) mod convnet;
+pub(crate) mod demo;
 pub(crate) mod full_batch;
 pub(crate) mod inequalities;
 pub(crate) mod log_time;

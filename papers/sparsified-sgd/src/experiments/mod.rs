@@ -2,6 +2,7 @@
 
 pub(crate) mod convex;
 pub(crate) mod convnet;
+pub(crate) mod demo;
 pub(crate) mod exact;
 pub(crate) mod networks;
 pub(crate) mod nonconvex;
@@ -14,6 +15,7 @@ use harness_cell::Runner;
 
 /// The code of each experiment, by the name that the manifest gives in `runs`.
 pub(crate) const RUNNERS: &[Runner] = &[
+    Runner::of::<demo::Demo>("demo"),
     Runner::with_setup::<text::Text, text::TextMethods>("text-methods").sharing::<text::DenseRun>(),
     Runner::with_setup::<text::Text, text::TextResiduals>("text-withheld"),
     Runner::with_setup::<table::Table, table::EqualBits>("equal-bits"),

@@ -76,10 +76,10 @@ enum Acceleration {
 pub(crate) struct Demo {
     #[serde(deserialize_with = "by_name")]
     method: Method,
-    condition: Within<2, 1_000_000_000>,
+    condition: Within<2, 1_000_000>,
     grid: BoundedInt<5, 1000>,
     acceleration: Acceleration,
-    samples: BoundedInt<1, 1_000_000>,
+    samples: BoundedInt<2, 1_000_000>,
 }
 
 impl Demo {

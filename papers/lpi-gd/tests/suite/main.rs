@@ -1,6 +1,7 @@
 //! Input validation and the algorithms.
 
 mod axes;
+mod demo;
 mod kernels;
 mod method;
 mod oracles;

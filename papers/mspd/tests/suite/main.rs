@@ -1,6 +1,7 @@
 //! Tests against closed forms and published numbers, of invalid grid points, and of statistics on synthetic runs.
 
 mod compat;
+mod demo;
 mod method;
 mod oracles;
 mod own_tables;
@@ -25,6 +26,8 @@ fn no_axis_takes_nonsense() {
             ("coordinates", counts),
             ("iterations", counts),
             ("inner", counts),
+            ("local-steps", counts),
+            ("time", counts),
             ("walls", counts),
             ("horizon", counts),
             ("samples", counts),

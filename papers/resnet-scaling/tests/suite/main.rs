@@ -1,5 +1,6 @@
 //! Tests against reference values, closed forms and naive implementations, and of invalid axis values.
 
+mod demo;
 mod limits;
 mod method;
 mod plain;
@@ -40,6 +41,8 @@ fn no_axis_takes_nonsense() {
             ("tolerance", &[0.0, -1.0, f64::INFINITY]),
             ("learning-rate", &[0.0, -1.0, f64::INFINITY]),
             ("depth", COUNT),
+            ("width", COUNT),
+            ("epochs", &[-1.0, 2.5, 1e300]),
             ("max-epochs", &[-1.0, 2.5, 1e300]),
             ("depth-ratio", &[-1.0, 0.0, 1.0, 1.001, 1e300]),
             ("depth-divisor", COUNT),

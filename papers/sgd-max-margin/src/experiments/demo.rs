@@ -53,7 +53,7 @@ pub(crate) struct Demo {
     learning_rate: Positive,
     batch: BoundedInt<1, { SAMPLES as u64 }>,
     sampling: Sampling,
-    dimension: BoundedInt<1, 1000>,
+    dimension: BoundedInt<2, 64>,
 }
 
 impl Experiment for Demo {

@@ -1,5 +1,6 @@
 //! Tests against closed forms and naive implementations, and of invalid axis values.
 
+mod demo;
 mod descent;
 mod geometry;
 mod method;
@@ -91,6 +92,7 @@ fn axes_take_no_nonsense() {
             ("epsilon", &[-1e-8, -1.0]),
             ("images", COUNT),
             ("label-noise", &[-0.1, 1.5]),
+            ("learning-rate", POSITIVE),
             ("momentum", &[-0.1, 1.5]),
             ("points", &[0.0, -1.0, 2.5, 1e8]),
             ("rows", &[2.0, -1.0, 8.5, 1e300]),

@@ -1,5 +1,6 @@
 //! Input validation, data, and the method against closed forms and naive implementations.
 
+mod demo;
 mod kernels;
 mod method;
 mod oracles;
@@ -37,6 +38,7 @@ fn no_axis_takes_nonsense() {
     let mut table: Vec<(&str, &[f64])> = vec![
         ("length", &[-1.0, 0.0, 0.5, 501.0, f64::INFINITY]),
         ("percent", &[-1.0, 100.5, f64::INFINITY]),
+        ("density", &[-0.1, 1.5, f64::INFINITY]),
         ("momentum", &[-0.1, 0.0, 1.0, 2.0]),
     ];
     let of_counts = "terms documents steps every dimension nodes sparsity smallest largest precision \

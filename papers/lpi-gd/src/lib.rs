@@ -43,6 +43,8 @@ pub static PAPER: Paper = Paper {
         include_str!("../revisions.toml"),
         "\n#:file demo.toml\n",
         include_str!("../demo.toml"),
+        "\n#:file best-variants.toml\n",
+        include_str!("../best-variants.toml"),
     ),
     experiments: &[
         Runner::of::<experiments::demo::Demo>("demo"),

@@ -54,6 +54,8 @@ pub static PAPER: Paper = Paper {
         include_str!("../revisions.toml"),
         "\n#:file demo.toml\n",
         include_str!("../demo.toml"),
+        "\n#:file best-variants.toml\n",
+        include_str!("../best-variants.toml"),
     ),
     experiments: &[
         Runner::of::<experiments::demo::Demo>("demo"),
@@ -68,6 +70,7 @@ pub static PAPER: Paper = Paper {
         Runner::with_setup::<Medians, medians::EqualWork>("equal-work"),
         Runner::with_setup::<Medians, EqualTime<Medians>>("equal-time"),
         Runner::with_setup::<RealData, EqualTime<RealData>>("real-data"),
+        Runner::of::<experiments::search::best_variants::BestVariants>("best-variants"),
         Runner::of::<Rounds>("smoothing"),
         Runner::of::<Tilts>("tilts"),
         Runner::of::<DataCheck>("check-data"),

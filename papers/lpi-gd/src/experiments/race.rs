@@ -47,6 +47,8 @@ enum Name {
 #[derive(Clone, Copy)]
 enum Terms {
     Nodes,
+    /// The nodes of a grid over the features alone, each with an interpolated label.
+    FeatureNodes,
     Subset,
     Coreset,
     FeatureCoreset,
@@ -111,6 +113,9 @@ pub(crate) struct Race {
     degree: Degree,
     /// The condition number that sets the momentum, if it differs from the true one.
     momentum_for: Option<Condition>,
+    /// Whether the grid or coreset covers the features alone, and averages the labels.
+    #[serde(default)]
+    mean_labels: bool,
 }
 
 impl Race {
@@ -120,7 +125,7 @@ impl Race {
         grid("grid-factor", per_axis, dimension, self.degree)
     }
 
-    /// Creates the grid over the features of a user's table, whose last coordinate is the label.
+    /// Creates the grid over the features of data whose last coordinate is the label.
     fn feature_grid(&self, per_axis: usize, instance: &Instance) -> Result<Grid, CellError> {
         let features = instance.points.dimension() - 1;
         Grid::new(per_axis, features, self.degree.size()).map_err(bug)
@@ -155,6 +160,10 @@ impl Race {
                     cache.of(&grid, &instance.points, &instance.weights),
                 )
             }
+            Terms::FeatureNodes => {
+                let grid = self.feature_grid(per_axis, instance)?;
+                grid.with_mean_labels(&instance.points, &instance.weights)
+            }
             Terms::Subset => {
                 let mut rng = cell.substream("draws", "subset")?;
                 instance.subset(grid().map_err(bug)?.nodes().count(), &mut rng)
@@ -180,7 +189,7 @@ impl Race {
         if self.grid == Choice::Tuned {
             let coarsest = match terms {
                 Terms::Coreset | Terms::FeatureCoreset => 1,
-                Terms::Nodes | Terms::Subset => self.degree.size() + 2,
+                Terms::Nodes | Terms::FeatureNodes | Terms::Subset => self.degree.size() + 2,
             };
             let sizes = successors(Some(1), |size| Some(size + (size / 7).max(1)));
             let sizes = sizes.skip_while(|size| *size < coarsest);
@@ -203,6 +212,11 @@ impl Race {
         (instance, target): (&Instance, f64),
         cell: &CellContext<'_>,
     ) -> Result<(Option<u64>, u64, f64), CellError> {
+        let terms = match terms {
+            Terms::Nodes if self.mean_labels => Terms::FeatureNodes,
+            Terms::Coreset if self.mean_labels => Terms::FeatureCoreset,
+            other => other,
+        };
         let (per_axis, (points, weights)) = self.chosen(terms, (instance, target), cell)?;
         if self.data == Data::Table && matches!(terms, Terms::Nodes) {
             let grid = self.feature_grid(per_axis, instance)?;
@@ -246,6 +260,10 @@ impl Experiment for Race {
         if self.method == Name::FeatureCoresetAgd && self.loss != Loss::Coordinate {
             let message = "this coreset averages the labels, so it needs the loss `coordinate`";
             return Err(AxisError::invalid("method", message));
+        }
+        if self.mean_labels && (self.loss != Loss::Coordinate || self.data == Data::Table) {
+            let message = "it needs the loss `coordinate`, on data other than a user's table";
+            return Err(AxisError::invalid("mean-labels", message));
         }
         self.grid().map(|_| ())
     }

@@ -109,6 +109,38 @@ impl Grid {
         mean
     }
 
+    /// Returns the nodes and weights for points whose last coordinate is a label, which the grid
+    /// does not cover. Each node gets the weighted mean of the labels as its own last coordinate.
+    ///
+    /// This is exact in the label if the loss is linear in it. Some weights are negative, so a mean
+    /// can lie outside the cube. Nodes without weight are left out.
+    pub(crate) fn with_mean_labels(
+        &self,
+        points: &Points,
+        point_weights: &[f64],
+    ) -> (Points, Vec<f64>) {
+        let nodes = self.nodes();
+        let mut sums = vec![[0.0; 2]; nodes.count()];
+        let features = points.iter().map(|x| &x[..self.dimension]);
+        self.rows(features, |index, node, count, row| {
+            let label = points.get(index)[self.dimension];
+            for ([total, labels], weight) in sums[node..].iter_mut().zip(&row[..count]) {
+                *total += point_weights[index] * weight;
+                *labels += point_weights[index] * weight * label;
+            }
+        });
+        let (mut labelled, mut weights) = (points.select(0..0), Vec::new());
+        for (node, [total, labels]) in nodes.iter().zip(sums) {
+            if total.abs() > 0.0 {
+                labelled
+                    .coordinates
+                    .extend(node.iter().chain([&(labels / total)]));
+                weights.push(total);
+            }
+        }
+        (labelled, weights)
+    }
+
     /// Visits the windows row by row along the last axis. `visit` receives the point's index, the
     /// row's first node, its number of nodes, and its zero-padded weights.
     fn rows<'a>(
@@ -241,4 +273,26 @@ fn total(values: &[f64]) -> f64 {
     let add = |sums: [f64; 4], chunk: &[f64; 4]| from_fn(|lane| sums[lane] + chunk[lane]);
     let [a, b, c, d] = values.as_chunks().0.iter().fold([-0.0; 4], add);
     (a + c) + (b + d)
+}
+
+#[cfg(test)]
+mod tests {
+    use rand::SeedableRng;
+    use rand_chacha::ChaCha8Rng;
+
+    use super::*;
+
+    #[test]
+    fn mean_labels_are_exact_for_a_polynomial_times_a_linear_function_of_the_label() {
+        let points = Points::draw(&mut ChaCha8Rng::seed_from_u64(1), 50, 2, 0);
+        let mean = |points: &Points, weights: &[f64]| -> f64 {
+            let f = |x: &[f64]| (1.0 + x[0] * x[0] * x[0]) * (2.0 - 3.0 * x[1]);
+            points.iter().zip(weights).map(|(x, w)| w * f(x)).sum()
+        };
+        let grid = Grid::new(9, 1, 3).expect("a valid grid");
+        let (nodes, weights) = grid.with_mean_labels(&points, &points.equal_weights());
+        assert_eq!(nodes.count(), 9);
+        let expected = mean(&points, &points.equal_weights());
+        harness_testkit::near(&[mean(&nodes, &weights)], &[expected], 1e-12);
+    }
 }

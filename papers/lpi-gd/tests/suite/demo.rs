@@ -8,12 +8,18 @@ fn calls(axes: &[(&str, &str)]) -> f64 {
     run(&PAPER, "demo", &axes).records.scalars["calls-to-accuracy"]
 }
 
-/// Both methods take about the same steps, with 40 and 1,000 calls each.
+/// Both methods take about the same steps, with 100 and 1,000 calls each.
 #[test]
 fn interpolation_saves_the_ratio_of_samples_to_nodes() {
     for acceleration in ["none", "nesterov", "similar-triangles", "catalyst"] {
-        let of = |method| calls(&[("method", method), ("acceleration", acceleration)]);
-        super::close(of("exact") / of("interpolated"), 25.0, 0.1);
+        let of = |method| {
+            calls(&[
+                ("method", method),
+                ("acceleration", acceleration),
+                ("grid", "100"),
+            ])
+        };
+        super::close(of("exact") / of("interpolated"), 10.0, 0.1);
     }
 }
 

@@ -111,8 +111,8 @@ impl<P: LocalFunctions, S: Shared<Made = (Graph, P)>> Experiment for EqualTime<S
 pub(super) struct Budget<'r, 'a, P> {
     pub(super) problem: &'r P,
     /// The communication delay τ.
-    delay: f64,
-    time: f64,
+    pub(super) delay: f64,
+    pub(super) time: f64,
     pub(super) cell: &'r CellContext<'a>,
 }
 

@@ -7,5 +7,5 @@ pub(crate) mod journal;
 pub(crate) mod medians;
 pub(crate) mod reaching;
 pub(crate) mod schedules;
-mod search;
+pub(crate) mod search;
 pub(crate) mod smoothing;

@@ -1,5 +1,6 @@
 //! Tunes MSPD and stronger forms of subgradient descent with the same step-size search.
 
+pub(crate) mod best_variants;
 mod compass;
 
 use std::f64::consts::SQRT_2;

@@ -31,6 +31,9 @@ pub struct Mspd {
     pub inner: u64,
     /// A factor on the theorem's primal step size η. The dual step size is divided by it.
     pub step_factor: f64,
+    /// The power p in a further factor (1 − t/T)ᵖ for iteration t. The paper has p = 0. Our variant
+    /// with p > 0 has no guarantee, and its result is [`Iterates::last`].
+    pub decay: f64,
 }
 
 impl Mspd {
@@ -41,6 +44,7 @@ impl Mspd {
             outer,
             inner,
             step_factor: 1.0,
+            decay: 0.0,
         }
     }
 
@@ -102,7 +106,12 @@ impl Mspd {
             subgradients: iterates.last.clone(),
             oracle,
         };
-        for _ in 0..self.outer {
+        for t in 0..self.outer {
+            if self.decay > 0.0 {
+                let step = primal_step * libm::pow(1.0 - t as f64 / self.outer as f64, self.decay);
+                state.set_steps(step, steps.polynomial.largest);
+                steps.step = step / steps.oracle.nodes() as f64;
+            }
             state.step(&mut steps, &mut iterates);
         }
         iterates
@@ -167,6 +176,12 @@ impl State {
             anchors: vec![0.0; length],
             gossiped: vec![0.0; length],
         }
+    }
+
+    /// Changes η and σ. Y is in units of subgradients, so it stays.
+    pub(crate) fn set_steps(&mut self, primal_step: f64, largest_eigenvalue: f64) {
+        self.primal_step = primal_step;
+        self.dual_step = 1.0 / (primal_step * largest_eigenvalue);
     }
 
     /// Runs one outer iteration.

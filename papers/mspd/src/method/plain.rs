@@ -42,14 +42,37 @@ pub fn minimise(
     g: impl Fn(&Mat<f64>) -> Mat<f64>,
     d: usize,
     radius: f64,
-    Schedule { eta, outer, inner }: Schedule,
+    schedule: Schedule,
 ) -> Row<f64> {
+    let records = iterates(w, g, d, radius, schedule, 0.0);
+    // 9: return the mean over all records and rows
+    let count = (records.len() * w.nrows()) as f64;
+    let rows = records.iter().flat_map(Mat::row_iter);
+    rows.fold(Row::<f64>::zeros(d), |mean, row| mean + row / count)
+}
+
+/// Returns X after each round, for the arguments of [`minimise`].
+///
+/// The step size of round t is η·(1 − t/T)ᵖ for p = `decay`. The paper has p = 0. Our variant with p > 0
+/// has no guarantee, and its result is the last X.
+pub fn iterates(
+    w: &Mat<f64>,
+    g: impl Fn(&Mat<f64>) -> Mat<f64>,
+    d: usize,
+    radius: f64,
+    Schedule {
+        mut eta,
+        outer,
+        inner,
+    }: Schedule,
+    decay: f64,
+) -> Vec<Mat<f64>> {
     // 1: X, P, Y ← 0
     let zero = Mat::<f64>::zeros(w.nrows(), d);
     let (mut x, mut p, mut y) = (zero.clone(), zero.clone(), zero);
     let mut records = Vec::new();
     // 2: repeat T times:
-    for _ in 0..outer {
+    for t in 0..outer {
         // 3: Y ← Y − W·(2X − P)
         y -= w * (2.0 * &x - &p);
         // 4: P ← X
@@ -63,11 +86,11 @@ pub fn minimise(
         }
         // 8: record X
         records.push(x.clone());
+        // Y balances η·G(X), so it decays together with η.
+        let factor = libm::pow(1.0 - 1.0 / (outer - t) as f64, decay);
+        (eta, y) = (factor * eta, factor * y);
     }
-    // 9: return the mean over all records and rows
-    let count = (records.len() * w.nrows()) as f64;
-    let rows = records.iter().flat_map(Mat::row_iter);
-    rows.fold(Row::<f64>::zeros(d), |mean, row| mean + row / count)
+    records
 }
 
 /// Projects x onto the ball of the given radius around 0.

@@ -168,3 +168,31 @@ fn subgradient_descent_agrees_with_its_formula() {
     let iterates = descent.run(&mut simulate(&graph, &problem), |_| 0.9);
     near(&iterates.last, &x.concat(), 1e-10);
 }
+
+#[test]
+fn a_decaying_step_size_agrees() {
+    let problem = medians(6);
+    let (graph, radius) = (path(problem.nodes()), problem.radius());
+    let (n, d, gossip) = (graph.nodes, problem.dimension(), Gossip::plain(&graph));
+    let w = rows(&gossip, n, gossip.largest);
+    let w = faer::Mat::from_fn(n, n, |i, j| w[i][j]);
+    let g = |x: &faer::Mat<f64>| {
+        let of = |i| subgradient(&problem)(i, &x.row(i).iter().copied().collect::<Vec<_>>());
+        faer::Mat::from_fn(n, d, |i, j| of(i)[j])
+    };
+    let (eta, outer, inner) = (radius / problem.local_lipschitz() * gossip.root_gap, 12, 7);
+    let records = plain::iterates(&w, g, d, radius, Schedule { eta, outer, inner }, 1.5);
+    let expected: Vec<f64> = records[11]
+        .row_iter()
+        .flat_map(|row| row.iter())
+        .copied()
+        .collect();
+
+    let mut library = Mspd::new(Mixing::Plain, outer, inner);
+    library.decay = 1.5;
+    near(
+        &library.run(&mut simulate(&graph, &problem)).last,
+        &expected,
+        1e-10,
+    );
+}

@@ -9,7 +9,7 @@ use serde::Deserialize;
 
 use crate::experiments::watch::{Watch, Watched};
 use crate::fast::cluster::{Cluster, Streams};
-use crate::fast::compressors::{Method, Percent, TopK, kept};
+use crate::fast::compressors::{Method, Percent, TopK, TopKSigns, kept};
 use crate::fast::fused_classifier::FusedClassifier;
 use crate::problems::gradients::Clipped;
 use crate::problems::partition::partition_randomly;
@@ -79,6 +79,8 @@ pub(crate) struct Training {
     /// The momentum coefficient.
     momentum: Option<OpenFraction>,
     heuristic: Option<Heuristic>,
+    /// Whether top-k is encoded as QSGD always is.
+    compact: Option<bool>,
 }
 
 /// The number of nodes P.
@@ -117,6 +119,11 @@ impl Training {
         if self.heuristic == Some(Heuristic::DensityWarmUp) {
             for node in &mut cluster.nodes {
                 node.compressor = Box::new(TopK::warming_up(kept, steps_per_epoch));
+            }
+        }
+        if self.compact == Some(true) && matches!(self.method, Method::TopkEf | Method::TopkNoef) {
+            for node in &mut cluster.nodes {
+                node.compressor = Box::new(TopKSigns::new(kept));
             }
         }
         let step_scale =
@@ -302,6 +309,7 @@ impl Shared for DenseLoss {
             larger: None,
             momentum: None,
             heuristic: None,
+            compact: None,
         };
         let streams: Streams<'_> = &|label, name| setup.substream(label, name);
         let mut run = training.start(setup.dataset(training.images().0)?, streams)?;

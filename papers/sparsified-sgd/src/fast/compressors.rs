@@ -254,6 +254,39 @@ impl Compressor for TopK {
     }
 }
 
+/// Top-k with the encoding of one-level [`Quantised`]: one magnitude, which is the mean of the K
+/// entries, and a sign and an entropy-coded gap for each entry.
+///
+/// This is sparse ternary compression (Sattler et al. 2019), not the paper's method. Error feedback
+/// keeps the rounding error.
+#[derive(Clone, Debug)]
+pub struct TopKSigns(TopK);
+
+impl TopKSigns {
+    /// Creates a compressor that keeps `kept` entries.
+    pub fn new(kept: usize) -> Self {
+        Self(TopK::new(kept))
+    }
+}
+
+impl Compressor for TopKSigns {
+    fn compress(&mut self, input: &[f64], rng: &mut ChaCha8Rng, message: &mut Message) {
+        self.0.compress(input, rng, message);
+        let count = message.values.len();
+        let mean = message.values.iter().map(|value| value.abs()).sum::<f64>() / count as f64;
+        for value in message.values.iter_mut().filter(|value| value.abs() > 0.0) {
+            *value = mean.copysign(*value);
+        }
+        let entry_bits = gap_bits(input.len(), count) + 1.0;
+        message.bits = VALUE_BITS + (count as f64 * entry_bits).ceil() as u64;
+    }
+}
+
+/// Returns the entropy of a gap between `count` non-zero entries of a vector.
+fn gap_bits(dimension: usize, count: usize) -> f64 {
+    libm::log2(dimension as f64 / count.max(1) as f64) + std::f64::consts::LOG2_E
+}
+
 /// Random-k: sends K coordinates sampled without replacement. A seed replaces the indices, so it
 /// costs 32 K + 64 bits.
 #[derive(Clone, Debug)]
@@ -407,9 +440,7 @@ impl Compressor for Quantised {
         );
         let (dimension, count) = (input.len(), message.indices.len());
         let dense_bits = dimension as u64 * (1 + index_bits(self.levels as usize + 1));
-        let gap_bits =
-            libm::log2(dimension as f64 / count.max(1) as f64) + std::f64::consts::LOG2_E;
-        let entry_bits = gap_bits + 1.0 + index_bits(self.levels as usize) as f64;
+        let entry_bits = gap_bits(dimension, count) + 1.0 + index_bits(self.levels as usize) as f64;
         message.bits = VALUE_BITS + dense_bits.min((count as f64 * entry_bits).ceil() as u64);
     }
 }

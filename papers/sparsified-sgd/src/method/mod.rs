@@ -8,5 +8,5 @@
 
 pub mod plain;
 
-pub use crate::fast::compressors::{Compressor, OneBit, Quantised, RandomK, TopK};
+pub use crate::fast::compressors::{Compressor, OneBit, Quantised, RandomK, TopK, TopKSigns};
 pub use crate::fast::library::{ErrorFeedback, Update};

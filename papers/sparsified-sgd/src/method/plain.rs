@@ -13,9 +13,21 @@ pub use crate::compat::plain::{top_k, top_k_sgd};
 ///
 /// `alpha(t)` is the step size of step t, and `g(p, v)` is a mini-batch gradient of node p.
 pub fn train(
-    mut v: Col<f64>,
+    v: Col<f64>,
     nodes: usize,
     k: usize,
+    steps: usize,
+    alpha: impl Fn(usize) -> f64,
+    g: impl FnMut(usize, &Col<f64>) -> Col<f64>,
+) -> Col<f64> {
+    train_with(v, nodes, |a| keep_top_k(a, k), steps, alpha, g)
+}
+
+/// Like [`train`], with another compressor in place of [`keep_top_k`], such as [`top_k_signs`].
+pub fn train_with(
+    mut v: Col<f64>,
+    nodes: usize,
+    top_k: impl Fn(&Col<f64>) -> Col<f64>,
     steps: usize,
     alpha: impl Fn(usize) -> f64,
     mut g: impl FnMut(usize, &Col<f64>) -> Col<f64>,
@@ -31,7 +43,7 @@ pub fn train(
             // 4: a ← e[p] + α·g[p](v)
             let a = &e[p] + alpha(t) * g(p, &v);
             // 5: s[p] ← top_k(a)
-            s[p] = keep_top_k(&a, k);
+            s[p] = top_k(&a);
             // 6: e[p] ← a − s[p]
             e[p] = a - &s[p];
         }
@@ -51,4 +63,12 @@ pub fn keep_top_k(a: &Col<f64>, k: usize) -> Col<f64> {
         kept[i] = a[i];
     }
     kept
+}
+
+/// Like [`keep_top_k`], but gives all kept entries their mean magnitude, so that each costs one bit
+/// instead of 32. This variant is not the paper's.
+pub fn top_k_signs(a: &Col<f64>, k: usize) -> Col<f64> {
+    let kept = keep_top_k(a, k);
+    let mean = kept.norm_l1() / k.min(a.nrows()) as f64;
+    kept.map(|&x| if x.abs() > 0.0 { mean.copysign(x) } else { 0.0 })
 }

@@ -12,8 +12,8 @@ use sparsified_sgd::cluster::{Cluster, Gradients, cut};
 use sparsified_sgd::compressors::Method;
 use sparsified_sgd::documents::text_like;
 use sparsified_sgd::logistic::SparseLogistic;
-use sparsified_sgd::method::plain::{top_k, top_k_sgd, train};
-use sparsified_sgd::method::{ErrorFeedback, TopK};
+use sparsified_sgd::method::plain::{top_k, top_k_sgd, top_k_signs, train, train_with};
+use sparsified_sgd::method::{ErrorFeedback, TopK, TopKSigns};
 use sparsified_sgd::regression::Regression;
 
 use super::{normals, stream};
@@ -169,4 +169,34 @@ fn selection_agrees() {
         worker.compress(1.0, &values).add_to(1.0, &mut sent);
         near(&sent, &top_k(&values, kept), 0.0);
     }
+}
+
+#[test]
+fn top_k_signs_agree_and_keep_the_rounding_error() {
+    let mut worker = ErrorFeedback::new(TopKSigns::new(2), 4);
+    let update = worker.compress(1.0, &[1.0, -4.0, 0.5, 2.0]);
+    // One magnitude, and twice a sign and a gap of log₂(4/2) + 1.44 bits.
+    assert_eq!(update.bits(), 32 + 7);
+    near(worker.residual(), &[1.0, -1.0, 0.5, -1.0], 0.0);
+
+    let (problem, mut v) = (problem(), vec![0.0; DIMENSION]);
+    let mut worker = ErrorFeedback::new(TopKSigns::new(3), DIMENSION);
+    for step in 0..STEPS {
+        let gradient = gradient(&problem, 0, &v);
+        worker
+            .compress(0.1 * step_size(step), &gradient)
+            .add_to(-1.0, &mut v);
+    }
+    let to_vec = |v: &Col<f64>| v.iter().copied().collect::<Vec<f64>>();
+    let g = |node, v: &Col<f64>| gradient(&problem, node, &to_vec(v)).into_iter().collect();
+    let alpha = |step| 0.1 * step_size(step);
+    let expected = train_with(
+        Col::zeros(DIMENSION),
+        1,
+        |a| top_k_signs(a, 3),
+        STEPS,
+        alpha,
+        g,
+    );
+    near(&v, &to_vec(&expected), 1e-10);
 }

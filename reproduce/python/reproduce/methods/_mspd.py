@@ -40,7 +40,8 @@ class MspdResult:
     error_bound: float = math.inf
     """The theorem's bound on the excess loss of `solution` over the minimum in the ball.
 
-    It is infinite if the theorem does not apply: `step_factor` is not 1, or the subgradients contradict `lipschitz`.
+    It is infinite if the theorem does not apply: `step_factor` is not 1, `decay` is not 0, or the subgradients
+    contradict `lipschitz`.
     """
     last_iterates: Array = field(default_factory=lambda: np.empty((0, 0)), repr=False)
     """Each node's last iterate. It has no guarantee, but is often far better than a mean if `step_factor` is tuned."""
@@ -58,6 +59,7 @@ def mspd(
     inner: int | None = None,
     version: Literal["journal", "conference"] = "journal",
     step_factor: float = 1.0,
+    decay: float = 0.0,
     vectorised: bool = False,
 ) -> MspdResult:
     """Minimises the mean of the nodes' convex functions over a ball around 0, simulating the network in this process.
@@ -77,11 +79,13 @@ def mspd(
         inner: The number of subgradient steps M after each, instead of `accuracy`.
         version: "journal" gossips once per outer iteration; "conference" uses Chebyshev acceleration.
         step_factor: A factor on the theorem's primal step size. The guarantee needs 1.
+        decay: The power p in a further factor (1 − t/T)ᵖ for outer iteration t. The paper and its guarantee have 0.
+            With p > 0, use `last_iterates`.
         vectorised: Whether `subgradients` is one function for all nodes, which is much faster. It takes a matrix with
             each node's x as a row, in the graph's order, and returns their subgradients in the same shape.
     """
     check_integer(1, dimension=dimension, outer=outer, inner=inner)
-    check_positive(radius=radius, lipschitz=lipschitz, accuracy=accuracy, step_factor=step_factor)
+    check_positive(radius=radius, lipschitz=lipschitz, accuracy=accuracy, step_factor=step_factor, decay=decay or None)
     if version not in ("journal", "conference"):
         raise InputError(f"version must be 'journal' or 'conference', found {version!r}")
     nodes, adjacency = read_graph(graph)
@@ -111,10 +115,13 @@ def mspd(
             x *= (radius / np.maximum(radius, np.sqrt(_squared_norms(x))))[:, None]
         total += x
         history[t] = total.mean(axis=0) / (t + 1)
+        factor = (1 - 1 / (outer - t)) ** decay
+        step, dual = factor * step, factor * dual
 
     root_gap = math.sqrt(gossip.eigengap)
     inner_constant = root_gap if version == "journal" else 1 / root_gap
-    bound = radius * lipschitz * (1 / (root_gap * outer) + inner_constant / inner) if step_factor == 1 else math.inf
+    has_guarantee = step_factor == 1 and decay == 0
+    bound = radius * lipschitz * (1 / (root_gap * outer) + inner_constant / inner) if has_guarantee else math.inf
     observed = math.sqrt(largest_squares.mean())
     if observed > lipschitz * (1 + 1e-6):
         effect = "the step size may be too large" if accuracy is None else "the accuracy is not guaranteed"

@@ -15,11 +15,15 @@ SAMPLE_STRIDE = 127
 
 
 class ErrorFeedback:
-    """One worker of top-k SGD: ε ← ε + α g, s = top-k(ε), ε ← ε − s."""
+    """One worker of top-k SGD: ε ← ε + α g, s = top-k(ε), ε ← ε − s.
 
-    def __init__(self, k: int, dimension: int) -> None:
+    With `signs_only`, all k values get their mean magnitude, so that each costs one bit. The residual keeps the
+    rounding error. This variant is not the paper's.
+    """
+
+    def __init__(self, k: int, dimension: int, *, signs_only: bool = False) -> None:
         check_integer(1, k=k, dimension=dimension)
-        self.k = k
+        self.k, self.signs_only = k, signs_only
         self.residual: Array = np.zeros(dimension)
         """ε: the sum of all scaled gradients minus the sum of all updates."""
 
@@ -29,8 +33,9 @@ class ErrorFeedback:
         self.residual += step_size * finite_array("gradient", gradient, self.residual.shape)
         indices = top_k(self.residual, self.k)
         values = self.residual[indices]
-        self.residual[indices] = 0
-        return indices, values
+        sent = np.sign(values) * np.abs(values).mean() if self.signs_only else values
+        self.residual[indices] = values - sent if self.signs_only else 0
+        return indices, sent
 
 
 def top_k(values: Array, k: int) -> Array:

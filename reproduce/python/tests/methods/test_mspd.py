@@ -49,6 +49,22 @@ def test_the_last_iterates_are_the_last_term_of_each_nodes_mean():
     assert longer.last_iterates == pytest.approx(np.full((3, 1), 0.3), abs=0.05)
 
 
+def test_a_decaying_step_size_follows_its_definition_and_voids_the_bound() -> None:
+    laplacian = nx.laplacian_matrix(nx.path_graph(3)).toarray() / 3
+    x = previous = dual = np.zeros(3)  # Here the dual variable is in units of subgradients.
+    for t in range(40):
+        step = 3**-0.5 * (1 - t / 40) ** 2
+        dual, previous = dual - laplacian @ (2 * x - previous) / step, x
+        for m in range(20):
+            x = np.clip((m * x + 2 * (previous + step * (dual - np.sign(x - [-0.5, 0.3, 0.9])))) / (m + 2), -1, 1)
+    result = solve(accuracy=None, outer=40, inner=20, decay=2)
+    assert result.last_iterates[:, 0] == pytest.approx(x, abs=1e-9)
+    assert x == pytest.approx(0.3, abs=1e-3)
+    assert result.error_bound == np.inf
+    with pytest.raises(InputError, match="decay"):
+        solve(decay=-1)
+
+
 def test_a_solution_that_is_worse_than_the_start_is_reported():
     X, y = load_diabetes(return_X_y=True, scaled=False)
 

@@ -60,3 +60,10 @@ def test_the_recipes_for_lightning_accelerate_and_the_trainer(gloo, fast_start):
     environment = {**os.environ, "HF_HUB_OFFLINE": "1"}
     subprocess.run([sys.executable, CASES.with_name("ddp_recipes.py")], env=environment, check=True, timeout=900)
     assert len(list(Path().glob("passed-*"))) == 2
+
+
+def test_signs_only_sends_one_magnitude_and_keeps_the_rounding_error() -> None:
+    worker = methods.ErrorFeedback(2, 4, signs_only=True)
+    indices, values = worker.compress(1, [1, -4, 0.5, 2])
+    assert (indices.tolist(), values.tolist()) == ([1, 3], [-3, 3])
+    assert worker.residual.tolist() == [1, -1, 0.5, -1]

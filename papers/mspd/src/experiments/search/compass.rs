@@ -16,14 +16,14 @@ const SWEEPS: usize = 6;
 
 /// A coordinate of the search.
 #[derive(Clone, Copy, Debug)]
-struct Coordinate {
+pub(super) struct Coordinate {
     value: f64,
     stride: f64,
     limits: [f64; 2],
 }
 
 impl Coordinate {
-    const fn new(value: f64, stride: f64, limits: [f64; 2]) -> Self {
+    pub(super) const fn new(value: f64, stride: f64, limits: [f64; 2]) -> Self {
         Self {
             value,
             stride,
@@ -34,7 +34,7 @@ impl Coordinate {
 
 /// Improves on `best`, the trial at the coordinates' values, by moving one coordinate at a time. A
 /// stride is halved when neither direction helps.
-fn compass<const N: usize>(
+pub(super) fn compass<const N: usize>(
     mut coordinates: [Coordinate; N],
     mut best: Trial,
     mut run: impl FnMut([f64; N]) -> Result<Trial, CellError>,
@@ -88,7 +88,7 @@ impl<P: LocalFunctions> Budget<'_, '_, P> {
 
     /// Runs the method at a point: log₂ of an iteration's total step, log₂(1 − β), the power of the
     /// decay, ω as a fraction of its limit of stability, and log₂ of the number of local steps.
-    fn descend(&self, averaging: &Gossip, point: [f64; 5]) -> Result<Trial, CellError> {
+    pub(super) fn descend(&self, averaging: &Gossip, point: [f64; 5]) -> Result<Trial, CellError> {
         let [log_total, log_damping, decay, fraction, log_local] = point;
         let (momentum, local_steps) = (1.0 - exp2(log_damping), exp2(log_local).round());
         let count = self.iterations(averaging.rounds, local_steps as u64);

@@ -18,14 +18,8 @@ const FOLDERS: [&str; 7] = [
 ];
 /// The only file type embedded from crates, apart from each paper's algorithm. The program already contains the manifests.
 const PAGE: &str = "md";
-/// The pages whose commands are meant for a clone, also when an installed program shows them.
-const CLONE_PAGES: [&str; 5] = [
-    "README.md",
-    "ARCHITECTURE.md",
-    "CHANGELOG.md",
-    "CONTRIBUTING.md",
-    "docs/install.md",
-];
+/// The folders whose pages spell commands for a clone. The manual says `just reproduce` only where it means a clone.
+const SPELLED_FOR_A_CLONE: [&str; 4] = ["datasets", "papers", "races", "reports"];
 /// Files that change with a release, watched in addition to git's `HEAD`. Reports are not watched: a run
 /// in a checkout rewrites them, and the next command would link the program again.
 const WATCHED: [&str; 3] = ["Cargo.toml", "datasets/README.md", "reports/README.md"];
@@ -71,7 +65,7 @@ fn main() -> Result<(), Box<dyn Error>> {
         if has_extension(path, PAGE) {
             // An installed program is called by its name.
             let mut text = fs::read_to_string(path)?.replace("cargo reproduce", "reproduce");
-            if !CLONE_PAGES.iter().any(|page| name == Path::new(page)) {
+            if SPELLED_FOR_A_CLONE.iter().any(|top| name.starts_with(top)) {
                 text = text.replace("just reproduce", "reproduce");
             }
             let text = unlink_sources(&text, path, &files);

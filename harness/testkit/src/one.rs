@@ -1,4 +1,4 @@
-//! Runs a single cell, for a paper's own tests.
+//! Runs a single cell, for a paper's own tests and benchmarks.
 
 use std::cell::{Cell as Slot, RefCell};
 use std::collections::BTreeMap;
@@ -7,12 +7,13 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use harness_core::manifest::{Manifest, read};
 use harness_core::running::{CellContext, CellInputs};
 use harness_core::seeds::{ROOT_SEED, Streams};
-use harness_core::setup::Unshared;
-use harness_core::snapshots::Snapshots;
+use harness_core::setup::{Sharing, Unshared};
+use harness_core::snapshots::{NoSnapshots, Snapshots};
 use harness_core::{Axes, Cell, CellError, Outcome, Paper, Recorder, Run, Size, Value, grid};
 use harness_scheduler::Datasets;
 
 use crate::conformance::datasets_folder;
+use crate::probe::SetupCache;
 
 /// Returns an experiment's first smoke point with some of its axes replaced.
 ///
@@ -49,28 +50,7 @@ pub fn run_at(paper: &Paper, experiment: &str, axes: &Axes) -> Run {
 /// # Panics
 /// As [`run`].
 pub fn run_stopping(paper: &Paper, experiment: &str, axes: &Axes, stop_after: u32) -> (Run, u32) {
-    let manifest = manifest_of(paper);
-    let spec = manifest.experiment(experiment).expect("it is declared");
-    let runner = paper.runner(&spec.runs).expect("the code has it");
-    let cell = Cell {
-        paper: paper.slug.into(),
-        experiment: experiment.into(),
-        axes: axes.clone(),
-        replicate: 0,
-    };
-    let library = Datasets::new(datasets_folder());
-    let names = (runner.datasets)(axes, spec.schedule_axis()).into_iter();
-    let datasets: BTreeMap<_, _> = names
-        .map(|name| {
-            let data = library.load(name).expect("the dataset is available");
-            (name.to_owned(), (*data).clone())
-        })
-        .collect();
-    let checkpoints = spec.record.as_ref().map(|schedule| {
-        let last = axes.get(&schedule.until).and_then(Value::as_f64);
-        schedule.steps(last.expect("the last step is a number") as u64)
-    });
-    let checkpoints = checkpoints.unwrap_or_default();
+    let attempt = prepare(paper, experiment, axes.clone());
     let stop = AtomicBool::new(false);
     let snapshots = StopAfter {
         saves: Slot::new(0),
@@ -82,6 +62,62 @@ pub fn run_stopping(paper: &Paper, experiment: &str, axes: &Axes, stop_after: u3
     loop {
         stop.store(false, Ordering::Relaxed);
         snapshots.saves.set(0);
+        match attempt(&snapshots, &Unshared, &stop) {
+            Some(run) => return (run, stops),
+            None => stops += 1,
+        }
+    }
+}
+
+/// Returns a function that runs a cell, for a benchmark of code that is private to a paper.
+///
+/// `cell` is an experiment's name, followed by the axes that differ from its first smoke point: `"hard nodes=9"`. With
+/// `keep_setups`, only the first call computes the shared set-ups.
+///
+/// # Panics
+/// As [`run`].
+pub fn repeatable(paper: &Paper, cell: &str, keep_setups: bool) -> impl Fn() -> Run {
+    let mut words = cell.split(' ');
+    let experiment = words.next().unwrap_or_default();
+    let axis = |word| str::split_once(word, '=').expect("an axis is written as NAME=VALUE");
+    let axes = point(paper, experiment, &words.map(axis).collect::<Vec<_>>());
+    let (attempt, setups) = (prepare(paper, experiment, axes), SetupCache::default());
+    move || {
+        let sharing: &dyn Sharing = if keep_setups { &setups } else { &Unshared };
+        attempt(&NoSnapshots, sharing, &AtomicBool::new(false)).expect("nothing stops it")
+    }
+}
+
+/// Reads the manifest and the datasets. The returned function runs the cell, and gives `None` if it is interrupted.
+fn prepare(
+    paper: &Paper,
+    experiment: &str,
+    axes: Axes,
+) -> impl Fn(&dyn Snapshots, &dyn Sharing, &AtomicBool) -> Option<Run> {
+    let manifest = manifest_of(paper);
+    let spec = manifest.experiment(experiment).expect("it is declared");
+    let runner = *paper.runner(&spec.runs).expect("the code has it");
+    let spec = spec.clone();
+    let library = Datasets::new(datasets_folder());
+    let names = (runner.datasets)(&axes, spec.schedule_axis()).into_iter();
+    let datasets: BTreeMap<_, _> = names
+        .map(|name| {
+            let data = library.load(name).expect("the dataset is available");
+            (name.to_owned(), (*data).clone())
+        })
+        .collect();
+    let checkpoints = spec.record.as_ref().map(|schedule| {
+        let last = axes.get(&schedule.until).and_then(Value::as_f64);
+        schedule.steps(last.expect("the last step is a number") as u64)
+    });
+    let checkpoints = checkpoints.unwrap_or_default();
+    let cell = Cell {
+        paper: paper.slug.into(),
+        experiment: experiment.into(),
+        axes,
+        replicate: 0,
+    };
+    move |snapshots, sharing, stop| {
         let inputs = CellInputs {
             streams: Streams {
                 root: ROOT_SEED,
@@ -91,22 +127,18 @@ pub fn run_stopping(paper: &Paper, experiment: &str, axes: &Axes, stop_after: u3
             schedule_axis: spec.schedule_axis(),
             checkpoints: &checkpoints,
             datasets: &datasets,
-            snapshots: &snapshots,
-            sharing: &Unshared,
+            snapshots,
+            sharing,
             shares: &runner.shares,
         };
-        let context = CellContext::new(inputs, Recorder::new(&stop));
-        match (runner.run)(axes, &context) {
-            Ok(outcome) => {
-                let records = context.finish();
-                let run = Run {
-                    cell,
-                    outcome,
-                    records,
-                };
-                return (run, stops);
-            }
-            Err(CellError::Interrupted) => stops += 1,
+        let context = CellContext::new(inputs, Recorder::new(stop));
+        match (runner.run)(&cell.axes, &context) {
+            Ok(outcome) => Some(Run {
+                cell: cell.clone(),
+                outcome,
+                records: context.finish(),
+            }),
+            Err(CellError::Interrupted) => None,
             Err(error) => panic!("{cell}: {error}"),
         }
     }

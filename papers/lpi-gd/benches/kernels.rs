@@ -1,6 +1,9 @@
 //! The cost of interpolation apart from oracle calls, and the cost of one call.
 
+use std::cell::LazyCell;
+
 use faer::Mat;
+use harness_testkit::one::repeatable;
 use harness_tools::criterion::{Criterion, Throughput, criterion_group, criterion_main};
 use lpi_gd::field::Field;
 use lpi_gd::interpolation::Grid;
@@ -70,5 +73,23 @@ fn forms(criterion: &mut Criterion) {
     group.finish();
 }
 
-criterion_group!(benches, weights, gradients, forms);
+/// Shortened cells of the experiments that take most of the quick run.
+fn cells(criterion: &mut Criterion) {
+    let keep_setups = false;
+    for cell in [
+        "sgd samples=2000 budget=20000",
+        "tuned-photographs method=svrg target=1e-6",
+        "tuned-photographs method=lpi-agd target=1e-6",
+        "grids parameters=256 samples=400 finest=500",
+        "random-plane finest=30",
+        "plane-errors samples=100",
+    ] {
+        let run = LazyCell::new(|| repeatable(&lpi_gd::PAPER, cell, keep_setups));
+        criterion.bench_function(&format!("lpi-gd/cell/{cell}"), |bencher| {
+            bencher.iter(&*run)
+        });
+    }
+}
+
+criterion_group!(benches, weights, gradients, cells, forms);
 criterion_main!(benches);

@@ -3,9 +3,11 @@
 //! For gossip, an element is one operation of the dense product. For an outer step, it is one
 //! coordinate of one node in one inner step, which takes four operations.
 
+use std::cell::LazyCell;
 use std::hint::black_box;
 
 use faer::Mat;
+use harness_testkit::one::repeatable;
 use harness_tools::criterion::{
     BenchmarkId, Criterion, Throughput, criterion_group, criterion_main,
 };
@@ -98,5 +100,20 @@ fn forms(criterion: &mut Criterion) {
     group.finish();
 }
 
-criterion_group!(benches, gossip, outer_step, forms);
+/// Shortened cells of the experiments that take most of the quick run.
+fn cells(criterion: &mut Criterion) {
+    let keep_setups = false;
+    for cell in [
+        "hard method=mspd nodes=9 pairs=3",
+        "journal nodes=9 pairs=2",
+        "equal-time method=descent descent-steps=200",
+        "real-data method=tuned-mspd descent-steps=100",
+        "accuracy method=drs dimension=64",
+    ] {
+        let run = LazyCell::new(|| repeatable(&mspd::PAPER, cell, keep_setups));
+        criterion.bench_function(&format!("mspd/cell/{cell}"), |bencher| bencher.iter(&*run));
+    }
+}
+
+criterion_group!(benches, gossip, outer_step, cells, forms);
 criterion_main!(benches);

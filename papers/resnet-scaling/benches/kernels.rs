@@ -3,8 +3,11 @@
 //!
 //! An element is a layer of a batch of 32.
 
+use std::cell::LazyCell;
+
 use faer::Mat;
 use harness_numerics::normal::Paired;
+use harness_testkit::one::repeatable;
 use harness_tools::criterion::{
     BenchmarkId, Criterion, Throughput, criterion_group, criterion_main,
 };
@@ -104,5 +107,20 @@ fn forms(criterion: &mut Criterion) {
     group.finish();
 }
 
-criterion_group!(benches, training, readings, forms);
+/// Shortened cells of the experiments that take most of the quick run.
+fn cells(criterion: &mut Criterion) {
+    let keep_setups = false;
+    for cell in [
+        "digits data=digits max-epochs=1 max-depth=16",
+        "scalar paths=64 fine-grid=512 max-depth=256",
+        "noisy-weights paths=20 max-depth=256",
+    ] {
+        let run = LazyCell::new(|| repeatable(&resnet_scaling::PAPER, cell, keep_setups));
+        criterion.bench_function(&format!("resnet-scaling/cell/{cell}"), |bencher| {
+            bencher.iter(&*run)
+        });
+    }
+}
+
+criterion_group!(benches, training, readings, cells, forms);
 criterion_main!(benches);

@@ -1,6 +1,9 @@
 //! Cost of a single-sample SGD step, on eight datasets in SIMD lanes and on one.
 
+use std::cell::LazyCell;
+
 use faer::{Col, Mat};
+use harness_testkit::one::repeatable;
 use harness_tools::criterion::{Criterion, Throughput, criterion_group, criterion_main};
 use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
@@ -74,5 +77,21 @@ fn forms(criterion: &mut Criterion) {
     group.finish();
 }
 
-criterion_group!(benches, steps, forms);
+/// Shortened cells of the experiments that take most of the quick run.
+fn cells(criterion: &mut Criterion) {
+    let keep_setups = true;
+    for cell in [
+        "real-data sampler=with-replacement epochs=2000",
+        "divided-steps data=digits epochs=200",
+        "network epochs=100",
+        "gaussian dimension=12 epochs=2000",
+    ] {
+        let run = LazyCell::new(|| repeatable(&sgd_max_margin::PAPER, cell, keep_setups));
+        criterion.bench_function(&format!("sgd-max-margin/cell/{cell}"), |bencher| {
+            bencher.iter(&*run)
+        });
+    }
+}
+
+criterion_group!(benches, steps, cells, forms);
 criterion_main!(benches);

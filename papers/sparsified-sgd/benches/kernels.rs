@@ -1,9 +1,11 @@
 //! Cost of top-k selection, a step with error feedback, and a network's gradient.
 
+use std::cell::LazyCell;
 use std::hint::black_box;
 
 use faer::Col;
 use harness_numerics::random::{standard_normal, unit};
+use harness_testkit::one::repeatable;
 use harness_tools::criterion::{
     BenchmarkId, Criterion, Throughput, criterion_group, criterion_main,
 };
@@ -35,15 +37,6 @@ fn top_k(criterion: &mut Criterion) {
         });
         group.bench_function(BenchmarkId::new("cold", percent), |bencher| {
             bencher.iter(|| Selector::new().select(black_box(&values), kept, &mut chosen));
-        });
-        let size = |index: &u32| values[*index as usize].abs();
-        let name = BenchmarkId::new("selection of indices", percent);
-        group.bench_function(name, |bencher| {
-            bencher.iter(|| {
-                let mut order: Vec<u32> = (0..values.len() as u32).collect();
-                order.select_nth_unstable_by(kept, |a, b| size(b).total_cmp(&size(a)));
-                order
-            });
         });
     }
     group.finish();
@@ -138,5 +131,24 @@ fn forms(criterion: &mut Criterion) {
     group.finish();
 }
 
-criterion_group!(benches, top_k, corrected_step, gradient, forms);
+/// Shortened cells of the experiments that take most of the quick run.
+fn cells(criterion: &mut Criterion) {
+    let keep_setups = true;
+    for cell in [
+        "rcv1-shape method=topk-ef terms=47236 documents=200 length=73 percent=0.1",
+        "text-reshuffled method=dense terms=1000 documents=800 length=40 steps=3000",
+        "digits-methods method=dense hidden=32 epochs=4",
+        "digits-methods method=topk-ef percent=1 hidden=32 epochs=4",
+        "digits-methods method=qsgd-1 hidden=32 epochs=2",
+        "stationary method=topk-ef steps=800",
+        "exact method=topk-ef dimension=50 sparsity=10",
+    ] {
+        let run = LazyCell::new(|| repeatable(&sparsified_sgd::PAPER, cell, keep_setups));
+        criterion.bench_function(&format!("sparsified-sgd/cell/{cell}"), |bencher| {
+            bencher.iter(&*run)
+        });
+    }
+}
+
+criterion_group!(benches, top_k, corrected_step, gradient, cells, forms);
 criterion_main!(benches);

@@ -87,7 +87,7 @@ attack *ARGS:
 # Renew the performance page's first table
 [private]
 bench-renew *PAPERS:
-    bash harness/performance/renew "$@"
+    bash reproduce/benchmarks/renew "$@"
 
 # Time papers against their Python peers
 [private]

@@ -456,13 +456,9 @@ pub(crate) struct BenchArguments {
     /// Record which code the current commit has, so that its timings count as current, and render the pages
     #[arg(long, conflicts_with_all = ["save", "compare", "bar", "dry_run", "instructions", "seconds"])]
     pub(crate) stamp: bool,
-    /// Cargo's target folder
-    #[arg(long, value_name = "DIR", default_value_os_t = target_folder())]
-    pub(crate) target: PathBuf,
-}
-
-fn target_folder() -> PathBuf {
-    env::var_os("CARGO_TARGET_DIR").map_or_else(|| "target".into(), PathBuf::from)
+    /// Cargo's target folder [default: the one that Cargo uses]
+    #[arg(long, value_name = "DIR")]
+    pub(crate) target: Option<PathBuf>,
 }
 
 fn positive(text: &str) -> Result<f64, String> {

@@ -1,7 +1,6 @@
 //! Checks instruction counts against committed limits, a regression gate free of timing noise.
 //!
-//! The benchmark library writes a profile for each benchmark. Its own limits apply only to all
-//! benchmarks at once or to an earlier run on the same machine, so ours are stored in a file.
+//! `count.py` writes a valgrind profile for each criterion benchmark. The profiles of gungraun are read too.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -19,7 +18,7 @@ pub const LIMITS_FILE: &str = "instructions.csv";
 /// The fraction by which a count may exceed its limit before the check fails.
 pub const ALLOWED_GROWTH: f64 = 0.03;
 
-/// Instruction counts by benchmark name, `crate/function.case`.
+/// Instruction counts by benchmark name, which starts with the crate.
 pub type Counts = BTreeMap<String, u64>;
 
 #[derive(Serialize, Deserialize)]
@@ -31,7 +30,7 @@ struct Row {
     instructions: u64,
 }
 
-/// Reads all profiles under `folder` (`target/gungraun`).
+/// Reads all profiles under `folder` (`target/callgrind`).
 ///
 /// # Errors
 /// Fails if there are no profiles, or one is unreadable or counts no instructions.
@@ -51,7 +50,9 @@ pub fn read_counts(folder: &Path) -> Result<Counts, PerformanceError> {
             .filter(|total| *total > 0)
             .ok_or_else(|| PerformanceError::invalid(&path, "no instruction was counted"))?;
         // One file for each thread.
-        *counts.entry(bench_name(folder, &path)).or_default() += total;
+        let name = fs::read_to_string(path.with_file_name("name"));
+        let name = name.unwrap_or_else(|_| bench_name(folder, &path));
+        *counts.entry(name).or_default() += total;
     }
     if counts.is_empty() {
         let message = "no instruction profiles; `just instructions` makes them";
@@ -60,7 +61,7 @@ pub fn read_counts(folder: &Path) -> Result<Counts, PerformanceError> {
     Ok(counts)
 }
 
-/// Maps `CRATE/FILE/GROUP/FUNCTION.CASE/callgrind….out` to `CRATE/FUNCTION.CASE`.
+/// Maps gungraun's `CRATE/FILE/GROUP/FUNCTION.CASE/callgrind….out` to `CRATE/FUNCTION.CASE`.
 fn bench_name(folder: &Path, path: &Path) -> String {
     let inside = path.strip_prefix(folder).unwrap_or(path);
     let mut parts = inside.iter().map(|part| part.to_string_lossy());

@@ -15,32 +15,27 @@ use crate::kernels::{self, BenchmarkGroup, group_and_name};
 use crate::limits::{Limits, MACHINE};
 use crate::notes;
 use crate::origin::{self, Origin};
-use crate::peers::PeerTime;
+use crate::peers;
 use crate::regression::Regression;
 use crate::revisions::{self, Histories};
 use crate::seconds::ExperimentSeconds;
 use crate::summary::Summary;
 use crate::template::{environment, template_error};
 use crate::timed_code::TimedCode;
-use crate::trend::{Trend, TrendPoint};
+use crate::trend::Trend;
 
 /// The page's file name in the performance report's directory.
 pub const PAGE_FILE: &str = "README.md";
 
 /// The file names and templates of the front page and its subpages.
-const PAGES: [(&str, &str); 6] = [
+const PAGES: [(&str, &str); 4] = [
     (PAGE_FILE, include_str!("../templates/README.md.j2")),
     ("kernels.md", include_str!("../templates/kernels.md.j2")),
-    (
-        "instructions.md",
-        include_str!("../templates/instructions.md.j2"),
-    ),
     (
         "regressions.md",
         include_str!("../templates/regressions.md.j2"),
     ),
     ("times.md", include_str!("../templates/times.md.j2")),
-    ("notes.md", include_str!("../templates/notes.md.j2")),
 ];
 
 /// The rendered page with the origins of its measurements.
@@ -83,11 +78,8 @@ struct TemplateData<'a> {
     groups: Vec<BenchmarkGroup<'a>>,
     notes: Vec<String>,
     seconds: &'a [ExperimentSeconds],
-    optimised: Vec<&'a PeerTime>,
-    optimised_measured: String,
-    plain: Vec<&'a PeerTime>,
     instructions: &'a Counts,
-    trend: Vec<TrendPoint<'a>>,
+    has_trend: bool,
 }
 
 /// Renders all pages as one text, without the trend.
@@ -106,7 +98,9 @@ pub fn render(input: &Input<'_>) -> Result<Page, PerformanceError> {
 /// # Errors
 /// Fails if a note is not a valid template.
 pub fn render_report(input: &Input<'_>, trend: &Trend) -> Result<Report, PerformanceError> {
-    render_pages(input, trend, &Summary::default(), (&[], &Histories::new()))
+    let mut summary = Summary::default();
+    summary.peers = peers::compared(input.peers, None)?;
+    render_pages(input, trend, &summary, (&[], &Histories::new()))
 }
 
 /// Like [`render_report`], with the trend, timings of releases and known slowdowns in `folder`. The front page opens
@@ -173,10 +167,6 @@ fn render_pages(
     for row in input.peers {
         add(&row.paper, &row.date, &row.revision);
     }
-    let peers = input.peers.iter();
-    let (plain, optimised): (Vec<_>, Vec<_>) = peers.partition(|row| row.is_plain());
-    let optimised_origins = optimised.iter();
-    let optimised_origins = optimised_origins.map(|row| Origin::new(&row.date, &row.revision));
     let overview = revisions::overview(histories, core);
     let values = TemplateData {
         point,
@@ -191,11 +181,8 @@ fn render_pages(
         groups: kernels::groups(input.history, &kernels),
         notes: notes.into_iter().map(|note| note.text).collect(),
         seconds: input.seconds,
-        optimised_measured: origin::list(&optimised_origins.collect()),
-        optimised,
-        plain,
         instructions: input.instructions,
-        trend: trend.steps(),
+        has_trend: trend.chart().is_some(),
     };
     let mut files = Vec::new();
     for (name, template) in PAGES {

@@ -38,6 +38,52 @@ impl PeerTime {
     }
 }
 
+/// A timing with our time divided by the peer's, followed by the ends of that ratio's interval if the file has them.
+#[derive(Serialize)]
+pub(crate) struct Compared<'a> {
+    pub(crate) time: &'a PeerTime,
+    pub(crate) ratio: Vec<f64>,
+    is_plain: bool,
+}
+
+/// The columns that [`PeerTime`] lacks.
+#[derive(Deserialize)]
+struct Interval {
+    paper: String,
+    experiment: String,
+    peer: String,
+    low: Option<f64>,
+    high: Option<f64>,
+}
+
+/// Adds the ratios to these timings, with the intervals from the file in `folder`.
+pub(crate) fn compared<'a>(
+    times: &'a [PeerTime],
+    folder: Option<&Path>,
+) -> Result<Vec<Compared<'a>>, PerformanceError> {
+    let read = |folder: &Path| table::read::<Interval>(&folder.join(PEERS_FILE));
+    let intervals = folder.map(read).transpose()?.unwrap_or_default();
+    let compare = |time: &'a PeerTime| {
+        let key = [&time.paper, &time.experiment, &time.peer];
+        let own = intervals
+            .iter()
+            .find(|it| [&it.paper, &it.experiment, &it.peer] == key);
+        let mut ratio = vec![time.seconds / time.peer_seconds];
+        ratio.extend(
+            own.and_then(|it| Some([it.low?, it.high?]))
+                .into_iter()
+                .flatten(),
+        );
+        let is_plain = time.is_plain();
+        Compared {
+            time,
+            ratio,
+            is_plain,
+        }
+    };
+    Ok(times.iter().map(compare).collect())
+}
+
 /// Reads the timings from `folder`. A missing file gives no rows.
 ///
 /// # Errors

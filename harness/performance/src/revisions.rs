@@ -1,8 +1,8 @@
-//! Paired timings of consecutive revisions, from `just bench-history`, with one chart per paper.
+//! Paired timings of revisions, from `just bench-history`, with one chart per paper.
 
 mod row;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use minijinja::value::Serde;
@@ -65,8 +65,7 @@ pub(crate) fn histories(rows: &[Row]) -> Histories<'_> {
     papers
 }
 
-/// Chains a benchmark's changes into ratios, from the newest revision backwards. Older files have the ratios, and
-/// lack the changes.
+/// Returns a benchmark's changes and ratios. Older files have only one of them, from which the other follows.
 fn series<'a>(rows: &[Option<&'a Row>]) -> Series<'a> {
     let (mut timings, mut chained) = (Vec::new(), Some(Ratio::ONE));
     for (index, row) in rows.iter().enumerate().rev() {
@@ -109,55 +108,84 @@ impl<'a> PaperHistory<'a> {
         benchmarks.filter_map(|(name, series)| Some((*name, series.last()?.as_ref()?)))
     }
 
-    fn labels(&self) -> Vec<String> {
-        self.revisions
-            .iter()
-            .map(|row| row.version.clone())
-            .collect()
+    /// Returns each benchmark's baseline and its newest time relative to that. In older files, the baseline is the
+    /// previous revision.
+    pub(crate) fn since_baseline(&self) -> impl Iterator<Item = (&'a Row, &'a str, Ratio)> {
+        let previous = self.revisions.iter().rev().nth(1).map(|row| &*row.revision);
+        self.newest().filter_map(move |(_, timing)| {
+            let row = timing.row;
+            let baseline = row.baseline.as_deref().or(previous)?;
+            Some((row, baseline, row.since().or(timing.change)?))
+        })
     }
 
-    /// Returns the mean ratio at each revision, over the benchmarks whose names are selected.
-    fn line(&self, is_selected: impl Fn(&str) -> bool) -> Vec<ChartPoint> {
-        let at = |index: usize| {
+    /// Returns the name of a commit's release, or else the start of its hash.
+    pub(crate) fn label(&self, commit: &'a str) -> &'a str {
+        let row = self.revisions.iter().find(|row| row.revision == commit);
+        row.map_or(commit.get(..7).unwrap_or(commit), |row| &row.version)
+    }
+
+    /// Returns the mean ratio at each revision of the `axis`, over the benchmarks whose names are selected.
+    fn line(&self, axis: &[&Row], is_selected: impl Fn(&str) -> bool) -> Vec<ChartPoint> {
+        let at = |(index, own): (usize, &&Row)| {
+            let x = axis.iter().position(|row| row.revision == own.revision)?;
             let selected = self.benchmarks.iter().filter(|(name, _)| is_selected(name));
             let ratios = selected.filter_map(|(_, series)| series[index].as_ref()?.ratio);
-            Some((index, geometric_mean(&ratios.collect::<Vec<_>>())?))
+            Some((x, geometric_mean(&ratios.collect::<Vec<_>>())?))
         };
-        (0..self.revisions.len()).filter_map(at).collect()
-    }
-
-    fn chart(&self, stem: String, subject: &str, lines: Vec<(String, Vec<ChartPoint>)>) -> Chart {
-        let revisions = self.labels();
-        let newest = revisions.last().map_or("", String::as_str);
-        Chart {
-            stem,
-            title: format!("Benchmark times of {subject} by revision"),
-            y_label: format!("time relative to {newest} (lower is faster)"),
-            revisions,
-            lines,
-        }
+        self.revisions.iter().enumerate().filter_map(at).collect()
     }
 }
 
-/// Returns every change that is a regression.
+fn chart(
+    stem: String,
+    subject: &str,
+    axis: &[&Row],
+    lines: Vec<(String, Vec<ChartPoint>)>,
+) -> Chart {
+    Chart {
+        stem,
+        title: format!("Benchmark times of {subject} by revision"),
+        y_label: "time relative to the newest revision (lower is faster)".to_owned(),
+        revisions: axis.iter().map(|row| row.version.clone()).collect(),
+        lines,
+    }
+}
+
+/// Returns the regressions of today's benchmarks, against their baselines and between neighbouring revisions.
 pub(crate) fn regressions<'a>(papers: &Histories<'a>) -> Vec<Regression<'a>> {
-    let regression = |pair: &[Option<Timing<'a>>]| {
-        let (before, after) = (pair[0].as_ref()?, pair[1].as_ref()?);
-        let change = after.change.filter(|change| change.is_regression())?.0;
-        let (older, newer): (&'a Row, &'a Row) = (before.row, after.row);
-        Some(Regression {
-            bench: &newer.bench,
+    let mut found: Vec<Regression<'a>> = Vec::new();
+    let mut add = |row: &'a Row, older: &'a str, change: Ratio, newest: Option<f64>| {
+        let (bench, commits) = (&*row.bench, [older, &row.revision]);
+        let is_listed = found
+            .iter()
+            .any(|it| (it.bench, it.commits) == (bench, commits));
+        found.extend((change.is_regression() && !is_listed).then(|| Regression {
+            bench,
             // The older row may come from another machine.
-            before: newer.seconds / change[0],
-            after: newer.seconds,
-            change,
-            commits: [&older.revision, &newer.revision],
-            newest: before.ratio.map(|ratio| 1.0 / ratio.0[0]),
-        })
+            before: row.seconds / change.0[0],
+            after: row.seconds,
+            change: change.0,
+            commits,
+            newest,
+        }));
     };
-    let benchmarks = papers.values().flat_map(|history| &history.benchmarks);
-    let pairs = benchmarks.flat_map(|(_, series)| series.windows(2));
-    pairs.filter_map(regression).collect()
+    for history in papers.values() {
+        for (row, baseline, since) in history.since_baseline() {
+            add(row, baseline, since, Some(since.0[0]));
+        }
+        let all = history.benchmarks.iter().map(|(_, series)| series);
+        let current = all.filter(|series| matches!(series.last(), Some(Some(_))));
+        for pair in current.flat_map(|series| series.windows(2)) {
+            if let [Some(before), Some(after)] = pair
+                && let Some(change) = after.change
+            {
+                let newest = before.ratio.map(|ratio| 1.0 / ratio.0[0]);
+                add(after.row, &before.row.revision, change, newest);
+            }
+        }
+    }
+    found
 }
 
 /// Returns a chart for each paper, with a line for each group of its benchmarks.
@@ -165,26 +193,40 @@ pub(crate) fn paper_charts(papers: &Histories<'_>) -> Vec<Chart> {
     fn group(name: &str) -> &str {
         name.split('/').next().unwrap_or_default()
     }
-    let chart = |(paper, history): (&&str, &PaperHistory<'_>)| {
-        let groups = history.newest().map(|(name, _)| group(name));
-        let line = |own: &str| (own.to_owned(), history.line(|name| group(name) == own));
-        let lines: BTreeMap<_, _> = groups.map(line).collect();
-        history.chart(
-            format!("history-{paper}"),
-            paper,
-            lines.into_iter().collect(),
-        )
+    let of_paper = |(paper, history): (&&str, &PaperHistory<'_>)| {
+        let axis = &history.revisions;
+        let groups: BTreeSet<&str> = history.newest().map(|(name, _)| group(name)).collect();
+        let line = |own: &str| {
+            (
+                own.to_owned(),
+                history.line(axis, |name| group(name) == own),
+            )
+        };
+        let lines = groups.into_iter().map(line).collect();
+        chart(format!("history-{paper}"), paper, axis, lines)
     };
-    papers.iter().map(chart).collect()
+    papers.iter().map(of_paper).collect()
 }
 
-/// Returns a chart with a line for each core paper that has the same revisions as the first.
+/// Returns a chart with a line for each timed core paper, over the revisions of them all.
 pub(crate) fn overview(papers: &Histories<'_>, core: &[&str]) -> Option<Chart> {
     let timed = || core.iter().filter_map(|paper| papers.get_key_value(paper));
-    let (_, first) = timed().next()?;
-    let alike = timed().filter(|(_, history)| history.labels() == first.labels());
-    let lines = alike.map(|(paper, history)| ((*paper).to_owned(), history.line(|_| true)));
-    Some(first.chart("releases".to_owned(), "the core papers", lines.collect()))
+    let mut axis: Vec<&Row> = Vec::new();
+    for (_, history) in timed() {
+        // A revision that is new to the axis goes before its successor, and after all older days.
+        let mut end = axis.len();
+        for row in history.revisions.iter().rev() {
+            let known = axis.iter().position(|it| it.revision == row.revision);
+            end = known.unwrap_or_else(|| axis[..end].partition_point(|it| it.date <= row.date));
+            if known.is_none() {
+                axis.insert(end, row);
+            }
+        }
+    }
+    let lines =
+        timed().map(|(paper, history)| ((*paper).to_owned(), history.line(&axis, |_| true)));
+    let lines = lines.collect();
+    (!axis.is_empty()).then(|| chart("releases".to_owned(), "the core papers", &axis, lines))
 }
 
 /// Returns the geometric means of some ratios and of their intervals' ends; `None` if there are none.

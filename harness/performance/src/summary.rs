@@ -6,7 +6,7 @@ use std::path::Path;
 use serde::{Deserialize, Serialize};
 
 use crate::input::Input;
-use crate::peers::PeerTime;
+use crate::peers::{self, Compared};
 use crate::revisions::{Histories, PaperHistory, Ratio, geometric_mean};
 use crate::timed_code::TimedCode;
 use crate::{PerformanceError, table};
@@ -18,17 +18,22 @@ const SLOWDOWNS_FILE: &str = "slowdowns.csv";
 pub(crate) struct Summary<'a> {
     pub(crate) papers: Vec<PaperRow<'a>>,
     slowdowns: Vec<Slowdown>,
+    pub(crate) peers: Vec<Compared<'a>>,
+    /// Whether the folder has a page of other measurements.
+    has_measurements: bool,
 }
 
 #[derive(Serialize)]
 pub(crate) struct PaperRow<'a> {
     pub(crate) paper: &'a str,
+    /// The processor of the newest history, or else of the running time. The row omits figures from any other.
+    cpu: &'a str,
     /// The time of size quick.
     seconds: Option<f64>,
     /// Our time divided by the fastest peer's, in the cell where that ratio is highest.
-    peer_ratio: Option<f64>,
+    peer_ratio: Option<Vec<f64>>,
     /// The time of the benchmark `forms/fast` divided by that of `forms/plain`.
-    form_ratio: Option<f64>,
+    form_ratio: Option<Vec<f64>>,
     progress: Option<Progress<'a>>,
     /// The commits at which these were measured.
     revisions: BTreeSet<&'a str>,
@@ -36,13 +41,13 @@ pub(crate) struct PaperRow<'a> {
     pub(crate) outdated: BTreeSet<&'static str>,
 }
 
-/// The change of a paper's benchmarks between its last two revisions.
+/// The change of a paper's benchmarks since their baselines.
 #[derive(Serialize)]
 struct Progress<'a> {
-    /// The label of the older revision.
-    since: &'a str,
+    /// The labels of the baselines.
+    since: BTreeSet<&'a str>,
     /// The geometric mean of the new times divided by the old.
-    ratio: f64,
+    ratio: [f64; 3],
     benchmarks: usize,
     regressions: usize,
     /// The number of benchmarks whose confidence interval admits a regression.
@@ -67,8 +72,11 @@ impl<'a> Summary<'a> {
         code: Option<&TimedCode<'_>>,
     ) -> Result<Self, PerformanceError> {
         let mut slowdowns: Vec<Slowdown> = table::read(&folder.join(SLOWDOWNS_FILE))?;
-        let behind = optimised(input).filter(|row| peer_ratio(row) > 1.0);
-        slowdowns.extend(behind.map(|row| Slowdown {
+        let peers = peers::compared(input.peers, Some(folder))?;
+        let behind = peers
+            .iter()
+            .filter(|it| !it.time.is_plain() && it.ratio[0] > 1.0);
+        slowdowns.extend(behind.map(|Compared { time: row, .. }| Slowdown {
             what: format!(
                 "{}'s cell `{}` is slower than {}",
                 row.paper, row.experiment, row.peer
@@ -76,46 +84,61 @@ impl<'a> Summary<'a> {
             link: "times.md#against-optimised-python".to_owned(),
         }));
         let others = histories.keys().filter(|paper| !core.contains(paper));
-        let row = |paper: &&'a str| PaperRow::new(input, paper, histories.get(paper), code);
+        let row = |paper: &&'a str| PaperRow::new(input, &peers, paper, histories.get(paper), code);
         let papers = core.iter().chain(others).map(row).collect();
-        Ok(Self { papers, slowdowns })
+        Ok(Self {
+            papers,
+            slowdowns,
+            peers,
+            has_measurements: folder.join("measurements.md").is_file(),
+        })
     }
 }
 
 impl<'a> PaperRow<'a> {
     fn new(
         input: &Input<'a>,
+        peers: &[Compared<'a>],
         paper: &'a str,
         history: Option<&PaperHistory<'a>>,
         code: Option<&TimedCode<'_>>,
     ) -> Self {
         let seconds = || input.seconds.iter().filter(|row| row.paper == paper);
-        let peers = || optimised(input).filter(|row| row.paper == paper);
+        let peers = || {
+            peers
+                .iter()
+                .filter(|it| it.time.paper == paper && !it.time.is_plain())
+        };
         let newest = history.and_then(|history| history.revisions.last().copied());
         let mut measured = Vec::from_iter(newest.map(|row| ("history", row.revision.as_str())));
         measured.extend(seconds().map(|row| ("seconds", row.revision.as_str())));
-        measured.extend(peers().map(|row| ("peers", row.revision.as_str())));
+        measured.extend(peers().map(|it| ("peers", it.time.revision.as_str())));
         let is_outdated = |revision| code.is_some_and(|code| !code.is_current(paper, revision));
         let outdated = measured
             .iter()
             .filter(|(_, revision)| is_outdated(*revision));
-        let form = |wanted| {
-            Some(
-                history?
-                    .newest()
-                    .find(|(name, _)| *name == wanted)?
-                    .1
-                    .row
-                    .seconds,
-            )
-        };
+        let mut cpus = newest
+            .iter()
+            .map(|row| &row.cpu)
+            .chain(seconds().map(|row| &row.cpu));
+        let cpu = cpus.next().or(peers().next().map(|it| &it.time.cpu));
+        let seconds = seconds().filter(|row| Some(&row.cpu) == cpu);
+        let ratios = peers()
+            .filter(|it| Some(&it.time.cpu) == cpu)
+            .map(|it| &it.ratio);
+        let form = |wanted| Some(history?.newest().find(|(name, _)| *name == wanted)?.1.row);
+        let form_ratio = form("forms/fast")
+            .zip(form("forms/plain"))
+            .map(|(fast, plain)| {
+                fast.plain()
+                    .map_or(vec![fast.seconds / plain.seconds], |it| it.0.into())
+            });
         Self {
             paper,
-            seconds: seconds().map(|row| row.seconds).reduce(|a, b| a + b),
-            peer_ratio: peers().map(peer_ratio).reduce(f64::max),
-            form_ratio: form("forms/fast")
-                .zip(form("forms/plain"))
-                .map(|(fast, plain)| fast / plain),
+            cpu: cpu.map_or("", String::as_str),
+            seconds: seconds.map(|row| row.seconds).reduce(|a, b| a + b),
+            peer_ratio: ratios.max_by(|a, b| a[0].total_cmp(&b[0])).cloned(),
+            form_ratio,
             progress: history.and_then(Progress::new),
             revisions: measured.iter().map(|(_, revision)| *revision).collect(),
             outdated: outdated.map(|(what, _)| *what).collect(),
@@ -124,24 +147,17 @@ impl<'a> PaperRow<'a> {
 }
 
 impl<'a> Progress<'a> {
-    /// Returns `None` if the last two revisions share no benchmark.
+    /// Returns `None` if no benchmark has a baseline.
     fn new(history: &PaperHistory<'a>) -> Option<Self> {
-        let changes: Vec<Ratio> = history.newest().filter_map(|(_, it)| it.change).collect();
-        let [previous, _] = *history.revisions.last_chunk()?;
+        let found = history.since_baseline();
+        let labelled = found.map(|(_, baseline, ratio)| (history.label(baseline), ratio));
+        let (since, changes): (_, Vec<Ratio>) = labelled.unzip();
         Some(Self {
-            since: &previous.version,
-            ratio: geometric_mean(&changes)?[0],
+            since,
+            ratio: geometric_mean(&changes)?,
             benchmarks: changes.len(),
             regressions: changes.iter().filter(|it| it.is_regression()).count(),
             undecided: changes.iter().filter(|it| it.admits_regression()).count(),
         })
     }
-}
-
-fn optimised<'a>(input: &Input<'a>) -> impl Iterator<Item = &'a PeerTime> + use<'a> {
-    input.peers.iter().filter(|row| !row.is_plain())
-}
-
-fn peer_ratio(row: &PeerTime) -> f64 {
-    row.seconds / row.peer_seconds
 }

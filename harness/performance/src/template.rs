@@ -22,6 +22,15 @@ pub(crate) fn environment(path: &Path) -> Result<Environment<'static>, Performan
     environment.add_filter("time", quantity::time);
     environment.add_filter("digits", quantity::digits);
     environment.add_filter("ratio", quantity::ratio);
+    environment.add_filter("estimate", |numbers: Vec<f64>| {
+        let texts: Vec<String> = numbers.into_iter().map(quantity::ratio).collect();
+        match &texts[..] {
+            [value, low, high] => {
+                format!("{value} {}", format!("[{low}, {high}]").replace('×', ""))
+            }
+            _ => texts.concat(),
+        }
+    });
     environment.add_filter("interval", |ratio: Vec<f64>| {
         let [value, low, high] = [0, 1, 2].map(|index| quantity::digits(ratio[index]));
         format!("{value}× [{low}, {high}]")

@@ -32,16 +32,6 @@ pub struct Trend {
     rows: Vec<Row>,
 }
 
-/// One point of the trend.
-#[derive(Clone, Debug, Serialize)]
-pub(crate) struct TrendPoint<'a> {
-    date: &'a str,
-    revision: &'a str,
-    benchmarks: usize,
-    /// The chained geometric mean of the counts, relative to the last point.
-    index: f64,
-}
-
 /// Returns each comparable benchmark's count at `before` divided by its count at `after`.
 fn ratios<'a>(before: &[Row], after: &'a [Row]) -> BTreeMap<&'a str, f64> {
     let ratio = |new: &'a Row| {
@@ -103,39 +93,27 @@ impl Trend {
 
     /// Returns the index at each point. Each link of the chain uses only the benchmarks that both
     /// of its points have, so adding a benchmark does not change the index.
-    pub(crate) fn steps(&self) -> Vec<TrendPoint<'_>> {
-        let points = self.points();
-        let (mut steps, mut index) = (Vec::new(), 1.0);
-        for (position, point) in points.iter().enumerate().rev() {
-            if let Some(next) = points.get(position + 1) {
-                let ratios = ratios(point, next);
-                let sum: f64 = ratios.values().map(|ratio| libm::log(*ratio)).sum();
-                index *= libm::exp(sum / ratios.len().max(1) as f64);
-            }
-            steps.push(TrendPoint {
-                date: &point[0].date,
-                revision: &point[0].revision,
-                benchmarks: point.len(),
-                index,
-            });
+    fn indices(&self) -> Vec<f64> {
+        let mut indices = vec![1.0];
+        for pair in self.points().windows(2).rev() {
+            let ratios = ratios(pair[0], pair[1]);
+            let sum: f64 = ratios.values().map(|ratio| libm::log(*ratio)).sum();
+            indices.insert(0, indices[0] * libm::exp(sum / ratios.len().max(1) as f64));
         }
-        steps.reverse();
-        steps
+        indices
     }
 
     /// Returns the chart of the index, if it has two points.
     pub(crate) fn chart(&self) -> Option<Chart> {
-        let steps = self.steps();
-        let points = steps.iter().map(|step| [step.index; 3]).enumerate();
-        (steps.len() > 1).then(|| Chart {
+        let (points, indices) = (self.points(), self.indices());
+        let label = |point: &&[Row]| point[0].revision.chars().take(7).collect();
+        let line = indices.into_iter().map(|index| [index; 3]).enumerate();
+        (points.len() > 1).then(|| Chart {
             stem: "trend".to_owned(),
             title: "Instruction counts by revision".to_owned(),
             y_label: "instructions relative to the newest revision (geometric mean)".to_owned(),
-            revisions: steps
-                .iter()
-                .map(|step| step.revision.chars().take(7).collect())
-                .collect(),
-            lines: vec![(String::new(), points.collect())],
+            revisions: points.iter().map(label).collect(),
+            lines: vec![(String::new(), line.collect())],
         })
     }
 
@@ -180,10 +158,6 @@ mod tests {
         trend
     }
 
-    fn indices(trend: &Trend) -> Vec<f64> {
-        trend.steps().iter().map(|step| step.index).collect()
-    }
-
     #[test]
     fn the_index_ignores_new_benchmarks_and_changed_workloads() {
         let mut trend = trend(&[
@@ -191,7 +165,7 @@ mod tests {
             ("second", &[("a", 100), ("b", 100), ("c", 9000)]),
             ("third", &[("a", 100), ("b", 800), ("c", 9000)]),
         ]);
-        near(&indices(&trend), &[1.0, 0.5, 1.0], 1e-12);
+        near(&trend.indices(), &[1.0, 0.5, 1.0], 1e-12);
         let [found] = &trend.regressions()[..] else {
             panic!("only `b` grew")
         };
@@ -202,7 +176,7 @@ mod tests {
             1e-12,
         );
         trend.rows[6].comparable = false;
-        near(&indices(&trend), &[2.0, 1.0, 1.0], 1e-12);
+        near(&trend.indices(), &[2.0, 1.0, 1.0], 1e-12);
         assert!(trend.regressions().is_empty());
     }
 

@@ -80,7 +80,8 @@ fn origin() -> Value {
         let name = output("/usr/sbin/sysctl", "-n machdep.cpu.brand_string")?;
         Some(format!("model name: {name}"))
     };
-    let git = |arguments| output("git", arguments).unwrap_or_default();
+    let settings = "-c log.showSignature=false -c status.showUntrackedFiles=normal";
+    let git = |arguments| output("git", &format!("{settings} {arguments}")).unwrap_or_default();
     json!({
         "commit": git("rev-parse --verify --quiet HEAD"),
         "date": git("show --no-patch --format=%cs HEAD"),

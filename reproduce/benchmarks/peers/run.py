@@ -5,7 +5,6 @@ import csv
 import importlib
 import json
 import os
-import platform
 import resource
 import statistics
 import subprocess
@@ -22,10 +21,15 @@ import data
 import numpy as np
 from work import Cell, Peer, Work
 
+sys.path.append(str(Path(__file__).resolve().parents[3] / "harness/performance"))
+from executables import git
+from history import cpu
+from timing import interval
+
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[2]
 TABLE = ROOT / "reports/performance/peers.csv"
-COLUMNS = ["paper", "experiment", "peer", "seconds", "peer_seconds", "date", "revision", "cpu"]
+COLUMNS = ["paper", "experiment", "peer", "seconds", "peer_seconds", "date", "revision", "cpu", "low", "high"]
 PLAIN = "NumPy"
 
 
@@ -59,8 +63,8 @@ def metric(cell: Cell, name: str) -> float:
     return float(cell["scalars"][name] if name in cell["scalars"] else cell["curves"][name][-1][1])
 
 
-def measure(program: Path, paper: str, peer: Peer, turns: int) -> tuple[float, float]:
-    """Returns our CPU time and the peer's, each the minimum over the turns. Exits if the results disagree."""
+def measure(program: Path, paper: str, peer: Peer, turns: int) -> tuple[list[float], list[float]]:
+    """Returns our CPU time and the peer's in each turn. Exits if the results disagree."""
     work = peer.work
     ids = identities(program, paper, work)
     ours, start_up, theirs = [], [], []
@@ -77,10 +81,10 @@ def measure(program: Path, paper: str, peer: Peer, turns: int) -> tuple[float, f
     median, expected = statistics.median(found), statistics.median(metric(cell, work.metric) for cell in cells)
     if not abs(median - expected) <= work.within * abs(expected):
         sys.exit(f"{paper}/{work.name}: `{work.metric}` is {median:.4g} in {peer.library} and {expected:.4g} here")
-    seconds = min(ours) - min(start_up)
-    if seconds <= 0:
+    ours = [seconds - statistics.median(start_up) for seconds in ours]
+    if min(ours) <= 0:
         sys.exit(f"{paper}/{work.name}: too short to time; raise its `replicates`")
-    return seconds, min(theirs)
+    return ours, theirs
 
 
 def peers(paper: str, plain: bool) -> list[Peer]:
@@ -97,28 +101,23 @@ def papers(folder: Path) -> list[str]:
     return sorted(slug for slug in slugs if (ROOT / "papers" / slug).is_dir())
 
 
-def cpu() -> str:
-    info = Path("/proc/cpuinfo")
-    names = [line for line in info.read_text().splitlines() if line.startswith("model name")] if info.exists() else []
-    return names[0].split(":", 1)[1].strip() if names else platform.machine()
-
-
 def save(paper: str, plain: bool, measured: list[list[str]]) -> None:
     """Replaces a paper's rows for one kind of peer."""
-    modified = output("git", "status", "--porcelain", "--untracked-files=no", "--", "harness", "papers")
-    revision = output("git", "rev-parse", "--short=10", "HEAD") + ("+" if modified else "")
-    origin = [output("git", "show", "--no-patch", "--format=%cs", "HEAD"), revision, cpu()]
+    modified = git(ROOT, "status", "--porcelain", "--untracked-files=no", "--", "harness", "papers")
+    revision = git(ROOT, "rev-parse", "--short=10", "HEAD") + ("+" if modified else "")
+    origin = [git(ROOT, "show", "--no-patch", "--format=%cs", "HEAD"), revision, cpu()]
     known = list(csv.reader(TABLE.read_text().splitlines()))[1:] if TABLE.exists() else []
-    kept = [row for row in known if (row[0], row[2].startswith(PLAIN)) != (paper, plain)]
+    kept = [[*row, "", ""][: len(COLUMNS)] for row in known if (row[0], row[2].startswith(PLAIN)) != (paper, plain)]
+    rows = kept + [row[:5] + origin + row[5:] for row in measured]
     with TABLE.open("w", newline="") as file:
-        csv.writer(file, lineterminator="\n").writerows([COLUMNS, *sorted(kept + [row + origin for row in measured])])
+        csv.writer(file, lineterminator="\n").writerows([COLUMNS, *sorted(rows)])
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("papers", nargs="*", metavar="PAPER", help="default: all")
     parser.add_argument("--plain", action="store_true", help="time the plain NumPy peers instead of the optimised ones")
-    parser.add_argument("--turns", type=int, default=5, help="runs of each program (default: 5)")
+    parser.add_argument("--turns", type=int, default=20, help="runs of each program (default: 20)")
     parser.add_argument("--dry-run", action="store_true", help="print the ratios and write nothing")
     parser.add_argument("--program", type=Path, default=ROOT / "target/release/reproduce")
     arguments = parser.parse_args()
@@ -131,10 +130,15 @@ def main() -> None:
     for paper in arguments.papers or known:
         measured = []
         for peer in peers(paper, arguments.plain):
-            ours, theirs = measure(arguments.program.resolve(), paper, peer, arguments.turns)
-            print(f"{paper}/{peer.work.name}: {ours:.3g} s, {peer.library} {theirs:.3g} s, ratio {ours / theirs:.3g}")
+            times = measure(arguments.program.resolve(), paper, peer, arguments.turns)
+            ours, theirs = map(statistics.geometric_mean, times)
+            ends = interval([a / b for a, b in zip(*times)])[1:] if arguments.turns >= 5 else ()
+            low, high = [f"{end:.4g}" for end in ends] or ["", ""]
+            print(
+                f"{paper}/{peer.work.name}: {ours:.3g} s, {peer.library} {theirs:.3g} s, ratio {ours / theirs:.3g} [{low}, {high}]"
+            )
             library = f"{peer.library} {version(peer.library)}"
-            measured.append([paper, peer.work.name, library, f"{ours:.4g}", f"{theirs:.4g}"])
+            measured.append([paper, peer.work.name, library, f"{ours:.4g}", f"{theirs:.4g}", low, high])
         if not arguments.dry_run:
             save(paper, arguments.plain, measured)
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import csv
+import importlib
 import os
 import subprocess
 import sys
@@ -19,6 +20,8 @@ if sys.argv[1] == "metadata":
     package = {"name": "p", "targets": targets, "manifest_path": os.path.abspath("Cargo.toml"), "dependencies": []}
     print(json.dumps({"target_directory": os.path.abspath("target"), "packages": [package]}))
 elif sys.argv[1] == "bench":
+    if pathlib.Path("time").read_text() == "broken":
+        sys.exit(101)
     built = pathlib.Path("benchmark").absolute()
     text = pathlib.Path(__file__).read_text().replace("TIME", pathlib.Path("time").read_text())
     built.write_text(text.replace("ELEMENTS", "2" if os.path.exists("doubled") else "1"))
@@ -108,3 +111,56 @@ def test_the_history_follows_a_paper_and_times_only_new_changes():
     Path(".ci/releases.txt").write_text("HEAD~2 1.0\n")
     _, changes, labels = history()
     assert (changes, labels[0]) == (["", "0.25"], "1.0")
+
+
+def history_of(*times: str) -> tuple[str, list[dict[str, str]]]:
+    """Commits a paper with each of these times, and returns the output and the rows of its history."""
+    Path("papers/p/benches").mkdir(parents=True, exist_ok=True)
+    for index, time in enumerate(times):
+        Path("papers/p/benches/kernels.rs").write_text(f"{index} {time}")
+        commit(time)
+    output = subprocess.check_output([sys.executable, SCRIPT.with_name("history.py"), "p"], text=True)
+    return output, list(csv.DictReader(Path("reports/performance/revisions.csv").read_text().splitlines()))
+
+
+@pytest.mark.usefixtures("repository")
+def test_the_baseline_stays_fixed_and_a_broken_commit_is_skipped() -> None:
+    # A signature's check would otherwise precede every answer of `git log`.
+    subprocess.run(["git", "config", "log.showSignature", "true"], check=True)
+    output, rows = history_of("100", "broken", "200", "200")
+    assert "Time: it does not build" in output and "identical executables" in output
+    assert [(row["change"], row["ratio"]) for row in rows] == [("", "0.5"), ("2", "1"), ("1", "1")]
+    assert (rows[-1]["baseline"], rows[-1]["since"], rows[-1]["rounds"]) == (rows[0]["revision"], "2", "0")
+
+
+@pytest.mark.usefixtures("repository")
+def test_bisection_names_the_commits_that_it_could_not_time() -> None:
+    for time in ["101", "broken", "150", "151"]:
+        commit(time)
+    done = subprocess.run([sys.executable, SCRIPT, "HEAD~4..HEAD"], check=False, capture_output=True, text=True)
+    culprit, broken = subprocess.check_output(["git", "rev-parse", "HEAD~1", "HEAD~2"], text=True).split()
+    assert done.returncode == 1 and f"slower at {culprit[:7]}" in done.stdout and broken[:10] in done.stdout
+
+
+@pytest.mark.usefixtures("repository")
+def test_symbolic_links_reach_the_build() -> None:
+    Path("time").rename("linked")
+    Path("time").symlink_to("linked")
+    commit("100")
+    Path("linked").write_text("200")
+    assert subprocess.run([sys.executable, SCRIPT, "HEAD"], check=False).returncode == 1
+
+
+@pytest.mark.parametrize(
+    ("ratios", "rounds", "verdict"),
+    [([1.0], 6, ""), ([1.15], 6, "SLOWER"), ([0.85, 1.15], 9, ""), ([0.9, 1.3], 30, "undecided")],
+)
+def test_rounds_continue_until_the_interval_decides(
+    ratios: list[float], rounds: int, verdict: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.syspath_prepend(SCRIPT.parent)
+    timing = importlib.import_module("timing")
+    old, new = (timing.Benchmark(Path(), f"{name} {ratios}", Path()) for name in ("old", "new"))
+    monkeypatch.setattr(timing, "rounds", lambda *_: ((1.0, ratio) for ratio in ratios * 100))
+    found = timing.compare(old, new, 0.1, timing.Budget(6, 30, 0.1))
+    assert (found.rounds, found.verdict(0.1)) == (rounds, verdict)

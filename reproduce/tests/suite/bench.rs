@@ -192,6 +192,39 @@ fn more_instructions_than_the_limit_fail() {
 }
 
 #[test]
+fn results_are_found_in_the_configured_target_folder() {
+    let world = World::new();
+    estimate(&world, "toy/kernel", 100.0, 0.01);
+    profile(&world, 1000);
+    let root = world.path();
+    let profiles = root.join("built/callgrind");
+    fs::rename(root.join("target"), root.join("built")).expect("moved");
+    fs::rename(root.join("built/gungraun"), &profiles).expect("moved");
+    fs::write(
+        profiles.join("demo/instructions/all/cells.cold/name"),
+        "toy/a, b",
+    )
+    .expect("a file");
+    fs::write(root.join("Cargo.toml"), "[workspace]\n").expect("a file");
+    let run = |arguments: &[&str], variable, value| {
+        let mut command = world.command(arguments);
+        command
+            .env_remove("CARGO_TARGET_DIR")
+            .env("CARGO", env!("CARGO"));
+        let output = command.env(variable, value).output().expect("it starts");
+        String::from_utf8([output.stdout, output.stderr].concat()).expect("text")
+    };
+    let text = run(&["bench", "--dry-run"], "CRITERION_HOME", "built/criterion");
+    assert!(text.contains("no saved baseline"), "{text}");
+    let text = run(
+        &["bench", "--instructions"],
+        "CARGO_BUILD_TARGET_DIR",
+        "built",
+    );
+    assert!(text.contains("toy/a, b: no instruction limit"), "{text}");
+}
+
+#[test]
 fn the_time_of_a_first_run_is_judged_by_recorded_seconds() {
     let folder = Folder::new();
     let (code, _, errors) = folder.run(&["bench", "--seconds"]);
@@ -308,7 +341,7 @@ halving/step,2026-01-31,{},1,1,0.9,1.1,8,Toy,0.2
     fs::create_dir_all(folder.path().join("reports/performance")).expect("a folder");
     folder.write("reports/performance/revisions.csv", &table);
     folder.succeed(&["bench", "--stamp"]);
-    assert!(page(&folder.path(), "README.md").contains("| 1.00× since 0.1 | No |"));
+    assert!(page(&folder.path(), "README.md").contains("| 1.00× [0.90, 1.10] since 0.1 | No |"));
     assert!(page(&folder.path(), "history-halving.svg").contains("prefers-color-scheme:dark"));
     folder.succeed(&["check", "--strict"]);
 

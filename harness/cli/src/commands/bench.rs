@@ -2,7 +2,9 @@
 
 mod comparison;
 
-use std::path::Path;
+use std::env;
+use std::path::{Path, PathBuf};
+use std::process::Command;
 
 use anyhow::Result;
 use harness_performance::history::{HISTORY_FILE, History, Point};
@@ -28,9 +30,17 @@ pub(crate) fn bench(session: &Session, arguments: &BenchArguments) -> Result<Sta
     let project = session.project()?;
     // An unpacked release is read-only.
     project.require_own("bench")?;
-    let target = project.root().join(&arguments.target);
+    let root = project.root();
+    let target = || {
+        root.join(
+            arguments
+                .target
+                .clone()
+                .unwrap_or_else(|| target_folder(root)),
+        )
+    };
     if arguments.instructions {
-        return check_instructions(session, project, &target, arguments.accept);
+        return check_instructions(session, project, &target(), arguments.accept);
     }
     if arguments.seconds {
         return seconds(session, project);
@@ -44,7 +54,9 @@ pub(crate) fn bench(session: &Session, arguments: &BenchArguments) -> Result<Sta
         return Ok(Status::Success);
     }
     let current_run = describe_current_run(project, arguments.save.as_deref())?;
-    let timings = timings(project, &target.join("criterion"), &current_run)?;
+    let home = env::var_os("CRITERION_HOME").filter(|_| arguments.target.is_none());
+    let home = home.map_or_else(|| target().join("criterion"), |home| root.join(home));
+    let timings = timings(project, &home, &current_run)?;
     let folder = project.performance_folder();
     let mut history = History::read(&folder)?;
     let comparison = Comparison::new(&history, &timings, arguments.compare.as_deref())?;
@@ -65,6 +77,22 @@ pub(crate) fn bench(session: &Session, arguments: &BenchArguments) -> Result<Sta
         comparison.print(percent.map_or(DEFAULT_THRESHOLD, |percent| percent / 100.0))?;
     }
     Ok(Status::Success)
+}
+
+/// Returns the target folder as criterion finds it.
+fn target_folder(root: &Path) -> PathBuf {
+    let from_cargo = || {
+        let mut cargo = Command::new(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
+        cargo.args(["metadata", "--no-deps", "--format-version=1"]);
+        let output = cargo
+            .arg("--manifest-path=Cargo.toml")
+            .current_dir(root)
+            .output();
+        let metadata: serde_json::Value = serde_json::from_slice(&output.ok()?.stdout).ok()?;
+        Some(metadata["target_directory"].as_str()?.into())
+    };
+    let target = env::var_os("CARGO_TARGET_DIR").or_else(from_cargo);
+    target.map_or_else(|| "target".into(), PathBuf::from)
 }
 
 /// Names the timings that do not describe the working tree on this machine.
@@ -97,7 +125,8 @@ fn check_instructions(
     target: &Path,
     accept: bool,
 ) -> Result<Status> {
-    let counts = instructions::read_counts(&target.join("gungraun"))?;
+    let profiles = Some(target.join("callgrind")).filter(|folder| folder.is_dir());
+    let counts = instructions::read_counts(&profiles.unwrap_or_else(|| target.join("gungraun")))?;
     let folder = project.performance_folder();
     let limits = instructions::read_limits(&folder)?;
     if accept {

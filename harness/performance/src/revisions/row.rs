@@ -42,19 +42,28 @@ impl Ratio {
 #[derive(Deserialize, Serialize)]
 pub(crate) struct Row {
     pub(super) bench: String,
-    date: String,
+    pub(super) date: String,
     pub(crate) revision: String,
     pub(crate) seconds: f64,
     /// The time relative to the previous revision's, with its interval. Empty if that lacks the workload.
     change: Option<f64>,
     change_low: Option<f64>,
     change_high: Option<f64>,
-    /// Files up to version 0.4.0 have the time relative to the newest revision's instead.
+    /// The time relative to the newest revision's. Files of version 0.5.0 lack it.
     ratio: Option<f64>,
     low: Option<f64>,
     high: Option<f64>,
+    /// At the newest revision: the commit of the benchmark's baseline, and the time relative to that.
+    pub(crate) baseline: Option<String>,
+    since: Option<f64>,
+    since_low: Option<f64>,
+    since_high: Option<f64>,
+    /// For the benchmark `forms/fast`: the time relative to `forms/plain`.
+    plain: Option<f64>,
+    plain_low: Option<f64>,
+    plain_high: Option<f64>,
     rounds: u32,
-    cpu: String,
+    pub(crate) cpu: String,
     /// The revision's label. Older files lack it.
     #[serde(default)]
     pub(crate) version: String,
@@ -74,17 +83,20 @@ impl Row {
         Some(Ratio([self.ratio?, self.low?, self.high?]))
     }
 
+    pub(crate) fn since(&self) -> Option<Ratio> {
+        Some(Ratio([self.since?, self.since_low?, self.since_high?]))
+    }
+
+    pub(crate) fn plain(&self) -> Option<Ratio> {
+        Some(Ratio([self.plain?, self.plain_low?, self.plain_high?]))
+    }
+
     fn is_valid(&self) -> bool {
         let paper = self.split().0;
         let is_slug = paper.chars().all(|c| c.is_ascii_alphanumeric() || c == '-');
         let is_ordered = |Ratio([value, low, high])| [1e-6, low, value, high, 1e6].is_sorted();
-        !paper.is_empty()
-            && is_slug
-            && self
-                .change()
-                .into_iter()
-                .chain(self.ratio())
-                .all(is_ordered)
+        let ratios = [self.change(), self.ratio(), self.since(), self.plain()];
+        !paper.is_empty() && is_slug && ratios.into_iter().flatten().all(is_ordered)
     }
 }
 

@@ -32,9 +32,13 @@ toy/forms/plain,2026-01-31,cccccccccc,4,,,,8,Toy,0.2
 
 /// Renders `CHANGES` for a paper whose last commit had the digest `timed`, and whose code now has `current`.
 fn report_of_changes(current: &str) -> Report {
+    report(CHANGES, current, &[])
+}
+
+fn report(table: &str, current: &str, core: &[&str]) -> Report {
     let folder = harness_testkit::tempfile::tempdir().expect("a folder");
     let write = |name, text| std::fs::write(folder.path().join(name), text).expect("a file");
-    write(REVISIONS_FILE, CHANGES);
+    write(REVISIONS_FILE, table);
     write(
         TIMED_CODE_FILE,
         "paper,revision,digest\ntoy,cccccccccc,timed\n",
@@ -49,7 +53,7 @@ fn report_of_changes(current: &str) -> Report {
     };
     let digests = [("toy".to_owned(), current.to_owned())].into();
     let code = TimedCode::read(folder.path(), &digests).expect("a valid file");
-    render_current(&input, folder.path(), &[], Some(&code)).expect("valid files")
+    render_current(&input, folder.path(), core, Some(&code)).expect("valid files")
 }
 
 #[test]
@@ -88,7 +92,7 @@ fn a_regression_is_listed_with_its_commits() {
 #[test]
 fn a_row_is_not_measured_once_the_code_has_changed() {
     let [current, outdated] = ["timed", "edited"].map(report_of_changes);
-    let row = "| 0.25× | 0.89× since bbbbbbb | No | `cccccccccc` |";
+    let row = "| 0.25× | 0.89× [0.89, 0.89] since bbbbbbb | No | `cccccccccc` |";
     assert!(current.files[0].1.contains(row), "{}", current.files[0].1);
     assert!(current.outdated.is_empty());
     let row = "| not measured | – | not measured | `cccccccccc` (changed since) |";
@@ -123,6 +127,10 @@ vague/a,2026-01-31,0000,1,1,1,1,8,Toy,1.1.0
     let folder = harness_testkit::tempfile::tempdir().expect("a folder");
     let write = |name, text| std::fs::write(folder.path().join(name), text).expect("a file");
     write(REVISIONS_FILE, table);
+    write(
+        "peers.csv",
+        "paper,experiment,peer,low,high\ntoy,one,JAX,1.4,1.6\n",
+    );
     write("slowdowns.csv", "what,link\nSlow start,build.md\n");
     let peer = |peer: &str, peer_seconds| PeerTime {
         paper: "toy".into(),
@@ -146,10 +154,10 @@ vague/a,2026-01-31,0000,1,1,1,1,8,Toy,1.1.0
         render_folder(&input, folder.path(), &["toy", "calm", "new"]).expect("valid files");
     let page = &report.files[0].1;
     for part in [
-        "| – | 1.50× | – | 2.00× since 1.0.0 | [**Yes**](regressions.md), in 1 of 2 benchmarks |",
-        "| – | – | – | 0.25× since 1.0.0 | No |",
+        "| – | 1.50× [1.40, 1.60] | – | 2.00× [1.18, 3.39] since 1.0.0 | [**Yes**](regressions.md), in 1 of 2 benchmarks |",
+        "| – | – | – | 0.25× [0.19, 0.32] since 1.0.0 | No |",
         "| new | – | – | – | – | not measured |",
-        "| None found; 1 of 1 too noisy to exclude one |",
+        "| Undecided in 1 of 1 benchmarks |",
         "- Slow start ([details](build.md))",
         "`one` is slower than JAX",
     ] {
@@ -159,4 +167,29 @@ vague/a,2026-01-31,0000,1,1,1,1,8,Toy,1.1.0
         !page.contains("toy/noisy") && !page.contains("than numba"),
         "{page}"
     );
+}
+
+#[test]
+fn the_answer_refers_to_the_baseline_and_the_chart_has_every_paper() {
+    // Neither step of `toy` exceeds 10 %. The other paper was timed alone, on another processor.
+    let table = "bench,date,revision,seconds,change,change_low,change_high,rounds,cpu,version,baseline,since,since_low,since_high
+toy/a,2026-01-29,aaaaaaaaaa,1,,,,6,Toy,0.1,,,,
+toy/a,2026-01-30,bbbbbbbbbb,1.08,1.08,1.07,1.09,6,Toy,,,,,
+toy/a,2026-01-31,cccccccccc,1.2,1.08,1.07,1.09,6,Toy,,aaaaaaaaaa,1.2,1.15,1.25
+alone/a,2026-01-29,aaaaaaaaaa,1,,,,6,Other,0.1,,,,
+alone/a,2026-01-30,dddddddddd,1,1,1,1,0,Other,,aaaaaaaaaa,1,1,1
+";
+    let Report { files, charts, .. } = report(table, "timed", &["toy", "alone"]);
+    let (ours, other) = files[0].1.split_once("on Other").expect("two tables");
+    assert!(ours.contains("1.20× [1.15, 1.25] since 0.1 | [**Yes**]") && other.contains("[alone]"));
+    let range = "`aaaaaaaaaa..cccccccccc`";
+    assert!(
+        files
+            .iter()
+            .any(|(name, page)| *name == "regressions.md" && page.contains(range))
+    );
+    let overview = charts.last().expect("a chart");
+    assert_eq!(overview.revisions, ["0.1", "bbbbbbb", "ddddddd", "ccccccc"]);
+    let lengths: Vec<_> = overview.lines.iter().map(|(_, line)| line.len()).collect();
+    assert_eq!(lengths, [3, 2]);
 }

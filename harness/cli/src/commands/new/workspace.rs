@@ -14,7 +14,7 @@ use super::files::{ATTRIBUTES, Changes, read};
 const PACKAGES: [&str; 5] = ["faer", "libm", "rand", "rand_chacha", "serde"];
 
 /// The justfile, and the scripts that its recipes call.
-const RECIPES: [(&str, &str); 4] = [
+const RECIPES: [(&str, &str); 6] = [
     (
         "justfile",
         include_str!("../../../written/program/justfile"),
@@ -26,6 +26,14 @@ const RECIPES: [(&str, &str); 4] = [
     (
         "scripts/compare.py",
         include_str!("../../../written/scripts/compare.py"),
+    ),
+    (
+        "scripts/executables.py",
+        include_str!("../../../written/scripts/executables.py"),
+    ),
+    (
+        "scripts/timing.py",
+        include_str!("../../../written/scripts/timing.py"),
     ),
     (
         "scripts/history.py",

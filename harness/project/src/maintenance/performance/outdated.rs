@@ -61,7 +61,7 @@ pub(in crate::maintenance) fn outdated_rows(
         };
         format!(
             "reports/performance/README.md has timings of other code of {paper}; commit your changes, \
-             and run `just {recipe} {paper}` on an idle machine"
+             and run `just {recipe} {paper}`"
         )
     };
     Ok(rows.into_iter().map(problem).collect())

@@ -1,0 +1,203 @@
+"""Builds the criterion benchmarks of any revision, in a copy under Cargo's target folder."""
+
+from __future__ import annotations
+
+import fcntl
+import io
+import json
+import os
+import re
+import shutil
+import stat
+import subprocess
+import sys
+import tarfile
+import tempfile
+from pathlib import Path
+from typing import Any, NamedTuple
+
+from timing import Benchmark, BenchmarkError
+
+WORK = re.compile(r" \[[^\]]*\]")
+"""The work per element in a benchmark's id, which is no part of its name."""
+GIT = ["git", "-c", "log.showSignature=false", "-c", "log.follow=false", "-c", "color.ui=false"]
+
+
+class BuildError(Exception):
+    """Cargo refused a revision."""
+
+
+def output(folder: Path, *command: str | Path, env: dict[str, str] | None = None) -> bytes:
+    done = subprocess.run(command, cwd=folder, env=env, stdout=subprocess.PIPE, check=False)
+    if done.returncode != 0:
+        words = [str(word) for word in command if word == command[0] or word not in GIT]
+        kind = {"git": OSError, "cargo": BuildError}.get(words[0], BenchmarkError)
+        raise kind(f"`{' '.join(words[:4])} …` failed in {folder}")
+    return done.stdout
+
+
+def git(root: Path, *arguments: str) -> str:
+    return output(root, *GIT, *arguments).decode(errors="replace").strip()
+
+
+def commit_of(root: Path, revision: str, hint: str = "") -> str:
+    try:
+        return git(root, "rev-parse", "--verify", "--quiet", "--end-of-options", f"{revision}^{{commit}}")[:10]
+    except OSError:
+        raise OSError(f"`{revision}` names no commit{hint}") from None
+
+
+def workspace_root() -> Path:
+    top = Path(git(Path.cwd(), "rev-parse", "--show-toplevel"))
+    return top if (top / "Cargo.toml").exists() else Path.cwd()
+
+
+def metadata(folder: Path) -> dict[str, Any]:
+    return json.loads(output(folder, "cargo", "metadata", "--no-deps", "--format-version=1"))
+
+
+class File(NamedTuple):
+    content: bytes
+    is_link: bool = False
+    is_executable: bool = False
+
+
+def read(path: Path) -> File | None:
+    if path.is_symlink():
+        return File(os.fsencode(os.readlink(path)), is_link=True)
+    return File(path.read_bytes(), False, bool(path.stat().st_mode & stat.S_IXUSR)) if path.is_file() else None
+
+
+def files_at(root: Path, commit: str | None) -> dict[str, File]:
+    """Returns the files of a commit, or else of the working tree, without the reports."""
+    if commit is None:
+        listed = output(root, *GIT, "ls-files", "-zco", "--exclude-standard", "--", ".", ":!reports")
+        return {name: file for name in os.fsdecode(listed).split("\0") if (file := read(root / name))}
+    files = {}
+    with tarfile.open(fileobj=io.BytesIO(output(root, *GIT, "archive", commit, ".", ":!reports"))) as tar:
+        for member in tar:
+            if member.issym():
+                files[member.name] = File(os.fsencode(member.linkname), is_link=True)
+            elif stream := tar.extractfile(member):
+                files[member.name] = File(stream.read(), False, bool(member.mode & stat.S_IXUSR))
+    return files
+
+
+def synchronise(files: dict[str, File], source: Path) -> None:
+    """Makes `source` hold exactly `files`. Unchanged files keep their times, so Cargo rebuilds only what differs."""
+    for parent, folders, names in os.walk(source, topdown=False):
+        for path in (Path(parent, name) for name in folders + names):
+            found = read(path)
+            if found and found != files.get(path.relative_to(source).as_posix()):
+                path.unlink()
+            elif not found and not any(path.iterdir()):
+                path.rmdir()  # An empty folder would match the workspace's globs.
+    for path, file in ((source / name, file) for name, file in files.items() if not os.path.lexists(source / name)):
+        path.parent.mkdir(parents=True, exist_ok=True)
+        if file.is_link:
+            path.symlink_to(os.fsdecode(file.content))
+        else:
+            path.write_bytes(file.content)
+            path.chmod(0o755 if file.is_executable else 0o644)
+
+
+def select(packages: list[dict[str, Any]], pattern: str) -> list[tuple[str, str]]:
+    """Returns the packages and criterion targets that can hold a matching benchmark, judging by their sources."""
+    sources = {
+        (package["name"], target["name"]): text
+        for package in packages
+        for target in package["targets"]
+        if "bench" in target["kind"] and not target.get("required-features")
+        if "criterion" in (text := Path(target["src_path"]).read_text(encoding="utf-8")).lower()
+    }
+    head = pattern.split("/")[0]
+    by_crate = [key for key, text in sources.items() if any(head in name for name in re.findall(r'"([\w-]+)/', text))]
+    by_text = [key for key in sources if head in sources[key]]
+    return [key for key in sources if key[0] == head or not head] or by_crate or by_text
+
+
+def unused_libraries(packages: list[dict[str, Any]], selected: set[str]) -> list[Path]:
+    """Returns the root files of the workspace's libraries that the selected packages' benchmarks cannot call."""
+    by_name = {package["name"]: package for package in packages}
+    pending, used = list(selected), set()
+    for package in (by_name[name] for name in selected):
+        folders = {Path(target["src_path"]).parent for target in package["targets"] if "bench" in target["kind"]}
+        text = "".join(path.read_text(encoding="utf-8") for folder in folders for path in folder.rglob("*.rs"))
+        named = {(one["rename"] or one["name"]).replace("-", "_"): one["name"] for one in package["dependencies"]}
+        pending += [name for word, name in named.items() if word in text]
+    while pending:
+        name = pending.pop()
+        if name in by_name and name not in used:
+            used.add(name)
+            pending += [one["name"] for one in by_name[name]["dependencies"] if one["kind"] != "dev"]
+    targets = [target for name in by_name.keys() - used for target in by_name[name]["targets"]]
+    return [Path(target["src_path"]) for target in targets if target["kind"] == ["lib"]]
+
+
+def compile_targets(source: Path, selected: list[tuple[str, str]], *options: str) -> list[tuple[Path, Path]]:
+    """Returns the executable and the package's folder of each selected target."""
+    flags = sorted({f"--package={package}" for package, _ in selected} | {f"--bench={name}" for _, name in selected})
+    lines = output(source, "cargo", "bench", "--no-run", "--message-format=json-render-diagnostics", *flags, *options)
+    messages = [json.loads(line) for line in lines.splitlines() if line.startswith(b"{")]
+    built = [message for message in messages if message.get("executable") and "bench" in message["target"]["kind"]]
+    return [(Path(one["executable"]), Path(one.get("manifest_path", source / "Cargo.toml")).parent) for one in built]
+
+
+def listed(executable: Path, folder: Path) -> dict[str, Benchmark]:
+    """Returns an executable's benchmarks by name. The names of a paper's benchmarks start with its slug."""
+    lines = output(folder, executable, "--bench", "--list").decode(errors="replace").splitlines()
+    ids = []
+    for title in (line.rpartition(": ")[0] for line in lines if line.endswith(": benchmark")):
+        shortened = re.fullmatch(r"(.{25,})\.\.\.( #\d+)?", title)
+        if not shortened:
+            ids.append(title)
+        elif not shortened[2]:
+            # criterion lists only 100 bytes of an id, but its results have all of it.
+            start = "^" + re.sub(r"[\\.+*?()|\[\]{}^$]", r"\\\g<0>", shortened[1])
+            with tempfile.TemporaryDirectory() as home:
+                Benchmark(executable, title, folder).call(Path(home), 0.001, "--noplot", "--sample-size=10", start)
+                results = sorted(Path(home).rglob("new/benchmark.json"), key=os.path.getmtime)
+                ids += [json.loads(path.read_bytes())["full_id"] for path in results]
+    slug = f"{folder.name}/" if folder.parent.name in ("papers", "races") else ""
+    names = {label: WORK.sub("", label if label.startswith(slug) else slug + label) for label in ids}
+    # The calibration measures the machine, and no code of ours.
+    return {name: Benchmark(executable, label, folder) for label, name in names.items() if name[:8] != "machine/"}
+
+
+def build(root: Path, commit: str | None, head: str, target: Path, keep: Path) -> dict[str, str]:
+    """Builds a revision's benchmarks, and copies them to `keep`. Returns the package's folder for each file."""
+    source = target / "bench-compare"
+    synchronise(files_at(root, commit), source)
+    packages = metadata(source)["packages"]
+    selected = select(packages, head)
+    if not selected:
+        return {}
+    # Cargo builds every dev-dependency, although most serve only the tests. Emptying them, unlike removing them, keeps
+    # the features of the compiled third-party crates.
+    for library in unused_libraries(packages, {package for package, _ in selected}):
+        library.unlink()
+        library.write_text("//! Not used by these benchmarks.\n")
+    # Without debug information this setting has no effect on the code. It gives the workspace's crates hashes of
+    # their own, so they share the compiled dependencies with ordinary builds and overwrite nothing.
+    options = [f'--config=profile.release.package.{package["name"]}.split-debuginfo="off"' for package in packages]
+    print(f"building {commit or 'the working tree'}", file=sys.stderr)
+    built = compile_targets(source, selected, f"--target-dir={target}", *options)
+    return {Path(shutil.copy(file, keep)).name: os.path.relpath(folder, source.resolve()) for file, folder in built}
+
+
+def benchmarks_at(root: Path, commit: str | None, pattern: str) -> dict[str, Benchmark]:
+    """Returns the matching benchmarks of a commit, or else of the working tree. A commit is built only once."""
+    target, head = Path(metadata(root)["target_directory"]), pattern.split("/")[0]
+    keep = target / "bench-history" / (commit or "working-tree") / (re.sub(r"[^\w-]", "_", head) or "_all")
+    keep.parent.mkdir(parents=True, exist_ok=True)
+    with (target / "bench-history/lock").open("w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)  # All revisions share one copy of the sources.
+        if commit is None or not (keep / "index.json").exists():
+            shutil.rmtree(keep, ignore_errors=True)
+            keep.mkdir()
+            (keep / "partial").write_text(json.dumps(build(root, commit, head, target, keep)))
+            (keep / "partial").replace(keep / "index.json")
+    found = {}
+    for file, folder in json.loads((keep / "index.json").read_text()).items():
+        found.update(listed(keep / file, root / folder if (root / folder).is_dir() else root))
+    return {name: benchmark for name, benchmark in found.items() if WORK.sub("", pattern) in name}

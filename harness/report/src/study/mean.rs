@@ -41,15 +41,12 @@ impl Mean {
         })
     }
 
+    /// Returns the row of the mean, with its interval in `low` and `high`, and the released rows of the two ends.
     pub(super) fn rows(self, axes: &Axes, name: &str) -> [TableRow; 3] {
-        [0, 1, 2].map(|index| {
-            row(
-                axes,
-                format!("{name}:{}", STATISTICS[index]),
-                self.n,
-                self.values[index],
-            )
-        })
+        let name = |index: usize| format!("{name}:{}", STATISTICS[index]);
+        let mut rows = [0, 1, 2].map(|index| row(axes, name(index), self.n, self.values[index]));
+        [_, rows[0].y.low, rows[0].y.high] = self.values;
+        rows
     }
 
     /// Reads a mean from the rows of one setting.

@@ -89,6 +89,20 @@ fn last_line(
     );
     let names = compared.iter().map(|(paper, _)| baseline(project, paper));
     let names = Vec::from_iter(names.collect::<BTreeSet<_>>()).join(" or ");
+    let is_script = |(paper, _): &(&PaperRun, _)| {
+        paper
+            .model()
+            .study()
+            .is_some_and(|study| !study.is_imported())
+    };
+    let (has_script, summary) = (compared.iter().any(is_script), &outcome.summary);
+    if has_script && summary.failed > 0 {
+        let runs = count(summary.failed, "run");
+        return (
+            true,
+            format!("Not compared with {names}, because {runs} failed."),
+        );
+    }
     let verdicts: usize = compared
         .iter()
         .map(|(paper, _)| paper.changed_verdicts().len())
@@ -107,6 +121,10 @@ fn last_line(
                         "Equivalent results: {cells} agree with {names} within the tolerance of native arithmetic."
                     )
                 }
+                _ if has_script && summary.cached > 0 => format!(
+                    "No change from {names}, with {} of {cells} read from the cache.",
+                    summary.cached
+                ),
                 _ => format!("Identical results: 0 of {cells} differ from {names}."),
             },
         );

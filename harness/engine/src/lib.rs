@@ -8,7 +8,7 @@ mod program;
 #[expect(deprecated, reason = "released names")]
 pub use compat::{both, each};
 pub use harness_scheduler::*;
-pub use harness_study::{Proposal, remove_outputs};
+pub use harness_study::{Proposal, count_outputs, remove_outputs};
 pub use program::Program;
 
 /// The planner and executor of cells, over a run store, a dataset directory and the build facts.

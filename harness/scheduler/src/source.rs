@@ -28,8 +28,8 @@ pub trait Source: Debug + Send + Sync + RefUnwindSafe + UnwindSafe {
     /// Returns the digest that replaces the recording schedule in a grid point's cache keys.
     fn reading(&self, experiment: &ExperimentSpec, point: &Axes) -> Option<Digest>;
 
-    /// Finds out whether the results in the folder `store` are outdated.
-    fn recheck(&self, store: &Path, has_cached: bool) -> Recheck;
+    /// Finds out whether the results in the folder `store` are outdated, before `tasks` run.
+    fn recheck(&self, store: &Path, tasks: &[Task<'_>], has_cached: bool) -> Recheck;
 
     /// Runs or reads one cell, and records its metrics.
     fn run(&self, task: &Task<'_>, context: &CellContext<'_>) -> CellResult;

@@ -18,7 +18,7 @@ use kit_files::records::Records;
 
 pub(crate) use self::events::{Events, Subfolder};
 pub(crate) use self::numbers::{is_empty, is_failure, is_summary, number};
-use crate::output::is_called;
+use crate::output::only_called;
 
 /// The axis value of an empty cell.
 pub(crate) const NONE: &str = "none";
@@ -206,14 +206,10 @@ impl Columns {
         }
     }
 
-    /// Gives a nested column the short name that the study uses for it, if only one ends in that name.
+    /// Gives a column the name that the study uses for it, which may be shorter or in another case.
     pub(crate) fn shorten(&mut self, name: &str) {
-        let mut found = self
-            .all
-            .iter_mut()
-            .filter(|column| is_called(&column.name, name));
-        if let (Some(column), None) = (found.next(), found.next()) {
-            name.clone_into(&mut column.name);
+        if let Some(index) = only_called(self.all.iter().map(|column| &column.name), name) {
+            name.clone_into(&mut self.all[index].name);
         }
     }
 

@@ -28,7 +28,7 @@ use harness_scheduler::source::{
 };
 
 pub use self::proposal::Proposal;
-pub use self::run_folder::remove_outputs;
+pub use self::run_folder::{count_outputs, remove_outputs};
 use self::script::Script;
 use self::table::Table;
 
@@ -98,8 +98,8 @@ impl Source for Script {
         ]))
     }
 
-    fn recheck(&self, store: &Path, has_cached: bool) -> Recheck {
-        Self::recheck(self, store, has_cached)
+    fn recheck(&self, store: &Path, tasks: &[Task<'_>], has_cached: bool) -> Recheck {
+        Self::recheck(self, store, tasks, has_cached)
     }
 
     fn run(&self, task: &Task<'_>, context: &CellContext<'_>) -> CellResult {
@@ -128,7 +128,7 @@ impl Source for Table {
         None
     }
 
-    fn recheck(&self, _: &Path, _: bool) -> Recheck {
+    fn recheck(&self, _: &Path, _: &[Task<'_>], _: bool) -> Recheck {
         Recheck::default()
     }
 

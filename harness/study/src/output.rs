@@ -129,6 +129,30 @@ pub(super) fn is_called(path: &str, name: &str) -> bool {
         .is_some_and(|start| start.is_empty() || start.ends_with('.'))
 }
 
+/// Returns the index of the only path that a name can mean. Case is ignored if no path is spelt like the name.
+pub(super) fn only_called<'a>(
+    paths: impl Iterator<Item = &'a String> + Clone,
+    name: &str,
+) -> Option<usize> {
+    let is_spelt = paths.clone().any(|path| is_called(path, name));
+    let is_meant = |path: &str| {
+        if is_spelt {
+            is_called(path, name)
+        } else {
+            is_called_in_any_case(path, name)
+        }
+    };
+    let mut found = paths.enumerate().filter(|(_, path)| is_meant(path));
+    found
+        .next()
+        .filter(|_| found.next().is_none())
+        .map(|(index, _)| index)
+}
+
+pub(super) fn is_called_in_any_case(path: &str, name: &str) -> bool {
+    is_called(&path.to_lowercase(), &name.to_lowercase())
+}
+
 /// Parses JSON or JSON Lines. Each document comes with its last line, and all its values are strings.
 pub(super) fn documents(bytes: &[u8]) -> Result<Vec<(u32, Value)>, String> {
     let (quoted, mut all, mut start, mut line) = (quote_numbers(bytes), Vec::new(), 0, 1);

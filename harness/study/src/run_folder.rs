@@ -59,15 +59,12 @@ pub(super) struct RunRecord {
     pub(super) rejected_by: Option<String>,
     /// The deferred paths that it used; `None` if an earlier version made it, which saw no reads outside the copy.
     pub(super) used: Option<Vec<PathBuf>>,
-    /// Whether Python reported the files that it opened.
-    #[serde(default)]
-    pub(super) is_observed: bool,
     /// Whether other runs of the study were running at the same time.
     #[serde(default)]
     pub(super) had_company: bool,
     /// A digest of `sources` and the versions; `None` if only the name of the study's folder records them.
     pub(super) setup: Option<String>,
-    /// Influences on the run that are not inputs, such as packages; `None` if its reads were not all seen.
+    /// Influences on the run that are not inputs, such as packages; `None` if an earlier version left them out.
     pub(super) hints: Option<Inputs>,
     /// The study's settings when the crash last counted as a divergence.
     pub(super) diverged_under: Option<String>,
@@ -84,6 +81,11 @@ impl RunFolder {
     /// Returns the folder that holds the runs of all studies and versions.
     pub(super) fn outputs(&self) -> &Path {
         self.0.ancestors().nth(2).unwrap_or(&self.0)
+    }
+
+    /// Returns the folder in which the first run is made a second time.
+    pub(super) fn again(&self) -> Self {
+        Self(format!("{}-again", self.0.display()).into())
     }
 
     pub(super) fn log(&self) -> PathBuf {
@@ -240,6 +242,12 @@ pub(super) fn lock(folder: &Path, name: &str, stop: Stop<'_>) -> Result<File, Fa
         }
         std::thread::sleep(POLL_INTERVAL);
     }
+}
+
+/// Counts the saved runs of studies' scripts in a store.
+#[doc(hidden)]
+pub fn count_outputs(store: &Path) -> usize {
+    glob(&store.join(OUTPUTS), "*/*/log.txt").len()
 }
 
 /// Removes the logs and files that studies' scripts have written to a store.

@@ -1,5 +1,7 @@
 //! Runs an unchanged script once for each cell.
 
+mod baseline;
+mod check;
 mod devices;
 mod diagnosis;
 mod earlier;
@@ -18,7 +20,7 @@ mod shared;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::SystemTime;
 
 use harness_core::manifest::{ExperimentSpec, Study, Worker};
@@ -28,6 +30,7 @@ use harness_core::{Axes, CellError, CellResult, Outcome, Size};
 use harness_scheduler::Progress;
 use harness_scheduler::source::{Sources, Task, short_digest};
 
+use self::baseline::Baseline;
 use self::devices::Occupancy;
 use self::environment::Environment;
 use self::first::FirstRun;
@@ -35,7 +38,7 @@ use super::failure::{Cause, Failure};
 use super::log::Patterns;
 use super::reading::Reading;
 use super::run_folder::{Call, OUTPUTS, RunFolder, Stop, lock};
-use super::workspace::{Inputs, Listing, Provided, content, is_code};
+use super::workspace::{Inputs, Listing, Provided, content, entries, is_code};
 
 /// A script with its folder.
 #[derive(Debug)]
@@ -71,8 +74,9 @@ struct State {
     halt: Option<String>,
     /// The version of each file that a run has read.
     inputs: Inputs,
-    /// Whether each input of a saved run is unchanged.
-    checked: BTreeMap<(PathBuf, String), bool>,
+    /// What has changed in each input of a saved run.
+    checked: BTreeMap<(PathBuf, String), Vec<String>>,
+    baseline: Option<Arc<Baseline>>,
     /// The outside paths that runs have made, and the identities and folders of earlier runs, once they are needed.
     made: Option<BTreeSet<PathBuf>>,
     earlier: Option<BTreeSet<(String, PathBuf)>>,
@@ -86,7 +90,8 @@ struct State {
     /// When the first run began, by the clock of the file system.
     began: Option<SystemTime>,
     occupancy: Occupancy,
-    has_warned_of_crowding: bool,
+    /// The warnings that have been given.
+    warnings: BTreeSet<String>,
 }
 
 /// A run's means of noticing an interrupt and of telling the user.
@@ -124,7 +129,13 @@ impl Script {
             let given = path
                 .strip_prefix(&real_home)
                 .map_or_else(|_| path.to_owned(), |name| home.join(name));
-            path.ends_with("paper.toml") || path.join("paper.toml").is_file() || is_output(&given)
+            // The first report adds this folder.
+            let is_manual = given == home.join("docs")
+                && entries(path).all(|page| is_output(&given.join(page.file_name())));
+            is_manual
+                || path.ends_with("paper.toml")
+                || path.join("paper.toml").is_file()
+                || is_output(&given)
         };
         let mut listing =
             Listing::read(&home.join(&study.folder), &study.shared, &is_excluded).map_err(fail)?;
@@ -182,6 +193,18 @@ impl Script {
 
     fn state(&self) -> MutexGuard<'_, State> {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Returns the state of the outside files before this command's first run.
+    fn baseline(&self, outputs: &Path) -> Arc<Baseline> {
+        let read = || Arc::new(Baseline::read(&self.listing, outputs));
+        self.state().baseline.get_or_insert_with(read).clone()
+    }
+
+    fn warn_once(&self, text: &str, callbacks: Callbacks<'_>) {
+        if self.state().warnings.insert(text.to_owned()) {
+            callbacks.progress.warning(text);
+        }
     }
 
     fn fill(&self, template: &str, point: &Axes, seed: u64) -> String {

@@ -20,7 +20,7 @@ use self::notes::Notes;
 use crate::columns::{Column, Columns, NONE, Wanted, refined};
 use crate::counters::{is_counter, length};
 use crate::names::Name;
-use crate::output::is_called;
+use crate::output::is_called_in_any_case;
 use crate::pattern::Pattern;
 use crate::{curve, is_natural};
 
@@ -95,7 +95,11 @@ impl Table {
             results: &study.results,
             is_output,
         };
-        let is_nested = |name: &str| named.iter().any(|column| is_called(name, column));
+        let is_nested = |name: &str| {
+            named
+                .iter()
+                .any(|column| is_called_in_any_case(name, column))
+        };
         let (mut columns, digest) = files.read(Wanted {
             column: &|name| is_named(name) || is_nested(name) || is_wide(name),
             metrics: if wide.is_some() { &[] } else { &study.metrics },

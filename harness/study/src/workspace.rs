@@ -19,8 +19,8 @@ use rustix::fs::{AtFlags, CWD, Timespec, Timestamps, utimensat};
 
 pub(super) use self::deferred::{Provided, Provision};
 pub(super) use self::fingerprint::{
-    ABSENT, Inputs, NAMES, content, fingerprint, is_current, is_lookup, modified, stamp, variable,
-    variable_name,
+    ABSENT, Inputs, LEFT, NAMES, Stamps, content, fingerprint, is_current, is_lookup, modified,
+    stamp, stamp_time, stamps, variable, variable_name,
 };
 pub(super) use self::listing::{LEVELS, Listing};
 use crate::run_folder::glob;
@@ -155,10 +155,8 @@ impl<'a> Workspace<'a> {
 
     /// Returns the name of a real path, which may be in this copy or in a common one; `None` if it is elsewhere.
     pub(super) fn name_of(&self, path: &Path, used: &Provided) -> Option<PathBuf> {
-        let levels = self.directory.strip_prefix(&self.base).ok()?.iter().count();
-        let top = self.listing.root.ancestors().nth(levels)?;
         let own = path.strip_prefix(&self.base).ok();
-        own.map(|rest| self.listing.name_of(&top.join(rest)))
+        own.map(|rest| self.listing.name_of(&self.listing.top().join(rest)))
             .or_else(|| {
                 used.iter()
                     .find_map(|(name, provision)| match &**provision {

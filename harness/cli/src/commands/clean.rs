@@ -19,14 +19,23 @@ pub(crate) fn clean(session: &Session, stale: bool) -> Result<Status> {
         in_use,
         foreign: owned_by_others,
     } = cleanup.store;
-    let shards = cleanup.shards;
+    let (shards, runs) = (cleanup.shards, cleanup.script_runs);
     // `in_use` and `foreign` count segments (files of results); `shards` counts cluster job files.
     let value = json!({
         "schema": 1, "kept": kept, "removed": removed, "snapshots": checkpoints, "bytes": bytes,
-        "in_use": in_use, "foreign": owned_by_others, "shards": shards,
+        "in_use": in_use, "foreign": owned_by_others, "shards": shards, "script_runs": runs,
     });
+    let removed = match (runs, checkpoints) {
+        (0, _) => format!("{removed} results and {checkpoints} checkpoints"),
+        (_, 0) => {
+            format!("{removed} results and {runs} runs of scripts with their logs and checkpoints")
+        }
+        _ => format!(
+            "{removed} results, {checkpoints} checkpoints and {runs} runs of scripts with all their files"
+        ),
+    };
     let mut lines = vec![format!(
-        "{kept} results kept, {removed} results and {checkpoints} checkpoints removed, {bytes} bytes freed"
+        "{kept} results kept, {removed} removed, {bytes} bytes freed"
     )];
     if let Some((folder, size_before, size_after)) = cleanup.cache {
         let [size_before, size_after] = [size_before, size_after].map(|bytes| bytes as f64 / 1e6);

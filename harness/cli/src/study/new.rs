@@ -19,6 +19,8 @@ use crate::study::shortened;
 
 /// The number of values or columns that one line of the message lists.
 const MAX_LISTED: usize = 8;
+/// The number of notes of one kind above which only the first is printed.
+const MAX_ALIKE: usize = 2;
 
 /// The parts of a new manifest, and what to tell the user about them.
 struct Draft {
@@ -43,9 +45,14 @@ pub(crate) fn new(session: &Session, arguments: &NewArguments, links: &str) -> R
         Some(command) => script(command, results)?,
         None => table(results.unwrap_or_default())?,
     };
+    // A script's seeds and saved runs go by this name, which is otherwise the folder's.
+    let name = arguments
+        .command
+        .as_ref()
+        .map_or_else(String::new, |_| format!("\npaper.slug = {}", json!(slug)));
     // A JSON string is also a TOML string.
     let text = format!(
-        "#:schema manifest.schema.json\nschema = 2\npaper.title = {}{links}\n\n[study]\n{}\n\n\
+        "#:schema manifest.schema.json\nschema = 2\npaper.title = {}{links}{name}\n\n[study]\n{}\n\n\
          # A claim is \"A beats B\", \"A matches B within MARGIN\" or \"A reaches NUMBER\".\n# [[claim]]\n# test = {}\n",
         json!(arguments.title.as_ref().unwrap_or(slug)),
         keys.join("\n"),
@@ -58,9 +65,14 @@ pub(crate) fn new(session: &Session, arguments: &NewArguments, links: &str) -> R
     changes.write(&folder.join("manifest.schema.json"), &manifest::schema())?;
     changes.keep();
     let value = json!({ "schema": 1, "paper": slug, "folder": absolute(folder)? });
+    // A launcher always starts the program in the clone's root.
+    let next = output::launcher().map_or_else(
+        || format!("cd {slug} && reproduce"),
+        |call| format!("{call} --root {slug}"),
+    );
     session.print_result(
         &value,
-        &format!("wrote {slug}/paper.toml\n{message}, then run\n  cd {slug} && reproduce"),
+        &format!("wrote {slug}/paper.toml\n{message}, then run\n  {next}"),
     )?;
     Ok(Status::Success)
 }
@@ -143,14 +155,34 @@ fn table(file: &str) -> Result<Draft> {
         None => format!("{} reaches NUMBER", quoted(&proposal.metrics[0].0)),
     };
     let mut lines = vec![output::columns(&choices(&proposal)).trim_end().to_owned()];
-    lines.extend(
-        proposal
-            .notes
-            .iter()
-            .map(|note| output::wrapped(&shortened(note.clone()))),
-    );
-    let doubts = proposal.unconfirmed.iter();
-    lines.extend(doubts.map(|doubt| output::wrapped(&format!("Unconfirmed: {doubt}"))));
+    // Notes of one kind begin alike, and doubts of one kind end alike.
+    let notes = proposal
+        .notes
+        .iter()
+        .map(|note| (&**note, Vec::from_iter(note.split(' ').take(3))));
+    let doubts = proposal
+        .unconfirmed
+        .iter()
+        .map(|doubt| (&**doubt, Vec::from_iter(doubt.rsplit(' ').take(2))));
+    for (groups, label, place) in [
+        (output::grouped(notes), "", "the report"),
+        (output::grouped(doubts), "Unconfirmed: ", "paper.toml"),
+    ] {
+        for (texts, _) in groups {
+            let shown = if texts.len() > MAX_ALIKE {
+                1
+            } else {
+                MAX_ALIKE
+            };
+            let line =
+                |text: &&str| output::wrapped(&format!("{label}{}", shortened((*text).to_owned())));
+            lines.extend(texts.iter().take(shown).map(line));
+            lines.extend(
+                (texts.len() > shown)
+                    .then(|| format!("{} more such notes are in {place}.", texts.len() - shown)),
+            );
+        }
+    }
     lines.push("Check these choices".to_owned());
     Ok(Draft {
         keys: table_keys(file, &proposal),

@@ -9,7 +9,7 @@ use anyhow::{Context as _, Result};
 use harness_core::claims::possible_confirmations;
 use harness_core::seeds::ROOT_SEED;
 use harness_core::{Size, user_file};
-use harness_engine::{Cleaned, Engine, Identity, Key, Store, Work};
+use harness_engine::{Cleaned, Engine, Identity, Key, Store, Work, count_outputs, folder_size};
 
 use crate::error::{error_text, usage_error};
 use crate::project::Project;
@@ -27,6 +27,8 @@ pub struct Cleanup {
     pub store: Cleaned,
     /// The number of removed files of cluster jobs.
     pub shards: usize,
+    /// The number of removed runs of scripts, each with its log and checkpoints.
+    pub script_runs: usize,
     /// An installed program's cache folder, with its size in bytes before and after.
     pub cache: Option<(PathBuf, u64, u64)>,
 }
@@ -46,11 +48,12 @@ impl Project {
         let directory = self.store();
         let installed = self.installed.as_ref();
         let before = installed.map(|installed| (installed, installed.size()));
-        let store = if stale {
+        let mut store = if stale {
             clean_stale(self, &directory)?
         } else {
             Store::clean(&directory)?
         };
+        let (size, runs) = (folder_size(&directory), count_outputs(&directory));
         // A process may be working on a plan without Slurm.
         let shards = match store.in_use {
             0 => clean_shards(&directory),
@@ -80,9 +83,11 @@ impl Project {
                 installed.clean(stale)?;
             }
         }
+        store.bytes += size.saturating_sub(folder_size(&directory));
         Ok(Cleanup {
             store,
             shards,
+            script_runs: runs.saturating_sub(count_outputs(&directory)),
             cache: before.map(|(installation, before)| {
                 (installation.cache().to_owned(), before, installation.size())
             }),

@@ -172,7 +172,7 @@ fn external(folder: &Path) -> Option<(Paper, Worker)> {
     let mut slug = extends(&text).paper;
     if slug.is_empty() {
         let folder = folder.canonicalize().ok()?;
-        slug = folder.file_name()?.to_string_lossy().into_owned();
+        slug = slug_of(&folder.file_name()?.to_string_lossy());
     }
     // `Paper` holds `&'static str`, so these are leaked once per opened project.
     let paper = Paper {
@@ -182,6 +182,22 @@ fn external(folder: &Path) -> Option<(Paper, Worker)> {
         checks: &[],
     };
     Some((paper, worker))
+}
+
+/// Turns a folder's name into a slug, such as `adam-vs-sgd` for `Adam_vs_SGD`. A slug stays as it is.
+fn slug_of(name: &str) -> String {
+    let allowed = |c: char| {
+        if c.is_ascii_alphanumeric() {
+            c.to_ascii_lowercase()
+        } else {
+            '-'
+        }
+    };
+    match name.chars().map(allowed).collect::<String>() {
+        slug if slug == name => slug,
+        slug if slug.trim_matches('-').is_empty() => "study".to_owned(),
+        slug => slug.trim_matches('-').to_owned(),
+    }
 }
 
 /// Returns whether a path is written by the harness: a generated page, a store or a report.

@@ -183,7 +183,22 @@ impl Program {
             changed,
             mut warnings,
         } = match &self.study {
-            Some(study) => study.recheck(store.directory(), jobs.iter().any(Job::is_hit)),
+            Some(study) => {
+                let tasks = jobs.iter().map(|job| {
+                    let point = plan.point(job);
+                    Task::new(
+                        &job.cell,
+                        point.experiment,
+                        store.directory(),
+                        point.root_seed,
+                    )
+                });
+                study.recheck(
+                    store.directory(),
+                    &Vec::from_iter(tasks),
+                    jobs.iter().any(Job::is_hit),
+                )
+            }
             None => match unlisted::changed(store, self.slug, &self.folder, sources) {
                 None => recheck(self, plan, store, datasets),
                 changed => Recheck {

@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use super::{Column, Columns, Wanted, check_size};
 use crate::names::Name;
-use crate::output::{documents, flatten, is_called, is_comment};
+use crate::output::{documents, flatten, is_called, is_called_in_any_case, is_comment};
 
 /// The column that numbers a run's values if they have no steps of their own.
 const STEP: &str = "step";
@@ -148,7 +148,9 @@ pub(super) fn read(text: &str, wanted: Wanted<'_>) -> Result<Columns, String> {
     };
     let is_metric = |key: &str| match wanted.metrics {
         [] => Name::new(key).is_result(),
-        metrics => metrics.iter().any(|metric| is_called(key, &metric.column)),
+        metrics => metrics
+            .iter()
+            .any(|metric| is_called_in_any_case(key, &metric.column)),
     };
     let is_unfamiliar = |key: &str| !Name::new(key).is_setting() && !Name::new(key).is_seed();
     let mut reader = read(&is_metric);

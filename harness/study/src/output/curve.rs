@@ -6,7 +6,7 @@ use harness_core::Value;
 use harness_core::manifest::Study;
 use harness_core::user_file::excerpt;
 
-use super::{Output, is_called};
+use super::{Output, is_called, is_called_in_any_case, only_called};
 use crate::log::Split;
 use crate::{STEPS, is_natural, listed};
 
@@ -66,8 +66,8 @@ impl Output {
 
     /// Returns the column with a name. A nested name may omit its beginning if it stays unique.
     fn column(&self, name: &str) -> Option<&String> {
-        let mut nested = self.columns.keys().filter(|path| is_called(path, name));
-        let unique = nested.next().filter(|_| nested.next().is_none());
+        let unique =
+            only_called(self.columns.keys(), name).and_then(|index| self.columns.keys().nth(index));
         self.columns
             .get_key_value(name)
             .map(|(name, _)| name)
@@ -136,7 +136,7 @@ impl Output {
 
     /// Returns the rows that state an axis, and whether each has the value; `None` if no row states it.
     fn rows_labelled(&self, axis: &str, value: &str) -> Result<Option<Vec<(usize, bool)>>, String> {
-        let is_axis = |name: &str| is_called(&name.to_lowercase(), &axis.to_lowercase());
+        let is_axis = |name: &str| is_called_in_any_case(name, axis);
         let texts = self
             .labels
             .iter()

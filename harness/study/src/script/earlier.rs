@@ -49,6 +49,18 @@ impl Script {
             .filter(|run| identity(&run.0).is_some() && run.0.is_dir())
     }
 
+    /// Explains why the runs start again if the same script has run under another name.
+    pub(super) fn renaming(&self, folder: &Path) -> Option<String> {
+        let former = entries(folder.parent()?).find_map(|entry| {
+            let path = entry.path();
+            let (slug, digest) = version(&path)?;
+            (slug != self.slug && digest == self.digest).then(|| slug.to_owned())
+        })?;
+        Some(format!(
+            "the saved runs belong to `{former}`, so the runs start again, and generated seeds change with the name. If you have renamed the study's folder, add `paper.slug = {former:?}` below `schema` in paper.toml to keep both."
+        ))
+    }
+
     /// Returns whether a run was made by the study's present command, script, `sources` and versions.
     pub(super) fn has_same_digest(&self, run: &RunFolder) -> bool {
         run.0.parent().and_then(version) == Some((self.slug, &self.digest))

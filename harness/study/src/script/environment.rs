@@ -4,9 +4,8 @@ use std::env;
 use std::fs;
 use std::net::{Ipv4Addr, TcpListener};
 use std::path::{Path, PathBuf};
-use std::sync::{LazyLock, Once, OnceLock};
+use std::sync::{LazyLock, OnceLock};
 
-use harness_scheduler::Progress;
 use regex::Regex;
 
 use crate::failure::Failure;
@@ -34,7 +33,6 @@ pub(super) struct Environment {
     is_uv_project: bool,
     /// The stamps of their packages when the first run began.
     packages: OnceLock<Inputs>,
-    warning: Once,
 }
 
 impl Environment {
@@ -63,7 +61,6 @@ impl Environment {
             folders,
             is_uv_project,
             packages: OnceLock::new(),
-            warning: Once::new(),
         }
     }
 
@@ -86,7 +83,7 @@ impl Environment {
         code: &Inputs,
         root: &Path,
         arguments: &[String],
-        progress: &dyn Progress,
+        warn: impl FnOnce(&str),
     ) -> Result<(), Failure> {
         let scripts = code
             .keys()
@@ -102,9 +99,9 @@ impl Environment {
         if let Some(found) = found
             .find(|found| found.matches("PYTHONPATH").count() < 2 && !arguments.contains(found))
         {
-            self.warning.call_once(|| progress.warning(&format!(
+            warn(&format!(
                 "`{found}` hides Python from the study, so an installed project is imported from your own folder, and can overwrite files there. Keep `$PYTHONPATH`, and pass none of -I, -E and -S."
-            )));
+            ));
         }
         let is_harmless = |line: &str| {
             line.starts_with("echo") || line.contains("uv sync") && !self.is_uv_project

@@ -8,6 +8,8 @@ use std::time::Duration;
 use harness_core::{Axes, Size, grid};
 use harness_scheduler::source::Task;
 
+use super::baseline::SHARED;
+use super::check::UNTRACKED;
 use super::inputs::display_name;
 use super::recheck::saved_runs;
 use super::{Callbacks, Script};
@@ -169,7 +171,9 @@ impl Script {
 /// Says which files a run has read, and which reads cannot be seen.
 fn tracked(record: &RunRecord, root: &Path) -> String {
     let inputs = record.inputs.iter().filter(|(name, old)| {
-        variable_name(name, old).is_some() || !is_lookup(old) && root.join(name).exists()
+        variable_name(name, old).is_some()
+            || old.starts_with(SHARED)
+            || !is_lookup(old) && root.join(name).exists()
     });
     let (variables, files): (Vec<_>, Vec<_>) = inputs
         .map(|(name, fingerprint)| display_name(name, fingerprint))
@@ -181,14 +185,7 @@ fn tracked(record: &RunRecord, root: &Path) -> String {
             listed(names.into_iter(), 5, ", ")
         }
     });
-    let opener = if record.is_observed {
-        "compiled code"
-    } else {
-        "the script"
-    };
-    format!(
-        "\n  Tracked files: {files}\n  Tracked variables: {variables}\n  Not tracked: packages, the variables that they read, and files that {opener} opens by an absolute path (list those in `sources`)"
-    )
+    format!("\n  Tracked files: {files}\n  Tracked variables: {variables}\n  {UNTRACKED}")
 }
 
 /// Returns a run of every other grid point, starting at the far end and in the middle of the grid.

@@ -11,10 +11,12 @@ use harness_scheduler::source::matches_pattern;
 use regex::Regex;
 
 use super::Script;
+use super::baseline::SHARED;
 use super::observer::{self, Observed};
 use crate::run_folder::{Call, RunFolder};
 use crate::workspace::{
-    ABSENT, Inputs, NAMES, has_extension, is_current, is_lookup, stamp, variable, variable_name,
+    ABSENT, Inputs, LEFT, NAMES, has_extension, is_current, is_lookup, stamp, variable,
+    variable_name,
 };
 
 /// The variables that have other values in a run than in this process.
@@ -25,7 +27,7 @@ static EXPANSION: LazyLock<Option<Regex>> =
 
 impl Script {
     /// Fingerprints the paths that a run has looked for and the folders that it has listed, given those that access
-    /// times show in its own copy and in common ones. `name_of` names a path in a copy.
+    /// times show in its own copy and in common ones. `name_of` names a path in a copy. Returns inputs and hints.
     pub(super) fn lookups(
         &self,
         run: &RunFolder,
@@ -33,7 +35,7 @@ impl Script {
         (own, common): (Option<Vec<PathBuf>>, Vec<PathBuf>),
         read: &Inputs,
         name_of: &dyn Fn(&Path) -> Option<PathBuf>,
-    ) -> Inputs {
+    ) -> (Inputs, Inputs) {
         let listing = &self.listing;
         // What runs have made is output.
         let is_outside =
@@ -67,21 +69,30 @@ impl Script {
                 listed.extend(folder.filter(|folder| folder.file_name().is_some()));
             }
         }
-        listed.retain(|name| !searched.contains(name));
+        // Compiled code may have listed these too, or have looked for a file beside the script.
+        let (mut unsure, listed): (Vec<_>, Vec<_>) =
+            listed.into_iter().partition(|name| searched.contains(name));
+        unsure.push(PathBuf::new());
+        let made = observed
+            .of("listed")
+            .filter(|path| observed.made.contains(*path));
+        unsure.extend(made.map(|path| listing.name_of(path)));
         let began = self.state().began;
         let is_new = |path: &Path| {
             let time =
                 |file: Metadata| Duration::new(file.ctime() as u64, file.ctime_nsec() as u32);
             (path.symlink_metadata()).is_ok_and(|file| Some(UNIX_EPOCH + time(file)) > began)
         };
-        for name in names("listed").chain(listed).collect::<BTreeSet<_>>() {
+        let fingerprint = |name: PathBuf| {
             // The run may not have seen an entry that was added during the command.
             let has_grown = is_new(&listing.root.join(&name).join("."));
             let is_skipped =
                 |path: &Path| observed.made.contains(path) || has_grown && is_new(path);
-            inputs.insert(name.clone(), listing.names(&name, &is_skipped));
-        }
-        inputs
+            (name.clone(), listing.names(&name, &is_skipped))
+        };
+        let listed: BTreeSet<_> = names("listed").chain(listed).collect();
+        inputs.extend(listed.into_iter().map(fingerprint));
+        (inputs, unsure.into_iter().map(fingerprint).collect())
     }
 
     /// Returns the variables that the project's Python code or shell scripts have read, and the run's hints.
@@ -90,7 +101,7 @@ impl Script {
         observed: &Observed,
         read: &Inputs,
         call: &Call,
-    ) -> (Inputs, Option<Inputs>) {
+    ) -> (Inputs, Inputs) {
         let scripts = read.keys().filter(|name| has_extension(name, &["sh"]));
         let text = |name| fs::read_to_string(self.listing.root.join(name)).unwrap_or_default();
         let scripts: Vec<String> = scripts.map(text).collect();
@@ -105,38 +116,53 @@ impl Script {
 
         let hinted = reported("hinted-variable").filter(is_inherited);
         let mut hints: Inputs = hinted.chain([observer::VARIABLE]).map(variable).collect();
-        let written: BTreeSet<_> = observed.of("written").chain(&observed.made).collect();
-        for file in observed.of("hint").filter(|file| !written.contains(file)) {
+        let files = observed.of("hint").chain(observed.of("package"));
+        for file in
+            files.filter(|file| !observed.has_written(file) && !observed.made.contains(*file))
+        {
             hints.insert(self.listing.name_of(file), stamp(file));
         }
         hints.retain(|name, _| !read.contains_key(name));
-        let is_seen = observed.has("started") && !observed.has("spawned") && scripts.is_empty();
-        (named.map(variable).collect(), is_seen.then_some(hints))
+        (named.map(variable).collect(), hints)
     }
 
-    /// Returns the names of the inputs that have changed, for messages. Each is looked at once per command.
+    /// Returns the names of the inputs that have changed, for messages.
     pub(super) fn changes(&self, inputs: &Inputs, outputs: &Path) -> Vec<String> {
-        let mut state = self.state();
-        let mut changes = Vec::new();
-        for (name, old) in inputs {
-            let key = (name.clone(), old.clone());
-            let is_same = if let Some(known) = state.checked.get(&key) {
-                *known
-            } else if let Some(name) = variable_name(name, old) {
-                let mut ignored = self.study.ignored_variables.iter();
-                variable(name).1 == *old || ignored.any(|pattern| matches_pattern(name, pattern))
-            } else if is_lookup(old) {
-                self.listing.presence(name) == old
-            } else if old.starts_with(NAMES) {
-                let made = state.made.get_or_insert_with(|| observer::made(outputs));
-                self.listing.names(name, &|path| made.contains(path)) == *old
-            } else {
-                is_current(&self.listing.root.join(name), old)
-            };
-            state.checked.insert(key, is_same);
-            changes.extend((!is_same).then(|| format!("`{}`", display_name(name, old))));
+        let changes = inputs
+            .iter()
+            .flat_map(|(name, old)| self.changed(name, old, outputs));
+        Vec::from_iter(changes.collect::<BTreeSet<_>>())
+    }
+
+    /// Returns what has changed in one input. Each is looked at once per command.
+    pub(super) fn changed(&self, name: &Path, old: &str, outputs: &Path) -> Vec<String> {
+        let (baseline, mut state) = (self.baseline(outputs), self.state());
+        let key = (name.to_owned(), old.to_owned());
+        if let Some(known) = state.checked.get(&key) {
+            return known.clone();
         }
-        changes
+        let mut names = Vec::new();
+        let is_same = if let Some(name) = variable_name(name, old) {
+            let mut ignored = self.study.ignored_variables.iter();
+            variable(name).1 == old || ignored.any(|pattern| matches_pattern(name, pattern))
+        } else if old.starts_with(SHARED) {
+            names = baseline.changes(name, old, outputs);
+            true
+        } else if old == LEFT {
+            baseline.left.contains(name)
+        } else if is_lookup(old) {
+            self.listing.presence(name) == old
+        } else if old.starts_with(NAMES) {
+            let made = state.made.get_or_insert_with(|| observer::made(outputs));
+            self.listing.names(name, &|path| made.contains(path)) == old
+        } else {
+            is_current(&self.listing.root.join(name), old)
+        };
+        names.extend((!is_same).then(|| name.to_owned()));
+        let names = names
+            .iter()
+            .map(|name| format!("`{}`", display_name(name, old)));
+        state.checked.entry(key).or_insert(names.collect()).clone()
     }
 }
 

@@ -12,19 +12,19 @@ use kit_process::{Group, cannot_start, prepared};
 
 use super::devices::{self, Slot};
 use super::leftovers::Attempt;
-use super::observer::{self, Observer};
+use super::observer::Observer;
 use super::shared::{SharedFiles, file_time};
 use super::{Callbacks, Script};
 use crate::failure::{Cause, Failure};
-use crate::run_folder::{
-    Call, POLL_INTERVAL, RunFolder, RunRecord, Stop, glob, is_outside, lock, unwritable,
-};
-use crate::workspace::{Inputs, Workspace, fingerprint, is_current, is_lookup, series, stamp};
+use crate::run_folder::{Call, POLL_INTERVAL, RunFolder, RunRecord, Stop, glob, lock, unwritable};
+use crate::workspace::{Inputs, Workspace, is_current, is_lookup, series};
 
 /// The number of polls between two checks of whether a run must start again.
 const POLLS_PER_LOOK: u64 = 10;
 /// The folder of a run that holds its copy of the script's folder.
 pub(super) const COPY: &str = "files";
+pub(super) const CROWDED: &str = "A run failed beside other runs and then succeeded alone, so its second result counts. Fewer `--jobs` avoid such repeats.";
+const UNOBSERVED: &str = "The script's Python cannot be traced, so your files at absolute paths are not protected, and its reads there are not tracked. Tracing needs Python 3.6 or later, and no colon in the path of the study's folder.";
 
 /// Returns the complete command of a run.
 pub(super) fn command(run: &RunFolder, call: &Call) -> Vec<String> {
@@ -52,7 +52,7 @@ impl Script {
             &self.named_code,
             &self.listing.root,
             &call.arguments,
-            callbacks.progress,
+            |text| self.warn_once(text, callbacks),
         )?;
         let attempt = |omitted: &BTreeSet<String>| {
             let first = self.attempt(run, call, omitted, alone, callbacks)?;
@@ -62,7 +62,7 @@ impl Script {
             // Other runs may have taken the memory, the time or the port that it needed.
             let second = self.attempt(run, call, omitted, true, callbacks)?;
             if second.record.crash.is_none() {
-                self.warn_of_crowding(callbacks);
+                self.warn_once(CROWDED, callbacks);
             }
             Ok(second)
         };
@@ -70,21 +70,14 @@ impl Script {
         self.environment.check_packages()?;
         // The run is kept even if a file was edited meanwhile, since its record names the version that it read.
         run.finish(&record).map_err(|error| unwritable(&error))?;
-        self.check_current(&Inputs::new())?;
+        self.check_current()?;
         self.add_inputs(&record.inputs)
     }
 
-    pub(super) fn warn_of_crowding(&self, callbacks: Callbacks<'_>) {
-        if !std::mem::replace(&mut self.state().has_warned_of_crowding, true) {
-            callbacks.progress.warning(
-                "A run failed beside other runs and then succeeded alone, so its second result counts. Fewer `--jobs` avoid such repeats.",
-            );
-        }
-    }
-
-    /// Fails if the packages, the code or the `known` files have changed since the command began.
-    fn check_current(&self, known: &Inputs) -> Result<(), Failure> {
-        let mut files = self.named_code.iter().chain(known);
+    /// Fails if the packages, the code or a file that a run has read has changed since the command began.
+    fn check_current(&self) -> Result<(), Failure> {
+        let known = self.state().inputs.clone();
+        let mut files = self.named_code.iter().chain(&known);
         let changed = files.find(|(name, old)| !is_current(&self.listing.root.join(name), old));
         changed.map_or_else(
             || self.environment.check_packages(),
@@ -124,10 +117,10 @@ impl Script {
     ) -> Result<Attempt, Failure> {
         let slot = self.take_slot(alone, callbacks)?;
         self.check_halt()?;
-        let known = self.state().inputs.clone();
-        self.check_current(&known)?;
+        self.check_current()?;
         self.state().started.insert(run.0.clone());
-        // Each new start has one more path, or one more private copy, so this ends.
+        let mut suspects = Inputs::new();
+        // Each new start has one more path, private copy or suspect, so this ends.
         loop {
             if run.0.exists() {
                 run.discard();
@@ -137,35 +130,41 @@ impl Script {
             let time = file_time(run).map_err(|error| unwritable(&error))?;
             self.state().began.get_or_insert(time);
             self.provide_known(run, call, callbacks)?;
-            if let Some(attempt) = self.start(run, call, omitted, &slot, callbacks)? {
+            if let Some(attempt) =
+                self.start(run, call, (omitted, &mut suspects), &slot, callbacks)?
+            {
                 return Ok(attempt);
             }
         }
     }
 
-    /// Starts the script once. Returns `None` if it must start again, because its copy proved insufficient.
+    /// Starts the script once. Returns `None` if it must start again, because its copy proved insufficient
+    /// or its data changed.
     fn start(
         &self,
         run: &RunFolder,
         call: &Call,
-        omitted: &BTreeSet<String>,
+        (omitted, suspects): (&BTreeSet<String>, &mut Inputs),
         slot: &Slot<'_>,
         callbacks: Callbacks<'_>,
     ) -> Result<Option<Attempt>, Failure> {
         let (root, fail) = (&self.listing.root, |error| unwritable(&error));
         let results = Path::new(call.results.trim_start_matches("./"));
-        let is_omitted =
-            |name: &Path| name == results || !omitted.is_empty() && omitted.contains(&series(name));
+        let is_omitted = |name: &Path| {
+            name == results && name != "" || !omitted.is_empty() && omitted.contains(&series(name))
+        };
         let mut used = self.provided().clone();
         used.retain(|name, _| !is_omitted(name));
         let workspace =
             Workspace::new(&self.listing, &used, &run.0.join(COPY), &is_omitted).map_err(fail)?;
         let shared = SharedFiles::before(self, run, call, &workspace).map_err(fail)?;
         let observer = self.observer(run, call).map_err(fail)?;
-        let mut inputs = self.files_in_arguments(call);
+        let announce = || observer.announce_failure(|| self.warn_once(UNOBSERVED, callbacks));
+        announce();
 
         let begin = now();
         let must_restart = || {
+            announce();
             let mut written = used
                 .iter()
                 .filter(|(_, provision)| provision.is_written_file());
@@ -178,6 +177,8 @@ impl Script {
         // Any further look at the copy would count as a read.
         let (read, listed, missed) = (workspace.read(), workspace.listed(), workspace.missed());
         let observed = observer.finish();
+        // Even an interrupted run must note what it wrote, or that would later look like an edit.
+        let outside = shared.after(&observed, suspects);
         (callbacks.stop)()?;
         if !missed.is_empty() {
             return self.provide_missed(&missed, run, callbacks).map(|()| None);
@@ -193,21 +194,32 @@ impl Script {
         if let Some(file) = observed.of("refused").next() {
             return Err(refused(file, root).with(&self.details(run, call, false)));
         }
-        inputs.retain(|name, old| is_current(&root.join(name), old));
-        inputs
-            .iter_mut()
-            .for_each(|(name, old)| *old = fingerprint(&root.join(name)));
-        let mut notes = shared.after(&observed, &mut inputs)?;
+        let Some((mut inputs, mut notes)) = outside? else {
+            let names = crate::listed(
+                suspects.keys().map(|name| format!("`{}`", name.display())),
+                3,
+                ", ",
+            );
+            callbacks.progress.notice(&format!(
+                "{names} changed during a run, so that run starts again."
+            ));
+            return Ok(None);
+        };
         let (copied, common) = workspace.inputs(&read, &used);
         inputs.extend(copied);
         notes.extend(self.checkpoint_note(inputs.keys(), call));
         notes.extend(observed.has("truncated").then(|| {
             "Runs read or look for too many files to track them all. After changing such data, run `reproduce clean`.".to_owned()
         }));
+        notes.extend(observed.has_gaps.then(|| {
+            "Some runs are not fully traced, so a change of their files or variables can go unnoticed. After one, run `reproduce clean`.".to_owned()
+        }));
         let name_of = |path: &Path| workspace.name_of(path, &used);
-        let mut lookups = self.lookups(run, &observed, (listed, common), &inputs, &name_of);
+        let (mut lookups, mut hints) =
+            self.lookups(run, &observed, (listed, common), &inputs, &name_of);
         lookups.retain(|name, _| !is_omitted(name));
-        let (variables, hints) = self.variables_and_hints(&observed, &inputs, call);
+        let (variables, more) = self.variables_and_hints(&observed, &inputs, call);
+        hints.extend(more);
         let inputs = lookups.into_iter().chain(inputs).chain(variables).collect();
         Ok(Some(Attempt {
             rewritten: self.rewritten(&workspace, &read, call),
@@ -220,10 +232,9 @@ impl Script {
                 notes: Some(notes),
                 rejected_by: None,
                 used: Some(used.into_keys().collect()),
-                is_observed: observed.has("started"),
                 had_company,
                 setup: Some(self.setup.clone()),
-                hints,
+                hints: Some(hints),
                 diverged_under: None,
                 is_revoked: false,
             },
@@ -238,24 +249,6 @@ impl Script {
             shared.extend(results.iter().filter_map(|file| file.canonicalize().ok()));
         }
         Observer::new(run, &self.listing, &shared, began)
-    }
-
-    /// Fingerprints the files outside the script's folder that the command names.
-    fn files_in_arguments(&self, call: &Call) -> Inputs {
-        let names = call.values().filter(|name| is_outside(name));
-        let files = names.map(|name| (name, self.listing.root.join(name)));
-        // An installed interpreter has another timestamp on every node, and `version` covers it.
-        let files = files.filter(|(name, file)| {
-            file.is_file()
-                && self
-                    .worker
-                    .version
-                    .first()
-                    .is_none_or(|program| program != name)
-        });
-        files
-            .map(|(name, file)| (name.into(), stamp(&file)))
-            .collect()
     }
 
     /// Runs a command until it ends or `must_restart`. Returns how it crashed or timed out, if it did.
@@ -281,7 +274,7 @@ impl Script {
         prepared
             .env("PYTHONUNBUFFERED", "1")
             .env("PWD", directory)
-            .env(observer::VARIABLE, observer.search_path())
+            .envs(observer.variables())
             .envs(slot.device.map(|device| (devices::VARIABLE, device)))
             .envs(self.environment.variables())
             .stdin(Stdio::null());
@@ -321,7 +314,7 @@ impl Script {
 
 pub(super) fn edited(name: &Path) -> Failure {
     Failure::Fatal(format!(
-        "`{}` changed while the study was running, and all runs must see one version; run it again",
+        "`{}` changed while the study was running, and all runs must see one version; run it again, and if runs write that file, let them write under `{{out}}` instead",
         name.display()
     ))
 }

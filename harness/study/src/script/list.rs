@@ -8,7 +8,7 @@ use super::{Script, is_repeated};
 use crate::run_folder::RunFolder;
 
 impl Script {
-    fn run_folder(&self, task: &Task<'_>) -> RunFolder {
+    pub(super) fn run_folder(&self, task: &Task<'_>) -> RunFolder {
         let (name, _) = self.call(task, &task.cell.axes, task.cell.replicate);
         RunFolder(self.folder(task.store).join(name))
     }
@@ -19,9 +19,8 @@ impl Script {
             return Outlook::New;
         };
         let is_first = task.cell.replicate == 0 && is_repeated(task.experiment, &task.cell.axes);
-        let again = RunFolder(format!("{}-again", run.0.display()).into());
         let lacks_repeat =
-            || record.crash.is_none() && !matches!(self.nearest(&again), Some((None, ..)));
+            || record.crash.is_none() && !matches!(self.nearest(&run.again()), Some((None, ..)));
         match reason {
             Some(reason) => {
                 Outlook::Outdated(reason, record.crash.is_none().then_some(record.duration))

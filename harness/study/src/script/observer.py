@@ -1,6 +1,6 @@
 """Reports what a run of a study observes, and keeps it from overwriting the user's files.
 
-Each Python process of the run imports a copy of this file as `sitecustomize`; `observer.rs` reads the events.
+`sitecustomize.py` imports this file, which needs Python 3.6, in each process of the run; `observer.rs` reads the events.
 It wraps functions, because even an empty audit hook runs at every call of `id`, which slows `copy.deepcopy`.
 """
 
@@ -21,7 +21,9 @@ if TYPE_CHECKING:
 HERE = os.path.dirname(os.path.abspath(__file__))
 # The number of paths of one kind that a process reports. Modules and listed folders have no limit.
 MAX_PATHS = 2000
-SYSTEM = ["/dev", "/proc", "/sys", "/run/user", "/etc", "/usr/lib", "/usr/share", "/usr/local/lib", "/usr/local/share"]
+SYSTEM = ["/dev", "/proc", "/sys", "/usr/lib", "/usr/lib64", "/usr/local/lib"]
+# The folders in which packages keep their settings and resources. The project's own code may keep data there too.
+RESOURCES = ["/etc", "/run/user", "/usr/share", "/usr/local/share", os.path.join(sys.prefix, "share")]
 CACHES = ["XDG_CACHE_HOME", "HF_HOME", "TORCH_HOME", "TRITON_CACHE_DIR", "TORCHINDUCTOR_CACHE_DIR", "MPLCONFIGDIR"]
 # The modules that maintain those caches. For all other code, they are folders like any other.
 CACHE_MODULES = ["huggingface_hub.file_download", "huggingface_hub._snapshot_download", "datasets.load", "triton."]
@@ -30,6 +32,28 @@ CACHE_MODULES += ["transformers.dynamic_module_utils", "torch.hub", "torch._indu
 SAVERS = {"torch.serialization": "save", "torch.jit._serialization": "save", "safetensors.torch": "save_file"}
 OWN, STANDARD, PACKAGE = range(3)
 raw_open = io.open
+# The wrapper of each function, by the function's `id`.
+wrappers: "dict[int, Traced]" = {}
+
+
+class NotAPathError(Exception):
+    """An argument that is a descriptor, a file object or invalid, and so is left to the wrapped function."""
+
+
+class RefusedError(PermissionError):
+    """The refusal to destroy one of the user's files."""
+
+
+def as_path(name: "Any") -> str:
+    """Returns an argument as the text of a path."""
+    if not isinstance(name, (str, bytes, os.PathLike)) or "\0" in os.fsdecode(name):
+        raise NotAPathError
+    return os.fsdecode(name)
+
+
+def is_installed(path: str) -> bool:
+    """Returns whether a path is in a folder in which Python installs packages."""
+    return "/site-packages/" in path or "/dist-packages/" in path
 
 
 def read_list(name: str) -> "list[str]":
@@ -53,17 +77,18 @@ class Observer:
     """Appends the events of one process, and imports the project's modules from the run's copy."""
 
     def __init__(self) -> None:
-        began, self.written, *paths = read_list("settings")
+        began, self.made, self.changed, *paths = read_list("settings")
         self.store, self.root, self.project, self.copy, self.directory = folders(paths)
         self.began, self.shared = int(began), folders(read_list("shared"))
         self.in_place = (self.store, *read_list("in-place"))
         prefixes = [sys.prefix, sys.base_prefix]
-        installed = [os.path.join(prefix, name) for prefix in prefixes for name in ["lib", "lib64", "share"]]
+        installed = [os.path.join(prefix, name) for prefix in prefixes for name in ["lib", "lib64"]]
         self.bytecode = getattr(sys, "pycache_prefix", None)
         ignored = folders([*SYSTEM, *installed, HERE, self.bytecode or HERE])
         self.ignored = tuple(folder for folder in ignored if not self.root.startswith(folder))
         self.caches = folders([os.environ[name] for name in CACHES if os.environ.get(name)])
-        self.hidden = folders([os.path.expanduser("~")])[0] + "."
+        home, temporary = folders([os.path.expanduser("~"), os.environ.get("TMPDIR", "/tmp")])
+        self.resources = (*folders(RESOURCES), home + ".", temporary + "torchinductor_")
         self.reported: dict[str, set[str]] = {}
         self.real_folders: dict[str, str] = {}
         self.authors: dict[str, int] = {}
@@ -73,24 +98,33 @@ class Observer:
         # The threads that are in a handler, whose own calls are no events.
         self.busy: set[int] = set()
 
-    def handle(self, handler: "Callable[..., None]", /, *arguments: "Any", **keywords: "Any") -> None:
-        """Calls a handler, unless it is another handler that caused the event."""
+    def handle(self, handler: "Callable[..., None]", arguments: "Any", keywords: "Any" = None) -> None:
+        """Calls a handler, unless it is another handler that caused the event. Its faults do not end the script."""
         thread = get_ident()
-        if thread not in self.busy:
-            self.busy.add(thread)
+        if thread in self.busy:
+            return
+        self.busy.add(thread)
+        try:
+            handler(*arguments, **(keywords or {}))
+        except RefusedError:
+            raise
+        except (NotAPathError, FileNotFoundError):
+            pass
+        except Exception:  # noqa: BLE001 (no fault here may end the script)
+            # Unlike an event, a folder can be made by a process that has run out of descriptors.
             try:
-                handler(*arguments, **keywords)
-            except (TypeError, ValueError, FileNotFoundError):
-                pass  # The wrapped function reports invalid arguments itself.
-            finally:
-                self.busy.discard(thread)
+                os.mkdir(os.path.join(HERE, "failed"))
+            except (OSError, RecursionError):
+                pass
+        finally:
+            self.busy.discard(thread)
 
-    def report(self, kind: str, path: str) -> None:
+    def report(self, kind: str, path: str, stamp: str = "") -> None:
         """Reports an event once."""
         reported = self.reported.setdefault(kind, set())
         if path not in reported:
             reported.add(path)
-            append(os.path.join(HERE, "events"), kind + " " + path)
+            append(os.path.join(HERE, "events"), kind + " " + stamp + path)
 
     def is_full(self, kind: str) -> bool:
         """Returns whether no further path of a kind is reported."""
@@ -101,14 +135,18 @@ class Observer:
         if not folder.startswith("/"):
             folder = os.getcwd() + "/" + folder
         if folder not in self.real_folders:
-            real = folder if "-packages/" in folder else folders([folder])[0]
-            is_ignored = "-packages/" in real or "/torchinductor_" in real or real.startswith(self.ignored)
-            self.real_folders[folder] = "" if is_ignored else real
+            real = folder if is_installed(folder) else folders([folder])[0]
+            is_system = real.startswith(self.ignored) and not real.startswith("/dev/shm/")
+            self.real_folders[folder] = "" if is_system or is_installed(real) else real
         return self.real_folders[folder]
+
+    def real_folders_of(self, search_path: "Any") -> "list[str]":
+        """Returns the folders of a search path that are not installed. Python ignores entries that are no strings."""
+        return list(filter(None, (self.real_folder(entry) for entry in search_path if isinstance(entry, str))))
 
     def locate(self, name: "Any") -> str:
         """Returns a name's path in its real folder, or an empty text if it is of no interest."""
-        folder, slash, last = os.fsdecode(name).rpartition("/")
+        folder, slash, last = as_path(name).rpartition("/")
         if last in ("", ".", ".."):
             return self.real_folder(folder + slash + last)[:-1]
         folder = self.real_folder(folder + slash)
@@ -119,7 +157,7 @@ class Observer:
         file = frame.f_code.co_filename
         if file not in self.authors:
             is_own = not file.startswith("<frozen") and self.locate(file)
-            self.authors[file] = OWN if is_own else PACKAGE if "-packages/" in file else STANDARD
+            self.authors[file] = OWN if is_own else PACKAGE if is_installed(file) else STANDARD
         return self.authors[file]
 
     def callers(self) -> "Iterator[Any]":
@@ -142,14 +180,18 @@ class Observer:
         """Returns whether a package is using its own cache or settings."""
         if path.startswith((self.store, self.root)):
             return False
-        if path.startswith(self.hidden):
+        if path.startswith(self.resources):
             return not self.is_direct()
         return path.startswith(self.caches) and self.is_within(tuple(CACHE_MODULES))
 
+    def is_background(self, path: str) -> bool:
+        """Returns whether a path changes too often, and matters too rarely, to be more than a hint."""
+        return "/.git/" in path or self.is_private(path)
+
     def read(self, name: "Any") -> None:
         """Reports a file that was read outside the copies, where access times do not show it."""
-        name = os.fsdecode(name)
-        if "-packages/" in name or (name.startswith(self.ignored) and not self.bytecode):
+        name = as_path(name)
+        if is_installed(name):
             return
         if name.endswith(".pyc"):
             folder, cached = os.path.split(name[len(self.bytecode) :] if self.bytecode else name)
@@ -160,8 +202,11 @@ class Observer:
             return
         if kind == "data" and self.is_full(kind):
             self.report("truncated", "")
-        elif os.path.isfile(path) and path not in self.reported.get("made", ()) and not self.is_private(path):
-            self.report(kind, path)
+        elif self.is_background(path):
+            self.report("hint", path)
+        elif os.path.isfile(path):
+            status = os.stat(path)
+            self.report(kind, path, f"{status.st_size} bytes at {status.st_mtime_ns}")
 
     def look(self, path: "Any", *_: object, kind: str = "looked", **__: object) -> None:
         """Reports a path that is looked for. What a package looks for elsewhere differs between machines."""
@@ -170,30 +215,34 @@ class Observer:
                 self.report("truncated", "")
             return
         path = self.locate(path)
-        if not path or path in self.reported.get(kind, ()) or self.is_private(path):
+        if not path or path in self.reported.get(kind, ()):
             return
         # Resolving a path only prepares it.
         if not any(frame.f_code.co_name in ("realpath", "resolve") for frame in self.callers()):
             is_direct = self.is_direct() and not self.is_within(("shutil",))
             self.incidental.update([] if is_direct else [path])
-            if is_direct or path.startswith((self.store, self.project)):
+            if (is_direct or path.startswith((self.store, self.project))) and not self.is_background(path):
                 self.report(kind, path)
             if not path.startswith(self.store) and not self.is_full("hint") and not os.path.isdir(path):
                 self.report("hint", path)
 
     def list_folder(self, path: "Any" = None) -> None:
         """Reports a folder that is listed. A search for modules or packages depends only on the name that it seeks."""
-        folder = self.real_folder(os.fsdecode(path or "."))[:-1]
-        if folder and not self.is_private(folder + "/"):
+        folder = self.real_folder(as_path("." if path is None else path))[:-1]
+        if folder and not self.is_background(folder + "/"):
             caller = next((str(frame.f_globals.get("__name__")) for frame in self.callers()), "")
-            self.report("searched" if "importlib" in caller or "pkg_resources" in caller else "listed", folder)
+            # PyTorch, for one, looks for its libraries in each folder of the search path.
+            is_search = "importlib" in caller or (
+                folder + "/" in self.real_folders_of(sys.path) and not self.is_direct()
+            )
+            self.report("searched" if is_search else "listed", folder)
 
     def write(self, name: "Any", destroys: bool = True, follows_link: bool = True) -> None:
         """Reports a write outside the copies. Refuses to destroy a file that no run has made."""
-        path = self.locate(os.path.realpath(name) if follows_link else name)
+        path = self.locate(os.path.realpath(as_path(name)) if follows_link else name)
         if destroys and path in self.incidental:
             self.report("ensured", path)
-        if not path or path.startswith(self.store) or "__pycache__" in path or path in self.reported.get("made", ()):
+        if not path or path.startswith(self.store) or "/__pycache__" in path or path in self.reported.get("made", ()):
             return
         if self.is_private(path):
             return
@@ -201,21 +250,28 @@ class Observer:
         is_old = status and status.st_mtime_ns <= self.began
         if destroys and is_old and not (path + "/").startswith(self.shared) and path not in read_list("made"):
             self.report("refused", path)
-            raise PermissionError(1, "a run of a study may not overwrite or delete this file", path)
+            raise RefusedError(1, "a run of a study may not overwrite or delete this file", path)
+        if (destroys or not status) and not os.path.isdir(path):
+            append(self.made, path)
+            self.report("made", path)
+        elif status and path not in self.reported.get("written", ()):
+            append(self.changed, path)
         if status:
             self.report("written", path)
-        if (destroys or not status) and not os.path.isdir(path):
-            append(self.written, path)
-            self.report("made", path)
 
     def open(self, file: "Any", mode: str = "r", *_: object, **__: object) -> None:
         """Handles `open` and `io.FileIO`."""
-        self.read(file) if "r" in mode else self.write(file, "w" in mode)
+        if "r" in mode or ("+" in mode and "w" not in mode):
+            self.read(file)
+        if "r" not in mode or ("+" in mode and os.path.isfile(file)):
+            self.write(file, "w" in mode)
 
     def open_descriptor(self, path: "Any", flags: int, *_: object, **__: object) -> None:
         """Handles `os.open`."""
-        is_written = flags & (os.O_WRONLY | os.O_CREAT | os.O_TRUNC)
-        self.write(path, bool(flags & os.O_TRUNC)) if is_written else self.read(path)
+        if not flags & (os.O_WRONLY | os.O_TRUNC):
+            self.read(path)
+        if flags & (os.O_WRONLY | os.O_CREAT | os.O_TRUNC):
+            self.write(path, bool(flags & os.O_TRUNC))
 
     def remove(self, *paths: "Any", **keywords: "Any") -> None:
         """Handles the removal of a file, or a move, which destroys both files."""
@@ -230,20 +286,15 @@ class Observer:
 
     def make_folder(self, path: "Any", *_: object, **__: object) -> None:
         """Reports a folder that the run makes sure of."""
-        folder = self.real_folder(os.fsdecode(path))[:-1]
+        folder = self.real_folder(as_path(path))[:-1]
         if folder and not self.is_private(folder + "/"):
             self.report("ensured", folder)
             if not folder.startswith(self.store):
-                self.report("folder", folder) if os.path.isdir(folder) else append(self.written, folder)
+                self.report("folder", folder) if os.path.isdir(folder) else append(self.made, folder)
 
     def save(self, _: object = None, f: "Any" = None, *__: object, **keywords: "Any") -> None:
         """Handles one of the `SAVERS`."""
         self.write(keywords.get("filename", f))
-
-    def spawn(self, *_: object, **__: object) -> None:
-        """Reports that the project's code starts a program, whose reads may be unseen."""
-        if self.is_direct():
-            self.report("spawned", "")
 
     def read_variable(self, name: "Any") -> None:
         """Reports a variable, and whether the project's code asked for it by name."""
@@ -257,7 +308,7 @@ class Observer:
 
     def search(self, name: str, path: "Any") -> None:
         """Reports the files in which an import statement of the project may find a module."""
-        found = list(filter(None, map(self.real_folder, path)))
+        found = self.real_folders_of(path)
         endings = [".py", "/__init__.py"] if found and self.is_direct() else []
         for folder in found:
             self.report("searched", folder[:-1])
@@ -266,14 +317,14 @@ class Observer:
 
     def find_spec(self, name: str, path: "Any" = None, target: "Any" = None) -> "Any":
         """Finds a module as the other finders do, and takes it from the run's copy if it is the project's."""
-        self.handle(self.search, name, sys.path if path is None else path)
+        self.handle(self.search, (name, sys.path if path is None else path))
         spec: Any = None
         for finder in sys.meta_path[sys.meta_path.index(self) + 1 :]:
             if spec is None and hasattr(finder, "find_spec"):
                 spec = finder.find_spec(name, path, target)
         if spec and spec.has_location:
-            self.handle(self.redirect, spec)
-            if name in SAVERS or name in ("shutil", "subprocess"):
+            self.handle(self.redirect, (spec,))
+            if name in SAVERS or name == "shutil":
                 execute = spec.loader.exec_module
                 spec.loader.exec_module = lambda module: trace_module(module, execute(module))
         return spec
@@ -281,12 +332,12 @@ class Observer:
     def redirect(self, spec: "Any") -> None:
         """Points a module of the project at the run's copy, so that the paths that it derives lead there too."""
         # A top-level module among the packages may be a link to the project.
-        if not self.locate(spec.origin) and ("." in spec.name or "-packages/" not in spec.origin):
+        if not self.locate(spec.origin) and ("." in spec.name or not is_installed(spec.origin)):
             return
         real = os.path.realpath(spec.origin)
         if not self.locate(real):
-            if "-packages/" in real:
-                self.report("hint", real)
+            if is_installed(real):
+                self.report("package", real)
         elif not real.startswith(self.project) or self.is_private(real) or (real + "/").startswith(self.in_place):
             self.read(real)
         else:
@@ -305,6 +356,7 @@ class Traced:
         self.__wrapped__, self.handler, self.looks = getattr(owner, name), handler, looks
         self.__module__, self.__name__, self.__doc__ = owner.__name__, name, self.__wrapped__.__doc__
         setattr(owner, name, self)
+        wrappers[id(self.__wrapped__)] = self
         for supported in (os.supports_fd, os.supports_dir_fd, os.supports_follow_symlinks, os.supports_effective_ids):
             supported.update([self] if self.__wrapped__ in supported else [])
 
@@ -314,15 +366,16 @@ class Traced:
     def __reduce__(self) -> str:
         return self.__name__
 
-    def __call__(self, /, *arguments: "Any", **keywords: "Any") -> "Any":
-        if keywords and keywords.get("dir_fd") is not None:
+    def __call__(self, *arguments: "Any", **keywords: "Any") -> "Any":
+        # While the interpreter exits, it sets the variables of modules to `None`.
+        if not observer or (keywords and keywords.get("dir_fd") is not None):
             return self.__wrapped__(*arguments, **keywords)
-        observer.handle(self.handler, *arguments, **keywords)
+        observer.handle(self.handler, arguments, keywords)
         try:
             return self.__wrapped__(*arguments, **keywords)
         except FileNotFoundError as error:
             if self.looks:
-                observer.handle(observer.look, error.filename, kind="absent")
+                observer.handle(observer.look, (error.filename,), {"kind": "absent"})
             raise
 
 
@@ -330,8 +383,6 @@ def trace_module(module: "Any", _: None = None) -> None:
     """Wraps the function of a module that has just been imported."""
     if module.__name__ == "shutil":
         Traced(module, "rmtree", observer.remove_tree)
-    elif module.__name__ == "subprocess":
-        module.Popen.__init__ = preceded(module.Popen.__init__, observer.spawn)
     elif module.__name__ in SAVERS:
         Traced(module, SAVERS[module.__name__], observer.save)
 
@@ -339,8 +390,9 @@ def trace_module(module: "Any", _: None = None) -> None:
 def preceded(method: "Any", handler: "Callable[..., None]") -> "Any":
     """Returns a method that first passes its arguments to a handler."""
 
-    def traced(self: object, /, *arguments: "Any", **keywords: "Any") -> "Any":
-        observer.handle(handler, *arguments, **keywords)
+    def traced(self: object, *arguments: "Any", **keywords: "Any") -> "Any":
+        if observer:
+            observer.handle(handler, arguments, keywords)
         return method(self, *arguments, **keywords)
 
     vars(traced)["__wrapped__"] = method
@@ -353,9 +405,7 @@ def trace_files() -> None:
     Traced(os, "open", observer.open_descriptor, looks=True)
     Traced(os, "truncate", lambda path, length: observer.write(path))
     handlers: dict[str, Any] = {"stat lstat access": observer.look, "listdir scandir": observer.list_folder}
-    handlers.update(
-        {"remove unlink rename replace": observer.remove}, mkdir=observer.make_folder, system=observer.spawn
-    )
+    handlers.update({"remove unlink rename replace": observer.remove}, mkdir=observer.make_folder)
     for names, handler in handlers.items():
         for name in names.split():
             Traced(os, name, handler, looks="stat" in names)
@@ -369,14 +419,20 @@ def trace_files() -> None:
 
     members = {"__init__": preceded(raw.__init__, observer.open), "__module__": "io"}
     vars(io)["FileIO"] = AnyFileIO("FileIO", (raw,), members)
-    # Modules that `.pth` files have imported hold the functions themselves.
-    accessor = getattr(sys.modules.get("pathlib"), "_NormalAccessor", None)
-    for name, function in dict(vars(accessor) if accessor else {}).items():
-        for module in (os, io):
-            if function is getattr(getattr(module, name, None), "__wrapped__", accessor):
-                setattr(accessor, name, getattr(module, name))
-    for name in {"shutil", "subprocess"} & set(sys.modules):
-        trace_module(sys.modules[name])
+    if "shutil" in sys.modules:
+        trace_module(sys.modules["shutil"])
+
+
+def trace_aliases() -> None:
+    """Replaces the original functions in the modules that `.pth` files have imported, and in their classes."""
+    modules = [module for name, module in sys.modules.items() if name not in ("posix", __name__)]
+    # Any other kind of module, such as a lazy one, may run code when it is inspected.
+    for module in (module for module in modules if type(module) is type(sys)):
+        for owner in [module, *(value for value in vars(module).values() if type(value) is type)]:
+            for name, value in list(vars(owner).items()):
+                function = value.__func__ if type(value) is staticmethod else value
+                if id(function) in wrappers:
+                    setattr(owner, name, wrappers[id(function)])
 
 
 def trace_variables() -> None:
@@ -392,26 +448,11 @@ def trace_variables() -> None:
     environ.__getitem__, environ.__iter__ = preceded(environ.__getitem__, observer.read_variable), names
 
 
-def start() -> None:
-    """Starts to trace, and imports the `sitecustomize` that this file hides, if there is one."""
-    sys.path[:] = [folder for folder in sys.path if folder != HERE]
-    observer.report("started", "")
-    observer.search("sitecustomize", list(sys.path_importer_cache))
-    observer.read(getattr(sys, "argv", [""])[0])
-    trace_files()
-    trace_variables()
-    sys.meta_path.insert(0, observer)
-    own = sys.modules.pop("sitecustomize")
-    try:
-        __import__("sitecustomize")
-    except ModuleNotFoundError as error:
-        if error.name != "sitecustomize":
-            raise
-    finally:
-        sys.modules.setdefault("sitecustomize", own)
-        # Keeps this module alive if the other has taken its name.
-        sys.modules["_reproduce_observer"] = own
-
-
 observer = Observer()
-start()
+observer.handle(observer.search, ("sitecustomize", list(sys.path_importer_cache)))
+observer.handle(observer.read, (getattr(sys, "argv", [""])[0],))
+trace_files()
+trace_variables()
+observer.handle(trace_aliases, ())
+sys.meta_path.insert(0, observer)
+observer.report("started", "")

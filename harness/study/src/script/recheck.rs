@@ -4,13 +4,11 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use harness_scheduler::Quiet;
-use harness_scheduler::source::{Recheck, budget};
+use harness_scheduler::source::{Recheck, Task};
 
-use super::{Callbacks, Script, State};
-use crate::listed;
+use super::{Script, State};
 use crate::run_folder::{MOVED, RunFolder, RunRecord, lock};
-use crate::workspace::{entries, modified, stamp, variable, variable_name};
+use crate::workspace::{LEFT, entries, modified};
 
 /// Returns the runs in a folder that have ended.
 pub(super) fn saved_runs(folder: &Path) -> impl Iterator<Item = (RunRecord, RunFolder)> + use<> {
@@ -20,11 +18,11 @@ pub(super) fn saved_runs(folder: &Path) -> impl Iterator<Item = (RunRecord, RunF
 
 impl Script {
     /// Sets the outdated runs aside: those whose inputs have changed, and those that a repeated run contradicts.
-    pub(crate) fn recheck(&self, store: &Path, has_cached: bool) -> Recheck {
+    pub(crate) fn recheck(&self, store: &Path, tasks: &[Task<'_>], has_cached: bool) -> Recheck {
         let folder = self.folder(store);
         *self.state() = State::default();
         self.provided().clear();
-        let mut runs: Vec<_> = saved_runs(&folder).collect();
+        let runs: Vec<_> = saved_runs(&folder).collect();
         // After an edit of the script, the latest run of another version shows which paths it will need.
         let latest = self
             .other_runs(&folder)
@@ -42,22 +40,33 @@ impl Script {
                 "cached results are used unchecked, because their logs are gone".to_owned()
             }),
         );
-        let count = runs.len();
-        runs.retain(|(record, run)| record.crash.is_some() || self.obstacle(run, record).is_none());
-        let is_edited = runs.len() < count;
-        if runs.iter().any(|(record, _)| record.setup.is_none()) {
+        warnings.extend(runs.is_empty().then(|| self.renaming(&folder)).flatten());
+        let is_valid =
+            |(record, run): &(RunRecord, RunFolder)| self.obstacle(run, record).is_none();
+        if runs
+            .iter()
+            .any(|saved| saved.0.setup.is_none() && is_valid(saved))
+        {
             warnings.push("an earlier version made some cached runs, and did not track all that they observed, such as environment variables; if any of that has changed, run `reproduce clean`".to_owned());
         }
+        let (differs, line) = self.check(&folder, tasks).unzip();
+        warnings.extend(line);
         let others = self
             .other_runs(&folder)
-            .filter(|run| self.has_same_digest(run));
-        let others = others.filter_map(|run| Some((run.record()?, run)));
-        runs.extend(others.filter(|(record, run)| self.obstacle(run, record).is_none()));
-        warnings.extend(self.check_untracked(&folder, &runs, is_edited));
+            .filter_map(|run| Some((run.record()?, run)));
+        for (record, run) in runs.into_iter().chain(others) {
+            // If this fails, the next command tries again.
+            let _ = self.update(&run, record, differs == Some(true));
+        }
 
         // A new command begins. Its runs must read the same files as those that remain valid.
+        let State {
+            baseline, started, ..
+        } = std::mem::take(&mut *self.state());
         *self.state() = State {
             used,
+            // Listing `shared` is slow, and only a repeated run can have changed it.
+            baseline: baseline.filter(|_| started.is_empty()),
             ..State::default()
         };
         self.first.reset();
@@ -84,84 +93,26 @@ impl Script {
         }
     }
 
-    /// Repeats one of the valid `runs` if something that is no input may have changed their results, and revokes
-    /// them if it has. Of runs without hints, that must be assumed unless the user has just edited an input.
-    fn check_untracked(
-        &self,
-        folder: &Path,
-        runs: &[(RunRecord, RunFolder)],
-        is_edited: bool,
-    ) -> Option<String> {
-        let changes = |(record, run): &(RunRecord, RunFolder)| {
-            Some(self.changes(record.hints.as_ref()?, run.outputs()))
-        };
-        let is_doubtful = |run: &&(RunRecord, RunFolder)| {
-            changes(run).map_or(!is_edited, |names| !names.is_empty())
-        };
-        let doubtful: Vec<_> = runs.iter().filter(is_doubtful).collect();
-        let names: BTreeSet<String> = runs.iter().filter_map(changes).flatten().collect();
-        let differs = self.gives_other_results(folder, &doubtful, runs)?;
-        for (_, run) in doubtful {
-            // If this fails, the next command checks again.
-            drop(run.amend(|record| {
-                record.is_revoked = differs;
-                for (name, old) in record.hints.iter_mut().flatten() {
-                    *old = variable_name(name, old).map_or_else(
-                        || stamp(&self.listing.root.join(name)),
-                        |name| variable(name).1,
-                    );
-                }
-            }));
+    /// Revokes a run if it is outdated in a way that its inputs may not show later. A valid one that lacks a path in
+    /// `shared`, as those of earlier versions do, depends on it from now on.
+    fn update(&self, run: &RunFolder, mut record: RunRecord, differs: bool) -> Option<()> {
+        let baseline = self.baseline(run.outputs());
+        // Such a file would count as unchanged again once a run has prepared it anew.
+        let is_replaced =
+            |(name, old): (&PathBuf, &String)| old == LEFT && !baseline.left.contains(name);
+        let is_valid = |record: &RunRecord| self.obstacle(run, record).is_none();
+        if !record.is_revoked && record.inputs.iter().any(is_replaced)
+            || differs && is_valid(&record)
+        {
+            record.is_revoked = true;
+        } else {
+            let mut lacking = baseline.inputs(run.outputs()).ok()?;
+            lacking.retain(|name, _| !record.inputs.contains_key(name));
+            if lacking.is_empty() || !is_valid(&record) {
+                return None;
+            }
+            record.inputs.extend(lacking);
         }
-        let cause = Some(listed(names.into_iter(), 3, ", ")).filter(|names| !names.is_empty());
-        if differs {
-            let cause = cause.as_deref().unwrap_or("a package or an untracked file");
-            return Some(format!(
-                "a repeated run no longer gives its cached result, so the runs start again; {cause} changed"
-            ));
-        }
-        cause.map(|cause| {
-            format!("{cause} changed, so one run was repeated as a check; its result is the same")
-        })
-    }
-
-    /// Repeats the fastest of the `doubtful` runs if that is cheap. `None` if nothing can be concluded.
-    fn gives_other_results(
-        &self,
-        folder: &Path,
-        doubtful: &[&(RunRecord, RunFolder)],
-        runs: &[(RunRecord, RunFolder)],
-    ) -> Option<bool> {
-        let allowed = budget(runs.iter().map(|(record, _)| record.duration).sum());
-        let is_cheap = |record: &RunRecord| record.crash.is_none() && record.duration <= allowed;
-        let cheap = doubtful.iter().filter(|(record, _)| is_cheap(record));
-        let (record, run) = cheap.min_by_key(|(record, _)| record.duration)?;
-        let varies = |(record, again): &(RunRecord, RunFolder)| {
-            let first = RunFolder(again.0.to_str()?.strip_suffix("-again")?.into());
-            let [first, again] =
-                [&first, again].map(|run| self.read(run, record, &record.call).ok());
-            Some(!first?.is_same(&again?))
-        };
-        let before = self
-            .read(run, record, &record.call)
-            .ok()
-            .filter(|_| !runs.iter().any(|run| varies(run) == Some(true)))?;
-        let callbacks = Callbacks {
-            stop: &|| Ok(()),
-            progress: &Quiet,
-        };
-        let check = RunFolder(folder.join("check"));
-        let _lock = lock(folder, "check", callbacks.stop).ok()?;
-        let repeat = || {
-            let launched = self.launch(&check, &record.call, false, callbacks).ok();
-            let ended = launched
-                .and_then(|()| check.record())
-                .filter(|ended| ended.crash.is_none());
-            let reading = ended.and_then(|ended| self.read(&check, &ended, &record.call).ok());
-            drop(fs::remove_dir_all(&check.0));
-            reading
-        };
-        let now = repeat()?;
-        Some(!before.is_same(&now) && now.is_same(&repeat()?))
+        run.finish(&record).ok()
     }
 }

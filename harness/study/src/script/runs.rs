@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use harness_scheduler::source::budget;
 
+use super::launch::CROWDED;
 use super::{Callbacks, Script};
 use crate::failure::{Cause, Failure};
 use crate::reading::{Reader, Reading};
@@ -101,7 +102,7 @@ impl Script {
             Err(Failure::Unreadable(_)) if had_company && self.first.has_succeeded() => {
                 run.discard();
                 let result = self.outcome(run, launch(true)?, call);
-                result.inspect(|_| self.warn_of_crowding(callbacks))
+                result.inspect(|_| self.warn_once(CROWDED, callbacks))
             }
             result => result,
         }

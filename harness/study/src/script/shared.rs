@@ -4,21 +4,25 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
+use std::sync::{Arc, PoisonError};
 use std::time::SystemTime;
 
 use super::Script;
+use super::baseline::{Baseline, left};
 use super::launch::edited;
-use super::observer::Observed;
+use super::observer::{Observed, note_left};
 use crate::failure::Failure;
 use crate::run_folder::{Call, RunFolder, glob, is_outside, unwritable};
 use crate::workspace::{
-    Inputs, Workspace, entries, fingerprint, is_managed, modified, series, stamp,
+    Inputs, LEFT, Workspace, entries, fingerprint, is_managed, modified, series, stamp, stamp_time,
 };
 
 /// The number of entries of a shared folder that are searched for written files.
 const MAX_SEARCHED: usize = 5000;
 /// The number of written files that one run names.
 const MAX_NOTES: usize = 3;
+/// The number of written files in `shared` whose removal a run's record shows.
+const MAX_LEFT: usize = 1000;
 
 impl Script {
     /// Returns whether all runs write their results to the same place, outside their copies.
@@ -28,6 +32,18 @@ impl Script {
             .unwrap_or(Path::new(""));
         let mut links = self.listing.in_place.iter().chain(&self.listing.deferred);
         is_outside(results) || links.any(|link| folder.starts_with(link))
+    }
+
+    /// Returns the files outside the script's folder that the command names, with their stamps.
+    fn files_in_arguments(&self, call: &Call) -> Vec<(PathBuf, String)> {
+        // An installed interpreter has another timestamp on every node, and `version` covers it.
+        let program = self.worker.version.first().map(String::as_str);
+        let names = call
+            .values()
+            .filter(|name| is_outside(name) && Some(*name) != program);
+        let files = names.map(|name| self.listing.root.join(name));
+        let files = files.filter(|file| file.is_file());
+        files.map(|file| (file.clone(), stamp(&file))).collect()
     }
 }
 
@@ -39,6 +55,9 @@ pub(super) struct SharedFiles<'a> {
     workspace: &'a Workspace<'a>,
     /// The stamp and bytes of each shared file of results.
     results: BTreeMap<PathBuf, (String, Vec<u8>)>,
+    /// The stamp of each file that the command names by an absolute path or above the script's folder.
+    arguments: Vec<(PathBuf, String)>,
+    baseline: Arc<Baseline>,
     start: SystemTime,
 }
 
@@ -55,6 +74,8 @@ impl<'a> SharedFiles<'a> {
             call,
             workspace,
             results: BTreeMap::new(),
+            arguments: script.files_in_arguments(call),
+            baseline: script.baseline(run.outputs()),
             start: file_time(run)?,
         };
         for file in shared.result_files() {
@@ -74,13 +95,13 @@ impl<'a> SharedFiles<'a> {
         }
     }
 
-    /// Collects the run's shared results, and adds the shared files that it read to `inputs`. Returns a note for each
-    /// other shared place that it wrote to.
+    /// Collects the run's shared results. Returns its inputs outside the copy, and a note for each other shared place
+    /// that it wrote to; `None` if it must start again. `suspects` holds the files that changed in its earlier starts.
     pub(super) fn after(
         self,
         observed: &Observed,
-        inputs: &mut Inputs,
-    ) -> Result<Vec<String>, Failure> {
+        suspects: &mut Inputs,
+    ) -> Result<Option<(Inputs, Vec<String>)>, Failure> {
         let (listing, fail) = (&self.script.listing, |error| unwritable(&error));
         let mut skipped = Vec::from_iter(self.run.outputs().parent().map(Path::to_owned));
         for (index, file) in self.result_files().iter().enumerate() {
@@ -93,20 +114,9 @@ impl<'a> SharedFiles<'a> {
         let end = file_time(self.run).map_err(fail)?;
         let is_written =
             |file: &Path| modified(file).is_some_and(|time| self.start < time && time <= end);
-        let modules = || {
-            observed
-                .of("module")
-                .filter(|file| !observed.made.contains(*file))
+        let Some(mut inputs) = self.inputs(observed, &skipped, end, suspects)? else {
+            return Ok(None);
         };
-        if let Some(module) = modules().find(|module| is_written(module)) {
-            return Err(edited(&listing.name_of(module)));
-        }
-        // A file that a run wrote is an output, even if the run read it again.
-        let (outputs, data): (Vec<_>, Vec<_>) = observed
-            .of("data")
-            .partition(|file| is_written(file) || observed.made.contains(*file));
-        let read = modules().chain(data).filter(|file| file.is_file());
-        inputs.extend(read.map(|file| (listing.name_of(file), fingerprint(file))));
 
         let used = self
             .workspace
@@ -114,31 +124,114 @@ impl<'a> SharedFiles<'a> {
             .map(|name| listing.root.join(name));
         let places = used
             .chain(self.absolute_arguments())
-            .chain(observed.of("folder").cloned());
+            .chain(observed.of("folder").cloned())
+            .chain(
+                observed
+                    .of("listed")
+                    .filter(|folder| is_written(folder))
+                    .cloned(),
+            );
         let places = places.filter_map(|place| place.canonicalize().ok());
         let found = places
             // Other programs write to `/tmp` itself.
             .filter(|place| !listing.root.starts_with(place) && place.components().count() > 2)
             .filter_map(|place| find(&place, &skipped, &is_written));
+        let own = inputs.iter().filter(|(_, old)| *old == LEFT);
+        let own = own.map(|(name, _)| listing.root.join(name));
         let mut files: Vec<PathBuf> = observed
             .of("written")
-            .chain(outputs)
             .cloned()
+            .chain(own)
             .chain(found)
             .collect();
         // Temporary files have gone by now.
-        files.retain(|file| file.is_file() && !skipped.contains(file));
+        files.retain(|file| file.is_file() && is_written(file) && !skipped.contains(file));
         let note = |file: &PathBuf| {
             let name = listing
                 .name_of(file)
                 .with_file_name(series(Path::new(file.file_name()?)));
             Some(format!(
-                "Runs wrote to `{}`, which they all share. If they also read it, they are not independent; write under `{{out}}` instead.",
+                "Runs wrote to `{}`, which they all share, or it changed while they ran. If they also read it, they are not independent; write under `{{out}}` instead.",
                 name.display()
             ))
         };
         let notes: BTreeSet<String> = files.iter().filter_map(note).collect();
-        Ok(notes.into_iter().take(MAX_NOTES).collect())
+        inputs.extend(self.baseline.inputs(self.run.outputs())?);
+        Ok(Some((inputs, notes.into_iter().take(MAX_NOTES).collect())))
+    }
+
+    /// Fingerprints the outside files that the run has read, and those that runs have written to `shared`. Returns
+    /// `None` if a file has changed during the run, and only another start can show who changed it.
+    fn inputs(
+        &self,
+        observed: &Observed,
+        results: &[PathBuf],
+        end: SystemTime,
+        suspects: &mut Inputs,
+    ) -> Result<Option<Inputs>, Failure> {
+        let (listing, outputs) = (&self.script.listing, self.run.outputs());
+        // Runs that end together take turns, so that the latest stamp is noted last.
+        let mut rewritten = self
+            .baseline
+            .rewritten
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner);
+        let (mut written, mut changed) = self.baseline.compare(&listing.root);
+        let left = left(listing, outputs);
+        changed.retain(|name| !left.contains(name));
+        let mut inputs = Inputs::new();
+        for (file, old) in self.arguments.iter().cloned().chain(observed.reads()) {
+            let name = listing.name_of(&file);
+            let is_new = stamp_time(&old).is_some_and(|time| self.start < time && time <= end);
+            if !is_new && stamp(&file) == old {
+                inputs.insert(name, fingerprint(&file));
+            } else if is_new || observed.has_written(&file) {
+                written.extend(file.is_file().then_some(name));
+            } else {
+                changed.insert(name);
+            }
+        }
+        // The study or the command may name a file for the script to write.
+        let names = |files: &mut dyn Iterator<Item = &PathBuf>| -> BTreeSet<PathBuf> {
+            files.map(|file| listing.name_of(file)).collect()
+        };
+        let results = names(&mut results.iter());
+        let arguments = names(&mut self.arguments.iter().map(|(file, _)| file));
+        let (mut edit, mut is_unclear) = (None, false);
+        for name in changed {
+            let was_left = left.contains(&name) || self.baseline.left.contains(&name);
+            let is_output = rewritten.contains(&name)
+                || results.contains(&name)
+                || arguments.contains(&name) && was_left;
+            let now = stamp(&listing.root.join(&name));
+            match suspects
+                .insert(name.clone(), now.clone())
+                .filter(|_| !is_output)
+            {
+                None if !is_output => is_unclear = true,
+                Some(old) if old == now => edit = Some(name),
+                // A file that changes in each start is the script's own.
+                _ => {
+                    rewritten.insert(name.clone());
+                    written.insert(name);
+                }
+            }
+        }
+        let files = written
+            .difference(&left)
+            .map(|name| listing.root.join(name));
+        note_left(outputs, &files.collect());
+        written.retain(|name| {
+            listing.root.join(name).is_file()
+                && !results.contains(name)
+                && !arguments.contains(name)
+        });
+        for name in written.into_iter().take(MAX_LEFT) {
+            inputs.entry(name).or_insert_with(|| LEFT.to_owned());
+        }
+        edit.map_or(Ok((!is_unclear).then_some(inputs)), |name| {
+            Err(edited(&name))
+        })
     }
 
     /// Returns the absolute paths in the command.

@@ -2,13 +2,15 @@
 
 use std::collections::BTreeMap;
 use std::env;
-use std::fs::File;
+use std::fs::{File, Metadata};
 use std::path::{Path, PathBuf};
-use std::time::{SystemTime, UNIX_EPOCH};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use harness_scheduler::source::names;
+use walkdir::{DirEntry, WalkDir};
 
-use super::tree::Tree;
+use super::is_environment;
+use super::tree::{Tree, below, is_generated};
 
 /// The size above which a file is fingerprinted without reading it.
 const MAX_HASHED_BYTES: u64 = 16 << 20;
@@ -18,6 +20,8 @@ pub(super) const TREE: &str = "tree ";
 /// The fingerprints of a path that was only looked for.
 pub(crate) const ABSENT: &str = "absent";
 pub(super) const PRESENT: &str = "present";
+/// The fingerprint of a file that runs write. It holds until another program changes or deletes the file.
+pub(crate) const LEFT: &str = "left by runs";
 /// The starts of the fingerprints of a folder's names and of a variable.
 pub(crate) const NAMES: &str = "names ";
 const VARIABLE: &str = "variable ";
@@ -25,18 +29,45 @@ const VARIABLE: &str = "variable ";
 /// Fingerprints of what a run has observed, by the path from the script's folder, or by `$NAME` for a variable.
 pub(crate) type Inputs = BTreeMap<PathBuf, String>;
 
+/// The [`stamp`] of each file, by its path from the script's folder.
+pub(crate) type Stamps = BTreeMap<String, String>;
+
 pub(crate) fn modified(file: &Path) -> Option<SystemTime> {
     file.metadata().and_then(|file| file.modified()).ok()
 }
 
 /// Fingerprints a file by its size and time of modification.
 pub(crate) fn stamp(file: &Path) -> String {
-    let time = modified(file).and_then(|time| time.duration_since(UNIX_EPOCH).ok());
-    format!(
-        "{} bytes at {}",
-        file.metadata().map_or(0, |file| file.len()),
-        time.unwrap_or_default().as_nanos()
-    )
+    stamp_of(file.metadata().ok().as_ref())
+}
+
+fn stamp_of(file: Option<&Metadata>) -> String {
+    let time = file.and_then(|file| file.modified().ok()?.duration_since(UNIX_EPOCH).ok());
+    let bytes = file.map_or(0, Metadata::len);
+    format!("{bytes} bytes at {}", time.unwrap_or_default().as_nanos())
+}
+
+/// Returns the time of modification in a [`stamp`].
+pub(crate) fn stamp_time(stamp: &str) -> Option<SystemTime> {
+    Some(UNIX_EPOCH + Duration::from_nanos(stamp.rsplit(' ').next()?.parse().ok()?))
+}
+
+/// Returns the stamps of all files at or below the path `name` of the folder `root`, following links.
+pub(crate) fn stamps(root: &Path, name: &Path) -> Stamps {
+    let top = below(root, name);
+    let is_skipped =
+        |path: &Path| path.ends_with(".git") || is_environment(path) || is_generated(path);
+    let is_data = |entry: &DirEntry| {
+        entry.depth() == 0 || !entry.file_type().is_dir() || !is_skipped(entry.path())
+    };
+    let walk = WalkDir::new(&top).follow_links(true).into_iter();
+    let entries = walk.filter_entry(is_data).flatten();
+    let stamped = |entry: DirEntry| {
+        let file = entry.metadata().ok().filter(Metadata::is_file)?;
+        let name = below(name, entry.path().strip_prefix(&top).ok()?);
+        Some((name.to_string_lossy().into_owned(), stamp_of(Some(&file))))
+    };
+    entries.filter_map(stamped).collect()
 }
 
 /// Fingerprints a file by its bytes, or a folder by its names.
@@ -76,9 +107,9 @@ pub(crate) fn variable_name<'a>(name: &'a Path, fingerprint: &str) -> Option<&'a
     name.filter(|_| fingerprint.starts_with(VARIABLE))
 }
 
-/// Returns whether a fingerprint only says whether a path exists.
+/// Returns whether a fingerprint says nothing about a file's version.
 pub(crate) fn is_lookup(fingerprint: &str) -> bool {
-    [ABSENT, PRESENT].contains(&fingerprint)
+    [ABSENT, PRESENT, LEFT].contains(&fingerprint)
 }
 
 /// Returns whether a path still has its [`stamp`], its [`content`] or the fingerprint of its tree.

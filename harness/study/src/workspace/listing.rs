@@ -178,15 +178,15 @@ impl Listing {
         )
     }
 
+    /// Returns the highest folder that copies mirror.
+    pub(crate) fn top(&self) -> &Path {
+        let mirrored = self.root.ancestors().take(LEVELS + 1);
+        mirrored.last().unwrap_or(&self.root)
+    }
+
     /// Returns the working directory of a copy under `base`.
     pub(crate) fn directory(&self, base: &Path) -> PathBuf {
-        let top = self
-            .root
-            .ancestors()
-            .take(LEVELS + 1)
-            .last()
-            .unwrap_or(&self.root);
-        base.join(self.root.strip_prefix(top).unwrap_or(Path::new("")))
+        base.join(self.root.strip_prefix(self.top()).unwrap_or(Path::new("")))
     }
 
     fn walk(&mut self, is_excluded: &dyn Fn(&Path) -> bool) {

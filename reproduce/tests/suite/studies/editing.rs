@@ -14,8 +14,10 @@ import ctypes, glob, os, sys, zlib
 import package
 
 method, seed = sys.argv[1:]
-with open(package.TOP + "/calls", "a") as calls:
-    print(method, seed, file=calls)
+# A run that is repeated as a check does not count.
+if "/check/" not in os.getcwd():
+    with open(package.TOP + "/calls", "a") as calls:
+        print(method, seed, file=calls)
 seen = [VERSION, package.VERSION, open(f"configs/{method}").read()]
 if method == "a":
     seen += [os.environ.get("SCALE"), os.path.exists("override")]

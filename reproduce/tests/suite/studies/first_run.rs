@@ -47,8 +47,8 @@ fn a_wrong_name_costs_two_runs_which_are_kept() {
     assert_contains(&page(&folder), &["hold? Yes"]);
     assert_eq!(
         calls(&folder),
-        12,
-        "ten runs, the repeat and the check for stale results"
+        13,
+        "ten runs, the repeat and the check of each method"
     );
 }
 

@@ -1,11 +1,13 @@
 //! End-to-end tests of studies, from `new` to the report.
 
 mod audit;
+mod data;
 mod editing;
 mod files;
 mod first_run;
 mod isolation;
 mod json;
+mod observer;
 mod observing;
 mod proposals;
 mod remedies;

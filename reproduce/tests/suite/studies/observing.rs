@@ -10,10 +10,10 @@ use super::scripts::{calls, shell};
 use super::{RUN, assert_contains, edit, page, read};
 use crate::own_programs::Folder;
 
-const ALL_CACHED: &str = "cached, 0 to run";
+pub(super) const ALL_CACHED: &str = "cached, 0 to run";
 
 /// Runs the study with some variables, and returns all that it prints.
-fn run_with(folder: &Folder, variables: &[(&str, &str)]) -> String {
+pub(super) fn run_with(folder: &Folder, variables: &[(&str, &str)]) -> String {
     let mut command = folder.command(&RUN);
     let output = command
         .envs(variables.iter().copied())
@@ -22,7 +22,7 @@ fn run_with(folder: &Folder, variables: &[(&str, &str)]) -> String {
     String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned()
 }
 
-fn beside(folder: &Folder, name: &str) -> String {
+pub(super) fn beside(folder: &Folder, name: &str) -> String {
     folder.path().with_file_name(name).display().to_string()
 }
 
@@ -199,7 +199,7 @@ fn a_project_that_cannot_be_imported_from_the_copy_is_announced() {
 }
 
 #[test]
-fn a_changed_package_is_checked_by_one_repeated_run() {
+fn a_changed_package_is_named_and_checked_by_repeated_runs() {
     let folder =
         python("import library\nloss = library.SHIFT + int(sys.argv[2]) % 7 + (method == 'b')");
     let packages = beside(&folder, "site-packages");
@@ -210,9 +210,12 @@ fn a_changed_package_is_checked_by_one_repeated_run() {
     run("SHIFT = 1");
     assert_contains(
         &run("SHIFT = 1.0"),
-        &["library.py` changed, so one run was repeated", ALL_CACHED],
+        &[
+            "library.py` changed; 2 were repeated as a check",
+            ALL_CACHED,
+        ],
     );
-    assert!(!run_with(&folder, &[("PYTHONPATH", &packages)]).contains("repeated"));
+    assert!(!run_with(&folder, &[("PYTHONPATH", &packages)]).contains("library.py"));
     assert_contains(
         &run("SHIFT = 2"),
         &["no longer gives its cached result", "0 cached, 8 to run"],
@@ -238,7 +241,7 @@ fn runs_survive_a_new_axis_and_diverged_ones_an_undone_edit() {
     let before = calls(&folder);
     folder.write("config", "old");
     assert_contains(&run_with(&folder, &[]), &["20 cached, 0 to run"]);
-    assert_eq!(calls(&folder), before);
+    assert_eq!(calls(&folder), before + 2, "only the check of each method");
 }
 
 #[test]
@@ -253,7 +256,11 @@ fn large_earlier_runs_are_mentioned_until_they_are_cleaned() {
         &run_with(&folder, &[]),
         &["runs of earlier code take 1.1 GB", "clean --stale"],
     );
-    folder.succeed(&["--root", "study", "clean", "--stale"]);
+    let cleaned = folder.succeed(&["--root", "study", "clean", "--stale"]);
+    assert_contains(
+        &cleaned,
+        &["11 runs of scripts with their logs and checkpoints removed, 1100"],
+    );
     let messages = run_with(&folder, &[]);
     assert!(
         messages.contains(ALL_CACHED) && !messages.contains("earlier code"),

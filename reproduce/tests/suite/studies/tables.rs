@@ -163,3 +163,37 @@ fn a_new_study_can_link_to_its_paper() {
         &["arxiv = \"1904.09237\""],
     );
 }
+
+#[test]
+fn a_column_may_differ_in_case_and_a_mean_has_its_interval_in_its_row() {
+    let folder = imported(&rows("method,seed,accuracy", "M,S,Y"));
+    folder.write("runs.csv", &rows("Method,SEED,ACCURACY", "M,S,Y"));
+    folder.succeed(&RUN);
+    let means = read(&folder, "study/reports/quick/study/tables/runs-means.csv");
+    let row = means
+        .lines()
+        .find_map(|row| row.strip_prefix("a,accuracy:mean,4,"));
+    let numbers = row
+        .unwrap()
+        .split(',')
+        .map(|number| format!("{:.2}", number.parse::<f64>().unwrap()));
+    assert_eq!(Vec::from_iter(numbers), ["92.05", "91.72", "92.38"]);
+}
+
+#[test]
+fn new_prints_one_note_of_a_kind_and_the_command_as_it_was_called() {
+    let folder = Folder::new();
+    let table = rows("method,seed,a_acc,b_acc,c_acc,d_acc", "M,S,Y,Y,Y,Y") + "a,4,,,,\n";
+    folder.write("runs.csv", &table);
+    let mut command = folder.command(&["new", "study", "--results", "runs.csv"]);
+    let output = command
+        .env("REPRODUCE_CALL", "just reproduce")
+        .output()
+        .unwrap();
+    let printed = String::from_utf8_lossy(&output.stdout);
+    assert_eq!(printed.matches("Runs with missing").count(), 1, "{printed}");
+    assert_contains(
+        &printed,
+        &["3 more such notes", "just reproduce --root study"],
+    );
+}

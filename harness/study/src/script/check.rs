@@ -12,7 +12,7 @@ use super::{Callbacks, Script, is_repeated};
 use crate::listed;
 use crate::reading::Reading;
 use crate::run_folder::{Call, RunFolder, RunRecord, lock};
-use crate::workspace::Inputs;
+use crate::workspace::{Inputs, modified};
 
 /// What the record of a run leaves out.
 pub(super) const UNTRACKED: &str = "Not tracked: packages, the variables that they read, and files that code other than Python opens by an absolute path (list those in `shared`)";
@@ -44,8 +44,7 @@ enum Doubt {
 impl Script {
     /// Checks the saved runs that `tasks` would reuse. Returns whether they are outdated, and a line for the user.
     pub(super) fn check(&self, folder: &Path, tasks: &[Task<'_>]) -> Option<(bool, String)> {
-        let mut reused: Vec<_> = tasks.iter().filter_map(|task| self.reused(task)).collect();
-        reused.sort_by_key(|cell| cell.record.duration);
+        let reused: Vec<_> = tasks.iter().filter_map(|task| self.reused(task)).collect();
         let mut hints = Inputs::new();
         let (count, doubt) = self.repeat_sample(folder, &reused, &mut hints);
         let names: BTreeSet<&String> = reused.iter().flat_map(|cell| &cell.doubts).collect();
@@ -137,7 +136,7 @@ impl Script {
         })
     }
 
-    /// Repeats the fastest run of each named value and of each changed hint, while that is cheap. Returns the number
+    /// Repeats one run of each named value and of each changed hint, while that is cheap. Returns the number
     /// of confirmed runs, and adds their present `hints`.
     fn repeat_sample(
         &self,
@@ -150,7 +149,14 @@ impl Script {
         }
         let mut allowed = budget(reused.iter().map(|cell| cell.record.duration).sum());
         let (mut count, mut covered) = (0, BTreeSet::new());
-        for cell in reused.iter().filter(|cell| cell.record.crash.is_none()) {
+        let values: BTreeSet<_> = reused.iter().flat_map(|cell| &cell.values).collect();
+        let cheap = allowed / values.len().max(1) as u32;
+        let mut finished = Vec::from_iter(reused.iter().filter(|cell| cell.record.crash.is_none()));
+        // Among cheap runs the oldest is best, because it also predates a change in the middle of the study.
+        finished.sort_by_cached_key(|cell| {
+            (cell.record.duration.max(cheap), modified(&cell.run.log()))
+        });
+        for cell in finished {
             if count > 0
                 && cell
                     .values

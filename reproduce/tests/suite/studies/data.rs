@@ -205,6 +205,19 @@ fn an_edit_of_shared_data_during_a_run_gives_no_verdict() {
 }
 
 #[test]
+fn the_check_notices_untracked_data_that_changed_between_two_runs() {
+    let body = "[ $(wc -l <$CALLS) -ne 4 ] || echo 99 >$CALLS-shift; [ $1 = b ] || loss=$(cat $CALLS-shift)$loss; \
+        [ $(wc -l <$CALLS) -gt 3 ] || sleep 0.2; echo loss $loss";
+    let folder = shell(body, &[]);
+    folder.write("../calls-shift", "0");
+    folder.succeed(&["--root", "study", "run", "--jobs", "1"]);
+    assert_contains(
+        &run_with(&folder, &[]),
+        &["no longer gives its cached result", "hold? No."],
+    );
+}
+
+#[test]
 fn what_runs_write_to_a_shared_folder_starts_none_again() {
     let body = "echo $1 >>../out/log; echo $$ >../out/$1-$2; echo $$ >$4; echo loss $loss";
     let folder = shell(body, &[]);

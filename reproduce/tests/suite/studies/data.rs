@@ -12,7 +12,7 @@ use super::{assert_contains, edit, page, read};
 use crate::attack::dice::Dice;
 use crate::own_programs::Folder;
 
-/// Prints the number in the file that its argument describes. `NOISE` keeps it from repeating bit for bit.
+/// Prints 10 plus the number in the file that its argument describes. `NOISE` keeps it from repeating bit for bit.
 const READING: &str = r#"
 import os, pathlib, sys
 
@@ -37,7 +37,7 @@ else:
     libc, buffer = ctypes.CDLL(None), ctypes.create_string_buffer(9)
     libc.read(libc.open(os.fsencode(path), 0), buffer, 8)
     text = buffer.value
-print("loss", int(text) + NOISE * int.from_bytes(os.urandom(4), "big") / 2**40)
+print("loss", 10 + int(text) + NOISE * int.from_bytes(os.urandom(4), "big") / 2**40)
 "#;
 const PLACES: [&str; 6] = [
     ".",
@@ -98,9 +98,9 @@ fn wherever_the_data_lie_and_whatever_reads_them_a_stale_result_is_announced() {
             let table = read(&folder, "study/runs/tables/quick/study/runs.csv");
             assert_eq!(table.matches(",done,").count(), sources.len(), "{messages}");
             for row in table.lines().skip(1) {
-                // An empty cache gives each run the number in its file.
+                // An empty cache gives each run 10 plus the number in its file.
                 let cells = Vec::from_iter(row.split(','));
-                let is_fresh = cells[2].starts_with(&values[sources[cells[0]]].to_string());
+                let is_fresh = cells[2].starts_with(&format!("1{}", values[sources[cells[0]]]));
                 let is_announced =
                     noise == 1 && !is_tracked(cells[0]) && messages.contains("none was checked");
                 assert!(

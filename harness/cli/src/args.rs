@@ -175,6 +175,7 @@ pub(crate) enum Command {
         cargo reproduce run sgd-max-margin --claim C2 --replicates 20\n  \
         cargo reproduce run sgd-max-margin/rates --set step-factor=0.5,1 --name steps\n  \
         cargo reproduce run sgd-max-margin --with mine.toml\n\n\
+        With --set or a single experiment, it prints a table of the results at each setting. \
         A run with changed settings or a subset of the cells is a variant. It is reported under scratch/ \
         (or --out), never in the committed reports. `show PAPER/EXPERIMENT` lists the axes.")]
     Run(RunArguments),
@@ -183,9 +184,9 @@ pub(crate) enum Command {
     /// Exits with code 1 if a verdict changed or, with --fail-on-regression, only if something got worse.
     #[command(after_help = "Examples:\n  \
         cargo reproduce compare quick full              two sizes\n  \
-        cargo reproduce compare quick steps             a variant, by its name\n  \
+        cargo reproduce compare before after            two runs, by the names that --name gave them\n  \
         cargo reproduce compare quick seed-7            the variant that `run --seed 7` wrote\n  \
-        cargo reproduce compare v0.1.0 HEAD             two git revisions\n  \
+        cargo reproduce compare HEAD~1 HEAD             two git revisions\n  \
         cargo reproduce compare HEAD                    a revision and the working tree")]
     Compare {
         /// Sizes, variant names, report folders or git revisions. The first is compared with each of
@@ -510,7 +511,7 @@ pub(crate) struct StabilityArguments {
 
 #[derive(Clone, Debug, Args)]
 pub(crate) struct ExportArguments {
-    /// PAPER, PAPER/EXPERIMENT, or the name of a race result or variant (NAME/PAPER if it ran several); its results must be cached
+    /// PAPER, PAPER/EXPERIMENT, or the name of a race result or variant (NAME/PAPER if it ran several); its results must be cached, or be a paper's committed full-size report
     #[arg(value_name = "NAME")]
     pub(crate) paper: String,
     /// A new or an empty folder

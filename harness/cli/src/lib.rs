@@ -26,6 +26,7 @@ mod status_file;
 mod study;
 mod summary;
 mod suspect;
+mod sweep;
 mod verdicts;
 mod wrap;
 

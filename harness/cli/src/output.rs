@@ -125,7 +125,13 @@ fn wrap(text: &str, max_width: usize) -> Vec<String> {
     let words = text.trim_start_matches(' ');
     let indent = &text[..text.len() - words.len()];
     let mut lines: Vec<String> = Vec::new();
-    for word in words.split(' ') {
+    // An interval such as `[0.1, 0.2]` is one word.
+    let mut previous = ' ';
+    let is_break = |c: char| {
+        let before = std::mem::replace(&mut previous, c);
+        c == ' ' && !(before == ',' && words.ends_with(']') && words.matches(' ').count() <= 2)
+    };
+    for word in words.split(is_break) {
         match lines.last_mut() {
             Some(line) if measure_text_width(line) + 1 + measure_text_width(word) <= max_width => {
                 line.push(' ');
@@ -176,6 +182,11 @@ pub(crate) fn one_line(text: &str) -> String {
 /// Aligns rows in columns, wrapping the widest columns to fit the terminal.
 pub(crate) fn columns(rows: &[Vec<String>]) -> String {
     layout(rows, width().unwrap_or(usize::MAX))
+}
+
+/// Aligns rows in columns, whatever the terminal's width.
+pub(crate) fn unbroken_columns(rows: &[Vec<String>]) -> String {
+    layout(rows, usize::MAX)
 }
 
 /// Like [`columns`], for a given width.
@@ -229,6 +240,15 @@ pub(crate) fn time(duration: Duration) -> String {
 /// Formats a number with four significant digits.
 pub(crate) fn number(value: f64) -> String {
     with_digits(value, 4)
+}
+
+/// Formats an estimate with its confidence interval, unless that is a point or the whole line.
+pub(crate) fn estimate([value, low, high]: [f64; 3], number: impl Fn(f64) -> String) -> String {
+    if low.total_cmp(&high).is_eq() || low.is_infinite() && high.is_infinite() {
+        number(value)
+    } else {
+        format!("{} [{}, {}]", number(value), number(low), number(high))
+    }
 }
 
 /// Formats a number with at least four significant digits, and enough to distinguish it from the bounds.

@@ -17,6 +17,9 @@ pub(crate) fn answer_with_numbers(paper: &PaperRun, answer: &str) -> String {
             ("Published", statement.published.clone()),
         ]);
         rows.push(("This run", row.own[0].clone()));
+        let mut committed = paper.reference.iter().flat_map(|it| &it.statements);
+        let same = committed.find(|it| it.judged.statement.says == statement.says);
+        rows.extend(same.and_then(|it| Some(("Committed", it.own.first()?.clone()))));
     }
     let conclusion = results.conclusion();
     let counts =

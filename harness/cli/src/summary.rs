@@ -9,6 +9,7 @@ use harness_core::manifest::Manifest;
 use harness_project::race::Leaderboard;
 use harness_project::text::count;
 use harness_project::{PaperRun, Project, RunOutcome, RunRequest};
+use harness_report::SweepTable;
 use serde_json::{Value, json};
 
 use crate::output;
@@ -35,6 +36,9 @@ fn as_json(paper: &PaperRun) -> Value {
     });
     let mut value =
         json!({ "paper": paper.manifest.paper.slug, "claims": claims.collect::<Vec<_>>() });
+    if !paper.tables.is_empty() {
+        value["table"] = paper.tables.iter().flat_map(SweepTable::json).collect();
+    }
     if !paper.answer.is_empty() {
         value["answer"] = json!(paper.answer);
     }
@@ -109,11 +113,16 @@ pub(crate) fn summary(session: &Session, outcome: &RunOutcome) -> Result<String>
     Ok(lines.join("\n"))
 }
 
-/// Returns whether the user asked for one claim, or brought a script, a table or a method.
+/// Returns whether the user asked for one claim, a sweep or an on-request experiment, or brought a script, a table or a method.
 fn has_own_results(outcome: &RunOutcome) -> bool {
     let request = &outcome.request;
     let is_study = |paper: &PaperRun| paper.model().study().is_some();
+    let has_table = |paper: &PaperRun| {
+        let mut names = paper.tables.iter().map(|table| &table.experiment);
+        names.any(|name| request.is_sweep() || paper.manifest.is_on_request(name))
+    };
     request.claim.is_some()
+        || outcome.papers.iter().any(has_table)
         || !request.data.is_empty()
         || request.with.is_some()
         || matches!(&outcome.papers[..], [paper] if is_study(paper))
@@ -143,9 +152,9 @@ fn by_rank(papers: &[PaperRun]) -> Vec<&PaperRun> {
     papers
 }
 
-/// Returns whether a run answers "Does it hold?". A variant or a smoke test does not.
+/// Returns whether a run answers "Does it hold?". A sweep, a part of a paper or a smoke test does not.
 fn has_answer(request: &RunRequest) -> bool {
-    !request.is_variant() && request.size != Size::Smoke
+    request.has_all_claims() && request.size != Size::Smoke
 }
 
 /// Returns the committed full size's answer, if a quick run gives another one.
@@ -164,16 +173,22 @@ fn one_paper(
     paper: &PaperRun,
     verbose: bool,
 ) -> Vec<String> {
-    let mut lines = vec![output::wrapped(&citation(&paper.manifest)) + "\n"];
+    let mut lines = crate::sweep::lines(paper, verbose);
+    if lines.is_empty() {
+        lines.push(output::wrapped(&citation(&paper.manifest)) + "\n");
+    }
     lines.extend(paper.answer.iter().map(|text| output::wrapped(text) + "\n"));
     let (model, results) = (paper.model(), paper.results());
     let results = results.typed(&model);
     lines.extend(crate::study::lines(&results));
     let mut statements = Vec::new();
     if has_answer(request) && !paper.claims.is_empty() {
-        let answer = format!("Does it hold? {}", results.answer());
+        let mut answer = format!("Does it hold? {}", results.answer());
+        let reference = paper.reference.as_ref();
+        answer.extend(reference.map(|it| format!(" The committed answer is: {}.", it.answer)));
         lines.push(output::wrapped(&answer) + "\n");
-        statements = statement_rows(&results.statements());
+        let committed = reference.map_or(&[][..], |it| &it.statements);
+        statements = statement_rows(&results.statements(), committed);
         lines.extend((!statements.is_empty()).then(|| output::columns(&statements)));
         if let Some(full) = full_size_answer(project, paper) {
             let text = format!("At size full, the answer is: {full}.");
@@ -186,7 +201,21 @@ fn one_paper(
         0 => Kind::Secondary,
         _ => Kind::Headline,
     };
+    // A sweep is no retest, so a claim that does not apply to it is only counted.
+    let is_left_out = |verdict| {
+        verdict == Verdict::Untested && request.is_sweep() && !paper.tables.is_empty() && !verbose
+    };
+    if !paper.claims.is_empty() && paper.claims.iter().all(|it| is_left_out(it.verdict)) {
+        let count = paper.claims.len();
+        lines.push(format!(
+            "No claim applies to these settings ({count} untested)."
+        ));
+        return lines;
+    }
     let rows = rows(paper, |claim, verdict| {
+        if is_left_out(verdict) {
+            return false;
+        }
         shows_all
             || statements.is_empty()
                 && claim.kind == deciding_kind
@@ -255,6 +284,7 @@ fn many_papers(
         let answers = paper.answer.iter();
         let slug = paper.paper.slug;
         lines.extend(answers.map(|text| output::wrapped(&format!("{slug}: {text}")) + "\n"));
+        lines.extend(crate::sweep::lines(paper, verbose));
     }
     let has_statements = has_answer(request)
         && papers
@@ -292,6 +322,12 @@ fn many_papers(
         if let Some(full) = full_size_answer(project, paper) {
             answer = format!("{answer} (full: {full})");
         }
+        answer.extend(
+            paper
+                .reference
+                .iter()
+                .map(|it| format!(" (committed: {})", it.answer)),
+        );
         if has_statements && papers.len() <= FEW_PAPERS {
             lines.push(crate::shipped::answer_with_numbers(paper, &answer));
         } else {

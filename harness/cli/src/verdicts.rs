@@ -46,10 +46,14 @@ pub(crate) fn rows(
     rows
 }
 
-/// Returns the rows of the page's table of statements, with the numbers below each statement.
-pub(crate) fn statement_rows(statements: &[StatementRow]) -> Vec<Vec<String>> {
+/// Returns the rows of the page's table of statements, with the numbers below each statement. Those of the
+/// `committed` rows follow, if there are any.
+pub(crate) fn statement_rows(
+    statements: &[StatementRow],
+    committed: &[StatementRow],
+) -> Vec<Vec<String>> {
     let mut rows = Vec::new();
-    for row in statements {
+    for (index, row) in statements.iter().enumerate() {
         let (statement, word) = (&row.judged.statement, row.judged.result());
         let central = if statement.is_central {
             "Central: "
@@ -77,6 +81,15 @@ pub(crate) fn statement_rows(statements: &[StatementRow]) -> Vec<Vec<String>> {
             lines.extend((!row.measured.is_empty()).then(|| format!("({})", row.measured)));
         } else if !row.measured.is_empty() {
             lines.push(format!("Measured{}: {}", row.qualifier, row.measured));
+        }
+        if let Some(before) = committed.get(index).filter(|it| !it.own.is_empty()) {
+            let result = before.judged.result();
+            let other = (result != word).then(|| format!(" ({result})"));
+            lines.push(format!(
+                "Committed{}: {}",
+                other.unwrap_or_default(),
+                before.own.join("; ")
+            ));
         }
         let lines = lines.iter().map(|line| output::one_line(line));
         rows.extend(lines.map(|line| vec![String::new(), line]));
@@ -120,6 +133,7 @@ fn describe(paper: &PaperRun, claim: &Claim, finding: &Finding, has_reasons: boo
         return vec![statement, "This claim does not use your data.".to_owned()];
     };
     let mut sentences = vec![statement, format!("Measured: {}.", measured(paper, part))];
+    sentences.extend(committed(paper, claim, part));
     if part.state != PartState::Met {
         sentences.push(format!("Criterion: {}.", criterion(part)));
     }
@@ -160,14 +174,17 @@ fn measured(paper: &PaperRun, part: &Part) -> String {
         _ => [part.criterion.low, part.criterion.high],
     };
     let number = |value| output::number_distinct_from(value, bounds);
-    let estimate = number(part.estimate);
-    let is_unbounded = part.low.is_infinite() && part.high.is_infinite();
-    let interval = if part.low.total_cmp(&part.high).is_eq() || is_unbounded {
-        String::new()
-    } else {
-        format!(" [{}, {}]", number(part.low), number(part.high))
-    };
-    format!("{test}{space}{group}: {estimate}{interval}")
+    let estimate = output::estimate([part.estimate, part.low, part.high], number);
+    format!("{test}{space}{group}: {estimate}")
+}
+
+/// Returns the committed estimate of the same part, if it is another one.
+fn committed(paper: &PaperRun, claim: &Claim, part: &Part) -> Option<String> {
+    let mut findings = paper.reference.as_ref()?.claims.iter();
+    let mut parts = findings.find(|it| it.claim == claim.id)?.parts.iter();
+    let same = parts.find(|it| (&it.test, &it.group) == (&part.test, &part.group))?;
+    let estimate = output::estimate([same.estimate, same.low, same.high], output::number);
+    (same.estimate.total_cmp(&part.estimate).is_ne()).then(|| format!("Committed: {estimate}."))
 }
 
 /// Formats the criterion of a part.

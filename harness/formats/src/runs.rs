@@ -49,7 +49,7 @@ impl<'a> Grids<'a> {
 
 /// Returns the table with one row per cell, as in [`CELLS_FILE`].
 pub fn cells_frame(runs: &RunTable) -> DataFrame {
-    cells(runs.runs(), &axis_types(runs.runs()), None)
+    cells(runs.runs(), &axis_types(points(runs.runs())), None)
 }
 
 /// Returns the table with one row per recorded value, as in [`VALUES_FILE`].
@@ -80,7 +80,7 @@ fn parts<'a>(
     runs: &'a [Run],
     grids: Option<&'a Grids<'a>>,
 ) -> [Box<dyn Iterator<Item = DataFrame> + 'a>; 2] {
-    let axes = axis_types(runs);
+    let axes = axis_types(points(runs));
     let groups = || once(&[][..]).chain(groups(runs));
     [
         Box::new(groups().map(move |runs| cells(runs, &axes, grids))),
@@ -116,7 +116,10 @@ fn cells(runs: &[Run], axes: &BTreeMap<&str, DataType>, grids: Option<&Grids<'_>
         column("reason", all().map(|run| reason(&run.outcome))),
         column("digest", all().map(|run| run.records.digest(&run.outcome))),
     ];
-    columns.extend(axes.iter().map(|(name, kind)| axis(name, kind, all())));
+    columns.extend(
+        axes.iter()
+            .map(|(name, kind)| axis(name, kind, points(runs))),
+    );
     // Last, so that the released columns keep their positions.
     if let Some(grids) = grids {
         columns.push(column(
@@ -156,12 +159,16 @@ fn values(runs: &[Run]) -> DataFrame {
     ])
 }
 
-/// Returns the axes of all runs, each with the narrowest type that holds all its values.
+fn points(runs: &[Run]) -> impl Iterator<Item = &Axes> {
+    runs.iter().map(|run| &run.cell.axes)
+}
+
+/// Returns the axes of all points, each with the narrowest type that holds all its values.
 pub(crate) fn axis_types<'a>(
-    runs: impl IntoIterator<Item = &'a Run>,
+    points: impl Iterator<Item = &'a Axes>,
 ) -> BTreeMap<&'a str, DataType> {
     let mut axes = BTreeMap::new();
-    for (name, value) in runs.into_iter().flat_map(|run| run.cell.axes.iter()) {
+    for (name, value) in points.flat_map(Axes::iter) {
         let value_type = match value {
             Value::Int(_) => DataType::Int64,
             Value::Float(_) => DataType::Float64,
@@ -181,8 +188,12 @@ pub(crate) fn axis_types<'a>(
     axes
 }
 
-pub(crate) fn axis<'a>(name: &str, kind: &DataType, runs: impl Iterator<Item = &'a Run>) -> Column {
-    let values = runs.map(|run| match (run.cell.axes.get(name), kind) {
+pub(crate) fn axis<'a>(
+    name: &str,
+    kind: &DataType,
+    points: impl Iterator<Item = &'a Axes>,
+) -> Column {
+    let values = points.map(|point| match (point.get(name), kind) {
         (None, _) => AnyValue::Null,
         (Some(value), DataType::String) => AnyValue::StringOwned(value.to_string().into()),
         (Some(Value::Int(integer)), DataType::Int64) => AnyValue::Int64(*integer),

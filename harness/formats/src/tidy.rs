@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use harness_core::axes::Axes;
 use harness_core::run::Run;
 use polars::prelude::{Column, DataFrame};
 
@@ -27,12 +28,8 @@ pub fn tidy_frame<'a>(runs: impl IntoIterator<Item = &'a Run>) -> DataFrame {
         rows.extend(steps.into_iter().map(|step| (*run, Some(*step))));
     }
     let repeated = || rows.iter().map(|(run, _)| *run);
-    let mut columns = Vec::new();
-    for (name, kind) in axis_types(runs.iter().copied()) {
-        let is_taken = FIXED.contains(&name) || metrics.contains(name);
-        let label = [if is_taken { AXIS_PREFIX } else { "" }, name].concat();
-        columns.push(axis(name, &kind, repeated()).with_name(label.into()));
-    }
+    let is_taken = |name: &str| FIXED.contains(&name) || metrics.contains(name);
+    let mut columns = axis_columns(&repeated().map(|run| &run.cell.axes), is_taken);
     columns.extend([
         column(FIXED[0], repeated().map(|run| run.cell.replicate)),
         column(FIXED[1], repeated().map(|run| run.outcome.name())),
@@ -44,6 +41,19 @@ pub fn tidy_frame<'a>(runs: impl IntoIterator<Item = &'a Run>) -> DataFrame {
         columns.push(column(&label, values));
     }
     table(columns)
+}
+
+/// Returns a column for each axis of the points. An axis whose name is taken gets the prefix `axis.`.
+#[doc(hidden)]
+pub fn axis_columns<'a>(
+    points: &(impl Iterator<Item = &'a Axes> + Clone),
+    is_taken: impl Fn(&str) -> bool,
+) -> Vec<Column> {
+    let column = |(name, kind)| {
+        let label = [if is_taken(name) { AXIS_PREFIX } else { "" }, name].concat();
+        axis(name, &kind, points.clone()).with_name(label.into())
+    };
+    axis_types(points.clone()).into_iter().map(column).collect()
 }
 
 /// Returns a curve's value at a step, or a scalar.
@@ -64,8 +74,8 @@ pub fn frame_as_csv(frame: &DataFrame) -> Vec<u8> {
 
 #[cfg(test)]
 mod tests {
+    use harness_core::Cell;
     use harness_core::run::{Curve, Outcome, Records};
-    use harness_core::{Axes, Cell};
 
     use super::*;
 

@@ -26,6 +26,7 @@ mod splice;
 mod stability;
 mod study;
 mod suspect;
+mod sweep;
 mod tally;
 mod templates;
 
@@ -67,4 +68,5 @@ pub use stability::{
 };
 pub use study::StudySummary;
 pub use suspect::{SuspectRuns, find_suspects, suspect_runs};
+pub use sweep::{Sweep, SweepTable};
 pub use tally::{SeedsByPaper, Tally};

@@ -69,6 +69,16 @@ impl Report {
         files
     }
 
+    /// Returns the experiment whose figure or table has this file name.
+    pub(crate) fn experiment_of(&self, stem: &str) -> Option<&str> {
+        let names = self.cells.iter().map(|cell| cell.experiment.as_str());
+        let is_prefix = |name: &&str| {
+            stem.strip_prefix(name)
+                .is_some_and(|it| it.starts_with('-'))
+        };
+        names.filter(is_prefix).max_by_key(|name| name.len())
+    }
+
     /// Atomically writes the CSV files and the rendered files, and removes obsolete ones.
     /// `provenance.json` is kept.
     ///

@@ -213,7 +213,7 @@ async function explore(details) {
   ];
   const tick = (name, words, on) => `<label><input type="checkbox" name="${name}"${on ? " checked" : ""}> ${words}</label>`;
   const form = document.createElement("form");
-  form.innerHTML = `${own.panels.length > 1 ? `<label>Part <select name="panel">${own.panels.map(({ title }) => `<option>${escaped(title)}</option>`).join("")}</select></label>` : ""}
+  form.innerHTML = `${own.panels.length > 1 ? `<label>Part <select name="panel">${own.panels.map(({ title }) => `<option value="${escaped(title)}">${escaped(title)}</option>`).join("")}</select></label>` : ""}
     <fieldset aria-label="Shown">${names.map(({ name, sample }, index) => tick(`line${index}`, `<svg width="16" height="16" aria-hidden="true">${sample}</svg> ${escaped(name)}`, true)).join("")}</fieldset>
     <fieldset aria-label="View">${own.x_names ? "" : tick("xLog", "log x", chosen.xLog)}${tick("yLog", "log y", chosen.yLog)}
     ${details.dataset.also ? tick("also", `beside size ${details.dataset.size} (pale)`, false) : ""}

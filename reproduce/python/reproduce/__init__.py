@@ -2,12 +2,12 @@
 
 >>> import reproduce
 >>> run = reproduce.run("sparsified-sgd/digits-methods", set={"percent": [0.1, 1]})
->>> run.curves, run.scalars, run.claims
+>>> run.table, run.curves, run.scalars, run.claims
 
 Every function calls the `reproduce` program that is installed with this package, and shares its cache.
 """
 
-from ._commands import Comparison, Verification, claims, compare, experiments, export, papers, verify
+from ._commands import Comparison, Results, Verification, claims, compare, experiments, export, papers, results, verify
 from ._problems import Problem, Workload
 from ._program import InputError, ReproduceError, RunError, find_program
 from ._race import Race, race
@@ -19,6 +19,7 @@ __all__ = [
     "Problem",
     "Race",
     "ReproduceError",
+    "Results",
     "Run",
     "RunError",
     "Verification",
@@ -30,6 +31,7 @@ __all__ = [
     "find_program",
     "papers",
     "race",
+    "results",
     "run",
     "verify",
 ]

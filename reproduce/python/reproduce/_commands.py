@@ -3,14 +3,15 @@
 from __future__ import annotations
 
 import os
-from dataclasses import dataclass
+import tempfile
+from dataclasses import dataclass, fields
 from pathlib import Path
 from typing import Any
 
 import polars as pl
 
 from ._frames import frame
-from ._program import StrPath, call, options
+from ._program import InputError, StrPath, call, options
 
 
 def papers(*, root: StrPath | None = None) -> pl.DataFrame:
@@ -106,6 +107,29 @@ def _with_floats(value: Any) -> Any:
     if isinstance(value, list):
         return [_with_floats(item) for item in value]
     return float(value) if value in ("inf", "-inf", "nan") else value
+
+
+@dataclass(frozen=True, eq=False)
+class Results:
+    """The numbers of a paper's full-size report."""
+
+    claims: pl.DataFrame
+    """One row for each measurement of a claim: `claim`, `test`, `group`, `replicate`, `value` and others."""
+    parts: pl.DataFrame
+    """One row for each test, group and control of each claim, with its estimate and confidence interval."""
+    figures: pl.DataFrame
+    """One row for each point of a figure: `experiment`, `figure`, the axes, `metric`, `x`, `median` and others."""
+    tables: pl.DataFrame
+    """Like `figures`, for the final values in the report's tables."""
+
+
+def results(paper: str, *, root: StrPath | None = None) -> Results:
+    """Returns the numbers of a paper's committed full-size report, without running anything."""
+    with tempfile.TemporaryDirectory() as folder:
+        files = {file.stem: file for file in export(paper, folder, size="full", root=root)}
+        if "figures" not in files:
+            raise InputError(f"`{paper}` is not a paper; `reproduce.papers()` lists them")
+        return Results(*(pl.read_parquet(files[field.name].read_bytes()) for field in fields(Results)))
 
 
 def export(

@@ -31,14 +31,26 @@ def open_frame(rows: Sequence[Mapping[str, Any]], /, **columns: type) -> pl.Data
     return frame(rows, **columns)
 
 
+def sweep_table(rows: Sequence[Mapping[str, Any]]) -> pl.DataFrame:
+    """Returns the table of a sweep, with a column for each axis."""
+    last = {"metric": str, "median": float, "low": float, "high": float, "replicates": int, "diverged": int}
+    table = open_frame(rows, experiment=str, **last)
+    names = _axis_names(table.columns, {*table.columns})
+    return table.rename(names).select("experiment", *names.values(), *last)
+
+
+def _axis_names(columns: Iterable[str], taken: set[str]) -> dict[str, str]:
+    """Returns the new name of each axis, which keeps its prefix only where its name is taken."""
+    axes = [name for name in columns if name.startswith(_AXIS)]
+    return {name: name if name[len(_AXIS) :] in taken else name[len(_AXIS) :] for name in axes}
+
+
 def tidy(cells: pl.DataFrame, values: pl.DataFrame) -> tuple[pl.DataFrame, pl.DataFrame, pl.DataFrame]:
     """Returns cells, curves and scalars with a column for each axis.
 
     An axis keeps its prefix only where its name is taken: `axis.step`, for example.
     """
-    taken = {*cells.columns, *values.columns}
-    axes = [name for name in cells.columns if name.startswith(_AXIS)]
-    names = {name: name if name[len(_AXIS) :] in taken else name[len(_AXIS) :] for name in axes}
+    names = _axis_names(cells.columns, {*cells.columns, *values.columns})
     keys = ["experiment", *names.values(), "replicate", "control"]
     cells = cells.rename(names).select(*keys, "outcome", "step", "reason", "cell")
     joined = values.drop("experiment").with_row_index(_AXIS).join(cells.select(*keys, "cell"), on="cell").sort(_AXIS)

@@ -9,7 +9,7 @@ import tempfile
 import warnings
 from collections import Counter
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
@@ -17,7 +17,7 @@ import polars as pl
 
 from . import _html
 from ._commands import export
-from ._frames import frame, tidy
+from ._frames import frame, sweep_table, tidy
 from ._program import InputError, RunError, StrPath, call, data_options, escape, options
 
 
@@ -44,6 +44,9 @@ class Run:
     computed: int
     """The number of cells that were not in the cache."""
     root: StrPath | None = None
+    table: pl.DataFrame = field(default_factory=pl.DataFrame)
+    """The table that a sweep or a single experiment prints, with one row for each setting and metric: `experiment`,
+    the axes, `metric`, `median`, `low`, `high`, `replicates`, `diverged`. It is empty for other runs."""
 
     @property
     def figures(self) -> dict[str, Path]:
@@ -135,6 +138,7 @@ def run(
         parts=tables["parts"].filter(pl.col("claim").is_in(ids)),
         computed=document["cells"]["ran"],
         root=root,
+        table=sweep_table(judged.get("table", [])),
     )
 
 

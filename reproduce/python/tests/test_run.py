@@ -131,3 +131,22 @@ def test_an_interrupt_stops_the_program_and_the_run_resumes(project: Path) -> No
         reproduce.run("halving", root=project, jobs=1)
     assert not list(project.glob("runs/status-*.json"))
     assert 0 < reproduce.run("halving", root=project, jobs=1).computed < 12
+
+
+def test_the_table_of_a_sweep_holds_the_medians_of_the_final_values() -> None:
+    run = reproduce.run(RATES, size="smoke", set={"step-factor": [0.75, 0.25]}, replicates=2, jobs=1)
+    table = run.table.filter(metric="constant-error")
+    assert table["step-factor"].unique(maintain_order=True).to_list() == [0.75, 0.25]
+    axes = ["step-factor", "data", "sampler"]
+    final = run.curves.filter(pl.col("step") == pl.max("step"), metric="constant-error", control=False)
+    joined = table.join(final.group_by(axes).agg(pl.median("value")), on=axes)
+    assert joined.height == table.height > 2
+    assert np.allclose(joined["median"], joined["value"], rtol=1e-12, atol=0)
+
+
+def test_committed_results_load_without_a_run() -> None:
+    results = reproduce.results("mspd")
+    rounds = results.figures.filter(experiment="journal-rounds", figure="rounds", method="journal")
+    table = results.tables.filter(experiment="journal-rounds", metric="rounds", method="journal")
+    assert rounds["median"].to_list() == table["median"].to_list() != []
+    assert set(results.parts["claim"]) <= set(results.claims["claim"])

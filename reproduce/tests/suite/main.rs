@@ -42,6 +42,7 @@ mod stale_workers;
 mod studies;
 mod submitting;
 mod summary;
+mod sweeps;
 mod unwritable;
 mod variants;
 mod walks;

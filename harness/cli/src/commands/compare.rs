@@ -2,12 +2,16 @@
 
 use anyhow::Result;
 use harness_project::{Comparison, Regressions};
-use harness_report::escape_outside_code;
+use harness_report::{SweepTable, escape_outside_code, json_number};
 use serde_json::{Map, Value, json};
 
 use crate::exit::Status;
 use crate::output;
 use crate::session::Session;
+use crate::sweep;
+
+/// The title of the table that holds means over the shared replicates, whatever a claim estimates.
+const MEANS: &str = "What changed most in each claim";
 
 /// Compares the first of several sets of reports with each of the others.
 pub(crate) fn compare(
@@ -23,7 +27,7 @@ pub(crate) fn compare(
     } else {
         for comparison in &comparisons {
             if !session.quiet {
-                output::line(as_text(comparison, markdown).trim_end())?;
+                output::line(as_text(comparison, markdown, session.verbose).trim_end())?;
             }
             if fail_on_regression && !(session.quiet && comparison.regressions.is_success()) {
                 output::line(&regressions_text(&comparison.regressions, markdown))?;
@@ -95,6 +99,25 @@ fn as_json(comparison: &Comparison) -> Value {
         };
         value[table.title] = table.rows().into_iter().map(object).collect();
     }
+    let results = comparison.sweeps.iter().flat_map(|(paper, tables)| {
+        tables
+            .iter()
+            .flat_map(SweepTable::json)
+            .map(move |mut row| {
+                row["paper"] = json!(paper);
+                row
+            })
+    });
+    value["Results"] = results.collect();
+    let estimates = comparison.estimates.iter().map(|it| {
+        let ([was, was_low, was_high], [is, low, high]) =
+            (it.was.map(json_number), it.is.map(json_number));
+        json!({
+            "claim": format!("{} {}", it.paper, it.claim), "part": it.part,
+            "was": was, "was interval": [was_low, was_high], "is": is, "is interval": [low, high],
+        })
+    });
+    value["Estimates"] = estimates.collect();
     value
 }
 
@@ -113,8 +136,8 @@ fn field(value: &Value) -> String {
     }
 }
 
-/// Formats a comparison. In Markdown, all tables but the first are collapsed.
-fn as_text(comparison: &Comparison, markdown: bool) -> String {
+/// Formats a comparison: the results of sweeps, the changed verdicts and estimates, and then the details.
+fn as_text(comparison: &Comparison, markdown: bool, verbose: bool) -> String {
     let Comparison {
         was,
         is,
@@ -122,54 +145,115 @@ fn as_text(comparison: &Comparison, markdown: bool) -> String {
         tables,
         ..
     } = comparison;
-    let only = |title: &str, names: &[String]| {
-        let text = format!("only in {title}: {}", names.join(", "));
-        let text = if markdown {
-            text
+    let paragraph = |text: &str| {
+        if markdown {
+            format!("{text}\n")
         } else {
-            output::wrapped(&text)
-        };
-        (!names.is_empty()).then(|| text + "\n")
+            output::wrapped(text) + "\n"
+        }
     };
     let mut text = format!(
         "{}{was} → {is}: verdicts changed: {}; reports compared: {reports}\n\n",
         if markdown { "### " } else { "" },
         comparison.changed_verdicts()
     );
-    for (index, table) in tables.iter().enumerate() {
-        let columns = table.columns().into_iter().map(str::to_owned).collect();
-        let rows = table.rows().into_iter();
-        let mut rows: Vec<Vec<String>> = rows.map(|row| row.iter().map(field).collect()).collect();
-        if rows.is_empty() {
-            continue;
-        }
-        rows.insert(0, columns);
-        if markdown {
-            let (open, close, end) = if index == 0 {
-                ("**", "**\n\n", "\n")
+    for (paper, tables) in &comparison.sweeps {
+        let (shown, others) = sweep::split(tables, verbose || markdown);
+        for table in shown {
+            let title = format!("{paper}/{}", table.experiment);
+            if markdown {
+                text += &section(&title, table.texts(&table.metrics), Style::Markdown);
+                text.extend([table.note().as_str(), "\n\n"]);
             } else {
-                ("<details><summary>", "</summary>\n\n", "\n</details>\n\n")
-            };
-            text.extend([open, table.title, close]);
-            for (index, row) in rows.iter().enumerate() {
-                let fields: Vec<String> = row
-                    .iter()
-                    .map(|text| escape_outside_code(text).replace('|', "\\|"))
-                    .collect();
-                text.extend(["| ", &fields.join(" | "), " |\n"]);
-                if index == 0 {
-                    text.extend(["|", &" --- |".repeat(row.len()), "\n"]);
-                }
+                text.extend([title.as_str(), "\n", &sweep::fitted(table, verbose).0, "\n"]);
             }
-            text.push_str(end);
-        } else {
-            for row in &mut rows {
-                row[0].insert_str(0, "  ");
+        }
+        text.extend(others.map(|line| line + "\n"));
+    }
+    let style = |is_main: bool| match (markdown, is_main) {
+        (false, _) => Style::Terminal,
+        (true, true) => Style::Markdown,
+        (true, false) => Style::Folded,
+    };
+    for (index, table) in tables.iter().enumerate() {
+        let mut title = table.title;
+        if title == MEANS {
+            let rows = estimate_rows(comparison);
+            text += &section(
+                "Estimates that changed most in each claim",
+                rows,
+                style(false),
+            );
+            if !verbose {
+                continue;
             }
-            text.extend([table.title, "\n", &output::columns(&rows), "\n"]);
+            title = "Means over the shared replicates that changed most";
+        }
+        let mut rows: Vec<Vec<String>> =
+            vec![table.columns().into_iter().map(str::to_owned).collect()];
+        rows.extend(
+            table
+                .rows()
+                .iter()
+                .map(|row| row.iter().map(field).collect()),
+        );
+        text += &section(title, rows, style(index == 0));
+    }
+    let has_sweep = comparison.sweeps.iter().any(|(_, it)| !it.is_empty());
+    if has_sweep && tables.iter().all(|table| table.rows().is_empty()) {
+        text += &paragraph("Every cell has identical results.");
+    }
+    for (side, names) in [(was, &comparison.only_was), (is, &comparison.only_is)] {
+        if !names.is_empty() {
+            text += &paragraph(&format!("only in {side}: {}", names.join(", ")));
         }
     }
-    text.extend(only(was, &comparison.only_was));
-    text.extend(only(is, &comparison.only_is));
     text
+}
+
+/// Returns the header and the rows of the estimates that changed, as the two reports state them.
+fn estimate_rows(comparison: &Comparison) -> Vec<Vec<String>> {
+    let mut rows = vec![["claim", "part", "was", "is"].map(str::to_owned).to_vec()];
+    for it in &comparison.estimates {
+        let claim = match comparison.reports {
+            1 => it.claim.clone(),
+            _ => format!("{} {}", it.paper, it.claim),
+        };
+        let [was, is] = [it.was, it.is].map(|it| output::estimate(it, output::number));
+        rows.push(vec![claim, it.part.clone(), was, is]);
+    }
+    rows
+}
+
+/// The way in which a table is written.
+#[derive(Clone, Copy)]
+enum Style {
+    Terminal,
+    Markdown,
+    /// Markdown in a collapsed section.
+    Folded,
+}
+
+/// Formats a table with its title; empty if it has only a header.
+fn section(title: &str, mut rows: Vec<Vec<String>>, style: Style) -> String {
+    let (open, close, end) = match style {
+        _ if rows.len() < 2 => return String::new(),
+        Style::Terminal => {
+            rows.iter_mut().for_each(|row| row[0].insert_str(0, "  "));
+            return format!("{title}\n{}\n", output::columns(&rows));
+        }
+        Style::Markdown => ("**", "**\n\n", "\n"),
+        Style::Folded => ("<details><summary>", "</summary>\n\n", "\n</details>\n\n"),
+    };
+    let mut text = [open, title, close].concat();
+    for (index, row) in rows.iter().enumerate() {
+        let fields = row
+            .iter()
+            .map(|text| escape_outside_code(text).replace('|', "\\|"));
+        text.extend(["| ", &fields.collect::<Vec<_>>().join(" | "), " |\n"]);
+        if index == 0 {
+            text.extend(["|", &" --- |".repeat(row.len()), "\n"]);
+        }
+    }
+    text + end
 }

@@ -11,7 +11,7 @@ use harness_project::text::count;
 use harness_project::{LoadedPaper, Project, experiment, usage_error};
 use serde_json::json;
 
-use crate::commands::list::list;
+use crate::commands::list::{list, print_details};
 use crate::exit::Status;
 use crate::output;
 use crate::plot::plot;
@@ -39,8 +39,10 @@ pub(crate) fn show(
         return if list_cells {
             let all = grid::cells(manifest, size);
             show_cells(session, &all.iter().collect::<Vec<_>>(), size)
-        } else {
+        } else if session.json {
             list(session, std::slice::from_ref(slug))
+        } else {
+            print_details(project, slug, session.verbose).map(|()| Status::Success)
         };
     };
     let experiment = experiment(manifest, name)?;

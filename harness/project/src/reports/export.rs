@@ -1,5 +1,6 @@
 //! Exports cached results for other tools.
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
@@ -7,16 +8,20 @@ use std::time::SystemTime;
 use anyhow::Result;
 use chrono::{DateTime, Utc};
 use harness_core::manifest::split_files;
-use harness_core::{RunTable, Size};
+use harness_core::{Cell, RunTable, Size};
+use harness_engine::Work;
 use harness_report::{
     Context, ExportFormat, Files, Format, Origin, Results, RoCrate, export_as, write_export,
 };
 
 use crate::error::usage_error;
 use crate::execution::stored;
-use crate::project::Project;
+use crate::maintenance::smoke::has_result;
 use crate::project::provenance::commit_date;
-use crate::reports::committed::{committed_origin, context, methodology_link, reported_work};
+use crate::project::{ParsedPaper, Project};
+use crate::reports::committed::{
+    committed_folder, committed_origin, committed_results, context, methodology_link, reported_work,
+};
 use crate::reports::full_size::with_full_size;
 use crate::request::RunRequest;
 use crate::request::selection::{Selected, select};
@@ -59,7 +64,8 @@ pub struct Exported {
 }
 
 impl Project {
-    /// Writes the cached results of a paper or a named variant to a folder.
+    /// Writes the cached results of a paper or a named variant to a folder. Without cached results at full size, it
+    /// writes those of the committed report.
     pub fn export(&self, request: &ExportRequest) -> Result<Exported> {
         let _files = self.enter_file_scope();
         export(self, request)
@@ -89,6 +95,10 @@ fn export(project: &Project, request: &ExportRequest) -> Result<Exported> {
     // An export is read outside the project, so it has no relative links.
     let no_folder = Path::new("");
     let origin = committed_origin(project, no_folder, loaded.paper.slug, *size);
+    let has_frames = *size == Size::Paper && loaded.model.race().is_none();
+    if has_frames && let Some(exported) = export_committed(project, request, (&loaded, &work))? {
+        return Ok(exported);
+    }
     let table = stored(project, &work, &origin.command)?;
     let manifest = &with_full_size(project, &loaded.model, *size);
     let context = context(project, manifest, *size)?;
@@ -101,8 +111,51 @@ fn export(project: &Project, request: &ExportRequest) -> Result<Exported> {
         &context,
         loaded.paper.manifest,
     )?;
-    let files = export_as(&results, &table, *format, &metadata)?;
-    write(&request.folder, &files, &table)
+    let mut files = export_as(&results, &table, *format, &metadata)?;
+    if let (true, ExportFormat::Data(format)) = (has_frames, format) {
+        files.extend(results.frame_files(*format)?);
+    }
+    write(&request.folder, &files, table.runs().len())
+}
+
+/// Exports the committed full-size report, if the cache lacks some of its runs and the format does not need them.
+fn export_committed(
+    project: &Project,
+    request: &ExportRequest,
+    (loaded, work): (&ParsedPaper, &Work<'_>),
+) -> Result<Option<Exported>> {
+    let (slug, size) = (loaded.paper.slug, request.size);
+    let needs_runs = [Format::Json, Format::RoCrate].map(ExportFormat::from);
+    if needs_runs.contains(&request.format) || !committed_folder(project, size, slug).is_dir() {
+        return Ok(None);
+    }
+    let results = committed_results(project, &loaded.model, size)?;
+    let engine = project.engine(project.store(), project.datasets())?;
+    let plan = engine.plan([work.clone()])?;
+    let missing: BTreeSet<&Cell> = plan.misses().map(|job| &job.cell).collect();
+    let mut finished = results
+        .report
+        .cells
+        .iter()
+        .filter(|row| has_result(&row.outcome));
+    if !finished.any(|row| missing.contains(&row.cell(slug))) {
+        return Ok(None);
+    }
+    let command = committed_origin(project, Path::new(""), slug, size).command;
+    project.notice(&format!(
+        "exporting the committed report; the values of single runs need `{command}`"
+    ));
+    let files = match request.format {
+        ExportFormat::Data(format @ (Format::Parquet | Format::Csv)) => {
+            results.frame_files(format)?
+        }
+        format => {
+            let mut about = RoCrate::default();
+            about.command = command;
+            export_as(&results, &RunTable::default(), format, &about)?
+        }
+    };
+    write(&request.folder, &files, results.report.cells.len()).map(Some)
 }
 
 /// Exports the cached results of a variant.
@@ -161,7 +214,7 @@ fn export_variant(
     let text: String = generated.unwrap_or_else(|| paper.manifest.to_owned());
     let metadata = metadata(project, request, &results, origin, &context, &text)?;
     let files = export_as(&results, &table, request.format, &metadata)?;
-    write(&request.folder, &files, &table)
+    write(&request.folder, &files, table.runs().len())
 }
 
 /// Returns the command of a run and, for an RO-Crate, its report and its documents.
@@ -192,11 +245,11 @@ fn metadata(
     Ok(metadata)
 }
 
-fn write(folder: &Path, files: &Files, table: &RunTable) -> Result<Exported> {
+fn write(folder: &Path, files: &Files, cells: usize) -> Result<Exported> {
     write_export(folder, files).or_else(|error| usage_error(error.to_string()))?;
     Ok(Exported {
         files: files.keys().cloned().collect(),
-        cells: table.runs().len(),
+        cells,
     })
 }
 

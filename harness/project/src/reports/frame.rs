@@ -1,16 +1,17 @@
-//! An experiment's results as one tidy polars table.
+//! Results as polars tables.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use anyhow::Result;
-use harness_core::grid;
 use harness_core::run::{Run, RunTable};
+use harness_core::{Size, grid};
 use harness_report::{frame_as_csv, tidy_frame, write_atomically};
 use polars::prelude::DataFrame;
 
 use crate::error::usage_error;
 use crate::project::Project;
+use crate::reports::committed::{committed_folder, committed_results};
 use crate::request::RunRequest;
 use crate::request::selection::select;
 
@@ -43,6 +44,23 @@ impl Project {
             .map_or(&[][..], RunTable::runs);
         let is_in_grid = |run: &&Run| points.binary_search(&run.cell.axes).is_ok();
         Ok(tidy_frame(runs.iter().filter(is_in_grid)))
+    }
+
+    /// Returns the numbers of a paper's committed report as the tables `claims`, `parts`, `figures` and `tables`,
+    /// without running anything. `docs/tables.md` describes their columns.
+    pub fn report_frames(
+        &self,
+        slug: &str,
+        size: Size,
+    ) -> Result<BTreeMap<&'static str, DataFrame>> {
+        let model = self.parsed_one(slug)?.model;
+        if !committed_folder(self, size, slug).is_dir() {
+            let (call, size) = (self.call(), size.word());
+            return usage_error(format!(
+                "{slug} has no committed report of size {size}; `{call} run {slug} --size full` writes one of size full"
+            ));
+        }
+        Ok(committed_results(self, &model, size)?.frames())
     }
 }
 

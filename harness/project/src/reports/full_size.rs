@@ -32,6 +32,9 @@ pub(crate) fn with_full_size(project: &Project, model: &Model<'_>, size: Size) -
     let Ok(report) = Report::read(&committed_folder(project, Size::Paper, slug)) else {
         return copy;
     };
+    // A variant's model lacks the confirmation, which belongs to the full-size results.
+    let own = project.parsed_one(slug);
+    let model = own.as_ref().map_or(model, |own| &own.model);
     let full = Results::judge(model, Size::Paper, report, &Context::default());
     let rows = full.typed(model).statements().into_iter();
     copy.annotate(|annotations| {

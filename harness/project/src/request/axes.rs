@@ -1,17 +1,80 @@
 //! The values that an axis accepts, found by probing the experiment's validation.
 
-use harness_core::axes::AxisProblem;
+use harness_core::axes::{AxisError, AxisProblem};
+use harness_core::diagnostics::nearest;
 use harness_core::experiment::Runner;
 use harness_core::manifest::ExperimentSpec;
 use harness_core::{Axes, Value};
 
 /// Describes the values that `axis` accepts when the other axes have the values in `point`.
 pub fn allowed_on(runner: &Runner, spec: &ExperimentSpec, point: &Axes, axis: &str) -> String {
-    let words = allowed_values(runner, spec, point, axis);
+    let mut words = allowed_values(runner, spec, point, axis);
+    if let Some(condition) = further_condition(runner, spec, point, (axis, &words)) {
+        words = format!("{words}; but {condition}");
+    }
     if accepts_files(runner, spec, point, axis) && !words.contains("file:") {
         format!("{words}, or `file:PATH`")
     } else {
         words
+    }
+}
+
+/// Returns the message with which the experiment rejects a number inside the `range` of the axis's type. The probes are
+/// the ends of that range and the neighbours of the present value.
+fn further_condition(
+    runner: &Runner,
+    spec: &ExperimentSpec,
+    point: &Axes,
+    (axis, range): (&str, &str),
+) -> Option<String> {
+    let present = point.get(axis)?.as_f64()?;
+    let ends = range.split([' ', ',']).filter_map(|word| word.parse().ok());
+    let mut probes = [present + 1.0, present - 1.0].into_iter().chain(ends);
+    probes.find_map(|number: f64| {
+        let probe = point.clone().with(axis, number);
+        let error = (runner.validate)(&probe, spec.schedule_axis()).err()?;
+        let message = error.problem.to_string();
+        let is_of_type = ["invalid type", "invalid value", range]
+            .iter()
+            .any(|it| message.contains(it));
+        (!is_of_type).then_some(message)
+    })
+}
+
+/// Suggests the accepted values that are nearest to a rejected name or integer; empty if there are none.
+pub(crate) fn nearest_accepted(
+    runner: &Runner,
+    spec: &ExperimentSpec,
+    point: &Axes,
+    error: &AxisError,
+) -> String {
+    /// The greatest distance at which an integer is still near.
+    const REACH: i64 = 256;
+    let axis = error.axis.as_deref().unwrap_or_default();
+    let found: Vec<String> = match (&error.problem, point.get(axis)) {
+        (AxisProblem::UnknownValue { given, allowed }, _) => {
+            let name = nearest(given, allowed.iter().map(String::as_str));
+            name.map(str::to_owned).into_iter().collect()
+        }
+        (_, Some(Value::Int(given))) => {
+            let is_accepted = |value: &i64| {
+                let probe = point.clone().with(axis, *value);
+                (runner.validate)(&probe, spec.schedule_axis()).is_ok()
+            };
+            let towards = |sign: i64| (1..=REACH).map(move |by| given.saturating_add(sign * by));
+            let sides = [-1, 1]
+                .into_iter()
+                .filter_map(|sign| towards(sign).find(is_accepted));
+            sides.map(|value| value.to_string()).collect()
+        }
+        _ => Vec::new(),
+    };
+    match found.as_slice() {
+        [] => String::new(),
+        values => format!(
+            "\n  Did you mean {axis}={}?",
+            values.join(&format!(" or {axis}="))
+        ),
     }
 }
 

@@ -10,12 +10,13 @@ use std::path::PathBuf;
 
 use anyhow::Result;
 use harness_core::Size;
-use harness_core::manifest::Manifest;
+use harness_core::manifest::{ExperimentSpec, Manifest};
 use harness_core::seeds::ROOT_SEED;
 
 use self::extension::Extension;
 use crate::error::usage_error;
 use crate::race::entries::Entrants;
+use crate::text::split;
 
 /// The cells to run and where to report them. Each field is the `run` option of the same name.
 ///
@@ -125,6 +126,35 @@ impl RunRequest {
     /// Returns whether the cells differ from the papers' own.
     pub fn is_variant(&self) -> bool {
         !self.flags().is_empty()
+    }
+
+    /// Returns whether the request changes the values of an axis.
+    #[doc(hidden)]
+    pub const fn is_sweep(&self) -> bool {
+        !self.set.is_empty() || !self.case.is_empty()
+    }
+
+    /// Returns whether the request judges all claims on the papers' own grids and data, perhaps with other seeds.
+    #[doc(hidden)]
+    pub fn has_all_claims(&self) -> bool {
+        let is_partial = self.experiment.is_some() || self.claim.is_some() || self.cell.is_some();
+        let has_own_input = !self.data.is_empty() || self.with.is_some();
+        !is_partial && !has_own_input && !self.is_sweep() && self.own_command().is_none()
+    }
+
+    /// Returns the axes of an experiment that the request sets, in the order requested.
+    pub(crate) fn swept_axes(&self, spec: &ExperimentSpec) -> Vec<String> {
+        let pairs = self.case.iter().flat_map(|text| split(text));
+        let mut axes: Vec<String> = Vec::new();
+        for pair in self.set.iter().cloned().chain(pairs) {
+            let name = pair.split('=').next().unwrap_or_default();
+            let (experiment, axis) = name.split_once('.').unwrap_or((&spec.name, name));
+            let is_new = axes.iter().all(|known| known != axis);
+            if experiment == spec.name && is_new && spec.axis_names().contains(&axis) {
+                axes.push(axis.to_owned());
+            }
+        }
+        axes
     }
 
     /// Returns the experiments that the request names, directly or through a claim.

@@ -14,7 +14,7 @@ use crate::own_data::{self, DataArgument};
 use crate::project::confirmation;
 use crate::project::{LoadedPaper, Project};
 use crate::request::RunRequest;
-use crate::request::axes::{accepts_files, limits_beside_file};
+use crate::request::axes::{accepts_files, limits_beside_file, nearest_accepted};
 use crate::request::restriction::{prune_references, restrict};
 use crate::variant::{ManifestChange, apply_changes, check_experiment, mark_as_variant};
 
@@ -273,8 +273,8 @@ pub fn planned<'a>(
     Ok(plan)
 }
 
-/// Adds `file:PATH` to the allowed values in an error, if the axis accepts files. Adds the limits of
-/// related axes to an error about a file.
+/// Adds to an error about an axis the nearest values that it accepts, and `file:PATH` if it accepts files. Adds the
+/// limits of related axes to an error about a file.
 fn with_files(selection: &Selection, error: EngineError) -> anyhow::Error {
     let text = error.to_string();
     if let EngineError::Plan(PlanError::Axes { cell, problem }) = &error
@@ -284,13 +284,11 @@ fn with_files(selection: &Selection, error: EngineError) -> anyhow::Error {
         && let Some(spec) = selected.manifest.experiment(&cell.experiment)
         && let Some(runner) = selected.paper.runner(&spec.runs)
     {
-        if accepts_files(runner, spec, &cell.axes, axis) && !text.contains("file:") {
-            return UsageError(format!("{text}, or `file:PATH`")).into();
-        }
-        let limits = limits_beside_file(runner, spec, &cell.axes, &problem.to_string());
-        if !limits.is_empty() {
-            return UsageError(text + &limits).into();
-        }
+        let takes_files = accepts_files(runner, spec, &cell.axes, axis) && !text.contains("file:");
+        let files = if takes_files { ", or `file:PATH`" } else { "" };
+        let limits = nearest_accepted(runner, spec, &cell.axes, problem)
+            + &limits_beside_file(runner, spec, &cell.axes, &problem.to_string());
+        return UsageError(text + files + &limits).into();
     }
     error.into()
 }
@@ -328,7 +326,9 @@ fn changed_papers(
     }
     let mut unused = changes.iter().zip(used).filter(|(_, used)| !used);
     match unused.next() {
-        Some((change, _)) => change.unused(papers, request.size).map(|()| changed_papers),
+        Some((change, _)) => change
+            .unused(project, papers, request.size)
+            .map(|()| changed_papers),
         None => Ok(changed_papers),
     }
 }

@@ -57,6 +57,7 @@ pub(super) fn conclude(
             report,
             findings,
             answer,
+            reference,
             is_kept,
             tables,
         } = written?;
@@ -71,7 +72,16 @@ pub(super) fn conclude(
                 record_manifest(&folder, selected.paper.manifest)?;
             }
         }
+        let variant = destination.variants.get(slug);
+        let is_shown = answer.is_empty() && (request.is_sweep() || request.experiment.is_some());
+        let sweeps = variant
+            .filter(|_| is_shown)
+            .into_iter()
+            .flat_map(|it| &it.sweeps);
         let mut paper = PaperRun {
+            changed: variant.map(|it| it.changes.clone()).unwrap_or_default(),
+            tables: sweeps.filter_map(|sweep| sweep.table(&report)).collect(),
+            reference: reference.filter(|_| replaced.is_empty()),
             paper: selected.paper,
             manifest: Manifest::clone(&model),
             model,
@@ -88,7 +98,7 @@ pub(super) fn conclude(
             folder,
         };
         paper.changes = changes(destination, &paper, &committed, is_kept)?;
-        is_success &= has_passed(destination, &paper, selected.is_changed);
+        is_success &= has_passed(destination, &paper);
         papers.push(paper);
     }
     // A repetition would be compared with this run, and so find no changes.
@@ -166,10 +176,10 @@ fn provenance(
 }
 
 /// Warns about the errors in a paper's results. Returns whether they allow the exit status 0.
-fn has_passed(destination: &Destination<'_>, paper: &PaperRun, is_changed_grid: bool) -> bool {
+fn has_passed(destination: &Destination<'_>, paper: &PaperRun) -> bool {
     let (project, request) = (destination.project, destination.request);
-    // A changed grid only has to meet the requirements of the smallest size.
-    let strictness = if is_changed_grid || request.until_decided {
+    // The rules for publishing a manifest, which the smallest size is exempt from, do not apply to a variant.
+    let strictness = if request.is_variant() {
         Size::Smoke
     } else {
         request.size
@@ -184,10 +194,11 @@ fn has_passed(destination: &Destination<'_>, paper: &PaperRun, is_changed_grid: 
     problems.is_empty() && (!must_keep_verdicts || paper.changed_verdicts().is_empty())
 }
 
-/// Returns the model with which a paper is judged. The statements of its own run know their full-size results.
+/// Returns the model with which a paper is judged. The statements of a run with all claims know their full-size results.
 fn model(destination: &Destination<'_>, paper: &Selected) -> Model<'static> {
     let model = destination.project.model_of(&paper.manifest);
-    if destination.is_committed {
+    let has_answer = destination.request.has_all_claims() && destination.request.is_variant();
+    if destination.is_committed || has_answer {
         with_full_size(destination.project, &model, destination.request.size)
     } else {
         model.into_owned()

@@ -17,7 +17,7 @@ use harness_report::Variant;
 
 use self::conclude::conclude;
 use self::destination::Destination;
-pub use self::outcome::{PaperRun, RunOutcome, RunPlan};
+pub use self::outcome::{PaperRun, Reference, RunOutcome, RunPlan};
 use crate::error::usage_error;
 use crate::execution::estimates::{estimate, estimate_from_hits};
 use crate::execution::{Executed, execute, threads};

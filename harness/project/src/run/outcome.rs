@@ -7,7 +7,9 @@ use harness_core::claims::{Claim, Conclusion, Part, Verdict};
 use harness_core::manifest::{Manifest, Model};
 use harness_core::{Cell, Paper, RunTable, Size, grid};
 use harness_engine::{Estimate, LastRun, Summary};
-use harness_report::{JudgedClaim, Report, Results, cells_frame, values_frame};
+use harness_report::{
+    JudgedClaim, Report, Results, StatementRow, SweepTable, cells_frame, values_frame,
+};
 use polars::prelude::DataFrame;
 
 use crate::reports::changes::Changes;
@@ -93,6 +95,27 @@ pub struct PaperRun {
     pub answer: Vec<String>,
     /// The folder of the report.
     pub folder: PathBuf,
+    /// A variant's changes, as phrases with code spans.
+    #[doc(hidden)]
+    pub changed: Vec<String>,
+    /// The table of each experiment that was swept or named.
+    #[doc(hidden)]
+    pub tables: Vec<SweepTable>,
+    /// The committed results, if this is a variant on the built-in data.
+    #[doc(hidden)]
+    pub reference: Option<Reference>,
+}
+
+/// The results of the committed report of the same size.
+#[doc(hidden)]
+#[derive(Clone, Debug)]
+pub struct Reference {
+    /// The answer to "Does it hold?", in a few words.
+    pub answer: String,
+    /// The rows of its statements.
+    pub statements: Vec<StatementRow>,
+    /// The findings of its claims.
+    pub claims: Vec<JudgedClaim>,
 }
 
 impl PaperRun {

@@ -4,14 +4,17 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Result;
 use harness_core::manifest::Model;
-use harness_core::{Outcome, RunTable};
+use harness_core::{Outcome, RunTable, Size};
 use harness_engine::{Execution, join};
 use harness_report::{
-    Context, JudgedClaim, Origin, Report, ReportError, Results, Variant, write_parquet,
+    Context, JudgedClaim, Origin, Report, ReportError, Results, TypedResults, Variant,
+    write_parquet,
 };
 
 use super::destination::Destination;
+use super::outcome::Reference;
 use crate::reports::committed::{committed_origin, context, methodology_link};
+use crate::reports::full_size::with_full_size;
 use crate::request::selection::Selected;
 use crate::study::script::write_runs;
 use crate::variant;
@@ -25,6 +28,8 @@ pub(super) struct WrittenReport {
     pub(super) findings: Vec<JudgedClaim>,
     /// The answer about the user's table; see [`Variant::write`].
     pub(super) answer: Vec<String>,
+    /// The committed results, if this is a variant.
+    pub(super) reference: Option<Reference>,
     /// Whether the report of another processor was kept, because the run agrees with it.
     pub(super) is_kept: bool,
     /// The outcome of writing the Parquet tables.
@@ -59,7 +64,7 @@ impl Destination<'_> {
                 || native::confirmed(self.project, (model, &results), table, (&folder, &context));
             let kept = is_own.then(kept).flatten();
             let is_kept = kept.is_some();
-            let results = kept.unwrap_or(results);
+            let mut results = kept.unwrap_or(results);
             let origin = if is_own {
                 committed_origin(self.project, &folder, slug, size)
             } else {
@@ -70,18 +75,23 @@ impl Destination<'_> {
                     method: methodology_link(self.project, &folder),
                 }
             };
-            let answer = if let Some(variant) = self.variants.get(slug) {
-                self.write_variant(variant, (&results, table), &origin, &folder)?
+            let (answer, reference) = if let Some(variant) = self.variants.get(slug) {
+                for sweep in &variant.sweeps {
+                    if let Some(spec) = model.experiment(&sweep.experiment) {
+                        sweep.collect(spec, size, table, &mut results.report);
+                    }
+                }
+                self.write_variant(variant, (&results.typed(model), table), &origin, &folder)?
             } else {
                 results
                     .typed(model)
                     .write(&folder, &origin, context.other_seeds.as_deref())?;
-                Vec::new()
+                (Vec::new(), None)
             };
             if is_own && !is_kept {
                 native::write_samples(&results, table, &folder, self.mixed.contains(&slug))?;
             }
-            anyhow::Ok((results.report, results.claims, answer, is_kept))
+            anyhow::Ok((results.report, results.claims, answer, reference, is_kept))
         };
         let tables = || match model.study() {
             // The user has these numbers as a table already.
@@ -93,12 +103,13 @@ impl Destination<'_> {
             }
         };
         let (tables, results) = join(tables, report);
-        let (report, findings, answer, is_kept) = results?;
+        let (report, findings, answer, reference, is_kept) = results?;
         Ok(WrittenReport {
             folder,
             report,
             findings,
             answer,
+            reference,
             is_kept,
             tables,
         })
@@ -108,17 +119,32 @@ impl Destination<'_> {
     fn write_variant(
         &self,
         variant: &Variant,
-        run: (&Results<'_>, &RunTable),
+        (results, runs): (&TypedResults<'_>, &RunTable),
         origin: &Origin,
         folder: &Path,
-    ) -> Result<Vec<String>> {
-        let (slug, size) = (&run.0.manifest.paper.slug, self.request.size);
-        let original = self.project.parsed_one(slug)?.model;
+    ) -> Result<(Vec<String>, Option<Reference>)> {
+        let (slug, size) = (&results.manifest.paper.slug, self.request.size);
+        let mut original = self.project.parsed_one(slug)?.model;
+        let has_answer = self.request.has_all_claims() && size != Size::Smoke;
+        if has_answer {
+            original = with_full_size(self.project, &original, size).into();
+        }
         let published = self.project.reports(size).join(slug);
         // A missing or damaged reference must not cost the user their own report.
         let report = Report::read(&published).ok();
-        let reference = report.map(|it| Results::judge(&original, size, it, &Context::default()));
-        Ok(variant.write(run, reference.as_ref(), origin, folder)?)
+        let committed = report.map(|it| Results::judge(&original, size, it, &Context::default()));
+        let reference = committed.as_ref().map(|committed| Reference {
+            answer: committed.typed(&original).conclusion().headline(),
+            statements: committed.typed(&original).statements(),
+            claims: committed.claims.clone(),
+        });
+        let mut variant = variant.clone();
+        if has_answer && !results.claims.is_empty() {
+            let answer = reference.as_ref().map(|it| it.answer.clone());
+            variant.holds = Some((results.answer(), answer));
+        }
+        let answer = variant.write((results, runs), committed.as_ref(), origin, folder)?;
+        Ok((answer, reference))
     }
 
     /// Returns the folder of a paper's report. A run in which every cell failed does not replace a committed report.

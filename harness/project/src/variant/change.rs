@@ -10,6 +10,8 @@ use harness_core::manifest::{
 };
 use harness_core::{Axes, Paper, Size, Value};
 
+use super::sweep::show_every_value;
+use super::unknown::{only_at_larger_size, unknown_axis};
 use crate::error::{unknown, usage_error};
 use crate::own_data::{DataArgument, own_dataset, reads, reads_any};
 use crate::project::{LoadedPaper, Project, experiment};
@@ -118,12 +120,7 @@ impl ManifestChange {
     fn fits(&self, paper: &Paper, manifest: &Manifest, spec: &ExperimentSpec, size: Size) -> bool {
         match &self.kind {
             _ if spec.waits_for(size).is_some() => false,
-            ChangeKind::Values(axis, _) => {
-                let mut controls = manifest.claims.iter().flat_map(|claim| &claim.controls);
-                let added = (spec.name.clone(), axis.clone());
-                spec.axis_names().contains(&axis.as_str())
-                    || controls.any(|control| control.adds.contains(&added))
-            }
+            ChangeKind::Values(axis, _) => has_axis(manifest, spec, axis),
             ChangeKind::Case(case) => {
                 let first = spec.cases.first();
                 first.is_some_and(|first| case.names().all(|name| first.get(name).is_some()))
@@ -131,6 +128,24 @@ impl ManifestChange {
             ChangeKind::Data(name) => {
                 spec.datasets.contains(name) && reads(paper, spec, size, name)
             }
+        }
+    }
+
+    /// Rejects an axis that a named experiment does not have.
+    fn check_axis(
+        &self,
+        project: &Project,
+        paper: &LoadedPaper,
+        manifest: &Manifest,
+        experiment: &str,
+    ) -> Result<()> {
+        match (&self.kind, manifest.experiment(experiment)) {
+            (ChangeKind::Values(axis, _), Some(spec)) if !has_axis(manifest, spec, axis) => {
+                let known = spec.axis_names().into_iter().collect();
+                let problem = unknown_axis(project, std::slice::from_ref(paper), axis, &known);
+                usage_error(format!("{}: {problem}", self.flag))
+            }
+            _ => Ok(()),
         }
     }
 
@@ -146,7 +161,12 @@ impl ManifestChange {
     }
 
     /// Fails with the reason why the change fits no selected experiment.
-    pub(crate) fn unused(&self, papers: &[LoadedPaper], size: Size) -> Result<()> {
+    pub(crate) fn unused(
+        &self,
+        project: &Project,
+        papers: &[LoadedPaper],
+        size: Size,
+    ) -> Result<()> {
         let specs = papers.iter().flat_map(|paper| &paper.manifest.experiments);
         let flag = &self.flag;
         let axis = match &self.kind {
@@ -174,9 +194,11 @@ impl ManifestChange {
             return usage_error(format!("{flag}: {problem}"));
         }
         let known: BTreeSet<&str> = specs.flat_map(ExperimentSpec::axis_names).collect();
-        let known: Vec<&str> = known.into_iter().collect();
         match (&self.experiment, known.contains(&axis)) {
-            (None, false) => usage_error(format!("{flag}: {}", unknown("axis", axis, &known))),
+            (None, false) => {
+                let problem = unknown_axis(project, papers, axis, &known);
+                usage_error(format!("{flag}: {problem}"))
+            }
             (None, true) => usage_error(format!("{flag}: no experiment has such cases")),
             (Some(_), _) => {
                 usage_error(format!("{flag}: no selected paper has such an experiment"))
@@ -185,25 +207,11 @@ impl ManifestChange {
     }
 }
 
-/// Explains that only experiments of a larger size have an axis, and names the similar axes of this size.
-fn only_at_larger_size(papers: &[LoadedPaper], axis: &str, size: Size) -> Option<String> {
-    let axes_at = |size: Size| -> BTreeSet<&str> {
-        let specs = papers.iter().flat_map(|paper| &paper.manifest.experiments);
-        let running = specs.filter(|spec| spec.waits_for(size).is_none());
-        running.flat_map(ExperimentSpec::axis_names).collect()
-    };
-    let mut sizes = Size::ALL.into_iter();
-    let first = sizes.find(|size| axes_at(*size).contains(axis));
-    let larger = first.filter(|first| *first > size)?.word();
-    let similar = axes_at(size).into_iter();
-    let similar: Vec<&str> = similar.filter(|name| name.contains(axis)).collect();
-    let alternative = match similar.as_slice() {
-        [] => String::new(),
-        names => format!(", or set one of these axes: {}", names.join(", ")),
-    };
-    Some(format!(
-        "only experiments of size {larger} have the axis `{axis}`; add --size {larger}{alternative}"
-    ))
+/// Returns whether an experiment has an axis, in its grid or through a control.
+fn has_axis(manifest: &Manifest, spec: &ExperimentSpec, axis: &str) -> bool {
+    let mut controls = manifest.claims.iter().flat_map(|claim| &claim.controls);
+    let added = (spec.name.clone(), axis.to_owned());
+    spec.axis_names().contains(&axis) || controls.any(|control| control.adds.contains(&added))
 }
 
 /// Splits `EXPERIMENT.AXIS` or `AXIS`.
@@ -267,6 +275,7 @@ pub(crate) fn apply_changes(
             chosen.extend(names.iter().cloned());
         }
         for name in names {
+            change.check_axis(project, original, &manifest, &name)?;
             change.apply(&mut manifest, size, &name)?;
             touched.insert(name);
             (*used, is_touched) = (true, true);
@@ -292,6 +301,13 @@ pub(crate) fn apply_changes(
         touched.retain(|name| {
             name == question || chosen.contains(name) || !is_own_comparison(&base, name)
         });
+    }
+    // The figures of a race, a study or a user's table are chosen by their own rules.
+    let has_sweep = is_paper && request.is_sweep() && datasets.is_empty();
+    for spec in &mut manifest.experiments {
+        if has_sweep && touched.contains(&spec.name) {
+            show_every_value(spec, &request.swept_axes(spec), size);
+        }
     }
     judge_apart(&base, &mut manifest, size);
     restrict(&mut manifest, |name| {

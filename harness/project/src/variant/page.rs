@@ -9,11 +9,15 @@ use harness_core::manifest::{Manifest, ManifestKind};
 use harness_core::seeds::ROOT_SEED;
 use harness_report::{Variant, code};
 
+use super::sweep::sweep;
 use crate::own_data::{Descriptions, reads_any};
 use crate::project::Project;
 use crate::request::RunRequest;
 use crate::request::selection::Selected;
 use crate::text::count;
+
+/// The number of experiments that the page shows, unless they were swept.
+const MAX_EXPERIMENTS: usize = 2;
 
 /// Returns the request's changes for the page of a paper; `None` if it has none, or keeps the page of a race or study.
 pub(crate) fn describe(
@@ -30,8 +34,9 @@ pub(crate) fn describe(
         return Ok(None);
     }
     let mut variant = Variant::default();
-    variant.changes = changes(&project.load_whole(paper.slug)?.manifest, request);
-    if variant.changes.is_empty() && files.is_empty() {
+    let original = project.load_whole(paper.slug)?.manifest;
+    variant.changes = changes(&original, request);
+    if variant.changes.is_empty() && files.is_empty() && request.experiment.is_none() {
         return Ok(None);
     }
     for (name, file) in files {
@@ -51,6 +56,23 @@ pub(crate) fn describe(
             variant.on_other_data.insert(spec.name.clone());
         }
     }
+    let specs = manifest.experiments.iter().filter(|spec| {
+        spec.waits_for(request.size).is_none() && !variant.on_other_data.contains(&spec.name)
+    });
+    let mut specs: Vec<_> = specs.collect();
+    let further = original.annotations().explanation.figures;
+    let on_page: Vec<_> = original.paper.lead.iter().chain(&further).collect();
+    specs.sort_by_key(|spec| {
+        let rank = on_page.iter().position(|(name, _)| *name == spec.name);
+        (rank.unwrap_or(usize::MAX), spec.figures.is_empty())
+    });
+    if !request.is_sweep() {
+        specs.truncate(MAX_EXPERIMENTS);
+    }
+    let sweeps = specs
+        .into_iter()
+        .map(|spec| sweep(&original, spec, request));
+    variant.sweeps = sweeps.collect();
     Ok(Some(variant))
 }
 
@@ -95,6 +117,7 @@ fn reference_values(original: &Manifest, request: &RunRequest, set: &str) -> Opt
     }
     let specs = original.experiments.iter();
     let specs = specs.filter(|spec| only.is_none_or(|only| spec.name == only));
+    let specs = specs.filter(|spec| only.is_some() || !original.is_on_request(&spec.name));
     let mut all: BTreeSet<Vec<Value>> =
         specs.map(|it| it.axis_values(axis, request.size)).collect();
     all.remove(&Vec::new());

@@ -1,6 +1,7 @@
 //! Exports a run in the formats of other tools.
 
 mod folder;
+mod frames;
 pub mod latex;
 mod ro_crate;
 

@@ -1,15 +1,18 @@
 //! Compares sets of reports.
 
+mod estimates;
 mod regressions;
 mod side;
 
 use std::collections::BTreeSet;
 
 use anyhow::Result;
-use harness_report::{Differences, Pair, differences};
+use harness_core::Size;
+use harness_report::{Differences, Pair, SweepTable, differences};
 
+pub use self::estimates::ChangedEstimate;
 pub use self::regressions::Regressions;
-use self::side::ReportSet;
+use self::side::{Key, ReportSet};
 use crate::project::Project;
 
 /// The differences between two sets of reports.
@@ -30,6 +33,12 @@ pub struct Comparison {
     pub only_is: Vec<String>,
     /// What got worse.
     pub regressions: Regressions,
+    /// The table of each swept experiment with the rows of both sets, by paper.
+    #[doc(hidden)]
+    pub sweeps: Vec<(String, Vec<SweepTable>)>,
+    /// The estimates that changed most.
+    #[doc(hidden)]
+    pub estimates: Vec<ChangedEstimate>,
 }
 
 impl Comparison {
@@ -69,39 +78,42 @@ fn compare(one: &ReportSet, other: &ReportSet) -> Comparison {
         let papers = own.difference(others).filter(|_| is_listed);
         papers.cloned().collect()
     };
-    let pairs = pairs(one, other);
+    let (pairs, keys): (Vec<_>, Vec<_>) = pairs(one, other).into_iter().unzip();
+    let estimates = pairs.iter().zip(&keys).flat_map(|(pair, [was, is])| {
+        estimates::changed(&pair.paper, &one.claims[was], &other.claims[is])
+    });
+    let sweeps = pairs.iter().filter_map(|pair| {
+        let was = (one.label.as_str(), pair.was.report.as_ref()?);
+        let is = (other.label.as_str(), pair.is.report.as_ref()?);
+        Some((pair.paper.clone(), SweepTable::of_pair([was, is])))
+    });
     let only_was: Vec<String> = only(&was, &is, is_variant(one) || !is_variant(other));
     Comparison {
         was: one.label.clone(),
         is: other.label.clone(),
         reports: pairs.len(),
         tables: differences(&pairs),
+        sweeps: sweeps.collect(),
+        estimates: estimates.collect(),
         regressions: Regressions::new(&pairs, &only_was),
         only_was,
         only_is: only(&is, &was, is_variant(other) || !is_variant(one)),
     }
 }
 
-/// Pairs the reports of the papers that both sides have.
-fn pairs<'a>(one: &'a ReportSet, other: &'a ReportSet) -> Vec<Pair<'a>> {
-    let pair = |(key, is): (&(String, String), &'a _)| {
+/// Pairs the reports of the papers that both sides have, and returns the keys of each pair too.
+fn pairs<'a>(one: &'a ReportSet, other: &'a ReportSet) -> Vec<(Pair<'a>, [Key; 2])> {
+    let pair = |(key, is): (&Key, &'a _)| {
         let (paper, size) = key;
         let sizes = other.reports.keys().filter(|(own, _)| own == paper);
-        Some(Pair {
-            was: one.counterpart(other, key)?,
-            is,
-            paper: if sizes.count() > 1 {
-                format!(
-                    "{paper} {}",
-                    size.parse()
-                        .map_or(size.clone(), |size: harness_core::Size| size
-                            .word()
-                            .to_owned())
-                )
-            } else {
-                paper.clone()
-            },
-        })
+        let paper = match size.parse::<Size>() {
+            _ if sizes.count() == 1 => paper.clone(),
+            Ok(size) => format!("{paper} {}", size.word()),
+            Err(_) => format!("{paper} {size}"),
+        };
+        let earlier = one.counterpart(other, key)?;
+        let was = &one.reports[&earlier];
+        Some((Pair { paper, was, is }, [earlier, key.clone()]))
     };
     other.reports.iter().filter_map(pair).collect()
 }

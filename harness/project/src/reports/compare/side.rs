@@ -16,12 +16,16 @@ use crate::project::scratch::Scratch;
 use crate::reports::verdicts::verdicts;
 use crate::variant::{self, PREFIX};
 
+/// A paper and a size.
+pub(super) type Key = (String, String);
+
 /// A set of reports.
 pub(super) struct ReportSet {
     /// The name that the user gave.
     pub(super) label: String,
-    /// By paper and size.
-    pub(super) reports: BTreeMap<(String, String), Compared>,
+    pub(super) reports: BTreeMap<Key, Compared>,
+    /// The `claims.json` of each report.
+    pub(super) claims: BTreeMap<Key, serde_json::Value>,
 }
 
 impl ReportSet {
@@ -30,6 +34,7 @@ impl ReportSet {
         let mut side = Self {
             label: name.to_owned(),
             reports: BTreeMap::new(),
+            claims: BTreeMap::new(),
         };
         if let Some(folders) = folders(project, name) {
             for folder in folders {
@@ -69,7 +74,9 @@ impl ReportSet {
                 is_variant: ancestors.any(is_variant),
                 report: Report::read(folder).ok(),
             };
-            self.reports.insert((field("paper"), field("size")), report);
+            let key = (field("paper"), field("size"));
+            self.reports.insert(key.clone(), report);
+            self.claims.insert(key, json);
             return;
         }
         let entries = fs::read_dir(folder).into_iter().flatten().flatten();
@@ -86,14 +93,14 @@ impl ReportSet {
         self.reports.keys().map(|(_, size)| size.as_str()).collect()
     }
 
-    /// Returns the counterpart of another side's report. Sizes must match, unless each side has a single size.
-    pub(super) fn counterpart(&self, other: &Self, key: &(String, String)) -> Option<&Compared> {
+    /// Returns the key of the counterpart of another side's report. Sizes must match, unless each side has a single size.
+    pub(super) fn counterpart(&self, other: &Self, key: &Key) -> Option<Key> {
         let (own, others) = (self.sizes(), other.sizes());
         let size = match (own.len(), others.len()) {
             (1, 1) => own.first().copied()?,
             _ => &key.1,
         };
-        self.reports.get(&(key.0.clone(), size.to_owned()))
+        Some((key.0.clone(), size.to_owned())).filter(|key| self.reports.contains_key(key))
     }
 }
 

@@ -15,7 +15,7 @@ use minijinja::{Value, context};
 
 use self::own_data::{Paragraph, Wording};
 pub use self::reference::missing_number;
-use self::reference::{claim_result, figure_table, metric_table};
+use self::reference::{REFERENCE, claim_result, figure_table};
 use super::experiment::figure_view;
 use super::plots::{styled_plots, styles};
 use super::text::{statement_of, symbol, verdict_word};
@@ -24,12 +24,8 @@ use super::{Origin, render_plots};
 use crate::figure::{self, Plot, Styles, WIDE};
 use crate::own_data::comparison::Comparison;
 use crate::results::{Results, TypedResults, file_stem};
+use crate::sweep::{Sweep, SweepTable};
 use crate::templates::{self, code, escape_markdown, escape_outside_code};
-
-/// The number of experiments whose results the page shows; it links to the others.
-const MAX_EXPERIMENTS: usize = 2;
-/// Tables with more rows than this are folded.
-const LONG_TABLE: usize = 12;
 
 /// The differences between a run and the paper's own.
 #[derive(Clone, Debug, Default)]
@@ -46,6 +42,12 @@ pub struct Variant {
     /// A sentence for the answer, if the paper's question uses only a sample of the user's table.
     #[doc(hidden)]
     pub sample: Option<String>,
+    /// The experiments whose table and figure the page shows, in that order; it links to the others.
+    #[doc(hidden)]
+    pub sweeps: Vec<Sweep>,
+    /// The paper's answer in this run and in the reference run, if this run has all claims.
+    #[doc(hidden)]
+    pub holds: Option<(String, Option<String>)>,
 }
 
 /// A table of plain text.
@@ -74,7 +76,6 @@ impl Table {
         context! {
             header => cells(&self.header),
             rows => self.rows.iter().map(cells).collect::<Value>(),
-            is_long => self.rows.len() > LONG_TABLE,
         }
     }
 }
@@ -159,50 +160,63 @@ impl<'a> Page<'a> {
     fn shown(&self) -> impl Iterator<Item = (&'a ExperimentSpec, Option<&'a Figure>)> {
         let manifest = self.results.manifest;
         let lead = manifest.paper.lead.as_ref();
-        let question = self.comparison.as_ref().map(|it| &it.spec.name);
-        let with_figure = |spec: &'a ExperimentSpec| {
+        let swept = self.variant.sweeps.iter().map(|sweep| &sweep.experiment);
+        let names: Vec<&String> = match &self.comparison {
+            Some(comparison) => vec![&comparison.spec.name],
+            // A caller who asks for no tables still gets figures.
+            None if swept.len() == 0 && self.variant.files.is_empty() => manifest
+                .experiments
+                .iter()
+                .take(2)
+                .map(|spec| &spec.name)
+                .collect(),
+            None => swept.collect(),
+        };
+        let specs = names
+            .into_iter()
+            .filter_map(|name| manifest.experiment(name));
+        specs.map(move |spec| {
             let is_drawn = |it: &&Figure| self.plots.contains_key(&file_stem(&spec.name, &it.id));
             let is_lead = |it: &Figure| lead.is_some_and(|(a, b)| (a, b) == (&spec.name, &it.id));
-            let figure = spec
-                .figures
-                .iter()
-                .filter(is_drawn)
-                .min_by_key(|it| !is_lead(it));
-            (spec, figure, figure.is_some_and(is_lead))
-        };
-        let specs = manifest.experiments.iter().filter(|spec| {
-            question.is_none_or(|name| *name == spec.name)
-                && !self.variant.on_other_data.contains(&spec.name)
-        });
-        let mut shown: Vec<_> = specs.map(with_figure).collect();
-        shown.retain(|(spec, figure, _)| {
-            figure.is_some() || !spec.tables.is_empty() || question.is_some()
-        });
-        shown.sort_by_key(|(_, figure, is_lead)| (!is_lead, figure.is_none()));
-        let shown = shown.into_iter().take(MAX_EXPERIMENTS);
-        shown.map(|(spec, figure, _)| (spec, figure))
+            let drawn = spec.figures.iter().filter(is_drawn);
+            (spec, drawn.min_by_key(|it| !is_lead(it)))
+        })
     }
 
     fn section(&self, (spec, figure): (&ExperimentSpec, Option<&Figure>)) -> Value {
-        let (results, reference) = (self.results, self.reference);
-        let (table, rest) = match (self.wording(), figure, spec.tables.first()) {
-            (Some(wording), ..) => {
-                let leading: Vec<_> = wording.comparison.leading().collect();
-                let mut rest: Vec<_> = wording.comparison.groups.iter().collect();
-                rest.retain(|group| leading.iter().all(|it| it.conditions != group.conditions));
-                let rest = (!rest.is_empty()).then(|| wording.table(rest.into_iter()));
-                (Some(wording.table(leading.into_iter())), rest)
-            }
-            (_, Some(it), _) => (Some(figure_table(results, reference, (spec, it))), None),
-            (_, _, Some(it)) => (Some(metric_table(results, reference, (spec, it))), None),
-            _ => (None, None),
-        };
-        context! {
+        let results = self.results;
+        let common = context! {
             name => &spec.name,
             figure => figure.map(|figure| figure_view(results, spec, figure)),
-            table => table.filter(|table| !table.rows.is_empty()).map(|table| table.view()),
-            rest => rest.map(|table| table.view()),
+        };
+        if let Some(wording) = self.wording() {
+            let leading: Vec<_> = wording.comparison.leading().collect();
+            let mut rest: Vec<_> = wording.comparison.groups.iter().collect();
+            rest.retain(|group| leading.iter().all(|it| it.conditions != group.conditions));
+            let rest = (!rest.is_empty()).then(|| wording.table(rest.into_iter()).view());
+            return context! { table => wording.table(leading.into_iter()).view(), rest, ..common };
         }
+        let mut sweeps = self.variant.sweeps.iter();
+        let sweep = sweeps.find(|sweep| sweep.experiment == spec.name);
+        let table = sweep.and_then(|sweep| sweep.table(&results.report));
+        let has_own_rows = sweep.is_some_and(|it| !it.axes.is_empty())
+            && table.as_ref().is_some_and(SweepTable::has_own_setting);
+        let beside = figure.filter(|_| !has_own_rows);
+        let beside = beside.map(|it| figure_table(results, self.reference, (spec, it)));
+        let beside = beside.filter(|it| it.header.last().is_some_and(|last| last == REFERENCE));
+        let table = table.map(|table| {
+            let mut rows = table.texts(&table.metrics);
+            let header = rows.remove(0);
+            let metrics = table.metrics.iter().filter_map(|name| {
+                Some((name.as_str(), escape_markdown(spec.descriptions.get(name)?)))
+            });
+            context! {
+                note => escape_outside_code(&table.note()),
+                metrics => metrics.collect::<Value>(),
+                ..Table { header, rows }.view()
+            }
+        });
+        context! { table, rest => beside.map(|table| table.view()), ..common }
     }
 
     /// Removes the replaced dataset from the name of a test, as in `iris: slope of the loss`.
@@ -276,6 +290,7 @@ impl<'a> Page<'a> {
             failed => failed.count(),
             files => files.map(|(name, it)| (code(name), escape_outside_code(it))).collect::<Value>(),
             changes => changes.map(|change| escape_outside_code(change)).collect::<Value>(),
+            holds => variant.holds.clone().map(|(own, reference)| context! { own => escape_markdown(&own), reference }),
             answers => answers.collect::<Value>(),
             setting => comparison.map(|it| escape_markdown(&it.own.setting)),
             runs => comparison.map(|it| it.groups[0].methods[0].counts().0),

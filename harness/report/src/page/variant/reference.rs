@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use harness_core::axes::Axes;
 use harness_core::claims::{Claim, Estimand, Finding, Part, Verdict};
-use harness_core::manifest::{ExperimentSpec, Figure, FigureX, Model, TableSpec};
+use harness_core::manifest::{ExperimentSpec, Figure, FigureX, Model};
 use harness_formats::axes_text::{decode, decode_value};
 use harness_formats::summaries::{FigureKind, FigureRow, Summary};
 
@@ -14,6 +14,9 @@ use crate::number::significant;
 use crate::page::text::{symbol, verdict_word};
 use crate::page::words::measured_and_criterion;
 use crate::results::{Report, Results, TypedResults, file_stem};
+
+/// The header of the column with the reference's numbers.
+pub(super) const REFERENCE: &str = "Reference run";
 
 /// Returns whether `own` has all values of `reference`. A variant can have more axes.
 fn extends(own: &Axes, reference: &Axes) -> bool {
@@ -87,40 +90,7 @@ pub(super) fn figure_table(
         let theirs = same.map(|(_, point)| cell(point)).unwrap_or_default();
         vec![label(results.manifest, axes), cell(point), theirs]
     });
-    let header = ["Setting", &figure.y_label, "Reference run"];
-    Table::new(header.map(str::to_owned).to_vec(), rows.collect())
-}
-
-/// Returns the medians of one of the manifest's tables, beside the reference's.
-pub(super) fn metric_table(
-    results: &TypedResults<'_>,
-    reference: Option<&Results<'_>>,
-    (spec, table): (&ExperimentSpec, &TableSpec),
-) -> Table {
-    let stem = file_stem(&spec.name, &table.id);
-    let own = results
-        .report
-        .tables
-        .get(&stem)
-        .map_or(&[][..], |it| &it.rows);
-    let theirs = reference.and_then(|reference| reference.report.tables.get(&stem));
-    let theirs = theirs.map_or(&[][..], |it| &it.rows);
-    let varying = |rows: &[harness_formats::summaries::TableRow], axes: &Axes| {
-        let varies = |axis: &&str| rows.iter().any(|row| row.axes.get(axis) != axes.get(axis));
-        axes.only(axes.names().filter(varies))
-    };
-    let rows = own.iter().map(|row| {
-        let mut others = theirs.iter().filter(|other| other.metric == row.metric);
-        let same = others.find(|other| extends(&row.axes, &varying(theirs, &other.axes)));
-        let metric = spec.descriptions.get(&row.metric).unwrap_or(&row.metric);
-        vec![
-            label(results.manifest, &varying(own, &row.axes)),
-            metric.clone(),
-            median(&row.y),
-            same.map(|other| median(&other.y)).unwrap_or_default(),
-        ]
-    });
-    let header = ["Setting", "Metric", "This run", "Reference run"];
+    let header = ["Setting", &figure.y_label, REFERENCE];
     Table::new(header.map(str::to_owned).to_vec(), rows.collect())
 }
 

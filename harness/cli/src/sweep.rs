@@ -1,0 +1,75 @@
+//! Prints the table of a sweep.
+
+use harness_project::PaperRun;
+use harness_report::SweepTable;
+
+use crate::output;
+
+/// The number of experiments whose tables are printed without `--verbose`.
+const MAX_TABLES: usize = 2;
+/// The number of blocks into which a wide table is broken without `--verbose`.
+const MAX_BLOCKS: usize = 2;
+
+/// Returns the changes of a run and the table of each experiment; nothing if it has no tables to print.
+pub(crate) fn lines(paper: &PaperRun, verbose: bool) -> Vec<String> {
+    let (shown, others) = split(&paper.tables, verbose);
+    let mut lines = Vec::new();
+    for table in shown {
+        let Some(spec) = paper.manifest.experiment(&table.experiment) else {
+            continue;
+        };
+        let question = output::one_line(&spec.question);
+        let title = format!("{}/{}: {question}", paper.paper.slug, spec.name);
+        lines.push(output::wrapped(title.trim_end_matches([':', ' '])));
+        if lines.len() == 1 && !paper.changed.is_empty() {
+            let changed = paper.changed.join("; ").replace('`', "");
+            lines.push(output::wrapped(&format!("Changed: {changed}.")));
+        }
+        let (text, count) = fitted(table, verbose);
+        let metrics = table.metrics[..count].iter().filter_map(|name| {
+            let description = output::one_line(spec.descriptions.get(name)?);
+            Some(vec![format!("  {name}"), description])
+        });
+        lines.push(format!(
+            "\n{text}{}",
+            output::columns(&metrics.collect::<Vec<_>>())
+        ));
+    }
+    lines.extend(others);
+    lines
+}
+
+/// Returns the tables to print, and a line that names the others.
+pub(crate) fn split(tables: &[SweepTable], verbose: bool) -> (&[SweepTable], Option<String>) {
+    if verbose || tables.len() <= MAX_TABLES {
+        return (tables, None);
+    }
+    let (shown, others) = tables.split_at(MAX_TABLES);
+    let names: Vec<&str> = others.iter().map(|it| it.experiment.as_str()).collect();
+    let text = format!("--verbose adds the tables of {}.", names.join(", "));
+    (shown, Some(output::wrapped(&text) + "\n"))
+}
+
+/// Formats a table and its note, and returns the number of metrics shown. Metrics that do not fit into the terminal
+/// continue in another block.
+pub(crate) fn fitted(table: &SweepTable, verbose: bool) -> (String, usize) {
+    let width = output::width().unwrap_or(usize::MAX);
+    let block = |metrics: &[String]| output::unbroken_columns(&table.texts(metrics));
+    let fits = |text: &str| {
+        text.lines()
+            .all(|it| console::measure_text_width(it) <= width)
+    };
+    let (mut blocks, mut rest) = (Vec::new(), table.metrics.as_slice());
+    while !rest.is_empty() && (verbose || blocks.len() < MAX_BLOCKS) {
+        let count = (2..=rest.len()).rfind(|count| fits(&block(&rest[..*count])));
+        let (first, others) = rest.split_at(count.unwrap_or(1));
+        blocks.push(block(first));
+        rest = others;
+    }
+    let mut note = table.note();
+    if !rest.is_empty() {
+        note = format!("{note} --verbose adds {}.", rest.join(", "));
+    }
+    let text = format!("{}\n{}\n", blocks.join("\n"), output::wrapped(&note));
+    (text, table.metrics.len() - rest.len())
+}

@@ -1,0 +1,75 @@
+//! Compares the estimates that two reports state for their claims.
+
+use harness_core::Axes;
+use harness_formats::axes_text::decode;
+use serde_json::Value;
+
+/// The part of a claim whose estimate changed most.
+#[doc(hidden)]
+#[derive(Clone, Debug)]
+pub struct ChangedEstimate {
+    /// The paper, as the tables name it.
+    pub paper: String,
+    /// The claim's id.
+    pub claim: String,
+    /// The test and its group.
+    pub part: String,
+    /// The earlier estimate, with the ends of its confidence interval.
+    pub was: [f64; 3],
+    /// The later one.
+    pub is: [f64; 3],
+}
+
+/// Compares two documents `claims.json`. A part of a finer grid is compared with the part that contains it.
+pub(super) fn changed(paper: &str, was: &Value, is: &Value) -> Vec<ChangedEstimate> {
+    let of_claim = |claim: &Value| {
+        let earlier = items(&was["claims"]).find(|other| other["id"] == claim["id"])?;
+        let changes = items(&claim["parts"]).filter_map(|part| {
+            let own = group(part);
+            let before = items(&earlier["parts"]).find(|other| {
+                let is_shared = |(axis, value): (&str, &_)| own.get(axis) == Some(value);
+                other["test"] == part["test"] && group(other).iter().all(is_shared)
+            })?;
+            (before["value"] != part["value"]).then(|| ChangedEstimate {
+                paper: paper.to_owned(),
+                claim: text(&claim["id"]).to_owned(),
+                part: format!("{} {own}", text(&part["test"]))
+                    .trim_end()
+                    .to_owned(),
+                was: numbers(before),
+                is: numbers(part),
+            })
+        });
+        changes.max_by(|a, b| a.size().total_cmp(&b.size()))
+    };
+    items(&is["claims"]).filter_map(of_claim).collect()
+}
+
+impl ChangedEstimate {
+    /// Returns the relative change, which is largest if an estimate is not finite.
+    fn size(&self) -> f64 {
+        let (was, is) = (self.was[0], self.is[0]);
+        ((is - was).abs() / was.abs().max(is.abs())).min(2.0)
+    }
+}
+
+fn items(list: &Value) -> impl Iterator<Item = &Value> {
+    list.as_array().into_iter().flatten()
+}
+
+fn text(value: &Value) -> &str {
+    value.as_str().unwrap_or_default()
+}
+
+fn group(part: &Value) -> Axes {
+    decode(text(&part["group"])).unwrap_or_default()
+}
+
+/// Reads an estimate and its interval. JSON holds non-finite numbers as text.
+fn numbers(part: &Value) -> [f64; 3] {
+    let values = [&part["value"], &part["interval"][0], &part["interval"][1]];
+    values.map(|it| {
+        it.as_f64()
+            .unwrap_or_else(|| text(it).parse().unwrap_or(f64::NAN))
+    })
+}

@@ -1,0 +1,410 @@
+//! The table of a sweep: the final value of an experiment's main metrics at each setting.
+//!
+//! It is stored as `tables/EXPERIMENT.sweep.csv`, so the terminal, the page and `compare` show the same estimates.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use harness_core::axes::Axes;
+use harness_core::grid;
+use harness_core::manifest::ExperimentSpec;
+use harness_core::run::{Outcome, Run, RunTable};
+use harness_core::size::Size;
+use harness_core::statistics::{median_interval, median_is_bounded};
+use harness_formats::summaries::{Band, Summary, TableRow, TableRows};
+use serde_json::{Value, json};
+
+use crate::json::json_number;
+use crate::number::{alike, decimal_place_for, magnitude, significant};
+use crate::results::Report;
+
+const SUFFIX: &str = ".sweep";
+const LEVEL: f64 = 0.95;
+/// The outcomes that the table counts, because their runs did not reach a regular end.
+const COUNTED: [&str; 4] = ["diverged", "out-of-budget", "failed", "skipped"];
+
+/// The request for one experiment's table.
+#[doc(hidden)]
+#[derive(Clone, Debug, Default)]
+pub struct Sweep {
+    /// The experiment's name.
+    pub experiment: String,
+    /// The axes that the user has set, in the order requested.
+    pub axes: Vec<String>,
+    /// The metrics to show.
+    pub metrics: Vec<String>,
+    /// The grid points of the paper's own run.
+    pub own: Vec<Axes>,
+}
+
+impl Sweep {
+    /// Adds the table to a report. Its rows follow the order in which the values were requested or declared.
+    pub fn collect(&self, spec: &ExperimentSpec, size: Size, runs: &RunTable, report: &mut Report) {
+        let mut others = spec.axis_names();
+        others.retain(|axis| !self.axes.iter().any(|swept| swept == axis));
+        // Methods are compared at one setting, so their rows are adjacent.
+        others.sort_by_key(|axis| *axis == "method");
+        let mut axes = self.axes.clone();
+        axes.extend(others.into_iter().map(str::to_owned));
+        let position = |axis: &String, point: &Axes| match spec.axes.get(axis) {
+            Some(values) => values
+                .at(size)
+                .iter()
+                .position(|it| Some(it) == point.get(axis)),
+            None => spec
+                .cases
+                .iter()
+                .position(|it| it.get(axis) == point.get(axis)),
+        };
+        let mut points = grid::points(spec, size);
+        points.sort_by_cached_key(|it| Vec::from_iter(axes.iter().map(|axis| position(axis, it))));
+
+        let mut by_point: BTreeMap<&Axes, Vec<&Run>> = BTreeMap::new();
+        for run in runs
+            .runs()
+            .iter()
+            .filter(|it| it.cell.experiment == spec.name)
+        {
+            by_point.entry(&run.cell.axes).or_default().push(run);
+        }
+        let mut rows = Vec::new();
+        for (point, runs) in points.iter().filter_map(|it| by_point.get_key_value(it)) {
+            rows.extend(self.metrics.iter().map(|metric| TableRow {
+                axes: (*point).clone(),
+                metric: metric.clone(),
+                y: estimate(runs, metric),
+            }));
+        }
+        let stem = format!("{}{SUFFIX}", spec.name);
+        report.tables.insert(stem, TableRows { axes, rows });
+    }
+
+    /// Returns the table that [`Self::collect`] has added to a report.
+    pub fn table(&self, report: &Report) -> Option<SweepTable> {
+        let mut table = SweepTable::new(&self.experiment, &[("", report)])?;
+        for row in &mut table.rows {
+            row.is_own = self.own.contains(&row.axes);
+        }
+        Some(table)
+    }
+}
+
+/// Returns the median of a metric's final values with its confidence interval, or with its range if the runs are too
+/// few. Diverged runs and NaN are left out, because most metrics do not declare which end is their worst.
+fn estimate(runs: &[&Run], metric: &str) -> Summary {
+    let last = |run: &&Run| match run.outcome {
+        Outcome::Diverged { .. } | Outcome::Failed { .. } | Outcome::Skipped { .. } => None,
+        _ => (run.records.scalars.get(metric))
+            .or_else(|| run.records.curves.get(metric)?.values.last())
+            .copied(),
+    };
+    let values: Vec<f64> = runs
+        .iter()
+        .filter_map(last)
+        .filter(|it| !it.is_nan())
+        .collect();
+    let interval = median_interval(&values, LEVEL);
+    match Summary::of(values, Band::Range) {
+        Some(range) if median_is_bounded(range.n, LEVEL) => Summary {
+            low: interval.low,
+            high: interval.high,
+            ..range
+        },
+        Some(range) => range,
+        None => Summary {
+            n: 0,
+            ..Summary::of_one(f64::NAN)
+        },
+    }
+}
+
+/// The table of one experiment, from one report or from the two sides of a comparison.
+#[doc(hidden)]
+#[derive(Clone, Debug)]
+pub struct SweepTable {
+    /// The experiment's name.
+    pub experiment: String,
+    /// The metrics, most important first.
+    pub metrics: Vec<String>,
+    /// The axes that vary: those with the same values in every report, and the others.
+    axes: [Vec<String>; 2],
+    rows: Vec<Row>,
+}
+
+#[derive(Clone, Debug)]
+struct Row {
+    /// The name of the report; empty if there is only one.
+    side: String,
+    axes: Axes,
+    is_own: bool,
+    values: BTreeMap<String, Summary>,
+    outcomes: Vec<&'static str>,
+}
+
+impl SweepTable {
+    /// Returns a table for each experiment that one report has swept and the other has numbers for.
+    pub fn of_pair(sides: [(&str, &Report); 2]) -> Vec<Self> {
+        let stems = sides.iter().flat_map(|(_, report)| report.tables.keys());
+        let mut names: Vec<&str> = stems.filter_map(|it| it.strip_suffix(SUFFIX)).collect();
+        names.sort_unstable();
+        names.dedup();
+        let tables = names.into_iter();
+        tables.filter_map(|name| Self::new(name, &sides)).collect()
+    }
+
+    fn new(experiment: &str, sides: &[(&str, &Report)]) -> Option<Self> {
+        let stem = format!("{experiment}{SUFFIX}");
+        let (mut axes, mut metrics) = (Vec::new(), Vec::new());
+        for table in sides.iter().filter_map(|(_, it)| it.tables.get(&stem)) {
+            extend_distinct(&mut axes, &table.axes);
+            extend_distinct(&mut metrics, table.rows.iter().map(|row| &row.metric));
+        }
+        let mut rows: Vec<Row> = Vec::new();
+        for (side, report) in sides {
+            let mut own = read_rows(experiment, side, report);
+            own.retain(|row| metrics.iter().any(|metric| row.values.contains_key(metric)));
+            own.first()?;
+            rows.extend(own);
+        }
+        let first = rows.first()?.axes.clone();
+        axes.retain(|axis| rows.iter().any(|row| row.axes.get(axis) != first.get(axis)));
+        let has_same_values = |axis: &String| {
+            let mut by_side: BTreeMap<&str, BTreeSet<_>> = BTreeMap::new();
+            for row in &rows {
+                by_side
+                    .entry(&row.side)
+                    .or_default()
+                    .insert(row.axes.get(axis));
+            }
+            by_side.values().min() == by_side.values().max()
+        };
+        let (shared, own): (Vec<_>, Vec<_>) = axes.into_iter().partition(has_same_values);
+        // The rows of one setting are adjacent, in the order of the sides.
+        let mut order = BTreeMap::new();
+        rows.sort_by_cached_key(|row| {
+            let next = order.len();
+            let setting = row.axes.only(shared.iter().map(String::as_str));
+            *order.entry(setting).or_insert(next)
+        });
+        Some(Self {
+            experiment: experiment.to_owned(),
+            metrics,
+            axes: [shared, own],
+            rows,
+        })
+    }
+
+    /// Returns whether some rows are the paper's own setting.
+    pub(crate) fn has_own_setting(&self) -> bool {
+        self.rows.iter().any(|row| row.is_own)
+    }
+
+    fn has_marks(&self) -> bool {
+        self.has_own_setting() && !self.rows.iter().all(|row| row.is_own)
+    }
+
+    /// Returns the header and the rows as plain text, with a column for each of these metrics.
+    pub fn texts(&self, metrics: &[String]) -> Vec<Vec<String>> {
+        let mut columns: Vec<Vec<String>> = Vec::new();
+        let mut add = |name: &str, text: &dyn Fn(&Row) -> String| {
+            let texts: Vec<String> = self.rows.iter().map(text).collect();
+            if texts.iter().any(|text| !text.is_empty()) {
+                columns.push(std::iter::once(name.to_owned()).chain(texts).collect());
+            }
+        };
+        let has_marks = self.has_marks();
+        add("", &|row| {
+            if has_marks && row.is_own { "*" } else { "" }.to_owned()
+        });
+        let value = |row: &Row, axis| row.axes.get(axis).map(ToString::to_string);
+        let [shared, own] = &self.axes;
+        for axis in shared {
+            add(axis, &|row| value(row, axis).unwrap_or_default());
+        }
+        add("run", &|row| row.side.clone());
+        for axis in own {
+            add(axis, &|row| value(row, axis).unwrap_or_default());
+        }
+        for metric in metrics {
+            // One notation for the whole column, so that its numbers can be compared at a glance.
+            let values = self.rows.iter().filter_map(|row| row.values.get(metric));
+            let mut sizes = values.map(|it| it.median.abs()).filter(|it| it.is_normal());
+            let is_plain = sizes.all(|size| (1e-3..1e5).contains(&size));
+            add(metric, &|row| number(row.values.get(metric), is_plain));
+        }
+        add("unfinished runs", &|row| {
+            let counts = COUNTED.map(|name| (row.count(name), name));
+            let counts = counts
+                .into_iter()
+                .chain([(row.undefined(), "without a value")]);
+            let counts = counts.filter(|(count, _)| *count > 0);
+            let all = row.outcomes.len();
+            let counts = counts.map(|(count, name)| format!("{count} of {all} {name}"));
+            counts.collect::<Vec<_>>().join(", ")
+        });
+        let row = |index: usize| columns.iter().map(|it| it[index].clone()).collect();
+        (0..=self.rows.len()).map(row).collect()
+    }
+
+    /// Explains the numbers and the marks.
+    pub fn note(&self) -> String {
+        let counts = self.rows.iter().map(|row| row.outcomes.len());
+        let (fewest, most) = (counts.clone().min(), counts.max().unwrap_or(0));
+        let mut text = match fewest {
+            _ if most == 1 => "Final values of one run.".to_owned(),
+            Some(fewest) if fewest < most => {
+                format!("Final values: median of {fewest} to {most} runs.")
+            }
+            _ => format!("Final values: median of {most} runs."),
+        };
+        let values = self.rows.iter().flat_map(|row| row.values.values());
+        let spread = values.filter(|it| it.low < it.high);
+        let bounded: Vec<bool> = spread.map(|it| median_is_bounded(it.n, LEVEL)).collect();
+        text.push_str(match (bounded.contains(&true), bounded.contains(&false)) {
+            (false, false) => "",
+            (true, false) => " Brackets hold a 95 % confidence interval.",
+            (true, true) => {
+                " Brackets hold a 95 % confidence interval, or the range of fewer than 6 runs."
+            }
+            (false, true) => {
+                " Brackets hold their range; a 95 % confidence interval needs `--replicates 6`."
+            }
+        });
+        if self
+            .rows
+            .iter()
+            .any(|row| row.count("diverged") + row.undefined() > 0)
+        {
+            text.push_str(" The numbers leave out runs that diverged or have no value.");
+        }
+        if self.has_marks() {
+            text.push_str(" An asterisk marks the paper's own setting.");
+        }
+        text
+    }
+
+    /// Returns an object for each row and metric, with all axes.
+    pub fn json(&self) -> impl Iterator<Item = Value> {
+        let rows = self.rows.iter();
+        let pairs = rows.flat_map(|row| self.metrics.iter().map(move |metric| (row, metric)));
+        pairs.filter_map(|(row, metric)| {
+            let y = row.values.get(metric)?;
+            let mut object = json!({
+                "experiment": self.experiment, "metric": metric, "median": json_number(y.median),
+                "low": json_number(y.low), "high": json_number(y.high),
+                "replicates": row.outcomes.len(), "diverged": row.count("diverged"),
+            });
+            if !row.side.is_empty() {
+                object["run"] = json!(row.side);
+            }
+            for (axis, value) in row.axes.iter() {
+                let text = value.to_string();
+                let parsed = serde_json::from_str(&text).ok();
+                let parsed = parsed.filter(|_| value.as_text().is_none());
+                object[format!("axis.{axis}")] = parsed.unwrap_or(Value::String(text));
+            }
+            Some(object)
+        })
+    }
+}
+
+impl Row {
+    /// Counts the runs that ended normally, but recorded NaN or nothing for some metric.
+    fn undefined(&self) -> usize {
+        let lost = self.count("diverged") + self.count("failed") + self.count("skipped");
+        let fewest = self.values.values().map(|it| it.n).min().unwrap_or(0);
+        self.outcomes.len().saturating_sub(lost + fewest)
+    }
+
+    fn count(&self, outcome: &str) -> usize {
+        self.outcomes.iter().filter(|it| **it == outcome).count()
+    }
+}
+
+fn extend_distinct<'a>(known: &mut Vec<String>, names: impl IntoIterator<Item = &'a String>) {
+    for name in names {
+        if !known.contains(name) {
+            known.push(name.clone());
+        }
+    }
+}
+
+/// Reads an experiment's rows from a report. A report without a sweep offers the medians of its own tables.
+fn read_rows(experiment: &str, side: &str, report: &Report) -> Vec<Row> {
+    let mut outcomes: BTreeMap<&Axes, Vec<&'static str>> = BTreeMap::new();
+    for cell in report.cells.iter().filter(|it| it.experiment == experiment) {
+        let outcome = cell.outcome.name();
+        outcomes.entry(&cell.axes).or_default().push(outcome);
+    }
+    let sweep = report.tables.get(&format!("{experiment}{SUFFIX}"));
+    let declared = report
+        .tables
+        .iter()
+        .filter(|(stem, _)| sweep.is_none() && report.experiment_of(stem) == Some(experiment));
+    let tables = sweep.into_iter().chain(declared.map(|(_, table)| table));
+    let (mut rows, mut indices) = (Vec::new(), BTreeMap::new());
+    for TableRow { axes, metric, y } in tables.flat_map(|table| &table.rows) {
+        let index = *indices.entry(axes).or_insert(rows.len());
+        if index == rows.len() {
+            rows.push(Row {
+                side: side.to_owned(),
+                axes: axes.clone(),
+                is_own: false,
+                values: BTreeMap::new(),
+                outcomes: outcomes.get(axes).cloned().unwrap_or_default(),
+            });
+        }
+        // A declared table holds the range, which from 9 runs on is wider than the interval, and ranks diverged runs.
+        let is_comparable = sweep.is_some() || rows[index].count("diverged") == 0;
+        let y = match y.n {
+            9.. if sweep.is_none() => Summary {
+                low: y.median,
+                high: y.median,
+                ..*y
+            },
+            _ => *y,
+        };
+        rows[index]
+            .values
+            .extend(is_comparable.then(|| (metric.clone(), y)));
+    }
+    rows
+}
+
+/// Formats an estimate as `0.91 [0.89, 0.93]` or `9.10e-5 [8.90e-5, 9.30e-5]`, with up to four significant digits.
+fn number(summary: Option<&Summary>, is_plain: bool) -> String {
+    let Some(&Summary {
+        median, low, high, ..
+    }) = summary.filter(|it| it.n > 0)
+    else {
+        return "–".to_owned();
+    };
+    let join = |[median, low, high]: [String; 3]| {
+        if low == high {
+            median
+        } else {
+            format!("{median} [{low}, {high}]")
+        }
+    };
+    let values = [median, low, high];
+    let scientific = |value: f64| match value {
+        _ if value.is_normal() => {
+            format!("{value:.2e}").replacen('-', "−", usize::from(value < 0.0))
+        }
+        _ => significant(value, 3),
+    };
+    if !is_plain {
+        join(values.map(scientific))
+    } else if high - low < 10.0 * median.abs() && low.abs() > 0.1 * median.abs() {
+        let are_integers = values.iter().all(|value| value.fract() == 0.0);
+        let finest = magnitude(median) - 3;
+        let place = decimal_place_for(median, low, high, [f64::INFINITY; 2]);
+        alike(
+            values,
+            if are_integers { 0 } else { place.max(finest) },
+            join,
+        )
+    } else {
+        // Ends of other magnitudes would lose their digits at a common decimal place.
+        join(values.map(|value| significant(value, 3)))
+    }
+}

@@ -1,0 +1,303 @@
+//! Changing a setting or the seed shows the result.
+
+use std::fs;
+
+use harness_core::manifest::{self, ExperimentSpec};
+use harness_core::{Size, Value, grid};
+
+use crate::attack::dice::Dice;
+use crate::own_programs::Folder;
+use crate::world::{World, copy_folder, files, json, repository, slugs, whole_manifest};
+
+const MANIFEST: &str = r#"schema = 2
+paper.title = "Levels"
+worker = { command = ["python3", "experiment.py"], sources = "*.py" }
+names = { level = "noise floor" }
+
+[[experiment]]
+name = "errors"
+axes = { level = [1, 2], method = ["old", "new"], steps = 1 }
+replicates = { smoke = 2, quick = 11 }
+metrics = { error = "the final error" }
+record = { every = 1 }
+figures = [{ id = "error", title = "Errors", x = "step", y = "error", series = "method", where = { level = 1 } }]
+
+[[claim]]
+id = "C1"
+says = "The new method's error is at most 100."
+experiment = "errors"
+estimand = "median"
+all = [{ metric = "error", where = { method = "new", level = 1 }, at-most = 100 }]
+controls = [{ name = "old", set = { method = "old" }, because = "It is slower.", finding = "It is as good." }]
+"#;
+
+/// Replicate r has the error `SCALE` · level · (r + 1), apart from one outlier.
+/// At level 9, that run diverges or gives NaN.
+const EXPERIMENT: &str = "import worker
+
+SCALE = 1
+
+
+def errors(cell, level, method, steps):
+    factor = 1000 if cell.replicate == 10 else cell.replicate + 1
+    is_lost = level == 9 and cell.replicate == 10
+    if is_lost and method == 'old':
+        return 'diverged', 1
+    cell.at(1, error=float('nan') if is_lost else SCALE * level * factor)
+
+
+worker.serve(errors)
+";
+
+fn levels() -> Folder {
+    let folder = Folder::new();
+    folder.write("paper.toml", MANIFEST);
+    folder.write("experiment.py", EXPERIMENT);
+    folder
+}
+
+/// Returns the lines of a text with single spaces between their words.
+fn lines(text: &str) -> Vec<String> {
+    let words = |line: &str| line.split_whitespace().collect::<Vec<_>>().join(" ");
+    text.lines().map(words).collect()
+}
+
+fn assert_has_lines(text: &str, expected: &[&str]) {
+    let found = lines(text);
+    assert!(
+        found.windows(expected.len()).any(|it| it == expected),
+        "{text}"
+    );
+}
+
+#[test]
+fn the_table_has_the_requested_order_the_median_and_its_interval() {
+    let folder = levels();
+    let printed = folder.succeed(&["halving", "--set", "level=3,1,9", "--name", "mine"]);
+    // The interval of 11 or 10 runs goes from the second smallest value to the second largest.
+    assert_has_lines(
+        &printed,
+        &[
+            "level method error unfinished runs",
+            "3 old 18 [6, 30]",
+            "3 new 18 [6, 30]",
+            "* 1 old 6 [2, 10]",
+            "* 1 new 6 [2, 10]",
+            "9 old 49.5 [18.0, 81.0] 1 of 11 diverged",
+            "9 new 49.5 [18.0, 81.0] 1 of 11 without a value",
+        ],
+    );
+    let report = files(&folder.path().join("scratch/quick/variant-mine/halving"));
+    let page = String::from_utf8_lossy(&report["README.md"]);
+    assert!(
+        page.find("| 3 | old |")
+            .is_some_and(|row| Some(row) < page.find("<picture>")),
+        "{page}"
+    );
+    let figure = String::from_utf8_lossy(&report["figures/errors-error.csv"]);
+    assert!(
+        figure.contains("3,method=new,measured,error,1,18,"),
+        "{figure}"
+    );
+
+    let (_, _, errors) = folder.run(&["halving", "--set", "noise-floor=3"]);
+    assert!(
+        errors.contains("did you mean `level` (noise floor)?"),
+        "{errors}"
+    );
+}
+
+#[test]
+fn compare_shows_the_estimates_of_both_runs() {
+    let folder = levels();
+    let run = |name, more: &[&str]| {
+        let run = ["halving/errors", "--set", "method=new", "--name", name];
+        folder.succeed(&[&run, more].concat())
+    };
+    run("low", &["--set", "level=1"]);
+    run("high", &["--set", "level=3"]);
+    assert_has_lines(
+        &folder.succeed(&["compare", "low", "high"]),
+        &["run level error", "low 1 6 [2, 10]", "high 3 18 [6, 30]"],
+    );
+
+    folder.write(
+        "experiment.py",
+        &EXPERIMENT.replace("SCALE = 1", "SCALE = 3"),
+    );
+    run("edited", &["--set", "level=1"]);
+    let printed = folder.succeed(&["compare", "low", "edited"]);
+    assert_has_lines(&printed, &["low 6 [2, 10]", "edited 18 [6, 30]"]);
+    // The means are 96 and 288.
+    assert_has_lines(
+        &printed,
+        &["C1 error 6.000 [2.000, 10.00] 18.00 [6.000, 30.00]"],
+    );
+}
+
+#[test]
+fn another_seed_is_an_ordinary_run_beside_the_committed_one() {
+    let folder = levels();
+    folder.succeed(&["run"]);
+    folder.write(
+        "experiment.py",
+        &EXPERIMENT.replace("SCALE = 1", "SCALE = 3"),
+    );
+    let (code, printed, errors) = folder.run(&["run", "--seed", "7"]);
+    assert!(code == Some(0) && !errors.contains("vacuous"), "{errors}");
+    for expected in [
+        "The committed answer is: Yes",
+        "Measured: error: 18.00 [6.000, 30.00]. Committed: 6.000 [2.000, 10.00].",
+    ] {
+        assert!(printed.contains(expected), "{printed}");
+    }
+}
+
+#[test]
+fn show_states_every_condition_and_a_wrong_value_gets_its_neighbours() {
+    let world = World::new();
+    let shown = world.succeed(&["show", "mspd/journal-rounds"]);
+    assert!(shown.contains("need a multiple of 3 nodes"), "{shown}");
+    for (set, hint) in [
+        ("nodes=16", "nodes=15 or nodes=18?"),
+        ("method=jornal", "method=journal?"),
+    ] {
+        let errors = world.fail(2, &["mspd/journal-rounds", "--plan", "--set", set]);
+        assert!(errors.contains(hint), "{errors}");
+    }
+    let (brief, all) = (
+        world.succeed(&["show", "mspd"]),
+        world.succeed(&["show", "mspd", "-v"]),
+    );
+    assert!(brief.contains("  journal-rounds  "), "{brief}");
+    assert!(2 * brief.lines().count() < all.lines().count(), "{brief}");
+}
+
+#[test]
+fn the_committed_full_size_is_exported_without_a_cache() {
+    let (world, report) = (World::new(), "reports/paper/lpi-gd");
+    copy_folder(&repository().join(report), &world.path().join(report));
+    world.succeed(&[
+        "export", "lpi-gd", "--size", "full", "--format", "csv", "out",
+    ]);
+    let rows = |bytes: &Vec<u8>| String::from_utf8_lossy(bytes).lines().count() - 1;
+    let (exported, committed) = (
+        files(&world.path().join("out")),
+        files(&world.path().join(report)),
+    );
+    assert_eq!(
+        rows(&exported["claims.csv"]),
+        rows(&committed["claims.csv"])
+    );
+    let figures = committed
+        .iter()
+        .filter(|(name, _)| name.starts_with("figures/") && name.contains(".csv"));
+    let points: usize = figures.map(|(_, bytes)| rows(bytes)).sum();
+    assert_eq!(rows(&exported["figures.csv"]), points);
+}
+
+/// Returns the pairs of values to try on an axis: a neighbour of its first number before that number, or its first two
+/// names in reverse.
+fn candidates(spec: &ExperimentSpec, axis: &str) -> Vec<[Value; 2]> {
+    match &spec.axis_values(axis, Size::Smoke)[..] {
+        [Value::Int(own), ..] => vec![
+            [own + 1, *own].map(Value::from),
+            [2 * own, *own].map(Value::from),
+        ],
+        [Value::Float(own), ..] => vec![[own / 2.0, *own].map(Value::from)],
+        [first, second, ..] => vec![[second.clone(), first.clone()]],
+        _ => Vec::new(),
+    }
+}
+
+#[test]
+fn every_paper_shows_each_requested_value_under_another_seed() {
+    let world = World::new();
+    for slug in slugs() {
+        let manifest = manifest::parse(
+            &format!("{slug}/paper.toml"),
+            &whole_manifest(world.path(), &slug),
+        );
+        let manifest = manifest.expect("a valid manifest");
+        let specs = manifest.experiments.iter();
+        let specs = specs.filter(|spec| spec.waits_for(Size::Smoke).is_none());
+        let mut specs: Vec<_> = specs.collect();
+        specs.sort_by_key(|spec| grid::count_points(spec, Size::Smoke));
+        let mut dice = Dice::new(97, &slug, 0);
+        let seed = dice.below(1000).to_string();
+        let mut tries = specs.into_iter().flat_map(|spec| {
+            let mut axes = spec.axis_names();
+            axes.sort_by_cached_key(|_| dice.next());
+            let pairs = move |axis| {
+                candidates(spec, axis)
+                    .into_iter()
+                    .map(move |it| (spec, axis, it))
+            };
+            axes.into_iter().flat_map(pairs)
+        });
+        let accepted = tries.find_map(|(spec, axis, values)| {
+            let target = format!("{slug}/{}", spec.name);
+            let set = format!("{axis}={},{}", values[0], values[1]);
+            let options = [
+                "--size",
+                "smoke",
+                "--replicates",
+                "1",
+                "--seed",
+                &seed,
+                "--name",
+                "it",
+                "--json",
+            ];
+            let output = world.run(&[&[&target, "--set", &set][..], &options].concat());
+            let errors = String::from_utf8_lossy(&output.stderr);
+            // The experiment may refuse a value, with exit code 2.
+            assert!(
+                matches!(output.status.code(), Some(0 | 2)),
+                "{target} {set}: {errors}"
+            );
+            output
+                .status
+                .success()
+                .then_some((spec, axis, values, output.stdout))
+        });
+        let (spec, axis, values, printed) = accepted.expect("some value is accepted");
+        let case = format!("{slug}/{} {axis}={values:?}", spec.name);
+
+        let printed = json(&String::from_utf8_lossy(&printed));
+        let rows = printed["papers"][0]["table"]
+            .as_array()
+            .expect("a table")
+            .iter();
+        let value = |row: &serde_json::Value| {
+            Value::parse(row[format!("axis.{axis}")].to_string().trim_matches('"'))
+        };
+        let mut shown: Vec<Value> = rows.map(value).collect();
+        shown.dedup();
+        assert_eq!(shown, values, "{case}");
+
+        let folder = world.path().join("scratch/smoke/variant-it").join(&slug);
+        let page = fs::read_to_string(folder.join("README.md")).expect("a page");
+        let file = page
+            .split("<img src=\"")
+            .nth(1)
+            .and_then(|rest| rest.split_once(".svg"));
+        let (stem, _) = file.unwrap_or_else(|| panic!("{case} has no figure: {page}"));
+        let figure = fs::read_to_string(folder.join(format!("{stem}.csv"))).expect("its data");
+        for value in &values {
+            // The value is the panel, one of the series' axes, or x.
+            let is_drawn = |line: &str| {
+                let fields: Vec<&str> = line.split(',').collect();
+                let series = fields[1]
+                    .split(' ')
+                    .filter_map(|it| it.strip_prefix(axis)?.strip_prefix('='));
+                let mut texts = series.chain([fields[0], fields[4]]);
+                texts.any(|text| Value::parse(text.trim_start_matches('\'')) == *value)
+            };
+            assert!(
+                figure.lines().skip(1).any(is_drawn),
+                "{case}: {value} is not in {figure}"
+            );
+        }
+    }
+}

@@ -184,7 +184,7 @@ fn a_decaying_step_size_agrees() {
     let records = plain::iterates(&w, g, d, radius, Schedule { eta, outer, inner }, 1.5);
     let expected: Vec<f64> = records[11]
         .row_iter()
-        .flat_map(|row| row.iter())
+        .flat_map(faer::RowRef::iter)
         .copied()
         .collect();
 

@@ -1,4 +1,4 @@
-//! The plain form of the paper's experiment: train ResNets of growing depth, and fit α and β. A
+//! The plain form of the paper's experiment: train networks of growing depth, and fit α and β. A
 //! neural ODE has α = 1 and β = 0.
 //!
 //! To add an activation, write a function like [`relu`] and list it in [`ACTIVATIONS`]. Then run

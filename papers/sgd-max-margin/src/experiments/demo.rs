@@ -3,7 +3,7 @@
 //! To add a method, write a function like [`decaying`] and list it in [`METHODS`]. Then run
 //! `just reproduce sgd-max-margin/demo --set method=constant,NAME`.
 
-use faer::{Col, Mat};
+use faer::{Col, Mat, RowRef};
 use harness_cell::ranges::{BoundedInt, Positive};
 use harness_cell::{CellContext, CellError, CellResult, Experiment, Outcome};
 use harness_numerics::elementary::softplus;
@@ -90,7 +90,7 @@ impl Experiment for Demo {
 
 /// Returns the margin of the hard-margin support vector machine.
 fn max_margin(x: &Mat<f64>, y: &Col<f64>) -> Option<f64> {
-    let inputs: Vec<f64> = x.row_iter().flat_map(|row| row.iter()).copied().collect();
+    let inputs: Vec<f64> = x.row_iter().flat_map(RowRef::iter).copied().collect();
     let labels: Vec<bool> = y.iter().map(|y| *y > 0.0).collect();
     let data = Dataset::new(&inputs, &labels).ok()?;
     Some(data.margin(&data.max_margin_weights().ok()?))

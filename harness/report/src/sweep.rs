@@ -56,7 +56,10 @@ impl Sweep {
                 .position(|it| it.get(axis) == point.get(axis)),
         };
         let mut points = grid::points(spec, size);
-        points.sort_by_cached_key(|it| Vec::from_iter(axes.iter().map(|axis| position(axis, it))));
+        points.sort_by_cached_key(|point| {
+            let positions = axes.iter().map(|axis| position(axis, point));
+            positions.collect::<Vec<_>>()
+        });
 
         let mut by_point: BTreeMap<&Axes, Vec<&Run>> = BTreeMap::new();
         for run in runs

@@ -150,8 +150,10 @@ fn export_committed(
             results.frame_files(format)?
         }
         format => {
-            let mut about = RoCrate::default();
-            about.command = command;
+            let about = RoCrate {
+                command,
+                ..RoCrate::default()
+            };
             export_as(&results, &RunTable::default(), format, &about)?
         }
     };

@@ -49,7 +49,7 @@ pub(super) fn unknown_axis(
     if known.len() <= MAX_LISTED {
         text.extend([
             "allowed: ",
-            &Vec::from_iter(known.iter().copied()).join(", "),
+            &known.iter().copied().collect::<Vec<_>>().join(", "),
         ]);
     } else {
         text.extend([

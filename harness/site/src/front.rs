@@ -21,7 +21,11 @@ pub(crate) fn arranged(text: &str) -> String {
     let parts = text.split_once(TABLE[0]);
     let parts = parts.and_then(|(before, rest)| Some((before, rest.split_once(TABLE[1])?.1)));
     let [before, after] = <[&str; 2]>::from(parts.unwrap_or((text, ""))).map(captioned);
-    let parts = [before.trim_end(), PAPERS, after.trim(), CLAIMS];
+    // A figure just above the table would push the cards, which have their own, off the first screen.
+    let figure = before.trim_end().rsplit_once("\n\n<picture>");
+    let figure = figure.filter(|(_, rest)| !rest.contains('\n'));
+    let before = figure.map_or(before.trim_end(), |(text, _)| text);
+    let parts = [before, PAPERS, after.trim(), CLAIMS];
     parts.join("\n\n") + "\n"
 }
 

@@ -24,6 +24,9 @@ const SKIPPED: &[(&str, &str)] = &[
     ("sam.py", "needs PyTorch; `test_manual.py` runs that page"),
     ("model.py", "needs PyTorch; the nightly workflow runs it"),
     ("pip install", "installs packages; `.ci/install` does that"),
+    ("just reproduce new", "needs a clone; see `.ci/new`"),
+    ("just reproduce my-paper", "needs a build; see `.ci/new`"),
+    ("just bench", "needs a clone and a build"),
     ("cargo test", "runs this test"),
     ("just test", "runs this test"),
     ("submit slurm", "needs Slurm; see `tests/slurm/run`"),
@@ -245,6 +248,8 @@ fn every_printed_command_runs() {
     let pages = docs.filter(|path| path.extension().is_some_and(|own| own == "md"));
     // Its commands need a clone and a build; `repository.rs` checks those that call the program.
     let pages = pages.filter(|path| !path.ends_with("benchmarking.md"));
+    // `test_tutorial.py` runs these at their own size, and checks the numbers.
+    let pages = pages.filter(|path| !path.ends_with("tutorial.md"));
     let mut failures = String::new();
     let home = tempdir().expect("a temporary folder");
     let mut run = |page: &Path| run_page(page, home.path(), &mut failures);

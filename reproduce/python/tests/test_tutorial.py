@@ -1,0 +1,59 @@
+"""The commands of the tutorial and the README print the numbers that those pages show."""
+
+import re
+import shlex
+import subprocess
+from pathlib import Path
+
+import pytest
+from released import PROGRAM
+
+ROOT = Path(__file__).parents[3]
+TUTORIAL = (ROOT / "docs/tutorial.md").read_text(encoding="utf-8")
+NUMBER = r"\d+\.\d+"
+
+
+def blocks(page, language):
+    return re.findall(rf"(?s)```{language}\n(.*?)```", page)
+
+
+def assert_shows(printed, excerpt):
+    """Checks that the excerpt's rows are printed in order. The last digits of faer's results depend on the processor."""
+    rows = iter(printed.splitlines())
+    for line in excerpt.splitlines():
+        words = re.sub(NUMBER, " ", line).split()
+        row = next((row for row in rows if set(words) <= set(re.sub(NUMBER, " ", row).split())), None)
+        assert row is not None, f"no line `{line}` in:\n{printed}"
+        numbers = [[float(number) for number in re.findall(NUMBER, text)] for text in (row, line)]
+        assert numbers[0] == pytest.approx(numbers[1], rel=0.01), line
+
+
+def test_the_tutorial(capsys):
+    steps = re.findall(r"(?m)^\$ just reproduce (.*)\n((?:[^$`\n].*\n)*)", TUTORIAL)
+    assert len(steps) == 6
+    for line, excerpt in steps:
+        # This test cannot compile the edit, so it uses the axis that has the same effect.
+        edit = ["--set", "error-feedback=false"] if line.endswith("--name after") else []
+        done = subprocess.run([PROGRAM, *shlex.split(line), *edit], capture_output=True, text=True, check=True)
+        assert_shows(done.stdout.replace("the release", "the committed report"), excerpt)
+
+    # An installed program keeps its scratch folder under reports/.
+    Path("scratch").symlink_to("reports/scratch")
+    [code] = blocks(TUTORIAL, "python")
+    exec(code, {})  # noqa: S102
+    [table] = (block for block in blocks(TUTORIAL, "text") if block.startswith("│"))
+    printed = capsys.readouterr().out.splitlines()
+    assert_shows("\n".join(row for row in printed if re.search(rf"density|{NUMBER}", row)), table)
+
+
+def test_the_edited_line_exists_once():
+    [edit] = blocks(TUTORIAL, "diff")
+    source = (ROOT / "papers/sparsified-sgd/src/method/plain.rs").read_text(encoding="utf-8")
+    assert source.splitlines().count(edit.splitlines()[0][1:]) == 1
+
+
+def test_the_readme_shows_the_tutorials_examples():
+    readme = (ROOT / "README.md").read_text(encoding="utf-8")
+    examples = blocks(readme, "text") + blocks(readme, "python")
+    assert len(examples) >= 2
+    assert all(example in TUTORIAL for example in examples)

@@ -86,7 +86,7 @@ fn cells(criterion: &mut Criterion) {
     ] {
         let run = LazyCell::new(|| repeatable(&lpi_gd::PAPER, cell, keep_setups));
         criterion.bench_function(&format!("lpi-gd/cell/{cell}"), |bencher| {
-            bencher.iter(&*run)
+            bencher.iter(&*run);
         });
     }
 }

@@ -117,7 +117,7 @@ fn cells(criterion: &mut Criterion) {
     ] {
         let run = LazyCell::new(|| repeatable(&resnet_scaling::PAPER, cell, keep_setups));
         criterion.bench_function(&format!("resnet-scaling/cell/{cell}"), |bencher| {
-            bencher.iter(&*run)
+            bencher.iter(&*run);
         });
     }
 }

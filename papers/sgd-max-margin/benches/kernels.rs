@@ -88,7 +88,7 @@ fn cells(criterion: &mut Criterion) {
     ] {
         let run = LazyCell::new(|| repeatable(&sgd_max_margin::PAPER, cell, keep_setups));
         criterion.bench_function(&format!("sgd-max-margin/cell/{cell}"), |bencher| {
-            bencher.iter(&*run)
+            bencher.iter(&*run);
         });
     }
 }

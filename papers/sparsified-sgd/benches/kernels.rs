@@ -145,7 +145,7 @@ fn cells(criterion: &mut Criterion) {
     ] {
         let run = LazyCell::new(|| repeatable(&sparsified_sgd::PAPER, cell, keep_setups));
         criterion.bench_function(&format!("sparsified-sgd/cell/{cell}"), |bencher| {
-            bencher.iter(&*run)
+            bencher.iter(&*run);
         });
     }
 }

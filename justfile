@@ -6,7 +6,8 @@ set positional-arguments
 launch := "REPRODUCE_CALL='just reproduce' bash reproduce/launch"
 program := '"$(bash reproduce/build-program reproduce)"'
 
-_default:
+[private]
+default:
     @"{{just_executable()}}" --list --unsorted
 
 # Run `core`, `all` or a paper such as `mspd`

@@ -15,7 +15,7 @@ from functools import cache
 from pathlib import Path
 from typing import Any
 
-import tomllib
+import tomli  # The manifests are TOML 1.1, which tomllib cannot read.
 
 ROOT = Path(__file__).resolve().parents[1]
 FLAGS = ROOT / ".ci/released-flags.txt"
@@ -69,36 +69,37 @@ def manifests(revision: str) -> Iterator[tuple[str, list[dict[str, Any]]]]:
     for path in git("ls-tree", "-r", "--name-only", revision, "papers", "races").splitlines():
         if re.fullmatch(r"[^/]+/[^/]+/paper\.toml", path):
             folder = Path(path).parent
-            main = tomllib.loads(git("show", f"{revision}:{path}"))
+            main = tomli.loads(git("show", f"{revision}:{path}"))
             included = [git("show", f"{revision}:{folder / name}") for name in main.get("include", [])]
-            yield folder.name, [main, *map(tomllib.loads, included)]
+            yield folder.name, [main, *map(tomli.loads, included)]
 
 
-def axes(experiment: dict[str, Any], earlier: dict[str, set[str]]) -> set[str]:
+def axes(experiment: dict[str, Any], earlier: dict[str, dict[str, Any]]) -> set[str]:
     """Returns the axes of an experiment's grid and cases, with those that it inherits."""
     grid = experiment.get("axes", [])
-    names = set(earlier.get(experiment.get("like", ""), set()))
-    for part in [*(grid if isinstance(grid, list) else [grid]), *experiment.get("cases", [])]:
-        names |= {part} if isinstance(part, str) else set(part)
-    return names
+    parts = [*(grid if isinstance(grid, list) else [grid]), *experiment.get("cases", [])]
+    names = {name for part in parts for name in ([part] if isinstance(part, str) else part)}
+    if "like" not in experiment:
+        return names
+    # Its own cases replace the inherited ones.
+    replaced: dict[str, Any] = {"cases": []} if "cases" in experiment else {}
+    return names | axes(earlier[experiment["like"]] | replaced, earlier)
 
 
 def missing_names(program: str, slug: str, files: list[dict[str, Any]]) -> Iterator[str]:
     listed = answer(program, "list", slug).get("papers", [{}])[0]
     claims = {claim["id"] for claim in listed.get("claims", [])}
-    released: dict[str, set[str]] = {}
     for file in files:
         for claim in file.get("claim", []):
             if "id" in claim and claim["id"] not in claims:
                 yield f"the claim {claim['id']} of {slug}"
-        for experiment in file.get("experiment", []):
-            released[experiment["name"]] = axes(experiment, released)
-    for name, names in released.items():
+    released = {experiment["name"]: experiment for file in files for experiment in file.get("experiment", [])}
+    for name, experiment in released.items():
         shown = answer(program, "show", f"{slug}/{name}")
         if not shown:
             yield f"the experiment {slug}/{name}"
             continue
-        for axis in sorted(names - {axis["axis"] for axis in shown["axes"]}):
+        for axis in sorted(axes(experiment, released) - {axis["axis"] for axis in shown["axes"]}):
             yield f"the axis `{axis}` of {slug}/{name}"
 
 

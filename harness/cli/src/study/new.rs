@@ -159,11 +159,11 @@ fn table(file: &str) -> Result<Draft> {
     let notes = proposal
         .notes
         .iter()
-        .map(|note| (&**note, Vec::from_iter(note.split(' ').take(3))));
+        .map(|note| (&**note, note.split(' ').take(3).collect::<Vec<_>>()));
     let doubts = proposal
         .unconfirmed
         .iter()
-        .map(|doubt| (&**doubt, Vec::from_iter(doubt.rsplit(' ').take(2))));
+        .map(|doubt| (&**doubt, doubt.rsplit(' ').take(2).collect::<Vec<_>>()));
     for (groups, label, place) in [
         (output::grouped(notes), "", "the report"),
         (output::grouped(doubts), "Unconfirmed: ", "paper.toml"),

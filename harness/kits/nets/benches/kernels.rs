@@ -22,7 +22,7 @@ fn passes<T: Real>(criterion: &mut Criterion, name: &str, network: &Network<T>) 
     criterion.bench_function(&format!("nets/gradient/{name}"), |bencher| {
         bencher.iter(|| {
             let (point, targets) = (black_box(&parameters), Targets::Classes(&classes));
-            network.add_gradient(point, &inputs, targets, T::ONE, &mut workspace, &mut out)
+            network.add_gradient(point, &inputs, targets, T::ONE, &mut workspace, &mut out);
         });
     });
     criterion.bench_function(&format!("nets/Hessian product/{name}"), |bencher| {

@@ -195,7 +195,7 @@ impl Program {
                 });
                 study.recheck(
                     store.directory(),
-                    &Vec::from_iter(tasks),
+                    &tasks.collect::<Vec<_>>(),
                     jobs.iter().any(Job::is_hit),
                 )
             }

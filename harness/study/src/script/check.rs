@@ -151,7 +151,8 @@ impl Script {
         let (mut count, mut covered) = (0, BTreeSet::new());
         let values: BTreeSet<_> = reused.iter().flat_map(|cell| &cell.values).collect();
         let cheap = allowed / values.len().max(1) as u32;
-        let mut finished = Vec::from_iter(reused.iter().filter(|cell| cell.record.crash.is_none()));
+        let finished = reused.iter().filter(|cell| cell.record.crash.is_none());
+        let mut finished: Vec<_> = finished.collect();
         // Among cheap runs the oldest is best, because it also predates a change in the middle of the study.
         finished.sort_by_cached_key(|cell| {
             (cell.record.duration.max(cheap), modified(&cell.run.log()))

@@ -5,6 +5,7 @@ from __future__ import annotations
 import csv
 import importlib
 import os
+import shlex
 import subprocess
 import sys
 from pathlib import Path
@@ -46,7 +47,9 @@ def commit(time: str) -> None:
 @pytest.fixture
 def repository(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("PATH", str(tmp_path), prepend=os.pathsep)
-    Path("cargo").write_text(f"#!{sys.executable} -S\n{CARGO}")
+    # A `#!` line cannot name a path with a space. To Python, the shell's line is a string.
+    start = f"'''exec' {shlex.quote(sys.executable)} -S \"$0\" \"$@\"\n' '''"
+    Path("cargo").write_text(f"#!/bin/sh\n{start}\n{CARGO}")
     Path("cargo").chmod(0o755)
     Path(".gitignore").write_text("target\n")
     Path("Cargo.toml").write_text('version = "1.0.0"')

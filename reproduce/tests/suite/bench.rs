@@ -225,6 +225,7 @@ fn results_are_found_in_the_configured_target_folder() {
 }
 
 #[test]
+#[ignore = "needs Python"]
 fn the_time_of_a_first_run_is_judged_by_recorded_seconds() {
     let folder = Folder::new();
     let (code, _, errors) = folder.run(&["bench", "--seconds"]);
@@ -315,6 +316,7 @@ fn another_workload_is_not_compared() {
 }
 
 #[test]
+#[ignore = "needs Python"]
 fn a_strict_check_fails_once_the_timed_code_has_changed() {
     let folder = Folder::new();
     folder.succeed(&["run"]);

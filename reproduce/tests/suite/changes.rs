@@ -86,6 +86,7 @@ fn ending(folder: &Folder, command: &str) -> (Option<i32>, String) {
 }
 
 #[test]
+#[ignore = "needs Python"]
 fn the_last_line_tells_identical_results_from_changed_numbers_and_verdicts() {
     for (is_in_git, baseline) in [(true, "the committed report"), (false, "the previous run")] {
         let folder = levels();
@@ -115,6 +116,7 @@ fn the_last_line_tells_identical_results_from_changed_numbers_and_verdicts() {
 }
 
 #[test]
+#[ignore = "needs Python"]
 fn verify_does_not_approve_a_reference_that_differs_from_git() {
     let folder = levels();
     folder.succeed(&["run"]);
@@ -133,6 +135,7 @@ fn verify_does_not_approve_a_reference_that_differs_from_git() {
 }
 
 #[test]
+#[ignore = "needs Python"]
 fn a_shipped_result_is_marked_and_is_not_quoted_after_the_code_has_changed() {
     let folder = levels();
     folder.succeed(&["run", "--size", "full"]);

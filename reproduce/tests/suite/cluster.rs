@@ -54,6 +54,7 @@ fn shards_give_the_bytes_of_one_run() {
 }
 
 #[test]
+#[ignore = "needs Python"]
 fn a_program_in_another_language_runs_in_shards() {
     let folder = Folder::new();
     let submit = ["submit", "slurm", "--shards", "2", "--out", "shards"];

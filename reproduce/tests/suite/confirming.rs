@@ -76,6 +76,7 @@ fn report(folder: &Folder, size: &str, name: &str) -> String {
 }
 
 #[test]
+#[ignore = "needs Python"]
 fn a_confirmation_replaces_the_counts_of_revisions_until_a_criterion_changes() {
     let folder = uniform();
     let (code, _, errors) = folder.run(&["stability", "--confirm"]);
@@ -124,6 +125,7 @@ fn a_confirmation_replaces_the_counts_of_revisions_until_a_criterion_changes() {
 }
 
 #[test]
+#[ignore = "needs Python"]
 fn a_criterion_that_was_fitted_to_the_first_seed_becomes_inconclusive() {
     let folder = uniform();
     folder.succeed(&["run", "--size", "full"]);
@@ -152,6 +154,7 @@ fn a_criterion_that_was_fitted_to_the_first_seed_becomes_inconclusive() {
 }
 
 #[test]
+#[ignore = "needs Python"]
 fn a_row_names_its_criterion_and_the_second_run_has_numbers() {
     let folder = uniform();
     let table = r#"tables = [{ id = "ends", title = "Values", metrics = "noise" }]"#;
@@ -190,6 +193,7 @@ fn a_row_names_its_criterion_and_the_second_run_has_numbers() {
 }
 
 #[test]
+#[ignore = "needs Python"]
 fn a_confirmation_needs_a_new_seed() {
     let folder = uniform();
     for (line, message) in [

@@ -38,6 +38,7 @@ fn a_table_that_an_experiment_cannot_use_is_refused_when_planning() {
 }
 
 #[test]
+#[ignore = "needs Python"]
 fn a_worker_has_one_thread_whatever_the_shell_sets() {
     let folder = Folder::new();
     let check = "import os

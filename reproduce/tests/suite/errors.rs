@@ -172,6 +172,7 @@ fn a_damaged_report_is_named_with_its_line() {
 }
 
 #[test]
+#[ignore = "needs Python"]
 fn a_manifest_that_cannot_be_read_is_named_and_hides_no_other_paper() {
     let folder = Folder::new();
     let manifest = folder.path().join("paper.toml");

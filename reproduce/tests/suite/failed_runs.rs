@@ -59,6 +59,7 @@ fn page(folder: &Folder, name: &str) -> String {
 }
 
 #[test]
+#[ignore = "needs Python"]
 fn only_claims_that_depend_on_failed_runs_get_a_warning() {
     let (folder, printed) = trained();
     assert_eq!(
@@ -99,6 +100,7 @@ fn only_claims_that_depend_on_failed_runs_get_a_warning() {
 }
 
 #[test]
+#[ignore = "needs Python"]
 fn only_a_declared_logarithmic_axis_hides_a_negative_curve() {
     let (folder, _) = trained();
     assert_eq!(

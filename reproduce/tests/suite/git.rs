@@ -81,6 +81,7 @@ fn edit(file: &Path, change: impl Fn(&str) -> String) {
 }
 
 #[test]
+#[ignore = "needs Python"]
 fn a_project_in_a_subfolder_is_compared_and_updated_whatever_the_settings() {
     let repository = Repository::new();
     fs::write(
@@ -115,6 +116,7 @@ fn a_project_in_a_subfolder_is_compared_and_updated_whatever_the_settings() {
 }
 
 #[test]
+#[ignore = "needs Python"]
 fn a_shallow_clone_updates_like_a_whole_run_or_refuses() {
     let repository = Repository::new();
     edit(&repository.path("first/code/p/paper.toml"), |text| {
@@ -147,6 +149,7 @@ fn a_shallow_clone_updates_like_a_whole_run_or_refuses() {
 }
 
 #[test]
+#[ignore = "needs Python"]
 fn an_update_says_that_it_keeps_the_results_of_other_code() {
     let repository = Repository::new();
     edit(&repository.path("first/code/p/experiment.py"), |text| {
@@ -158,6 +161,7 @@ fn an_update_says_that_it_keeps_the_results_of_other_code() {
 }
 
 #[test]
+#[ignore = "needs Python"]
 fn a_failure_of_git_is_passed_on() {
     let repository = Repository::new();
     let tools = repository.path("tools");

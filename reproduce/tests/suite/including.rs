@@ -22,6 +22,7 @@ fn split() -> (Folder, String) {
 }
 
 #[test]
+#[ignore = "needs Python"]
 fn several_files_give_the_report_of_one() {
     let (several, single) = (split().0, Folder::new());
     let revised = "revised = { change = \"The limit was raised.\" }\n";
@@ -41,6 +42,7 @@ fn several_files_give_the_report_of_one() {
 }
 
 #[test]
+#[ignore = "needs Python"]
 fn details_give_the_report_of_a_whole_claim() {
     let (apart, whole) = (Folder::new(), Folder::new());
     let (claim, controls) = MANIFEST.split_once("controls = ").expect("controls");

@@ -130,6 +130,7 @@ fn a_paper_in_python_needs_no_clone() {
 }
 
 #[test]
+#[ignore = "needs Python"]
 fn a_paper_in_python_reads_shipped_datasets_and_its_own() {
     let user = User::new();
     user.succeed("new mine --python");

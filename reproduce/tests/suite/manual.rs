@@ -43,10 +43,10 @@ const SKIPPED: &[(&str, &str)] = &[
     ),
 ];
 
-/// A wrapper for `reproduce` that reduces the size of runs. A plan runs nothing, and a paper from `new` is small
-/// already.
+/// A wrapper for `reproduce` that reduces the size of runs. A plan and a full-size export run nothing, and a paper from
+/// `new` is small already.
 const SMALL: &str = r#"
-case " $* " in *" --plan "*) exec "$REPRODUCE" "$@" ;; esac
+case " $* " in *" --plan "* | " export "*" --size full "*) exec "$REPRODUCE" "$@" ;; esac
 [ -f paper.toml ] && exec "$REPRODUCE" "$@"
 verb=$1 previous=
 for word; do

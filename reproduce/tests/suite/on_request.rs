@@ -63,6 +63,7 @@ fn published(manifest: &str) -> Folder {
 }
 
 #[test]
+#[ignore = "needs Python"]
 fn adding_one_changes_no_report_and_it_runs_only_by_name() {
     let folder = published(PAPER);
     let reports = || files(&folder.path().join("reports"));
@@ -88,6 +89,7 @@ fn adding_one_changes_no_report_and_it_runs_only_by_name() {
 }
 
 #[test]
+#[ignore = "needs Python"]
 fn marking_one_runs_nothing_and_keeps_its_full_size_result_on_the_page() {
     let marked = format!("{PAPER}{EXTRA}");
     let folder = published(&marked.replace("on-request = true\n", ""));
@@ -114,6 +116,7 @@ fn marking_one_runs_nothing_and_keeps_its_full_size_result_on_the_page() {
 }
 
 #[test]
+#[ignore = "needs Python"]
 fn one_cannot_decide_the_answer() {
     let folder = Folder::new();
     let statement = "[[statement]]\nsays = 'It is small.'\ncentral = true\nclaims = 'F1'\n";

@@ -112,6 +112,7 @@ impl Folder {
 }
 
 #[test]
+#[ignore = "needs Python"]
 fn a_folder_with_a_program_is_a_paper() {
     let folder = Folder::new();
     let listed = json(&folder.succeed(&["list", "--json"]));
@@ -148,6 +149,7 @@ fn a_folder_with_a_program_is_a_paper() {
 }
 
 #[test]
+#[ignore = "needs Python"]
 fn a_report_is_not_replaced_by_one_in_which_all_has_failed() {
     let folder = Folder::new();
     folder.succeed(&["run"]);
@@ -200,6 +202,7 @@ fn a_paper_is_identified_by_its_slug_in_any_folder() {
 }
 
 #[test]
+#[ignore = "needs Python"]
 fn cleaning_keeps_a_variant_whose_file_has_changed_or_is_gone() {
     let folder = Folder::new();
     let run = ["run", "--set", "start=file:mine", "--size", "smoke"];
@@ -220,6 +223,7 @@ fn cleaning_keeps_a_variant_whose_file_has_changed_or_is_gone() {
 }
 
 #[test]
+#[ignore = "needs Python"]
 fn cleaning_a_shared_store_keeps_the_results_of_other_projects() {
     let (folder, world) = (Folder::new(), crate::world::World::new());
     let store = world.path().join("runs");
@@ -235,6 +239,7 @@ fn cleaning_a_shared_store_keeps_the_results_of_other_projects() {
 }
 
 #[test]
+#[ignore = "needs Python"]
 fn check_accepts_the_manifests_that_run_accepts_and_counts_each_message() {
     let folder = Folder::new();
     let (_, claim) = MANIFEST.split_once("[[claim]]").expect("a claim");
@@ -249,6 +254,7 @@ fn check_accepts_the_manifests_that_run_accepts_and_counts_each_message() {
 }
 
 #[test]
+#[ignore = "needs Python"]
 fn worker_errors_are_reported() {
     let folder = Folder::new();
     folder.write("experiment.py", &EXPERIMENT.replace("/= 2", "/= 0"));
@@ -288,6 +294,7 @@ fn worker_errors_are_reported() {
 }
 
 #[test]
+#[ignore = "needs Python"]
 fn a_paper_without_claims_shows_its_figures_and_check_names_what_it_lacks() {
     let folder = Folder::new();
     let (experiment, _) = MANIFEST.split_once("[[claim]]").expect("a claim");
@@ -326,6 +333,7 @@ fn a_paper_without_claims_shows_its_figures_and_check_names_what_it_lacks() {
 }
 
 #[test]
+#[ignore = "needs Python"]
 fn a_reference_to_an_axis_must_select_one_value() {
     let folder = Folder::new();
     let with_limit = |text: &str| {
@@ -345,6 +353,7 @@ fn a_reference_to_an_axis_must_select_one_value() {
 }
 
 #[test]
+#[ignore = "needs Python"]
 fn other_seeds_do_not_pass_identical_replicates() {
     let folder = Folder::new();
     let random = MANIFEST.replace("\"deterministic\"", "\"mean\"");

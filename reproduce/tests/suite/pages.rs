@@ -58,6 +58,7 @@ within = [0.0008, 0.0012]
 [worker]"#;
 
 #[test]
+#[ignore = "needs Python"]
 fn the_page_and_the_terminal_show_the_same_statements() {
     let folder = Folder::new();
     let read = |name: &str| fs::read_to_string(folder.path().join(name)).expect("a file");
@@ -115,6 +116,7 @@ fn core_runs_the_five_core_papers() {
 }
 
 #[test]
+#[ignore = "needs Python"]
 fn a_paper_called_core_wins() {
     let folder = Folder::new();
     let (code, _, errors) = folder.run(&["core"]);

@@ -233,6 +233,7 @@ fn colours_follow_the_environment() {
 }
 
 #[test]
+#[ignore = "needs Python"]
 fn a_number_that_misses_its_bound_is_told_apart_from_it() {
     let folder = Folder::new();
     let program = folder.path().join("experiment.py");

@@ -69,6 +69,7 @@ fn run(folder: &Folder, variables: &[(&str, &str)]) -> Output {
 }
 
 #[test]
+#[ignore = "needs Python"]
 fn old_workers_get_utf8_in_any_locale() {
     let folder = paper("loss = 0.5 if method == 'schräg' and open(__file__).read() else 2");
     folder.write("worker.py", RELEASED);
@@ -84,6 +85,7 @@ fn old_workers_get_utf8_in_any_locale() {
 }
 
 #[test]
+#[ignore = "needs Python"]
 fn reports_contain_no_user_paths() {
     let user = "loss = open(os.path.join(os.getcwd(), 'absent')) if cell.replicate else 1 / 0";
     for client in [None, Some(RELEASED)] {
@@ -109,6 +111,7 @@ fn reports_contain_no_user_paths() {
 }
 
 #[test]
+#[ignore = "needs Python"]
 fn suspension_does_not_count_towards_the_timeout() {
     let folder = paper("time.sleep(2)");
     let timeout = MANIFEST.replace("sources =", "timeout = 10, sources =");
@@ -146,6 +149,7 @@ fn wait_until(is_so: impl Fn() -> bool) {
 }
 
 #[test]
+#[ignore = "needs Python"]
 fn no_process_outlives_a_killed_run() {
     let folder = paper(
         "os.fork()
@@ -168,7 +172,7 @@ fn no_process_outlives_a_killed_run() {
 }
 
 #[test]
-#[cfg_attr(not(target_os = "linux"), ignore = "needs inotify")]
+#[ignore = "needs Linux and Python"]
 fn an_edited_unlisted_file_is_reported() {
     let folder = paper("from lib.model import LOSS; loss = LOSS + float(open('tables/a').read())");
     for (name, content) in [("lib/model.py", "LOSS = 0.25"), ("tables/a", "0.25")] {
@@ -201,7 +205,7 @@ fn an_edited_unlisted_file_is_reported() {
 }
 
 #[test]
-#[cfg_attr(not(target_os = "linux"), ignore = "needs inotify")]
+#[ignore = "needs Linux and Python"]
 fn a_wildcard_never_matches_output_files() {
     let folder = paper("pass");
     folder.write("paper.toml", &MANIFEST.replace("\"*.py\"", "\"*\""));

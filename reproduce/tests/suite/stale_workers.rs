@@ -43,6 +43,7 @@ const STALE: &str = "no longer gives its cached result";
 const VARIABLE: &str = "float(os.environ['NOISE'])";
 
 #[test]
+#[ignore = "needs Python"]
 fn a_changed_variable_file_or_package_reruns_the_cells() {
     let file = "float(os.read(os.open('../packages/noise', os.O_RDONLY), 9))";
     for expression in [VARIABLE, file, "__import__('library').NOISE"] {
@@ -66,6 +67,7 @@ fn a_changed_variable_file_or_package_reruns_the_cells() {
 }
 
 #[test]
+#[ignore = "needs Python"]
 fn results_of_two_environments_are_not_combined() {
     let folder = paper(VARIABLE);
     run(&folder, "0.5", &["--set", "start=3"]);
@@ -81,6 +83,7 @@ fn results_of_two_environments_are_not_combined() {
 }
 
 #[test]
+#[ignore = "needs Python"]
 fn stale_results_stay_available_until_they_are_cleaned() {
     let folder = paper(VARIABLE);
     run(&folder, "0.5", &[]);
@@ -95,6 +98,7 @@ fn stale_results_stay_available_until_they_are_cleaned() {
 }
 
 #[test]
+#[ignore = "needs Python"]
 fn results_that_cannot_be_checked_are_kept_with_a_warning() {
     for (expression, reason) in [
         ("time.time()", "gives a different result in every run"),

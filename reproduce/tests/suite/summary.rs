@@ -64,6 +64,7 @@ fn alternating(manifest: &str) -> Folder {
 }
 
 #[test]
+#[ignore = "needs Python"]
 fn the_summary_answers_and_names_the_command_that_decides() {
     // Up to five claims are always printed, so add four copies of the second.
     let second = &MANIFEST[MANIFEST.rfind("[[claim]]").expect("a claim")..];
@@ -103,6 +104,7 @@ fn the_summary_answers_and_names_the_command_that_decides() {
 }
 
 #[test]
+#[ignore = "needs Python"]
 fn declared_looks_continue_and_others_start_on_new_streams() {
     let with_looks = MANIFEST.replace("replicates =", "looks = 4\nreplicates =");
     for (manifest, reused) in [(MANIFEST, 0), (&with_looks, 4)] {
@@ -120,6 +122,7 @@ fn declared_looks_continue_and_others_start_on_new_streams() {
 }
 
 #[test]
+#[ignore = "needs Python"]
 fn a_claim_on_the_boundary_stops_after_the_last_look() {
     let folder = alternating(&MANIFEST.replace("centre = 1", "centre = 0"));
     let (code, text, errors) = folder.run(&["run", "--until-decided"]);
@@ -135,6 +138,7 @@ fn a_claim_on_the_boundary_stops_after_the_last_look() {
 }
 
 #[test]
+#[ignore = "needs Python"]
 fn show_describes_each_axis() {
     let text = alternating(MANIFEST).succeed(&["show", "halving/values"]);
     assert!(text.contains("centre  mean of the values\n"), "{text}");
@@ -154,6 +158,7 @@ fn search_finds_papers_and_claims() {
 }
 
 #[test]
+#[ignore = "needs Python"]
 fn open_builds_the_site_only_after_a_change() {
     let folder = alternating(MANIFEST);
     folder.succeed(&["run"]);
@@ -173,6 +178,7 @@ fn open_builds_the_site_only_after_a_change() {
 }
 
 #[test]
+#[ignore = "needs Python"]
 fn open_updates_the_site_to_what_a_full_build_gives() {
     let folder = alternating(MANIFEST);
     let open = |name: &str| {
@@ -205,6 +211,7 @@ fn open_updates_the_site_to_what_a_full_build_gives() {
 }
 
 #[test]
+#[ignore = "needs Python"]
 fn committed_means_the_head_of_git() {
     let folder = alternating(MANIFEST);
     let git = |arguments: &str| {

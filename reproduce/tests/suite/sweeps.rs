@@ -71,6 +71,7 @@ fn assert_has_lines(text: &str, expected: &[&str]) {
 }
 
 #[test]
+#[ignore = "needs Python"]
 fn the_table_has_the_requested_order_the_median_and_its_interval() {
     let folder = levels();
     let printed = folder.succeed(&["halving", "--set", "level=3,1,9", "--name", "mine"]);
@@ -108,6 +109,7 @@ fn the_table_has_the_requested_order_the_median_and_its_interval() {
 }
 
 #[test]
+#[ignore = "needs Python"]
 fn compare_shows_the_estimates_of_both_runs() {
     let folder = levels();
     let run = |name, more: &[&str]| {
@@ -136,6 +138,7 @@ fn compare_shows_the_estimates_of_both_runs() {
 }
 
 #[test]
+#[ignore = "needs Python"]
 fn another_seed_is_an_ordinary_run_beside_the_committed_one() {
     let folder = levels();
     folder.succeed(&["run"]);

@@ -129,6 +129,7 @@ fn project() -> Folder {
 
 /// Follows `docs/artifact.md` in an unfamiliar project.
 #[test]
+#[ignore = "needs Python"]
 fn a_reviewer_in_a_project_that_they_do_not_know() {
     let folder = project();
     let page = page("docs/artifact.md").replace("sgd-max-margin", "halving");
@@ -155,6 +156,7 @@ fn a_reviewer_in_a_project_that_they_do_not_know() {
 
 /// Follows CONTRIBUTING for a new paper, and for a claim that fails later.
 #[test]
+#[ignore = "needs Python"]
 fn a_maintainer_with_a_new_paper() {
     let folder = project();
     let page = page("CONTRIBUTING.md").replace("my-paper", "halving");

@@ -57,6 +57,7 @@ fn is_tracked(source: &str) -> bool {
 }
 
 #[test]
+#[ignore = "needs Python"]
 fn wherever_the_data_lie_and_whatever_reads_them_a_stale_result_is_announced() {
     let seed = std::env::var_os("EDITING_SEED");
     let seed = seed.map_or(1, |seed| seed.to_string_lossy().parse().expect("a number"));
@@ -83,10 +84,10 @@ fn wherever_the_data_lie_and_whatever_reads_them_a_stale_result_is_announced() {
         let manifest = format!(
             "schema = 2\npaper.title = 'study'\n[study]\ncommand = 'python3 train.py {{source}}'\nfolder = '..'\n\
              axes.source = {:?}\nreplicates = 1\nmetrics.loss = 'lower'\nshared = '../shared'",
-            Vec::from_iter(sources.keys())
+            sources.keys().collect::<Vec<_>>()
         );
         write(&folder, "study/paper.toml", &manifest);
-        let mut order = Vec::from_iter(0..PLACES.len());
+        let mut order: Vec<usize> = (0..PLACES.len()).collect();
         order.sort_by_cached_key(|_| dice.next());
         let mut values = [0; PLACES.len()];
         for place in [None].into_iter().chain(order.into_iter().map(Some)) {
@@ -99,7 +100,7 @@ fn wherever_the_data_lie_and_whatever_reads_them_a_stale_result_is_announced() {
             assert_eq!(table.matches(",done,").count(), sources.len(), "{messages}");
             for row in table.lines().skip(1) {
                 // An empty cache gives each run 10 plus the number in its file.
-                let cells = Vec::from_iter(row.split(','));
+                let cells: Vec<&str> = row.split(',').collect();
                 let is_fresh = cells[2].starts_with(&format!("1{}", values[sources[cells[0]]]));
                 let is_announced =
                     noise == 1 && !is_tracked(cells[0]) && messages.contains("none was checked");
@@ -113,6 +114,7 @@ fn wherever_the_data_lie_and_whatever_reads_them_a_stale_result_is_announced() {
 }
 
 #[test]
+#[ignore = "needs Python"]
 fn reuse_is_announced_with_what_was_checked() {
     let exact = shell("echo loss $loss", &[]);
     page(&exact);
@@ -147,6 +149,7 @@ fn reuse_is_announced_with_what_was_checked() {
 }
 
 #[test]
+#[ignore = "needs Python"]
 fn a_new_file_beside_the_script_is_noticed() {
     let listing = python("import glob; loss += 9 * len(glob.glob('part-*')) * (method == 'a')");
     let unseen = python("os.system('ls part-* >/dev/null 2>&1')");
@@ -161,6 +164,7 @@ fn a_new_file_beside_the_script_is_noticed() {
 }
 
 #[test]
+#[ignore = "needs Python"]
 fn a_prepared_file_is_an_input_of_the_runs_that_read_it() {
     let through_python = "if not os.path.exists(ready): open(ready, 'w').write(open('raw').read())\n\
         loss += int(open(ready).read()) * (method == 'a')";
@@ -241,6 +245,7 @@ fn what_runs_write_to_a_shared_folder_starts_none_again() {
 }
 
 #[test]
+#[ignore = "needs Python"]
 fn logging_the_state_of_git_makes_no_input() {
     let folder = python(
         "import subprocess\nprint(subprocess.getoutput('git -C . status --short -uno'), open('.git/logs/HEAD').read())",

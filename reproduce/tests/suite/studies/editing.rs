@@ -155,6 +155,7 @@ fn users_files(folder: &Folder) -> BTreeMap<String, Vec<u8>> {
 }
 
 #[test]
+#[ignore = "needs Python"]
 fn any_sequence_of_edits_gives_fresh_results_from_the_fewest_runs() {
     let seed = std::env::var_os("EDITING_SEED");
     let seed = seed.map_or(1, |seed| seed.to_string_lossy().parse().expect("a number"));

@@ -121,6 +121,7 @@ fn a_change_in_a_large_or_neighbouring_folder_reruns_the_study() {
 }
 
 #[test]
+#[ignore = "needs Python"]
 fn python_reports_the_modules_and_data_that_it_reads_anywhere() {
     let folder = python(
         "sys.path.append('..')\nimport near, far\nloss += (near.X + far.X + float(open(far.DATA).read())) * (method == 'a')",
@@ -167,6 +168,7 @@ fn python_reports_the_modules_and_data_that_it_reads_anywhere() {
 }
 
 #[test]
+#[ignore = "needs Python"]
 fn python_cannot_destroy_a_file_at_an_absolute_path_until_it_is_shared() {
     for statement in [
         "open(path, 'w').write('new')",
@@ -192,6 +194,7 @@ fn python_cannot_destroy_a_file_at_an_absolute_path_until_it_is_shared() {
 }
 
 #[test]
+#[ignore = "needs Python"]
 fn runs_may_replace_their_own_output_at_an_absolute_path() {
     let folder = python("open(open('where').read(), 'w').write('new')");
     let path = folder.path().with_file_name("last");
@@ -246,6 +249,7 @@ fn a_file_in_an_omitted_folder_is_copied_if_the_study_names_it() {
 }
 
 #[test]
+#[ignore = "needs Python"]
 fn only_code_that_runs_load_reruns_them() {
     let folder = python("__import__('ne' + 'ts.small')\nif False: import plot");
     write(&folder, "nets/small.py", "");

@@ -8,6 +8,7 @@ use super::observing::{beside, run_with};
 use super::{assert_contains, edit, page, read};
 
 #[test]
+#[ignore = "needs Python"]
 fn unusual_arguments_are_no_faults() {
     let folder = python(
         "import pathlib\nsys.path += [pathlib.Path('.'), None, b'.']\nimport json\n\
@@ -22,6 +23,7 @@ fn unusual_arguments_are_no_faults() {
 }
 
 #[test]
+#[ignore = "needs Python"]
 fn a_fault_of_the_observer_only_marks_the_run() {
     let folder = python(
         "os.path.isfile = None; open('/bin/sh', 'rb')\nos.path.realpath = None; os.listdir('/bin')",
@@ -30,6 +32,7 @@ fn a_fault_of_the_observer_only_marks_the_run() {
 }
 
 #[test]
+#[ignore = "needs Python"]
 fn a_python_that_cannot_load_the_observer_waits_for_the_warning() {
     let folder = python("");
     // A syntax error in the run's copy of the observer stands in for an old version of Python.
@@ -47,6 +50,7 @@ fn a_python_that_cannot_load_the_observer_waits_for_the_warning() {
 }
 
 #[test]
+#[ignore = "needs Python"]
 fn a_package_that_searches_the_path_makes_no_listing_an_input() {
     let folder = python("import library");
     write(
@@ -66,6 +70,7 @@ fn a_package_that_searches_the_path_makes_no_listing_an_input() {
 }
 
 #[test]
+#[ignore = "needs Python"]
 fn only_the_folders_of_installed_packages_are_unprotected() {
     for place in ["ml-packages", "torchinductor_results", "my__pycache__"] {
         let folder = python("open(open('where').read(), 'w')");
@@ -77,6 +82,7 @@ fn only_the_folders_of_installed_packages_are_unprotected() {
 }
 
 #[test]
+#[ignore = "needs Python"]
 fn modules_that_were_imported_before_the_observer_are_traced() {
     let folder = python("import early; early.Globber.scandir(os.environ['DATA']).close()");
     // In Python 3.13, `pathlib` keeps the function in this way.

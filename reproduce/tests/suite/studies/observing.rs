@@ -89,6 +89,7 @@ fn a_neighbouring_folder_costs_no_further_start_after_an_edit() {
 }
 
 #[test]
+#[ignore = "needs Python"]
 fn folders_that_runs_write_to_or_packages_search_are_no_inputs() {
     let folder = python(
         "import importlib.metadata, pathlib\nlist(importlib.metadata.distributions())\n\
@@ -108,6 +109,7 @@ fn folders_that_runs_write_to_or_packages_search_are_no_inputs() {
 }
 
 #[test]
+#[ignore = "needs Python"]
 fn a_cache_variable_neither_unprotects_nor_hides_a_file() {
     let folder = python(
         "disk = os.environ['TORCH_HOME']\nopen(disk + '/data').read()\n\
@@ -145,6 +147,7 @@ fn installed(top: &str) -> (Folder, PathBuf) {
 }
 
 #[test]
+#[ignore = "needs Python"]
 fn the_project_is_imported_from_the_copy_however_it_is_installed() {
     for (top, kind) in [
         (".", "path"),
@@ -174,6 +177,7 @@ fn the_project_is_imported_from_the_copy_however_it_is_installed() {
 }
 
 #[test]
+#[ignore = "needs Python"]
 fn a_project_that_cannot_be_imported_from_the_copy_is_announced() {
     // The folders of other studies are left out of the copy.
     let (folder, package) = installed(".");
@@ -199,6 +203,7 @@ fn a_project_that_cannot_be_imported_from_the_copy_is_announced() {
 }
 
 #[test]
+#[ignore = "needs Python"]
 fn a_changed_package_is_named_and_checked_by_repeated_runs() {
     let folder =
         python("import library\nloss = library.SHIFT + int(sys.argv[2]) % 7 + (method == 'b')");

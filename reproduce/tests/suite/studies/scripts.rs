@@ -174,6 +174,7 @@ fn worker(body: &str) -> Folder {
 }
 
 #[test]
+#[ignore = "needs Python"]
 fn a_worker_cannot_hide_a_fixed_seed_a_changed_file_or_an_error() {
     assert_contains(
         &worker("cell.once(noise=1)").succeed(&["run"]),

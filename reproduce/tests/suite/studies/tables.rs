@@ -177,7 +177,7 @@ fn a_column_may_differ_in_case_and_a_mean_has_its_interval_in_its_row() {
         .unwrap()
         .split(',')
         .map(|number| format!("{:.2}", number.parse::<f64>().unwrap()));
-    assert_eq!(Vec::from_iter(numbers), ["92.05", "91.72", "92.38"]);
+    assert_eq!(numbers.collect::<Vec<_>>(), ["92.05", "91.72", "92.38"]);
 }
 
 #[test]

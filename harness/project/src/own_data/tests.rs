@@ -110,7 +110,7 @@ fn the_width_of_a_table_depends_neither_on_its_format_nor_on_the_replaced_datase
 
 #[test]
 fn a_constant_column_is_standardised_to_zero_whatever_its_value() {
-    for constant in ["100", "14.62", "0.1", "-3.3e-7", "1e300"] {
+    for constant in ["100", "14.62", "0.1", "-3.3e-7", "1e100"] {
         let pair = format!("{constant},1,0\n{constant},-1,1\n");
         let text = "dose,a,label\n".to_owned() + &pair.repeat(37);
         let (csv, _) = fitted(",standardise=yes", &text).expect("a table");

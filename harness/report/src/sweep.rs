@@ -280,7 +280,7 @@ impl SweepTable {
             text.push_str(" The numbers leave out runs that diverged or have no value.");
         }
         if self.has_marks() {
-            text.push_str(" An asterisk marks the paper's own setting.");
+            text.push_str(" An asterisk marks the default setting.");
         }
         text
     }

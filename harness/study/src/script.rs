@@ -74,7 +74,7 @@ struct State {
     halt: Option<String>,
     /// The version of each file that a run has read.
     inputs: Inputs,
-    /// What has changed in each input of a saved run.
+    /// The change in each input of a saved run.
     checked: BTreeMap<(PathBuf, String), Vec<String>>,
     baseline: Option<Arc<Baseline>>,
     /// The outside paths that runs have made, and the identities and folders of earlier runs, once they are needed.

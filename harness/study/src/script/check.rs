@@ -14,7 +14,7 @@ use crate::reading::Reading;
 use crate::run_folder::{Call, RunFolder, RunRecord, lock};
 use crate::workspace::{Inputs, modified};
 
-/// What the record of a run leaves out.
+/// The message that names the inputs which are not traced.
 pub(super) const UNTRACKED: &str = "Not tracked: packages, the variables that they read, and files that code other than Python opens by an absolute path (list those in `shared`)";
 const REMEDY: &str = "If any of that has changed, run `reproduce clean`.";
 

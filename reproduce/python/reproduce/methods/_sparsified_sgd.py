@@ -23,7 +23,8 @@ class ErrorFeedback:
 
     def __init__(self, k: int, dimension: int, *, signs_only: bool = False) -> None:
         check_integer(1, k=k, dimension=dimension)
-        self.k, self.signs_only = k, signs_only
+        self.k = k
+        self.signs_only = signs_only
         self.residual: Array = np.zeros(dimension)
         """ε: the sum of all scaled gradients minus the sum of all updates."""
 

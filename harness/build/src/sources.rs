@@ -194,11 +194,14 @@ impl Files {
                 referenced.extend(declared_module_files(code, &path));
             }
             for file in referenced {
-                let is_own = file.parent().and_then(|parent| parent.canonicalize().ok())
-                    == folder.canonicalize().ok();
-                let name = file.file_name().unwrap_or_default().to_string_lossy();
-                let is_excluded =
-                    is_own && (NOT_SOURCES.contains(&&*name) || is_in_manifest(folder, &name));
+                let relative = || {
+                    let parent = file.parent()?.canonicalize().ok()?;
+                    let inside = parent.strip_prefix(folder.canonicalize().ok()?).ok()?;
+                    Some(inside.join(file.file_name()?).to_str()?.to_owned())
+                };
+                let is_excluded = relative().is_some_and(|name| {
+                    NOT_SOURCES.contains(&&*name) || is_in_manifest(folder, &name)
+                });
                 if !is_excluded && !self.0.contains_key(&file) {
                     self.0.insert(file.clone(), File::read(&file)?);
                     added.push(file);

@@ -47,7 +47,7 @@ impl World {
         let (here, there) = (folder.path(), repository());
         for slug in slugs() {
             let paper = here.join("papers").join(&slug);
-            fs::create_dir_all(&paper).expect("a new folder");
+            fs::create_dir_all(paper.join("supplementary")).expect("a new folder");
             for (name, text) in split_files(&whole_manifest(&there, &slug)) {
                 fs::write(paper.join(name), text).expect("a manifest to copy");
             }

@@ -124,6 +124,17 @@ fn the_files_of_a_manifest_do_not_count() {
         ];
         assert_eq!(differs(text, text, &files), counts, "{manifest}");
     }
+    let text = "const A: &str = include_str!(\"../more/a.toml\");";
+    for (manifest, counts) in [
+        ("include = 'more/a.toml'", false),
+        ("include = 'a.toml'", true),
+    ] {
+        let files = [
+            ("p/paper.toml", manifest, manifest),
+            ("p/more/a.toml", "one", "two"),
+        ];
+        assert_eq!(differs(text, text, &files), counts, "{manifest}");
+    }
 }
 
 #[test]

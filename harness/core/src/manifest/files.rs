@@ -16,11 +16,11 @@ fn marker(name: &str) -> String {
     format!("\n#:file {name}\n")
 }
 
-/// Returns whether a name is that of another TOML file in the same folder.
-fn is_sibling(name: &str) -> bool {
+/// Returns whether a name is that of another TOML file in the same folder or below it.
+fn is_includable(name: &str) -> bool {
     let is_plain = |c: char| c.is_alphanumeric() || "-_".contains(c);
-    let stem = name.strip_suffix(".toml").unwrap_or_default();
-    !stem.is_empty() && stem.chars().all(is_plain) && name != MAIN
+    let mut parts = name.strip_suffix(".toml").unwrap_or_default().split('/');
+    parts.all(|part| !part.is_empty() && part.chars().all(is_plain)) && name != MAIN
 }
 
 /// Returns the valid names under `include`. Only the lines before the first table are parsed.
@@ -32,7 +32,7 @@ fn included(text: &str) -> Vec<String> {
         single => Vec::from_iter(single),
     };
     let names = items.into_iter().filter_map(|item| item.as_str());
-    let names = names.filter(|name| is_sibling(name));
+    let names = names.filter(|name| is_includable(name));
     names.map(str::to_owned).collect()
 }
 
@@ -95,9 +95,9 @@ pub(super) fn check(root: Node<'_>, text: &str) {
         let Some(name) = item.line() else { continue };
         let file = files.iter().find(|(other, _)| other == name);
         let (message, note) = match file {
-            _ if !is_sibling(name) => (
+            _ if !is_includable(name) => (
                 format!("`{name}` cannot be included"),
-                format!("name another TOML file beside {MAIN}, such as \"findings.toml\""),
+                format!("name another TOML file beside or below {MAIN}, such as \"findings.toml\""),
             ),
             None => (
                 format!("the manifest's text lacks `{name}`"),
@@ -127,7 +127,8 @@ fn starts_with_table(file: &str) -> bool {
 mod tests {
     use super::*;
 
-    const HEAD: &str = "include = [\"a.toml\", \"../up.toml\", \"b.toml\"]\n[paper]";
+    const HEAD: &str =
+        "include = [\"a.toml\", \"../up.toml\", \"/x.toml\", \"in/b.toml\"]\n[paper]";
 
     fn joined(text: &str) -> String {
         let read = |name: &str| Ok::<_, ()>(format!("# ü {name}\n[[claim]]\n"));
@@ -135,12 +136,12 @@ mod tests {
     }
 
     #[test]
-    fn splitting_inverts_joining_and_only_siblings_are_read() {
+    fn splitting_inverts_joining_and_nothing_outside_the_folder_is_read() {
         let text = joined(HEAD);
         let expected = [
             (MAIN.to_owned(), HEAD),
             ("a.toml".to_owned(), "# ü a.toml\n[[claim]]\n"),
-            ("b.toml".to_owned(), "# ü b.toml\n[[claim]]\n"),
+            ("in/b.toml".to_owned(), "# ü in/b.toml\n[[claim]]\n"),
         ];
         assert_eq!(split_files(&text), expected);
         assert_eq!(joined(&text), text);
@@ -151,7 +152,7 @@ mod tests {
         let text = joined(HEAD);
         let (paths, texts): (Vec<_>, Vec<_>) = pieces("p/paper.toml", &text).into_iter().unzip();
         assert_eq!(texts.join("\n"), text);
-        assert_eq!([&paths[0], &paths[4]], ["p/paper.toml", "p/b.toml"]);
+        assert_eq!([&paths[0], &paths[4]], ["p/paper.toml", "p/in/b.toml"]);
     }
 
     #[test]

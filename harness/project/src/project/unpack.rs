@@ -65,9 +65,10 @@ pub(crate) fn unpack(release: &Release, config: &Config, parent: &Path, name: &s
         } else {
             new.join("papers").join(paper.slug)
         };
-        fs::create_dir_all(&folder)?;
         for (name, text) in split_files(paper.manifest) {
-            fs::write(folder.join(name), text)?;
+            let path = folder.join(name);
+            fs::create_dir_all(path.parent().unwrap_or(&folder))?;
+            fs::write(path, text)?;
         }
     }
     let mut folders: Vec<PathBuf> = Vec::new();

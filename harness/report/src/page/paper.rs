@@ -2,9 +2,7 @@
 
 use harness_core::Size;
 use harness_core::claims::{Basis, Holds, Kind, Verdict};
-use harness_core::manifest::{
-    Annotations, Answer, Answers, NativeArithmetic, PaperInfo, Published,
-};
+use harness_core::manifest::{Annotations, Answers, NativeArithmetic, PaperInfo, Published};
 use harness_core::run::Outcome;
 use minijinja::{Value, context};
 
@@ -12,7 +10,7 @@ use super::example::{example, unlink_manual};
 use super::experiment::outcomes;
 use super::statements::is_matched;
 use super::text::{self, symbol};
-use super::words::{describe_range, fill_in_numbers};
+use super::words::{describe_range, fill_in_intervals, fill_in_numbers};
 use crate::results::{Results, TypedResults};
 use crate::stability::JudgedSeeds;
 use crate::tally::Tally;
@@ -43,9 +41,16 @@ pub(super) fn paper_view(results: &TypedResults<'_>, seeds: Option<&JudgedSeeds>
             let verdict = results.finding(id).map(|finding| finding.verdict);
             link_to(id, verdict != Some(Verdict::Reproduced))
         });
+        let is_featured_gain = index == 1 && manifest.annotations().featured.is_some();
+        let fill = if is_featured_gain {
+            fill_in_intervals
+        } else {
+            fill_in_numbers
+        };
+        let says = answer.says.iter().filter_map(|it| fill(results, it));
         context! {
             question => escape_markdown(&answer.question),
-            text => escape_markdown(&sentences(results, answer).join(" ")),
+            text => escape_markdown(&says.collect::<Vec<_>>().join(" ")),
             claims => claims.collect::<Value>(),
         }
     });
@@ -274,13 +279,6 @@ pub(super) fn answers<'a>(results: &Results<'a>) -> Option<&'a Answers> {
     })
 }
 
-/// Returns the sentences of an answer whose numbers were all measured.
-fn sentences(results: &Results<'_>, answer: &Answer) -> Vec<String> {
-    let says = answer.says.iter();
-    says.filter_map(|sentence| fill_in_numbers(results, sentence))
-        .collect()
-}
-
 /// Returns the answer to "Does it hold?" as one line of plain text.
 pub(crate) fn answer(results: &TypedResults<'_>) -> String {
     let conclusion = results.conclusion();
@@ -288,7 +286,10 @@ pub(crate) fn answer(results: &TypedResults<'_>) -> String {
     match (conclusion.statement_counts(), answers(results)) {
         // The rows of the statements have the numbers.
         (Some(counts), _) => parts.insert(1, counts + "."),
-        (None, Some(all)) => parts.extend(sentences(results, &all.holds)),
+        (None, Some(all)) => {
+            let says = all.holds.says.iter();
+            parts.extend(says.filter_map(|sentence| fill_in_numbers(results, sentence)));
+        }
         (None, None) => {}
     }
     let words: Vec<&str> = parts

@@ -18,7 +18,7 @@ pub(in crate::manifest) static FILE: Form = Form {
     description: "The top-level keys apply to the whole paper.",
     keys: &[
         required("schema", Integer(2), "The format's version.", "2"),
-        optional("include", OneOrMore(&Line), "Files beside `paper.toml` that continue it; see [Several files](#several-files).",
+        optional("include", OneOrMore(&Line), "Files beside or below `paper.toml` that continue it; see [Several files](#several-files).",
             "[\"findings.toml\"]"),
         required("paper", Table(&PAPER), "The paper itself.", "{ title = \"…\" }"),
         optional("worker", Table(&WORKER), "The program of a paper not written in Rust.",

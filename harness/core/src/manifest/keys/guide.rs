@@ -39,7 +39,7 @@ An `EXAMPLE.md` beside the manifest appears on the paper's page under \"Use the 
 
 ## Several files
 
-A long manifest can continue in files beside it, such as `include = [\"experiments.toml\", \"findings.toml\"]`. They are \
+A long manifest can continue in files beside it or in its subfolders, such as `include = [\"experiments.toml\", \"findings.toml\"]`. They are \
 read in that order, as if appended to `paper.toml`, so each must start with a table header. `[paper]`, `[worker]` and \
 `[study]` stay in `paper.toml`. A paper in Rust embeds the same files in its `manifest`:
 
@@ -53,7 +53,7 @@ const NUMBERS: &str = "
 
 `answers`, `limits`, `ours` and `measured` refer to numbers in braces. They are rounded to two or three \
 digits, as their interval allows. `check` reports unknown names, and axis \
-values that match several groups or rows at some size. In `measured`, the number is followed by its \
+values that match several groups or rows at some size. In `measured`, and in a featured paper's `gain`, the number is followed by its \
 confidence interval. A figure's `caption` may contain references too, and is printed unchanged if one is unknown.
 
 | in the text | what it is | on the page |

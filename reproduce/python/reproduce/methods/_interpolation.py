@@ -16,18 +16,22 @@ CHUNK_ENTRIES = 2**18
 TILE_COST = 8
 
 
-def weighted_nodes(data: Array, per_axis: int, degree: int, low: Array, high: Array) -> tuple[Array, Array]:
+def weighted_nodes(
+    data: Array, per_axis: int, degree: int, low: Array, high: Array, labels: Array | None = None
+) -> tuple[Array, Array]:
     """Returns the nodes of non-zero weight and their weights, for rows between `low` and `high`, in the same units.
 
     A row's weights evaluate a least-squares polynomial through the nearby nodes at that row. The kernel is a product
     over the axes, so products of each axis's orthogonal polynomials are orthogonal, and no linear system is needed.
     Rows between the same nodes form tiles, so that one matrix product sums their weights.
+
+    With `labels`, each node gets their weighted mean as a last coordinate.
     """
     count, dimension = data.shape
     span = (high - low) / (1 - 2 * MARGIN)
     positions = np.ascontiguousarray(per_axis * (MARGIN + (data - low) / np.where(span > 0, span, 1)).T)
     strides = per_axis ** np.arange(dimension)[::-1]
-    weights = np.zeros(per_axis**dimension)
+    weights, label_sums = np.zeros((2, per_axis**dimension))
     window = min(2 * degree + 4, per_axis)
     row_entries = (degree + 1) * window ** ((dimension + 1) // 2)
     for rows, is_row in _tiles(strides @ positions.astype(np.intp), row_entries, window**dimension):
@@ -38,10 +42,16 @@ def weighted_nodes(data: Array, per_axis: int, degree: int, low: Array, high: Ar
         windows, factors = zip(*(_factors(tiles[axis], per_axis, degree) for axis in axes))
         offsets = [strides[axis] * nodes for axis, nodes in zip(axes, windows)]
         indices = reduce(lambda a, b: (a[:, :, None] + b[:, None]).reshape(len(a), -1), offsets)
+        if labels is not None:
+            copies = [factor.copy() for factor in factors]
+            np.add.at(label_sums, indices.ravel(), _sum_products(copies, is_row * labels[rows]).ravel())
         np.add.at(weights, indices.ravel(), _sum_products(list(factors), is_row).ravel())
     used = np.flatnonzero(weights)
     nodes = (np.column_stack(np.unravel_index(used, (per_axis,) * dimension)) + 1) / per_axis
-    return low + span * (nodes - MARGIN), weights[used] / count
+    nodes = low + span * (nodes - MARGIN)
+    if labels is not None:
+        nodes = np.column_stack([nodes, label_sums[used] / weights[used]])
+    return nodes, weights[used] / count
 
 
 def _tiles(keys: Array, row_entries: int, tile_entries: int) -> Iterator[tuple[Array, Array]]:

@@ -48,6 +48,7 @@ def lpi_gd(
     convexity: float | None = None,
     degree: int = 3,
     nodes_per_axis: int | None = None,
+    mean_labels: bool = False,
     verify: bool = True,
     vectorised: bool = False,
 ) -> LpiResult:
@@ -66,6 +67,8 @@ def lpi_gd(
             estimated and L/μ exceeds 2, the Hessian also preconditions the steps. Pass either to prevent that.
         degree: The degree of the local polynomials, at most 5.
         nodes_per_axis: A fixed grid, which is not refined.
+        mean_labels: Whether the grid leaves out the last column, and each node gets a weighted mean of it. This is our
+            variant. It needs a gradient that is linear in that column, also outside the column's range.
         verify: Whether to check the solution with one pass over the data, rather than only on a finer grid.
         vectorised: Whether `gradient` takes many rows and returns one gradient per row, which is much faster.
     """
@@ -76,7 +79,7 @@ def lpi_gd(
     if degree > MAX_DEGREE:
         raise InputError(f"degree must be at most {MAX_DEGREE}, found {degree}")
     check_integer(degree + 2, nodes_per_axis=nodes_per_axis)
-    oracle = Oracle(data, gradient, vectorised, degree)
+    oracle = Oracle(data, gradient, vectorised, degree, mean_labels)
     if nodes_per_axis is not None and int(nodes_per_axis) ** oracle.columns > MAX_NODES:
         raise InputError(
             f"{nodes_per_axis} nodes on each of {oracle.columns} axes exceed the limit of {MAX_NODES:,} nodes"

@@ -40,7 +40,7 @@ class MspdResult:
     error_bound: float = math.inf
     """The theorem's bound on the excess loss of `solution` over the minimum in the ball.
 
-    It is infinite if the theorem does not apply: `step_factor` is not 1, `decay` is not 0, or the subgradients
+    It is infinite if the theorem does not apply: an option departs from the paper, or the subgradients
     contradict `lipschitz`.
     """
     last_iterates: Array = field(default_factory=lambda: np.empty((0, 0)), repr=False)
@@ -60,6 +60,8 @@ def mspd(
     version: Literal["journal", "conference"] = "journal",
     step_factor: float = 1.0,
     decay: float = 0.0,
+    momentum: float = 0.0,
+    relaxation: float = 1.0,
     vectorised: bool = False,
 ) -> MspdResult:
     """Minimises the mean of the nodes' convex functions over a ball around 0, simulating the network in this process.
@@ -81,11 +83,15 @@ def mspd(
         step_factor: A factor on the theorem's primal step size. The guarantee needs 1.
         decay: The power p in a further factor (1 − t/T)ᵖ for outer iteration t. The paper and its guarantee have 0.
             With p > 0, use `last_iterates`.
+        momentum: The fraction β of its previous move that a node repeats after each outer iteration. The paper and
+            its guarantee have 0.
+        relaxation: A further factor ω on the dual step size. The paper and its guarantee have 1.
         vectorised: Whether `subgradients` is one function for all nodes, which is much faster. It takes a matrix with
             each node's x as a row, in the graph's order, and returns their subgradients in the same shape.
     """
     check_integer(1, dimension=dimension, outer=outer, inner=inner)
     check_positive(radius=radius, lipschitz=lipschitz, accuracy=accuracy, step_factor=step_factor, decay=decay or None)
+    check_positive(momentum=momentum or None, relaxation=relaxation)
     if version not in ("journal", "conference"):
         raise InputError(f"version must be 'journal' or 'conference', found {version!r}")
     nodes, adjacency = read_graph(graph)
@@ -102,8 +108,8 @@ def mspd(
     x, previous, dual, total = np.zeros((4, len(nodes), dimension))
     history, largest_squares = np.empty((outer, dimension)), np.zeros(len(nodes))
     for t in range(outer):
-        dual -= gossip.matrix @ (2 * x - previous)
-        previous, centre = x, x + dual
+        dual -= relaxation * (gossip.matrix @ (2 * x - previous))
+        move, previous, centre = x - previous, x, x + dual
         for m in range(inner):
             g = oracle(x.copy())
             squares = _squared_norms(g)
@@ -112,15 +118,18 @@ def mspd(
                     finite_array(f"the subgradient of node {node!r}", row)
             np.maximum(largest_squares, squares, out=largest_squares)
             x = (m * x + 2 * (centre - step * g)) / (m + 2)
-            x *= (radius / np.maximum(radius, np.sqrt(_squared_norms(x))))[:, None]
+            _project(x, radius)
         total += x
+        if momentum:
+            x += momentum * move
+            _project(x, radius)
         history[t] = total.mean(axis=0) / (t + 1)
         factor = (1 - 1 / (outer - t)) ** decay
         step, dual = factor * step, factor * dual
 
     root_gap = math.sqrt(gossip.eigengap)
     inner_constant = root_gap if version == "journal" else 1 / root_gap
-    has_guarantee = step_factor == 1 and decay == 0
+    has_guarantee = step_factor == relaxation == 1 and decay == momentum == 0
     bound = radius * lipschitz * (1 / (root_gap * outer) + inner_constant / inner) if has_guarantee else math.inf
     observed = math.sqrt(largest_squares.mean())
     if observed > lipschitz * (1 + 1e-6):
@@ -179,6 +188,10 @@ def _schedule(version: str, ratio: float, eigengap: float, nodes: int) -> tuple[
         )
     # Rounding in the eigengap must not add an iteration.
     return math.ceil(outer * (1 - 1e-12)), math.ceil(inner * (1 - 1e-12))
+
+
+def _project(rows: Array, radius: float) -> None:
+    rows *= (radius / np.maximum(radius, np.sqrt(_squared_norms(rows))))[:, None]
 
 
 def _squared_norms(rows: Array) -> Array:

@@ -41,12 +41,17 @@ class Points:
 class Oracle:
     """A dataset and its per-sample gradient."""
 
-    def __init__(self, data: Any, gradient: Callable[[Array, Array], Any], vectorised: bool, degree: int) -> None:
+    def __init__(
+        self, data: Any, gradient: Callable[[Array, Array], Any], vectorised: bool, degree: int, mean_labels: bool
+    ) -> None:
         rows = finite_array("data", data)
         if rows.ndim not in (1, 2) or rows[0].size > MAX_COLUMNS:
             raise InputError(f"data has shape {rows.shape}; expected rows of 1 to {MAX_COLUMNS} columns")
-        self.data, self.columns, self.degree = Points.equal(rows), rows[0].size, degree
-        by_column = np.ascontiguousarray(rows.reshape(len(rows), -1).T)
+        # These are the columns that the grid covers.
+        self.data, self.columns, self.degree = Points.equal(rows), rows[0].size - bool(mean_labels), degree
+        if self.columns == 0:
+            raise InputError("mean_labels needs a column of features before the label")
+        by_column = np.ascontiguousarray(rows.reshape(len(rows), -1).T[: self.columns])
         self.range = by_column.min(axis=1), by_column.max(axis=1)
         self.gradient = gradient if vectorised else partial(_row_by_row, gradient)
         self.evaluations = 0
@@ -58,7 +63,9 @@ class Oracle:
 
     def grid(self, per_axis: int, points: Points) -> Points:
         """Returns the nodes that replace some rows, on a grid that spans all the data."""
-        nodes, weights = weighted_nodes(points.rows.reshape(len(points), -1), per_axis, self.degree, *self.range)
+        rows = points.rows.reshape(len(points), -1)
+        labels = rows[:, -1] if rows.shape[1] > self.columns else None
+        nodes, weights = weighted_nodes(rows[:, : self.columns], per_axis, self.degree, *self.range, labels)
         return Points(nodes.reshape(-1, *points.rows.shape[1:]), weights)
 
     def mean(self, points: Points, theta: Array, *, is_trial: bool = False) -> Array:

@@ -36,6 +36,23 @@ def test_generalised_linear_models(link, accelerated):
     assert result.evaluations == sum(calls) and result.saving > 1
 
 
+@pytest.mark.parametrize("features", [X[:, None], np.column_stack([X, X[::-1]]), np.sign(X)[:, None]])
+def test_mean_labels_give_the_same_solution_with_fewer_nodes(features):
+    y = np.random.default_rng(1).normal(3 + features.sum(axis=1) ** 3)
+    design = np.column_stack([np.ones(len(y)), features])
+
+    def gradient(rows, theta):
+        inputs = np.column_stack([np.ones(len(rows)), rows[:, :-1]])
+        return (inputs @ theta - rows[:, -1])[:, None] * inputs
+
+    data, start = np.column_stack([features, y]), np.zeros(design.shape[1])
+    results = [lpi_gd(data, gradient, start, nodes_per_axis=6, mean_labels=flag, vectorised=True) for flag in (0, 1)]
+    np.testing.assert_allclose(results[1].solution, np.linalg.lstsq(design, y, rcond=None)[0], atol=3e-3)
+    assert len(results[1].nodes) <= 6 ** features.shape[1] < len(results[0].nodes)
+    with pytest.raises(InputError, match="a column of features"):
+        solve(mean_labels=True)
+
+
 def test_the_grid_follows_the_accuracy():
     sizes = []
     for accuracy in [1e-2, 1e-6, 1e-12]:

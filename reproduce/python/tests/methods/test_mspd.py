@@ -49,15 +49,17 @@ def test_the_last_iterates_are_the_last_term_of_each_nodes_mean():
     assert longer.last_iterates == pytest.approx(np.full((3, 1), 0.3), abs=0.05)
 
 
-def test_a_decaying_step_size_follows_its_definition_and_voids_the_bound() -> None:
+@pytest.mark.parametrize(("momentum", "relaxation"), [(0, 1), (0.4, 1.2)])
+def test_our_options_follow_their_definitions_and_void_the_bound(momentum, relaxation) -> None:
     laplacian = nx.laplacian_matrix(nx.path_graph(3)).toarray() / 3
     x = previous = dual = np.zeros(3)  # Here the dual variable is in units of subgradients.
     for t in range(40):
         step = 3**-0.5 * (1 - t / 40) ** 2
-        dual, previous = dual - laplacian @ (2 * x - previous) / step, x
+        dual, previous, move = dual - relaxation * laplacian @ (2 * x - previous) / step, x, x - previous
         for m in range(20):
             x = np.clip((m * x + 2 * (previous + step * (dual - np.sign(x - [-0.5, 0.3, 0.9])))) / (m + 2), -1, 1)
-    result = solve(accuracy=None, outer=40, inner=20, decay=2)
+        x = np.clip(x + momentum * move, -1, 1)
+    result = solve(accuracy=None, outer=40, inner=20, decay=2, momentum=momentum, relaxation=relaxation)
     assert result.last_iterates[:, 0] == pytest.approx(x, abs=1e-9)
     assert x == pytest.approx(0.3, abs=1e-3)
     assert result.error_bound == np.inf

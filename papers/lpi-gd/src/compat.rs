@@ -43,7 +43,7 @@ pub mod points {
 
 /// Quadratics on one-dimensional data.
 pub mod quadratic {
-    pub use crate::problems::quadratic::{Quadratic, amplification, curvatures};
+    pub use crate::supplementary::quadratic_loss::{Quadratic, amplification, curvatures};
 }
 
 /// The stochastic baselines SGD and SVRG.

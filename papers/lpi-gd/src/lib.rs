@@ -9,18 +9,21 @@ mod experiments;
 mod fast;
 pub mod method;
 mod problems;
+mod supplementary;
 
 use harness_cell::{CellError, Paper, Runner};
 
 pub use crate::compat::{
     field, grids, interpolation, logistic, methods, points, quadratic, stochastic, tasks,
 };
+
 use crate::experiments::grids::Floors;
 use crate::experiments::instance::Setting;
-use crate::experiments::quadratic::{Descent, Priori};
-use crate::experiments::{bounds, race, weights};
+use crate::experiments::{demo, race, weights};
 use crate::problems::data::DataCheck;
 use crate::problems::tasks::Family;
+use crate::supplementary::bounds;
+use crate::supplementary::quadratic::{Descent, Priori};
 
 /// The paper's manifest and experiments.
 pub static PAPER: Paper = Paper {
@@ -31,32 +34,37 @@ pub static PAPER: Paper = Paper {
         include_str!("../details.toml"),
         "\n#:file experiments.toml\n",
         include_str!("../experiments.toml"),
-        "\n#:file own-data.toml\n",
-        include_str!("../own-data.toml"),
         "\n#:file findings.toml\n",
         include_str!("../findings.toml"),
-        "\n#:file self-tests.toml\n",
-        include_str!("../self-tests.toml"),
+        "\n#:file own-data.toml\n",
+        include_str!("../own-data.toml"),
+        "\n#:file demo.toml\n",
+        include_str!("../demo.toml"),
         "\n#:file sources.toml\n",
         include_str!("../sources.toml"),
         "\n#:file revisions.toml\n",
         include_str!("../revisions.toml"),
-        "\n#:file demo.toml\n",
-        include_str!("../demo.toml"),
-        "\n#:file best-variants.toml\n",
-        include_str!("../best-variants.toml"),
+        "\n#:file supplementary/experiments.toml\n",
+        include_str!("../supplementary/experiments.toml"),
+        "\n#:file supplementary/findings.toml\n",
+        include_str!("../supplementary/findings.toml"),
+        "\n#:file supplementary/self-tests.toml\n",
+        include_str!("../supplementary/self-tests.toml"),
+        "\n#:file supplementary/superseded.toml\n",
+        include_str!("../supplementary/superseded.toml"),
     ),
     experiments: &[
-        Runner::of::<experiments::demo::Demo>("demo"),
+        Runner::of::<demo::Demo>("demo"),
         Runner::with_setup::<Setting, race::Race>("race").sharing::<weights::FixedData>(),
         Runner::with_setup::<Setting, race::Stochastic>("stochastic"),
-        Runner::with_setup::<Setting, Floors<Setting>>("labels"),
         Runner::with_setup::<Family, Floors<Family>>("nodes"),
+        Runner::of::<DataCheck>("check-data"),
+        // Supplementary work.
+        Runner::with_setup::<Setting, Floors<Setting>>("labels"),
         Runner::of::<bounds::Errors>("errors"),
         Runner::with_setup::<Setting, bounds::Bounds>("bounds"),
         Runner::of::<Descent>("descent"),
         Runner::of::<Priori>("priori"),
-        Runner::of::<DataCheck>("check-data"),
     ],
     checks: &[],
 };

@@ -19,19 +19,22 @@ mod fast;
 pub mod method;
 pub mod problems;
 mod statistics;
+mod supplementary;
 
 use harness_cell::{Paper, Runner};
 
 pub use crate::compat::{
     gossip, hard_path, hinge, hinge_minimum, methods, network, smoothing, worst_case,
 };
-use crate::experiments::equal_time::EqualTime;
-use crate::experiments::journal::{self, JournalSchedule, WorstCasePath};
-use crate::experiments::medians::{self, Medians};
+
+use crate::experiments::journal::{JournalSchedule, LowerBound, WorstCasePath};
 use crate::experiments::reaching::{self, Hard};
-use crate::experiments::smoothing::{Rounds, Tilts};
-use crate::experiments::{frontier, schedules};
-use crate::problems::hinge::{DataCheck, RealData};
+use crate::experiments::smoothing::Rounds;
+use crate::experiments::{demo, gain};
+use crate::problems::hinge::{DataCheck, RealData, TwoPartitions};
+use crate::supplementary::equal_time::EqualTime;
+use crate::supplementary::medians::{self, Medians};
+use crate::supplementary::{frontier, schedules, tilts};
 
 /// The paper's manifest and experiments.
 pub static PAPER: Paper = Paper {
@@ -42,38 +45,43 @@ pub static PAPER: Paper = Paper {
         include_str!("../details.toml"),
         "\n#:file experiments.toml\n",
         include_str!("../experiments.toml"),
-        "\n#:file own-data.toml\n",
-        include_str!("../own-data.toml"),
         "\n#:file findings.toml\n",
         include_str!("../findings.toml"),
-        "\n#:file self-tests.toml\n",
-        include_str!("../self-tests.toml"),
+        "\n#:file own-data.toml\n",
+        include_str!("../own-data.toml"),
+        "\n#:file demo.toml\n",
+        include_str!("../demo.toml"),
         "\n#:file sources.toml\n",
         include_str!("../sources.toml"),
         "\n#:file revisions.toml\n",
         include_str!("../revisions.toml"),
-        "\n#:file demo.toml\n",
-        include_str!("../demo.toml"),
-        "\n#:file best-variants.toml\n",
-        include_str!("../best-variants.toml"),
+        "\n#:file supplementary/experiments.toml\n",
+        include_str!("../supplementary/experiments.toml"),
+        "\n#:file supplementary/findings.toml\n",
+        include_str!("../supplementary/findings.toml"),
+        "\n#:file supplementary/self-tests.toml\n",
+        include_str!("../supplementary/self-tests.toml"),
+        "\n#:file supplementary/superseded.toml\n",
+        include_str!("../supplementary/superseded.toml"),
     ),
     experiments: &[
-        Runner::of::<experiments::demo::Demo>("demo"),
+        Runner::of::<demo::Demo>("demo"),
         Runner::with_setup::<Hard, reaching::Reach>("reach").sharing::<reaching::Run>(),
-        Runner::with_setup::<frontier::IterationCounts, frontier::Frontier>("frontier"),
-        Runner::with_setup::<Hard, schedules::Scheduled>("schedule"),
         Runner::with_setup::<Hard, JournalSchedule<Hard>>("journal-schedule"),
         Runner::with_setup::<WorstCasePath, JournalSchedule<WorstCasePath>>("worst-case"),
-        Runner::of::<journal::LowerBound>("lower-bounds"),
+        Runner::of::<LowerBound>("lower-bounds"),
+        Runner::of::<Rounds>("smoothing"),
+        Runner::with_setup::<TwoPartitions, gain::Gain>("gain"),
+        Runner::of::<DataCheck>("check-data"),
+        // Supplementary work.
+        Runner::with_setup::<frontier::IterationCounts, frontier::Frontier>("frontier"),
+        Runner::with_setup::<Hard, schedules::Scheduled>("schedule"),
         Runner::of::<schedules::InnerNeeded>("inner"),
         Runner::with_setup::<Hard, schedules::ErrorAfterRounds>("walls"),
         Runner::with_setup::<Medians, medians::EqualWork>("equal-work"),
         Runner::with_setup::<Medians, EqualTime<Medians>>("equal-time"),
         Runner::with_setup::<RealData, EqualTime<RealData>>("real-data"),
-        Runner::of::<experiments::search::best_variants::BestVariants>("best-variants"),
-        Runner::of::<Rounds>("smoothing"),
-        Runner::of::<Tilts>("tilts"),
-        Runner::of::<DataCheck>("check-data"),
+        Runner::of::<tilts::Tilts>("tilts"),
     ],
     checks: statistics::CUSTOM_STATISTICS,
 };

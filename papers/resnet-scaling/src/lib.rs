@@ -7,9 +7,18 @@ mod experiments;
 mod fast;
 pub mod method;
 mod problems;
+mod supplementary;
 
 pub use compat::{data, network, noise, passes, scalar, smooth, study, system, training};
-use harness_cell::Paper;
+use harness_cell::{Paper, Runner};
+
+use crate::experiments::study::Study;
+use crate::experiments::{
+    demo, exponents, mnist, ode_limits, power_laws, random_weights, scalar_limit, system_limit,
+    weights,
+};
+use crate::problems::embedding::EmbeddedMnist;
+use crate::supplementary::{fractional, hidden_path};
 
 /// The paper's manifest and experiments.
 pub static PAPER: Paper = Paper {
@@ -20,17 +29,36 @@ pub static PAPER: Paper = Paper {
         include_str!("../details.toml"),
         "\n#:file experiments.toml\n",
         include_str!("../experiments.toml"),
-        "\n#:file own-data.toml\n",
-        include_str!("../own-data.toml"),
         "\n#:file findings.toml\n",
         include_str!("../findings.toml"),
+        "\n#:file own-data.toml\n",
+        include_str!("../own-data.toml"),
+        "\n#:file demo.toml\n",
+        include_str!("../demo.toml"),
         "\n#:file sources.toml\n",
         include_str!("../sources.toml"),
         "\n#:file revisions.toml\n",
         include_str!("../revisions.toml"),
-        "\n#:file demo.toml\n",
-        include_str!("../demo.toml"),
+        "\n#:file supplementary/experiments.toml\n",
+        include_str!("../supplementary/experiments.toml"),
+        "\n#:file supplementary/findings.toml\n",
+        include_str!("../supplementary/findings.toml"),
     ),
-    experiments: experiments::RUNNERS,
+    experiments: &[
+        Runner::of::<demo::Demo>("demo"),
+        Runner::with_setup::<Study, exponents::Exponents>("study"),
+        Runner::with_setup::<Study, power_laws::PowerLaws>("power-laws"),
+        Runner::of::<weights::Weights>("weights"),
+        Runner::with_setup::<EmbeddedMnist, mnist::Mnist>("mnist-network"),
+        Runner::with_setup::<scalar_limit::LimitErrors, scalar_limit::Scalar>("scalar"),
+        Runner::with_setup::<system_limit::LimitErrors, system_limit::System>("system"),
+        Runner::with_setup::<ode_limits::OdeSetup, ode_limits::SmoothWeights>("smooth-weights"),
+        Runner::of::<random_weights::NoisyWeights>("noisy-weights"),
+        Runner::of::<random_weights::PureNoise>("noise-alone"),
+        // Supplementary work.
+        Runner::of::<hidden_path::OnSynthetic>("synthetic-path"),
+        Runner::with_setup::<EmbeddedMnist, hidden_path::OnMnist>("mnist-path"),
+        Runner::with_setup::<fractional::Weights, fractional::Fractional>("fractional-weights"),
+    ],
     checks: &[],
 };

@@ -16,7 +16,7 @@ pub mod descent {
 
 /// Gradient flow in logarithmic time.
 pub mod flow {
-    pub use crate::problems::flow::{Flow, Proximal};
+    pub use crate::supplementary::flow::{Flow, Proximal};
 }
 
 /// Losses of the margin.
@@ -26,13 +26,13 @@ pub mod losses {
 
 /// A small homogeneous network.
 pub mod network {
-    pub use crate::fast::network::{Image, Network, UNITS, Units, images};
+    pub use crate::supplementary::relu_network::{Image, Network, UNITS, Units, images};
 }
 
 /// Full-batch methods on two-dimensional data.
 pub mod plane {
-    pub use crate::fast::plane::{Method, Plane};
-    pub use crate::problems::directions::{angle, polynomial_limit};
+    pub use crate::supplementary::directions::{angle, polynomial_limit};
+    pub use crate::supplementary::plane::{Method, Plane};
 }
 
 /// The exact hard-margin separator through the origin.
@@ -44,7 +44,7 @@ pub mod separator {
 
 /// The inequalities of the convergence proof.
 pub mod single {
-    pub use crate::experiments::inequalities::Inequality;
+    pub use crate::supplementary::inequalities::Inequality;
 }
 
 /// The theory's predictions for a dataset.

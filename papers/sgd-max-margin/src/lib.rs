@@ -7,16 +7,18 @@ mod experiments;
 mod fast;
 pub mod method;
 mod problems;
+mod supplementary;
 
 use harness_cell::{Paper, Runner};
 
 pub use crate::compat::{data, descent, flow, losses, network, plane, separator, single, theory};
-use crate::experiments::network::Digits;
-use crate::experiments::{
-    convnet, full_batch, inequalities, log_time, noise_floor, picture, real_data, stochastic,
-};
+
+use crate::experiments::{demo, picture, real_data, stochastic};
 use crate::problems::data::Sets;
 use crate::problems::tables::{DataCheck, Separated};
+use crate::supplementary::{
+    convnet, full_batch, inequalities, log_time, network::Digits, noise_floor,
+};
 
 /// The paper's manifest and experiments.
 pub static PAPER: Paper = Paper {
@@ -27,33 +29,38 @@ pub static PAPER: Paper = Paper {
         include_str!("../details.toml"),
         "\n#:file experiments.toml\n",
         include_str!("../experiments.toml"),
-        "\n#:file own-data.toml\n",
-        include_str!("../own-data.toml"),
         "\n#:file findings.toml\n",
         include_str!("../findings.toml"),
-        "\n#:file self-tests.toml\n",
-        include_str!("../self-tests.toml"),
+        "\n#:file own-data.toml\n",
+        include_str!("../own-data.toml"),
+        "\n#:file demo.toml\n",
+        include_str!("../demo.toml"),
         "\n#:file sources.toml\n",
         include_str!("../sources.toml"),
         "\n#:file revisions.toml\n",
         include_str!("../revisions.toml"),
-        "\n#:file demo.toml\n",
-        include_str!("../demo.toml"),
+        "\n#:file supplementary/experiments.toml\n",
+        include_str!("../supplementary/experiments.toml"),
+        "\n#:file supplementary/findings.toml\n",
+        include_str!("../supplementary/findings.toml"),
+        "\n#:file supplementary/self-tests.toml\n",
+        include_str!("../supplementary/self-tests.toml"),
     ),
     experiments: &[
-        Runner::of::<experiments::demo::Demo>("demo"),
+        Runner::of::<demo::Demo>("demo"),
         Runner::with_setup::<Sets, stochastic::Stochastic<false>>("stochastic"),
         Runner::with_setup::<Sets, stochastic::Stochastic<true>>("beside-gradient-descent"),
+        Runner::with_setup::<Sets, picture::Picture>("picture"),
+        Runner::with_setup::<Separated, real_data::RealData>("real-data"),
+        Runner::of::<DataCheck>("check-data"),
+        // Supplementary work.
         Runner::with_setup::<Sets, noise_floor::NoiseFloor>("noise-floor"),
         Runner::with_setup::<Sets, full_batch::FullBatch>("full-batch"),
         Runner::with_setup::<Sets, full_batch::LateAdam>("late-adam"),
         Runner::with_setup::<Sets, log_time::LogTime>("log-time"),
         Runner::with_setup::<Sets, inequalities::Inequalities>("inequalities"),
-        Runner::with_setup::<Sets, picture::Picture>("picture"),
-        Runner::with_setup::<Separated, real_data::RealData>("real-data"),
         Runner::of::<Digits>("network"),
         Runner::of::<convnet::Training>("convnet"),
-        Runner::of::<DataCheck>("check-data"),
     ],
     checks: &[],
 };

@@ -56,7 +56,7 @@ pub mod nonconvex {
 
 /// The scheme of the authors' preliminary code.
 pub mod preliminary {
-    pub use crate::experiments::preliminary::{Arm, LeastSquares, Preliminary};
+    pub use crate::supplementary::preliminary::{Arm, LeastSquares, Preliminary};
 }
 
 /// Ridge regression.

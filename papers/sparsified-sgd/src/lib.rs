@@ -8,14 +8,24 @@ mod experiments;
 mod fast;
 pub mod method;
 mod problems;
+mod supplementary;
 
 pub use compat::{
     cluster, compressors, documents, exact, logistic, networks, nonconvex, preliminary, regression,
     selection, watch,
 };
-use harness_cell::Paper;
+use harness_cell::{Paper, Runner};
 
-/// The paper as the harness runs it.
+use crate::experiments::exact::Exact;
+use crate::experiments::networks::{
+    BitsToTarget, DenseLoss, Residuals, Training, TrainingToTarget,
+};
+use crate::experiments::nonconvex::Stationary;
+use crate::experiments::{convex, convnet, demo, table, text};
+use crate::supplementary::preliminary::{LeastSquaresSetup, WeakFeedback};
+use crate::supplementary::{counterexample, gradient_bound};
+
+/// The paper's manifest and experiments.
 pub static PAPER: Paper = Paper {
     slug: "sparsified-sgd",
     manifest: concat!(
@@ -24,21 +34,45 @@ pub static PAPER: Paper = Paper {
         include_str!("../details.toml"),
         "\n#:file experiments.toml\n",
         include_str!("../experiments.toml"),
-        "\n#:file own-data.toml\n",
-        include_str!("../own-data.toml"),
         "\n#:file findings.toml\n",
         include_str!("../findings.toml"),
-        "\n#:file self-tests.toml\n",
-        include_str!("../self-tests.toml"),
+        "\n#:file own-data.toml\n",
+        include_str!("../own-data.toml"),
+        "\n#:file demo.toml\n",
+        include_str!("../demo.toml"),
         "\n#:file sources.toml\n",
         include_str!("../sources.toml"),
         "\n#:file revisions.toml\n",
         include_str!("../revisions.toml"),
-        "\n#:file demo.toml\n",
-        include_str!("../demo.toml"),
-        "\n#:file best-variants.toml\n",
-        include_str!("../best-variants.toml"),
+        "\n#:file supplementary/experiments.toml\n",
+        include_str!("../supplementary/experiments.toml"),
+        "\n#:file supplementary/findings.toml\n",
+        include_str!("../supplementary/findings.toml"),
+        "\n#:file supplementary/self-tests.toml\n",
+        include_str!("../supplementary/self-tests.toml"),
+        "\n#:file supplementary/superseded.toml\n",
+        include_str!("../supplementary/superseded.toml"),
     ),
-    experiments: experiments::RUNNERS,
+    experiments: &[
+        Runner::of::<demo::Demo>("demo"),
+        Runner::with_setup::<text::Text, text::TextMethods>("text-methods")
+            .sharing::<text::DenseRun>(),
+        Runner::with_setup::<text::Text, text::TextResiduals>("text-withheld"),
+        Runner::with_setup::<table::Table, table::EqualBits>("equal-bits"),
+        Runner::of::<TrainingToTarget>("digits-methods").sharing::<DenseLoss>(),
+        Runner::of::<BitsToTarget>("arrival").sharing::<DenseLoss>(),
+        Runner::of::<Training>("training"),
+        Runner::of::<Residuals>("digits-withheld"),
+        Runner::of::<convnet::Training>("convnet"),
+        Runner::with_setup::<convex::LowNoiseSetup, convex::Residuals>("regression-withheld"),
+        Runner::with_setup::<convex::BallSetup, convex::Ball>("ball"),
+        Runner::with_setup::<convex::NoisySetup, convex::StationaryLoss>("level"),
+        Runner::of::<Stationary>("stationary"),
+        Runner::of::<Exact>("exact"),
+        // Supplementary work.
+        Runner::of::<gradient_bound::GradientBound>("nonconvex-bound"),
+        Runner::of::<counterexample::Divergence>("counterexample"),
+        Runner::with_setup::<LeastSquaresSetup, WeakFeedback>("weak-memory"),
+    ],
     checks: &[],
 };

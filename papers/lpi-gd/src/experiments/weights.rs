@@ -37,6 +37,7 @@ impl<T: Clone> PerGrid<T> {
 #[derive(Debug, Default)]
 pub(crate) struct Weights {
     means: PerGrid<Vec<f64>>,
+    mean_labels: PerGrid<(Points, Vec<f64>)>,
     table_nodes: PerGrid<Option<(Points, Vec<f64>)>>,
     table_counts: PerGrid<u64>,
 }
@@ -46,6 +47,17 @@ impl Weights {
     pub(crate) fn of(&self, grid: &Grid, points: &Points, point_weights: &[f64]) -> Vec<f64> {
         self.means
             .get(grid, || grid.mean_weights(points, point_weights))
+    }
+
+    /// Returns [`Grid::with_mean_labels`].
+    pub(crate) fn with_mean_labels(
+        &self,
+        grid: &Grid,
+        points: &Points,
+        point_weights: &[f64],
+    ) -> (Points, Vec<f64>) {
+        self.mean_labels
+            .get(grid, || grid.with_mean_labels(points, point_weights))
     }
 
     /// Returns [`table::nodes`].

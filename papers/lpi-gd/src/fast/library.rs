@@ -66,8 +66,37 @@ impl LpiGd {
         nodes_per_axis: usize,
         degree: usize,
     ) -> Result<Self, LpiError> {
-        const WIDTH: f64 = 1.0 - 2.0 * MARGIN;
         let grid = Grid::new(nodes_per_axis, columns, degree)?;
+        Self::from_nodes(data, columns, |points, weights| {
+            (grid.nodes(), grid.mean_weights(points, weights))
+        })
+    }
+
+    /// Like [`new`](Self::new), for a gradient that is linear in the last column, such as the label of
+    /// logistic regression. The grid covers only the other columns, and each node gets a weighted mean
+    /// of the labels. Some weights are negative, so that mean can lie outside the labels' range.
+    ///
+    /// # Errors
+    /// Those of `new`, and if there is only one column.
+    pub fn with_mean_labels(
+        data: &[f64],
+        columns: usize,
+        nodes_per_axis: usize,
+        degree: usize,
+    ) -> Result<Self, LpiError> {
+        let grid = Grid::new(nodes_per_axis, columns.saturating_sub(1), degree)?;
+        Self::from_nodes(data, columns, |points, weights| {
+            grid.with_mean_labels(points, weights)
+        })
+    }
+
+    /// Scales the data into the unit cube, replaces them by weighted nodes, and undoes the scaling.
+    fn from_nodes(
+        data: &[f64],
+        columns: usize,
+        replace: impl FnOnce(&Points, &[f64]) -> (Points, Vec<f64>),
+    ) -> Result<Self, LpiError> {
+        const WIDTH: f64 = 1.0 - 2.0 * MARGIN;
         let range = |column: usize| {
             let values = data.iter().copied().skip(column).step_by(columns);
             let low = values.clone().fold(f64::INFINITY, f64::min);
@@ -79,9 +108,9 @@ impl LpiGd {
         let scaled = scaled
             .map(|(x, (low, span))| MARGIN + WIDTH * ((x - low) / span.max(f64::MIN_POSITIVE)));
         let points = Points::new(columns, scaled.collect()).ok_or(LpiError::Data)?;
-        let all_weights = grid.mean_weights(&points, &points.equal_weights());
+        let (all_nodes, all_weights) = replace(&points, &points.equal_weights());
         let (mut nodes, mut weights) = (Vec::new(), Vec::new());
-        for (node, weight) in grid.nodes().iter().zip(all_weights) {
+        for (node, weight) in all_nodes.iter().zip(all_weights) {
             if weight != 0.0 {
                 let coordinates = node.iter().zip(&ranges);
                 nodes.extend(coordinates.map(|(u, (low, span))| low + span * (u - MARGIN) / WIDTH));
@@ -199,6 +228,17 @@ mod tests {
         let lpi = LpiGd::new(&data, 3, 12, 2).expect("valid");
         let interpolated: f64 = lpi.nodes().map(|(x, weight)| weight * polynomial(x)).sum();
         assert!((interpolated - exact).abs() < 1e-9);
+    }
+
+    #[test]
+    fn mean_labels_need_no_axis_of_their_own() {
+        let data = [-3.0, 100.0, 0.5, 250.0, 4.0, 130.0, 1.0, -7.0];
+        let function = |x: &[f64]| (1.0 + x[0] * x[0]) * (x[1] - 2.0);
+        let exact = data.chunks(2).map(function).sum::<f64>() / 4.0;
+        let lpi = LpiGd::with_mean_labels(&data, 2, 6, 2).expect("valid");
+        let interpolated: f64 = lpi.nodes().map(|(x, weight)| weight * function(x)).sum();
+        assert!((interpolated - exact).abs() < 1e-9 && lpi.evaluations_per_step() <= 6);
+        assert!(LpiGd::with_mean_labels(&data, 1, 6, 2).is_err());
     }
 
     #[test]

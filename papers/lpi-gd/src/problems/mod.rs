@@ -5,7 +5,6 @@ pub(crate) mod data;
 pub(crate) mod field;
 pub(crate) mod logistic;
 pub(crate) mod points;
-pub(crate) mod quadratic;
 pub(crate) mod table;
 pub(crate) mod tasks;
 

@@ -1,11 +1,8 @@
-//! The experiments that `paper.toml` runs.
+//! The experiments behind the paper's page.
 
 pub(crate) mod demo;
-pub(crate) mod equal_time;
-pub(crate) mod frontier;
+pub(crate) mod gain;
 pub(crate) mod journal;
-pub(crate) mod medians;
 pub(crate) mod reaching;
-pub(crate) mod schedules;
-pub(crate) mod search;
 pub(crate) mod smoothing;
+pub(crate) mod trial;

@@ -75,19 +75,14 @@ impl<'a, P: LocalFunctions> PrimalDual<'a, P> {
     }
 
     /// Runs one outer iteration with the options of [`HeavyBall`](super::heavy_ball::HeavyBall): a
-    /// step size η/n of its own, a factor ω on the gossip, and momentum β. `buffer` is reused.
-    pub(crate) fn step_with(&mut self, [size, omega, beta]: [f64; 3], buffer: &mut Vec<f64>) {
+    /// step size η/n of its own, a factor ω on the gossip, and momentum β.
+    pub(crate) fn step_with(&mut self, size: f64, omega: f64, beta: f64) {
         let problem = self.steps.prox.problem;
         let largest = self.steps.gossip.largest / omega;
         self.state.set_steps(size * problem.nodes() as f64, largest);
         self.steps.prox.step_size = size;
-        buffer.clone_from(&self.state.previous);
-        self.step();
-        axpy(beta, &self.state.previous, &mut self.iterates.last);
-        axpy(-beta, buffer, &mut self.iterates.last);
-        for row in self.iterates.last.chunks_exact_mut(problem.dimension()) {
-            project(row, problem.radius());
-        }
+        let (steps, iterates) = (&mut self.steps, &mut self.iterates);
+        (self.state).step_with_momentum(steps, iterates, beta, problem.radius());
     }
 
     /// Returns `Σ_i δ_i`, an upper bound on the inexactness of the last proximal steps.
@@ -293,22 +288,33 @@ mod tests {
     use crate::problems::Median;
 
     #[test]
-    fn options_give_the_decaying_library_form_and_momentum_repeats_the_previous_move() {
+    fn repeated_gossip_has_the_stated_spectrum() {
+        // The eigenvalues of this Laplacian are 0, 1 and 3, so Q has 1, ½ and −½.
+        let graph = Graph::from_edges(3, &[(0, 1), (1, 2)]).expect("a path");
+        let (gossip, mut out) = (Gossip::plain(&graph).repeated(), [0.0; 3]);
+        gossip.apply(&[2.0, 1.0, 0.0], &mut out);
+        harness_testkit::near(&out, &[0.75, 0.0, -0.75], 1e-12);
+        harness_testkit::near(&[gossip.root_gap], &[0.75_f64.sqrt()], 1e-12);
+        assert_eq!(gossip.rounds, 2);
+    }
+
+    #[test]
+    fn options_give_the_library_form_and_momentum_repeats_the_previous_move() {
         let graph = Graph::from_edges(3, &[(0, 1), (1, 2)]).expect("a path");
         let problem = Median::new(&[1.0; 3], vec![-0.5, 0.3, 0.9]);
         let gossip = Gossip::plain(&graph);
         let run = |steps: u32, beta: f64| {
-            let (mut method, mut buffer) = (PrimalDual::new(&problem, &gossip, 5), Vec::new());
+            let mut method = PrimalDual::new(&problem, &gossip, 5);
             for t in 0..steps {
                 let size = gossip.root_gap * (1.0 - f64::from(t) / 8.0);
-                method.step_with([size, 1.0, beta], &mut buffer);
+                method.step_with(size, 1.2, beta);
             }
             method.iterates.last
         };
         let mut library = Mspd::new(Mixing::Plain, 8, 5);
-        library.decay = 1.0;
+        (library.decay, library.momentum, library.relaxation) = (1.0, 0.4, 1.2);
         let expected = library.run(&mut simulation(&graph, &problem)).last;
-        harness_testkit::near(&run(8, 0.0), &expected, 1e-12);
+        harness_testkit::near(&run(8, 0.4), &expected, 1e-12);
 
         let mut expected = run(2, 0.0);
         axpy(0.1, &run(1, 0.0), &mut expected);

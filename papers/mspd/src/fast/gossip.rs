@@ -107,6 +107,14 @@ impl Gossip {
         )
     }
 
+    /// Returns I − Q² for the [averaging](Self::averaging) matrix Q: the gossip matrix of two products.
+    pub(crate) fn repeated(self) -> Self {
+        let root_gap = 2.0 * self.root_gap / (1.0 + self.root_gap * self.root_gap);
+        let matrix = self.averaging().twice().affine(1.0, -1.0);
+        let rounds = matrix.rounds;
+        Self::new(matrix.nodes, matrix.matrix, rounds, root_gap, 1.0)
+    }
+
     /// Returns a I + b G.
     fn affine(mut self, a: f64, b: f64) -> Self {
         for (index, entry) in self.matrix.iter_mut().enumerate() {

@@ -17,6 +17,7 @@ use crate::fast::mixing::{Mixing, Polynomial};
 use crate::problems::oracle::Oracle;
 
 /// The settings of MSPD. The constructors give the published schedules; any field may be changed.
+/// `decay`, `momentum` and `relaxation` give our variant, which has no guarantee. Its result is [`Iterates::last`].
 ///
 /// The inner steps are projected onto the ball. The journal's pseudocode omits the projection,
 /// although the proximal step that it approximates is constrained.
@@ -31,9 +32,12 @@ pub struct Mspd {
     pub inner: u64,
     /// A factor on the theorem's primal step size η. The dual step size is divided by it.
     pub step_factor: f64,
-    /// The power p in a further factor (1 − t/T)ᵖ for iteration t. The paper has p = 0. Our variant
-    /// with p > 0 has no guarantee, and its result is [`Iterates::last`].
+    /// The power p in a further factor (1 − t/T)ᵖ for iteration t. The paper has p = 0.
     pub decay: f64,
+    /// The fraction β of its previous move that a node repeats after each outer iteration. The paper has β = 0.
+    pub momentum: f64,
+    /// A further factor ω on the dual step size. The paper has ω = 1.
+    pub relaxation: f64,
 }
 
 impl Mspd {
@@ -45,6 +49,8 @@ impl Mspd {
             inner,
             step_factor: 1.0,
             decay: 0.0,
+            momentum: 0.0,
+            relaxation: 1.0,
         }
     }
 
@@ -106,13 +112,12 @@ impl Mspd {
             subgradients: iterates.last.clone(),
             oracle,
         };
+        let (radius, largest) = (steps.oracle.radius(), steps.polynomial.largest);
         for t in 0..self.outer {
-            if self.decay > 0.0 {
-                let step = primal_step * libm::pow(1.0 - t as f64 / self.outer as f64, self.decay);
-                state.set_steps(step, steps.polynomial.largest);
-                steps.step = step / steps.oracle.nodes() as f64;
-            }
-            state.step(&mut steps, &mut iterates);
+            let step = primal_step * libm::pow(1.0 - t as f64 / self.outer as f64, self.decay);
+            state.set_steps(step, largest / self.relaxation);
+            steps.step = step / steps.oracle.nodes() as f64;
+            state.step_with_momentum(&mut steps, &mut iterates, self.momentum, radius);
         }
         iterates
     }
@@ -164,6 +169,8 @@ pub(crate) struct State {
     /// The extrapolated iterate during gossip, then the centres Θ + ηY of the proximal step.
     pub(crate) anchors: Vec<f64>,
     gossiped: Vec<f64>,
+    /// The iterate before the previous one, if there is momentum.
+    older: Vec<f64>,
 }
 
 impl State {
@@ -175,6 +182,7 @@ impl State {
             duals: vec![0.0; length],
             anchors: vec![0.0; length],
             gossiped: vec![0.0; length],
+            older: Vec::new(),
         }
     }
 
@@ -182,6 +190,26 @@ impl State {
     pub(crate) fn set_steps(&mut self, primal_step: f64, largest_eigenvalue: f64) {
         self.primal_step = primal_step;
         self.dual_step = 1.0 / (primal_step * largest_eigenvalue);
+    }
+
+    /// Runs one outer iteration, adds `beta` times the previous move, and projects onto the ball.
+    pub(crate) fn step_with_momentum(
+        &mut self,
+        steps: &mut impl Steps,
+        iterates: &mut Iterates,
+        beta: f64,
+        radius: f64,
+    ) {
+        if beta <= 0.0 {
+            return self.step(steps, iterates);
+        }
+        self.older.clone_from(&self.previous);
+        self.step(steps, iterates);
+        axpy(beta, &self.previous, &mut iterates.last);
+        axpy(-beta, &self.older, &mut iterates.last);
+        for row in iterates.last.chunks_exact_mut(iterates.dimension) {
+            project(row, radius);
+        }
     }
 
     /// Runs one outer iteration.

@@ -331,6 +331,23 @@ pub(crate) struct RealData {
     rows: Option<BoundedInt<2, 1_000_000_000>>,
 }
 
+impl RealData {
+    fn solved(&self, setup: &Setup<'_, '_>) -> Result<(Graph, Solved), CellError> {
+        let graph = Graph::new(
+            &self.graph,
+            self.nodes.size(),
+            &mut setup.stream("network")?,
+        )?;
+        let data = setup.dataset(self.table.dataset())?;
+        let max_rows = self.rows.map_or(MAX_ROWS, BoundedInt::size);
+        Ok((graph, Solved::new(self.table, data, self.ball, max_rows)?))
+    }
+
+    fn partition(&self, solved: &Solved, rng: &mut impl Rng) -> Hinge {
+        Hinge::partitioned(solved, self.nodes.size(), self.split, rng)
+    }
+}
+
 impl Shared for RealData {
     const STREAMS: &'static [&'static str] = &["network", "instance"];
 
@@ -345,18 +362,43 @@ impl Shared for RealData {
     }
 
     fn make(&self, setup: &Setup<'_, '_>) -> Result<Self::Made, CellError> {
-        let nodes = self.nodes.size();
-        let graph = Graph::new(&self.graph, nodes, &mut setup.stream("network")?)?;
-        let data = setup.dataset(self.table.dataset())?;
-        let max_rows = self.rows.map_or(MAX_ROWS, BoundedInt::size);
-        let solved = Solved::new(self.table, data, self.ball, max_rows)?;
-        let mut rng = setup.stream("instance")?;
-        let problem = Hinge::partitioned(&solved, nodes, self.split, &mut rng);
-        Ok((graph, problem))
+        let (graph, solved) = self.solved(setup)?;
+        Ok((
+            graph,
+            self.partition(&solved, &mut setup.stream("instance")?),
+        ))
     }
 
     fn bytes((graph, problem): &Self::Made) -> usize {
         8 * (graph.nodes * graph.nodes + 2 * problem.rows.len())
+    }
+}
+
+/// The same with two partitions: one for tuning, and one for measuring.
+#[derive(Debug, Deserialize)]
+#[serde(transparent)]
+pub(crate) struct TwoPartitions(RealData);
+
+impl Shared for TwoPartitions {
+    const STREAMS: &'static [&'static str] = RealData::STREAMS;
+
+    type Made = (Graph, [Hinge; 2]);
+
+    fn validate(&self) -> Result<(), AxisError> {
+        self.0.validate()
+    }
+
+    fn datasets(&self) -> Vec<&'static str> {
+        self.0.datasets()
+    }
+
+    fn make(&self, setup: &Setup<'_, '_>) -> Result<Self::Made, CellError> {
+        let ((graph, solved), mut rng) = (self.0.solved(setup)?, setup.stream("instance")?);
+        Ok((graph, [(); 2].map(|()| self.0.partition(&solved, &mut rng))))
+    }
+
+    fn bytes((graph, [problem, _]): &Self::Made) -> usize {
+        8 * (graph.nodes * graph.nodes + 4 * problem.rows.len())
     }
 }
 

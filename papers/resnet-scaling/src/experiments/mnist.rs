@@ -125,7 +125,7 @@ impl Batches {
 
 /// Returns whether a loss is worse than that of any untrained network. Such a network is nearly the
 /// identity, and inputs and targets have unit length, so their squared distance is at most 4.
-pub(super) fn has_diverged(loss: f64, width: usize) -> bool {
+pub(crate) fn has_diverged(loss: f64, width: usize) -> bool {
     loss.is_nan() || loss > 4.0 / width as f64
 }
 

@@ -4,6 +4,4 @@ pub(crate) mod descent;
 pub(crate) mod epoch;
 pub(crate) mod library;
 mod lookahead;
-pub(crate) mod network;
-pub(crate) mod plane;
 mod speculation;

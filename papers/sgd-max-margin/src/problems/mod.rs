@@ -1,8 +1,6 @@
 //! Data, losses, sampling orders, reference solutions and the theory's predictions.
 
 pub(crate) mod data;
-pub(crate) mod directions;
-pub(crate) mod flow;
 pub(crate) mod losses;
 pub(crate) mod sampler;
 pub(crate) mod separator;

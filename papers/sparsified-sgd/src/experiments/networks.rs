@@ -9,7 +9,7 @@ use serde::Deserialize;
 
 use crate::experiments::watch::{Watch, Watched};
 use crate::fast::cluster::{Cluster, Streams};
-use crate::fast::compressors::{Method, Percent, TopK, TopKSigns, kept};
+use crate::fast::compressors::{Method, Percent, TopK, kept};
 use crate::fast::fused_classifier::FusedClassifier;
 use crate::problems::gradients::Clipped;
 use crate::problems::partition::partition_randomly;
@@ -81,6 +81,8 @@ pub(crate) struct Training {
     heuristic: Option<Heuristic>,
     /// Whether top-k is encoded as QSGD always is.
     compact: Option<bool>,
+    /// The target loss, as a multiple of dense SGD's final loss; 2 by default.
+    target: Option<Positive>,
 }
 
 /// The number of nodes P.
@@ -103,6 +105,10 @@ impl Training {
         self.images.unwrap_or_default().properties()
     }
 
+    fn target_loss(&self, cell: &CellContext<'_>) -> Result<f64, CellError> {
+        Ok(self.target.map_or(2.0, Positive::get) * *cell.shared::<DenseLoss>()?)
+    }
+
     fn start(&self, data: &Dataset, streams: Streams<'_>) -> Result<Run, CellError> {
         let (_, max_pixel, batch) = self.images();
         let images = Labelled::of(data, max_pixel);
@@ -121,10 +127,8 @@ impl Training {
                 node.compressor = Box::new(TopK::warming_up(kept, steps_per_epoch));
             }
         }
-        if self.compact == Some(true) && matches!(self.method, Method::TopkEf | Method::TopkNoef) {
-            for node in &mut cluster.nodes {
-                node.compressor = Box::new(TopKSigns::new(kept));
-            }
+        if self.compact == Some(true) {
+            cluster.encode_compactly(kept);
         }
         let step_scale =
             batch_factor.min(4) as f64 * self.step_factor.map_or(1.0, |factor| *factor);
@@ -239,7 +243,7 @@ impl Experiment for Training {
     }
 }
 
-/// Like [`Training`], and also counts the bits needed to reach twice the final loss of dense SGD.
+/// Like [`Training`], and also counts the bits needed to reach the target loss.
 #[derive(Debug, Deserialize)]
 #[serde(transparent)]
 pub(crate) struct TrainingToTarget(Training);
@@ -250,7 +254,7 @@ impl Experiment for TrainingToTarget {
     }
 
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        self.0.train(2.0 * *cell.shared::<DenseLoss>()?, cell)
+        self.0.train(self.0.target_loss(cell)?, cell)
     }
 }
 
@@ -268,7 +272,7 @@ impl Experiment for BitsToTarget {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let streams: Streams<'_> = &|label, name| cell.substream(label, name);
         let mut run = self.0.start(cell.dataset(self.0.images().0)?, streams)?;
-        let mut crossing = Crossing::new(2.0 * *cell.shared::<DenseLoss>()?);
+        let mut crossing = Crossing::new(self.0.target_loss(cell)?);
         for tenths in 0..=10 {
             run.train_until((tenths * *self.0.epochs).div_ceil(10), || cell.check_stop())?;
             let (loss, _) = run.model.model.measure(&run.cluster.parameters);
@@ -310,6 +314,7 @@ impl Shared for DenseLoss {
             momentum: None,
             heuristic: None,
             compact: None,
+            target: None,
         };
         let streams: Streams<'_> = &|label, name| setup.substream(label, name);
         let mut run = training.start(setup.dataset(training.images().0)?, streams)?;

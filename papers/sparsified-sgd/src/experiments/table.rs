@@ -7,7 +7,7 @@ use rand_chacha::ChaCha8Rng;
 use serde::Deserialize;
 
 use crate::fast::cluster::{Cluster, Streams};
-use crate::fast::compressors::{Compressor, Message, Method, Percent, VALUE_BITS, kept};
+use crate::fast::compressors::{Compressor, Message, Method, Percent, TopK, VALUE_BITS, kept};
 use crate::problems::documents::Csr;
 use crate::problems::logistic::SparseLogistic;
 use crate::problems::partition::partition_randomly;
@@ -51,7 +51,7 @@ impl Shared for Table {
 }
 
 /// Trains until each node has sent as many bits as `budget` dense gradients take, or has read as many
-/// rows as top-k SGD reads with those bits. The step size falls linearly to 0 on the way.
+/// rows as the published top-k SGD reads with those bits. The step size falls linearly to 0 on the way.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct EqualBits {
@@ -64,12 +64,14 @@ pub(crate) struct EqualBits {
     batch: Option<BoundedInt<1, 100_000>>,
     /// The momentum coefficient β. The step size is multiplied by 1 − β.
     momentum: Option<Fraction>,
+    /// Whether top-k is encoded as QSGD always is.
+    #[serde(default)]
+    compact: bool,
 }
 
 /// Returns the bits of a message for a vector of ones.
-fn message_bits(method: Method, kept: usize, dimension: usize, rng: &mut ChaCha8Rng) -> f64 {
+fn message_bits(compressor: &mut dyn Compressor, dimension: usize, rng: &mut ChaCha8Rng) -> f64 {
     let mut message = Message::default();
-    let mut compressor = method.compressor(kept);
     compressor.compress(&vec![1.0; dimension], rng, &mut message);
     message.bits as f64
 }
@@ -83,13 +85,17 @@ impl Experiment for EqualBits {
         let (start, kept) = (vec![0.0; dimension], kept(*self.percent, dimension));
         let mut run = Cluster::new(start, &partitions, self.method, kept, streams)?;
         run.momentum = self.momentum.map_or(0.0, Fraction::get);
+        if self.compact {
+            run.encode_compactly(kept);
+        }
         let step_size = *self.step_size * (1.0 - run.momentum);
 
         let rng = &mut streams("compressor", "probe")?;
         let bits = (*self.budget * VALUE_BITS * dimension as u64) as f64;
-        let top_k_steps = (bits / message_bits(Method::TopkEf, kept, dimension, rng)).ceil();
+        let top_k_steps = (bits / message_bits(&mut TopK::new(kept), dimension, rng)).ceil();
         let max_rows = self.batch.map_or(1, BoundedInt::size) * top_k_steps as usize;
-        let (mut rows, mut next_bits) = (0, message_bits(self.method, kept, dimension, rng));
+        let mut next_bits = message_bits(&mut run.nodes[0].compressor, dimension, rng);
+        let mut rows = 0;
         while run.bits_up() < bits && rows < max_rows {
             cell.check_stop()?;
             // The remaining rows are spread evenly over the steps that the remaining bits allow.

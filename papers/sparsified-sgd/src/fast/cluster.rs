@@ -13,7 +13,7 @@ use harness_numerics::{kernels, random};
 use rand_chacha::ChaCha8Rng;
 use serde::Deserialize;
 
-use crate::fast::compressors::{Compressor, Message, Method, VALUE_BITS, index_bits};
+use crate::fast::compressors::{Compressor, Message, Method, TopKSigns, VALUE_BITS, index_bits};
 use crate::problems::gradients::{Gradients, scale};
 
 /// The scheme by which a node samples rows from its partition.
@@ -157,6 +157,15 @@ impl Cluster {
             longest_wait: 0,
             last_sent_step: vec![0; dimension],
         })
+    }
+
+    /// Gives top-k the encoding that QSGD always has. Other methods are unchanged.
+    pub(crate) fn encode_compactly(&mut self, kept: usize) {
+        if matches!(self.method, Method::TopkEf | Method::TopkNoef) {
+            for node in &mut self.nodes {
+                node.compressor = Box::new(TopKSigns::new(kept));
+            }
+        }
     }
 
     /// Takes one step.

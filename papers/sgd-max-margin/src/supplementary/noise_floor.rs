@@ -7,10 +7,10 @@ use serde::Deserialize;
 
 use crate::fast::descent::Descent;
 use crate::problems::data::{Change, Kind, SETS, Sets};
-use crate::problems::flow::{Proximal, converged_minimiser};
 use crate::problems::losses::Loss;
 use crate::problems::sampler::{Order, Sampler};
 use crate::problems::separator::{Rows, separate};
+use crate::supplementary::flow::{Proximal, converged_minimiser};
 
 /// Runs single-sample SGD with replacement on eight datasets.
 #[derive(Clone, Copy, Debug, Deserialize)]

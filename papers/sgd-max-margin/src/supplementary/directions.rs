@@ -4,8 +4,8 @@ use harness_numerics::kernels::{axpy, dot};
 use harness_numerics::newton::Smooth;
 
 use crate::problems::data::Instance;
-use crate::problems::flow::converged_minimiser;
 use crate::problems::separator::Rows;
+use crate::supplementary::flow::converged_minimiser;
 
 /// Returns the angle between two vectors in the plane.
 pub fn angle(a: &[f64], b: &[f64]) -> f64 {

@@ -11,10 +11,10 @@ use serde::Deserialize;
 use crate::experiments::pool::{error, pooled, typical};
 use crate::fast::descent::Descent;
 use crate::problems::data::{Change, Eight, SETS, Sets};
-use crate::problems::flow::Flow;
 use crate::problems::losses::Loss;
 use crate::problems::sampler::{Order, Sampler};
 use crate::problems::theory::{StepUnit, distance};
+use crate::supplementary::flow::Flow;
 
 /// Runs SGD on the logistic loss and then continues it as gradient flow. Checkpoints count powers
 /// of ten in the number of epochs.

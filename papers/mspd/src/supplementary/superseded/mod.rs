@@ -1,13 +1,12 @@
-//! Tunes MSPD and stronger forms of subgradient descent with the same step-size search.
+//! The searches of `supplementary/superseded.toml`, in which only subgradient descent decays its step size.
 
-pub(crate) mod best_variants;
 mod compass;
 
 use std::f64::consts::SQRT_2;
 
-use harness_cell::{CellContext, CellError, CellResult, Outcome};
+use harness_cell::CellError;
 
-use crate::experiments::equal_time::Budget;
+use crate::experiments::trial::{Budget, Trial};
 use crate::fast::fused::PrimalDual;
 use crate::fast::gossip::Gossip;
 use crate::fast::heavy_ball::HeavyBall;
@@ -30,31 +29,7 @@ const MOMENTA: [f64; 4] = [0.5, 0.8, 0.9, 0.95];
 /// The over-relaxation of the gossip, as a fraction of its limit of stability.
 const RELAXATION: f64 = 0.975;
 
-/// A setting and its result. Values that the method does not have are NaN.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Trial {
-    error: f64,
-    /// The worst node's error at its average over the iterations.
-    error_of_average: f64,
-    step_size: f64,
-    local_steps: f64,
-    momentum: f64,
-    decay: f64,
-    /// The factor ω on the change of one averaging round.
-    relaxation: f64,
-}
-
 impl Trial {
-    const NONE: Self = Self {
-        error: f64::INFINITY,
-        error_of_average: f64::INFINITY,
-        step_size: f64::NAN,
-        local_steps: f64::NAN,
-        momentum: f64::NAN,
-        decay: f64::NAN,
-        relaxation: f64::NAN,
-    };
-
     /// Creates the result of a method that chose nothing by this search.
     pub(super) const fn with_error(error: f64) -> Self {
         Self {
@@ -75,29 +50,6 @@ impl Trial {
                 self
             }
         }
-    }
-
-    /// Records the trial, and the problem's minimum and radius.
-    pub(super) fn record(
-        &self,
-        problem: &impl LocalFunctions,
-        cell: &CellContext<'_>,
-    ) -> CellResult {
-        if self.error.is_infinite() {
-            return Ok(Outcome::OutOfBudget { step: 0 });
-        }
-        cell.scalars(&[
-            ("worst-error", self.error),
-            ("error-of-average", self.error_of_average),
-            ("step-size", self.step_size),
-            ("local-steps", self.local_steps),
-            ("momentum", self.momentum),
-            ("decay", self.decay),
-            ("relaxation", self.relaxation),
-            ("minimum", problem.optimum()),
-            ("radius", problem.radius()),
-        ])?;
-        Ok(Outcome::Done)
     }
 }
 
@@ -166,14 +118,12 @@ impl<P: LocalFunctions> Budget<'_, '_, P> {
                     self.cell.check_stop()?;
                     method.step();
                 }
-                let error_of_average = method.iterates.errors(problem).worst;
-                Ok(Trial {
-                    error: error_of_average.min(method.iterates.last_errors(problem).worst),
-                    error_of_average,
+                let setting = Trial {
                     step_size,
                     local_steps: inner as f64,
                     ..Trial::NONE
-                })
+                };
+                Ok(setting.measured(&method.iterates, problem))
             })?);
         }
         Ok(best)
@@ -241,16 +191,15 @@ impl<P: LocalFunctions> Budget<'_, '_, P> {
                         let remaining = 1.0 - iteration as f64 / count as f64;
                         method.step((0..decay).fold(step_size, |size, _| size * remaining));
                     }
-                    let error_of_average = method.iterates.errors(problem).worst;
-                    Ok(Trial {
-                        error: error_of_average.min(method.iterates.last_errors(problem).worst),
-                        error_of_average,
+                    let setting = Trial {
                         step_size,
                         local_steps: local as f64,
                         momentum,
                         decay: decay.into(),
                         relaxation: 1.0,
-                    })
+                        ..Trial::NONE
+                    };
+                    Ok(setting.measured(&method.iterates, problem))
                 })?);
             }
         }

@@ -6,8 +6,8 @@ use kit_training::digits;
 use serde::Deserialize;
 
 use crate::experiments::stochastic::Scaling;
-use crate::fast::network::{Network, images};
 use crate::problems::sampler::{Order, Sampler};
+use crate::supplementary::relu_network::{Network, images};
 
 /// Trains the network on 200 digits.
 #[derive(Clone, Copy, Debug, Deserialize)]

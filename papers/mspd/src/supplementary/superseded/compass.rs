@@ -2,12 +2,10 @@
 //! so they get a compass search.
 
 use harness_cell::CellError;
-use libm::{exp2, log2, pow};
+use libm::log2;
 
-use super::Trial;
-use crate::experiments::equal_time::Budget;
+use crate::experiments::trial::{Budget, Trial};
 use crate::fast::gossip::Gossip;
-use crate::fast::heavy_ball::HeavyBall;
 use crate::problems::LocalFunctions;
 use crate::problems::network::Graph;
 
@@ -16,14 +14,14 @@ const SWEEPS: usize = 6;
 
 /// A coordinate of the search.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Coordinate {
+struct Coordinate {
     value: f64,
     stride: f64,
     limits: [f64; 2],
 }
 
 impl Coordinate {
-    pub(super) const fn new(value: f64, stride: f64, limits: [f64; 2]) -> Self {
+    const fn new(value: f64, stride: f64, limits: [f64; 2]) -> Self {
         Self {
             value,
             stride,
@@ -34,7 +32,7 @@ impl Coordinate {
 
 /// Improves on `best`, the trial at the coordinates' values, by moving one coordinate at a time. A
 /// stride is halved when neither direction helps.
-pub(super) fn compass<const N: usize>(
+fn compass<const N: usize>(
     mut coordinates: [Coordinate; N],
     mut best: Trial,
     mut run: impl FnMut([f64; N]) -> Result<Trial, CellError>,
@@ -66,7 +64,10 @@ pub(super) fn compass<const N: usize>(
 
 impl<P: LocalFunctions> Budget<'_, '_, P> {
     /// Returns the best setting found, starting from the best of the two grids with momentum.
-    pub(in crate::experiments) fn search_refined(&self, graph: &Graph) -> Result<Trial, CellError> {
+    pub(in crate::supplementary) fn search_refined(
+        &self,
+        graph: &Graph,
+    ) -> Result<Trial, CellError> {
         let start = self
             .search_momentum(graph)?
             .or_better(self.search_relaxed(graph)?);
@@ -83,36 +84,8 @@ impl<P: LocalFunctions> Budget<'_, '_, P> {
             Coordinate::new(log2(start.local_steps), 2.0, [0.0, 4.0]),
         ];
         let averaging = Gossip::plain(graph).averaging();
-        compass(coordinates, start, |point| self.descend(&averaging, point))
-    }
-
-    /// Runs the method at a point: log₂ of an iteration's total step, log₂(1 − β), the power of the
-    /// decay, ω as a fraction of its limit of stability, and log₂ of the number of local steps.
-    pub(super) fn descend(&self, averaging: &Gossip, point: [f64; 5]) -> Result<Trial, CellError> {
-        let [log_total, log_damping, decay, fraction, log_local] = point;
-        let (momentum, local_steps) = (1.0 - exp2(log_damping), exp2(log_local).round());
-        let count = self.iterations(averaging.rounds, local_steps as u64);
-        if count == 0 {
-            return Ok(Trial::NONE);
-        }
-        let relaxation = fraction * (1.0 + momentum);
-        let step_size = exp2(log_total + log_damping) / local_steps;
-        let gossip = averaging.clone().over_relaxed(relaxation);
-        let mut method = HeavyBall::new(self.problem, &gossip, local_steps as u64, momentum);
-        for iteration in 0..count {
-            self.cell.check_stop()?;
-            let remaining = 1.0 - iteration as f64 / count as f64;
-            method.step(step_size * pow(remaining, decay));
-        }
-        let error_of_average = method.iterates.errors(self.problem).worst;
-        Ok(Trial {
-            error: error_of_average.min(method.iterates.last_errors(self.problem).worst),
-            error_of_average,
-            step_size,
-            local_steps,
-            momentum,
-            decay,
-            relaxation,
+        compass(coordinates, start, |point| {
+            self.descent_at(&averaging, point)
         })
     }
 }

@@ -14,7 +14,7 @@ use crate::fast::optimisers::{Method, Rule};
 use crate::problems::axes::{Condition, Degree, PerAxis, Samples};
 use crate::problems::field::Field;
 use crate::problems::points::Points;
-use crate::problems::quadratic::{Quadratic, amplification, curvatures};
+use crate::supplementary::quadratic_loss::{Quadratic, amplification, curvatures};
 
 /// The number of parameters p.
 const PARAMETERS: usize = 20;

@@ -7,10 +7,10 @@ use harness_cell::{CellContext, CellError, CellResult, Experiment, Outcome, Shar
 use kit_optimisers::StepSizes;
 use serde::Deserialize;
 
-use crate::experiments::search::Trial;
+use crate::experiments::trial::{Budget, Trial};
 use crate::fast::fused::{Descent, PrimalDual, decreasing, simulation};
 use crate::fast::gossip::Gossip;
-use crate::fast::primal_dual::{equal_counts, iterations_within};
+use crate::fast::primal_dual::equal_counts;
 use crate::method::Mspd;
 use crate::problems::LocalFunctions;
 use crate::problems::network::Graph;
@@ -66,12 +66,7 @@ impl<P: LocalFunctions, S: Shared<Made = (Graph, P)>> Experiment for EqualTime<S
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let instance = cell.shared::<S>()?;
         let (graph, problem) = &*instance;
-        let budget = Budget {
-            problem,
-            delay: *self.delay,
-            time: *self.descent_steps as f64 * (1.0 + *self.delay),
-            cell,
-        };
+        let budget = Budget::new(problem, *self.descent_steps, *self.delay, cell);
         let gossip = Gossip::chebyshev(graph);
         let averaging = || gossip.clone().averaging();
         let equal = equal_counts(budget.time, gossip.rounds as f64 * budget.delay);
@@ -107,21 +102,7 @@ impl<P: LocalFunctions, S: Shared<Made = (Graph, P)>> Experiment for EqualTime<S
     }
 }
 
-/// A problem and the simulated time for solving it.
-pub(super) struct Budget<'r, 'a, P> {
-    pub(super) problem: &'r P,
-    /// The communication delay τ.
-    pub(super) delay: f64,
-    pub(super) time: f64,
-    pub(super) cell: &'r CellContext<'a>,
-}
-
 impl<P: LocalFunctions> Budget<'_, '_, P> {
-    /// Returns the number of iterations that fit in the budget.
-    pub(super) fn iterations(&self, rounds: u64, subgradients: u64) -> u64 {
-        iterations_within(self.time, rounds as f64 * self.delay + subgradients as f64)
-    }
-
     /// Returns the error of MSPD with the theorem's step sizes, or infinity if no
     /// iteration fits.
     fn mspd(&self, gossip: &Gossip, outer: u64, inner: u64) -> Result<f64, CellError> {

@@ -10,13 +10,13 @@ use harness_numerics::statistics::median;
 use serde::Deserialize;
 
 use crate::experiments::pool::{Measurement, pooled, typical};
-use crate::fast::plane::Plane;
 use crate::problems::data::{Instance, Kind, SETS, Sets};
-use crate::problems::directions::{angle, polynomial_limit};
-use crate::problems::flow::Flow;
 use crate::problems::losses::Loss;
 use crate::problems::sampler::Order;
 use crate::problems::theory::{StepUnit, distance};
+use crate::supplementary::directions::{angle, polynomial_limit};
+use crate::supplementary::flow::Flow;
+use crate::supplementary::plane::Plane;
 
 /// The step limit for Adam with ε = 0, after which its squared gradients underflow.
 const STEPS_WITHOUT_EPSILON: u64 = 500_000;

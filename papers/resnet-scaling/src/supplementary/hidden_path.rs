@@ -6,8 +6,8 @@ use harness_cell::ranges::{BoundedInt, Positive};
 use harness_cell::{CellContext, CellResult, Experiment, Outcome};
 use serde::Deserialize;
 
-use super::mnist::has_diverged;
-use super::study::{ActivationKind, Depth};
+use crate::experiments::mnist::has_diverged;
+use crate::experiments::study::{ActivationKind, Depth};
 use crate::fast::network::{Activation, Delta, Identity, Network, Relu, Softplus, Tanh};
 use crate::fast::passes::{BATCH, Passes, forward, squared_distance};
 use crate::fast::training::{Stop, adam, train_with};

@@ -1,0 +1,5 @@
+//! The code that only the manifests in `supplementary/` run. The paper's page needs none of it.
+
+pub(crate) mod counterexample;
+pub(crate) mod gradient_bound;
+pub(crate) mod preliminary;

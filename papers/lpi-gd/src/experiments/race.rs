@@ -91,21 +91,8 @@ enum Choice {
     /// Tuned in hindsight, like the baselines' step sizes: the coarsest grid with a floor of at
     /// most ε/2, up to the grid of the rule. Successive candidates differ by a seventh in m.
     Tuned,
-    /// The same over every m, and over every degree up to that of the axis `degree`.
+    /// The same over every m.
     Exhaustive,
-}
-
-/// The number m of nodes per axis, and the degree of the local polynomials.
-#[derive(Clone, Copy)]
-struct Size {
-    per_axis: usize,
-    degree: usize,
-}
-
-impl Size {
-    fn grid(self, dimension: usize) -> Result<Grid, CellError> {
-        Grid::new(self.per_axis, dimension, self.degree).map_err(bug)
-    }
 }
 
 /// Measures the oracle calls that one method needs to reach one accuracy.
@@ -144,12 +131,13 @@ impl Race {
     /// weighted points.
     fn terms(
         &self,
-        (terms, size): (Terms, Size),
+        (terms, per_axis): (Terms, usize),
         instance: &Instance,
         cell: &CellContext<'_>,
     ) -> Result<(Points, Vec<f64>), CellError> {
         let (points, weights) = (&instance.points, &instance.weights);
         let (all, features) = (points.dimension(), points.dimension() - 1);
+        let grid = |dimension| Grid::new(per_axis, dimension, self.degree.size()).map_err(bug);
         let fixed = cell.shared::<FixedData>()?;
         let cache = match self.data {
             Data::Uniform | Data::Clusters => &instance.interpolated,
@@ -157,52 +145,49 @@ impl Race {
         };
         Ok(match terms {
             Terms::Nodes if self.data == Data::Table => {
-                let nodes = cache.table_nodes(&size.grid(features)?, points);
+                let nodes = cache.table_nodes(&grid(features)?, points);
                 nodes.ok_or_else(|| bug("a class is empty"))?
             }
             Terms::Nodes => {
-                let grid = size.grid(all)?;
+                let grid = grid(all)?;
                 (grid.nodes(), cache.of(&grid, points, weights))
             }
-            Terms::FeatureNodes => cache.with_mean_labels(&size.grid(features)?, points, weights),
+            Terms::FeatureNodes => cache.with_mean_labels(&grid(features)?, points, weights),
             Terms::Subset => {
                 let mut rng = cell.substream("draws", "subset")?;
-                instance.subset(size.grid(all)?.nodes().count(), &mut rng)
+                instance.subset(grid(all)?.nodes().count(), &mut rng)
             }
-            Terms::Coreset => points.merged(weights, size.per_axis),
-            Terms::FeatureCoreset => points.merged_along(features, weights, size.per_axis),
+            Terms::Coreset => points.merged(weights, per_axis),
+            Terms::FeatureCoreset => points.merged_along(features, weights, per_axis),
         })
     }
 
-    /// Returns the size that the axis `grid` selects, and its weighted points.
+    /// Returns the m that the axis `grid` selects, and its weighted points.
     fn chosen(
         &self,
         terms: Terms,
         (instance, target): (&Instance, f64),
         cell: &CellContext<'_>,
-    ) -> Result<(Size, (Points, Vec<f64>)), CellError> {
-        let (finest, degree) = (self.grid().map_err(bug)?.per_axis, self.degree.size());
-        let is_coreset = matches!(terms, Terms::Coreset | Terms::FeatureCoreset);
+    ) -> Result<(usize, (Points, Vec<f64>)), CellError> {
+        let finest = self.grid().map_err(bug)?.per_axis;
+        let coarsest = match terms {
+            Terms::Coreset | Terms::FeatureCoreset => 1,
+            Terms::Nodes | Terms::FeatureNodes | Terms::Subset => self.degree.size() + 2,
+        };
         let next = |m: &usize| match self.grid {
             Choice::Rule => None,
             Choice::Tuned => Some(m + (m / 7).max(1)),
             Choice::Exhaustive => Some(m + 1),
         };
-        let tunes_degree = self.grid == Choice::Exhaustive && !is_coreset;
-        let degrees = if tunes_degree { 0 } else { degree }..=degree;
-        for per_axis in successors(next(&0), next).take_while(|m| *m < finest) {
-            for degree in (degrees.clone()).filter(|degree| is_coreset || degree + 2 <= per_axis) {
-                cell.check_stop()?;
-                let size = Size { per_axis, degree };
-                let (points, weights) = self.terms((terms, size), instance, cell)?;
-                if instance.is_floor_within(0.5 * target, &points, &weights) {
-                    return Ok((size, (points, weights)));
-                }
+        let sizes = successors(next(&0), next).skip_while(|size| *size < coarsest);
+        for size in sizes.take_while(|size| *size < finest) {
+            cell.check_stop()?;
+            let (points, weights) = self.terms((terms, size), instance, cell)?;
+            if instance.is_floor_within(0.5 * target, &points, &weights) {
+                return Ok((size, (points, weights)));
             }
         }
-        let per_axis = finest;
-        let size = Size { per_axis, degree };
-        Ok((size, self.terms((terms, size), instance, cell)?))
+        Ok((finest, self.terms((terms, finest), instance, cell)?))
     }
 
     /// Runs a method on replacement points. Returns its oracle calls, the number of points and
@@ -218,14 +203,10 @@ impl Race {
             Terms::Coreset if self.mean_labels => Terms::FeatureCoreset,
             other => other,
         };
-        let (size, (points, weights)) = self.chosen(terms, (instance, target), cell)?;
-        let interpolates = matches!(terms, Terms::Nodes | Terms::FeatureNodes);
-        if self.grid == Choice::Exhaustive {
-            let degree = if interpolates { size.degree } else { 0 };
-            cell.scalar("chosen-degree", degree as f64)?;
-        }
-        if self.data == Data::Table && interpolates {
-            let grid = size.grid(instance.points.dimension() - 1)?;
+        let (per_axis, (points, weights)) = self.chosen(terms, (instance, target), cell)?;
+        if self.data == Data::Table && matches!(terms, Terms::Nodes | Terms::FeatureNodes) {
+            let features = instance.points.dimension() - 1;
+            let grid = Grid::new(per_axis, features, self.degree.size()).map_err(bug)?;
             let count = cell
                 .shared::<FixedData>()?
                 .table_count(&grid, &instance.points);

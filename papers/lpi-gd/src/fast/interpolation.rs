@@ -14,11 +14,11 @@ use harness_numerics::kernels::vectorised_call;
 use crate::problems::points::{MOST_DIMENSION, Points};
 
 /// The maximum degree of the local polynomials.
-pub const MOST_DEGREE: usize = 5;
+pub const MOST_DEGREE: usize = 9;
 /// The maximum number of nodes in a grid.
 pub const MOST_NODES: usize = 10_000_000;
 /// The maximum number of nodes in a window along one axis, rounded up to the vector width.
-const WINDOW: usize = 16;
+const WINDOW: usize = 24;
 
 /// Interpolation of degree l on the grid {1/m, …, 1}ᵈ.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -156,7 +156,11 @@ impl Grid {
                 2 => self.visit_windows::<3, 8>(&mut points, &mut visit),
                 3 => self.visit_windows::<4, 12>(&mut points, &mut visit),
                 4 => self.visit_windows::<5, 12>(&mut points, &mut visit),
-                _ => self.visit_windows::<6, WINDOW>(&mut points, &mut visit),
+                5 => self.visit_windows::<6, 16>(&mut points, &mut visit),
+                6 => self.visit_windows::<7, 16>(&mut points, &mut visit),
+                7 => self.visit_windows::<8, 20>(&mut points, &mut visit),
+                8 => self.visit_windows::<9, 20>(&mut points, &mut visit),
+                _ => self.visit_windows::<10, WINDOW>(&mut points, &mut visit),
             },
         );
     }
@@ -294,5 +298,22 @@ mod tests {
         assert_eq!(nodes.count(), 9);
         let expected = mean(&points, &points.equal_weights());
         harness_testkit::near(&[mean(&nodes, &weights)], &[expected], 1e-12);
+    }
+
+    #[test]
+    fn every_degree_reproduces_its_highest_power() {
+        let points = Points::draw(&mut ChaCha8Rng::seed_from_u64(1), 50, 1, 0);
+        for degree in 0..=MOST_DEGREE {
+            let mean = |points: &Points, weights: Vec<f64>| -> f64 {
+                let power = |x: &[f64]| libm::pow(2.0 * x[0] - 0.7, degree as f64);
+                points.iter().zip(weights).map(|(x, w)| w * power(x)).sum()
+            };
+            for per_axis in [degree + 2, 40] {
+                let grid = Grid::new(per_axis, 1, degree).expect("a valid grid");
+                let weights = grid.mean_weights(&points, &points.equal_weights());
+                let expected = mean(&points, points.equal_weights());
+                harness_testkit::near(&[mean(&grid.nodes(), weights)], &[expected], 1e-10);
+            }
+        }
     }
 }

@@ -58,7 +58,7 @@ impl LpiGd {
     /// Computes the interpolation weights in one pass over row-major data.
     ///
     /// # Errors
-    /// Unless the data are finite and have 1 to 4 columns, the degree is at most 5, and the grid has
+    /// Unless the data are finite and have 1 to 4 columns, the degree is at most 9, and the grid has
     /// at least `degree` + 2 nodes per axis and at most 10⁷ in total.
     pub fn new(
         data: &[f64],

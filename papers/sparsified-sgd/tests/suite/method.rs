@@ -18,6 +18,16 @@ fn a_small_entry_is_sent_once_its_residual_is_the_largest() {
 }
 
 #[test]
+fn error_feedback_diverges_with_one_level_qsgd() {
+    let (mut worker, gradient) = (ErrorFeedback::new(Quantised::new(1), 1000), [1.0; 1000]);
+    for _ in 0..20 {
+        worker.compress(1.0, &gradient);
+    }
+    // Sending nothing would leave 20 in each entry.
+    assert!(worker.residual().iter().any(|entry| entry.abs() > 1e3));
+}
+
+#[test]
 fn updates_and_residual_sum_to_the_gradients() {
     for method in [
         Method::Dense,

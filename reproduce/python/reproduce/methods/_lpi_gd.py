@@ -14,7 +14,7 @@ from ._grid_search import MAX_NODES, Solution, on_fixed_grid, on_the_data, searc
 from ._oracle import Oracle
 from ._rules import ACCELERATIONS, Rule, plain
 
-MAX_DEGREE = 5
+MAX_DEGREE = 9
 
 
 @dataclass(frozen=True, eq=False)
@@ -65,7 +65,7 @@ def lpi_gd(
         smoothness: The smoothness L of F; by default estimated from the Hessian.
         convexity: The strong convexity μ of F; by default estimated from the Hessian. If both constants are
             estimated and L/μ exceeds 2, the Hessian also preconditions the steps. Pass either to prevent that.
-        degree: The degree of the local polynomials, at most 5.
+        degree: The degree of the local polynomials, at most 9.
         nodes_per_axis: A fixed grid, which is not refined.
         mean_labels: Whether the grid leaves out the last column, and each node gets a weighted mean of it. This is our
             variant. It needs a gradient that is linear in that column, also outside the column's range.

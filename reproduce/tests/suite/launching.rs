@@ -10,7 +10,7 @@ use crate::world::{repository, script};
 
 const INPUTS: [&str; 9] = [
     "papers/one/paper.toml",
-    "papers/one/claims.toml",
+    "papers/one/more/claims.toml",
     "papers/one/constants.toml",
     "papers/one/Cargo.toml",
     "papers/one/src/lib.rs",
@@ -27,7 +27,7 @@ program=$PWD/target/$2 root=$(pwd -P | sed 's/ /\\ /g')
 printf '#!/bin/sh\nprintf "%%s|" %s "$@"\n' "$2" >"$program"
 chmod +x "$program"
 one=$root/papers/one
-printf '%s\n' "$root/target/$2: $one/paper.toml $one/claims.toml $one/constants.toml $one/Cargo.toml $one/src $root/reports/README.md $root/Cargo.lock" >"$program.d"
+printf '%s\n' "$root/target/$2: $one/paper.toml $one/more/claims.toml $one/constants.toml $one/Cargo.toml $one/src $root/reports/README.md $root/Cargo.lock" >"$program.d"
 echo '{"executable":null}'
 echo "{\"executable\":\"$program\",\"fresh\":false}"
 echo Compiling >&2"#;
@@ -43,7 +43,7 @@ impl Checkout {
             fs::write(path, "").expect("written");
         }
         let manifest = clone.0.path().join("a clone").join(INPUTS[0]);
-        fs::write(manifest, "include = [\n  \"claims.toml\",\n]\n").expect("written");
+        fs::write(manifest, "include = [\n  \"more/claims.toml\",\n]\n").expect("written");
         script(clone.0.path(), "cargo", CARGO);
         script(clone.0.path(), "rustc", "echo \"${COMPILER:-1}\"");
         clone
@@ -104,7 +104,7 @@ fn only_an_edit_of_manifests_skips_the_build() {
     let failed = clone.launch("touch broken; echo third >Cargo.lock; launch one");
     assert_eq!(failed.1, "");
     assert!(clone.launch("rm broken; launch one").0);
-    assert!(clone.launch("rm papers/one/claims.toml; launch one").0);
+    assert!(clone.launch("rm papers/one/more/claims.toml; launch one").0);
 }
 
 #[test]

@@ -74,7 +74,7 @@ fn points_outside_the_cube_and_no_points_are_refused() {
     assert_eq!(Points::new(0, vec![]), None);
     assert!(Points::new(1, vec![0.0, 1.0]).is_some());
     assert_eq!(Grid::new(9, 5, 1), Err(GridError::Unsupported));
-    assert_eq!(Grid::new(9, 1, 6), Err(GridError::Unsupported));
+    assert_eq!(Grid::new(12, 1, 10), Err(GridError::Unsupported));
     assert_eq!(Grid::new(216, 3, 1), Err(GridError::TooManyNodes(216)));
 }
 

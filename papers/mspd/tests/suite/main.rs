@@ -32,6 +32,7 @@ fn no_axis_takes_nonsense() {
             ("horizon", counts),
             ("samples", counts),
             ("descent-steps", counts),
+            ("trials", counts),
             ("delay", &[-1.0, -0.5, 1e300, f64::INFINITY]),
             ("factor", &[-1.0, 0.0, 1e-310, 1e300, f64::INFINITY]),
             ("strength", &[-3.0, -0.5, f64::INFINITY]),

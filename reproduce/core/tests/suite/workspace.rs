@@ -21,10 +21,15 @@ impl Workspace {
         let workspace = Self(tempdir().expect("a temporary folder"));
         let entries = |folder: PathBuf| fs::read_dir(folder).into_iter().flatten().flatten();
         for paper in entries(repository().join("papers")) {
-            let copy = workspace.path("papers").join(paper.file_name());
-            fs::create_dir_all(&copy).expect("a new folder");
-            for file in entries(paper.path()).filter(|file| file.path().is_file()) {
-                fs::copy(file.path(), copy.join(file.file_name())).expect("a copy");
+            for folder in ["", "supplementary"] {
+                let copy = workspace
+                    .path("papers")
+                    .join(paper.file_name())
+                    .join(folder);
+                for file in entries(paper.path().join(folder)).filter(|it| it.path().is_file()) {
+                    fs::create_dir_all(&copy).expect("a new folder");
+                    fs::copy(file.path(), copy.join(file.file_name())).expect("a copy");
+                }
             }
         }
         symlink(repository().join("datasets"), workspace.path("datasets")).expect("a link");

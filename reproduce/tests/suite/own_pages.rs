@@ -172,7 +172,7 @@ fn the_answer_compares_the_best_setting_of_each_method() {
         if cell["axis.budget"] == "10" {
             let setting = (
                 cell["axis.method"].as_str(),
-                cell["axis.step-size"].as_str(),
+                (&cell["axis.step-size"], cell.get("axis.compact")),
             );
             losses
                 .entry(setting)
@@ -208,7 +208,8 @@ fn the_answer_compares_the_best_setting_of_each_method() {
 fn dense_sgd_reads_as_many_rows_as_top_k() {
     let world = World::new();
     write_csv(&world, "mine.csv", &rows(3, 90, 7, 0.5));
-    let page = page(&run(&world, "sparsified-sgd/your-table", &["--data", "mine.csv"]).1);
+    let options = ["--data", "mine.csv", "--set", "compact=false"];
+    let page = page(&run(&world, "sparsified-sgd/your-table", &options).1);
     // Ten dense gradients of 8 entries have 2,560 bits. Top-k sends them in 74 rounds of 35 bits and 2 rows.
     for (method, counts) in [("top-k SGD", "| 74 | 148 |"), ("dense SGD", "| 10 | 148 |")] {
         let start = format!("| {method} |");

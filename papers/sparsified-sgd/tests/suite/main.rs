@@ -44,7 +44,7 @@ fn no_axis_takes_nonsense() {
     let of_counts = "terms documents steps every dimension nodes sparsity smallest largest precision \
                      horizon hidden epochs larger channels";
     table.extend(of_counts.split_whitespace().map(|axis| (axis, counts)));
-    let of_sizes = "step-size step-factor reaching growing clipping";
+    let of_sizes = "step-size step-factor reaching growing clipping target";
     table.extend(of_sizes.split_whitespace().map(|axis| (axis, sizes)));
     refuses_nonsense(&PAPER, &table);
 }

@@ -160,7 +160,9 @@ def test_a_gradient_that_is_undefined_beyond_the_data_falls_back_to_them(root):
     assert result.solution == pytest.approx([np.sqrt(1 - X).mean()])
 
 
-@pytest.mark.parametrize(("columns", "per_axis", "degree"), [(1, 40, 9), (1, 40, 5), (2, 15, 3), (3, 9, 2), (4, 5, 1), (2, 3, 0)])
+@pytest.mark.parametrize(
+    ("columns", "per_axis", "degree"), [(1, 40, 9), (1, 40, 5), (2, 15, 3), (3, 9, 2), (4, 5, 1), (2, 3, 0)]
+)
 @pytest.mark.parametrize("labels", [0, 1, 2])
 def test_the_weights_are_those_of_weighted_least_squares(columns, per_axis, degree, labels):
     data = np.random.default_rng(0).normal(size=(150, columns)) ** 3

@@ -48,7 +48,8 @@ pub(crate) fn bench(session: &Session, arguments: &BenchArguments) -> Result<Sta
     if arguments.stamp {
         if !record_code(project)? {
             output::error_line(
-                "warning: the timings do not count as current, because `git status` lists changes",
+                "warning: the timings do not count as current, because `git status` lists changes; \
+                 commit them, and run `just bench-history` again",
             );
         }
         return Ok(Status::Success);

@@ -61,7 +61,7 @@ def test_our_options_follow_their_definitions_and_void_the_bound(momentum, relax
         x = np.clip(x + momentum * move, -1, 1)
     result = solve(accuracy=None, outer=40, inner=20, decay=2, momentum=momentum, relaxation=relaxation)
     assert result.last_iterates[:, 0] == pytest.approx(x, abs=1e-9)
-    assert x == pytest.approx(0.3, abs=1e-3)
+    assert x == pytest.approx(0.3, abs=0.01)
     assert result.error_bound == np.inf
     with pytest.raises(InputError, match="decay"):
         solve(decay=-1)

@@ -30,7 +30,7 @@ pub use crate::compat::{
 use crate::experiments::journal::{JournalSchedule, LowerBound, WorstCasePath};
 use crate::experiments::reaching::{self, Hard};
 use crate::experiments::smoothing::Rounds;
-use crate::experiments::{demo, gain};
+use crate::experiments::{demo, gain, your_table};
 use crate::problems::hinge::{DataCheck, RealData, TwoPartitions};
 use crate::supplementary::equal_time::EqualTime;
 use crate::supplementary::medians::{self, Medians};
@@ -72,6 +72,7 @@ pub static PAPER: Paper = Paper {
         Runner::of::<LowerBound>("lower-bounds"),
         Runner::of::<Rounds>("smoothing"),
         Runner::with_setup::<TwoPartitions, gain::Gain>("gain"),
+        Runner::with_setup::<TwoPartitions, your_table::YourTable>("your-table"),
         Runner::of::<DataCheck>("check-data"),
         // Supplementary work.
         Runner::with_setup::<frontier::IterationCounts, frontier::Frontier>("frontier"),

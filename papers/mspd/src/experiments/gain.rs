@@ -16,23 +16,25 @@ use crate::problems::hinge::{Hinge, TwoPartitions};
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Gain {
-    method: Method,
-    options: Options,
-    trials: BoundedInt<54, 100_000>,
-    delay: Within<0, 1_000_000>,
-    descent_steps: BoundedInt<1, 100_000>,
+    pub(super) method: Method,
+    pub(super) options: Options,
+    pub(super) trials: Trials,
+    pub(super) delay: Within<0, 1_000_000>,
+    pub(super) descent_steps: BoundedInt<1, 100_000>,
 }
+
+pub(super) type Trials = BoundedInt<54, 100_000>;
 
 #[derive(Clone, Copy, Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-enum Method {
+pub(super) enum Method {
     PrimalDual,
     SubgradientDescent,
 }
 
 #[derive(Clone, Copy, Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-enum Options {
+pub(super) enum Options {
     /// The gossip, the step size and the number of local steps. Descent also needs a decaying step to converge.
     Standard,
     /// For both methods, also the decay, the momentum and a factor on the gossip.

@@ -6,3 +6,4 @@ pub(crate) mod journal;
 pub(crate) mod reaching;
 pub(crate) mod smoothing;
 pub(crate) mod trial;
+pub(crate) mod your_table;

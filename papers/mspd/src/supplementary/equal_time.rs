@@ -32,7 +32,7 @@ pub(crate) struct EqualTime<S> {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-enum Method {
+pub(crate) enum Method {
     /// T = M, as large as the budget allows.
     Mspd,
     /// The best of M = T, 1, 4 and 16, and of six factors on η.
@@ -67,31 +67,44 @@ impl<P: LocalFunctions, S: Shared<Made = (Graph, P)>> Experiment for EqualTime<S
         let instance = cell.shared::<S>()?;
         let (graph, problem) = &*instance;
         let budget = Budget::new(problem, *self.descent_steps, *self.delay, cell);
+        self.method.measure(graph, &budget, self.with_settings)
+    }
+}
+
+impl Method {
+    /// Runs the method, and records its error.
+    pub(crate) fn measure<P: LocalFunctions>(
+        self,
+        graph: &Graph,
+        budget: &Budget<'_, '_, P>,
+        with_settings: bool,
+    ) -> CellResult {
+        let (problem, cell) = (budget.problem, budget.cell);
         let gossip = Gossip::chebyshev(graph);
         let averaging = || gossip.clone().averaging();
         let equal = equal_counts(budget.time, gossip.rounds as f64 * budget.delay);
         let journal = Mspd::journal_within(&simulation(graph, problem), budget.time, budget.delay);
-        let error = match self.method {
-            Method::Mspd => budget.mspd(&gossip, equal, equal)?,
-            Method::TunedMspd => budget.tuned_mspd(&gossip, equal.max(1), CONFERENCE_FACTORS)?,
-            Method::Journal => budget.mspd(&Gossip::plain(graph), journal.outer, journal.inner)?,
-            Method::TunedJournal => {
+        let error = match self {
+            Self::Mspd => budget.mspd(&gossip, equal, equal)?,
+            Self::TunedMspd => budget.tuned_mspd(&gossip, equal.max(1), CONFERENCE_FACTORS)?,
+            Self::Journal => budget.mspd(&Gossip::plain(graph), journal.outer, journal.inner)?,
+            Self::TunedJournal => {
                 budget.tuned_mspd(&Gossip::plain(graph), journal.inner, JOURNAL_FACTORS)?
             }
-            Method::Descent => budget.descent(&Gossip::plain(graph).averaging(), &[1])?,
-            Method::ChebyshevDescent => {
+            Self::Descent => budget.descent(&Gossip::plain(graph).averaging(), &[1])?,
+            Self::ChebyshevDescent => {
                 let once = budget.descent(&averaging(), &[1, 4, 16])?;
                 once.min(budget.descent(&averaging().twice(), &[1, 4, 16])?)
             }
-            Method::SearchedJournal => return budget.search_mspd(graph)?.record(problem, cell),
-            Method::StepFirstDescent => {
+            Self::SearchedJournal => return budget.search_mspd(graph)?.record(problem, cell),
+            Self::StepFirstDescent => {
                 return budget.search_step_first(graph)?.record(problem, cell);
             }
-            Method::MomentumDescent => return budget.search_momentum(graph)?.record(problem, cell),
-            Method::RelaxedDescent => return budget.search_relaxed(graph)?.record(problem, cell),
-            Method::RefinedDescent => return budget.search_refined(graph)?.record(problem, cell),
+            Self::MomentumDescent => return budget.search_momentum(graph)?.record(problem, cell),
+            Self::RelaxedDescent => return budget.search_relaxed(graph)?.record(problem, cell),
+            Self::RefinedDescent => return budget.search_refined(graph)?.record(problem, cell),
         };
-        if self.with_settings {
+        if with_settings {
             return Trial::with_error(error).record(problem, cell);
         }
         if error.is_infinite() {

@@ -10,6 +10,7 @@ import json
 import re
 import subprocess
 import sys
+import tempfile
 from collections.abc import Iterator
 from functools import cache
 from pathlib import Path
@@ -74,16 +75,28 @@ def manifests(revision: str) -> Iterator[tuple[str, list[dict[str, Any]]]]:
             yield folder.name, [main, *map(tomli.loads, included)]
 
 
+def parts(experiment: dict[str, Any]) -> list[dict[str, Any]]:
+    """Returns the tables of an experiment's grid and cases. An axis that is only named has no values."""
+    grid = experiment.get("axes", [])
+    listed = [*(grid if isinstance(grid, list) else [grid]), *experiment.get("cases", [])]
+    return [{part: []} if isinstance(part, str) else part for part in listed]
+
+
 def axes(experiment: dict[str, Any], earlier: dict[str, dict[str, Any]]) -> set[str]:
     """Returns the axes of an experiment's grid and cases, with those that it inherits."""
-    grid = experiment.get("axes", [])
-    parts = [*(grid if isinstance(grid, list) else [grid]), *experiment.get("cases", [])]
-    names = {name for part in parts for name in ([part] if isinstance(part, str) else part)}
+    names = {name for part in parts(experiment) for name in part}
     if "like" not in experiment:
         return names
     # Its own cases replace the inherited ones.
     replaced: dict[str, Any] = {"cases": []} if "cases" in experiment else {}
     return names | axes(earlier[experiment["like"]] | replaced, earlier)
+
+
+def values(axis: object) -> str:
+    """Returns the values of an axis at the first of its sizes, as `--set` spells them."""
+    if isinstance(axis, dict):
+        return values(next(iter(axis.values())))
+    return ",".join(json.dumps(value).strip('"') for value in (axis if isinstance(axis, list) else [axis]))
 
 
 def missing_names(program: str, slug: str, files: list[dict[str, Any]]) -> Iterator[str]:
@@ -103,6 +116,21 @@ def missing_names(program: str, slug: str, files: list[dict[str, Any]]) -> Itera
             yield f"the axis `{axis}` of {slug}/{name}"
 
 
+def missing_on_own_data(program: str, slug: str, files: list[dict[str, Any]]) -> Iterator[str]:
+    """Yields the settings that the experiment on a user's table refuses. `show` does not know that experiment."""
+    for experiment in [file["own-data"]["experiment"] for file in files if "own-data" in file]:
+        name = f"{slug}/{experiment['name']}"
+        with tempfile.TemporaryDirectory() as folder:
+            table = Path(folder, "table.csv")
+            table.write_text("x,y,class\n" + "".join(f"{row},{row * 7 % 11},{row // 30}\n" for row in range(60)))
+            plan = ["run", name, "--size=smoke", "--plan", f"--data={table}", f"--store={folder}/store"]
+            # The values of one case may be valid only together.
+            for part in parts(experiment):
+                settings = [f"--set={axis}={values(part[axis])}" for axis in part if part[axis] != []]
+                if run(program, *plan, *settings).returncode != 0:
+                    yield f"the run `{name} {' '.join(settings)}` on a user's table"
+
+
 def main(program: str, *options: str) -> None:
     if options == ("--record",):
         lines = {*current_flags(program), *FLAGS.read_text(encoding="utf-8").splitlines()}
@@ -115,7 +143,7 @@ def main(program: str, *options: str) -> None:
         revision, label = line.split()
         gone = [f"the recipe `{name}`" for name in recipes(git("show", f"{revision}:justfile")) - current]
         for slug, files in manifests(revision):
-            gone += missing_names(program, slug, files)
+            gone += [*missing_names(program, slug, files), *missing_on_own_data(program, slug, files)]
             papers += 1
         missing |= dict.fromkeys(gone, f"release {label}")
     if papers == 0 or not FLAGS.stat().st_size:

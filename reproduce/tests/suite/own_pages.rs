@@ -237,8 +237,12 @@ fn the_released_methods_of_mspd_run_on_a_table() {
     let options = [&["--data", "mine.csv"], &settings[..]].concat();
     let (printed, _) = run(&world, "mspd/your-table", &options);
     for method in methods["method=".len()..].split(',') {
-        let is_row = |line: &str| line.starts_with(method) && line.contains(" [");
-        assert!(printed.lines().any(is_row), "{method}: {printed}");
+        let row = printed.split_once(&format!(" {method} 100 best "));
+        let error = row.and_then(|(_, rest)| rest.split(' ').next()?.parse::<f64>().ok());
+        assert!(
+            error.is_some_and(|error| error < 0.1),
+            "{method}: {printed}"
+        );
     }
 }
 

@@ -12,7 +12,7 @@ use kit_files::obstacles::Obstacles;
 use kit_files::prepare::Prepared;
 use kit_files::sparse::{SparseRows, is_sparse};
 use kit_files::table;
-use kit_files::text::decode;
+use kit_files::text::{decode, lines};
 use kit_tables::Moments;
 
 use super::copy::Csv;
@@ -95,6 +95,27 @@ fn round_if_constant(column: &mut [f64]) {
     }
 }
 
+/// Refuses a value that a delimited file may not hold, because the run's copy of the table is such a file.
+fn check_magnitudes(rows: &SparseRows, text: &str) -> Result<(), String> {
+    let too_large = |rows: &SparseRows| {
+        rows.entries
+            .iter()
+            .copied()
+            .find(|(_, value)| value.abs() > 1e100)
+    };
+    let Some((column, value)) = too_large(rows) else {
+        return Ok(());
+    };
+    let has_it = |line| SparseRows::read(line).is_ok_and(|row| too_large(&row).is_some());
+    let (line, _) = lines(text)
+        .find(|(_, line)| has_it(line))
+        .unwrap_or_default();
+    Err(format!(
+        "line {line}, index {}: `{value:e}` is not between -1e100 and 1e100; correct the file",
+        column + 1
+    ))
+}
+
 impl Table {
     /// Reads a file in any supported format.
     pub(super) fn read(
@@ -146,8 +167,9 @@ impl Table {
                 "`label` and `header` do not apply to LIBSVM files, where labels come first";
             return Err(problem.to_owned().into());
         }
-        // The format omits trailing zeros. Images have a known width, and other tables only their own.
         let rows = SparseRows::read(text)?;
+        check_magnitudes(&rows, text)?;
+        // The format omits trailing zeros. Images have a known width, and other tables only their own.
         let width = match target.kind {
             RowKind::Features => rows.width,
             RowKind::Images | RowKind::Colours => target.features(),

@@ -171,6 +171,11 @@ fn an_error_names_the_location_and_the_allowed_values() {
         ("", "1 1:2\n0 0:1\n".into(), "zero_based=False"),
         (
             "",
+            "1 1:2\n# 1:5e100\n0 1:1 3:-41e99\n".into(),
+            "line 3, index 3: `-4.1e100` is not between",
+        ),
+        (
+            "",
             "1 999999999:2\n0 1:1\n".into(),
             "the limit is 200000000 numbers",
         ),

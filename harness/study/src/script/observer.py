@@ -215,7 +215,8 @@ class Observer:
                 self.report("truncated", "")
             return
         path = self.locate(path)
-        if not path or path in self.reported.get(kind, ()):
+        # Python looks for a module's bytecode before it writes it. `read` reports the source instead.
+        if not path or "/__pycache__/" in path or path in self.reported.get(kind, ()):
             return
         # Resolving a path only prepares it.
         if not any(frame.f_code.co_name in ("realpath", "resolve") for frame in self.callers()):

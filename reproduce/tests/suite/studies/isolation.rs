@@ -143,6 +143,7 @@ fn python_reports_the_modules_and_data_that_it_reads_anywhere() {
         let output = folder
             .command(&RUN)
             .env("PYTHONPATH", &library)
+            .env_remove("PYTHONDONTWRITEBYTECODE")
             .output()
             .unwrap();
         String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned()

@@ -24,6 +24,14 @@ impl Moments {
         for mean in &mut means {
             *mean /= count;
         }
+        // The rounding error of a constant column's mean would otherwise count as its deviation.
+        if let Some(first) = rows.clone().next() {
+            for (column, (mean, x)) in means.iter_mut().zip(first).enumerate() {
+                if rows.clone().all(|row| row.get(column) == Some(x)) {
+                    *mean = *x;
+                }
+            }
+        }
         let mut deviations = vec![0.0; width];
         for row in rows {
             for ((square, x), mean) in deviations.iter_mut().zip(row).zip(&means) {

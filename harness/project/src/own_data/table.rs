@@ -84,17 +84,6 @@ fn drop_zero_columns(table: &mut Prepared) {
     table.remarks.push(remark);
 }
 
-/// Rounds a constant column to 24 significant bits, so that its mean is exact. Otherwise the rounding error of the mean
-/// would be standardised to ±1, and act as a second intercept.
-fn round_if_constant(column: &mut [f64]) {
-    const LOW_BITS: u64 = (1 << 29) - 1;
-    if let [first, rest @ ..] = &*column
-        && rest.iter().all(|value| value.to_bits() == first.to_bits())
-    {
-        column.fill(f64::from_bits(first.to_bits() & !LOW_BITS));
-    }
-}
-
 /// Refuses a value that a delimited file may not hold, because the run's copy of the table is such a file.
 fn check_magnitudes(rows: &SparseRows, text: &str) -> Result<(), String> {
     let too_large = |rows: &SparseRows| {
@@ -200,9 +189,6 @@ impl Table {
         }
         if target.kind == RowKind::Features {
             drop_zero_columns(&mut prepared);
-            for column in &mut prepared.features {
-                round_if_constant(column);
-            }
         }
         if options.standardise {
             for column in &mut prepared.features {

@@ -126,3 +126,14 @@ fn splits_take_every_row_once() {
     order.sort_unstable();
     assert_eq!(order, (0..100).collect::<Vec<u32>>());
 }
+
+#[test]
+fn a_constant_column_becomes_zero_even_if_its_sum_is_rounded() {
+    for constant in [0.1, 0.5, -1e-7, 1e100] {
+        let mut column = [constant; 30];
+        let moments = Moments::of(1, column.chunks_exact(1));
+        assert_eq!(moments.deviations, [1.0]);
+        moments.standardise(&mut column);
+        assert_eq!(column.map(f64::to_bits), [0; 30]);
+    }
+}

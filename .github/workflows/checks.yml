@@ -1,7 +1,11 @@
-# The checks that precede a release. They also run every night.
+# The checks that precede a release. They also run every night, without the check of the stamps.
 name: checks
 on:
   workflow_call:
+    inputs:
+      options:
+        type: string
+        default: ""
 
 permissions:
   contents: read
@@ -19,6 +23,6 @@ jobs:
         with:
           python-version: "3.11"
       - run: cargo install --locked cargo-semver-checks@0.51.0
-      - run: bash .ci/release
+      - run: bash .ci/release ${{ inputs.options }}
         env:
           CI: "true"

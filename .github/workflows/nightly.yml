@@ -127,6 +127,8 @@ jobs:
 
   checks:
     uses: ./.github/workflows/checks.yml
+    with:
+      options: --without-stamps
 
   # Advisories appear without a change of ours.
   advisories:

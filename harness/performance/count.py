@@ -11,6 +11,7 @@ from pathlib import Path
 
 from compare import Parser, exit_with, fail
 from executables import compile_targets, listed, metadata, select, workspace_root
+from selection import expand
 from timing import BenchmarkError
 
 OPTIONS = [
@@ -39,8 +40,9 @@ def count(executable: Path, package: Path, profiles: Path) -> None:
 
 def main() -> int:
     parser = Parser(description=__doc__)
-    parser.add_argument("crates", metavar="CRATE", nargs="+", help="the start of the benchmarks' names, such as mspd")
-    crates, root = parser.parse_args().crates, workspace_root()
+    parser.add_argument("crates", metavar="CRATE", nargs="+", help="`core`, `all`, or a crate such as mspd")
+    names, root = parser.parse_args().crates, workspace_root()
+    crates = expand(root, names)
     if not shutil.which("valgrind"):
         fail("counting instructions needs valgrind; on Debian and Ubuntu, run `sudo apt-get install valgrind`")
     workspace = metadata(root)

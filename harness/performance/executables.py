@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import fcntl
+import hashlib
 import io
 import json
 import os
@@ -21,6 +22,10 @@ from timing import Benchmark, BenchmarkError
 WORK = re.compile(r" \[[^\]]*\]")
 """The work per element in a benchmark's id, which is no part of its name."""
 GIT = ["git", "-c", "log.showSignature=false", "-c", "log.follow=false", "-c", "color.ui=false"]
+BUILD_VARIABLE = re.compile(
+    r"RUST(C|FLAGS|UP_TOOLCHAIN)|CARGO_(BUILD_(?!JOBS)|ENCODED|INCREMENTAL|PROFILE|TARGET)|CC$|CFLAGS"
+)
+"""The start of the environment variables that can change the compiled code."""
 
 
 class BuildError(Exception):
@@ -40,11 +45,10 @@ def git(root: Path, *arguments: str) -> str:
     return output(root, *GIT, *arguments).decode(errors="replace").strip()
 
 
-def commit_of(root: Path, revision: str, hint: str = "") -> str:
-    try:
-        return git(root, "rev-parse", "--verify", "--quiet", "--end-of-options", f"{revision}^{{commit}}")[:10]
-    except OSError:
-        raise OSError(f"`{revision}` names no commit{hint}") from None
+def paper_folder(root: Path, slug: str) -> str | None:
+    """Returns the relative path of the paper or race with exactly this name."""
+    folders = (f"{kind}/{slug}" for kind in ("papers", "races") if re.fullmatch(r"[\w-]+", slug))
+    return next((folder for folder in folders if (root / folder).is_dir()), None)
 
 
 def workspace_root() -> Path:
@@ -134,9 +138,18 @@ def unused_libraries(packages: list[dict[str, Any]], selected: set[str]) -> list
     return [Path(target["src_path"]) for target in targets if target["kind"] == ["lib"]]
 
 
+def without_incremental(source: Path) -> list[str]:
+    """Returns the options that undo the papers' settings for fast rebuilds, so that all revisions are built alike."""
+    manifest = (source / "Cargo.toml").read_text(encoding="utf-8")
+    packages = re.findall(r"(?m)^([\w-]+) *= *\{.*incremental *= *true", manifest)
+    settings = ["incremental=false", "codegen-units=1"]
+    return [f"--config=profile.release.package.{package}.{setting}" for package in packages for setting in settings]
+
+
 def compile_targets(source: Path, selected: list[tuple[str, str]], *options: str) -> list[tuple[Path, Path]]:
     """Returns the executable and the package's folder of each selected target."""
     flags = sorted({f"--package={package}" for package, _ in selected} | {f"--bench={name}" for _, name in selected})
+    flags += without_incremental(source)
     lines = output(source, "cargo", "bench", "--no-run", "--message-format=json-render-diagnostics", *flags, *options)
     messages = [json.loads(line) for line in lines.splitlines() if line.startswith(b"{")]
     built = [message for message in messages if message.get("executable") and "bench" in message["target"]["kind"]]
@@ -164,12 +177,12 @@ def listed(executable: Path, folder: Path) -> dict[str, Benchmark]:
     return {name: Benchmark(executable, label, folder) for label, name in names.items() if name[:8] != "machine/"}
 
 
-def build(root: Path, commit: str | None, head: str, target: Path, keep: Path) -> dict[str, str]:
+def build(root: Path, commit: str | None, heads: list[str], target: Path, keep: Path) -> dict[str, str]:
     """Builds a revision's benchmarks, and copies them to `keep`. Returns the package's folder for each file."""
     source = target / "bench-compare"
     synchronise(files_at(root, commit), source)
     packages = metadata(source)["packages"]
-    selected = select(packages, head)
+    selected = [found for head in heads for found in select(packages, head)]
     if not selected:
         return {}
     # Cargo builds every dev-dependency, although most serve only the tests. Emptying them, unlike removing them, keeps
@@ -185,19 +198,37 @@ def build(root: Path, commit: str | None, head: str, target: Path, keep: Path) -
     return {Path(shutil.copy(file, keep)).name: os.path.relpath(folder, source.resolve()) for file, folder in built}
 
 
-def benchmarks_at(root: Path, commit: str | None, pattern: str) -> dict[str, Benchmark]:
-    """Returns the matching benchmarks of a commit, or else of the working tree. A commit is built only once."""
-    target, head = Path(metadata(root)["target_directory"]), pattern.split("/")[0]
-    keep = target / "bench-history" / (commit or "working-tree") / (re.sub(r"[^\w-]", "_", head) or "_all")
+def build_settings(root: Path, target: Path) -> list[object]:
+    """Returns what determines an executable besides its sources: the compiler, the variables and Cargo's settings."""
+    tools = [tool for tool in ("cargo", os.environ.get("RUSTC", "rustc")) if shutil.which(tool)]
+    versions = [subprocess.run([tool, "-vV"], cwd=root, capture_output=True, check=False).stdout for tool in tools]
+    variables = sorted(item for item in os.environ.items() if BUILD_VARIABLE.match(item[0]))
+    folders = [parent / ".cargo" for parent in (target, *target.parents)]
+    folders.append(Path(os.environ.get("CARGO_HOME") or Path.home() / ".cargo"))
+    files = [folder / name for folder in folders for name in ("config", "config.toml")]
+    return [versions, variables, [file.read_bytes() for file in files if file.is_file()]]
+
+
+def matches(root: Path, pattern: str, name: str) -> bool:
+    """Returns whether a pattern selects a benchmark. A paper's name selects no other paper that contains it."""
+    head = pattern.split("/")[0]
+    return WORK.sub("", pattern) in name and (name.startswith(f"{head}/") or not paper_folder(root, head))
+
+
+def benchmarks_at(root: Path, commit: str | None, *patterns: str) -> dict[str, Benchmark]:
+    """Returns the matching benchmarks of a commit, or else of the working tree. A commit's executables are cached."""
+    target, heads = Path(metadata(root)["target_directory"]), sorted({pattern.split("/")[0] for pattern in patterns})
+    key = hashlib.sha256(repr([heads, build_settings(root, target)]).encode()).hexdigest()[:16]
+    keep = target / "bench-history" / (commit or "working-tree") / key
     keep.parent.mkdir(parents=True, exist_ok=True)
     with (target / "bench-history/lock").open("w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)  # All revisions share one copy of the sources.
         if commit is None or not (keep / "index.json").exists():
             shutil.rmtree(keep, ignore_errors=True)
             keep.mkdir()
-            (keep / "partial").write_text(json.dumps(build(root, commit, head, target, keep)))
+            (keep / "partial").write_text(json.dumps(build(root, commit, heads, target, keep)))
             (keep / "partial").replace(keep / "index.json")
     found = {}
     for file, folder in json.loads((keep / "index.json").read_text()).items():
         found.update(listed(keep / file, root / folder if (root / folder).is_dir() else root))
-    return {name: benchmark for name, benchmark in found.items() if WORK.sub("", pattern) in name}
+    return {name: benchmark for name, benchmark in found.items() if any(matches(root, one, name) for one in patterns)}

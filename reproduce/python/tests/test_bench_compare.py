@@ -5,7 +5,9 @@ from __future__ import annotations
 import csv
 import importlib
 import os
+import re
 import shlex
+import shutil
 import subprocess
 import sys
 from pathlib import Path
@@ -16,11 +18,15 @@ SCRIPT = Path(__file__).parents[3] / "harness/performance/compare.py"
 # It stands in for cargo and for the benchmark that cargo builds, whose time is read from the tree.
 CARGO = """\
 import json, os, pathlib, sys
-if sys.argv[1] == "metadata":
+if sys.argv[1] == "-vV":
+    print("cargo 1")
+elif sys.argv[1] == "metadata":
     targets = [{"name": "kernels", "kind": ["bench"], "src_path": __file__}]
     package = {"name": "p", "targets": targets, "manifest_path": os.path.abspath("Cargo.toml"), "dependencies": []}
-    print(json.dumps({"target_directory": os.path.abspath("target"), "packages": [package]}))
+    packages = [{**package, "name": path.name} for path in pathlib.Path().glob("papers/*")] or [package]
+    print(json.dumps({"target_directory": os.path.abspath("target"), "packages": packages}))
 elif sys.argv[1] == "bench":
+    print("cargo", *sys.argv[1:], file=sys.stderr)
     if pathlib.Path("time").read_text() == "broken":
         sys.exit(101)
     built = pathlib.Path("benchmark").absolute()
@@ -29,7 +35,8 @@ elif sys.argv[1] == "bench":
     built.chmod(0o755)
     print(json.dumps({"executable": str(built), "target": {"kind": ["bench"]}}))
 elif "--list" in sys.argv:
-    print("p/kernel: benchmark")
+    for name in sorted(os.listdir("papers")) if os.path.isdir("papers") else ["p"]:
+        print(f"{name}/kernel: benchmark")
 else:
     folder = pathlib.Path(os.environ["CRITERION_HOME"], "new")
     folder.mkdir()
@@ -51,7 +58,7 @@ def repository(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     start = f"'''exec' {shlex.quote(sys.executable)} -S \"$0\" \"$@\"\n' '''"
     Path("cargo").write_text(f"#!/bin/sh\n{start}\n{CARGO}")
     Path("cargo").chmod(0o755)
-    Path(".gitignore").write_text("target\n")
+    Path(".gitignore").write_text("target\nreports\n")
     Path("Cargo.toml").write_text('version = "1.0.0"')
     commit("100")
 
@@ -113,7 +120,7 @@ def test_the_history_follows_a_paper_and_times_only_new_changes():
     Path(".ci").mkdir()
     Path(".ci/releases.txt").write_text("HEAD~2 1.0\n")
     _, changes, labels = history()
-    assert (changes, labels[0]) == (["", "0.25"], "1.0")
+    assert (changes, labels[1]) == (["", "2", "0.125", "2"], "1.0")
 
 
 def history_of(*times: str) -> tuple[str, list[dict[str, str]]]:
@@ -167,3 +174,122 @@ def test_rounds_continue_until_the_interval_decides(
     monkeypatch.setattr(timing, "rounds", lambda *_: ((1.0, ratio) for ratio in ratios * 100))
     found = timing.compare(old, new, 0.1, timing.Budget(6, 30, 0.1))
     assert (found.rounds, found.verdict(0.1)) == (rounds, verdict)
+
+
+def git(command: str) -> str:
+    identity = ["-c", "user.name=A", "-c", "user.email=a@example.org"]
+    return subprocess.check_output(["git", *identity, *command.split()], text=True).strip()
+
+
+def run(command: str, code: int = 0) -> str:
+    """Runs one of the scripts, and returns its errors followed by its output."""
+    name, *arguments = command.split()
+    words = ["bash" if name == "bench" else sys.executable, SCRIPT.with_name(name), *arguments]
+    done = subprocess.run(words, check=False, capture_output=True, text=True)
+    assert done.returncode == code, done
+    return done.stderr + done.stdout
+
+
+def recorded(column: str) -> list[str]:
+    rows = csv.DictReader(Path("reports/performance/revisions.csv").read_text().splitlines())
+    return [row[column] for row in rows if row["bench"] == "p/kernel"]
+
+
+@pytest.fixture
+def released(repository: None) -> None:
+    """Releases the core paper `p` as 1.0, with a paper whose name contains `all`, `core` and `p`."""
+    for slug, manifest in [("p", "featured = 1"), ("small-score-p", "")]:
+        Path("papers", slug, "benches").mkdir(parents=True)
+        Path("papers", slug, "benches/kernels.rs").write_text("criterion")
+        Path("papers", slug, "paper.toml").write_text(manifest)
+    Path("Cargo.toml").write_text("p = { incremental = true, codegen-units = 256 }")
+    commit("100")
+    git("branch -M main")
+    Path(".ci").mkdir()
+    Path(".ci/releases.txt").write_text(f"{git('rev-parse HEAD')} 1.0\n")
+
+
+@pytest.mark.usefixtures("released")
+@pytest.mark.parametrize(
+    ("names", "papers"),
+    [("core", ["p"]), ("p", ["p"]), ("all", ["p", "small-score-p"]), ("core small-score-p", ["p", "small-score-p"])],
+)
+def test_the_three_recipes_select_the_same_papers_and_build_them_alike(names, papers):
+    outputs = [run(f"{script} {names}") for script in ("bench", "history.py", "compare.py 1.0")]
+    assert re.findall(r" -p (\S+)", outputs[0]) == re.findall(r"(?m)^(\S+) at 1.0", outputs[1]) == papers
+    assert outputs[2].splitlines()[-2].endswith(f"): {', '.join(papers)}")
+    assert all("package.p.codegen-units=1" in text and "package.p.incremental=false" in text for text in outputs)
+
+
+@pytest.mark.usefixtures("repository")
+@pytest.mark.parametrize("command", ["bench", "compare.py", "history.py --render false"])
+def test_help_builds_nothing(command):
+    assert run(f"{command} --help").startswith("usage: just bench")
+
+
+@pytest.mark.usefixtures("released")
+def test_a_range_starts_at_the_merge_base():
+    commit("101")
+    git("branch mine")
+    commit("50")
+    assert "identical" in run("compare.py :/Time p") and run("compare.py 1.0.. p").endswith("1 faster\n")
+    git("switch -q mine")
+    commit("102")
+    assert "No: 0 of 1" in run("compare.py main..HEAD p")
+    commit("200")
+    for span in ["main...HEAD", "HEAD^!"]:
+        assert f"slower at {git('rev-parse --short HEAD')}" in run(f"compare.py {span} p", 1)
+    assert "has no commits" in run("compare.py HEAD..1.0 p", 128)
+
+
+@pytest.mark.usefixtures("released")
+def test_executables_are_reused_only_with_the_same_compiler_and_flags(monkeypatch):
+    assert "building" in run("history.py p") and "building" not in run("history.py p")
+    monkeypatch.setenv("RUSTFLAGS", "-Copt-level=1")
+    assert "building" in run("history.py p")
+    Path(".cargo").mkdir()
+    Path(".cargo/config.toml").write_text("[build]")
+    assert "building" in run("history.py p")
+    Path("cargo").write_text(Path("cargo").read_text().replace("cargo 1", "cargo 2"))
+    assert "building" in run("history.py p")
+
+
+@pytest.mark.usefixtures("released")
+def test_the_history_only_grows():
+    commit("50")
+    commit("200")
+    run("history.py p")
+    run("history.py p HEAD~1")
+    assert (recorded("change"), recorded("ratio")) == (["", "0.5", "2"], ["0.5", "0.25", "1"])
+    git("commit -q --amend -m Rebased")
+    run("history.py p")
+    assert recorded("change") == ["", "0.5", "2", "4"]
+    commit("broken")
+    assert "no working benchmark" in run("history.py p", 128)
+    shutil.rmtree(".git")
+    commit("300")
+    assert "lacks their commits: 1.0, " in run("history.py p")
+    assert (recorded("change"), recorded("version")[0]) == (["", "0.5", "2", "4", ""], "1.0")
+
+
+@pytest.mark.usefixtures("released")
+def test_an_old_table_is_kept_and_a_damaged_one_is_refused():
+    table = Path("reports/performance/revisions.csv")
+    table.parent.mkdir(parents=True)
+    rows = "p/kernel,2020-01-30,aaaa,4,4,4,4,8,Toy\np/kernel,2020-01-31,bbbb,1,1,1,1,8,Toy\n"
+    table.write_text(f"bench,date,revision,seconds,ratio,low,high,rounds,cpu\n{rows}")
+    run("history.py p")
+    assert recorded("change") == ["", "0.25", ""]
+    damaged = table.read_text() + "=======\n"
+    table.write_text(damaged)
+    assert "line 5" in run("history.py p", 128) and table.read_text() == damaged
+
+
+@pytest.mark.usefixtures("released")
+def test_accepting_a_slowdown_changes_the_baseline_of_one_paper():
+    commit("200")
+    run("history.py --accept", 128)
+    run("history.py p --accept")
+    assert not git("status --porcelain")
+    commit("201")
+    assert re.findall(r"Is (\S+) .* slower\? (\w+)", run("history.py all")) == [("p", "No"), ("small-score-p", "Yes")]

@@ -1,0 +1,1 @@
+../../../performance/records.py

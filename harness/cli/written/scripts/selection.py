@@ -1,0 +1,1 @@
+../../../performance/selection.py

@@ -17,7 +17,7 @@ from random import Random
 
 from study_ordinary import LEAD, ORDINARY, SEEDS, UNFAIR, Situation
 
-PAGE = Path(__file__).parents[2] / "reports/performance/measurements.md"
+PAGE = Path(__file__).parents[2] / "reports/reliability/studies.md"
 TABLE_TRIALS, SCRIPT_TRIALS = 400, 200
 ORDINARY_TABLE_TRIALS, ORDINARY_SCRIPT_TRIALS = 200, 40
 MAX_FALSE, MIN_DECIDED, MIN_CONFIRMED_POWER, MAX_RUNS = 0.05, 0.9, 0.6, 1.5

@@ -32,8 +32,6 @@ pub mod seconds;
 mod summary;
 mod table;
 mod template;
-#[doc(hidden)]
-pub mod timed_code;
 pub mod trend;
 
 pub use error::PerformanceError;

@@ -26,7 +26,7 @@ pub struct Note {
 
 impl Note {
     /// Returns the paper or crate that the note describes: the parent directory of `benches`.
-    pub(crate) fn subject(&self) -> &str {
+    fn subject(&self) -> &str {
         let folder = self.path.split("/benches/").next().unwrap_or_default();
         match folder.rsplit('/').next() {
             // The engine's benchmarks cover the entire harness.
@@ -39,6 +39,7 @@ impl Note {
 /// A rendered note.
 #[derive(Clone, Debug)]
 pub(crate) struct RenderedNote {
+    pub(crate) subject: String,
     /// The Markdown text, ending with the measurement dates of its benchmarks.
     pub(crate) text: String,
     /// The origins of all its numbers, including literal ones.
@@ -67,15 +68,15 @@ impl Measurements {
     }
 }
 
-/// Renders the notes with the last row of each benchmark. Returns none if nothing was measured.
+/// Renders the notes with the last row of each benchmark. If nothing was measured, omits those that quote timings.
 pub(crate) fn render_notes(
     notes: &[Note],
     rows: &[&Row],
 ) -> Result<Vec<RenderedNote>, PerformanceError> {
-    if rows.is_empty() {
-        return Ok(Vec::new());
-    }
-    notes.iter().map(|note| render_note(note, rows)).collect()
+    let shown = notes
+        .iter()
+        .filter(|note| !rows.is_empty() || !note.text.contains("{{"));
+    shown.map(|note| render_note(note, rows)).collect()
 }
 
 fn render_note(note: &Note, rows: &[&Row]) -> Result<RenderedNote, PerformanceError> {
@@ -139,6 +140,7 @@ fn render_note(note: &Note, rows: &[&Row]) -> Result<RenderedNote, PerformanceEr
         text = format!("{text}\n\nBenchmarks measured {}.", origin::list(&used));
     }
     Ok(RenderedNote {
+        subject: note.subject().to_owned(),
         text,
         origins: used.into_iter().chain(literal_origins).collect(),
     })

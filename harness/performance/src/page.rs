@@ -21,7 +21,6 @@ use crate::revisions::{self, Histories};
 use crate::seconds::ExperimentSeconds;
 use crate::summary::Summary;
 use crate::template::{environment, template_error};
-use crate::timed_code::TimedCode;
 use crate::trend::Trend;
 
 /// The page's file name in the performance report's directory.
@@ -56,9 +55,6 @@ pub struct Report {
     /// The charts that the pages show.
     #[doc(hidden)]
     pub charts: Vec<Chart>,
-    /// The papers whose row on the front page has timings of other code, and whether those are only its history.
-    #[doc(hidden)]
-    pub outdated: Vec<(String, bool)>,
     /// Pairs of a paper or crate and an origin of its measurements.
     pub origins: BTreeSet<(String, Origin)>,
 }
@@ -113,20 +109,9 @@ pub fn render_folder(
     folder: &Path,
     core: &[&str],
 ) -> Result<Report, PerformanceError> {
-    render_current(input, folder, core, None)
-}
-
-/// Like [`render_folder`]. The front page omits the timings that `code` does not know as current.
-#[doc(hidden)]
-pub fn render_current(
-    input: &Input<'_>,
-    folder: &Path,
-    core: &[&str],
-    code: Option<&TimedCode<'_>>,
-) -> Result<Report, PerformanceError> {
     let rows = revisions::read(folder)?;
     let timed = (core, &revisions::histories(&rows));
-    let summary = Summary::read(input, folder, timed, code)?;
+    let summary = Summary::read(input, folder, timed)?;
     render_pages(input, &Trend::read(folder)?, &summary, timed)
 }
 
@@ -151,8 +136,8 @@ fn render_pages(
     let limits = Limits::of(machine_rows.clone());
     let machine_origins = machine_rows.map(|row| Origin::new(&row.date, &row.revision));
     let mut origins = BTreeSet::new();
-    for (note, rendered) in input.notes.iter().zip(&notes) {
-        let subject = |origin: &Origin| (note.subject().to_owned(), origin.clone());
+    for rendered in &notes {
+        let subject = |origin: &Origin| (rendered.subject.clone(), origin.clone());
         origins.extend(rendered.origins.iter().map(subject));
     }
     let mut add = |subject: &str, date: &str, revision: &str| {
@@ -192,12 +177,9 @@ fn render_pages(
     }
     let mut charts = revisions::paper_charts(histories);
     charts.extend(overview.into_iter().chain(trend.chart()));
-    let outdated = summary.papers.iter().filter(|row| !row.outdated.is_empty());
-    let outdated = outdated.map(|row| (row.paper.to_owned(), row.outdated == ["history"].into()));
     Ok(Report {
         files,
         charts,
-        outdated: outdated.collect(),
         origins,
     })
 }

@@ -1,16 +1,17 @@
 //! Paired timings of revisions, from `just bench-history`, with one chart per paper.
 
+mod charts;
 mod row;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::path::Path;
 
 use minijinja::value::Serde;
 use serde::Serialize;
 
+pub(crate) use self::charts::{overview, paper_charts};
 pub(crate) use self::row::{Ratio, Row, read};
 use crate::PerformanceError;
-use crate::chart::{Chart, ChartPoint};
 use crate::regression::Regression;
 use crate::template::{environment, template_error};
 
@@ -18,20 +19,38 @@ use crate::template::{environment, template_error};
 pub const REVISIONS_FILE: &str = "revisions.csv";
 
 /// One benchmark at one revision.
-#[derive(Serialize)]
 pub(crate) struct Timing<'a> {
     pub(crate) row: &'a Row,
+    /// The index of the previous revision, with which this one was compared.
+    previous: Option<usize>,
     /// The time relative to the previous revision's.
     pub(crate) change: Option<Ratio>,
     /// The time relative to the newest revision's. `None` if the workload has changed since.
     pub(crate) ratio: Option<Ratio>,
 }
 
+impl Timing<'_> {
+    /// Returns the time relative to the baseline's. In older files, the baseline is the previous revision.
+    fn since(&self) -> Option<Ratio> {
+        self.row.since().or(self.change)
+    }
+}
+
+/// The tables of one paper on the history page.
+#[derive(Serialize)]
+struct Section<'a> {
+    slug: &'a str,
+    /// Each revision, its mean change, and the revision that it was compared with unless that is the preceding one.
+    revisions: Vec<(&'a Row, Option<[f64; 3]>, Option<&'a str>)>,
+    /// Each benchmark's name, newest time, and ratio to its baseline.
+    benchmarks: Vec<(&'a str, f64, Option<Ratio>)>,
+}
+
 /// A benchmark's timing at each revision of its paper.
 type Series<'a> = Vec<Option<Timing<'a>>>;
 
 /// The timings of one paper.
-#[derive(Default, Serialize)]
+#[derive(Default)]
 pub(crate) struct PaperHistory<'a> {
     /// The first row of each revision, oldest first.
     pub(crate) revisions: Vec<&'a Row>,
@@ -69,18 +88,25 @@ pub(crate) fn histories(rows: &[Row]) -> Histories<'_> {
 fn series<'a>(rows: &[Option<&'a Row>]) -> Series<'a> {
     let (mut timings, mut chained) = (Vec::new(), Some(Ratio::ONE));
     for (index, row) in rows.iter().enumerate().rev() {
+        let preceding = index.checked_sub(1);
         let timing = row.map(|row| {
-            let derived = || {
-                Some(
-                    row.ratio()?
-                        .divided_by(rows[index.checked_sub(1)?]?.ratio()?),
-                )
+            let derived = || Some(row.ratio()?.divided_by(rows[preceding?]?.ratio()?));
+            let previous = match &row.previous {
+                Some(commit) => rows[..index]
+                    .iter()
+                    .position(|it| it.is_some_and(|it| it.revision == *commit)),
+                None => preceding,
             };
-            let (change, ratio) = (row.change().or_else(derived), row.ratio().or(chained));
-            Timing { row, change, ratio }
+            Timing {
+                row,
+                previous,
+                change: row.change().or_else(derived),
+                ratio: row.ratio().or(chained),
+            }
         });
         chained = timing
             .as_ref()
+            .filter(|it| it.previous == preceding)
             .and_then(|it| Some(it.ratio?.divided_by(it.change?)));
         timings.push(timing);
     }
@@ -95,7 +121,12 @@ fn series<'a>(rows: &[Option<&'a Row>]) -> Series<'a> {
 pub fn render(folder: &Path) -> Result<Vec<(String, String)>, PerformanceError> {
     let (path, rows) = (folder.join(REVISIONS_FILE), read(folder)?);
     let template = include_str!("../templates/history.md.j2");
-    let values = BTreeMap::from([("papers", histories(&rows))]);
+    let papers = histories(&rows);
+    let sections: Vec<_> = papers
+        .iter()
+        .map(|(slug, history)| history.section(slug))
+        .collect();
+    let values = BTreeMap::from([("papers", sections)]);
     let text = environment(&path)?.render_str(template, Serde(&values));
     let text = text.map_err(|error| template_error(&path, &error))?;
     Ok(vec![("history.md".to_owned(), text)])
@@ -108,14 +139,15 @@ impl<'a> PaperHistory<'a> {
         benchmarks.filter_map(|(name, series)| Some((*name, series.last()?.as_ref()?)))
     }
 
-    /// Returns each benchmark's baseline and its newest time relative to that. In older files, the baseline is the
-    /// previous revision.
+    /// Returns each benchmark's baseline and its newest time relative to that.
     pub(crate) fn since_baseline(&self) -> impl Iterator<Item = (&'a Row, &'a str, Ratio)> {
-        let previous = self.revisions.iter().rev().nth(1).map(|row| &*row.revision);
         self.newest().filter_map(move |(_, timing)| {
             let row = timing.row;
+            let previous = timing
+                .previous
+                .map(|index| &*self.revisions[index].revision);
             let baseline = row.baseline.as_deref().or(previous)?;
-            Some((row, baseline, row.since().or(timing.change)?))
+            Some((row, baseline, timing.since()?))
         })
     }
 
@@ -125,30 +157,43 @@ impl<'a> PaperHistory<'a> {
         row.map_or(commit.get(..7).unwrap_or(commit), |row| &row.version)
     }
 
-    /// Returns the mean ratio at each revision of the `axis`, over the benchmarks whose names are selected.
-    fn line(&self, axis: &[&Row], is_selected: impl Fn(&str) -> bool) -> Vec<ChartPoint> {
-        let at = |(index, own): (usize, &&Row)| {
-            let x = axis.iter().position(|row| row.revision == own.revision)?;
-            let selected = self.benchmarks.iter().filter(|(name, _)| is_selected(name));
-            let ratios = selected.filter_map(|(_, series)| series[index].as_ref()?.ratio);
-            Some((x, geometric_mean(&ratios.collect::<Vec<_>>())?))
-        };
-        self.revisions.iter().enumerate().filter_map(at).collect()
+    fn position(&self, commit: &str) -> Option<usize> {
+        self.revisions.iter().position(|row| row.revision == commit)
     }
-}
 
-fn chart(
-    stem: String,
-    subject: &str,
-    axis: &[&Row],
-    lines: Vec<(String, Vec<ChartPoint>)>,
-) -> Chart {
-    Chart {
-        stem,
-        title: format!("Benchmark times of {subject} by revision"),
-        y_label: "time relative to the newest revision (lower is faster)".to_owned(),
-        revisions: axis.iter().map(|row| row.version.clone()).collect(),
-        lines,
+    /// Returns the index of the revision that this one was compared with, and the selected benchmarks' mean change.
+    fn step(&self, index: usize, is_selected: impl Fn(&str) -> bool) -> Option<(usize, [f64; 3])> {
+        let selected = self.benchmarks.iter().filter(|(name, _)| is_selected(name));
+        let timings = selected.filter_map(|(_, series)| series[index].as_ref());
+        let steps: Vec<_> = timings
+            .filter_map(|it| it.previous.zip(it.change))
+            .collect();
+        let previous = steps.iter().map(|step| step.0).max()?;
+        let changes = steps
+            .iter()
+            .filter(|step| step.0 == previous)
+            .map(|step| step.1);
+        Some((previous, geometric_mean(&changes.collect::<Vec<_>>())?))
+    }
+
+    fn section(&self, slug: &'a str) -> Section<'a> {
+        let revision = |(index, row): (usize, &&'a Row)| {
+            let (previous, change) = self.step(index, |_| true).unzip();
+            let other = previous.filter(|previous| previous + 1 != index);
+            (
+                *row,
+                change,
+                other.map(|other| self.revisions[other].version.as_str()),
+            )
+        };
+        let benchmarks = self
+            .newest()
+            .map(|(name, it)| (name, it.row.seconds, it.since()));
+        Section {
+            slug,
+            revisions: self.revisions.iter().enumerate().map(revision).collect(),
+            benchmarks: benchmarks.collect(),
+        }
     }
 }
 
@@ -176,57 +221,18 @@ pub(crate) fn regressions<'a>(papers: &Histories<'a>) -> Vec<Regression<'a>> {
         }
         let all = history.benchmarks.iter().map(|(_, series)| series);
         let current = all.filter(|series| matches!(series.last(), Some(Some(_))));
-        for pair in current.flat_map(|series| series.windows(2)) {
-            if let [Some(before), Some(after)] = pair
-                && let Some(change) = after.change
-            {
-                let newest = before.ratio.map(|ratio| 1.0 / ratio.0[0]);
-                add(after.row, &before.row.revision, change, newest);
+        for series in current {
+            for after in series.iter().flatten() {
+                if let Some((previous, change)) = after.previous.zip(after.change)
+                    && let Some(before) = &series[previous]
+                {
+                    let newest = before.ratio.map(|ratio| 1.0 / ratio.0[0]);
+                    add(after.row, &before.row.revision, change, newest);
+                }
             }
         }
     }
     found
-}
-
-/// Returns a chart for each paper, with a line for each group of its benchmarks.
-pub(crate) fn paper_charts(papers: &Histories<'_>) -> Vec<Chart> {
-    fn group(name: &str) -> &str {
-        name.split('/').next().unwrap_or_default()
-    }
-    let of_paper = |(paper, history): (&&str, &PaperHistory<'_>)| {
-        let axis = &history.revisions;
-        let groups: BTreeSet<&str> = history.newest().map(|(name, _)| group(name)).collect();
-        let line = |own: &str| {
-            (
-                own.to_owned(),
-                history.line(axis, |name| group(name) == own),
-            )
-        };
-        let lines = groups.into_iter().map(line).collect();
-        chart(format!("history-{paper}"), paper, axis, lines)
-    };
-    papers.iter().map(of_paper).collect()
-}
-
-/// Returns a chart with a line for each timed core paper, over the revisions of them all.
-pub(crate) fn overview(papers: &Histories<'_>, core: &[&str]) -> Option<Chart> {
-    let timed = || core.iter().filter_map(|paper| papers.get_key_value(paper));
-    let mut axis: Vec<&Row> = Vec::new();
-    for (_, history) in timed() {
-        // A revision that is new to the axis goes before its successor, and after all older days.
-        let mut end = axis.len();
-        for row in history.revisions.iter().rev() {
-            let known = axis.iter().position(|it| it.revision == row.revision);
-            end = known.unwrap_or_else(|| axis[..end].partition_point(|it| it.date <= row.date));
-            if known.is_none() {
-                axis.insert(end, row);
-            }
-        }
-    }
-    let lines =
-        timed().map(|(paper, history)| ((*paper).to_owned(), history.line(&axis, |_| true)));
-    let lines = lines.collect();
-    (!axis.is_empty()).then(|| chart("releases".to_owned(), "the core papers", &axis, lines))
 }
 
 /// Returns the geometric means of some ratios and of their intervals' ends; `None` if there are none.

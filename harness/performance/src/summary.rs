@@ -8,7 +8,6 @@ use serde::{Deserialize, Serialize};
 use crate::input::Input;
 use crate::peers::{self, Compared};
 use crate::revisions::{Histories, PaperHistory, Ratio, geometric_mean};
-use crate::timed_code::TimedCode;
 use crate::{PerformanceError, table};
 
 /// The file that lists the slowdowns which no recorded benchmark shows.
@@ -16,7 +15,7 @@ const SLOWDOWNS_FILE: &str = "slowdowns.csv";
 
 #[derive(Default, Serialize)]
 pub(crate) struct Summary<'a> {
-    pub(crate) papers: Vec<PaperRow<'a>>,
+    papers: Vec<PaperRow<'a>>,
     slowdowns: Vec<Slowdown>,
     pub(crate) peers: Vec<Compared<'a>>,
     /// Whether the folder has a page of other measurements.
@@ -24,8 +23,8 @@ pub(crate) struct Summary<'a> {
 }
 
 #[derive(Serialize)]
-pub(crate) struct PaperRow<'a> {
-    pub(crate) paper: &'a str,
+struct PaperRow<'a> {
+    paper: &'a str,
     /// The processor of the newest history, or else of the running time. The row omits figures from any other.
     cpu: &'a str,
     /// The time of size quick.
@@ -35,10 +34,8 @@ pub(crate) struct PaperRow<'a> {
     /// The time of the benchmark `forms/fast` divided by that of `forms/plain`.
     form_ratio: Option<Vec<f64>>,
     progress: Option<Progress<'a>>,
-    /// The commits at which these were measured.
-    revisions: BTreeSet<&'a str>,
-    /// The measurements that describe other code, by the names `seconds`, `peers` and `history`.
-    pub(crate) outdated: BTreeSet<&'static str>,
+    /// The label of the newest revision in the history, if there is one.
+    revision: &'a str,
 }
 
 /// The change of a paper's benchmarks since their baselines.
@@ -64,12 +61,11 @@ struct Slowdown {
 }
 
 impl<'a> Summary<'a> {
-    /// Summarises the `core` papers and those with a history. Without `code`, every timing counts as current.
+    /// Summarises the `core` papers and those with a history.
     pub(crate) fn read(
         input: &Input<'a>,
         folder: &Path,
         (core, histories): (&[&'a str], &Histories<'a>),
-        code: Option<&TimedCode<'_>>,
     ) -> Result<Self, PerformanceError> {
         let mut slowdowns: Vec<Slowdown> = table::read(&folder.join(SLOWDOWNS_FILE))?;
         let peers = peers::compared(input.peers, Some(folder))?;
@@ -84,7 +80,7 @@ impl<'a> Summary<'a> {
             link: "times.md#against-optimised-python".to_owned(),
         }));
         let others = histories.keys().filter(|paper| !core.contains(paper));
-        let row = |paper: &&'a str| PaperRow::new(input, &peers, paper, histories.get(paper), code);
+        let row = |paper: &&'a str| PaperRow::new(input, &peers, paper, histories.get(paper));
         let papers = core.iter().chain(others).map(row).collect();
         Ok(Self {
             papers,
@@ -101,7 +97,6 @@ impl<'a> PaperRow<'a> {
         peers: &[Compared<'a>],
         paper: &'a str,
         history: Option<&PaperHistory<'a>>,
-        code: Option<&TimedCode<'_>>,
     ) -> Self {
         let seconds = || input.seconds.iter().filter(|row| row.paper == paper);
         let peers = || {
@@ -110,13 +105,6 @@ impl<'a> PaperRow<'a> {
                 .filter(|it| it.time.paper == paper && !it.time.is_plain())
         };
         let newest = history.and_then(|history| history.revisions.last().copied());
-        let mut measured = Vec::from_iter(newest.map(|row| ("history", row.revision.as_str())));
-        measured.extend(seconds().map(|row| ("seconds", row.revision.as_str())));
-        measured.extend(peers().map(|it| ("peers", it.time.revision.as_str())));
-        let is_outdated = |revision| code.is_some_and(|code| !code.is_current(paper, revision));
-        let outdated = measured
-            .iter()
-            .filter(|(_, revision)| is_outdated(*revision));
         let mut cpus = newest
             .iter()
             .map(|row| &row.cpu)
@@ -140,8 +128,7 @@ impl<'a> PaperRow<'a> {
             peer_ratio: ratios.max_by(|a, b| a[0].total_cmp(&b[0])).cloned(),
             form_ratio,
             progress: history.and_then(Progress::new),
-            revisions: measured.iter().map(|(_, revision)| *revision).collect(),
-            outdated: outdated.map(|(what, _)| *what).collect(),
+            revision: newest.map_or("", |row| &row.version),
         }
     }
 }

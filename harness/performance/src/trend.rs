@@ -107,17 +107,21 @@ impl Trend {
     pub(crate) fn chart(&self) -> Option<Chart> {
         let (points, indices) = (self.points(), self.indices());
         let label = |point: &&[Row]| point[0].revision.chars().take(7).collect();
-        let line = indices.into_iter().map(|index| [index; 3]).enumerate();
+        let line = indices
+            .iter()
+            .map(|index| [index / indices[0]; 3])
+            .enumerate();
         (points.len() > 1).then(|| Chart {
             stem: "trend".to_owned(),
             title: "Instruction counts by revision".to_owned(),
-            y_label: "instructions relative to the newest revision (geometric mean)".to_owned(),
+            y_label: "instructions relative to the first revision (above 1 is slower)".to_owned(),
             revisions: points.iter().map(label).collect(),
             lines: vec![(String::new(), line.collect())],
         })
     }
 
-    /// Returns the counts that grew by more than continuous integration allows, newest first.
+    /// Returns the counts that grew by more than continuous integration allows, newest first. Omits the
+    /// benchmarks that have since been removed or given another workload.
     pub(crate) fn regressions(&self) -> Vec<Regression<'_>> {
         let (points, mut found) = (self.points(), Vec::new());
         for (index, pair) in points.windows(2).enumerate().rev() {
@@ -128,16 +132,18 @@ impl Trend {
                 let (after, change) = (later[0].instructions as f64, 1.0 / ratio);
                 let is_unchanged = later.iter().all(|row| row.comparable)
                     && index + 1 + later.len() == points.len();
-                let newest = later.last().filter(|_| is_unchanged);
-                found.extend((change > 1.0 + ALLOWED_GROWTH).then(|| Regression {
-                    bench,
-                    before: (after * ratio).round(),
-                    after,
-                    change: [change; 3],
-                    commits:
-                        [pair[0], pair[1]].map(|point| point[0].revision.trim_end_matches('+')),
-                    newest: newest.map(|row| row.instructions as f64 / (after * ratio)),
-                }));
+                let newest = later.last();
+                found.extend(
+                    (is_unchanged && change > 1.0 + ALLOWED_GROWTH).then(|| Regression {
+                        bench,
+                        before: (after * ratio).round(),
+                        after,
+                        change: [change; 3],
+                        commits: [pair[0], pair[1]]
+                            .map(|point| point[0].revision.trim_end_matches('+')),
+                        newest: newest.map(|row| row.instructions as f64 / (after * ratio)),
+                    }),
+                );
             }
         }
         found

@@ -22,7 +22,6 @@ class Method(NamedTuple):
 class Experiment(NamedTuple):
     """A task and an optimiser."""
 
-    title: str
     is_pretrained: bool
     optimiser: str
     steps: int
@@ -47,9 +46,9 @@ METHODS = {
     "Top-k, 10 %": Method(density=0.1),
 }
 EXPERIMENTS = {
-    "minilm-adamw": Experiment("MiniLM, AdamW", True, "AdamW", 60, 8e-4),
-    "transformer-adamw": Experiment("Transformer, AdamW", False, "AdamW", 300, 8e-3),
-    "transformer-sgd": Experiment("Transformer, SGD", False, "SGD", 150, 0.5),
+    "minilm-adamw": Experiment(True, "AdamW", 60, 8e-4),
+    "transformer-adamw": Experiment(False, "AdamW", 300, 8e-3),
+    "transformer-sgd": Experiment(False, "SGD", 150, 0.5),
 }
 
 Key = tuple[str, str, float, int]

@@ -1,4 +1,4 @@
-"""Writes the finished runs as the tables of reports/performance/measurements.md and docs/top-k-hook.md."""
+"""Writes the finished runs as the tables of reports/performance/measurements.md."""
 
 from __future__ import annotations
 
@@ -53,28 +53,9 @@ def details(runs: Runs, experiment: str) -> str:
     return table(header, map(row, METHODS))
 
 
-def summary(runs: Runs) -> str:
-    def row(method: str) -> list[str]:
-        own = {name: results(runs, name, method) for name in EXPERIMENTS}
-        uploads = sorted({round(100 * it[0].upload) for it in own.values()})
-        scores = [
-            percent((it.accuracy for it in own[name]), 1)
-            if experiment.is_pretrained
-            else f"{mean(it.loss for it in own[name]):.3f}"
-            for name, experiment in EXPERIMENTS.items()
-        ]
-        return [method, f"{uploads[0]} %" if len(uploads) == 1 else f"{uploads[0]} to {uploads[-1]} %", *scores]
-
-    titles = [f"{it.title}: {'accuracy' if it.is_pretrained else 'loss'}" for it in EXPERIMENTS.values()]
-    return table(["Method", "Upload", *titles], map(row, METHODS))
-
-
 def write(runs: Runs) -> None:
     tables = {name: details(runs, name) for name in EXPERIMENTS}
     section = (FOLDER / "page.txt").read_text(encoding="utf-8").format(**tables)
     page = ROOT / "reports/performance/measurements.md"
-    old = r"(?s)## What the \[top-k hook.*?\n(?=\n## |\Z)"
+    old = r"(?s)## What the top-k hook.*?\n(?=\n## |\Z)"
     page.write_text(re.sub(old, lambda _: section, page.read_text(encoding="utf-8")), encoding="utf-8")
-    manual = ROOT / "docs/top-k-hook.md"
-    text = re.sub(r"(?m)^\| Method \|.*(\n\|.*)*", summary(runs), manual.read_text(encoding="utf-8"))
-    manual.write_text(text, encoding="utf-8")

@@ -58,12 +58,12 @@ def compare(name: str, X: Array, y: Array, graph: Any) -> list[str]:
     initial, final = (loss + program.fun / count for loss in losses)
     if final > result.error_bound or (final > initial and not caught):
         raise SystemExit(f"{name}: the excess loss went from {initial} to {final}; the bound is {result.error_bound}")
-    times = [ms(separate), ms(joint), f"{digits(separate / joint)}×", ms(exact)]
+    times = [ms(separate), ms(joint), ms(exact)]
     errors = " / ".join(map(digits, [initial, final, result.error_bound]))
     return [name, str(nodes), *times, errors, "yes" if caught else "no"]
 
 
 def tables() -> dict[str, str]:
-    times = ["Per node, ms", "Vectorised, ms", "Speed-up", "`linprog`, ms"]
+    times = ["Per node, ms", "Vectorised, ms", "`linprog`, ms"]
     header = ["Data", "Nodes", *times, "Excess loss: start / end / bound", "Warns"]
     return {"mspd": table(header, (compare(*problem) for problem in problems()))}

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 import numpy as np
 from huggingface_hub import hf_hub_download
-from measure import Array, digits, table, timed
+from measure import Array, digits, ratio, table, timed
 from scipy import spatial, stats
 
 from reproduce.methods import layer_smoothness, read_layers
@@ -53,9 +53,9 @@ def rows() -> Iterator[list[str]]:
                 raise SystemExit(f"{model}, {name}: SciPy's roughness is {roughness}, not {result.roughness}")
             yield [
                 *(f"`{model}`, {name}", str(result.depth), f"{result.roughness:.3f}"),
-                *("{:.3f} to {:.3f}".format(*result.shuffled), digits(result.p_value), digits(theirs / ours)),
+                *("{:.3f} to {:.3f}".format(*result.shuffled), digits(result.p_value), ratio(ours, theirs)),
             ]
 
 
 def tables() -> dict[str, str]:
-    return {"layers": table(["Tensor", "Layers", "Roughness", "95 % of shuffles", "p", "SciPy's time ÷ ours"], rows())}
+    return {"layers": table(["Tensor", "Layers", "Roughness", "95 % of shuffles", "p", "Our time ÷ SciPy's"], rows())}

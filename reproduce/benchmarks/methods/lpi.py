@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 import numpy as np
-from measure import Array, digits, ms, table, timed
+from measure import Array, digits, ms, ratio, table, timed
 from scipy import optimize, special
 from sklearn.datasets import load_sample_image
 from statsmodels import datasets
@@ -105,7 +105,7 @@ def compare(name: str, problem: Regression) -> list[str]:
     return [
         *(name, f"{count:,}", digits(1e6 * pass_seconds / count), str(result.nodes_per_axis or "none")),
         f"{digits(result.evaluations / count)} / {exact_passes} / {passes}",
-        *(ms(seconds), digits(exact_passes * pass_seconds / seconds), digits(passes * pass_seconds / seconds)),
+        *(ms(seconds), ratio(seconds, exact_passes * pass_seconds), ratio(seconds, passes * pass_seconds)),
     ]
 
 
@@ -116,8 +116,8 @@ def tables() -> dict[str, str]:
         "Grid",
         "Passes: ours / exact / L-BFGS",
         "Ours, ms",
-        "Exact ÷ ours",
-        "L-BFGS ÷ ours",
+        "Ours ÷ exact",
+        "Ours ÷ L-BFGS",
     ]
     costs = ((f"{points}", logistic(count, 1, points)) for count in (10_000, 100_000) for points in (1, 4, 16, 64))
     return {

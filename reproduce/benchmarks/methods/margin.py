@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from typing import Any
 
 import numpy as np
-from measure import Array, digits, ms, table, timed
+from measure import Array, digits, ms, ratio, table, timed
 from scipy import optimize, sparse
 from sklearn import datasets, linear_model, svm
 from sklearn.feature_extraction.text import TfidfTransformer
@@ -58,7 +58,7 @@ def compare_on_texts(name: str, X: Any, y: Array) -> list[str]:
 
 def row(name: str, X: Any, ours: float, theirs: float, margin_ratio: float) -> list[str]:
     shape = f"{X.shape[0]:,} × {X.shape[1]:,}"
-    return [name, shape, ms(ours), ms(theirs), digits(theirs / ours), f"{abs(margin_ratio - 1):.0e}"]
+    return [name, shape, ms(ours), ratio(ours, theirs), f"{abs(margin_ratio - 1):.0e}"]
 
 
 def nnls_margin(X: Array, y: Array) -> float:
@@ -84,18 +84,17 @@ def compare_sgd(count: int, dimension: int, epochs: int) -> list[str]:
     return [
         f"{count:,} × {dimension:,}",
         digits(1e6 * ours / steps),
-        digits(1e6 * theirs / steps),
-        digits(theirs / ours),
+        ratio(ours, theirs),
     ]
 
 
 def tables() -> dict[str, str]:
     def header(peer: str) -> list[str]:
-        return ["Data", "Shape", "Ours, ms", f"`{peer}`, ms", "Ratio", "Relative difference of margins"]
+        return ["Data", "Shape", "Ours, ms", f"Ours ÷ `{peer}`", "Relative difference of margins"]
 
     shapes = [(2000, 10, 100), (2000, 100, 200), (400, 2000, 200)]
     return {
         "margin": table(header("nnls"), (compare_solvers(*problem) for problem in problems())),
         "texts": table(header("LinearSVC"), (compare_on_texts(*problem) for problem in texts())),
-        "sgd": table(["Shape", "Ours, µs", "scikit-learn, µs", "Ratio"], (compare_sgd(*shape) for shape in shapes)),
+        "sgd": table(["Shape", "Ours, µs", "Ours ÷ scikit-learn"], (compare_sgd(*shape) for shape in shapes)),
     }

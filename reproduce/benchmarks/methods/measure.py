@@ -27,6 +27,11 @@ def digits(value: float) -> str:
     return f"{float(f'{value:.2g}'):,g}"
 
 
+def ratio(ours: float, theirs: float) -> str:
+    """Formats our time divided by an alternative's, so that above 1 is slower."""
+    return f"{digits(ours / theirs)}×"
+
+
 def ms(seconds: float) -> str:
     """Formats a time in milliseconds."""
     return digits(1000 * seconds)

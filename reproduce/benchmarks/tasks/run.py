@@ -1,6 +1,6 @@
 """Measures verdicts across tasks and folds, beside SciPy, autorank and rliable: `run.py PROGRAM`.
 
-Prints the tables of reports/performance/measurements.md, and exits with 1 if a rate of false verdicts exceeds 5 %.
+Prints the tables of reports/reliability/studies.md, and exits with 1 if a rate of false verdicts exceeds 5 %.
 """
 
 from __future__ import annotations

@@ -317,7 +317,7 @@ fn another_workload_is_not_compared() {
 
 #[test]
 #[ignore = "needs Python"]
-fn a_strict_check_fails_once_the_timed_code_has_changed() {
+fn timings_stay_on_the_page_when_the_code_changes() {
     let folder = Folder::new();
     folder.succeed(&["run"]);
     let git = |arguments: &str| {
@@ -348,12 +348,7 @@ halving/step,2026-01-31,{},1,1,0.9,1.1,8,Toy,0.2
     folder.succeed(&["check", "--strict"]);
 
     folder.write("helper.py", "SCALE = 2\n");
-    assert_eq!(folder.run(&["report", "--check"]).0, Some(1));
-    folder.succeed(&["report"]);
-    assert!(page(&folder.path(), "README.md").contains("| not measured |"));
-    let (code, _, errors) = folder.run(&["check", "--strict"]);
-    assert!(
-        code == Some(1) && errors.contains("just bench-history halving"),
-        "{errors}"
-    );
+    folder.succeed(&["report", "--check"]);
+    let (_, output, errors) = folder.run(&["check", "--strict"]);
+    assert!(!(output + &errors).contains("timings"), "{errors}");
 }

@@ -14,7 +14,7 @@ use harness_performance::trend::{TREND_FILE, Trend};
 use harness_project::Project;
 use harness_project::performance::{
     BAR as DEFAULT_THRESHOLD, Timings, performance_page, point as describe_current_run,
-    record_code, record_seconds, timings,
+    record_seconds, timings,
 };
 use harness_project::text;
 use harness_report::write_atomically;
@@ -46,12 +46,8 @@ pub(crate) fn bench(session: &Session, arguments: &BenchArguments) -> Result<Sta
         return seconds(session, project);
     }
     if arguments.stamp {
-        if !record_code(project)? {
-            output::error_line(
-                "warning: the timings do not count as current, because `git status` lists changes; \
-                 commit them, and run `just bench-history` again",
-            );
-        }
+        let check_only = false;
+        performance_page(project, check_only)?;
         return Ok(Status::Success);
     }
     let current_run = describe_current_run(project, arguments.save.as_deref())?;

@@ -45,6 +45,8 @@ pub(crate) struct Row {
     pub(super) date: String,
     pub(crate) revision: String,
     pub(crate) seconds: f64,
+    /// The commit that `change` refers to. In files up to version 0.6.0, it is the preceding revision.
+    pub(super) previous: Option<String>,
     /// The time relative to the previous revision's, with its interval. Empty if that lacks the workload.
     change: Option<f64>,
     change_low: Option<f64>,
@@ -53,7 +55,7 @@ pub(crate) struct Row {
     ratio: Option<f64>,
     low: Option<f64>,
     high: Option<f64>,
-    /// At the newest revision: the commit of the benchmark's baseline, and the time relative to that.
+    /// At the newest revision of a run: the commit of the benchmark's baseline, and the time relative to that.
     pub(crate) baseline: Option<String>,
     since: Option<f64>,
     since_low: Option<f64>,
@@ -73,6 +75,11 @@ impl Row {
     /// Returns the paper and the rest of the name.
     pub(super) fn split(&self) -> (&str, &str) {
         self.bench.split_once('/').unwrap_or_default()
+    }
+
+    /// Returns whether the revision has a name other than its hash.
+    pub(super) fn is_release(&self) -> bool {
+        !self.revision.starts_with(&self.version)
     }
 
     pub(super) fn change(&self) -> Option<Ratio> {

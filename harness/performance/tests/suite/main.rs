@@ -185,7 +185,7 @@ fn every_figure_has_the_day_and_the_commit_of_its_measurement() {
         );
     }
     assert!(
-        text.contains("| mine | 90.0 s | on 2026-01-02 at `def` |") && text.contains("On cpu:"),
+        text.contains("| mine | 90.0 s |") && text.contains("On cpu, at `def` (2026-01-02):"),
         "{text}"
     );
     let about: Vec<(&str, &str)> = origins

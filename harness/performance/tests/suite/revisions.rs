@@ -1,10 +1,11 @@
 use harness_performance::PerformanceError;
+use harness_performance::chart::Chart;
 use harness_performance::history::History;
 use harness_performance::instructions::Counts;
-use harness_performance::page::{Input, Report, render_current, render_folder};
+use harness_performance::page::{Input, Report, render_folder};
 use harness_performance::peers::PeerTime;
 use harness_performance::revisions::{REVISIONS_FILE, render};
-use harness_performance::timed_code::{TIMED_CODE_FILE, TimedCode};
+use harness_testkit::near;
 
 const TABLE: &str = "bench,date,revision,seconds,ratio,low,high,rounds,cpu
 toy/a < b/1,2026-01-30,ffff,0.004,4,2,4,8,Toy
@@ -30,19 +31,18 @@ toy/forms/fast,2026-01-31,cccccccccc,1,,,,8,Toy,0.2
 toy/forms/plain,2026-01-31,cccccccccc,4,,,,8,Toy,0.2
 ";
 
-/// Renders `CHANGES` for a paper whose last commit had the digest `timed`, and whose code now has `current`.
-fn report_of_changes(current: &str) -> Report {
-    report(CHANGES, current, &[])
+fn heights(chart: &Chart, line: usize) -> Vec<f64> {
+    chart.lines[line]
+        .1
+        .iter()
+        .map(|(_, ratio)| ratio[0])
+        .collect()
 }
 
-fn report(table: &str, current: &str, core: &[&str]) -> Report {
+fn report(table: &str, core: &[&str]) -> Report {
     let folder = harness_testkit::tempfile::tempdir().expect("a folder");
     let write = |name, text| std::fs::write(folder.path().join(name), text).expect("a file");
     write(REVISIONS_FILE, table);
-    write(
-        TIMED_CODE_FILE,
-        "paper,revision,digest\ntoy,cccccccccc,timed\n",
-    );
     let input = Input {
         history: &History::default(),
         instructions: &Counts::new(),
@@ -51,36 +51,37 @@ fn report(table: &str, current: &str, core: &[&str]) -> Report {
         peers: &[],
         bar: 0.1,
     };
-    let digests = [("toy".to_owned(), current.to_owned())].into();
-    let code = TimedCode::read(folder.path(), &digests).expect("a valid file");
-    render_current(&input, folder.path(), core, Some(&code)).expect("valid files")
+    render_folder(&input, folder.path(), core).expect("valid files")
 }
 
 #[test]
 fn a_table_of_an_earlier_release_keeps_its_intervals() {
     let page = &files(TABLE).expect("a valid table")[0].1;
-    let rows = "| a &lt; b/1 | 4.00× [2.00, 4.00] | 1.00 ms |\n| new | – | 2.00 s |";
+    let rows = "| a &lt; b/1 | 1.00 ms | 0.25× [0.18, 0.35] |\n| new | 2.00 s | – |";
     assert!(page.contains(rows), "{page}");
 }
 
 #[test]
-fn changes_multiply_into_ratios_until_a_workload_changes() {
+fn a_slowdown_is_above_1_at_the_revision_that_has_it() {
     let page = &files(CHANGES).expect("a valid table")[0].1;
     for row in [
-        "| a | 0.625× [0.500, 0.781] | 1.25× [1.25, 1.25] | 1.60 s |",
-        "| resized | – | 1.00× [1.00, 1.00] | 9.00 s |",
+        "| bbbbbbb | 2.00× [1.60, 2.50] |",
+        "| a | 1.60 s | 0.80× [0.80, 0.80] |",
     ] {
         assert!(page.contains(row), "{row}: {page}");
     }
-    let [chart] = &report_of_changes("timed").charts[..] else {
+    let [chart] = &report(CHANGES, &[]).charts[..] else {
         panic!("one paper has one chart")
     };
     assert_eq!(chart.revisions, ["aaaaaaa", "bbbbbbb", "0.2"]);
+    assert!(chart.y_label.contains("relative to bbbbbbb"));
+    near(&heights(chart, 0), &[0.5, 1.0, 0.8], 1e-12);
+    assert_eq!(chart.lines.len(), 2, "`forms` has only one point");
 }
 
 #[test]
 fn a_regression_is_listed_with_its_commits() {
-    let files = report_of_changes("timed").files;
+    let files = report(CHANGES, &[]).files;
     let (_, page) = files
         .iter()
         .find(|(name, _)| *name == "regressions.md")
@@ -90,14 +91,33 @@ fn a_regression_is_listed_with_its_commits() {
 }
 
 #[test]
-fn a_row_is_not_measured_once_the_code_has_changed() {
-    let [current, outdated] = ["timed", "edited"].map(report_of_changes);
-    let row = "| 0.25× | 0.89× [0.89, 0.89] since bbbbbbb | No | `cccccccccc` |";
-    assert!(current.files[0].1.contains(row), "{}", current.files[0].1);
-    assert!(current.outdated.is_empty());
-    let row = "| not measured | – | not measured | `cccccccccc` (changed since) |";
-    assert!(outdated.files[0].1.contains(row), "{}", outdated.files[0].1);
-    assert_eq!(outdated.outdated, [("toy".to_owned(), true)]);
+fn the_front_page_names_the_timed_revision() {
+    let page = &report(CHANGES, &[]).files[0].1;
+    let row = "| 0.25× | 0.89× [0.89, 0.89] since bbbbbbb | No |\n";
+    assert!(
+        page.contains(row) && page.contains("timed at `0.2` (toy)"),
+        "{page}"
+    );
+}
+
+#[test]
+fn a_change_refers_to_the_revision_that_it_was_measured_against() {
+    // `bbbb` was rebased into `cccc`. Then the repository was squashed into `dddd`.
+    let table =
+        "bench,date,revision,seconds,change,change_low,change_high,rounds,cpu,version,previous
+toy/a,2026-01-28,aaaa,1,,,,6,Toy,0.1,
+toy/a,2026-01-29,bbbb,2,2,2,2,6,Toy,,aaaa
+toy/a,2026-01-30,cccc,3,3,3,3,6,Toy,0.2,aaaa
+toy/a,2026-01-31,dddd,3,,,,1,Toy,,
+";
+    let page = &files(table).expect("a valid table")[0].1;
+    assert!(
+        page.contains("| 0.2 | 3.00× [3.00, 3.00] against 0.1 |\n| dddd | – |"),
+        "{page}"
+    );
+    let Report { files, charts, .. } = report(table, &["toy"]);
+    assert!(files.iter().any(|(_, page)| page.contains("`aaaa..cccc`")));
+    near(&heights(&charts[1], 0), &[1.0 / 3.0, 1.0], 1e-12);
 }
 
 #[test]
@@ -179,7 +199,7 @@ toy/a,2026-01-31,cccccccccc,1.2,1.08,1.07,1.09,6,Toy,,aaaaaaaaaa,1.2,1.15,1.25
 alone/a,2026-01-29,aaaaaaaaaa,1,,,,6,Other,0.1,,,,
 alone/a,2026-01-30,dddddddddd,1,1,1,1,0,Other,,aaaaaaaaaa,1,1,1
 ";
-    let Report { files, charts, .. } = report(table, "timed", &["toy", "alone"]);
+    let Report { files, charts, .. } = report(table, &["toy", "alone"]);
     let (ours, other) = files[0].1.split_once("on Other").expect("two tables");
     assert!(ours.contains("1.20× [1.15, 1.25] since 0.1 | [**Yes**]") && other.contains("[alone]"));
     let range = "`aaaaaaaaaa..cccccccccc`";
@@ -189,7 +209,7 @@ alone/a,2026-01-30,dddddddddd,1,1,1,1,0,Other,,aaaaaaaaaa,1,1,1
             .any(|(name, page)| *name == "regressions.md" && page.contains(range))
     );
     let overview = charts.last().expect("a chart");
-    assert_eq!(overview.revisions, ["0.1", "bbbbbbb", "ddddddd", "ccccccc"]);
+    assert_eq!(overview.revisions, ["0.1", "last"]);
     let lengths: Vec<_> = overview.lines.iter().map(|(_, line)| line.len()).collect();
-    assert_eq!(lengths, [3, 2]);
+    assert_eq!(lengths, [2, 2]);
 }

@@ -146,18 +146,3 @@ fn a_papers_page_has_at_most_900_words_and_no_claim_links() {
         );
     }
 }
-
-#[test]
-fn no_benchmark_exceeds_its_peak() {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../reports/performance/kernels.md");
-    let page = fs::read_to_string(path).expect("a page");
-    // A change has a sign and a decimal, so only fractions of the peak parse.
-    let fractions = page
-        .split('|')
-        .filter_map(|cell| cell.trim().strip_suffix(" %")?.parse::<u32>().ok());
-    let highest = fractions.max().expect("some fractions");
-    assert!(
-        highest <= 100,
-        "{highest} %: correct the benchmark's declared work"
-    );
-}

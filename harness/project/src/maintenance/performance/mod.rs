@@ -6,8 +6,7 @@ mod seconds;
 mod timings;
 
 pub use outdated::outdated;
-pub(super) use outdated::outdated_rows;
 pub(crate) use page::pictures;
-pub use page::{BAR, performance_page, point, record_code};
+pub use page::{BAR, performance_page, point};
 pub use seconds::record_seconds;
 pub use timings::{Timings, timings};

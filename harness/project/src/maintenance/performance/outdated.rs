@@ -11,7 +11,7 @@ use crate::project::Project;
 use crate::project::provenance::changed_since;
 
 /// Returns a message for each group of timings whose code has changed since. Covers the given papers, or
-/// everything if there are none.
+/// everything if there are none. No command calls this, because a timing stays valid for the revision that it names.
 pub fn outdated(project: &Project, slugs: &[String]) -> Result<Vec<String>> {
     let mut messages = Vec::new();
     if project.is_release() || !project.performance_folder().is_dir() {
@@ -44,27 +44,6 @@ pub fn outdated(project: &Project, slugs: &[String]) -> Result<Vec<String>> {
         }
     }
     Ok(messages)
-}
-
-/// Returns a problem for each of these papers, or of all, whose row on the front page describes other code.
-pub(in crate::maintenance) fn outdated_rows(
-    project: &Project,
-    slugs: &[String],
-) -> Result<Vec<String>> {
-    let mut rows = page(project)?.outdated;
-    rows.retain(|(paper, _)| slugs.is_empty() || slugs.contains(paper));
-    let problem = |(paper, is_only_history): (String, bool)| {
-        let recipe = if is_only_history {
-            "bench-history"
-        } else {
-            "bench-renew"
-        };
-        format!(
-            "reports/performance/README.md has timings of other code of {paper}; commit your changes, \
-             and run `just {recipe} {paper}`"
-        )
-    };
-    Ok(rows.into_iter().map(problem).collect())
 }
 
 /// Returns the source folder of a paper or crate, given the prefix of its benchmarks.

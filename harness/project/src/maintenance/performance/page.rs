@@ -6,10 +6,9 @@ use std::path::PathBuf;
 use anyhow::Result;
 use harness_performance::history::{History, Point};
 use harness_performance::notes::Note;
-use harness_performance::page::{Input, Report, render_current};
-use harness_performance::timed_code::{Digests, TIMED_CODE_FILE, TimedCode};
+use harness_performance::page::{Input, Report, render_folder};
 use harness_performance::{instructions, peers, revisions, seconds as recorded};
-use harness_report::{Numbers, history_chart, write_atomically};
+use harness_report::{Numbers, history_chart};
 
 use crate::error::usage_error;
 use crate::project::Project;
@@ -64,22 +63,6 @@ pub fn performance_page(project: &Project, check: bool) -> Result<Vec<PathBuf>> 
     write_or_check(files.map(|(name, text)| (folder.join(name), text)), check)
 }
 
-/// Records that the current commit has the papers' current code, and regenerates the performance pages. Returns
-/// `false` if the working tree is modified, because then no commit has that code.
-#[doc(hidden)]
-pub fn record_code(project: &Project) -> Result<bool> {
-    let (folder, (commit, dirty)) = (project.performance_folder(), revision(&project.root));
-    if !dirty {
-        let digests = digests(project);
-        let rows =
-            TimedCode::read(&folder, &digests)?.with_commit(&short_revision(&commit, dirty))?;
-        write_atomically(&folder.join(TIMED_CODE_FILE), &rows)?;
-    }
-    let check_only = false;
-    performance_page(project, check_only)?;
-    Ok(!dirty)
-}
-
 /// Returns the data of the charts, by their path in the repository.
 pub(crate) fn pictures(project: &Project) -> Result<Vec<(String, Numbers)>> {
     let charts = charts(&page(project)?)?.into_iter();
@@ -101,13 +84,6 @@ fn charts(report: &Report) -> Result<Vec<(String, String, Numbers)>> {
     charts.collect()
 }
 
-fn digests(project: &Project) -> Digests {
-    let slugs = project.papers().iter().map(|paper| paper.slug);
-    slugs
-        .map(|slug| (slug.to_owned(), project.source_digest(slug)))
-        .collect()
-}
-
 pub(super) fn page(project: &Project) -> Result<Report> {
     let folder = project.performance_folder();
     let input = Input {
@@ -118,14 +94,7 @@ pub(super) fn page(project: &Project) -> Result<Report> {
         peers: &peers::read(&folder)?,
         bar: BAR,
     };
-    let digests = digests(project);
-    let code = TimedCode::read(&folder, &digests)?;
-    Ok(render_current(
-        &input,
-        &folder,
-        &project.core_slugs(),
-        Some(&code),
-    )?)
+    Ok(render_folder(&input, &folder, &project.core_slugs())?)
 }
 
 /// Reads the benchmark notes of the engine and of each paper.

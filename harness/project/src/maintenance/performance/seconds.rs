@@ -9,7 +9,7 @@ use harness_engine::{Job, Work};
 use harness_performance::seconds::{self, ExperimentSeconds, SECONDS_FILE};
 use harness_report::write_atomically;
 
-use super::page::{point, record_code};
+use super::page::{performance_page, point};
 use crate::error::usage_error;
 use crate::project::Project;
 
@@ -54,6 +54,7 @@ pub fn record_seconds(project: &Project) -> Result<Vec<&'static str>> {
         );
     }
     write_atomically(&folder.join(SECONDS_FILE), &seconds::to_csv(&rows)?)?;
-    record_code(project)?;
+    let check_only = false;
+    performance_page(project, check_only)?;
     Ok(missing)
 }

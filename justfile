@@ -14,7 +14,7 @@ default:
 reproduce *ARGS:
     @{{launch}} "$@"
 
-# Test the core papers, or a crate: `-p swalp`
+# Test the core papers, or a crate such as `swalp`
 test *ARGS:
     @bash .ci/test "$@"
 

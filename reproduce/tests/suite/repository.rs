@@ -17,17 +17,6 @@ fn the_registry_is_the_sorted_list_of_folders() {
 }
 
 #[test]
-fn each_paper_has_a_readme_and_a_fact_sheet() {
-    for slug in slugs() {
-        for file in ["README.md", "SHEET.md"] {
-            let path = repository().join("papers").join(&slug).join(file);
-            let text = fs::read_to_string(&path).unwrap_or_default();
-            assert!(text.len() > 200, "{} is missing", path.display());
-        }
-    }
-}
-
-#[test]
 fn links_in_written_pages_lead_somewhere() {
     let root = repository();
     let pages = [

@@ -4,10 +4,10 @@ use std::path::Path;
 
 use anyhow::Result;
 use harness_core::manifest::Extends;
-use harness_project::performance::outdated;
 use harness_project::text::count;
 use serde_json::json;
 
+use super::new::template_documents;
 use crate::args::CheckArguments;
 use crate::exit::Status;
 use crate::output;
@@ -32,11 +32,14 @@ fn check_papers(session: &Session, slugs: &[String], arguments: &CheckArguments)
     if arguments.fix {
         project.refresh(slugs)?;
     }
-    let checked = if arguments.strict {
+    let mut checked = if arguments.strict {
         project.check_strictly(slugs)?
     } else {
         project.check(slugs)?
     };
+    for loaded in project.load(slugs)? {
+        checked.warnings.extend(template_documents(project, loaded.paper.slug));
+    }
     let (papers, claims, cells) = (checked.papers, checked.claims, checked.cells);
     for message in checked.warnings.iter().chain(&checked.problems) {
         output::error_line(message);
@@ -59,11 +62,6 @@ fn check_papers(session: &Session, slugs: &[String], arguments: &CheckArguments)
             format!("verdicts not tested with other seeds: `{program} stability {papers}`\n{text}");
     }
     session.print_result(&value, &text)?;
-    if !session.quiet {
-        for message in outdated(project, slugs)? {
-            output::error_line(&message);
-        }
-    }
     Ok(Status::success_if(checked.problems.is_empty()))
 }
 

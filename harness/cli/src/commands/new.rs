@@ -9,12 +9,12 @@ use std::path::Path;
 
 use anyhow::Result;
 use harness_core::manifest;
-use harness_project::usage_error;
+use harness_project::{Project, usage_error};
 use serde_json::json;
 
 use self::files::{Changes, read};
 use self::names::{check_name, check_slug};
-use self::workspace::{HarnessSource, workspace};
+use self::workspace::{HarnessSource, compile_incrementally, workspace};
 use crate::args::NewArguments;
 use crate::exit::Status;
 use crate::session::Session;
@@ -136,6 +136,7 @@ pub(crate) fn new(session: &Session, arguments: &NewArguments) -> Result<Status>
         "::PAPER,",
         &format!("    &{crate_name}::PAPER,"),
     )?;
+    compile_incrementally(&mut changes, &root, slug)?;
     changes.keep();
     let value = json!({ "schema": 1, "root": root, "paper": slug, "folder": folder });
     let change_directory =
@@ -146,6 +147,24 @@ pub(crate) fn new(session: &Session, arguments: &NewArguments) -> Result<Status>
     );
     session.print_result(&value, &message)?;
     Ok(Status::Success)
+}
+
+/// Returns a warning for each document of a paper that still has the template's text, whatever its title.
+pub(super) fn template_documents(project: &Project, slug: &str) -> Vec<String> {
+    let mut warnings = Vec::new();
+    for (name, template) in EXAMPLE {
+        let path = Path::new("papers").join(slug).join(name);
+        if path.extension() == Some("md".as_ref())
+            && let Ok(text) = read(&project.root().join(&path))
+            && template.lines().skip(1).all(|line| text.contains(line))
+        {
+            warnings.push(format!(
+                "warning: {} still has the template's text about averaged SGD; describe your paper there",
+                path.display()
+            ));
+        }
+    }
+    warnings
 }
 
 /// Returns the template's manifest with the given title and arXiv link.

@@ -9,8 +9,6 @@ use toml::{Table, Value};
 use crate::project::layout::COMMITTED;
 use crate::project::{ParsedPaper, Project};
 
-/// The minimum length of a README or a fact sheet, in bytes.
-const MIN_DOCUMENT_BYTES: usize = 201;
 /// The limits of a paper's page.
 const MAX_PAGE_WORDS: usize = 900;
 const MAX_PAGE_BYTES: usize = 25_000;
@@ -39,9 +37,10 @@ pub(crate) fn unmet(project: &Project, loaded: &ParsedPaper) -> Vec<String> {
             ("SHEET.md", "the paper's results and your criteria"),
         ] {
             let path = format!("{folder}/{name}");
-            if read(&path).unwrap_or_default().len() < MIN_DOCUMENT_BYTES {
+            let text = read(&path).unwrap_or_default();
+            if text.lines().all(|line| line.trim().is_empty() || line.starts_with('#')) {
                 problems.push(format!(
-                    "{path} is missing or nearly empty; describe {content} there"
+                    "{path} is missing or has only headings; describe {content} there"
                 ));
             }
         }

@@ -49,6 +49,8 @@ fn open(folder: &TempDir) -> Project {
 #[test]
 fn the_example_passes_and_every_omission_is_named() {
     let folder = repository();
+    let readme = folder.path().join("papers/my-paper/README.md");
+    fs::write(readme, "# Averaging\n\nThe mean of SGD's iterates.\n").expect("written");
     let checked = open(&folder).check(&[]).expect("it checks");
     assert_eq!([checked.problems, checked.warnings].concat(), [""; 0]);
     let page = "reports/quick/my-paper/README.md";

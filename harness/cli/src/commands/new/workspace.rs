@@ -13,6 +13,9 @@ use super::files::{ATTRIBUTES, Changes, read};
 /// The dependencies copied from the repository's `Cargo.toml`, besides the harness.
 const PACKAGES: [&str; 5] = ["faer", "libm", "rand", "rand_chacha", "serde"];
 
+/// The profile of a paper that is being edited, as it follows the paper's name.
+const INCREMENTAL: &str = " = { incremental = true, codegen-units = 256 }";
+
 /// The justfile, and the scripts that its recipes call.
 const RECIPES: [(&str, &str); 6] = [
     (
@@ -136,6 +139,23 @@ pub(super) fn workspace(
     )
 }
 
+/// Gives a paper the incremental profile, unless the workspace has no profiles by package or has one for it.
+pub(super) fn compile_incrementally(changes: &mut Changes, root: &Path, slug: &str) -> Result<()> {
+    let path = root.join("Cargo.toml");
+    let text = read(&path)?;
+    let mut lines: Vec<&str> = text.lines().collect();
+    let Some(table) = lines.iter().position(|line| *line == "[profile.release.package]") else {
+        return Ok(());
+    };
+    let has_entry = lines[table..].iter().any(|line| line.split([' ', '.', '=']).next() == Some(slug));
+    if has_entry || text.contains(&format!("[profile.release.package.{slug}]")) {
+        return Ok(());
+    }
+    let entry = format!("{slug}{INCREMENTAL}");
+    lines.insert(table + 1, &entry);
+    changes.write(&path, &(lines.join("\n") + "\n"))
+}
+
 /// Copies the shipped datasets, and only the descriptions of those that must be fetched.
 fn copy_datasets(changes: &mut Changes, from: &Path, to: &Path) -> Result<()> {
     let datasets = Datasets::new(from);
@@ -168,7 +188,7 @@ fn manifest_outside(manifest: &str, sources: &HarnessSource) -> String {
                 line == section || is_harness || PACKAGES.contains(&name)
             }
             "[workspace.package]" => !line.is_empty() && name != "readme",
-            other => other.starts_with("[profile") && !line.is_empty(),
+            other => other.starts_with("[profile") && !line.is_empty() && !line.ends_with(INCREMENTAL),
         };
         if is_kept {
             let space = if line == section { "\n" } else { "" };

@@ -30,18 +30,17 @@ race *ARGS:
 site:
     @{{launch}} open
 
-# Time all benchmarks, or `mspd` or `mspd/outer`
+# Time `core`, `all`, `mspd` or `mspd/outer`
 bench *ARGS:
     @bash harness/performance/bench "$@"
 
-# Compare speed: `main mspd`, or `A..B mspd`
+# Compare speed: `main core`, or `A..B mspd`
 bench-compare *ARGS:
     @python3 harness/performance/compare.py "$@"
 
 # Time the core papers or others, by revision
 bench-history *ARGS:
-    python3 harness/performance/history.py "$@"
-    {{launch}} bench --stamp
+    @python3 harness/performance/history.py --render "env {{launch}} bench --stamp" "$@"
 
 # Find invalid manifests and stale reports
 check *PAPERS:

@@ -17,7 +17,7 @@ const PACKAGES: [&str; 5] = ["faer", "libm", "rand", "rand_chacha", "serde"];
 const INCREMENTAL: &str = " = { incremental = true, codegen-units = 256 }";
 
 /// The justfile, and the scripts that its recipes call.
-const RECIPES: [(&str, &str); 6] = [
+const RECIPES: [(&str, &str); 8] = [
     (
         "justfile",
         include_str!("../../../written/program/justfile"),
@@ -41,6 +41,14 @@ const RECIPES: [(&str, &str); 6] = [
     (
         "scripts/history.py",
         include_str!("../../../written/scripts/history.py"),
+    ),
+    (
+        "scripts/records.py",
+        include_str!("../../../written/scripts/records.py"),
+    ),
+    (
+        "scripts/selection.py",
+        include_str!("../../../written/scripts/selection.py"),
     ),
 ];
 

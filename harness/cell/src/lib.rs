@@ -7,6 +7,7 @@
 
 pub mod axes;
 pub mod cell;
+mod choices;
 mod compat;
 pub mod dataset;
 pub mod experiment;
@@ -25,6 +26,7 @@ pub mod value;
 
 pub use axes::{Axes, AxisError};
 pub use cell::{Cell, CellId, Name};
+pub use choices::Choices;
 #[expect(deprecated, reason = "released names")]
 pub use compat::{Ended, Running};
 pub use dataset::Dataset;

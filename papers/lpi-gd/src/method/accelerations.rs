@@ -1,44 +1,45 @@
 //! Two alternatives to Nesterov momentum as plain Rust. Both start at 0 with p parameters, and evaluate
-//! the interpolated gradient `g` of an L-smooth, μ-strongly convex loss F `steps` times.
+//! the interpolated gradient `g` of an L-smooth, μ-strongly convex loss F once per step.
+
+use std::iter::repeat_with;
 
 use faer::Col;
 
-/// Runs the method of similar triangles.
-pub fn similar_triangles(
-    g: impl Fn(&[f64]) -> Vec<f64>,
+use super::plain::after_steps;
+
+/// Yields θ after each step of [`similar_triangles`].
+pub(crate) fn similar_triangles_iterates(
+    mut g: impl FnMut(&Col<f64>) -> Col<f64>,
     p: usize,
     [l, mu]: [f64; 2],
-    steps: u64,
-) -> Vec<f64> {
-    let (g, zero) = (on_columns(g), Col::<f64>::zeros(p));
+) -> impl Iterator<Item = Col<f64>> {
+    let zero = Col::<f64>::zeros(p);
     let (mut theta, mut u) = (zero.clone(), zero);
     // The step's weight a and the sum A of earlier weights are divided by 1 + μA, to stay bounded.
     let mut sum = 0.0_f64;
-    for _ in 0..steps {
+    repeat_with(move || {
         let a = (1.0 + (1.0 + 4.0 * l * sum).sqrt()) / (2.0 * l);
         let (tau, scale) = (a / (sum + a), 1.0 + mu * a);
         let y = tau * &u + (1.0 - tau) * &theta;
         u = (&u + a * (mu * &y - g(&y))) / scale;
         theta = tau * &u + (1.0 - tau) * &theta;
         sum = (sum + a) / scale;
-    }
-    to_vec(&theta)
+        theta.clone()
+    })
 }
 
-/// Runs Catalyst (Lin, Mairal and Harchaoui, JMLR 18, 2018). Without `inner_steps`, each inner loop
-/// stops by Catalyst's relative criterion.
-pub fn catalyst(
-    g: impl Fn(&[f64]) -> Vec<f64>,
+/// Yields θ after each step of [`catalyst`].
+pub(crate) fn catalyst_iterates(
+    mut g: impl FnMut(&Col<f64>) -> Col<f64>,
     p: usize,
     [l, mu]: [f64; 2],
     (kappa, inner_steps): (f64, Option<u64>),
-    steps: u64,
-) -> Vec<f64> {
+) -> impl Iterator<Item = Col<f64>> {
     let root_q = (mu / (mu + kappa)).sqrt();
     let (beta, delta) = ((1.0 - root_q) / (1.0 + root_q), root_q / (2.0 - root_q));
-    let (g, zero) = (on_columns(g), Col::<f64>::zeros(p));
+    let zero = Col::<f64>::zeros(p);
     let (mut theta, mut y, mut z) = (zero.clone(), zero.clone(), zero);
-    for step in 1..=steps {
+    (1_u64..).map(move |step| {
         // The inner loop is gradient descent on h(z) = F(z) + (κ/2)‖z − y‖².
         let offset = &z - &y;
         let gradient = g(&z) + kappa * &offset;
@@ -51,10 +52,35 @@ pub fn catalyst(
         // The outer loop accepts z and extrapolates the centre y.
         if is_accurate || inner_steps.is_some_and(|count| step.is_multiple_of(count)) {
             y = &z + beta * (&z - &theta);
-            (theta, z) = (z, y.clone());
+            theta.clone_from(&z);
+            z.clone_from(&y);
         }
-    }
-    to_vec(&theta)
+        theta.clone()
+    })
+}
+
+/// Runs the method of similar triangles.
+pub fn similar_triangles(
+    g: impl Fn(&[f64]) -> Vec<f64>,
+    p: usize,
+    [l, mu]: [f64; 2],
+    steps: u64,
+) -> Vec<f64> {
+    let iterates = similar_triangles_iterates(on_columns(g), p, [l, mu]);
+    to_vec(&after_steps(iterates, p, steps))
+}
+
+/// Runs Catalyst (Lin, Mairal and Harchaoui, JMLR 18, 2018). Without `inner_steps`, each inner loop
+/// stops by Catalyst's relative criterion.
+pub fn catalyst(
+    g: impl Fn(&[f64]) -> Vec<f64>,
+    p: usize,
+    [l, mu]: [f64; 2],
+    (kappa, inner_steps): (f64, Option<u64>),
+    steps: u64,
+) -> Vec<f64> {
+    let iterates = catalyst_iterates(on_columns(g), p, [l, mu], (kappa, inner_steps));
+    to_vec(&after_steps(iterates, p, steps))
 }
 
 /// Adapts a function of slices to column vectors.

@@ -3,11 +3,10 @@
 //! This is the reference for the optimised forms. For many samples, use [`LpiGd`](super::LpiGd).
 //! Its matrices and vectors are faer's, so the last bits of a result depend on the processor.
 
+use std::iter::repeat_with;
+
 use faer::linalg::solvers::Solve;
 use faer::{Col, Mat, RowRef};
-
-#[expect(deprecated, reason = "released names")]
-pub use crate::compat::plain::{descend, interpolate, weights};
 
 /// Returns the nodes y of the grid with m nodes per axis, and their weights ω for the degree q.
 /// Samples and nodes are rows.
@@ -19,7 +18,7 @@ pub fn grid_weights(samples: &Mat<f64>, m: usize, q: usize) -> (Mat<f64>, Col<f6
     let y = grid(m, samples.ncols());
     let ones = Col::<f64>::ones(y.nrows());
     // 1: ω, θ, z ← 0
-    // (θ and z are in `minimise`.)
+    // (θ and z are in `iterates`.)
     let mut omega = Col::<f64>::zeros(y.nrows());
     // 2: for each sample x:
     for x in samples.row_iter() {
@@ -55,6 +54,27 @@ pub fn interpolated_gradient(
     sum
 }
 
+/// Yields θ after each step. [`minimise`] describes the arguments.
+pub(crate) fn iterates(
+    mut g: impl FnMut(&Col<f64>) -> Col<f64>,
+    p: usize,
+    l: f64,
+    beta: f64,
+) -> impl Iterator<Item = Col<f64>> {
+    // 1: ω, θ, z ← 0
+    let (mut theta, mut z) = (Col::<f64>::zeros(p), Col::<f64>::zeros(p));
+    // 7: repeat:
+    repeat_with(move || {
+        // 8: θ′ ← z − (Σ ω[y]·∇f(y; z)) / L
+        let next = &z - g(&z) / l;
+        // 9: z ← θ′ + β·(θ′ − θ)
+        z = &next + beta * (&next - &theta);
+        // 10: θ ← θ′
+        theta = next;
+        theta.clone()
+    })
+}
+
 /// Descends along `g`, the [`interpolated_gradient`], for p parameters, the smoothness L and the
 /// momentum β.
 pub fn minimise(
@@ -64,18 +84,17 @@ pub fn minimise(
     beta: f64,
     steps: u64,
 ) -> Col<f64> {
-    // 1: ω, θ, z ← 0
-    let (mut theta, mut z) = (Col::<f64>::zeros(p), Col::<f64>::zeros(p));
-    // 7: repeat:
-    for _ in 0..steps {
-        // 8: θ′ ← z − (Σ ω[y]·∇f(y; z)) / L
-        let next = &z - g(&z) / l;
-        // 9: z ← θ′ + β·(θ′ − θ)
-        z = &next + beta * (&next - &theta);
-        // 10: θ ← θ′
-        theta = next;
-    }
-    theta
+    after_steps(iterates(g, p, l, beta), p, steps)
+}
+
+/// Returns the iterate after `steps` steps, for a method that starts at 0 with p parameters.
+pub(super) fn after_steps(
+    iterates: impl Iterator<Item = Col<f64>>,
+    p: usize,
+    steps: u64,
+) -> Col<f64> {
+    let last = iterates.take(steps as usize).last();
+    last.unwrap_or_else(|| Col::zeros(p))
 }
 
 /// Returns the mᵈ points with coordinates 1/m, 2/m, …, 1.
@@ -105,3 +124,6 @@ pub(crate) fn stack(rows: &[Vec<f64>]) -> Mat<f64> {
     let columns = rows.first().map_or(0, Vec::len);
     Mat::from_fn(rows.len(), columns, |i, j| rows[i][j])
 }
+
+#[expect(deprecated, reason = "released names")]
+pub use crate::compat::plain::{descend, interpolate, weights};

@@ -4,7 +4,7 @@ use harness_testkit::one::run;
 use lpi_gd::PAPER;
 
 fn calls(axes: &[(&str, &str)]) -> f64 {
-    let axes = [axes, &[("steps", "2000")]].concat();
+    let axes = [axes, &[("steps", "2000"), ("condition", "100")]].concat();
     run(&PAPER, "demo", &axes).records.scalars["calls-to-accuracy"]
 }
 
@@ -26,4 +26,10 @@ fn interpolation_saves_the_ratio_of_samples_to_nodes() {
 #[test]
 fn a_coarse_grid_never_reaches_the_accuracy() {
     assert!(calls(&[("method", "interpolated"), ("grid", "5")]).is_infinite());
+}
+
+#[test]
+fn momentum_saves_calls() {
+    let of = |acceleration| calls(&[("method", "interpolated"), ("acceleration", acceleration)]);
+    assert!(of("none").is_finite() && of("none") > 3.0 * of("nesterov"));
 }

@@ -1,52 +1,76 @@
 //! The plain form of MSPD beside decentralised subgradient descent, on a linear classifier.
 //!
 //! To add a method, write a function like [`descent`] and list it in [`METHODS`]. Then run
-//! `just reproduce mspd/demo --set method=journal,NAME`.
+//! `just reproduce mspd/demo --set method=mspd,NAME`.
+
+use std::iter::repeat_with;
 
 use faer::{Mat, Row};
 use harness_cell::ranges::{BoundedInt, Within};
-use harness_cell::{CellContext, CellResult, Experiment, Outcome};
-use serde::{Deserialize, Deserializer, de};
+use harness_cell::{CellContext, CellError, CellResult, Choices, Experiment, Outcome};
+use rand_chacha::ChaCha8Rng;
+use serde::Deserialize;
 
 use crate::method::plain::{self, Schedule};
 use crate::problems::LocalFunctions;
 use crate::problems::hinge::{Hinge, Split, Table};
 use crate::problems::network::{Family, Graph, Network};
 
-/// A method takes the gossip matrix W, the nodes' functions and a schedule, and returns a solution.
-type Method = fn(&Mat<f64>, &Hinge, Schedule) -> Row<f64>;
+/// An iterator over a method's solution after each communication round. It owns the method's state.
+type Solutions<'a> = Box<dyn Iterator<Item = Row<f64>> + 'a>;
+/// A method takes the problem, a schedule and a random stream of its own.
+type Method = fn(&Problem, Schedule, ChaCha8Rng) -> Solutions<'_>;
 
-const METHODS: &[(&str, Method)] = &[("journal", mspd), ("descent", descent)];
+const METHODS: &[(&str, Method)] = &[
+    ("mspd", mspd),
+    ("descent", descent),
+    // The other experiments' name for this version of MSPD.
+    ("journal", mspd),
+];
 
 /// Every method gets the best of these values of η.
-const STEP_SIZES: [f64; 6] = [0.25, 1.0, 4.0, 16.0, 64.0, 256.0];
+const STEP_SIZES: &[f64] = &[
+    0.25, 0.5, 1.0, 2.0, 4.0, 8.0, 16.0, 32.0, 64.0, 128.0, 256.0,
+];
 
-fn mspd(w: &Mat<f64>, f: &Hinge, schedule: Schedule) -> Row<f64> {
-    let g = |x: &Mat<f64>| subgradients(f, x);
-    plain::minimise(w, g, f.dimension(), f.radius(), schedule)
+struct Problem {
+    /// The gossip matrix W.
+    w: Mat<f64>,
+    /// The nodes' functions.
+    f: Hinge,
+}
+
+/// Runs the pseudo-code of the paper's page, whose step size does not decay.
+fn mspd(problem: &Problem, schedule: Schedule, _rng: ChaCha8Rng) -> Solutions<'_> {
+    let Problem { w, f } = problem;
+    let g = move |x: &Mat<f64>| subgradients(f, x);
+    let rounds = plain::rounds(w, g, f.dimension(), f.radius(), schedule, 0.0);
+    Box::new(plain::running_mean(rounds, f.dimension()))
 }
 
 /// Takes M local steps and then averages with the neighbours. Like MSPD, it has a constant step
 /// size and returns the mean over all rounds and nodes.
-fn descent(w: &Mat<f64>, f: &Hinge, Schedule { eta, outer, inner }: Schedule) -> Row<f64> {
+fn descent(problem: &Problem, schedule: Schedule, _rng: ChaCha8Rng) -> Solutions<'_> {
+    let Problem { w, f } = problem;
     let mut x = Mat::<f64>::zeros(f.nodes(), f.dimension());
-    let mut mean = Row::<f64>::zeros(f.dimension());
-    for _ in 0..outer {
-        for _ in 0..inner {
-            x -= eta / inner as f64 * subgradients(f, &x);
-            x.row_iter_mut()
-                .for_each(|row| plain::project(row, f.radius()));
+    let rounds = repeat_with(move || {
+        for _ in 0..schedule.inner {
+            x -= schedule.eta / schedule.inner as f64 * subgradients(f, &x);
+            for row in x.row_iter_mut() {
+                plain::project(row, f.radius());
+            }
         }
         x -= w * &x;
-        mean += Row::<f64>::ones(f.nodes()) * &x / (outer as f64 * f.nodes() as f64);
-    }
-    mean
+        x.clone()
+    });
+    Box::new(plain::running_mean(rounds, f.dimension()))
 }
 
 /// Returns G(X), whose row i is a subgradient of node i's function at row i of X.
 fn subgradients(f: &Hinge, x: &Mat<f64>) -> Mat<f64> {
-    let mut g = Mat::<f64>::zeros(x.ncols(), x.nrows());
+    // faer stores columns contiguously, so each node gets a column.
     let points = x.transpose().to_owned();
+    let mut g = Mat::<f64>::zeros(f.dimension(), f.nodes());
     for node in 0..f.nodes() {
         f.subgradient(node, points.col_as_slice(node), g.col_as_slice_mut(node));
     }
@@ -57,12 +81,16 @@ fn subgradients(f: &Hinge, x: &Mat<f64>) -> Mat<f64> {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Demo {
-    #[serde(deserialize_with = "by_name")]
+    #[serde(deserialize_with = "Demo::by_name")]
     method: Method,
     graph: Family,
     nodes: BoundedInt<3, 500>,
     delay: Within<0, 1_000_000>,
     local_steps: BoundedInt<1, 1_000_000>,
+}
+
+impl Choices<Method> for Demo {
+    const CHOICES: &[(&str, Method)] = METHODS;
 }
 
 impl Experiment for Demo {
@@ -72,27 +100,24 @@ impl Experiment for Demo {
 
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let n = self.nodes.size();
-        let (data, rng) = (
-            cell.dataset("breast-cancer")?,
-            &mut cell.stream("instance")?,
-        );
+        let data = cell.dataset("breast-cancer")?;
+        let rng = &mut cell.stream("instance")?;
         let f = Hinge::try_new(Table::BreastCancer, data, n, Split::ByClass, rng)?;
         let graph = Graph::new(&Network::Of(self.graph), n, rng)?;
         let laplacian = graph.laplacian_matrix();
         let w = Mat::from_fn(n, n, |i, j| laplacian[i * n + j] / graph.largest);
+        let problem = Problem { w, f };
 
-        // Each time budget gets its own runs, because the best step size depends on it.
-        for &time in cell.checkpoints() {
-            let inner = *self.local_steps;
-            let outer = (time as f64 / (*self.delay + inner as f64)) as u64;
+        let mut runs = Vec::new();
+        for &eta in STEP_SIZES {
+            runs.push((eta, self.train(cell, &problem, eta)?));
+        }
+        // The best step size depends on the time, so each checkpoint chooses its own.
+        for (index, &time) in cell.checkpoints().iter().enumerate() {
             let (mut error, mut step_size) = (f64::INFINITY, f64::NAN);
-            for eta in STEP_SIZES {
-                cell.check_stop()?;
-                let solution = (self.method)(&w, &f, Schedule { eta, outer, inner });
-                let solution: Vec<f64> = solution.iter().copied().collect();
-                let excess = f.average(&solution) - f.optimum();
-                if excess < error {
-                    (error, step_size) = (excess, eta);
+            for (eta, errors) in &runs {
+                if errors[index] < error {
+                    (error, step_size) = (errors[index], *eta);
                 }
             }
             cell.at(time, &[("error", error), ("step-size", step_size)])?;
@@ -101,12 +126,38 @@ impl Experiment for Demo {
     }
 }
 
-/// Looks up the value of the axis `method` in [`METHODS`].
-fn by_name<'de, D: Deserializer<'de>>(value: D) -> Result<Method, D::Error> {
-    let name = String::deserialize(value)?;
-    let (names, functions): (Vec<&str>, Vec<Method>) = METHODS.iter().copied().unzip();
-    match names.iter().position(|known| *known == name) {
-        Some(index) => Ok(functions[index]),
-        None => Err(de::Error::unknown_variant(&name, names.leak())),
+impl Demo {
+    /// Runs the method once with the step size η, and returns its error at each checkpoint.
+    fn train(
+        &self,
+        cell: &CellContext<'_>,
+        problem: &Problem,
+        eta: f64,
+    ) -> Result<Vec<f64>, CellError> {
+        let schedule = Schedule {
+            eta,
+            outer: self.rounds_within(cell.last_step()),
+            inner: *self.local_steps,
+        };
+        let rng = cell.substream("instance", "method")?;
+        let mut solutions = (self.method)(problem, schedule, rng);
+        let mut solution = Row::zeros(problem.f.dimension());
+        let mut round = 0;
+        let mut errors = Vec::new();
+        for &time in cell.checkpoints() {
+            while round < self.rounds_within(time) {
+                cell.check_stop()?;
+                solution = solutions.next().unwrap_or(solution);
+                round += 1;
+            }
+            let point: Vec<f64> = solution.iter().copied().collect();
+            errors.push(problem.f.average(&point) - problem.f.optimum());
+        }
+        Ok(errors)
+    }
+
+    /// Returns the number of rounds that fit in `time`. A local step takes one unit of time.
+    fn rounds_within(&self, time: u64) -> u64 {
+        (time as f64 / (*self.delay + *self.local_steps as f64)) as u64
     }
 }

@@ -6,8 +6,87 @@
 
 use faer::{Mat, Row, RowMut};
 
-#[expect(deprecated, reason = "released names")]
-pub use crate::compat::plain::mspd;
+/// Runs MSPD and yields X after each round. [`minimise`] and [`iterates`] describe the arguments.
+pub(crate) fn rounds(
+    w: &Mat<f64>,
+    g: impl Fn(&Mat<f64>) -> Mat<f64>,
+    d: usize,
+    radius: f64,
+    schedule: Schedule,
+    decay: f64,
+) -> impl Iterator<Item = Mat<f64>> {
+    let mut eta = schedule.eta;
+    // 1: X, P, Y ← 0
+    let zero = Mat::<f64>::zeros(w.nrows(), d);
+    let (mut x, mut p, mut y) = (zero.clone(), zero.clone(), zero);
+    // 2: repeat T times:
+    (0..schedule.outer).map(move |t| {
+        // 3: Y ← Y − W·(2X − P)
+        y -= w * (2.0 * &x - &p);
+        // 4: P ← X
+        p.clone_from(&x);
+        // 5: for m = 0, …, M−1:
+        for m in (0..schedule.inner).map(|m| m as f64) {
+            // 6: X ← (m·X + 2·(P + Y − η·G(X))) / (m + 2)
+            x = (m * &x + 2.0 * (&p + &y - eta * g(&x))) / (m + 2.0);
+            // 7: shrink each row of X to norm at most R
+            x.row_iter_mut().for_each(|row| project(row, radius));
+        }
+        // The paper has no decay, so its factor is 1. Y balances η·G(X) and decays with η.
+        let factor = libm::pow(1.0 - 1.0 / (schedule.outer - t) as f64, decay);
+        eta *= factor;
+        y *= factor;
+        // 8: record X
+        x.clone()
+    })
+}
+
+/// Yields the solution after each round, for records with d columns.
+pub(crate) fn running_mean(
+    records: impl Iterator<Item = Mat<f64>>,
+    d: usize,
+) -> impl Iterator<Item = Row<f64>> {
+    let mut sum = Row::<f64>::zeros(d);
+    let mut count = 0;
+    // 9: return the mean over all records and rows
+    records.map(move |x| {
+        for row in x.row_iter() {
+            sum += row;
+        }
+        count += x.nrows();
+        &sum / count as f64
+    })
+}
+
+/// Minimises the mean of the nodes' functions over the ball of the given radius in d dimensions.
+///
+/// `w` is the gossip matrix W, whose largest eigenvalue is 1. Row i of `g(X)` is a subgradient of
+/// node i's function at row i of X.
+pub fn minimise(
+    w: &Mat<f64>,
+    g: impl Fn(&Mat<f64>) -> Mat<f64>,
+    d: usize,
+    radius: f64,
+    schedule: Schedule,
+) -> Row<f64> {
+    let solutions = running_mean(rounds(w, g, d, radius, schedule, 0.0), d);
+    solutions.last().unwrap_or_else(|| Row::zeros(d))
+}
+
+/// Returns X after each round, for the arguments of [`minimise`].
+///
+/// The step size of round t is η·(1 − t/T)ᵖ for p = `decay`. The paper has p = 0. Our variant with p > 0
+/// has no guarantee, and its result is the last X.
+pub fn iterates(
+    w: &Mat<f64>,
+    g: impl Fn(&Mat<f64>) -> Mat<f64>,
+    d: usize,
+    radius: f64,
+    schedule: Schedule,
+    decay: f64,
+) -> Vec<Mat<f64>> {
+    rounds(w, g, d, radius, schedule, decay).collect()
+}
 
 /// The step size and the iteration counts.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -33,69 +112,12 @@ impl Schedule {
     }
 }
 
-/// Minimises the mean of the nodes' functions over the ball of the given radius in d dimensions.
-///
-/// `w` is the gossip matrix W, whose largest eigenvalue is 1. Row i of `g(X)` is a subgradient of
-/// node i's function at row i of X.
-pub fn minimise(
-    w: &Mat<f64>,
-    g: impl Fn(&Mat<f64>) -> Mat<f64>,
-    d: usize,
-    radius: f64,
-    schedule: Schedule,
-) -> Row<f64> {
-    let records = iterates(w, g, d, radius, schedule, 0.0);
-    // 9: return the mean over all records and rows
-    let count = (records.len() * w.nrows()) as f64;
-    let rows = records.iter().flat_map(Mat::row_iter);
-    rows.fold(Row::<f64>::zeros(d), |mean, row| mean + row / count)
-}
-
-/// Returns X after each round, for the arguments of [`minimise`].
-///
-/// The step size of round t is η·(1 − t/T)ᵖ for p = `decay`. The paper has p = 0. Our variant with p > 0
-/// has no guarantee, and its result is the last X.
-pub fn iterates(
-    w: &Mat<f64>,
-    g: impl Fn(&Mat<f64>) -> Mat<f64>,
-    d: usize,
-    radius: f64,
-    Schedule {
-        mut eta,
-        outer,
-        inner,
-    }: Schedule,
-    decay: f64,
-) -> Vec<Mat<f64>> {
-    // 1: X, P, Y ← 0
-    let zero = Mat::<f64>::zeros(w.nrows(), d);
-    let (mut x, mut p, mut y) = (zero.clone(), zero.clone(), zero);
-    let mut records = Vec::new();
-    // 2: repeat T times:
-    for t in 0..outer {
-        // 3: Y ← Y − W·(2X − P)
-        y -= w * (2.0 * &x - &p);
-        // 4: P ← X
-        p.clone_from(&x);
-        // 5: for m = 0, …, M−1:
-        for m in (0..inner).map(|m| m as f64) {
-            // 6: X ← (m·X + 2·(P + Y − η·G(X))) / (m + 2)
-            x = (m * &x + 2.0 * (&p + &y - eta * g(&x))) / (m + 2.0);
-            // 7: shrink each row of X to norm at most R
-            x.row_iter_mut().for_each(|row| project(row, radius));
-        }
-        // 8: record X
-        records.push(x.clone());
-        // Y balances η·G(X), so it decays together with η.
-        let factor = libm::pow(1.0 - 1.0 / (outer - t) as f64, decay);
-        (eta, y) = (factor * eta, factor * y);
-    }
-    records
-}
-
 /// Projects x onto the ball of the given radius around 0.
 #[inline]
 pub(crate) fn project(mut x: RowMut<'_, f64>, radius: f64) {
     let norm = x.norm_l2();
     x *= radius / norm.max(radius);
 }
+
+#[expect(deprecated, reason = "released names")]
+pub use crate::compat::plain::mspd;

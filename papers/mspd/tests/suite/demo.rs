@@ -12,7 +12,8 @@ fn last(metric: &str, axes: &[(&str, &str)]) -> f64 {
 #[test]
 fn mspd_is_more_accurate_than_descent_on_a_path() {
     let error = |method| last("error", &[("method", method), ("time", "5000")]);
-    assert!(error("journal") < 0.5 * error("descent"));
+    assert!(error("mspd") < 0.5 * error("descent"));
+    assert_eq!(error("journal").to_bits(), error("mspd").to_bits());
 }
 
 #[test]
@@ -24,5 +25,15 @@ fn every_graph_takes_any_number_of_nodes() {
             let error = last("error", &[("graph", graph), ("nodes", nodes)]);
             assert!((0.0..0.5).contains(&error), "{graph}, {nodes}: {error}");
         }
+    }
+}
+
+#[test]
+fn a_checkpoint_equals_the_end_of_a_shorter_run() {
+    for method in ["mspd", "descent"] {
+        let long = run(&PAPER, "demo", &[("method", method), ("time", "2000")]);
+        let halfway = long.records.curves["error"].values[1];
+        let short = last("error", &[("method", method), ("time", "1000")]);
+        assert_eq!(halfway.to_bits(), short.to_bits());
     }
 }

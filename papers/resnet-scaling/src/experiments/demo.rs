@@ -6,9 +6,9 @@
 
 use faer::Mat;
 use harness_cell::ranges::{BoundedInt, Positive};
-use harness_cell::{CellContext, CellResult, Experiment, Outcome};
+use harness_cell::{CellContext, CellResult, Choices, Experiment, Outcome};
 use harness_numerics::random::{standard_normal, uniform};
-use serde::{Deserialize, Deserializer, de};
+use serde::Deserialize;
 
 use crate::method::plain::{self, Batch, ResNet};
 
@@ -21,8 +21,9 @@ const ACTIVATIONS: &[(&str, Activation)] = &[
     ("identity", |z| [z, 1.0]),
 ];
 
-/// The training set has this many batches of 32 samples.
 const BATCHES: usize = 32;
+const BATCH_SIZE: usize = 32;
+const MIN_DEPTH: u64 = 3;
 
 fn relu(z: f64) -> [f64; 2] {
     if z > 0.0 { [z, 1.0] } else { [0.0, 0.0] }
@@ -32,33 +33,39 @@ fn relu(z: f64) -> [f64; 2] {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Demo {
-    #[serde(deserialize_with = "by_name")]
+    #[serde(deserialize_with = "Demo::by_name")]
     activation: Activation,
-    max_depth: BoundedInt<6, 10_000>,
+    /// A fit needs at least two depths.
+    max_depth: BoundedInt<{ 2 * MIN_DEPTH }, 10_000>,
     learning_rate: Positive,
     epochs: BoundedInt<0, 10_000>,
     width: BoundedInt<1, 100>,
 }
 
+impl Choices<Activation> for Demo {
+    const CHOICES: &[(&str, Activation)] = ACTIVATIONS;
+}
+
 impl Experiment for Demo {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let (d, rng) = (self.width.size(), &mut cell.stream("data")?);
-        let inputs = (0..BATCHES).map(|_| Mat::from_fn(32, d, |_, _| uniform(rng, -1.0, 1.0)));
-        let batches: Vec<Batch> = inputs.map(|x| plain::synthetic_batch(&x)).collect();
+        let width = self.width.size();
+        let rng = &mut cell.stream("data")?;
+        let mut batches = Vec::new();
+        for _ in 0..BATCHES {
+            let x = Mat::from_fn(BATCH_SIZE, width, |_, _| uniform(rng, -1.0, 1.0));
+            batches.push(plain::synthetic_batch(&x));
+        }
 
-        // The depths double, from at least 3 up to `max-depth`.
-        let halves = (0..16).rev().map(|times| *self.max_depth >> times);
         let mut networks = Vec::new();
-        for depth in halves.filter(|depth| *depth >= 3) {
+        for depth in depths(*self.max_depth) {
             let rng = &mut cell.substream("init", &format!("depth={depth}"))?;
-            let mut network = ResNet::new(depth as usize, d, || standard_normal(rng));
+            let mut network = ResNet::new(depth as usize, width, || standard_normal(rng));
             network.activation = self.activation;
             network.learning_rate = *self.learning_rate;
-            network.train(&batches, self.epochs.size());
+            network.train_until(&batches, self.epochs.size(), || cell.check_stop().is_err());
+            cell.check_stop()?;
 
-            let error =
-                |[x, y]: &Batch| (&network.forward(x)[depth as usize] - y).squared_norm_l2();
-            let loss = batches.iter().map(error).sum::<f64>() / (BATCHES * 32 * d) as f64;
+            let loss = mean_squared_error(&network, &batches);
             if !loss.is_finite() {
                 return Ok(Outcome::Diverged { step: depth });
             }
@@ -72,12 +79,25 @@ impl Experiment for Demo {
     }
 }
 
-/// Looks up the value of the axis `activation` in [`ACTIVATIONS`].
-fn by_name<'de, D: Deserializer<'de>>(value: D) -> Result<Activation, D::Error> {
-    let name = String::deserialize(value)?;
-    let (names, functions): (Vec<&str>, Vec<Activation>) = ACTIVATIONS.iter().copied().unzip();
-    match names.iter().position(|known| *known == name) {
-        Some(index) => Ok(functions[index]),
-        None => Err(de::Error::unknown_variant(&name, names.leak())),
+/// Returns `max_depth` and its repeated halves down to [`MIN_DEPTH`], in increasing order.
+fn depths(max_depth: u64) -> Vec<u64> {
+    let mut depths = Vec::new();
+    let mut depth = max_depth;
+    while depth >= MIN_DEPTH {
+        depths.push(depth);
+        depth /= 2;
     }
+    depths.reverse();
+    depths
+}
+
+fn mean_squared_error(network: &ResNet, batches: &[Batch]) -> f64 {
+    let depth = network.a.len();
+    let (mut sum, mut count) = (0.0, 0);
+    for [x, y] in batches {
+        let hidden_states = network.forward(x);
+        sum += (&hidden_states[depth] - y).squared_norm_l2();
+        count += y.nrows() * y.ncols();
+    }
+    sum / count as f64
 }

@@ -10,32 +10,22 @@ use std::f64::consts::PI;
 use faer::{Col, Mat, Row, RowMut};
 use libm::{cos, log, pow, sin, tanh};
 
-#[expect(deprecated, reason = "released names")]
-pub use crate::compat::plain::{Network, Sample, exponents};
-
-/// Inputs x and their targets y, with one sample per row.
-pub type Batch = [Mat<f64>; 2];
-
-/// A residual network with one residual step for all layers.
-#[derive(Clone, Debug)]
-#[non_exhaustive]
-pub struct ResNet {
-    /// The residual step δ.
-    pub delta: f64,
-    /// The weight matrix of each layer.
-    pub a: Vec<Mat<f64>>,
-    /// The bias of each layer.
-    pub b: Vec<Row<f64>>,
-    /// The activation, which returns its value and its derivative. The default is tanh.
-    pub activation: fn(f64) -> [f64; 2],
-    /// Adam's learning rate. The default is 0.01.
-    pub learning_rate: f64,
-}
-
-/// Returns tanh(z) and its derivative.
-pub(crate) fn tanh_and_derivative(z: f64) -> [f64; 2] {
-    let value = tanh(z);
-    [value, 1.0 - value * value]
+impl ResNet {
+    /// Returns the hidden states of the rows x, from the input to the output.
+    #[inline]
+    pub fn forward(&self, x: &Mat<f64>) -> Vec<Mat<f64>> {
+        // 1: network(x):
+        // 2: h ← x
+        let mut h = vec![x.clone()];
+        // 3: for k = 1, …, L:
+        for k in 0..self.a.len() {
+            // 4: h ← h + |δ|·tanh(h A[k] + b[k])
+            let [s, _] = self.branch(k, &h[k]);
+            h.push(&h[k] + self.delta.abs() * s);
+        }
+        // 5: return h
+        h
+    }
 }
 
 /// Trains one network per depth, as [`ResNet::train`] does, and returns α, β(sum) and β(max).
@@ -61,18 +51,27 @@ pub fn scaling_exponents(networks: Vec<ResNet>, batches: &[Batch], epochs: usize
     [alpha, beta_of_sum, beta_of_max]
 }
 
-/// Returns a batch of the paper's synthetic task, for rows x that are uniform in [−1, 1]ᵈ.
-///
-/// The target function takes 100 steps y ← y + 0.1·tanh(sin(s)·y + cos(s)) from y = x, while s goes
-/// from 0 to 5π. Inputs and targets are then scaled to unit length.
-#[inline]
-pub fn synthetic_batch(x: &Mat<f64>) -> Batch {
-    let mut y = x.clone();
-    for s in (0..100).map(|step| 5.0 * PI * f64::from(step) / 100.0) {
-        y = y.map(|y| y + 0.1 * tanh(sin(s) * y + cos(s)));
-    }
-    [x, &y].map(|m| Mat::from_fn(m.nrows(), m.ncols(), |i, j| m[(i, j)] / m.row(i).norm_l2()))
+/// Inputs x and their targets y, with one sample per row.
+pub type Batch = [Mat<f64>; 2];
+
+/// A residual network with one residual step for all layers.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct ResNet {
+    /// The residual step δ.
+    pub delta: f64,
+    /// The weight matrix of each layer.
+    pub a: Vec<Mat<f64>>,
+    /// The bias of each layer.
+    pub b: Vec<Row<f64>>,
+    /// The activation, which returns its value and its derivative. The default is tanh.
+    pub activation: fn(f64) -> [f64; 2],
+    /// Adam's learning rate. The default is 0.01.
+    pub learning_rate: f64,
 }
+
+/// Training stops once an epoch's mean loss is below this value.
+const TARGET_LOSS: f64 = 0.01;
 
 impl ResNet {
     /// Initialises L layers of width d as the authors' code does: δ = 1/L, and normal entries with
@@ -93,22 +92,6 @@ impl ResNet {
         }
     }
 
-    /// Returns the hidden states of the rows x, from the input to the output.
-    #[inline]
-    pub fn forward(&self, x: &Mat<f64>) -> Vec<Mat<f64>> {
-        // 1: network(x):
-        // 2: h ← x
-        let mut h = vec![x.clone()];
-        // 3: for k = 1, …, L:
-        for k in 0..self.a.len() {
-            // 4: h ← h + |δ|·tanh(h A[k] + b[k])
-            let [s, _] = self.branch(k, &h[k]);
-            h.push(&h[k] + self.delta.abs() * s);
-        }
-        // 5: return h
-        h
-    }
-
     /// Returns the activation of h A + b in layer k, and its derivative.
     #[inline]
     fn branch(&self, k: usize, h: &Mat<f64>) -> [Mat<f64>; 2] {
@@ -121,11 +104,24 @@ impl ResNet {
     /// reshuffle the samples in every epoch.
     #[inline]
     pub fn train(&mut self, batches: &[Batch], epochs: usize) {
+        self.train_until(batches, epochs, || false);
+    }
+
+    /// Like [`Self::train`], but returns early if `should_stop()` is true before a step.
+    pub(crate) fn train_until(
+        &mut self,
+        batches: &[Batch],
+        epochs: usize,
+        should_stop: impl Fn() -> bool,
+    ) {
         let mut moments = vec![(0.0, 0.0); self.parameters().count()];
         let (learning_rate, mut t) = (self.learning_rate, 0.0);
         for _ in 0..epochs {
             let mut mean_loss = 0.0;
             for batch in batches {
+                if should_stop() {
+                    return;
+                }
                 let (loss, mut gradient) = self.loss_and_gradient(batch);
                 mean_loss += loss / batches.len() as f64;
                 t += 1.0;
@@ -137,7 +133,7 @@ impl ResNet {
                     *parameter -= learning_rate * m / (v.sqrt() + 1e-8);
                 }
             }
-            if mean_loss < 0.01 {
+            if mean_loss < TARGET_LOSS {
                 break;
             }
         }
@@ -172,6 +168,25 @@ impl ResNet {
     }
 }
 
+/// Returns a batch of the paper's synthetic task, for rows x that are uniform in [−1, 1]ᵈ.
+///
+/// The target function takes 100 steps y ← y + 0.1·tanh(sin(s)·y + cos(s)) from y = x, while s goes
+/// from 0 to 5π. Inputs and targets are then scaled to unit length.
+#[inline]
+pub fn synthetic_batch(x: &Mat<f64>) -> Batch {
+    let mut y = x.clone();
+    for s in (0..100).map(|step| 5.0 * PI * f64::from(step) / 100.0) {
+        y = y.map(|y| y + 0.1 * tanh(sin(s) * y + cos(s)));
+    }
+    [x, &y].map(|m| Mat::from_fn(m.nrows(), m.ncols(), |i, j| m[(i, j)] / m.row(i).norm_l2()))
+}
+
+/// Returns tanh(z) and its derivative.
+pub(crate) fn tanh_and_derivative(z: f64) -> [f64; 2] {
+    let value = tanh(z);
+    [value, 1.0 - value * value]
+}
+
 fn elementwise_product(a: &Mat<f64>, b: &Mat<f64>) -> Mat<f64> {
     Mat::from_fn(a.nrows(), a.ncols(), |i, j| a[(i, j)] * b[(i, j)])
 }
@@ -182,3 +197,6 @@ fn log_log_slope(points: &[(f64, f64)]) -> f64 {
     let centred = || points.iter().map(|&(x, y)| (log(x) - mean, log(y)));
     centred().map(|(x, y)| x * y).sum::<f64>() / centred().map(|(x, _)| x * x).sum::<f64>()
 }
+
+#[expect(deprecated, reason = "released names")]
+pub use crate::compat::plain::{Network, Sample, exponents};

@@ -5,9 +5,6 @@
 
 use faer::{Col, Mat};
 
-#[expect(deprecated, reason = "released names")]
-pub use crate::compat::plain::{Sample, epoch, sgd};
-
 /// Runs SGD on the logistic loss with the learning rate η = `eta` and B = `batch_size`, and returns w.
 ///
 /// `x` has one sample per row, and `y` has their labels, 1 or −1. `draw_epoch` returns the indices of
@@ -24,13 +21,12 @@ pub fn train(
     epochs: u64,
     mut draw_epoch: impl FnMut() -> Vec<usize>,
 ) -> Col<f64> {
-    // The derivative of log(1 + exp(−margin)).
-    let derivative = |margin: f64| -1.0 / (1.0 + libm::exp(margin));
     // 1: w ← 0
     let mut w = Col::<f64>::zeros(x.ncols());
     // 2: repeat:
     for _ in 0..epochs {
-        w = train_epoch(x, y, derivative, eta, batch_size, &draw_epoch(), w);
+        let order = draw_epoch();
+        w = train_epoch(x, y, logistic_derivative, eta, batch_size, &order, w);
     }
     w
 }
@@ -63,3 +59,12 @@ pub fn train_epoch(
     }
     w
 }
+
+/// Returns the derivative of log(1 + exp(−margin)).
+#[inline]
+pub(crate) fn logistic_derivative(margin: f64) -> f64 {
+    -1.0 / (1.0 + libm::exp(margin))
+}
+
+#[expect(deprecated, reason = "released names")]
+pub use crate::compat::plain::{Sample, epoch, sgd};

@@ -5,25 +5,10 @@
 
 use faer::Col;
 
-#[expect(deprecated, reason = "released names")]
-pub use crate::compat::plain::{top_k, top_k_sgd};
-
-/// Takes `steps` steps from the parameters `v` on `nodes` nodes, each of which sends `k` entries per
-/// step. Returns the final parameters.
+/// Takes `steps` steps from the parameters `v` on `nodes` nodes, and returns the final parameters.
 ///
-/// `alpha(t)` is the step size of step t, and `g(p, v)` is a mini-batch gradient of node p.
-pub fn train(
-    v: Col<f64>,
-    nodes: usize,
-    k: usize,
-    steps: usize,
-    alpha: impl Fn(usize) -> f64,
-    g: impl FnMut(usize, &Col<f64>) -> Col<f64>,
-) -> Col<f64> {
-    train_with(v, nodes, |a| keep_top_k(a, k), steps, alpha, g)
-}
-
-/// Like [`train`], with another compressor in place of [`keep_top_k`], such as [`top_k_signs`].
+/// `top_k` is the compressor, such as [`keep_top_k`] or [`top_k_signs`]. `alpha(t)` is the step size
+/// of step t, and `g(p, v)` is a mini-batch gradient of node p.
 pub fn train_with(
     mut v: Col<f64>,
     nodes: usize,
@@ -32,25 +17,37 @@ pub fn train_with(
     alpha: impl Fn(usize) -> f64,
     mut g: impl FnMut(usize, &Col<f64>) -> Col<f64>,
 ) -> Col<f64> {
-    let zero = Col::<f64>::zeros(v.nrows());
     // 1: e[p] ← 0 for each node p
-    let mut e = vec![zero.clone(); nodes];
+    let mut e = vec![Col::zeros(v.nrows()); nodes];
     // 2: for t = 0, 1, …:
     for t in 0..steps {
-        let mut s = vec![zero.clone(); nodes];
-        // 3: for each node p:
-        for p in 0..nodes {
-            // 4: a ← e[p] + α·g[p](v)
-            let a = &e[p] + alpha(t) * g(p, &v);
-            // 5: s[p] ← top_k(a)
-            s[p] = top_k(&a);
-            // 6: e[p] ← a − s[p]
-            e[p] = a - &s[p];
-        }
-        // 7: v ← v − mean of s[p] over the nodes
-        v -= s.iter().fold(zero.clone(), |sum, s| sum + s) / nodes as f64;
+        step(&mut v, &mut e, &top_k, alpha(t), &mut g);
     }
     v
+}
+
+/// Updates the parameters `v` and the nodes' residuals `e` once.
+pub(crate) fn step(
+    v: &mut Col<f64>,
+    e: &mut [Col<f64>],
+    mut top_k: impl FnMut(&Col<f64>) -> Col<f64>,
+    alpha: f64,
+    mut g: impl FnMut(usize, &Col<f64>) -> Col<f64>,
+) {
+    let nodes = e.len();
+    let zero = Col::<f64>::zeros(v.nrows());
+    let mut s = vec![zero.clone(); nodes];
+    // 3: for each node p:
+    for p in 0..nodes {
+        // 4: a ← e[p] + α·g[p](v)
+        let a = &e[p] + alpha * g(p, v);
+        // 5: s[p] ← top_k(a)
+        s[p] = top_k(&a);
+        // 6: e[p] ← a − s[p]
+        e[p] = a - &s[p];
+    }
+    // 7: v ← v − mean of s[p] over the nodes
+    *v -= s.iter().fold(zero, |sum, s| sum + s) / nodes as f64;
 }
 
 /// Keeps the `k` entries of largest absolute value and zeroes the others. Ties go to the lowest
@@ -65,6 +62,18 @@ pub fn keep_top_k(a: &Col<f64>, k: usize) -> Col<f64> {
     kept
 }
 
+/// Runs [`train_with`] with [`keep_top_k`], so that each node sends `k` entries per step.
+pub fn train(
+    v: Col<f64>,
+    nodes: usize,
+    k: usize,
+    steps: usize,
+    alpha: impl Fn(usize) -> f64,
+    g: impl FnMut(usize, &Col<f64>) -> Col<f64>,
+) -> Col<f64> {
+    train_with(v, nodes, |a| keep_top_k(a, k), steps, alpha, g)
+}
+
 /// Like [`keep_top_k`], but gives all kept entries their mean magnitude, so that each costs one bit
 /// instead of 32. This variant is not the paper's.
 pub fn top_k_signs(a: &Col<f64>, k: usize) -> Col<f64> {
@@ -72,3 +81,6 @@ pub fn top_k_signs(a: &Col<f64>, k: usize) -> Col<f64> {
     let mean = kept.norm_l1() / k.min(a.nrows()) as f64;
     kept.map(|&x| if x.abs() > 0.0 { mean.copysign(x) } else { 0.0 })
 }
+
+#[expect(deprecated, reason = "released names")]
+pub use crate::compat::plain::{top_k, top_k_sgd};

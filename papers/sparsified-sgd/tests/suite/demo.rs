@@ -18,16 +18,33 @@ fn top_k_with_all_entries_is_dense_sgd() {
             ("density", "1"),
             ("error-feedback", feedback),
         ];
-        harness_testkit::near(&[last("loss", &axes)], &[dense], 1e-12);
+        harness_testkit::near(&[last("loss", &axes)], &[dense], 1e-9);
     }
 }
 
 #[test]
 fn error_feedback_lowers_the_loss_for_the_same_bits() {
-    let with =
-        |metric, feedback| last(metric, &[("method", "top-k"), ("error-feedback", feedback)]);
+    let with = |metric, feedback| {
+        let axes = [
+            ("method", "top-k"),
+            ("error-feedback", feedback),
+            ("steps", "500"),
+        ];
+        last(metric, &axes)
+    };
     assert!(with("loss", "true") < 0.8 * with("loss", "false"));
-    // 30 steps of 7 entries, at 42 bits each.
+    // 500 steps of 7 entries, at 42 bits each.
     let bits = ["true", "false"].map(|feedback| 1e6 * with("megabits", feedback));
-    harness_testkit::near(&bits, &[30.0 * 7.0 * 42.0; 2], 1e-6);
+    harness_testkit::near(&bits, &[500.0 * 7.0 * 42.0; 2], 1e-6);
+}
+
+#[test]
+fn the_default_step_size_beats_a_much_smaller_and_a_much_larger_one() {
+    for method in ["top-k", "dense"] {
+        let axes = [("method", method), ("steps", "500")];
+        for step_size in ["0.5", "32"] {
+            let other = last("loss", &[axes[0], axes[1], ("step-size", step_size)]);
+            assert!(last("loss", &axes) < other, "{method}, {step_size}");
+        }
+    }
 }

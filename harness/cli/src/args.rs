@@ -37,9 +37,9 @@ pub(crate) use self::run::RunArguments;
         cargo reproduce                                 all papers at size quick\n  \
         cargo reproduce sgd-max-margin                  one paper\n  \
         cargo reproduce run sgd-max-margin --claim C2   one claim\n  \
-        cargo reproduce show sgd-max-margin/rates       the axes that --set can change\n  \
-        cargo reproduce run sgd-max-margin/rates --set step-factor=0.5,1 --name steps\n  \
-        cargo reproduce compare quick steps             compare that variant with the paper's run\n\n\
+        cargo reproduce show sgd-max-margin/demo        the axes that --set can change\n  \
+        cargo reproduce run sgd-max-margin/demo --set learning-rate=1,4 --name steps\n  \
+        cargo reproduce open steps                      that sweep's table and figure\n\n\
         Exit codes: 0 success, 1 a difference or a failed cell, 2 invalid input, \
         128 plus the signal number if interrupted (130 after Ctrl-C)."
 )]
@@ -173,7 +173,7 @@ pub(crate) enum Command {
     #[command(after_help = "Examples:\n  \
         cargo reproduce run sgd-max-margin --size full\n  \
         cargo reproduce run sgd-max-margin --claim C2 --replicates 20\n  \
-        cargo reproduce run sgd-max-margin/rates --set step-factor=0.5,1 --name steps\n  \
+        cargo reproduce run sgd-max-margin/demo --set learning-rate=1,4 --name steps\n  \
         cargo reproduce run sgd-max-margin --with mine.toml\n\n\
         With --set or a single experiment, it prints a table of the results at each setting. \
         A run with changed settings or a subset of the cells is a variant. It is reported under scratch/ \
@@ -224,7 +224,7 @@ pub(crate) enum Command {
     /// Open the page of a paper or a variant, or the website, in a browser
     #[command(after_help = "Example: cargo reproduce open sgd-max-margin")]
     Open {
-        /// A paper, or the --name of a variant
+        /// PAPER or PAPER/EXPERIMENT for its latest run, or the --name of a variant
         what: Option<String>,
     },
     /// Rerun experiments without the cache and compare with the committed reports

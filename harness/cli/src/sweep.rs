@@ -1,7 +1,7 @@
 //! Prints the table of a sweep.
 
 use harness_project::PaperRun;
-use harness_report::SweepTable;
+use harness_report::{Sweep, SweepTable};
 
 use crate::output;
 
@@ -21,7 +21,19 @@ pub(crate) fn lines(paper: &PaperRun, verbose: bool) -> Vec<String> {
         let question = output::one_line(&spec.question);
         let title = format!("{}/{}: {question}", paper.paper.slug, spec.name);
         lines.push(output::wrapped(title.trim_end_matches([':', ' '])));
-        if lines.len() == 1 && !paper.changed.is_empty() {
+        let is_first = lines.len() == 1;
+        // A demo's caption describes its problem. Other captions need their figure.
+        if spec.name == Sweep::DEMO
+            && let Some(figure) = spec.figures.first()
+            && !figure.caption.is_empty()
+        {
+            lines.push(output::wrapped(&output::one_line(&figure.caption)));
+        }
+        let fixed = table.fixed();
+        if !fixed.is_empty() {
+            lines.push(output::wrapped(&format!("Fixed: {fixed}.")));
+        }
+        if is_first && !paper.changed.is_empty() {
             let changed = paper.changed.join("; ").replace('`', "");
             lines.push(output::wrapped(&format!("Changed: {changed}.")));
         }

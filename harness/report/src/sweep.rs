@@ -1,4 +1,4 @@
-//! The table of a sweep: the final value of an experiment's main metrics at each setting.
+//! The table of a sweep: the final value of an experiment's metrics at each setting.
 //!
 //! It is stored as `tables/EXPERIMENT.sweep.csv`, so the terminal, the page and `compare` show the same estimates.
 
@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use harness_core::axes::Axes;
 use harness_core::grid;
-use harness_core::manifest::ExperimentSpec;
+use harness_core::manifest::{ExperimentSpec, FigureX};
 use harness_core::run::{Outcome, Run, RunTable};
 use harness_core::size::Size;
 use harness_core::statistics::{median_interval, median_is_bounded};
@@ -30,19 +30,35 @@ pub struct Sweep {
     pub experiment: String,
     /// The axes that the user has set, in the order requested.
     pub axes: Vec<String>,
-    /// The metrics to show.
+    /// The metrics to show. The stored table also has all others.
     pub metrics: Vec<String>,
     /// The grid points of the paper's own run.
     pub own: Vec<Axes>,
 }
 
+impl Report {
+    /// Returns whether the report has the table of a sweep of this experiment.
+    pub(crate) fn has_sweep(&self, experiment: &str) -> bool {
+        self.tables.contains_key(&format!("{experiment}{SUFFIX}"))
+    }
+}
+
 impl Sweep {
+    /// The experiment that is written to be swept: its caption holds at every setting, and its tables list the columns.
+    pub const DEMO: &str = "demo";
+    /// The id of the figure that is made for a sweep, which its page prefers to the paper's own.
+    pub const FIGURE: &str = "sweep";
+    /// The maximum number of metrics that are shown.
+    pub const MAX_METRICS: usize = 4;
+
     /// Adds the table to a report. Its rows follow the order in which the values were requested or declared.
     pub fn collect(&self, spec: &ExperimentSpec, size: Size, runs: &RunTable, report: &mut Report) {
         let mut others = spec.axis_names();
         others.retain(|axis| !self.axes.iter().any(|swept| swept == axis));
         // Methods are compared at one setting, so their rows are adjacent.
-        others.sort_by_key(|axis| *axis == "method");
+        let x = spec.figures.first().map(|figure| &figure.x);
+        let is_x = |axis: &str| matches!(x, Some(FigureX::Axis(name)) if name == axis);
+        others.sort_by_key(|axis| (*axis == "method", !is_x(axis)));
         let mut axes = self.axes.clone();
         axes.extend(others.into_iter().map(str::to_owned));
         let position = |axis: &String, point: &Axes| match spec.axes.get(axis) {
@@ -69,9 +85,12 @@ impl Sweep {
         {
             by_point.entry(&run.cell.axes).or_default().push(run);
         }
+        let mut metrics = self.metrics.clone();
+        extend_distinct(&mut metrics, &spec.metrics.curves);
+        extend_distinct(&mut metrics, &spec.metrics.scalars);
         let mut rows = Vec::new();
         for (point, runs) in points.iter().filter_map(|it| by_point.get_key_value(it)) {
-            rows.extend(self.metrics.iter().map(|metric| TableRow {
+            rows.extend(metrics.iter().map(|metric| TableRow {
                 axes: (*point).clone(),
                 metric: metric.clone(),
                 y: estimate(runs, metric),
@@ -83,7 +102,7 @@ impl Sweep {
 
     /// Returns the table that [`Self::collect`] has added to a report.
     pub fn table(&self, report: &Report) -> Option<SweepTable> {
-        let mut table = SweepTable::new(&self.experiment, &[("", report)])?;
+        let mut table = SweepTable::new(&self.experiment, &[("", report)], self.metrics.clone())?;
         for row in &mut table.rows {
             row.is_own = self.own.contains(&row.axes);
         }
@@ -151,20 +170,24 @@ impl SweepTable {
         names.sort_unstable();
         names.dedup();
         let tables = names.into_iter();
-        tables.filter_map(|name| Self::new(name, &sides)).collect()
+        tables
+            .filter_map(|name| Self::new(name, &sides, compared_metrics(name, &sides)))
+            .collect()
     }
 
-    fn new(experiment: &str, sides: &[(&str, &Report)]) -> Option<Self> {
+    fn new(experiment: &str, sides: &[(&str, &Report)], metrics: Vec<String>) -> Option<Self> {
         let stem = format!("{experiment}{SUFFIX}");
-        let (mut axes, mut metrics) = (Vec::new(), Vec::new());
+        let mut axes = Vec::new();
         for table in sides.iter().filter_map(|(_, it)| it.tables.get(&stem)) {
             extend_distinct(&mut axes, &table.axes);
-            extend_distinct(&mut metrics, table.rows.iter().map(|row| &row.metric));
         }
         let mut rows: Vec<Row> = Vec::new();
         for (side, report) in sides {
             let mut own = read_rows(experiment, side, report);
-            own.retain(|row| metrics.iter().any(|metric| row.values.contains_key(metric)));
+            for row in &mut own {
+                row.values.retain(|metric, _| metrics.contains(metric));
+            }
+            own.retain(|row| !row.values.is_empty());
             own.first()?;
             rows.extend(own);
         }
@@ -201,6 +224,12 @@ impl SweepTable {
         self.rows.iter().any(|row| row.is_own)
     }
 
+    /// Returns the axes that have the same value in every row.
+    pub fn fixed(&self) -> Axes {
+        let first = self.rows.first();
+        first.map_or_else(Axes::new, |row| row.axes.without(&self.axes.concat()))
+    }
+
     fn has_marks(&self) -> bool {
         self.has_own_setting() && !self.rows.iter().all(|row| row.is_own)
     }
@@ -231,7 +260,7 @@ impl SweepTable {
             // One notation for the whole column, so that its numbers can be compared at a glance.
             let values = self.rows.iter().filter_map(|row| row.values.get(metric));
             let mut sizes = values.map(|it| it.median.abs()).filter(|it| it.is_normal());
-            let is_plain = sizes.all(|size| (1e-3..1e5).contains(&size));
+            let is_plain = sizes.all(|size| (1e-3..1e7).contains(&size));
             add(metric, &|row| number(row.values.get(metric), is_plain));
         }
         add("unfinished runs", &|row| {
@@ -329,6 +358,32 @@ fn extend_distinct<'a>(known: &mut Vec<String>, names: impl IntoIterator<Item = 
             known.push(name.clone());
         }
     }
+}
+
+/// Returns the first metrics of each side's sweep, without those that none of its figures and tables shows.
+fn compared_metrics(experiment: &str, sides: &[(&str, &Report)]) -> Vec<String> {
+    let mut metrics = Vec::new();
+    for (_, report) in sides {
+        let Some(sweep) = report.tables.get(&format!("{experiment}{SUFFIX}")) else {
+            continue;
+        };
+        let is_own = |stem: &str| report.experiment_of(stem) == Some(experiment);
+        let mut shown = BTreeSet::new();
+        for (_, table) in report.tables.iter().filter(|(stem, _)| is_own(stem)) {
+            shown.extend(table.rows.iter().map(|row| &row.metric));
+        }
+        let has_tables = !shown.is_empty();
+        for (stem, rows) in &report.figures {
+            if is_own(stem) && experiment != Sweep::DEMO {
+                shown.extend(rows.first().map(|row| &row.metric));
+            }
+        }
+        let mut names = Vec::new();
+        extend_distinct(&mut names, sweep.rows.iter().map(|row| &row.metric));
+        names.retain(|name| !has_tables || shown.contains(name));
+        extend_distinct(&mut metrics, names.iter().take(Sweep::MAX_METRICS));
+    }
+    metrics
 }
 
 /// Reads an experiment's rows from a report. A report without a sweep offers the medians of its own tables.

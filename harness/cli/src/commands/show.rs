@@ -120,7 +120,11 @@ fn show_experiment(
     output::line(&output::wrapped(&title))?;
     let mut rows = Vec::new();
     for (axis, values, allowed) in &axes {
-        let with_display_name = |value: &String| match manifest.names.get(value) {
+        let display_name = |value: &String| {
+            let own = manifest.names.get(&format!("{name}.{value}"));
+            own.or_else(|| manifest.names.get(value))
+        };
+        let with_display_name = |value: &String| match display_name(value) {
             Some(name) if name != value => format!("{value} ({name})"),
             _ => value.clone(),
         };

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use harness_core::Size;
 use harness_core::manifest::{Claim, ExperimentSpec, Manifest, ManifestKind};
-use harness_report::code;
+use harness_report::{Sweep, code};
 
 use super::record::command;
 use crate::own_data::DataArgument;
@@ -45,6 +45,31 @@ pub(crate) fn mark_as_variant(
     for spec in &mut manifest.experiments {
         if let Some(original) = original.experiment(&spec.name) {
             clear_experiment(spec, original, !data.is_empty());
+            // A caption names the data. A run of the whole paper is read beside the paper's page.
+            let is_alone = request.is_sweep() || request.experiment.is_some();
+            let keeps_captions = is_paper && is_alone && data.is_empty();
+            for figure in &mut spec.figures {
+                if original
+                    .figures
+                    .iter()
+                    .any(|it| it.caption == figure.caption)
+                {
+                    figure.caption = if keeps_captions {
+                        kept_caption(&figure.caption, original, request.size)
+                    } else {
+                        String::new()
+                    };
+                }
+            }
+        }
+    }
+    if let Some(experiment) = &request.experiment {
+        // A display name for `EXPERIMENT.VALUE` overrides that for `VALUE`.
+        let prefix = format!("{experiment}.");
+        for (key, name) in &original.names {
+            if let Some(value) = key.strip_prefix(&prefix) {
+                manifest.names.insert(value.to_owned(), name.clone());
+            }
         }
     }
     for claim in &mut manifest.claims {
@@ -82,15 +107,32 @@ fn clear_experiment(spec: &mut ExperimentSpec, original: &ExperimentSpec, has_da
         if same.is_some_and(|original| original.title == figure.title) {
             figure.title = format!("{} against {}", figure.y_label, figure.x_label);
         }
-        if same.is_some_and(|original| original.caption == figure.caption) {
-            figure.caption.clear();
-        }
     }
     for table in &mut spec.tables {
         let same = original.tables.iter().find(|it| it.id == table.id);
         if same.is_some_and(|original| original.title == table.title) {
             table.title = table.metrics.join(", ");
         }
+    }
+}
+
+/// Returns a caption for a sweep. It names the problem and its caveats, but it may also state settings or results of
+/// the paper's own run, so it is quoted as that run's.
+fn kept_caption(caption: &str, original: &ExperimentSpec, size: Size) -> String {
+    let mut text = caption.trim().to_owned();
+    if original.name == Sweep::DEMO {
+        return text;
+    }
+    for axis in original.axis_names() {
+        if let [value] = original.axis_values(axis, size).as_slice() {
+            text = text.replace(&format!("{{{}/{axis}}}", original.name), &value.to_string());
+        }
+    }
+    // Other references would be filled in with the sweep's numbers.
+    let sentences = text.split_inclusive(". ").filter(|it| !it.contains('{'));
+    match sentences.collect::<String>().trim() {
+        "" => String::new(),
+        text => format!("The default run's caption: “{text}”"),
     }
 }
 

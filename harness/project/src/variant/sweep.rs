@@ -8,10 +8,10 @@ use harness_report::Sweep;
 
 use crate::request::RunRequest;
 
-/// The maximum number of metrics in a table.
-const MAX_METRICS: usize = 4;
-/// The maximum number of panels; beyond it, series are easier to read.
-const MAX_PANELS: usize = 4;
+/// The maximum number of values that are easily compared across panels.
+const FEW_VALUES: usize = 4;
+/// The maximum number of panels.
+const MAX_PANELS: usize = 9;
 
 /// Returns the request for an experiment's table. `original` is the paper's own manifest.
 pub(super) fn sweep(original: &Manifest, spec: &ExperimentSpec, request: &RunRequest) -> Sweep {
@@ -32,6 +32,11 @@ pub(super) fn sweep(original: &Manifest, spec: &ExperimentSpec, request: &RunReq
 /// Returns the metrics that an experiment's figures and tables show or, without any, its first metrics. That of the
 /// figure `lead` comes first.
 fn main_metrics(spec: &ExperimentSpec, lead: Option<&String>) -> Vec<String> {
+    if spec.name == Sweep::DEMO
+        && let [table] = spec.tables.as_slice()
+    {
+        return table.metrics.clone();
+    }
     let first = spec.figures.iter().min_by_key(|it| Some(&it.id) != lead);
     let first = first.map(|figure| &figure.y).into_iter();
     let tabulated = spec.tables.iter().flat_map(|table| &table.metrics);
@@ -45,11 +50,15 @@ fn main_metrics(spec: &ExperimentSpec, lead: Option<&String>) -> Vec<String> {
     }
     let mut seen = BTreeSet::new();
     names.retain(|name| seen.insert(*name));
-    names.into_iter().take(MAX_METRICS).cloned().collect()
+    names
+        .into_iter()
+        .take(Sweep::MAX_METRICS)
+        .cloned()
+        .collect()
 }
 
 /// Makes an experiment's figures and tables show all values of the swept axes, each apart from the others. Adds a
-/// figure if none of the paper's can.
+/// figure if none of the paper's can, or if the final values are easier to read.
 pub(super) fn show_every_value(spec: &mut ExperimentSpec, swept: &[String], size: Size) {
     let points = grid::points(spec, size);
     for table in &mut spec.tables {
@@ -69,18 +78,87 @@ pub(super) fn show_every_value(spec: &mut ExperimentSpec, swept: &[String], size
     if spec.figures.is_empty() {
         spec.figures.extend(default_figure(spec, swept, &points));
     }
+    if let Some(figure) = final_values(spec, swept, &points) {
+        spec.figures.retain(|other| other.id != figure.id);
+        spec.figures.push(figure);
+    }
     for figure in &mut spec.figures {
-        let mixed = pooled(&points, figure);
-        for axis in swept.iter().filter(|axis| mixed.contains(*axis)) {
-            let has_room = figure.panels.is_none() && count(&points, axis) <= MAX_PANELS;
-            // Prefer panels, so that each panel still compares the methods.
-            if has_room && !figure.series.is_empty() {
-                figure.panels = Some(axis.clone());
-            } else {
-                figure.series.push(axis.clone());
-            }
+        for axis in swept {
+            separate(figure, axis, &points);
         }
     }
+}
+
+/// Gives each value of an axis its own panel or series, if the figure pools them.
+fn separate(figure: &mut Figure, axis: &str, points: &[Axes]) {
+    if !pooled(points, figure).contains(axis) {
+        return;
+    }
+    if figure
+        .panels
+        .as_ref()
+        .is_some_and(|it| figure.with.is_empty() && count(points, it) == 1)
+    {
+        figure.panels = None;
+    }
+    let can_add_panels = figure.panels.is_none() && !figure.series.is_empty();
+    // Prefer a panel for each value, so that each panel still compares the methods.
+    if can_add_panels && count(points, axis) <= MAX_PANELS {
+        figure.panels = Some(axis.to_owned());
+        return;
+    }
+    if can_add_panels {
+        figure.panels = figure.series.pop();
+    }
+    figure.series.push(axis.to_owned());
+}
+
+/// Returns a figure of the main metric's final value against the numeric swept axis with the most values; `None` if
+/// the paper's own figure shows that sweep well.
+fn final_values(spec: &ExperimentSpec, swept: &[String], points: &[Axes]) -> Option<Figure> {
+    let numeric = swept
+        .iter()
+        .filter(|axis| points.iter().all(|point| is_number(point, axis)));
+    let axis = numeric.max_by_key(|axis| count(points, axis))?;
+    let own = spec.figures.first()?;
+    let has_lines = !matches!(&own.x, FigureX::Axis(x) if count(points, x) == 1);
+    let limit = if has_lines { FEW_VALUES } else { 1 };
+    let x = FigureX::Axis(axis.clone());
+    if count(points, axis) <= limit || spec.figures.iter().all(|figure| figure.x == x) {
+        return None;
+    }
+
+    let y = main_metrics(spec, None).into_iter().next()?;
+    let is_own_metric = y == own.y;
+    let mut y_label = match spec.descriptions.get(&y) {
+        _ if is_own_metric => own.y_label.clone(),
+        description => description.unwrap_or(&y).clone(),
+    };
+    if spec.metrics.curves.contains(&y) {
+        y_label.push_str(", at the end");
+    }
+    let values = points.iter().filter_map(|point| point.get(axis)?.as_f64());
+    let (low, high) = (values.clone().reduce(f64::min)?, values.reduce(f64::max)?);
+    let is_kept = |other: &&String| *other != axis && count(points, other) > 1;
+    let mut figure = Figure {
+        id: Sweep::FIGURE.to_owned(),
+        title: format!("{y_label} against {axis}"),
+        x,
+        y,
+        x_label: axis.clone(),
+        y_label,
+        x_log: low > 0.0 && high >= 10.0 * low,
+        y_log: is_own_metric && own.y_log,
+        series: own.series.iter().filter(is_kept).cloned().collect(),
+        panels: own.panels.as_ref().filter(is_kept).cloned(),
+        select: own.select.clone(),
+        caption: own.caption.clone(),
+        ..Figure::default()
+    };
+    if let FigureX::Axis(replaced) = &own.x {
+        separate(&mut figure, replaced, points);
+    }
+    Some(figure)
 }
 
 /// Returns a figure of the first main metric: a curve over its steps, or a scalar over a numeric axis.
@@ -97,7 +175,7 @@ fn default_figure(spec: &ExperimentSpec, swept: &[String], points: &[Axes]) -> O
     };
     let y_label = spec.descriptions.get(&y).unwrap_or(&y).clone();
     let mut figure = Figure {
-        id: "sweep".to_owned(),
+        id: Sweep::FIGURE.to_owned(),
         title: format!("{y_label} against {x_label}"),
         x,
         y,

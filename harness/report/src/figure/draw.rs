@@ -134,9 +134,12 @@ fn curves(scene: &mut Scene, plot: &Plot, panel: &Panel, frame: &PanelFrame, dis
         let class = format!("band {}", colour(style(curve).unwrap_or(0)));
         scene.styled_path(class, opacity, d);
     }
+    let mut crosses = Vec::new();
     for curve in measured {
         let look = (style(curve).unwrap_or(0), plot.weight(curve.series));
         measured_line(scene, curve, look, frame, distance);
+        let d = divergence_marks(plot, curve, frame, &mut crosses);
+        scene.path(format!("cross {}", colour(look.0)), d);
     }
     for curve in &panel.curves {
         if let Some(overlay) = curve.overlay {
@@ -148,7 +151,7 @@ fn curves(scene: &mut Scene, plot: &Plot, panel: &Panel, frame: &PanelFrame, dis
     }
 }
 
-/// Draws a curve's median, its markers and the crosses where it diverges.
+/// Draws a curve's median and its markers.
 fn measured_line(
     scene: &mut Scene,
     curve: &Curve,
@@ -174,11 +177,31 @@ fn measured_line(
     let shown = points.iter().skip(first).step_by(every);
     let markers = shown.map(|point| marker(style, point.x, point.y)).collect();
     scene.path(format!("mark {}", colour(style)), markers);
-    let ends = curve
-        .divergence_points()
-        .filter_map(|(x, y)| Some((frame.x.pixel_of(x)?, frame.y.pixel_of(y)?)));
-    let crosses = ends.map(|(x, y)| cross(x, y)).collect();
-    scene.path(format!("cross {}", colour(style)), crosses);
+}
+
+/// Returns the crosses that show where a curve diverges. Those of diverged settings are stacked from the top of the
+/// panel, and `taken` holds the positions of the earlier ones.
+fn divergence_marks(
+    plot: &Plot,
+    curve: &Curve,
+    frame: &PanelFrame,
+    taken: &mut Vec<u64>,
+) -> String {
+    const SPACING: f64 = 11.0;
+    let mut d = String::new();
+    if !plot.marks_diverged_settings {
+        for (x, y) in curve.divergence_points() {
+            let pixels = frame.x.pixel_of(x).zip(frame.y.pixel_of(y));
+            d.extend(pixels.map(|(x, y)| cross(x, y)));
+        }
+    }
+    for x in plot.diverged_settings(curve) {
+        let earlier = taken.iter().filter(|it| **it == x.to_bits()).count();
+        taken.push(x.to_bits());
+        let y = frame.area.y + SPACING * earlier as f64;
+        d.extend(frame.x.pixel_of(x).map(|x| cross(x, y)));
+    }
+    d
 }
 
 /// Returns the CSS declarations of a line of this weight.

@@ -249,7 +249,9 @@ fn entries(plot: &Plot) -> Vec<LegendEntry> {
     let series = (0..plot.series.len()).filter(|number| !plot.series[*number].name.is_empty());
     let overlays = (0..plot.overlays.len()).filter(is_drawn);
     let mut measured = plot.panels.iter().flat_map(Panel::measured);
-    let has_ended = measured.any(|curve| curve.divergence_points().next().is_some());
+    let has_ended = measured.any(|curve| {
+        curve.divergence_points().next().is_some() || !plot.diverged_settings(curve).is_empty()
+    });
     series
         .map(LegendEntry::Series)
         .chain(overlays.map(LegendEntry::Overlay))

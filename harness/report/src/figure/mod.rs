@@ -10,6 +10,7 @@ mod criterion;
 mod default_scale;
 mod draw;
 mod end_labels;
+mod explosions;
 mod forest;
 mod history;
 mod layout;

@@ -45,6 +45,9 @@ pub(crate) struct Plot {
     /// Whether the horizontal axis counts steps.
     #[serde(skip)]
     pub(crate) is_over_steps: bool,
+    /// Whether each infinite point gets a cross of its own, instead of one on its finite neighbour.
+    #[serde(skip)]
+    pub(crate) marks_diverged_settings: bool,
     /// Whether this is a scatter plot with one point per replicate.
     pub(crate) is_scattered: bool,
     /// Whether the panels show unrelated problems, so that each is large and has its own ranges.

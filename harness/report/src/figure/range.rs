@@ -23,10 +23,10 @@ pub(crate) fn horizontal(plot: &Plot) -> Ranges {
     let range_of = |panel: &Panel| {
         let curves = panel.curves.iter();
         let points = curves.flat_map(|curve| &curve.points);
-        extent(points.filter_map(|(x, y)| {
-            coordinate(y.median, plot.y_log)?;
-            coordinate(*x, plot.x_log)
-        }))
+        let drawn = points.filter(|(_, y)| coordinate(y.median, plot.y_log).is_some());
+        let diverged = panel.measured().flat_map(|it| plot.diverged_settings(it));
+        let positions = drawn.map(|(x, _)| *x).chain(diverged);
+        extent(positions.filter_map(|x| coordinate(x, plot.x_log)))
     };
     arrange(plot, range_of, plot.x_limits, plot.x_log, 0.02)
 }

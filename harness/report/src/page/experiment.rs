@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use harness_core::axes::Axes;
 use harness_core::claims::Claim;
 use harness_core::grid;
-use harness_core::manifest::{ExperimentSpec, Figure, Model, TableSpec, pooled};
+use harness_core::manifest::{ExperimentSpec, Figure, FigureX, Model, TableSpec, pooled};
 use harness_core::run::Outcome;
 use harness_core::size::Size;
 use minijinja::{Value, context};
@@ -45,6 +45,7 @@ pub(super) fn experiment_view(results: &TypedResults<'_>, experiment: &Experimen
     let claims = results.manifest.claims.iter().filter(reads);
     context! {
         name => &experiment.name,
+        fetch => super::text::optional_datasets([experiment], size),
         question => escape_markdown(experiment.question.trim()),
         analysis => escape_markdown(&experiment.analysis),
         // Axes that take one value, and those that take several.
@@ -182,6 +183,7 @@ pub(super) fn figure_view(
     };
     let plot = plot(
         results.manifest,
+        &results.report,
         experiment,
         figure,
         rows,
@@ -203,6 +205,7 @@ pub(super) fn figure_view(
 /// Returns the plot of a figure's rows.
 pub(super) fn plot(
     manifest: &Model<'_>,
+    report: &Report,
     experiment: &ExperimentSpec,
     figure: &Figure,
     rows: &[FigureRow],
@@ -211,6 +214,8 @@ pub(super) fn plot(
     let mut plot = Plot::new(manifest, experiment, figure, rows, styles);
     if let Some(study) = manifest.study() {
         study::adapt(manifest, study, figure, rows, &mut plot);
+    } else if report.has_sweep(&experiment.name) {
+        plot.cut_explosions(matches!(figure.x, FigureX::Axis(_)));
     }
     plot
 }

@@ -55,7 +55,7 @@ pub(super) fn styled_plots(
 ) -> BTreeMap<String, Plot> {
     let styles = styles(manifest, report, known);
     let plots = figures(manifest, report).map(|(experiment, figure, rows)| {
-        let mut plot = plot(manifest, experiment, figure, rows, &styles);
+        let mut plot = plot(manifest, report, experiment, figure, rows, &styles);
         name_series(manifest, &experiment.name, &mut plot);
         (file_stem(&experiment.name, &figure.id), plot)
     });

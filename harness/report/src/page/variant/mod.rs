@@ -35,6 +35,9 @@ pub struct Variant {
     pub files: Vec<(String, String)>,
     /// The other changes, as phrases with code spans.
     pub changes: Vec<String>,
+    /// A sentence with code spans, if the code differs from that of the paper's own report.
+    #[doc(hidden)]
+    pub edited_code: Option<String>,
     /// The experiments that cannot use the user's data, with the reason.
     pub refused: BTreeMap<String, String>,
     /// The experiments that ran without reading the user's data.
@@ -179,7 +182,10 @@ impl<'a> Page<'a> {
             let is_drawn = |it: &&Figure| self.plots.contains_key(&file_stem(&spec.name, &it.id));
             let is_lead = |it: &Figure| lead.is_some_and(|(a, b)| (a, b) == (&spec.name, &it.id));
             let drawn = spec.figures.iter().filter(is_drawn);
-            (spec, drawn.min_by_key(|it| !is_lead(it)))
+            (
+                spec,
+                drawn.min_by_key(|it| (it.id != Sweep::FIGURE, !is_lead(it))),
+            )
         })
     }
 
@@ -187,6 +193,7 @@ impl<'a> Page<'a> {
         let results = self.results;
         let common = context! {
             name => &spec.name,
+            question => escape_markdown(spec.question.trim()),
             figure => figure.map(|figure| figure_view(results, spec, figure)),
         };
         if let Some(wording) = self.wording() {
@@ -210,7 +217,9 @@ impl<'a> Page<'a> {
             let metrics = table.metrics.iter().filter_map(|name| {
                 Some((name.as_str(), escape_markdown(spec.descriptions.get(name)?)))
             });
+            let fixed = table.fixed();
             context! {
+                fixed => (!fixed.is_empty()).then(|| code(&fixed.to_string())),
                 note => escape_outside_code(&table.note()),
                 metrics => metrics.collect::<Value>(),
                 ..Table { header, rows }.view()
@@ -289,6 +298,7 @@ impl<'a> Page<'a> {
             size => results.size.word(),
             failed => failed.count(),
             files => files.map(|(name, it)| (code(name), escape_outside_code(it))).collect::<Value>(),
+            edited_code => variant.edited_code.as_deref().map(escape_outside_code),
             changes => changes.map(|change| escape_outside_code(change)).collect::<Value>(),
             holds => variant.holds.clone().map(|(own, reference)| context! { own => escape_markdown(&own), reference }),
             answers => answers.collect::<Value>(),

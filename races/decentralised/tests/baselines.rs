@@ -96,3 +96,12 @@ fn mspd_tail_weights_the_second_half_of_the_journal_versions_iterates() {
     let expected = [0, 1, 2].map(|i| (a[i] + 2.0 * b[i] + 3.0 * c[i]) / 6.0);
     near(&run("mspd-tail", 25, 1.0), &expected, 1e-9);
 }
+
+#[test]
+fn mspd_decay_is_the_last_iterate_of_the_journal_version_with_a_decaying_step() {
+    let graph = Graph::from_edges(3, &[(0, 1), (1, 2)]).expect("connected");
+    let mut method = Mspd::new(Mixing::Plain, 5, 3);
+    method.decay = 2.0;
+    let iterates = method.run(&mut Simulation::new(&graph, 1, 1.0, 1.0, subgradient));
+    near(&run("mspd-decay", 25, 1.0), &iterates.last, 1e-9);
+}

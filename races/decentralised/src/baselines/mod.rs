@@ -48,6 +48,11 @@ impl Baseline for Algorithm {
             tune: &[Parameter::log("rate", 0.05, 50.0)],
             method: primal_dual::tail,
         },
+        Self {
+            name: "mspd-decay",
+            tune: MSPD_PARAMETERS,
+            method: primal_dual::decay,
+        },
     ];
 
     fn name(&self) -> &'static str {

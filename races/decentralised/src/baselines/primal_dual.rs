@@ -50,6 +50,16 @@ pub(super) fn tail(oracle: &mut dyn Oracle, settings: &Settings<'_>) -> Result<V
     Ok(average)
 }
 
+/// Our variant of the journal version with the options of descent with plain gossip: the step size
+/// decays as (1 − t/T)², and each node returns its last iterate.
+pub(super) fn decay(oracle: &mut dyn Oracle, settings: &Settings<'_>) -> Result<Vec<f64>, Stop> {
+    let mut method = journal_schedule(oracle, settings);
+    method.decay = 2.0;
+    let mut network = OracleAdapter::new(oracle, |_| ());
+    let answer = method.run(&mut network).last;
+    network.status.map(|()| answer)
+}
+
 fn journal_schedule(oracle: &mut dyn Oracle, settings: &Settings<'_>) -> Mspd {
     let network = OracleAdapter::new(oracle, |_| ());
     let Facts { budget, delay, .. } = network.facts;
